@@ -26,7 +26,7 @@ export interface CatalogAppDeps {
   catalog: Catalog
   follower: Pick<LogFollower, 'following'>
   /** The import of the owner's product list, or null if the shop has only the sample products. */
-  list?: Pick<ProductListSync, 'changes'> | null
+  listSync?: Pick<ProductListSync, 'changes'> | null
 }
 
 export function buildCatalogApp(deps: CatalogAppDeps): Service {
@@ -44,6 +44,7 @@ export function buildCatalogApp(deps: CatalogAppDeps): Service {
 const validateLookup = createValidator(ProductLookup, 'the lookup')
 const LogIndex = Type.String({ pattern: '^(0|[1-9][0-9]{0,14})$', description: 'a log index' })
 
+/** The parameter names are fixed by the wire format: `inside` selects staff fields, `offSale` inactive products. */
 const ListQuery = strictObject({
   index: Type.Optional(LogIndex),
   after: Type.Optional(Type.String()),
@@ -99,9 +100,9 @@ function registerChangeRoutes(app: Service, catalog: Catalog): void {
   })
 }
 
-function registerStatusRoutes(app: Service, { name, catalog, follower, list = null }: CatalogAppDeps): void {
+function registerStatusRoutes(app: Service, { name, catalog, follower, listSync = null }: CatalogAppDeps): void {
   const { products } = catalog
-  const isImportDone = () => products.isSeeded && (list === null || list.changes !== null)
+  const isImportDone = () => products.isSeeded && (listSync === null || listSync.changes !== null)
   const importingError = () => new BazaarError('NO_QUORUM', `${name} is still importing products`)
 
   registerHealthRoute(app)
@@ -119,10 +120,10 @@ function registerStatusRoutes(app: Service, { name, catalog, follower, list = nu
     return { name, appliedIndex, products: size, units: { ...units }, ready, following, rssMiB: getRssMiB() }
   })
 
-  if (list !== null) {
+  if (listSync !== null) {
     app.get('/list-changes', (): SeedChanges => {
-      if (list.changes === null) throw importingError()
-      return list.changes
+      if (listSync.changes === null) throw importingError()
+      return listSync.changes
     })
   }
 }

@@ -12,6 +12,7 @@ export interface CatalogProduct extends Product {
   toPack?: number
   /** The price and title from the last import of a product list. Null if the product was only ever entered by hand. */
   listed: ImportedListing | null
+  /** True if the product is inactive. */
   isOffSale?: boolean
 }
 
@@ -20,8 +21,8 @@ export interface CatalogProduct extends Product {
  * Returns null for an inactive product, or, with `inactiveOnly`, for an active one.
  */
 export function toApiProduct(product: CatalogProduct, forStaff: boolean, inactiveOnly = false): Product | null {
-  const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale = false } = product
-  if (isOffSale !== inactiveOnly) return null
+  const { name, title, price, quantity, perCustomer, held, toPack = 0, sku, isOffSale: isInactive = false } = product
+  if (isInactive !== inactiveOnly) return null
 
   const publicFields = { name, title, price, quantity, perCustomer }
   return forStaff ? { ...publicFields, onShelf: quantity + held + toPack, sku } : publicFields
@@ -99,13 +100,8 @@ export class ProductIndex<Item extends { readonly name: string; readonly place: 
     this.titles.invalidate()
 
     const normalizedName = normalizeProductName(item.name)
-    if (
-      normalizedName !== item.name &&
-      !this.#byName.has(normalizedName) &&
-      !this.#byNormalizedName.has(normalizedName)
-    ) {
-      this.#byNormalizedName.set(normalizedName, item)
-    }
+    const isTaken = this.#byName.has(normalizedName) || this.#byNormalizedName.has(normalizedName)
+    if (normalizedName !== item.name && !isTaken) this.#byNormalizedName.set(normalizedName, item)
   }
 
   get(name: string): Item | undefined {

@@ -30,14 +30,16 @@ export interface CatalogServiceOptions {
 }
 
 export async function buildCatalogService(options: CatalogServiceOptions) {
-  const { name, dataDirectory, replicas, clock, hasCustomProducts, defaultStock, restockIntervalMs } = options
-  const initialProducts = options.products.map(product => ({ quantity: defaultStock, ...product }))
+  const { name, dataDirectory, replicas, clock, products, hasCustomProducts, defaultStock } = options
+  const initialProducts = products.map(product => ({ quantity: defaultStock, ...product }))
 
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(clock), clock)
+  // The app is built last, because it needs the other components. None of them warns before then.
   const warn = (message: string) => app.log.warn(message)
   const follower = new LogFollower(replicas, catalog, clock, warn)
   const commands = new CatalogCommandSender(replicas, clock)
 
+  // Once the catalog has caught up with the log, it creates the initial products and applies the owner's product file.
   const keyPrefix = hasCustomProducts ? priceImportKeyPrefix(null) : seedKeyPrefix
   const importDeps = { catalog, commands, clock, products: initialProducts, keyPrefix }
   const seeder = new ProductSeeder(importDeps)
@@ -47,17 +49,13 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
     void listSync?.run()
   }
 
-  const app = buildCatalogApp({ name, catalog, follower, list: listSync })
+  const app = buildCatalogApp({ name, catalog, follower, listSync })
 
   const directory = join(dataDirectory, name)
   await mkdir(directory, { recursive: true, mode: 0o700 })
   const snapshotFile = await SnapshotFile.open({ directory, products: catalog.products, clock, warn })
 
-  const intervalMs = restockIntervalMs ?? defaultRestockIntervalMs
-  const policy =
-    restockIntervalMs === undefined
-      ? restockSamplesPolicy(defaultStock)
-      : restockAllPolicy(initialProducts, defaultStock)
+  const restockSchedule = getRestockSchedule(options, initialProducts)
   let stopRestocking = () => {}
 
   return {
@@ -65,13 +63,28 @@ export async function buildCatalogService(options: CatalogServiceOptions) {
     /** Follows the log until `stop` is called. Throws only if there is a bug. */
     run() {
       snapshotFile.start()
-      if (intervalMs > 0) stopRestocking = startRestocking({ catalog, commands, clock, intervalMs, policy })
+      if (restockSchedule !== null) stopRestocking = startRestocking({ catalog, commands, clock, ...restockSchedule })
       return follower.run()
     },
     async stop() {
       stopRestocking()
-      for (const component of [follower, seeder, listSync, snapshotFile]) component?.stop()
+      follower.stop()
+      seeder.stop()
+      listSync?.stop()
+      snapshotFile.stop()
       await snapshotFile.save()
     },
   }
+}
+
+/** Which sold-out products to restock, and how often. Null if restocking is turned off by an interval of 0. */
+function getRestockSchedule(
+  { restockIntervalMs, defaultStock }: CatalogServiceOptions,
+  initialProducts: readonly (SeedProduct & { quantity: number })[],
+) {
+  if (restockIntervalMs === undefined) {
+    return { intervalMs: defaultRestockIntervalMs, policy: restockSamplesPolicy(defaultStock) }
+  }
+  if (restockIntervalMs <= 0) return null
+  return { intervalMs: restockIntervalMs, policy: restockAllPolicy(initialProducts, defaultStock) }
 }

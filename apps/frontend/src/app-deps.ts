@@ -35,7 +35,7 @@ interface HttpSettings extends SettingValues<typeof frontendSettings> {
 
 export interface AppDeps extends FrontendSettings {
   /** The online store, where customers order and pay. Null in a classroom demo and in some tests. */
-  services: StoreServices | null
+  onlineStore: StoreServices | null
   cache: ProductCache
   commands: CommandSender
   queries: OrderQueries

@@ -11,7 +11,7 @@ import { registerQueryParser } from './http/query-string.ts'
 import { limitConnections, registerRateLimit } from './http/rate-limit.ts'
 import { registerAdminRoutes } from './routes/admin.ts'
 import { registerBulkProductRoutes } from './routes/bulk-products.ts'
-import { checkoutRoutes } from './routes/checkout.ts'
+import { registerCheckoutRoutes } from './routes/checkout.ts'
 import { registerClassroomRoutes } from './routes/classroom.ts'
 import { registerClusterRoutes } from './routes/cluster.ts'
 import { registerDocsRoutes } from './routes/docs.ts'
@@ -22,7 +22,7 @@ import { registerProductHistoryRoute } from './routes/product-history.ts'
 import { registerProductRoutes } from './routes/products.ts'
 import { registerSalesRoute } from './routes/sales.ts'
 import { registerSessionRoutes } from './routes/sessions.ts'
-import { storeHead, storeRoutes } from './routes/store.ts'
+import { registerStoreRoutes, storeHead } from './routes/store.ts'
 import { registerTokenRoutes } from './routes/tokens.ts'
 
 /** The maximum number of open client connections. Each one uses memory and a file descriptor. */
@@ -67,9 +67,9 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
   registerTokenRoutes(app, deps)
   registerSessionRoutes(app, deps)
 
-  if (deps.services !== null) {
-    storeRoutes(app, deps, deps.services)
-    checkoutRoutes(app, deps, deps.services)
+  if (deps.onlineStore !== null) {
+    registerStoreRoutes(app, deps, deps.onlineStore)
+    registerCheckoutRoutes(app, deps, deps.onlineStore)
   }
 }
 
@@ -81,7 +81,7 @@ function registerWebRoutes(app: Service, deps: AppDeps): void {
 
   // `/` shows the storefront if there is one, and the admin otherwise. A classroom demo serves its own page there.
   if (getClassroomUrl === null) {
-    servePage(app, '/', () => (deps.services?.store.exists ? 'store' : 'page'), storeHead(deps.services))
+    servePage(app, '/', () => (deps.onlineStore?.store.exists ? 'store' : 'page'), storeHead(deps.onlineStore))
   }
 
   servePage(app, '/shop', () => 'page')

@@ -22,7 +22,8 @@ const Environment = Type.Object({
 export function readFrontendConfig(environment: Readonly<Record<string, string | undefined>> = process.env) {
   const settings = readSettingsFromEnv(environment, frontendSettings)
   const { tlsCert: cert, tlsKey: key } = settings
-  const keyPair = cert === '' || key === '' ? null : { cert, key }
+  const isTlsConfigured = cert !== '' && key !== ''
+  const keyPair = isTlsConfigured ? { cert, key } : null
 
   return { ...readConfig(Environment, environment), ...settings, keyPair }
 }

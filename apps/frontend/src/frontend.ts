@@ -77,7 +77,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const requestDurations = new RequestDurationMetrics()
   const withIdempotencyKey = createIdempotencyKeyWrapper(deps.generateIdempotencyKey, deps.access)
   const warn = (message: string) => publicApp.log.warn(message)
-  const services = deps.store ? storeServices(deps.store, { commands, queries, cache }, warn) : null
+  const onlineStore = deps.store ? storeServices(deps.store, { commands, queries, cache }, warn) : null
 
   const localReplicas = new Map(
     [...replicas].filter(([replicaName]) => nodeNumber === undefined || replicaName === `order-${nodeNumber}`),
@@ -93,7 +93,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
 
   const appDeps = {
     ...deps,
-    services,
+    onlineStore,
     webhooks,
     cache,
     commands,
@@ -128,7 +128,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       await positions.load(readIndex, signal)
       cache.open(readIndex)
       webhooks.start(signal)
-      void services?.upkeep.run(signal)
+      void onlineStore?.upkeep.run(signal)
 
       const changeFeed = consumeChangeFeed({
         catalogs: [...catalogs.values()],
@@ -143,7 +143,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     },
     async stop() {
       shutdown.abort()
-      services?.letters.close()
+      onlineStore?.letters.close()
       await Promise.all([...replicas.values(), ...catalogs.values()].map(client => client.close()))
     },
   }

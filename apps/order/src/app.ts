@@ -107,7 +107,7 @@ function registerReplicaMetrics(app: Service, { log, ledger, sequencer, clockMon
   gauge('bazaar_leading', '1 while this replica is the leader.', () => (log.leadership.isLeader ? 1 : 0))
 
   gauge('bazaar_clock_behind_seconds', 'How far the clock is behind the newest order.', () =>
-    Math.max(0, (ledger.times.latest - Date.now()) / 1000),
+    Math.max(0, (ledger.timeline.latestTimestamp - Date.now()) / 1000),
   )
   counter('bazaar_clock_jumps_total', 'Clock jumps of more than a minute.', () => clockMonitor.jumpCount)
 

@@ -51,10 +51,10 @@ export class BackgroundJobs {
    */
   get pendingTimeZoneCommand(): Command | null {
     const { configuredTimeZone: timeZone, ledger, sequencer } = this.#deps
-    if (timeZone === undefined || (sequencer.hasBeenStandby && ledger.times.zoneByKey.size > 0)) return null
+    if (timeZone === undefined || (sequencer.hasBeenStandby && ledger.timeline.zoneByKey.size > 0)) return null
 
     const key = `time zone ${timeZone}`
-    return ledger.times.zoneByKey.has(key) ? null : { type: 'clock', key, timeZone }
+    return ledger.timeline.zoneByKey.has(key) ? null : { type: 'clock', key, timeZone }
   }
 
   /** Schedules the next run, at least `minDelayMs` from now, if this replica is the leader and a job is pending. */
@@ -64,7 +64,8 @@ export class BackgroundJobs {
 
     const { nextExpiry } = ledger.reservations
     const needsSetup = ledger.format < defaultLogFormat || !ledger.isFenced || this.pendingTimeZoneCommand !== null
-    if (!needsSetup && nextExpiry === Number.POSITIVE_INFINITY) return
+    const hasReservations = Number.isFinite(nextExpiry)
+    if (!needsSetup && !hasReservations) return
 
     const intervalMs = needsSetup ? this.#setupDelayMs : maxCheckIntervalMs
     const msUntilExpiry = nextExpiry - wallClock()

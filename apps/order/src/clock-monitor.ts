@@ -23,8 +23,8 @@ export class ClockMonitor {
 
   /** The log's newest timestamp (Unix ms) if it is ahead of the system clock, or else undefined. */
   get futureTimestamp(): number | undefined {
-    const { latest } = this.#ledger.times
-    return latest > this.#wallClock() + minClockJumpMs ? latest : undefined
+    const { latestTimestamp } = this.#ledger.timeline
+    return latestTimestamp > this.#wallClock() + minClockJumpMs ? latestTimestamp : undefined
   }
 
   /** Returns a warning if the clock looks wrong, or if the `--time-zone` option differs from the shop's time zone. */
@@ -48,7 +48,7 @@ export class ClockMonitor {
       )
     }
 
-    const zone = getTimeZoneName(this.#ledger.times.zone ?? '')
+    const zone = getTimeZoneName(this.#ledger.timeline.zone ?? '')
     if (configuredZone === undefined || configuredZone === zone) return undefined
     return (
       `the time zone stays ${zone} in spite of --time-zone ${configuredZone}. ` +

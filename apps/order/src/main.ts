@@ -59,7 +59,8 @@ await runMain(async () => {
 
 /** Picks the storage backend. The PostgreSQL backend is loaded only if the shop uses a database. */
 async function createLogOpener(options: ReplicatedLogOptions): Promise<LogOpener> {
-  if (options.databaseUrl === '') return openRaftLog(options)
+  const usesDatabase = options.databaseUrl !== ''
+  if (!usesDatabase) return openRaftLog(options)
 
   const { openPostgresLog } = await import('./postgres-log/open-postgres-log.ts')
   return openPostgresLog(options)

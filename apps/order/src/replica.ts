@@ -1,4 +1,12 @@
-import { type Clock, getSystemTimeZone, getTimeZoneName, type OrderStatus, sleep } from '@bazaar/contract'
+import {
+  type Clock,
+  getSystemTimeZone,
+  getTimeZoneName,
+  isChosenTimeZone,
+  type OrderStatus,
+  type ShopTimeZone,
+  sleep,
+} from '@bazaar/contract'
 import { BackgroundJobs, defaultLogFormat } from './background-jobs.ts'
 import { ClockMonitor } from './clock-monitor.ts'
 import type { CommandProcessor } from './domain/command-processor.ts'
@@ -41,7 +49,9 @@ export async function buildReplica(options: ReplicaOptions) {
   const { name, openLog, clock, wallClock, seed, keyLimits } = options
   const { canUpgradeFormat, configuredTimeZone, getRssMiB, processorClass } = options
 
+  // The log and the ledger need each other: the log applies its lines to the ledger, which reads old lines back.
   const createLedger = (): Ledger => new Ledger(index => log.readLines(index, index), seed, keyLimits)
+  // If the log turns out to be damaged while it's being opened, `reset` starts over with an empty ledger.
   let ledger = createLedger()
   const log: ReplicatedLog = await openLog({
     get end() {
@@ -78,17 +88,16 @@ export async function buildReplica(options: ReplicaOptions) {
 
   const clockMonitor = new ClockMonitor(ledger, clock, wallClock)
 
-  const getClockWarning = (): string | undefined =>
-    clockMonitor.check(backgroundJobs.pendingTimeZoneCommand === null ? configuredTimeZone : undefined)
+  const getClockWarning = (): string | undefined => {
+    // A `--time-zone` that is about to be applied still differs from the shop's zone, which is no reason to warn.
+    const isTimeZonePending = backgroundJobs.pendingTimeZoneCommand !== null
+    return clockMonitor.check(isTimeZonePending ? undefined : configuredTimeZone)
+  }
 
   const getStatus = (): OrderStatus => {
     const { leader, term } = log.leadership
     const { format } = ledger
-    const { zone } = ledger.times
-    const { steps } = ledger.positions
-    const isUpgradePending = format < defaultLogFormat && formatPolicy.canUpgradeTo(defaultLogFormat)
-
-    return {
+    const status: OrderStatus = {
       name,
       ...log.status,
       term,
@@ -97,15 +106,20 @@ export async function buildReplica(options: ReplicaOptions) {
       orders: ledger.orderCount,
       units: { ...ledger.units },
       format,
-      ...(isUpgradePending && { isOpening: true as const }),
-      ...(zone !== null && { zone: getTimeZoneName(zone) }),
-      ...(zone !== null && typeof zone !== 'string' && { chosenZone: zone }),
+      ...getTimeZoneStatus(ledger.timeline.zone),
       datedUntil: clockMonitor.futureTimestamp,
       clockWarning: getClockWarning(),
-      ...(steps.length > 0 && { steps }),
       diskFull: !log.isWritable,
       rssMiB: getRssMiB(),
     }
+
+    const isUpgradePending = format < defaultLogFormat && formatPolicy.canUpgradeTo(defaultLogFormat)
+    if (isUpgradePending) status.isOpening = true
+
+    const { steps } = ledger.positions
+    if (steps.length > 0) status.steps = steps
+
+    return status
   }
 
   const getConfirmedStatus = async (): Promise<OrderStatus> => {
@@ -132,6 +146,12 @@ export async function buildReplica(options: ReplicaOptions) {
       return log.stop()
     },
   }
+}
+
+function getTimeZoneStatus(zone: ShopTimeZone | null): Pick<OrderStatus, 'zone' | 'chosenZone'> {
+  if (zone === null) return {}
+  if (isChosenTimeZone(zone)) return { zone: getTimeZoneName(zone), chosenZone: zone }
+  return { zone }
 }
 
 /** Resolves to true if this replica's leadership is confirmed within `leaderConfirmationTimeoutMs`. */

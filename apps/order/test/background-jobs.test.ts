@@ -148,7 +148,7 @@ t.test('every log is upgraded to format 2 as soon as that is allowed', async t =
 
   formatLimit.maxVersion = 3
   await clock.advance(second)
-  t.same([internalBatches.length, ledger.format, ledger.times.zone], [1, 2, null])
+  t.same([internalBatches.length, ledger.format, ledger.timeline.zone], [1, 2, null])
 
   log.stepDown()
   log.becomeLeader()

@@ -259,7 +259,7 @@ t.test('after a restore, order numbers have a gap and entries have higher positi
   add({ type: 'restored', lastOrder: 11, position: 52, key: 'restored 52' })
   add({ type: 'restored', lastOrder: 20, position: 99, key: 'restored 99' })
   add(buy(21, 2, 'c'))
-  t.same([ledger.orderCount, ledger.lastOrderNumber, ledger.times.zone], [3, 21, 'Europe/Berlin'])
+  t.same([ledger.orderCount, ledger.lastOrderNumber, ledger.timeline.zone], [3, 21, 'Europe/Berlin'])
 
   const existingNumbers = Array.from({ length: 23 }, (_, number) => number).filter(
     number => ledger.order(number) !== null,

@@ -82,7 +82,7 @@ t.test('an order can be found by reference and customer in every state', async t
   const lines = [{ name: 'Tux', quantity: 1 }]
   const metadata = { reference: 'WEB-"8812"', customer: 'c_ä😀', data: { channel: 'web', coupon: 'XMAS' } }
   t.match(await order(lines, { ...metadata, hold: 60 }), { record: { number: 2, ...metadata } })
-  t.same([ledger.format, ledger.times.zone], [3, 'Europe/Berlin'])
+  t.same([ledger.format, ledger.timeline.zone], [3, 'Europe/Berlin'])
 
   for (let number = 3; number <= 40; number++) {
     await order(lines, { reference: `WEB-${number}`, customer: `c_${number % 2}`, key: `\\ ${number}` })

@@ -13,7 +13,7 @@ async function createShop() {
   const shop = await createTestShop({ Tux: 1_000_000 }, 5)
   let keyCount = 0
   const nextKey = () => `${keyCount++}`
-  const getZone = (): ShopTimeZone => shop.ledger.times.zone ?? shop.formatPolicy.zone
+  const getZone = (): ShopTimeZone => shop.ledger.timeline.zone ?? shop.formatPolicy.zone
 
   const buy = (count: number) => {
     const commands = Array.from(

@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os'
 /** The network interfaces of containers, virtual machines and VPNs. Other devices on the LAN can't reach them. */
 const virtualInterfacePattern = /^(docker|br-|veth|virbr|vmnet|vboxnet|cni|podman|tun|tap|utun|wg|tailscale|vEthernet)/
 
-/** A link-local address, which a machine assigns itself when no network has given it one. */
+/** A link-local address, which a computer assigns itself when no network has given it one. */
 const linkLocalPattern = /^169\.254\./
 const wildcardAddresses = ['0.0.0.0', '::']
 
@@ -28,7 +28,7 @@ function listLanAddresses(): string[] {
     .map(({ address }) => address)
 }
 
-/** Whether `host` is this machine: `localhost`, or one of its own IP addresses. */
+/** Whether `host` is this computer: `localhost`, or one of its own IP addresses. */
 export function isLocalMachineAddress(host: string): boolean {
   const address = host.replace(/^\[(.*)\]$/, '$1')
   if (address === 'localhost' || (isIPv4(address) && address.startsWith('127.'))) return true

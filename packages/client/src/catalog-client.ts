@@ -10,9 +10,25 @@ import { CallChannel } from './call-channel.ts'
 import { type RequestOptions, toSearchParams } from './request-options.ts'
 import { Requester } from './requester.ts'
 
+/** Matches the start of `{"index":…,"data":[…]}`, up to the product list. */
+const listPrefixPattern = /^\{"index":(\d+),"data":/
+
+/** Selects a page of products. The field names are fixed by the catalog's query string. */
+interface ProductPageQuery {
+  /** The log index that the catalog must have applied. */
+  index: number
+  /** The name of the product after which the page starts. */
+  after?: string | undefined
+  limit: number
+  /** Whether to include the fields that only staff may see. */
+  inside?: boolean
+  /** Whether to list the inactive products instead of the active ones. */
+  offSale?: boolean
+}
+
 /**
  * The client for one catalog process. Methods throw a BazaarError if the catalog rejects the request, and a
- * ConnectionError if it doesn't respond in time. The `inside` arguments select the staff's view of the products.
+ * ConnectionError if it doesn't respond in time. The `forStaff` arguments add the fields that only staff may see.
  */
 export class CatalogClient {
   readonly #requester: Requester
@@ -28,22 +44,22 @@ export class CatalogClient {
    *
    * @throws BazaarError `NO_QUORUM` if the catalog takes too long to apply the log up to `index`
    */
-  async listProductsJSON(index: number, options?: RequestOptions, inside = false): Promise<ReadResult<string>> {
-    const text = await this.#requester.text(`/products?index=${index}${inside ? '&inside=true' : ''}`, options)
+  async listProductsJSON(index: number, options?: RequestOptions, forStaff = false): Promise<ReadResult<string>> {
+    const staffParameter = forStaff ? '&inside=true' : ''
+    const body = await this.#requester.text(`/products?index=${index}${staffParameter}`, options)
 
-    // The list can be large, so cut it out of `{"index":…,"data":[…]}` instead of parsing and serializing it again.
-    const [prefix = '', appliedIndex = ''] = /^\{"index":(\d+),"data":/.exec(text) ?? []
-    return { index: Number(appliedIndex), data: text.slice(prefix.length, -1) }
+    // The list can be large, so cut it out of the body instead of parsing and serializing it again.
+    const [prefix = '', appliedIndex = ''] = listPrefixPattern.exec(body) ?? []
+    const closingBraceIndex = body.length - 1
+    return { index: Number(appliedIndex), data: body.slice(prefix.length, closingBraceIndex) }
   }
 
-  /** Lists up to `limit` products, starting after the product named `after`. With `offSale`, lists inactive ones. */
   listProductsPage(
-    page: { index: number; after?: string | undefined; limit: number; inside?: boolean; offSale?: boolean },
+    page: ProductPageQuery,
     options?: RequestOptions,
   ): Promise<ReadResult<Product[]> & { next: string | null }> {
-    const { inside = false, offSale = false } = page
     // False flags are left out of the query string.
-    const query = { ...page, inside: inside || undefined, offSale: offSale || undefined }
+    const query = { ...page, inside: page.inside || undefined, offSale: page.offSale || undefined }
     return this.#requester.get(`/products?${toSearchParams(query)}`, options)
   }
 
@@ -51,9 +67,10 @@ export class CatalogClient {
     name: string,
     index: number,
     options?: Pick<RequestOptions, 'timeoutMs'>,
-    inside = false,
+    forStaff = false,
   ): Promise<ReadResult<Product | null>> {
-    return this.#lookups.call(inside ? { name, index, inside } : { name, index }, options?.timeoutMs)
+    const lookup: ProductLookup = forStaff ? { name, index, inside: true } : { name, index }
+    return this.#lookups.call(lookup, options?.timeoutMs)
   }
 
   /** `GET /changed`: the current state of the products that have changed after this log index. */

@@ -168,7 +168,7 @@ export class Requester {
   }
 }
 
-/** Skips certificate verification for a server on this machine, because the traffic never leaves it. */
+/** Skips certificate verification for a server on this computer, because the traffic never leaves it. */
 function getTlsOptions(url: string): Pool.Options {
   const isLocalHttps = url.startsWith('https:') && isLocalMachineAddress(new URL(url).hostname)
   return isLocalHttps ? { connect: { rejectUnauthorized: false } } : {}

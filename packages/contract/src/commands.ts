@@ -116,23 +116,32 @@ export interface SimpleOrder extends Order {
   title?: string
 }
 
-/** A read-only query about orders, products, or sales. Only the leader serves queries, except for `titlesOf`. */
+/**
+ * A read-only query about orders, products, or sales. Only the leader serves queries, except for `titlesOf`. The field
+ * names are fixed by the wire format, and each kind of query is identified by one of them (see `QueryResults`).
+ */
 export const OrderQuery = Type.Union([
+  // One order, by its number or by its idempotency key.
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: IdempotencyKey }),
+  // An order's history.
   strictObject({ historyOf: OrderNumber }),
+  // The titles of these products.
   strictObject({ titlesOf: Type.Array(Type.String()) }),
+  // A page of a product's stock history.
   strictObject({
     changesOf: Name,
     count: Type.Integer({ minimum: 1, maximum: maxChangesPerPage }),
     before: Type.Optional(PageCursor),
   }),
+  // A page of the sales report.
   strictObject({
     soldFrom: Type.String(),
     soldTo: Type.String(),
     after: Type.Optional(PageCursor),
     payments: Type.Optional(Type.Literal(true)),
   }),
+  // A page of the order list.
   strictObject({
     after: Type.Optional(Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),
     before: Type.Optional(OrderNumber),
@@ -158,7 +167,7 @@ export interface OrderPage {
   next: number | null
 }
 
-/** One log entry about an order: the requested change, and the state after it. */
+/** One log entry about an order: the requested change, and the state after it. The API fixes the field names. */
 export interface OrderHistoryEntry {
   index: number
   /** The time of the entry, in ms since 1970; 0 if the log has no time for it. */

@@ -6,17 +6,28 @@ const timestampPattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\
 const dateFormats = new Map<string, Intl.DateTimeFormat>()
 let systemTimeZone: string | undefined
 
-/** A shop's time zone: an IANA name, or the new zone with the time of the switch (in ms) and the previous zone. */
-export type ShopTimeZone = string | { readonly name: string; readonly since: number; readonly before: ShopTimeZone }
+/** A time zone that the owner has chosen. The field names are fixed by the format of status responses. */
+interface ChosenTimeZone {
+  readonly name: string
+  /** When the shop switched to this zone, in ms since 1970. */
+  readonly since: number
+  /** The previous zone. */
+  readonly before: ShopTimeZone
+}
 
-export const getTimeZoneName = (zone: ShopTimeZone): string => (typeof zone === 'string' ? zone : zone.name)
+/** A shop's time zone: the IANA name of the zone it started with, or a zone that the owner chose later. */
+export type ShopTimeZone = string | ChosenTimeZone
+
+export const isChosenTimeZone = (zone: ShopTimeZone): zone is ChosenTimeZone => typeof zone !== 'string'
+
+export const getTimeZoneName = (zone: ShopTimeZone): string => (isChosenTimeZone(zone) ? zone.name : zone)
 
 /**
  * The zone in which to display a time. If switching zones would turn the date back to yesterday, the old zone stays in
  * use until midnight in the new zone.
  */
 function getDisplayZone(ms: number, zone: ShopTimeZone): string {
-  if (typeof zone === 'string') return zone
+  if (!isChosenTimeZone(zone)) return zone
 
   const hasSwitched = ms >= zone.since && toLocalDate(ms, zone.name) === toLocalDate(ms, zone)
   return hasSwitched ? zone.name : getDisplayZone(ms, zone.before)
@@ -59,7 +70,7 @@ export function normalizeTimeZone(input: string): string | undefined {
 
 /** Returns a date such as `2026-12-24`. Switching zones never turns the date back. */
 export function toLocalDate(ms: number, zone: ShopTimeZone): string {
-  if (typeof zone === 'string') return formatDate(ms, zone)
+  if (!isChosenTimeZone(zone)) return formatDate(ms, zone)
   if (ms < zone.since) return toLocalDate(ms, zone.before)
 
   const date = formatDate(ms, zone.name)

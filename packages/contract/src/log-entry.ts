@@ -26,7 +26,7 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  * Version 5 lets the time zone change, and adds the type `clock`, which corrects timestamps from a clock that ran
  * ahead.
  *
- * An entry of the type `format` marks where a new version begins.
+ * An entry of the type `format` marks where a new version begins. All type and field names are fixed by the log format.
  */
 export type LogEntry = { index: number; term: number } & LogEvent
 
@@ -100,6 +100,7 @@ export interface OrderLogEvent {
   data?: OrderData
   /** Written by early releases instead of `data`: the index of the earlier log entry that holds `data`. */
   dataAt?: number
+  /** Adjustments to the total, such as shipping or a discount. */
   extras?: readonly Extra[]
   refunded?: number
   /** Whether the order has shipped; omitted if the shop doesn't track shipping. */
@@ -108,7 +109,7 @@ export interface OrderLogEvent {
   toPack?: readonly number[]
   /** When the order was paid. Set only in entries after the payment; the payment's own entry has the time in `at`. */
   paid?: number
-  /** For each line item, how many units this entry returned without restocking them. */
+  /** The damaged units: for each line item, how many units this entry returned without restocking them. */
   broken?: readonly number[]
 }
 

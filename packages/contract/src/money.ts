@@ -66,7 +66,8 @@ const defaultDecimals = 2
 
 /** How many decimals prices have in a currency (an ISO 4217 code such as EUR); null if the currency is unknown. */
 export function getCurrencyDecimals(currency: string): number | null {
-  if (currency === '') return defaultDecimals
+  const hasCurrency = currency !== ''
+  if (!hasCurrency) return defaultDecimals
   if (!Intl.supportedValuesOf('currency').includes(currency)) return null
 
   const format = new Intl.NumberFormat('en', { style: 'currency', currency })

@@ -16,9 +16,10 @@ const changeKinds = [
 ] as const
 
 /**
- * What one log entry did to a product. `change` is how many units it added to the stock, and `quantity` is the stock
- * afterward. `by` names the token that was used. `at` is null if an old release stored no timestamp. Reserved units
- * have already left the stock, so their later sale has a `change` of 0.
+ * What one log entry did to a product. The field names are fixed by the public API. `what` is the kind of change.
+ * `change` is how many units it added to the stock, and `quantity` is the stock afterward. `by` names the token that
+ * was used. `at` is null if an old release stored no timestamp. Reserved units have already left the stock, so their
+ * later sale has a `change` of 0.
  */
 export const ProductChange = Type.Object({
   at: Type.Union([Type.String(), Type.Null()]),
@@ -79,6 +80,7 @@ export const ProductSales = Type.Object({
 
 export type ProductSales = Static<typeof ProductSales>
 
+/** The total of all adjustments with one title, such as shipping. The API calls adjustments `extras`. */
 export const ExtraSales = Type.Object({ title: Type.String(), total: Type.Number() })
 export type ExtraSales = Static<typeof ExtraSales>
 
@@ -97,18 +99,14 @@ export interface AdjustmentTotals {
 }
 
 /** Sums adjustments, such as shipping, by title. Lists the `limit` largest and adds up the rest in `otherExtras`. */
-export function sumAdjustments(
-  adjustments: readonly ExtraSales[],
-  limit: number,
-  otherExtrasSoFar = 0,
-): AdjustmentTotals {
+export function sumAdjustments(adjustments: readonly ExtraSales[], limit: number, unlistedTotal = 0): AdjustmentTotals {
   const byTitle = Map.groupBy(adjustments, ({ title }) => title)
-  const extras = Array.from(byTitle, ([title, group]) => ({
+  const totals = Array.from(byTitle, ([title, group]) => ({
     title,
     total: sumAmounts(group.map(({ total }) => total)),
   }))
-  extras.sort((a, b) => Math.abs(b.total) - Math.abs(a.total))
-  const remainingTotals = extras.splice(limit).map(({ total }) => total)
+  totals.sort((a, b) => Math.abs(b.total) - Math.abs(a.total))
+  const remainingTotals = totals.splice(limit).map(({ total }) => total)
 
-  return { extras, otherExtras: sumAmounts([otherExtrasSoFar, ...remainingTotals]) }
+  return { extras: totals, otherExtras: sumAmounts([unlistedTotal, ...remainingTotals]) }
 }

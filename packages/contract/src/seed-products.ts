@@ -14,7 +14,7 @@ export const SeedProduct = strictObject({
 
 export type SeedProduct = Static<typeof SeedProduct>
 
-/** What changed when a shop was started with a list of products (`up --products`). */
+/** What changed when a shop was started with `up --products`. The field names are fixed by the wire format. */
 export interface SeedChanges {
   added: string[]
   repriced: { name: string; from: number; to: number }[]

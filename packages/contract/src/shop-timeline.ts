@@ -1,4 +1,4 @@
-import { getTimeZoneName, type ShopTimeZone } from './days.ts'
+import { getTimeZoneName, isChosenTimeZone, type ShopTimeZone } from './days.ts'
 import type { LogEntry } from './log-entry.ts'
 
 /** A time difference above this means a wrong clock. Smaller differences are normal between servers. */
@@ -15,11 +15,11 @@ interface BackwardJump {
   readonly to: number
 }
 
-/** A clock correction: the log entry `index` says that the true time is `at`. */
+/** A clock correction: the log entry `index` says that the true time is `trueTime`. */
 interface Correction {
   readonly index: number
-  readonly at: number
-  /** The earlier clock jumps that went from a time after `at` back to `at` or before. Sorted by `from`. */
+  readonly trueTime: number
+  /** The earlier clock jumps that went from a time after `trueTime` back to it or before. Sorted by `from`. */
   readonly jumps: readonly BackwardJump[]
 }
 
@@ -35,17 +35,23 @@ export class ShopTimeline {
   /** Maps the idempotency key of each "set time zone" command to the zone it chose, so that a retry is recognized. */
   readonly zoneByKey = new Map<string, string>()
   /** The latest time of an order or of a time zone change in the log; 0 if there is none. */
-  latest = 0
+  latestTimestamp = 0
   #previousTime = 0
   readonly #backwardJumps: BackwardJump[] = []
   readonly #corrections: Correction[] = []
+
+  /** False until the log has an order with a timestamp, or a time zone change that took effect at a given time. */
+  get hasTimestamps(): boolean {
+    return this.latestTimestamp !== 0
+  }
 
   apply(entry: LogEntry): void {
     if (entry.type === 'format') this.#applyZone(entry)
     if (!('at' in entry) || entry.at === undefined) return
 
     this.#recordTimestamp(entry.at)
-    if ('number' in entry && entry.at > this.latest) this.latest = entry.at
+    const isAboutOrder = 'number' in entry
+    if (isAboutOrder && entry.at > this.latestTimestamp) this.latestTimestamp = entry.at
     if (entry.type === 'clock') this.#applyCorrection(entry.index, entry.at)
   }
 
@@ -61,9 +67,9 @@ export class ShopTimeline {
   #applyCorrection(index: number, trueTime: number): void {
     const jumps = this.#backwardJumps.splice(0).filter(({ from, to }) => from > trueTime && to <= trueTime)
     jumps.sort((a, b) => a.from - b.from)
-    this.#corrections.push({ index, at: trueTime, jumps })
+    this.#corrections.push({ index, trueTime, jumps })
 
-    this.latest = Math.min(this.latest, trueTime)
+    this.latestTimestamp = Math.min(this.latestTimestamp, trueTime)
     this.zone &&= clampZoneSwitches(trueTime, this.zone)
   }
 
@@ -74,10 +80,10 @@ export class ShopTimeline {
     if (since === undefined || chosenBy === undefined) return
 
     this.zoneByKey.set(chosenBy, name)
-    if (typeof this.zone === 'string' || name !== getTimeZoneName(this.zone)) {
+    if (!isChosenTimeZone(this.zone) || name !== getTimeZoneName(this.zone)) {
       this.zone = { name, since, before: this.zone }
     }
-    this.latest = Math.max(this.latest, since)
+    this.latestTimestamp = Math.max(this.latestTimestamp, since)
   }
 
   /** Whether the log has a clock correction after the entry with this index. */
@@ -89,10 +95,10 @@ export class ShopTimeline {
   correctTimestamp(index: number, timestamp: number): number {
     let ms = timestamp
     for (const correction of this.#corrections) {
-      if (index >= correction.index || ms <= correction.at) continue
+      if (index >= correction.index || ms <= correction.trueTime) continue
 
       const nextJump = correction.jumps.find(({ from }) => from >= ms)
-      ms = nextJump?.to ?? correction.at
+      ms = nextJump?.to ?? correction.trueTime
     }
 
     return ms
@@ -114,6 +120,6 @@ export class ShopTimeline {
 
 /** Moves any zone switch that is dated after `latest` back to that time. */
 function clampZoneSwitches(latest: number, zone: ShopTimeZone): ShopTimeZone {
-  if (typeof zone === 'string') return zone
+  if (!isChosenTimeZone(zone)) return zone
   return { ...zone, since: Math.min(zone.since, latest), before: clampZoneSwitches(latest, zone.before) }
 }

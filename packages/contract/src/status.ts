@@ -4,7 +4,7 @@ import type { PositionJump } from './position-map.ts'
 /** The name that a replica reports for a leader that runs on another server. */
 export const remoteLeaderName = 'elsewhere'
 
-/** An order replica's response to `GET /status`. All indexes are log indexes. */
+/** An order replica's response to `GET /status`. Indexes are log indexes. Field names are fixed by the wire format. */
 export interface OrderStatus {
   name: string
   role: 'leader' | 'follower' | 'candidate' | 'learner'
@@ -14,6 +14,7 @@ export interface OrderStatus {
   lastIndex: number
   commitIndex: number
   appliedIndex: number
+  /** How many orders the shop has. */
   orders: number
   /** Unit counts. `held`: currently reserved. `expired`: reserved but never paid. `returned`: sent back. */
   units: { held: number; expired: number; returned: number }
@@ -38,6 +39,7 @@ export interface OrderStatus {
   rssMiB: number
 }
 
+/** A replica's response to a vote request, as the admin shows it. The field names are fixed by the wire format. */
 export interface VoteRecord {
   /** When the replica responded to the candidate, in ms since 1970. */
   at: number
@@ -53,6 +55,7 @@ export interface VoteRecord {
 export interface CatalogStatus {
   name: string
   appliedIndex: number
+  /** How many products the catalog has. */
   products: number
   units: OrderStatus['units']
   /** True once the catalog has caught up with the log and the shop's initial products exist. */

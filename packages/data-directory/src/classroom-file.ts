@@ -4,9 +4,11 @@ import { LowSync } from 'lowdb'
 import { JSONFileSync } from 'lowdb/node'
 import { generateToken } from './token-file.ts'
 
+/** The field names are fixed by the format of `class.json`. */
 export interface ClassroomData {
   /** The key that signs the students' login tokens and order receipts. */
   secret: string
+  /** How many students have joined. */
   customers: number
 }
 

@@ -3,11 +3,14 @@ import { join } from 'node:path'
 import { BazaarError, maxTokens, ownerTokenName, type TokenPermission, tokenNamePattern } from '@bazaar/contract'
 import { readJsonFile, updateJsonFile } from './files.ts'
 
-/** A named token in `tokens.json`. Only its hash is stored, never the token itself. Times are in ms since 1970. */
+/** A named token. The field names are fixed by the format of `tokens.json`. Times are in ms since 1970. */
 export interface StoredToken {
   name: string
+  /** The token's permissions. */
   may: TokenPermission[]
+  /** The token's hash. The token itself is never stored. */
   digest: string
+  /** When the token was created or last rotated. */
   since: number
   /** A rotated token's previous secret, which works for a grace period: its hash and its expiry time. */
   old?: { digest: string; until: number }

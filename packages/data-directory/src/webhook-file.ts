@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { readJsonFile, updateJsonFile } from './files.ts'
 
-/** A URL to which the shop posts every order change. Times are in ms since 1970. */
+/** A URL to which the shop posts every order change. `hooks.json` fixes the field names. Times are in ms since 1970. */
 export interface StoredWebhook {
   url: string
   /** The secret that signs the webhook's requests: `whsec_` followed by random bytes in base64. */

@@ -24,7 +24,7 @@ export interface RoleTransitions {
 /** The behavior of one Raft role, such as leader or follower. The caller filters out messages from old terms. */
 export interface RoleHandler {
   readonly leader: MemberId | null
-  /** True while the member knows of a live leader. It then refuses to vote for others (Raft thesis, 4.2.3 and 6.2). */
+  /** True while the member knows of a live leader. It then rejects vote requests (Raft thesis, 4.2.3 and 6.2). */
   readonly hasActiveLeader: boolean
   /** Ticks until this role next has work to do, unless an event comes first. */
   readonly ticksUntilDue: number

@@ -16,43 +16,53 @@ const stallThresholdBytes = 16 * 1024
 
 /** Tracks the pending requests of each connection, to limit HTTP pipelining. */
 export class PendingRequestTracker {
-  /** The pending responses of each connection, in the order of the requests. */
+  /** The pending responses of each connection, oldest first. The first is in progress, and the rest are queued. */
   readonly #responsesBySocket = new WeakMap<Socket, ServerResponse[]>()
+  /** The queued responses of all connections together. */
   #queuedCount = 0
 
   /** Registers a request. Returns false if too many pipelined requests are queued already. */
   add({ socket }: IncomingMessage, response: ServerResponse): boolean {
     const responses = this.#responsesBySocket.get(socket) ?? this.#trackConnection(socket)
-    const isPipelined = responses.length > 0
-    if (isPipelined) {
-      if (responses.length > maxQueuedPerConnection || this.#queuedCount >= maxQueuedTotal) return false
+    const mustQueue = responses.length > 0
+    if (mustQueue) {
+      const isQueueFull = countQueued(responses) >= maxQueuedPerConnection || this.#queuedCount >= maxQueuedTotal
+      if (isQueueFull) return false
       this.#queuedCount++
     }
 
     responses.push(response)
-    response.on('finish', () => {
-      if (responses.length > 1) this.#queuedCount--
-      responses.shift()
-    })
+    response.on('finish', () => this.#finishOldest(responses))
 
     return true
   }
 
   /** The last pending response on a connection. Skips incomplete requests, because they never get a response. */
-  lastPendingResponse(socket: Socket): ServerResponse | undefined {
+  findLastPendingResponse(socket: Socket): ServerResponse | undefined {
     return this.#responsesBySocket.get(socket)?.findLast(({ req }) => req.complete)
+  }
+
+  /** Removes the response that was in progress. The next one, if any, leaves the queue to take its place. */
+  #finishOldest(responses: ServerResponse[]): void {
+    if (countQueued(responses) > 0) this.#queuedCount--
+    responses.shift()
   }
 
   #trackConnection(socket: Socket): ServerResponse[] {
     const responses: ServerResponse[] = []
     this.#responsesBySocket.set(socket, responses)
     socket.once('close', () => {
-      this.#queuedCount -= Math.max(0, responses.length - 1)
+      this.#queuedCount -= countQueued(responses)
       responses.length = 0
     })
 
     return responses
   }
+}
+
+/** How many of a connection's pending responses are waiting behind the one in progress. */
+function countQueued(responses: readonly ServerResponse[]): number {
+  return Math.max(0, responses.length - 1)
 }
 
 /** A response that closes its connection if the client stops reading it. */

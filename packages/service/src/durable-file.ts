@@ -17,7 +17,7 @@ export class CorruptFileError extends Error {
 export class DurableJSONFile<T> implements Adapter<T> {
   readonly #path: string
   readonly #storage: FileStorage
-  #pendingJSON = ''
+  #pendingJson = ''
   readonly #coalescedWrite = new CoalescedCall(() => this.#writePending())
   #failure: { error: unknown } | null = null
 
@@ -46,16 +46,16 @@ export class DurableJSONFile<T> implements Adapter<T> {
 
   /** Serializes the data immediately. Resolves when this data, or the data of a later call, is on disk. */
   write(data: T): Promise<void> {
-    this.#pendingJSON = `${JSON.stringify(data)}\n`
+    this.#pendingJson = `${JSON.stringify(data)}\n`
     return this.#coalescedWrite.run()
   }
 
   async #writePending(): Promise<void> {
     if (this.#failure !== null) throw this.#failure.error
 
-    const text = this.#pendingJSON
+    const text = this.#pendingJson
     // Clear the field so that the JSON text, which can be large, is freed after the write.
-    this.#pendingJSON = ''
+    this.#pendingJson = ''
 
     try {
       await writeFileAtomic(this.#path, text, undefined, this.#storage)

@@ -84,7 +84,7 @@ function describeFastifyError(error: FastifyError, request: FastifyRequest): str
 }
 
 /** Connections that have sent something that isn't HTTP. */
-const brokenSockets = new WeakSet<Socket>()
+const malformedConnections = new WeakSet<Socket>()
 
 /**
  * Sends an error for a malformed, oversized or timed-out request, and closes the connection. Earlier requests on the
@@ -100,10 +100,10 @@ export function handleClientError(
     return
   }
 
-  if (brokenSockets.has(socket)) return
-  brokenSockets.add(socket)
+  if (malformedConnections.has(socket)) return
+  malformedConnections.add(socket)
 
-  const lastResponse = pendingRequests.lastPendingResponse(socket)
+  const lastResponse = pendingRequests.findLastPendingResponse(socket)
   if (lastResponse === undefined) sendClientError(socket, error.code)
   else lastResponse.once('finish', () => sendClientError(socket, error.code))
 }

@@ -27,7 +27,7 @@ const requestIdPattern = /^[\x21-\x7e]{1,128}$/
 
 export type HostFilter = (host: string, socket: Socket) => boolean
 
-export interface HTTPServerOptions {
+export interface HttpServerOptions {
   handler: RequestListener
   timeouts: ServerOptions
   /** How long, in ms, a connection may stay open during a request if no data is sent or received on it. */
@@ -48,7 +48,7 @@ const closingSockets = new WeakSet<Socket>()
  * Creates Node's HTTP or HTTPS server. CONNECT requests and bad `Host` headers (RFC 9112, 3.2) get the shop's JSON
  * errors instead of Node's empty ones. An unknown `Expect` header is ignored, as RFC 9110, 10.1.1 allows.
  */
-export function createHTTPServer(options: HTTPServerOptions): Server {
+export function createHttpServer(options: HttpServerOptions): Server {
   const { handler, timeouts, scheduler, pendingRequests, shutdown, keyPair, isHostAllowed } = options
 
   const listener: RequestListener = (request, response) => {

@@ -8,7 +8,7 @@ import { PendingRequestTracker } from './client-limits.ts'
 import { handleClientError, handleRequestError, registerNotFoundHandler } from './error-handler.ts'
 import { FairScheduler } from './fair-scheduler.ts'
 import { GracefulShutdown } from './graceful-shutdown.ts'
-import { createHTTPServer, type HostFilter } from './http-server.ts'
+import { createHttpServer, type HostFilter } from './http-server.ts'
 import { createRequestValidator } from './validation.ts'
 
 /** How long a client may take to send a whole request, in ms. */
@@ -74,7 +74,7 @@ export function buildService(options: ServiceOptions): Service {
     onProtoPoisoning: 'ignore',
     onConstructorPoisoning: 'ignore',
     serverFactory: handler =>
-      createHTTPServer({
+      createHttpServer({
         handler,
         timeouts,
         idleTimeoutMs: connectionTimeoutMs,

@@ -14,8 +14,11 @@ import { type AccessRequirement, getRouteMetadata } from '../http/route-options.
 
 type Permission = TokenPermission | 'owner'
 
-/** A participant in a classroom demo: a customer's number, or `wall` for the page that the teacher projects. */
-export type ClassroomParticipant = number | 'wall'
+/** The participant that stands for the projector view, which the teacher shows to the class. */
+export const projectorParticipant = 'wall'
+
+/** A participant in a classroom demo: a student's customer number, or the projector view. */
+export type ClassroomParticipant = number | typeof projectorParticipant
 
 /** The sender of a request, identified by its token. */
 export interface Caller {
@@ -28,14 +31,19 @@ export interface Caller {
   readonly participant?: ClassroomParticipant
 }
 
-/** The session of a browser that signed in with a link. It has its own secret, but inherits a token's permissions. */
+/**
+ * The session of a browser that signed in with a link. It has its own secret, but inherits a token's permissions.
+ * The field names are fixed by the format of the sessions file.
+ */
 export interface StoredSession {
   readonly id: string
+  /** The hash of the session's secret. */
   readonly digest: string
   /** The hash of the token whose permissions the session inherits. The session ends when that token stops working. */
   readonly of: string
   /** That token's name, or null for the owner's token. */
   readonly name: string | null
+  /** When the session was created, in Unix milliseconds. */
   readonly since: number
   readonly device?: string
   /** True for the projector view in a classroom demo. It can kill replicas, but has no other permissions. */
@@ -95,10 +103,11 @@ export class AccessControl {
     sessions: readonly StoredSession[] = [],
   ): void {
     const callers = new Map<string, Caller>()
-    for (const { name, may, digest, old } of tokens) {
-      const caller = { tokenName: name, permissions: [...new Set<Permission>([...may, 'read'])] }
-      if (old !== undefined) callers.set(old.digest, { ...caller, expiresAt: old.until })
-      callers.set(digest, caller)
+    for (const { name, may: permissions, digest: tokenHash, old: previousSecret } of tokens) {
+      const caller = { tokenName: name, permissions: [...new Set<Permission>([...permissions, 'read'])] }
+      if (previousSecret !== undefined)
+        callers.set(previousSecret.digest, { ...caller, expiresAt: previousSecret.until })
+      callers.set(tokenHash, caller)
     }
 
     this.ownerTokenHash = ownerToken === undefined ? '' : hashToken(ownerToken)
@@ -120,8 +129,8 @@ export class AccessControl {
     return this.#reloader.run()
   }
 
-  isValidTokenHash(digest: string): boolean {
-    return this.#findCaller(digest) !== undefined
+  isValidTokenHash(tokenHash: string): boolean {
+    return this.#findCaller(tokenHash) !== undefined
   }
 
   getCaller(request: Pick<FastifyRequest, 'headers'>): Caller {
@@ -219,8 +228,8 @@ export class AccessControl {
     return participant === null ? this.#findCaller(hashToken(token)) : { permissions: [], participant }
   }
 
-  #findCaller(digest: string): Caller | undefined {
-    const caller = this.#callers.get(digest)
+  #findCaller(tokenHash: string): Caller | undefined {
+    const caller = this.#callers.get(tokenHash)
     const isExpired = caller?.expiresAt !== undefined && caller.expiresAt < Date.now()
     return isExpired ? undefined : caller
   }
@@ -249,7 +258,7 @@ function getBearerToken({ headers: { authorization } }: Pick<FastifyRequest, 'he
 }
 
 function toSessionCaller({ id, isWall }: StoredSession, tokenCaller: Caller): Caller {
-  if (isWall) return { permissions: [], sessionId: id, participant: 'wall' }
+  if (isWall) return { permissions: [], sessionId: id, participant: projectorParticipant }
   return { ...tokenCaller, sessionId: id }
 }
 

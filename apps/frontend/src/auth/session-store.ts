@@ -23,7 +23,9 @@ const sessionIdLength = 8
 /** How long an ended session is kept, so that the 401 response can say when the user was signed out. */
 const endedSessionRetentionMs = 30 * 24 * 60 * 60 * 1000
 
+/** A sign-in link that hasn't been used yet. `digest` is the hash of its code. Stored like `StoredSession`. */
 interface Invitation extends Pick<StoredSession, 'digest' | 'of' | 'name' | 'isWall'> {
+  /** When the link expires, in Unix milliseconds. */
   readonly until: number
 }
 
@@ -59,10 +61,10 @@ export class SessionStore {
    */
   redeemInvitation(code: string, key: string, device?: string): Promise<string> {
     const secret = hash('sha256', `${code} ${key}`, 'base64url')
-    const digest = hashToken(secret)
+    const secretHash = hashToken(secret)
 
     return this.#update(({ sessions, invitations }) => {
-      if (sessions.some(session => session.digest === digest && session.endedAt === undefined)) return secret
+      if (sessions.some(session => session.digest === secretHash && session.endedAt === undefined)) return secret
 
       const index = invitations.findIndex(invitation => invitation.digest === hashToken(code))
       const invitation = invitations[index]
@@ -71,7 +73,7 @@ export class SessionStore {
 
       const { until: _, ...grant } = invitation
       const id = generateToken().slice(0, sessionIdLength)
-      sessions.push({ ...grant, id, digest, since: Date.now(), device })
+      sessions.push({ ...grant, id, digest: secretHash, since: Date.now(), device })
       if (sessions.length > maxSessions) evictSession(sessions)
 
       return secret
@@ -158,8 +160,9 @@ export class SessionStore {
 
 /** Makes room by removing the oldest ended session, or the oldest session if none has ended. */
 function evictSession(sessions: StoredSession[]): void {
-  const endedIndex = sessions.findIndex(({ endedAt }) => endedAt !== undefined)
-  sessions.splice(endedIndex === -1 ? 0 : endedIndex, 1)
+  const oldestEnded = sessions.find(({ endedAt }) => endedAt !== undefined)
+  if (oldestEnded === undefined) sessions.shift()
+  else sessions.splice(sessions.indexOf(oldestEnded), 1)
 }
 
 /** Returns a string that changes whenever the file is replaced. It's empty if the file doesn't exist. */

@@ -121,7 +121,8 @@ export class ClusterMonitor {
       return `the order replicas have no leader${detail}`
     }
 
-    if (replicas.some(replica => replica.name === leader && 'isOpening' in replica)) return 'the shop is about to open'
+    const isLeaderOpening = replicas.some(replica => replica.name === leader && 'isOpening' in replica)
+    if (isLeaderOpening) return 'the shop is about to open'
     if (withFullDisk.includes(leader)) return `the disk of the leader, ${leader}, is full`
     if (!this.#deps.cache.isOpen) return "this frontend hasn't heard from a majority of order replicas yet"
 

@@ -27,6 +27,10 @@ const maxBroadcastBytes = 1.6 * 1024 * 1024
 /** The typical size of a product event, for estimating whether all pending changes fit in one broadcast. */
 const typicalEventLength = 128
 
+/** Values for `#subscribers`: a subscriber gets no live changes while it catches up, and a new one gets them all. */
+const noLiveChanges = Number.POSITIVE_INFINITY
+const allLiveChanges = 0
+
 /** A product with changes that haven't been broadcast yet. */
 interface PendingChange {
   /** The log index of the first unsent change. */
@@ -75,11 +79,10 @@ export class EventBroadcaster implements ChangeFeedListener {
   async subscribe(sink: EventSink, after: number | null = null): Promise<void> {
     if (this.#isClosed) return sink.destroy()
 
-    // A subscriber only gets live changes above this log index, so Infinity means none until it has caught up.
-    this.#subscribers.set(sink, Number.POSITIVE_INFINITY)
+    this.#subscribers.set(sink, noLiveChanges)
     sink.write('retry: 1000\n\n')
     if (after === null) {
-      this.#subscribers.set(sink, 0)
+      this.#subscribers.set(sink, allLiveChanges)
       sink.write(`id: ${this.#deps.positions.toPosition(this.#latestIndex)}\n\n`)
       return
     }

@@ -20,7 +20,8 @@ export function toOrderDetails(
   includePrivateFields: boolean,
   currency: string,
 ): OrderDetails {
-  if (!('state' in order)) return toOrderDetails(expandSimpleOrder(order), false, currency)
+  const isSimpleOrder = !('state' in order)
+  if (isSimpleOrder) return toOrderDetails(expandSimpleOrder(order), false, currency)
 
   const { number, state, until, created, updated, paid, key, lines, plain, reference, customer, data } = order
   const { extras, refunded = 0, packed } = order

@@ -44,7 +44,8 @@ export class OrderQueries {
   async #executeWithRetries<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>> {
     const { replicas, leader, clock } = this.#deps
     const { orderDeadlineMs, attemptTimeoutMs } = this.#limits
-    const timeoutMs = 'limit' in query ? pageTimeoutMs : attemptTimeoutMs
+    const isListQuery = 'limit' in query
+    const timeoutMs = isListQuery ? pageTimeoutMs : attemptTimeoutMs
     const deadline = clock.now() + orderDeadlineMs
 
     const result = await retryUntilDeadline({ clock, deadline, immediateAttempts: 2 }, async () => {

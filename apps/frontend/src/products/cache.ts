@@ -174,17 +174,22 @@ export class ProductCache {
   }
 
   /** Returns up to `limit` products that follow the one named `after`. Throws INVALID if no product has that name. */
-  async fetchPage(after: string | undefined, limit: number, forStaff = false, offSale = false): Promise<ProductPage> {
+  async fetchPage(
+    after: string | undefined,
+    limit: number,
+    forStaff = false,
+    inactiveOnly = false,
+  ): Promise<ProductPage> {
     const deadline = this.#catalogs.createDeadline()
     if (!this.isOpen) await this.#waitUntilOpen(deadline)
 
-    const page = { index: this.#seen.highestIndex, after, limit, inside: forStaff, offSale }
+    const page = { index: this.#seen.highestIndex, after, limit, inside: forStaff, offSale: inactiveOnly }
     const { index, data, next } = await this.#withFetchLimit(() =>
       this.#catalogs.read((catalog, options) => catalog.listProductsPage(page, options), deadline),
     )
 
     // Inactive products must not be cached. Passing null evicts them.
-    if (offSale) {
+    if (inactiveOnly) {
       for (const { name } of data) this.#raiseMinIndex(name, index, null)
     } else {
       for (const { onShelf: _, sku: __, ...product } of data) {

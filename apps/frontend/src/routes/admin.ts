@@ -31,7 +31,7 @@ export function registerAdminRoutes(app: Service, deps: AppDeps): void {
     }
 
     const address = getNetworkUrls(host, port, keyPair !== null)[0]
-    const hasStore = deps.services?.store.exists === true
+    const hasStore = deps.onlineStore?.store.exists === true
     const shop = {
       now: Date.now(),
       currency,

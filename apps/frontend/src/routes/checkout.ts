@@ -61,7 +61,7 @@ const CustomersOrder = Type.Object({
 
 type Numbered = { Params: { number: string } }
 
-export function checkoutRoutes(app: Service, { http }: Pick<AppDeps, 'http'>, services: StoreServices): void {
+export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'http'>, services: StoreServices): void {
   const { store, checkout, payments } = services
   app.post(
     '/checkout',

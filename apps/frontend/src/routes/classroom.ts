@@ -6,6 +6,7 @@ import type { FastifyRequest } from 'fastify'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import type { ClassroomParticipant } from '../auth/access-control.ts'
+import { projectorParticipant } from '../auth/access-control.ts'
 import { SessionStore } from '../auth/session-store.ts'
 import { ClassroomDemo } from '../classroom/demo.ts'
 import { ClassroomSigner, findMissingOrders } from '../classroom/receipts.ts'
@@ -71,8 +72,9 @@ export function registerClassroomRoutes(
   }
 
   const requireTeacher = (request: FastifyRequest) => {
-    if (requireParticipant(request) !== 'wall')
+    if (requireParticipant(request) !== projectorParticipant) {
       throw new BazaarError('FORBIDDEN', "only the teacher's projector view can do this")
+    }
   }
 
   const measureLatency = async <Result>(action: Promise<Result>): Promise<Result> => {

@@ -13,8 +13,9 @@ export function registerDocsRoutes(app: Service): void {
   const documentedRoutes: DocumentedRoute[] = []
   app.addHook('onRoute', route => {
     const operation = getRouteMetadata(route)
+    const isDocumented = 'id' in operation
     // Leave out HEAD routes, which are only Fastify's automatic copies of the GET routes.
-    if ('id' in operation && route.method !== 'HEAD') documentedRoutes.push({ ...route, operation })
+    if (isDocumented && route.method !== 'HEAD') documentedRoutes.push({ ...route, operation })
   })
 
   // These are loaded on first use, because most shops never get a request for them.

@@ -24,7 +24,7 @@ const notServed = new Set('AS CC CU CX FM HM IR KP MH MP NF PW SD SY UM VI'.spli
 
 type Named = { Params: { name: string } }
 
-export function storeRoutes(
+export function registerStoreRoutes(
   app: Service,
   { cache, access, priceDecimals, nodeNumber }: AppDeps,
   services: StoreServices,

@@ -79,7 +79,7 @@ export class Batch {
   }
 
   get zone(): ShopTimeZone {
-    return this.ledger.times.zone ?? this.#formatPolicy.zone
+    return this.ledger.timeline.zone ?? this.#formatPolicy.zone
   }
 
   get nextOrderNumber(): number {
@@ -161,7 +161,7 @@ export class Batch {
   }
 
   /**
-   * Writes a harmless entry that older releases cannot parse, so that they refuse to open this log. Without it, they
+   * Writes a harmless entry that older releases cannot parse, so that they reject this log. Without it, they
    * would ignore the log's format version and drop the data that they don't understand.
    */
   fence(): Decision {

@@ -22,7 +22,8 @@ const datedZoneFormat = 5
 
 /** Accepts or rejects a `clock` command, which either corrects future timestamps or sets the time zone. */
 export function processClockCommand(batch: Batch, command: Command & { type: 'clock' }): Decision {
-  if ('today' in command) return correctFutureTimestamps(batch, command.key, command.today)
+  const isDateConfirmation = 'today' in command
+  if (isDateConfirmation) return correctFutureTimestamps(batch, command.key, command.today)
   return setTimeZone(batch, command.key, command.timeZone)
 }
 
@@ -34,7 +35,7 @@ function correctFutureTimestamps(batch: Batch, key: string, statedDate: string):
     throw new BazaarError('INVALID', `${problem}: if that is wrong, correct the server's clock first`)
   }
 
-  const hasFutureTimestamps = batch.ledger.times.latest > batch.now
+  const hasFutureTimestamps = batch.ledger.timeline.latestTimestamp > batch.now
   return hasFutureTimestamps ? batch.accept({ type: 'clock', at: batch.now, key }, {}) : batch.confirm()
 }
 
@@ -44,19 +45,33 @@ function setTimeZone(batch: Batch, key: string, requestedZone: string): Decision
     throw new BazaarError('INVALID', `timeZone must be ${timeZoneHint}, got ${JSON.stringify(requestedZone)}`)
   }
 
-  const { latest, zoneByKey } = batch.ledger.times
-  if (zoneByKey.get(key) === zone) return batch.confirm()
+  const { zoneByKey } = batch.ledger.timeline
+  const isRetry = zoneByKey.get(key) === zone
+  if (isRetry) return batch.confirm()
   if (zoneByKey.has(key)) throw keyReusedError(key)
-  if (zoneByKey.size >= maxTimeZoneChanges) {
+
+  const changeCount = zoneByKey.size
+  if (changeCount >= maxTimeZoneChanges) {
     throw new BazaarError('INVALID', `timeZone can be set at most ${maxTimeZoneChanges} times`)
   }
 
-  // `since` is when the time zone takes effect. A new shop or an unchanged zone needs no such date, which keeps the
-  // log readable for older releases.
-  const isNewShop = latest === 0 && batch.nextOrderNumber === batch.ledger.lastOrderNumber + 1
-  const isUnchanged = zone === getTimeZoneName(batch.zone)
-  const since = isNewShop || isUnchanged ? sinceAlways : Math.max(batch.now, latest + 1)
-  const version = Math.max(batch.format, since === sinceAlways ? chosenZoneFormat : datedZoneFormat)
+  const since = getZoneSwitchTime(batch, zone)
+  const requiredFormat = since === sinceAlways ? chosenZoneFormat : datedZoneFormat
+  const formatEvent = createFormatEvent(Math.max(batch.format, requiredFormat), { zone })
+  return batch.accept({ ...formatEvent, since, chosenBy: key }, {})
+}
 
-  return batch.accept({ ...createFormatEvent(version, { zone }), since, chosenBy: key }, {})
+/**
+ * When a newly chosen time zone takes effect. A new shop or an unchanged zone needs no such time, which keeps the log
+ * readable for older releases.
+ */
+function getZoneSwitchTime(batch: Batch, zone: string): number {
+  const { timeline, lastOrderNumber } = batch.ledger
+  const hasUncommittedOrders = batch.nextOrderNumber !== lastOrderNumber + 1
+  const isNewShop = !timeline.hasTimestamps && !hasUncommittedOrders
+  const isUnchanged = zone === getTimeZoneName(batch.zone)
+  if (isNewShop || isUnchanged) return sinceAlways
+
+  // The switch must come after every existing order, or it could change that order's date.
+  return Math.max(batch.now, timeline.latestTimestamp + 1)
 }

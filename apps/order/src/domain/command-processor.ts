@@ -61,7 +61,8 @@ export class CommandProcessor {
 
   process(command: Command | InternalCommand): Decision {
     try {
-      if ('key' in command) return this.#processClientCommand(command)
+      const isFromClient = 'key' in command
+      if (isFromClient) return this.#processClientCommand(command)
       if (command.type === 'fence') return this.#batch.fence()
       if (command.type === 'format') return this.#batch.upgradeFormat(command.version)
       return this.#expireReservation(command.number)
@@ -284,7 +285,7 @@ export class CommandProcessor {
     const visibleProducts = products.filter(({ isInactive, stockDelta }) => !isInactive && stockDelta !== 0)
     const result = { products: visibleProducts.map(product => toPublicProduct(product.name, product)) }
 
-    // Only new lines and adjustments are held to the lower size limit, so that a large order can still be paid or
+    // The lower size limit applies only to new lines and adjustments, so that a large order can still be paid or
     // canceled.
     const { lines, extras } = event.change ?? {}
     const mayGrow = previous === null || extras !== undefined || lines?.[0]?.quantity !== undefined

@@ -59,7 +59,7 @@ export class Ledger extends OrderStore {
   /** Applies the next committed entry, which is the cursor's current line. */
   apply(line: LineCursor): void {
     this.#applyEntry(decodeLogLine(line.text))
-    this.bloomIndex.recordTimestamp(this.appliedIndex, this.times.latest)
+    this.bloomIndex.recordTimestamp(this.appliedIndex, this.timeline.latestTimestamp)
   }
 
   #applyEntry(entry: LogEntry): void {
@@ -68,11 +68,12 @@ export class Ledger extends OrderStore {
     }
 
     this.appliedIndex = entry.index
-    this.times.apply(entry)
+    this.timeline.apply(entry)
 
     const key = getEventKey(entry)
     const timestamp = 'at' in entry ? (entry.at ?? 0) : 0
-    if (key !== '') this.#keyIndex.add(entry.index, timestamp, key)
+    const hasKey = key !== ''
+    if (hasKey) this.#keyIndex.add(entry.index, timestamp, key)
 
     switch (entry.type) {
       case 'noop':

@@ -101,13 +101,13 @@ function moveToState(
   until = 0,
   lines: readonly OrderLine[] = order.lines,
 ): OrderTransition {
-  const held = countReservedUnits(state, lines) - countReservedUnits(order.state, order.lines)
+  const reservedDelta = countReservedUnits(state, lines) - countReservedUnits(order.state, order.lines)
   const linesWithStock = lines.map((line, index) => {
     const stock = countAllocatedUnits(order.state, order.lines[index]) - countAllocatedUnits(state, line)
     return { ...line, stock }
   })
 
-  return { state, until, held, expired: 0, returned: 0, lines: linesWithStock }
+  return { state, until, held: reservedDelta, expired: 0, returned: 0, lines: linesWithStock }
 }
 
 function countReservedUnits(state: OrderState, lines: readonly OrderLine[]): number {
@@ -173,9 +173,9 @@ interface CartEdit {
  */
 function editCart(order: LoggedOrder, edit: CartEdit, products: ProductResolver): OrderLine[] | null {
   const { existingLines, newLines, isResized } = applyQuantities(order.lines, edit.requestedLines)
-  const previousExtras = order.extras ?? []
-  const extras = edit.extras ?? previousExtras
-  if (!isResized && isDeepStrictEqual(extras, previousExtras)) return null
+  const previousAdjustments = order.extras ?? []
+  const adjustments = edit.extras ?? previousAdjustments
+  if (!isResized && isDeepStrictEqual(adjustments, previousAdjustments)) return null
 
   const isLatePayment = order.state === 'expired' && edit.state === 'placed'
   if (order.state !== 'held' && !isLatePayment) {
@@ -183,7 +183,7 @@ function editCart(order: LoggedOrder, edit: CartEdit, products: ProductResolver)
   }
 
   // Adjustments such as shipping or a discount were calculated for the old lines, so the client must restate them.
-  if (isResized && edit.extras === undefined && previousExtras.length > 0) {
+  if (isResized && edit.extras === undefined && previousAdjustments.length > 0) {
     throw new BazaarError(
       'INVALID',
       `extras must come with lines: order ${order.number} has extras for its previous lines`,
@@ -195,7 +195,7 @@ function editCart(order: LoggedOrder, edit: CartEdit, products: ProductResolver)
     return { name, quantity, price, returned: 0 }
   })
   const lines = [...existingLines, ...pricedLines]
-  validateCart(order.number, lines, extras)
+  validateCart(order.number, lines, adjustments)
   return lines
 }
 
@@ -221,16 +221,16 @@ function assertExpectedPrices(lines: readonly OrderLine[], requestedLines: reado
   if (repricedLines.length > 0) throw priceChangedError(repricedLines)
 }
 
-function validateCart(number: number, lines: readonly OrderLine[], extras: readonly Extra[]): void {
+function validateCart(number: number, lines: readonly OrderLine[], adjustments: readonly Extra[]): void {
   const count = lines.filter(({ quantity }) => quantity > 0).length
   if (count === 0)
     throw new BazaarError('INVALID', `lines must leave at least one item in order ${number}; otherwise, cancel it`)
   if (count > linesMax) throw new BazaarError('INVALID', `lines must be at most ${linesMax} in total, got ${count}`)
-  validateOrderTotal(lines, extras)
+  validateOrderTotal(lines, adjustments)
 }
 
-export function validateOrderTotal(lines: readonly OrderLine[], extras: readonly Extra[]): void {
-  const total = calculateOrderTotal({ lines, extras })
+export function validateOrderTotal(lines: readonly OrderLine[], adjustments: readonly Extra[]): void {
+  const total = calculateOrderTotal({ lines, extras: adjustments })
   if (total < 0) throw new BazaarError('INVALID', `extras must not bring the total below 0, got ${total}`)
 }
 

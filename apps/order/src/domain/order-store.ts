@@ -48,7 +48,7 @@ export class OrderStore {
   readonly #gaps: Gap[] = []
   readonly searchIndex: OrderSearchIndex
   readonly reservations = new ReservationQueue(number => this.getOrderState(number) === 'held')
-  readonly times = new ShopTimeline()
+  readonly timeline = new ShopTimeline()
   readonly ordersByState: Record<OrderState, number> = { held: 0, placed: 0, expired: 0, cancelled: 0 }
   /** Unit totals: reserved now, released by expired reservations, and returned by customers. */
   readonly units = { held: 0, expired: 0, returned: 0 }
@@ -112,7 +112,7 @@ export class OrderStore {
       const createdAt = 1000 * this.#createdAtSeconds.at(row)
       if (createdAt <= correction.at) continue
 
-      const correctedAt = this.times.correctTimestamp(correction.index - 1, createdAt)
+      const correctedAt = this.timeline.correctTimestamp(correction.index - 1, createdAt)
       this.#createdAtSeconds.set(row, correctedAt / 1000)
     }
 
@@ -152,7 +152,7 @@ export class OrderStore {
 
   /** Reads a committed log entry, with later clock corrections applied to its times. */
   readEntry(index: number): LogEntry {
-    return this.times.correctEntry(decodeLogLine(this.#readLine(index).toString('latin1')))
+    return this.timeline.correctEntry(decodeLogLine(this.#readLine(index).toString('latin1')))
   }
 
   #readLastEntry(number: number): LogEntry | null {
@@ -178,7 +178,7 @@ export class OrderStore {
     assert(order?.number === number, `the line at index ${entry.index} is not order ${number}`)
 
     this.#fillLegacyFields(order, entry)
-    if (order.state === 'held' && this.times.isBeforeCorrection(order.index)) this.#correctExpiry(order)
+    if (order.state === 'held' && this.timeline.isBeforeCorrection(order.index)) this.#correctExpiry(order)
 
     return order
   }

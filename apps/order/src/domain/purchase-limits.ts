@@ -24,7 +24,8 @@ export class PurchaseLimits {
   }
 
   appliesToOrder(name: string, orderNumber: number): boolean {
-    return orderNumber >= (this.#limits.get(name)?.firstOrder ?? Number.POSITIVE_INFINITY)
+    const limit = this.#limits.get(name)
+    return limit !== undefined && orderNumber >= limit.firstOrder
   }
 
   getCustomerUnits(name: string, customer: string): number {
@@ -50,11 +51,12 @@ export class PurchaseLimits {
   }
 
   /** Counts an order's units toward its customer's purchase limits. Returned items no longer count, even if damaged. */
-  recordOrder({ customer, number, lines, broken }: OrderLogEvent): void {
+  recordOrder({ customer, number, lines, broken: damagedUnits }: OrderLogEvent): void {
     if (customer === undefined) return
     for (const [index, { name, stock }] of lines.entries()) {
       const limit = this.#limits.get(name)
-      if (limit !== undefined) addCustomerUnits(limit, number, customer, getCustomerDelta(stock, broken?.[index]))
+      if (limit === undefined) continue
+      addCustomerUnits(limit, number, customer, getCustomerDelta(stock, damagedUnits?.[index]))
     }
   }
 }
@@ -108,7 +110,10 @@ export class BatchPurchaseLimits {
    */
   assertWithinLimits({ customer, lines }: OrderLogEvent): void {
     for (const { name, stock } of lines) {
-      const limit = stock < 0 ? this.getLimit(name) : null
+      const takesUnits = stock < 0
+      if (!takesUnits) continue
+
+      const limit = this.getLimit(name)
       if (limit === null) continue
       if (customer === undefined) throw customerRequiredError(name, limit)
 
@@ -124,12 +129,15 @@ export class BatchPurchaseLimits {
   }
 
   /** Updates how much of each purchase limit the customer has used, after an order or a return was accepted. */
-  recordOrder({ customer, number, lines, broken }: OrderLogEvent): void {
-    for (const [index, { name, stock }] of lines.entries()) {
-      if (this.getLimit(name) === null) continue
+  recordOrder({ customer, number: orderNumber, lines, broken: damagedUnits }: OrderLogEvent): void {
+    for (const [index, { name, stock: stockDelta }] of lines.entries()) {
+      const hasLimit = this.getLimit(name) !== null
+      if (!hasLimit) continue
 
-      const delta = getCustomerDelta(stock, broken?.[index])
-      if (delta < 0 && !this.#committed.appliesToOrder(name, number)) continue
+      const delta = getCustomerDelta(stockDelta, damagedUnits?.[index])
+      const releasesUnits = delta < 0
+      // An order that is older than the limit didn't count toward it, so giving up its units frees nothing.
+      if (releasesUnits && !this.#committed.appliesToOrder(name, orderNumber)) continue
 
       const key = toPendingKey(name, customer)
       this.#pendingUnits.set(key, (this.#pendingUnits.get(key) ?? 0) + delta)

@@ -63,7 +63,7 @@ export function readSales(
     // Copy the lines, because the log reuses this buffer when the report reads an earlier entry.
     const line = new LineCursor(Buffer.from(log.readLines(from, to)))
     while (line.next()) {
-      const entry = ledger.times.correctEntry(decodeLogLine(line.text))
+      const entry = ledger.timeline.correctEntry(decodeLogLine(line.text))
       if (!('number' in entry)) continue
 
       latestTimestamp = Math.max(latestTimestamp, entry.at ?? 0)

@@ -96,7 +96,7 @@ export class StockHistoryReader {
       from = to + 1
     }
 
-    return entries.reverse().map(entry => this.#ledger.times.correctEntry(entry))
+    return entries.reverse().map(entry => this.#ledger.timeline.correctEntry(entry))
   }
 
   /**

@@ -20,7 +20,7 @@ export interface LogStatus {
   readonly role: OrderStatus['role']
   readonly lastIndex: number
   readonly commitIndex: number
-  /** Describes the problem with the database that stores the log, if there is one. */
+  /** The database's current error, if any. The name is fixed by the wire format: see `OrderStatus`. */
   readonly trouble?: string
 }
 

@@ -7,7 +7,7 @@ import { openReplicaFiles } from './recovery.ts'
 import { UnixTransport } from './transport.ts'
 
 /**
- * Replicas refuse to vote until they notice that the leader is dead. That takes longer across cluster nodes, so a
+ * Replicas deny their vote until they notice that the leader is dead. That takes longer across cluster nodes, so a
  * candidate repeats its request up to this many times (0.8 s).
  */
 const multiNodeMaxFastRetries = 40

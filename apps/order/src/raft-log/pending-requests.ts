@@ -11,8 +11,8 @@ interface PendingProposal {
 
 interface PendingRead {
   readonly request: PendingRequest<void>
-  /** The entry that must be applied before the read can proceed. Infinity until leadership is confirmed. */
-  index: number
+  /** The entry that must be applied before the read can proceed. Null until leadership is confirmed. */
+  index: number | null
 }
 
 /** The pending calls to `propose` and `readBarrier`. Each resolves once the entries it's waiting for are applied. */
@@ -29,7 +29,7 @@ export class PendingRequests {
   /** Returns the new read's ID. */
   addRead(request: PendingRequest<void>): number {
     this.#lastReadId++
-    this.#reads.set(this.#lastReadId, { request, index: Number.POSITIVE_INFINITY })
+    this.#reads.set(this.#lastReadId, { request, index: null })
     return this.#lastReadId
   }
 
@@ -48,7 +48,7 @@ export class PendingRequests {
     }
 
     for (const [id, { request, index }] of this.#reads) {
-      if (index > appliedIndex) continue
+      if (index === null || index > appliedIndex) continue
       this.#reads.delete(id)
       request.resolve()
     }

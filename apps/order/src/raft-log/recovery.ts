@@ -44,37 +44,17 @@ export async function recoverReplica(options: RecoveryOptions): Promise<{ logFil
   const logExists = await disk.exists(logPath)
   const { file: stateFile, hasValidState } = await StateFile.open(options.stateAdapter, options.replicaCount)
 
-  if (logExists && !hasValidState) warn(`state.json is missing or damaged; ${nonVotingNotice}`)
-  if (!logExists && hasValidState) {
+  // A new replica has neither file. If it has only one, the other was lost.
+  const isStateLost = logExists && !hasValidState
+  const isLogLost = !logExists && hasValidState
+  if (isStateLost) warn(`state.json is missing or damaged; ${nonVotingNotice}`)
+  if (isLogLost) {
     warn(`log.jsonl is missing: starting with an empty log; ${nonVotingNotice}`)
     await stateFile.save(getStateAfterLogLoss(stateFile.state))
   }
 
-  // If the log file is gone, clear the ring too, so that lines from the lost log don't end up in the new one.
-  const ring = await WriteAheadRing.open(disk, options.ringPath, options.ringSizeBytes)
-  if (!logExists) await ring?.clear()
-
   const savedState = stateFile.state
-  const file = await disk.open(logPath)
-  let logFile = new LogFile(file, ring, options.tailCache)
-
-  try {
-    await replayLog(logFile, savedState, stateMachine)
-
-    const wasLostEarlier = logExists && logFile.lastIndex === 0 && !savedState.voting && savedState.term > 0
-    if (wasLostEarlier) warn(`the log was lost before this start: starting with an empty log; ${nonVotingNotice}`)
-  } catch (error) {
-    if (!(error instanceof LogCorruptionError)) throw error
-
-    const corruptPath = `${logPath}.corrupt-${options.getTimestamp()}`
-    warn(`${error.message}: set aside as ${corruptPath}; starting with an empty log; ${nonVotingNotice}`)
-    stateMachine.reset()
-    file.close()
-
-    await setAsideLog(logFile, stateFile, () => disk.rename(logPath, corruptPath))
-    await ring?.clear()
-    logFile = new LogFile(await disk.open(logPath), ring, options.tailCache)
-  }
+  const logFile = await recoverLog(options, stateFile, logExists)
 
   if (isOlderThanLog(savedState, logFile)) {
     warn(`state.json is older than log.jsonl; ${nonVotingNotice}`)
@@ -87,6 +67,42 @@ export async function recoverReplica(options: RecoveryOptions): Promise<{ logFil
   return { logFile, stateFile }
 }
 
+/** Opens and replays the log. A corrupt log is set aside and replaced by an empty one. */
+async function recoverLog(options: RecoveryOptions, stateFile: StateFile, logExists: boolean): Promise<LogFile> {
+  const { disk, logPath, stateMachine, tailCache, warn } = options
+  const { state } = stateFile
+
+  // If the log file is gone, clear the ring too, so that lines from the lost log don't end up in the new one.
+  const ring = await WriteAheadRing.open(disk, options.ringPath, options.ringSizeBytes)
+  if (!logExists) await ring?.clear()
+
+  const file = await disk.open(logPath)
+  const logFile = new LogFile(file, ring, tailCache)
+
+  try {
+    await replayLog(logFile, state, stateMachine)
+  } catch (error) {
+    if (!(error instanceof LogCorruptionError)) throw error
+
+    const corruptPath = `${logPath}.corrupt-${options.getTimestamp()}`
+    warn(`${error.message}: set aside as ${corruptPath}; starting with an empty log; ${nonVotingNotice}`)
+    stateMachine.reset()
+    file.close()
+
+    await setAsideLog(logFile, stateFile, () => disk.rename(logPath, corruptPath))
+    await ring?.clear()
+    return new LogFile(await disk.open(logPath), ring, tailCache)
+  }
+
+  const isEmpty = logFile.lastIndex === 0
+  const hasLostRightToVote = !state.voting && state.term > 0
+  if (logExists && isEmpty && hasLostRightToVote) {
+    warn(`the log was lost before this start: starting with an empty log; ${nonVotingNotice}`)
+  }
+
+  return logFile
+}
+
 /** Reads the log and applies the entries that are known to be committed. */
 function replayLog(logFile: LogFile, state: ReplicaState, stateMachine: Pick<StateMachine, 'apply'>): Promise<void> {
   let index = 0
@@ -95,7 +111,7 @@ function replayLog(logFile: LogFile, state: ReplicaState, stateMachine: Pick<Sta
     if (index <= state.commitIndex) {
       stateMachine.apply(line)
     } else if (line.text.includes('"type":"format"')) {
-      // Refuse to start if an uncommitted entry switches to a log format that this release can't read.
+      // Fail at startup if an uncommitted entry switches to a log format that this release can't read.
       assertSupportedLogFormat(decodeLogLine(line.text))
     }
   }

@@ -97,14 +97,14 @@ const { values } = parseArgs({
   options: { data: { type: 'string' }, orders: { type: 'string' }, replicas: { type: 'string', default: '3' } },
 })
 
-const { data, orders, replicas } = values
+const { data: dataDirectory, orders, replicas } = values
 
-if (data === undefined || !/^[1-9][0-9]*$/.test(orders ?? '') || !/^[1-9]$/.test(replicas)) {
+if (dataDirectory === undefined || !/^[1-9][0-9]*$/.test(orders ?? '') || !/^[1-9]$/.test(replicas)) {
   console.error('usage: preload --data DIR --orders N [--replicas 3]')
   process.exit(2)
 }
 
-await preload(data, Number(orders), Number(replicas)).catch(error => {
+await preload(dataDirectory, Number(orders), Number(replicas)).catch(error => {
   // If a system call failed, for example on a full disk, its message is enough. Otherwise, print the stack too.
   console.error(error.syscall === undefined ? error : `bazaar: ${error.message}`)
   process.exitCode = 1

@@ -263,7 +263,8 @@ function findLastOrderNumber(log: LogFile): number {
     const entry = decodeLogLine(log.read(index, index).toString('latin1'))
     if (entry.type === 'restored') return entry.lastOrder
     // Skip changes to existing orders, which have `before`: only an entry that creates an order has the highest number.
-    if ('number' in entry && !('before' in entry)) return entry.number
+    const createsOrder = 'number' in entry && !('before' in entry)
+    if (createsOrder) return entry.number
   }
 
   return 0
