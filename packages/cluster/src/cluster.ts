@@ -21,6 +21,7 @@ import { Supervisor } from './supervisor.ts'
 import { buildTopology, type ClusterSettings, defaultSettings, getServiceName, type ProcessSpec } from './topology.ts'
 import { waitUntilReady } from './wait-until-ready.ts'
 
+/** How long a health or readiness probe waits. It must outlast the frontend's collection of the cluster status. */
 export const probeTimeoutMs = 1000
 
 type Cleanup = () => unknown

@@ -1,5 +1,6 @@
 // These limits are separate from `api.ts` so that the browser can import them without the schemas.
 
+/** The largest quantity, price, and name that the API accepts. They keep every request and log line small. */
 export const quantityMax = 1_000_000
 export const priceMax = 1_000_000
 export const nameLengthMax = 255

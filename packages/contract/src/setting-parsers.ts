@@ -4,6 +4,7 @@ import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { getCurrencyDecimals } from './money.ts'
 
+/** TCP port numbers have 16 bits. */
 export const maxPort = 65_535
 
 const msPerUnit: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }

@@ -25,6 +25,7 @@ export const maxRestockIntervalMs = 24 * 60 * 60 * 1000
 /** The longest acceptable network round trip between cluster nodes. A slower node is treated as down. */
 export const maxRoundTripMs = 250
 
+/** The most items in a comma-separated setting, such as `--cors`. */
 const maxListItems = 100
 
 /** A setting of `bazaar up`. For example, the user passes `rateLimit` as `--rate-limit` or `BAZAAR_RATE_LIMIT`. */

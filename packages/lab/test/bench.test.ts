@@ -15,7 +15,7 @@ import {
   traceCacheReplacement,
 } from '../src/bench/cache-replacement.ts'
 import type { ComparisonResult } from '../src/bench/comparison/comparison.ts'
-import type { EvaluationResult } from '../src/bench/evaluation.ts'
+import type { EvaluationResult } from '../src/bench/evaluation-benchmarks.ts'
 import { renderEvaluationMarkdown } from '../src/bench/evaluation-markdown.ts'
 import { type BenchmarkResult, runBenchmark } from '../src/bench/experiment/benchmark.ts'
 import { buildBenchmarkReport, formatBenchmarkCsv } from '../src/bench/experiment/benchmark-report.ts'

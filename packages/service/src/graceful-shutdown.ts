@@ -15,6 +15,7 @@ const idleGraceMs = 150
 /** How long clients that have just connected may take to send their first request after the port is closed. */
 const firstRequestGraceMs = 1000
 
+/** How often a server that is shutting down looks for connections that it can close. */
 const sweepIntervalMs = 10
 
 /** Stops a service without losing a request, even one that is still in transit or whose client is just connecting. */

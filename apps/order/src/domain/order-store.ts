@@ -20,6 +20,7 @@ import { ReservationQueue } from './reservation-queue.ts'
 
 const orderStates: readonly OrderState[] = ['held', 'placed', 'expired', 'cancelled']
 
+/** Creation times are stored as 32-bit seconds, so later times are clamped to this. */
 const maxUint32 = 2 ** 32 - 1
 
 /** A range of order numbers that was skipped after a restore from a backup. */

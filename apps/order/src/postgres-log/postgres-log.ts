@@ -45,6 +45,7 @@ const diskFullRetryMs = 500
  */
 const peerCheckIntervalMs = 500
 
+/** A replica that is catching up fetches at most this many lines at a time, which bounds its memory use. */
 const maxLinesPerQuery = 8192
 
 export interface PostgresLogOptions {

@@ -17,7 +17,7 @@ import {
   computeSpeedups,
   referenceServiceNote,
 } from './comparison/comparison.ts'
-import type { EvaluationResult } from './evaluation.ts'
+import type { EvaluationResult } from './evaluation-benchmarks.ts'
 import type { BenchmarkRun } from './experiment/benchmark.ts'
 import { formatUnreliableRunNotes, isUnreliableRun, originalReportMs } from './experiment/benchmark-report.ts'
 import { buildGrowthTable, formatShopSizeNote } from './growth/growth-report.ts'
