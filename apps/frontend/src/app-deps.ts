@@ -9,6 +9,7 @@ import type { IdempotencyKeyWrapper } from './http/idempotency-key.ts'
 import type { CommandSender } from './orders/command-sender.ts'
 import type { OrderQueries } from './orders/queries.ts'
 import type { ProductCache } from './products/cache.ts'
+import type { SharedState } from './records/shared-state.ts'
 import type { StoreServices } from './store/services.ts'
 import type { WebhookDispatcher } from './webhooks/dispatcher.ts'
 
@@ -36,6 +37,7 @@ interface HttpSettings extends SettingValues<typeof frontendSettings> {
 export interface AppDeps extends FrontendSettings {
   /** The online store, where customers order and pay. Null in a classroom demo and in some tests. */
   onlineStore: StoreServices | null
+  shared: SharedState
   cache: ProductCache
   commands: CommandSender
   queries: OrderQueries

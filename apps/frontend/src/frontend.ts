@@ -1,8 +1,12 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { type CatalogClient, fetchReadIndex, LeaderTracker, type OrderClient } from '@bazaar/client'
-import { type Clock, CoalescedCall, type FrontendStatus } from '@bazaar/contract'
+import { type Clock, CoalescedCall, type FrontendStatus, recordPaths } from '@bazaar/contract'
+import { readWebhooks } from '@bazaar/data-directory'
 import { getRssMiB, RequestDurationMetrics, type Service } from '@bazaar/service'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-deps.ts'
+import { AccessSync } from './auth/access-sync.ts'
 import { collectClusterMetrics, type MetricsSource } from './cluster/metrics.ts'
 import { ClusterMonitor } from './cluster/monitor.ts'
 import { watchForPartition } from './cluster/partition.ts'
@@ -16,8 +20,9 @@ import { OrderQueries } from './orders/queries.ts'
 import { type CacheLimits, defaultCacheLimits, ProductCache, productListTimeoutMs } from './products/cache.ts'
 import { type CatalogLimits, CatalogPool } from './products/catalog-pool.ts'
 import { consumeChangeFeed } from './products/change-feed.ts'
+import { SharedState } from './records/shared-state.ts'
 import { type OpenStore, storeServices } from './store/services.ts'
-import { createLocalLeaderWaiter, WebhookDispatcher } from './webhooks/dispatcher.ts'
+import { WebhookDispatcher } from './webhooks/dispatcher.ts'
 
 export interface FrontendDeps extends FrontendSettings {
   /** The clients for the order replicas and the catalogs, by process name. Neither map is empty. */
@@ -69,6 +74,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       name,
       leader: leader.name,
       cache: { entriesMax: limits.maxEntries, entries: size, hits, misses, hitRatio, feed },
+      isPaused: shared.pause.isPaused || undefined,
       rssMiB: getRssMiB(),
     }
   }
@@ -77,22 +83,36 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const requestDurations = new RequestDurationMetrics()
   const withIdempotencyKey = createIdempotencyKeyWrapper(deps.generateIdempotencyKey, deps.access)
   const warn = (message: string) => publicApp.log.warn(message)
-  const onlineStore = deps.store ? storeServices(deps.store, { commands, queries, cache }, warn) : null
 
   const localReplicas = new Map(
     [...replicas].filter(([replicaName]) => nodeNumber === undefined || replicaName === `order-${nodeNumber}`),
   )
+  const shared: SharedState = new SharedState({
+    replicas,
+    localReplicaNames: [...localReplicas.keys()],
+    leader,
+    clock,
+    dataDirectory: deps.dataDirectory,
+    getOwnerToken: () => deps.access.ownerToken,
+    hasIntegrations: () => hasIntegrations(shared, deps.dataDirectory),
+    warn,
+  })
+
+  const accessSync = new AccessSync({ shared, access: deps.access, dataDirectory: deps.dataDirectory, warn })
+  const onlineStore = deps.store ? storeServices(deps.store, { commands, queries, cache }, warn) : null
   const webhooks = new WebhookDispatcher({
     dataDirectory: deps.dataDirectory,
     orderEvents,
     positions,
     clock,
-    waitForLocalLeader: createLocalLeaderWaiter(replicas, localReplicas, clock),
+    replicas,
+    shared,
     warn,
   })
 
   const appDeps = {
     ...deps,
+    shared,
     onlineStore,
     webhooks,
     cache,
@@ -130,6 +150,11 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       webhooks.start(signal)
       void onlineStore?.upkeep.run(signal)
 
+      const loadFeatures = async () => {
+        await accessSync.load()
+      }
+      const sharedState = shared.run(readIndex, loadFeatures, signal)
+
       const changeFeed = consumeChangeFeed({
         catalogs: [...catalogs.values()],
         clock,
@@ -139,7 +164,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
         isPartitioned: () => leader.partitionError !== null,
       })
 
-      await Promise.all([changeFeed, positions.watchForDataLoss(signal)])
+      await Promise.all([sharedState, accessSync.run(signal), changeFeed, positions.watchForDataLoss(signal)])
     },
     async stop() {
       shutdown.abort()
@@ -147,4 +172,17 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       await Promise.all([...replicas.values(), ...catalogs.values()].map(client => client.close()))
     },
   }
+}
+
+/** Whether the shop has an online store or webhooks, in its records or in files that have yet to be imported. */
+async function hasIntegrations({ records }: SharedState, dataDirectory: string): Promise<boolean> {
+  const hasStore =
+    records.get(recordPaths.storeSettings) !== undefined || existsSync(join(dataDirectory, 'store/settings.json'))
+  if (hasStore || records.list(recordPaths.webhooks).length > 0) return true
+
+  // An unreadable file may have webhooks, too.
+  return readWebhooks(dataDirectory).then(
+    webhooks => webhooks.length > 0,
+    () => true,
+  )
 }

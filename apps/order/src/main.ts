@@ -1,4 +1,4 @@
-import { randomInt } from 'node:crypto'
+import { randomBytes, randomInt } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +9,12 @@ import { buildOrderApp } from './app.ts'
 import { readOrderConfig } from './config.ts'
 import type { LogOpener, ReplicatedLogOptions } from './log/replicated-log.ts'
 import { openRaftLog } from './raft-log/open-raft-log.ts'
+import type { BodyStore } from './records/body-store.ts'
+import { FileBodyStore } from './records/file-body-store.ts'
+import { openFileBodyStore } from './records/open-body-store.ts'
+import { RecordReader } from './records/record-reader.ts'
+import { RecordWriter } from './records/record-writer.ts'
+import { registerBodyRoutes, registerRecordRoutes } from './records/routes.ts'
 import { buildReplica, type Replica } from './replica.ts'
 
 /** On a server with at most this much RAM, replicas keep fewer idempotency keys to save memory. */
@@ -25,19 +31,19 @@ await runMain(async () => {
   const { name, dataDirectory, supervised } = config
   const warn = (message: string): void => writeLog(name, logLevels.warn, message)
 
-  const openLog = await createLogOpener({
+  const storageOptions: ReplicatedLogOptions = {
     ...config,
     warn,
     onFatalError: error => {
       writeLog(name, logLevels.fatal, `cannot continue: ${error.stack}`)
       process.exit(1)
     },
-  })
+  }
 
   const isSmallServer = totalmem() <= smallServerMemoryBytes
   const replica = await buildReplica({
     name,
-    openLog,
+    openLog: await createLogOpener(storageOptions),
     clock: systemClock,
     keyLimits: { minEntries: 1_000_000, maxEntries: isSmallServer ? 2_000_000 : 10_000_000 },
     wallClock: Date.now,
@@ -47,13 +53,26 @@ await runMain(async () => {
     getRssMiB,
   })
 
+  const { log, ledger, sequencer } = replica
+  const bodies = await openBodyStore(storageOptions, replica)
+  const reader = new RecordReader({ log, ledger, bodies, clock: systemClock })
+  const writer = new RecordWriter({ log, ledger, sequencer, bodies, randomBytes })
+
+  const app = buildOrderApp(name, replica)
+  registerRecordRoutes(app, { log, reader, writer })
+  if (bodies instanceof FileBodyStore) registerBodyRoutes(app, bodies)
+
   await startService({
-    listeners: [{ app: buildOrderApp(name, replica), listen: { socket: socketPath(dataDirectory, name) } }],
+    listeners: [{ app, listen: { socket: socketPath(dataDirectory, name) } }],
     isSupervised: supervised,
-    onStop: () => replica.stop(),
+    onStop: () => {
+      bodies.stop()
+      return replica.stop()
+    },
   })
 
   watchClock(replica, warn)
+  bodies.start()
   await replica.start()
 })
 
@@ -64,6 +83,14 @@ async function createLogOpener(options: ReplicatedLogOptions): Promise<LogOpener
 
   const { openPostgresLog } = await import('./postgres-log/open-postgres-log.ts')
   return openPostgresLog(options)
+}
+
+async function openBodyStore(options: ReplicatedLogOptions, { log, ledger }: Replica): Promise<BodyStore> {
+  const { databaseUrl } = options
+  if (databaseUrl === '') return openFileBodyStore(options, ledger.records, systemClock)
+
+  const { PostgresBodyStore } = await import('./postgres-log/postgres-body-store.ts')
+  return new PostgresBodyStore({ databaseUrl, records: ledger.records, log, clock: systemClock })
 }
 
 /** Logs each new clock warning once. */

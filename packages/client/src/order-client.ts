@@ -1,6 +1,7 @@
 import type { Command, CommandResult, OrderQuery, OrderQueryResult, OrderStatus, VoteRecord } from '@bazaar/contract'
 import { commandEndpoint, maxRoundTripMs, queryEndpoint } from '@bazaar/contract'
 import { CallChannel } from './call-channel.ts'
+import { RecordsClient } from './records-client.ts'
 import type { RequestOptions } from './request-options.ts'
 import { Requester, requestTimeoutMs } from './requester.ts'
 
@@ -12,6 +13,7 @@ export type ReplicaClients<Methods extends keyof OrderClient> = ReadonlyMap<stri
  * ConnectionError if it doesn't respond in time.
  */
 export class OrderClient {
+  readonly records: RecordsClient
   readonly #requester: Requester
   readonly #commands: CallChannel<readonly Command[], CommandResult[]>
   readonly #queries: CallChannel<OrderQuery, unknown>
@@ -20,6 +22,7 @@ export class OrderClient {
   /** In a cluster with several nodes, timeouts are extended by two network round trips. */
   constructor(socket: string, isMultiNode = false) {
     this.#networkAllowanceMs = isMultiNode ? 2 * maxRoundTripMs : 0
+    this.records = new RecordsClient(socket)
     this.#requester = new Requester(socket)
     this.#commands = new CallChannel(this.#requester, commandEndpoint)
     this.#queries = new CallChannel(this.#requester, queryEndpoint)
@@ -65,10 +68,10 @@ export class OrderClient {
     return this.#requester.text('/metrics', options)
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#commands.close()
     this.#queries.close()
-    return this.#requester.close()
+    await Promise.all([this.#requester.close(), this.records.close()])
   }
 
   #getTimeoutMs(options?: Pick<RequestOptions, 'timeoutMs'>): number {

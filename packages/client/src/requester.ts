@@ -23,6 +23,10 @@ export interface JSONResponse {
   body: unknown
 }
 
+interface BytesResponse extends Omit<JSONResponse, 'body'> {
+  bytes: Buffer
+}
+
 /** Sends HTTP requests to a URL or a Unix socket through undici's `Pool`. One timeout covers request and response. */
 export class Requester {
   /** Default headers for every request. A request's own header of the same name replaces the default. */
@@ -71,16 +75,25 @@ export class Requester {
     })
   }
 
+  /** Like `call`, for binary requests and responses. */
+  bytes(method: Dispatcher.HttpMethod, path: string, body?: Buffer, options?: RequestOptions): Promise<BytesResponse> {
+    return this.#request(method, path, body, options, async ({ statusCode: status, headers, body }) => {
+      if (status >= 400) ensureSuccess({ status, headers, body: await body.json() })
+      return { status, headers, bytes: Buffer.from(await body.arrayBuffer()) }
+    })
+  }
+
   async #request<Result>(
     method: Dispatcher.HttpMethod,
     path: string,
-    body: string | undefined,
+    body: string | Buffer | undefined,
     { timeoutMs = requestTimeoutMs, signal, headers: customHeaders }: RequestOptions = {},
     readResponse: (response: Dispatcher.ResponseData) => Promise<Result>,
   ): Promise<Result> {
     const deadline = new Deadline(timeoutMs, signal)
     try {
-      const contentType = body === undefined ? {} : { 'content-type': 'application/json' }
+      const mediaType = typeof body === 'string' ? 'application/json' : 'application/octet-stream'
+      const contentType = body === undefined ? {} : { 'content-type': mediaType }
       const headers = { ...this.headers, ...contentType, ...customHeaders }
       const request = { method, path, signal: deadline.signal, headers, body: body ?? null }
       return await readResponse(await this.#pool.request(request))

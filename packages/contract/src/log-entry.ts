@@ -1,4 +1,5 @@
 import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from './api.ts'
+import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
 
 /**
  * One entry of the order log, stored as a line of JSON in `log.jsonl`. The log format is versioned, and each version
@@ -26,6 +27,8 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
  * Version 5 lets the time zone change, and adds the type `clock`, which corrects timestamps from a clock that ran
  * ahead.
  *
+ * Version 6 adds the type `records`, which holds the shop's other state, such as settings and tokens.
+ *
  * An entry of the type `format` marks where a new version begins. All type and field names are fixed by the log format.
  */
 export type LogEntry = { index: number; term: number } & LogEvent
@@ -41,6 +44,7 @@ export type LogEvent =
   | { type: 'withdrawn'; name: string; at?: number; key: string }
   | { type: 'restored'; lastOrder: number; position: number; since?: string; key: string }
   | OrderLogEvent
+  | RecordsLogEvent
 
 /** A log entry that upgrades the log format, or sets the shop's time zone to `zone` from the time `since` on. */
 interface FormatLogEvent {
@@ -122,6 +126,8 @@ const formatGuards: Readonly<Record<number, Pick<FormatLogEvent, 'release' | 'ke
   4: { release: '7007e95', key: 4 },
   /** Releases that read format 4 accept a number as `key`, so only null stops them from reading format 5. */
   5: { release: '1bbf48c9', key: null },
+  /** Releases that read format 5 check the version themselves. */
+  6: { key: null },
 }
 
 export function createFormatEvent(version: number, shop: { readonly zone: string }): FormatLogEvent {
@@ -158,6 +164,8 @@ export function getMinFormatVersion(event: LogEvent): number {
       return event.version
     case 'clock':
       return 5
+    case 'records':
+      return recordsLogFormat
     default:
       return 1
   }

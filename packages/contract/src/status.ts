@@ -70,5 +70,7 @@ export interface FrontendStatus {
   name: string
   leader: string | null
   cache: { entriesMax: number; entries: number; hits: number; misses: number; hitRatio: number; feed: 'up' | 'down' }
+  /** Set while a restored or copied shop waits for its owner to confirm it. */
+  isPaused?: true | undefined
   rssMiB: number
 }

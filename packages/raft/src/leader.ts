@@ -219,7 +219,8 @@ export class Leader implements RoleHandler {
 
     if (this.#reads.startRound(this.#round + 1)) {
       this.#round += 1
-      this.#sendHeartbeats()
+      // This must not postpone the next heartbeat, which brings the other followers their entries.
+      for (const follower of this.#followers) this.#send(follower, 0)
     }
 
     const echoedRound = quorumValue([this.#round, ...this.#followers.map(follower => follower.round)])

@@ -76,6 +76,7 @@ export class AccessControl {
   /** When each ended session was ended, by the hash of its secret. */
   #sessionEndTimes: ReadonlyMap<string, number> = new Map()
   readonly #reloader = new CoalescedCall(() => this.loadCredentials())
+  ownerToken: string | undefined
   ownerTokenHash = ''
 
   /** Called with the token's name for each request that uses a token other than the owner's. */
@@ -110,6 +111,7 @@ export class AccessControl {
       callers.set(tokenHash, caller)
     }
 
+    this.ownerToken = ownerToken
     this.ownerTokenHash = ownerToken === undefined ? '' : hashToken(ownerToken)
     if (ownerToken !== undefined) callers.set(this.ownerTokenHash, { permissions: [...tokenPermissions, 'owner'] })
 

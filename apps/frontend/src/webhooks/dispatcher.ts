@@ -3,6 +3,7 @@ import { discoverLeader, type OrderEvent, type ReplicaClients } from '@bazaar/cl
 import { backoffDelayMs, type Clock, CoalescedCall, type LogEntry, type PositionMap, sleep } from '@bazaar/contract'
 import { readWebhooks, type StoredWebhook, updateWebhooks, webhooksFilePath } from '@bazaar/data-directory'
 import type { OrderEventReader } from '../events/order-event-reader.ts'
+import type { SharedState } from '../records/shared-state.ts'
 import { getEventTimeMs, postWebhookEvent } from './delivery.ts'
 
 /** How often to check whether the webhook file has changed and whether the leader is on this node. */
@@ -20,21 +21,24 @@ interface WebhookDispatcherDeps {
   orderEvents: OrderEventReader
   positions: PositionMap
   clock: Clock
-  /** Waits until the leader is a replica on this node. Returns its last log index, or null if the signal aborts. */
-  waitForLocalLeader: (signal: AbortSignal) => Promise<number | null>
+  replicas: ReplicaClients<'status'>
+  shared: SharedState
   warn: (message: string) => void
 }
 
+/** Returns the leader's last log index, or null if the signal aborts. */
+type LeaderWaiter = (signal: AbortSignal) => Promise<number | null>
+
 /** Delivers every order change to every webhook, in order and at least once. A slow webhook doesn't delay others. */
 export class WebhookDispatcher {
-  readonly #deps: WebhookDispatcherDeps
+  readonly #deps: WebhookDispatcherDeps & { waitForLocalLeader: LeaderWaiter }
   /** The active webhooks, keyed by `edition`: an id that changes whenever the owner adds or resumes a webhook. */
   readonly #active = new Map<string, { hook: StoredWebhook; controller: AbortController }>()
   readonly #progressSaver: CoalescedCall<void>
   #leaderConfirmedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(deps: WebhookDispatcherDeps) {
-    this.#deps = deps
+    this.#deps = { ...deps, waitForLocalLeader: createLocalLeaderWaiter(deps) }
     this.#progressSaver = new CoalescedCall(() =>
       updateWebhooks(deps.dataDirectory, webhooks => {
         for (const hook of webhooks) Object.assign(hook, this.#active.get(hook.edition)?.hook)
@@ -171,15 +175,11 @@ export class WebhookDispatcher {
 }
 
 /** Returns a function that waits until the leader is one of the replicas on this node. */
-export function createLocalLeaderWaiter(
-  replicas: ReplicaClients<'status'>,
-  localReplicas: ReplicaClients<'status'>,
-  clock: Clock,
-): WebhookDispatcherDeps['waitForLocalLeader'] {
+function createLocalLeaderWaiter({ replicas, shared, clock }: WebhookDispatcherDeps): LeaderWaiter {
   return async signal => {
     while (!signal.aborted) {
       const { leader } = await discoverLeader(replicas, pollIntervalMs)
-      if (leader !== null && localReplicas.has(leader.name)) return leader.lastIndex
+      if (leader !== null && shared.jobs.isActive) return leader.lastIndex
       await sleep(clock, pollIntervalMs, signal)
     }
 

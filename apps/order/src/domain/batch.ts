@@ -55,6 +55,10 @@ export class Batch {
   readonly #products = new Map<string, Readonly<InventoryItem>>()
   readonly #orders = new Map<number, LoggedOrder>()
   readonly purchaseLimits: BatchPurchaseLimits
+  /** The versions of the records that this batch has written, by path. 0 for a deleted record. */
+  readonly recordVersions = new Map<string, number>()
+  /** The log indexes of this batch's `records` entries, by idempotency key. */
+  readonly recordKeys = new Map<string, number>()
   /** The version of the log format, including an upgrade that this batch has accepted. */
   format: number
   /** The number of products, including inactive ones. */

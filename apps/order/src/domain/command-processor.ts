@@ -26,6 +26,7 @@ import {
   validateOrderTotal,
 } from './order-lifecycle.ts'
 import { processProductCommand } from './product-commands.ts'
+import { processRecordsCommand, type RecordsCommand } from './record-commands.ts'
 import { isRetryOfEntry, mergeOrderLines, normalizeRequest, omitPrecondition } from './requests.ts'
 import { type InventoryItem, toPublicProduct } from './stock-table.ts'
 
@@ -36,6 +37,7 @@ export type InternalCommand =
   | { type: 'expire'; number: number }
   | { type: 'format'; version: number }
   | { type: 'fence' }
+  | RecordsCommand
 
 /**
  * The size limit for an order's log entry. Half the maximum line length, as later entries repeat the order and add to
@@ -61,6 +63,8 @@ export class CommandProcessor {
 
   process(command: Command | InternalCommand): Decision {
     try {
+      if (command.type === 'records') return processRecordsCommand(this.#batch, command)
+
       const isFromClient = 'key' in command
       if (isFromClient) return this.#processClientCommand(command)
       if (command.type === 'fence') return this.#batch.fence()

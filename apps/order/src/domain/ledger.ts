@@ -17,12 +17,14 @@ import { defaultKeyRetentionLimits, IdempotencyKeyIndex, type KeyRetentionLimits
 import { OrderStore } from './order-store.ts'
 import { ProductBloomIndex } from './product-bloom-index.ts'
 import { PurchaseLimits } from './purchase-limits.ts'
+import { RecordTable } from './record-table.ts'
 import { applyProductEvent, StockTable, type StoredProduct, toPublicProduct } from './stock-table.ts'
 
 /** The shop's state, built from the committed log: products, orders and idempotency keys. Only `apply` changes it. */
 export class Ledger extends OrderStore {
   readonly #keyIndex: IdempotencyKeyIndex
   readonly stock = new StockTable()
+  readonly records = new RecordTable()
   readonly positions = new PositionMap()
   readonly bloomIndex = new ProductBloomIndex()
   readonly purchaseLimits = new PurchaseLimits()
@@ -69,6 +71,7 @@ export class Ledger extends OrderStore {
 
     this.appliedIndex = entry.index
     this.timeline.apply(entry)
+    this.records.apply(entry)
 
     const key = getEventKey(entry)
     const timestamp = 'at' in entry ? (entry.at ?? 0) : 0
@@ -77,6 +80,7 @@ export class Ledger extends OrderStore {
 
     switch (entry.type) {
       case 'noop':
+      case 'records':
         return
       case 'seeded':
         this.isSeeded = true

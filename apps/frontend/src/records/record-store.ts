@@ -1,0 +1,203 @@
+import { randomUUID } from 'node:crypto'
+import type { LeaderTracker, OrderClient, RecordBody, RecordUpdatesOptions } from '@bazaar/client'
+import {
+  BazaarError,
+  type Clock,
+  type RecordUpdates,
+  type RecordWrite,
+  recordPollMs,
+  rethrowUnexpected,
+  sleep,
+} from '@bazaar/contract'
+import { isTransientUpstreamError, retryUntilDeadline } from '../cluster/retry.ts'
+import { RecordCache } from './record-cache.ts'
+
+/** How long a read or write is retried while replicas fail. It matches the deadline of an order. */
+const recordDeadlineMs = 10_000
+
+/** A replica that is slower than this is skipped, so that a removed token still ends everywhere within two seconds. */
+const pollTimeoutMs = recordPollMs + 750
+
+/** The timeout of a request for all records, which may be many megabytes. */
+const snapshotTimeoutMs = 10_000
+
+/** The pause before asking another replica. */
+const retryPauseMs = 50
+
+type Replica = Pick<OrderClient, 'records' | 'status'>
+
+export interface RecordStoreDeps {
+  readonly replicas: ReadonlyMap<string, Replica>
+  /** The names of the replicas on this server. Bodies are read from them first. */
+  readonly localReplicaNames: readonly string[]
+  readonly leader: LeaderTracker
+  readonly clock: Clock
+}
+
+/** Reads and writes the shop's records. `get` and `list` are served from memory, and follow the leader closely. */
+export class RecordStore extends RecordCache {
+  readonly #deps: RecordStoreDeps
+  /** The replica that updates come from. */
+  #sourceName: string
+  /**
+   * Identifies the data directory or database that this shop runs on. Null until the records are loaded, and ''
+   * while all replicas that have responded run a release without records.
+   */
+  location: string | null = null
+  /** Called at least every `recordPollMs` while a replica responds, with the leader that it knows of. */
+  onLeaderSeen: (leader: string | null) => void = () => {}
+
+  constructor(deps: RecordStoreDeps) {
+    super()
+    this.#deps = deps
+    this.#sourceName = deps.localReplicaNames[0] as string
+  }
+
+  /** Whether other servers may share this shop, because it runs on a cluster or a database. */
+  get isMultiServer(): boolean {
+    return this.location === 'cluster' || this.location?.startsWith('database') === true
+  }
+
+  /** Resolves once the copy reflects the log up to `index`, or when `signal` aborts. */
+  async load(index: number, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.#poll({ timeoutMs: snapshotTimeoutMs }, signal)
+      if (this.index >= index && this.location !== null) return
+      await sleep(this.#deps.clock, retryPauseMs, signal)
+    }
+  }
+
+  /** Keeps the copy up to date until `signal` aborts. */
+  async follow(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) await this.#poll({ mode: 'wait', timeoutMs: pollTimeoutMs }, signal)
+  }
+
+  /**
+   * Applies all writes or none. Resolves with the records' new version once `get` shows them.
+   *
+   * @throws BazaarError `CHANGED` if an `ifVersion` doesn't match; `UPGRADING` while the log can't hold records yet;
+   * `OVERLOADED`; `NO_QUORUM`, after which the write may still take effect
+   */
+  async write(writes: readonly RecordWrite[]): Promise<number> {
+    // Clients' idempotency keys can't contain a space, so this one never collides with them.
+    const key = `records ${randomUUID()}`
+
+    return this.#callLeader(async ({ records }) => {
+      const version = await records.write(key, writes)
+      if (this.index < version) this.apply(await records.getUpdates(this.index))
+
+      // A standby server's replica may not have applied the write yet. The retry is harmless.
+      return this.index >= version ? version : undefined
+    })
+  }
+
+  /** Resolves once the copy has every write that was confirmed before the call. A standby server may lag behind. */
+  async refresh(): Promise<void> {
+    await this.#callLeader(async replica => {
+      const mode = this.#deps.leader.isRemote ? undefined : 'latest'
+      this.apply(await this.#fetchUpdates(replica, { mode }))
+      return true
+    })
+  }
+
+  /**
+   * Reads a record's body, in the version that `get` shows or a newer one. Returns null if it has none.
+   *
+   * @throws BazaarError `NO_QUORUM` if no replica has it
+   */
+  async readBody(path: string): Promise<RecordBody | null> {
+    const { replicas, localReplicaNames, clock } = this.#deps
+    const names = [...new Set([...localReplicaNames, ...replicas.keys()])]
+    const deadline = clock.now() + recordDeadlineMs
+
+    // The source is known to be responsive, so it goes first if it is on this server.
+    let attempt = localReplicaNames.includes(this.#sourceName) ? names.indexOf(this.#sourceName) : 0
+    const body = await retryUntilDeadline({ clock, deadline, immediateAttempts: names.length }, async () => {
+      const record = this.get(path)
+      if (record?.body === undefined) return null
+
+      const replica = replicas.get(names[attempt++ % names.length] as string) as Replica
+      const found = await replica.records.readBody(path).catch(ignoreOlderRelease)
+      return found && found.version >= record.version ? found : undefined
+    })
+
+    if (body === undefined) throw new BazaarError('NO_QUORUM', `no reachable replica has ${path}`)
+    return body
+  }
+
+  /** Gets one round of updates. Then turns to the leader if it is known, and to the next replica after a failure. */
+  async #poll(options: RecordUpdatesOptions, signal: AbortSignal): Promise<void> {
+    const { replicas, clock } = this.#deps
+    const source = replicas.get(this.#sourceName) as Replica
+    const updates = await this.#fetchUpdates(source, options).catch(rethrowUnexpected)
+
+    if (updates === undefined) {
+      this.#turnToNextReplica()
+      await sleep(clock, retryPauseMs, signal)
+      return
+    }
+
+    this.apply(updates)
+    this.location = updates.location || (this.location ?? updates.location)
+    this.onLeaderSeen(updates.leader)
+
+    if (updates.leader === null) this.#turnToNextReplica()
+    else if (replicas.has(updates.leader)) this.#sourceName = updates.leader
+  }
+
+  #turnToNextReplica(): void {
+    const names = [...this.#deps.replicas.keys()]
+    this.#sourceName = names[(names.indexOf(this.#sourceName) + 1) % names.length] as string
+  }
+
+  async #fetchUpdates(replica: Replica, options: RecordUpdatesOptions): Promise<RecordUpdates> {
+    const updates = await replica.records.getUpdates(this.index, options).catch(ignoreOlderRelease)
+    if (updates !== undefined) return updates
+
+    // During a rolling upgrade, a replica may not know records yet. Then the log that it has applied has none.
+    if (options.mode === 'wait') await sleep(this.#deps.clock, recordPollMs)
+    const { appliedIndex, leader } = await replica.status()
+    return { index: appliedIndex, isSnapshot: false, records: [], deletedPaths: [], leader, location: '' }
+  }
+
+  /** Retries `call` until it returns a value. On a standby server, a local replica forwards it to the leader. */
+  async #callLeader<Result>(call: (replica: Replica) => Promise<Result | undefined>): Promise<Result> {
+    const { replicas, leader, clock } = this.#deps
+    const deadline = clock.now() + recordDeadlineMs
+
+    const result = await retryUntilDeadline({ clock, deadline, immediateAttempts: 2 }, async () => {
+      const name = (await leader.find(deadline)) ?? (leader.isRemote ? this.#sourceName : null)
+      if (leader.partitionError !== null) throw leader.partitionError
+      if (name === null) return undefined
+
+      try {
+        return await call(replicas.get(name) as Replica)
+      } catch (error) {
+        if (isFromOlderRelease(error)) {
+          leader.reportFailure(name, error)
+          throw new BazaarError(
+            'UPGRADING',
+            'the shop is being upgraded; try again once every server has the new version',
+          )
+        }
+        if (isTransientUpstreamError(error)) leader.reportFailure(name, error)
+        throw error
+      }
+    })
+
+    if (result === undefined) {
+      throw new BazaarError('NO_QUORUM', `the order replicas didn't respond within ${recordDeadlineMs / 1000} s`)
+    }
+    return result
+  }
+}
+
+/** A release without records rejects the route, or the content type of a write. */
+function isFromOlderRelease(error: unknown): boolean {
+  return error instanceof BazaarError && ['ROUTE_NOT_FOUND', 'UNSUPPORTED_MEDIA_TYPE'].includes(error.reason)
+}
+
+function ignoreOlderRelease(error: unknown): undefined {
+  if (!isFromOlderRelease(error)) throw error
+  return undefined
+}

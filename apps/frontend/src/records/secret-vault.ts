@@ -1,0 +1,151 @@
+import { randomBytes } from 'node:crypto'
+import { createSerialQueue, type RecordWrite, recordPaths, type SecretKeyInfo } from '@bazaar/contract'
+import {
+  decrypt,
+  decryptWithToken,
+  encrypt,
+  encryptWithToken,
+  generateEncryptionKey,
+  hashToken,
+  minBackupTokenLength,
+  readSecretKeys,
+  type SecretKeysFile,
+  writeSecretKeys,
+} from '@bazaar/data-directory'
+import type { RecordStore } from './record-store.ts'
+
+/** Key ids have a fixed length, because each encrypted body starts with one. */
+const keyIdLength = 16
+
+export interface SecretVaultDeps {
+  readonly records: Pick<RecordStore, 'get' | 'list' | 'readBody' | 'write'>
+  readonly dataDirectory: string
+  /** Undefined if the shop has no owner's token. */
+  readonly getOwnerToken: () => string | undefined
+}
+
+/** A secret that is `locked` exists, but was encrypted by a server with another owner's token. */
+export type Secret<Data> = { version: number } & ({ isLocked: false; data: Data } | { isLocked: true })
+
+/**
+ * Encrypts the bodies of records. Each server encrypts with a random key from its data directory. That key is also a
+ * record, wrapped with the owner's token, so that another server or a restored shop needs only the token to read it.
+ */
+export class SecretVault {
+  readonly #deps: SecretVaultDeps
+  /** Everything that touches the key file runs in turn. */
+  readonly #enqueue = createSerialQueue()
+  #file: SecretKeysFile | null = null
+  /** For each key that couldn't be unwrapped: the version and token that were tried, because each try runs scrypt. */
+  readonly #failedUnwraps = new Map<string, string>()
+
+  constructor(deps: SecretVaultDeps) {
+    this.#deps = deps
+  }
+
+  /** Returns null if there is no such secret. */
+  async read<Data>(path: string): Promise<Secret<Data> | null> {
+    const body = await this.#deps.records.readBody(path)
+    if (body === null) return null
+
+    const { version, bytes } = body
+    const key = await this.#enqueue(() => this.#findKey(bytes.toString('latin1', 0, keyIdLength)))
+    const plaintext = key && decrypt(key, bytes.subarray(keyIdLength), path)
+
+    if (plaintext === null) return { version, isLocked: true }
+    return { version, isLocked: false, data: JSON.parse(plaintext.toString()) }
+  }
+
+  /** Returns the write that saves `data` as a secret. If this server's key isn't a record yet, saves that first. */
+  async encrypt(path: string, data: unknown): Promise<RecordWrite> {
+    const { id, key } = await this.#enqueue(() => this.#getCurrentKey())
+    const ciphertext = encrypt(key, Buffer.from(JSON.stringify(data)), path)
+    return { path, body: Buffer.concat([Buffer.from(id), ciphertext]) }
+  }
+
+  /**
+   * After the owner's token was renewed, wraps this server's keys with the new one, and retires the current key so that
+   * the old token unlocks nothing new. Also saves keys that a backup left out. Does nothing in the usual case.
+   */
+  rewrapKeys(): Promise<void> {
+    return this.#enqueue(() => this.#rewrapKeys())
+  }
+
+  async #rewrapKeys(): Promise<void> {
+    const { records, getOwnerToken } = this.#deps
+    const token = getOwnerToken()
+    const file = await this.#loadFile()
+
+    // Keys that outlived their shop, as after restoring an older backup, must not begin the records' log format.
+    if (token === undefined || records.get(recordPaths.location) === undefined) return
+
+    for (const [id, { key, ownerTokenHash }] of Object.entries(file.keys)) {
+      const isRenewed = ownerTokenHash !== hashToken(token)
+      if (!isRenewed && records.get(recordPaths.secretKeys + id) !== undefined) continue
+
+      if (isRenewed && file.currentKeyId === id) file.currentKeyId = null
+      await this.#publishKey(id, Buffer.from(key, 'base64'), token)
+    }
+  }
+
+  async #getCurrentKey(): Promise<{ id: string; key: Buffer }> {
+    const token = this.#deps.getOwnerToken()
+    if (token === undefined) throw new Error("the shop has no owner's token, so it can't encrypt secrets")
+
+    const file = await this.#loadFile()
+    const currentId = file.currentKeyId ?? ''
+    const current = file.keys[currentId]
+    const isPublished = this.#deps.records.get(recordPaths.secretKeys + currentId) !== undefined
+    if (isPublished && current?.ownerTokenHash === hashToken(token)) {
+      return { id: currentId, key: Buffer.from(current.key, 'base64') }
+    }
+
+    const id = randomBytes(keyIdLength / 2).toString('hex')
+    const key = generateEncryptionKey()
+    file.currentKeyId = id
+    await this.#publishKey(id, key, token)
+
+    return { id, key }
+  }
+
+  async #publishKey(id: string, key: Buffer, token: string): Promise<void> {
+    const path = recordPaths.secretKeys + id
+    const info: SecretKeyInfo = { isBackedUp: token.length >= minBackupTokenLength }
+    const body = await encryptWithToken(token, key, path)
+
+    await this.#deps.records.write([{ path, value: JSON.stringify(info), body }])
+    await this.#saveKey(id, key, token)
+  }
+
+  async #findKey(id: string): Promise<Buffer | null> {
+    const saved = (await this.#loadFile()).keys[id]
+    if (saved !== undefined) return Buffer.from(saved.key, 'base64')
+
+    const { records, getOwnerToken } = this.#deps
+    const path = recordPaths.secretKeys + id
+    const token = getOwnerToken()
+    const version = records.get(path)?.version
+    if (token === undefined || version === undefined) return null
+
+    const attempt = `${version} ${hashToken(token)}`
+    if (this.#failedUnwraps.get(id) === attempt) return null
+
+    const wrapped = await records.readBody(path)
+    const key = wrapped && (await decryptWithToken(token, wrapped.bytes, path))
+    if (key === null) this.#failedUnwraps.set(id, attempt)
+    else await this.#saveKey(id, key, token)
+
+    return key
+  }
+
+  async #saveKey(id: string, key: Buffer, token: string): Promise<void> {
+    const file = await this.#loadFile()
+    file.keys[id] = { key: key.toString('base64'), ownerTokenHash: hashToken(token) }
+    await writeSecretKeys(this.#deps.dataDirectory, file)
+  }
+
+  async #loadFile(): Promise<SecretKeysFile> {
+    this.#file ??= await readSecretKeys(this.#deps.dataDirectory)
+    return this.#file
+  }
+}

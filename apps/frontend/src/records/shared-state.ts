@@ -1,0 +1,90 @@
+import { BazaarError, type Clock, sleep } from '@bazaar/contract'
+import { JobRunner } from './job-runner.ts'
+import { PauseGuard, type PauseGuardDeps } from './pause-guard.ts'
+import { RecordStore, type RecordStoreDeps } from './record-store.ts'
+import { SecretVault, type SecretVaultDeps } from './secret-vault.ts'
+
+/** How long a request waits for the records after the frontend has started. It matches the deadline of an order. */
+const loadTimeoutMs = 10_000
+
+/** How often the frontend checks whether the owner's token was renewed, or the shop's location has to be saved. */
+const maintenanceIntervalMs = 1000
+
+export type SharedStateDeps = RecordStoreDeps &
+  Omit<SecretVaultDeps & PauseGuardDeps, 'records'> & { readonly warn: (message: string) => void }
+
+/** What all frontends of a shop share: its records and secrets, whether it is paused, and who runs its jobs. */
+export class SharedState {
+  readonly records: RecordStore
+  readonly vault: SecretVault
+  readonly pause: PauseGuard
+  readonly jobs: JobRunner
+  readonly #clock: Clock
+  readonly #warn: (message: string) => void
+  /** Aborts once everything is loaded, which wakes the waiting requests. */
+  readonly #loading = new AbortController()
+
+  constructor(deps: SharedStateDeps) {
+    const { clock, warn, localReplicaNames } = deps
+    const records = new RecordStore(deps)
+
+    this.records = records
+    this.vault = new SecretVault({ ...deps, records })
+    this.pause = new PauseGuard({ ...deps, records })
+    this.jobs = new JobRunner({ localReplicaNames, isPaused: () => !this.isLoaded || this.pause.isPaused, clock, warn })
+    this.#clock = clock
+    this.#warn = warn
+
+    records.onLeaderSeen = leader => this.jobs.observeLeader(leader)
+  }
+
+  /** Until this is true, the frontend doesn't know whether the shop has a store, or who may order. */
+  get isLoaded(): boolean {
+    return this.#loading.signal.aborted
+  }
+
+  /** @throws BazaarError `NO_QUORUM` if the records aren't loaded in time */
+  async waitUntilLoaded(timeoutMs = loadTimeoutMs): Promise<void> {
+    await sleep(this.#clock, timeoutMs, this.#loading.signal)
+    if (!this.isLoaded) throw new BazaarError('NO_QUORUM', "the shop hasn't loaded its settings yet; try again shortly")
+  }
+
+  /**
+   * Loads the records up to `readIndex`, then runs `loadFeatures`, and only then counts as loaded. Keeps the records up
+   * to date until `signal` aborts.
+   */
+  async run(readIndex: number, loadFeatures: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    await this.records.load(readIndex, signal)
+    if (signal.aborted) return
+
+    await Promise.all([this.records.follow(signal), this.#loadAndMaintain(loadFeatures, signal)])
+  }
+
+  async #loadAndMaintain(loadFeatures: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    await loadFeatures()
+    await this.pause.load()
+    this.#loading.abort()
+
+    let lastProblem = ''
+    while (!signal.aborted) {
+      const problem = await this.#maintain().then(
+        () => '',
+        (error: Error) => error.message,
+      )
+      if (problem !== '' && problem !== lastProblem) this.#warn(`couldn't save the shop's keys or location: ${problem}`)
+      lastProblem = problem
+
+      await sleep(this.#clock, maintenanceIntervalMs, signal)
+    }
+  }
+
+  async #maintain(): Promise<void> {
+    await this.pause.saveLocationIfNew()
+
+    // Only the leader's server may claim the location. A standby with copied files would pause the real shop.
+    const locationWrites = this.records.isEmpty ? [] : this.pause.createLocationWrites()
+    if (locationWrites.length > 0 && this.jobs.isLeaderLocal) await this.records.write(locationWrites)
+
+    await this.vault.rewrapKeys()
+  }
+}

@@ -1,0 +1,59 @@
+import { mkdir, readdir, readFile, rename, rm, statfs, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { bodyIdPattern } from '@bazaar/contract'
+import { syncDirectory } from '@bazaar/data-directory'
+
+/** A replica's own copies of bodies. The simulator has its own implementation. */
+export interface BodyDirectory {
+  listIds(): Promise<string[]>
+  /** Returns null if the body is missing or unreadable. */
+  read(id: string): Promise<Buffer | null>
+  /** Resolves once the body is on disk. After a crash, it is either complete or absent. */
+  write(id: string, bytes: Buffer): Promise<void>
+  remove(id: string): Promise<void>
+  getDiskSpace(): Promise<{ freeBytes: number; totalBytes: number }>
+}
+
+/** Opens a directory with one file per body, and deletes the partial files that a crash has left there. */
+export async function openBodyDirectory(path: string): Promise<BodyDirectory> {
+  const listFiles = () => readdir(path).catch(returnEmptyIfMissing)
+  for (const name of await listFiles()) {
+    if (!bodyIdPattern.test(name)) await rm(join(path, name), { force: true, recursive: true })
+  }
+
+  let writeCount = 0
+
+  return {
+    listIds: async () => (await listFiles()).filter(name => bodyIdPattern.test(name)),
+    read: id => readFile(join(path, id)).catch(() => null),
+    remove: id => rm(join(path, id), { force: true }),
+
+    async write(id, bytes) {
+      const isNewDirectory = (await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined
+      if (isNewDirectory) await syncDirectory(dirname(path))
+
+      // The leader's copy and a repair may write the same body at once, so each gets its own partial file.
+      writeCount++
+      const partialPath = join(path, `${id}.${writeCount}.partial`)
+      try {
+        await writeFile(partialPath, bytes, { mode: 0o600, flush: true })
+        await rename(partialPath, join(path, id))
+      } catch (error) {
+        await rm(partialPath, { force: true })
+        throw error
+      }
+
+      await syncDirectory(path)
+    },
+
+    async getDiskSpace() {
+      const { bavail, blocks, bsize } = await statfs(dirname(path))
+      return { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+    },
+  }
+}
+
+function returnEmptyIfMissing(error: NodeJS.ErrnoException): string[] {
+  if (error.code === 'ENOENT') return []
+  throw error
+}

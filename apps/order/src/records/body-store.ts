@@ -1,0 +1,21 @@
+import type { BodyRef } from '@bazaar/contract'
+
+/** Where the bodies of records are kept: in files beside each replica's log, or in a PostgreSQL table. */
+export interface BodyStore {
+  /** How many live bodies this replica has no intact copy of. */
+  readonly missingCount: number
+
+  /** Resolves once the body would survive the loss of a minority of the replicas. `bytes` includes the salt. */
+  store(id: string, bytes: Buffer): Promise<void>
+
+  /** Returns the body with its salt, or null if no intact copy can be reached. */
+  read(body: BodyRef): Promise<Buffer | null>
+
+  /** Identifies the data directory or database, so that a copy of the shop can be told from the original. */
+  readonly location: string | null
+
+  /** Starts erasing dead bodies and repairing missing ones, in the background. */
+  start(): void
+
+  stop(): void
+}

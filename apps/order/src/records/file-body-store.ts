@@ -1,0 +1,184 @@
+import { BazaarError, type BodyRef, type Clock, sleep } from '@bazaar/contract'
+import { hashBody } from '@bazaar/data-directory'
+import type { RecordTable } from '../domain/record-table.ts'
+import type { BodyDirectory } from './body-directory.ts'
+import { type BodyPeer, BodyPeers } from './body-peers.ts'
+import type { BodyStore } from './body-store.ts'
+
+/** The pause between rounds of erasing and of repairing. It also gives a body time to arrive from the leader. */
+const maintenanceIntervalMs = 250
+
+/** The pause after a repair round that found no body, as when the only copies are on replicas that are down. */
+const failedRepairPauseMs = 2000
+
+/** One body is checked against its hash this often, so a shop with 3,000 images is checked in under two hours. */
+const verifyIntervalMs = 2000
+
+/** Bodies leave a tenth of the disk to the order log, within these bounds. */
+const reservedDiskSpace = { share: 0.1, minBytes: 8 * 2 ** 20, maxBytes: 128 * 2 ** 20 }
+
+/** Smaller bodies may use half of the reserved space, so that settings can still be saved when images can't. */
+const minLargeBodyBytes = 32 * 1024
+
+export interface FileBodyStoreDeps {
+  readonly directory: BodyDirectory
+  readonly peers: readonly BodyPeer[]
+  readonly records: RecordTable
+  readonly clock: Clock
+  readonly location: string
+  readonly warn: (message: string) => void
+}
+
+/** Keeps a copy of every live body on each replica's disk, and erases the dead ones. */
+export class FileBodyStore implements BodyStore {
+  readonly #deps: FileBodyStoreDeps
+  readonly #peers: BodyPeers
+  readonly #stopping = new AbortController()
+  /** Bodies on this disk that no record refers to. They are dead, or their log entry hasn't been applied yet. */
+  readonly #unreferencedIds: Set<string>
+  /** Live bodies that this disk has no intact copy of. */
+  readonly #missingIds: Set<string>
+
+  private constructor(deps: FileBodyStoreDeps, storedIds: ReadonlySet<string>) {
+    const { liveBodies } = deps.records
+    this.#deps = deps
+    this.#peers = new BodyPeers(deps.peers)
+    this.#unreferencedIds = new Set([...storedIds].filter(id => !liveBodies.has(id)))
+    this.#missingIds = new Set([...liveBodies.keys()].filter(id => !storedIds.has(id)))
+
+    deps.records.onBodyChange = (id, isLive) => {
+      if (isLive) {
+        const isOnDisk = this.#unreferencedIds.delete(id)
+        if (!isOnDisk) this.#missingIds.add(id)
+      } else {
+        // Even a missing body may have a damaged file, which must be erased too.
+        this.#missingIds.delete(id)
+        this.#unreferencedIds.add(id)
+      }
+    }
+  }
+
+  static async open(deps: FileBodyStoreDeps): Promise<FileBodyStore> {
+    return new FileBodyStore(deps, new Set(await deps.directory.listIds()))
+  }
+
+  get location(): string {
+    return this.#deps.location
+  }
+
+  get missingCount(): number {
+    return this.#missingIds.size
+  }
+
+  async store(id: string, bytes: Buffer): Promise<void> {
+    await Promise.all([this.storeLocalCopy(id, bytes), this.#peers.replicate(id, bytes)])
+  }
+
+  /** @throws BazaarError `OVERLOADED` if the disk is too full or fails */
+  async storeLocalCopy(id: string, bytes: Buffer): Promise<void> {
+    const { records, directory } = this.#deps
+    if (records.isDeadBody(id)) return
+
+    await this.#assertDiskHasRoom(bytes.length)
+    try {
+      await directory.write(id, bytes)
+    } catch (error) {
+      throw new BazaarError('OVERLOADED', `couldn't write to the shop's disk: ${(error as Error).message}`)
+    }
+
+    this.#missingIds.delete(id)
+    if (!records.liveBodies.has(id)) this.#unreferencedIds.add(id)
+  }
+
+  readLocalCopy(id: string): Promise<Buffer | null> {
+    return this.#deps.directory.read(id)
+  }
+
+  /** If this replica's copy is missing or damaged, gets the body from another replica and repairs the copy. */
+  async read(body: BodyRef): Promise<Buffer | null> {
+    const { id, hash } = body
+    const localCopy = await this.readLocalCopy(id)
+    if (localCopy !== null && hashBody(localCopy) === hash) {
+      this.#missingIds.delete(id)
+      return localCopy
+    }
+
+    if (this.#deps.records.liveBodies.has(id)) this.#missingIds.add(id)
+    const fetched = await this.#peers.fetch(body)
+
+    // If the disk is full, the body stays missing, and a later repair tries again.
+    if (fetched !== null) await this.storeLocalCopy(id, fetched).catch(() => {})
+    return fetched
+  }
+
+  start(): void {
+    void this.#repeat(maintenanceIntervalMs, () => this.#eraseDeadBodies())
+    void this.#repeat(maintenanceIntervalMs, () => this.#repairMissingBodies())
+    void this.#repeat(verifyIntervalMs, () => this.#verifyAllBodies())
+  }
+
+  stop(): void {
+    this.#stopping.abort()
+  }
+
+  async #repeat(pauseMs: number, job: () => Promise<void>): Promise<void> {
+    while (await this.#pause(pauseMs)) {
+      await job().catch(error => this.#deps.warn(`couldn't maintain the stored images and settings: ${error.message}`))
+    }
+  }
+
+  /** Returns false if the store has been stopped. */
+  async #pause(pauseMs: number): Promise<boolean> {
+    const { signal } = this.#stopping
+    await sleep(this.#deps.clock, pauseMs, signal)
+    return !signal.aborted
+  }
+
+  async #eraseDeadBodies(): Promise<void> {
+    const { records, directory } = this.#deps
+
+    for (const id of [...this.#unreferencedIds]) {
+      if (!records.isDeadBody(id)) continue
+
+      // The id is forgotten first: if a late copy arrives during the removal, it adds the id again.
+      this.#unreferencedIds.delete(id)
+      await directory.remove(id).catch(error => {
+        this.#unreferencedIds.add(id)
+        throw error
+      })
+    }
+  }
+
+  async #repairMissingBodies(): Promise<void> {
+    const ids = [...this.#missingIds]
+    for (const id of ids) {
+      const body = this.#deps.records.liveBodies.get(id)
+      if (body !== undefined && this.#missingIds.has(id) && !this.#stopping.signal.aborted) await this.read(body)
+    }
+
+    const hasRepairedNothing = ids.length > 0 && ids.every(id => this.#missingIds.has(id))
+    if (hasRepairedNothing) await this.#pause(failedRepairPauseMs)
+  }
+
+  /** Finds damage while other replicas still have intact copies. */
+  async #verifyAllBodies(): Promise<void> {
+    for (const body of this.#deps.records.liveBodies.values()) {
+      await this.read(body)
+      if (!(await this.#pause(verifyIntervalMs))) return
+    }
+  }
+
+  async #assertDiskHasRoom(bodyBytes: number): Promise<void> {
+    const { freeBytes, totalBytes } = await this.#deps.directory.getDiskSpace()
+    const { share, minBytes, maxBytes } = reservedDiskSpace
+    const reservedBytes = Math.min(Math.max(totalBytes * share, minBytes), maxBytes)
+    const minFreeBytes = bodyBytes >= minLargeBodyBytes ? reservedBytes : reservedBytes / 2
+
+    if (freeBytes - bodyBytes < minFreeBytes) {
+      throw new BazaarError(
+        'OVERLOADED',
+        "the shop's disk is almost full, and the rest is reserved for orders; delete some images or enlarge the disk",
+      )
+    }
+  }
+}

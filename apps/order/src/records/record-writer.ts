@@ -1,0 +1,134 @@
+import {
+  BazaarError,
+  bodySaltBytes,
+  maxRecordBodyBytes,
+  type RecordWrite,
+  recordsLogFormat,
+  rethrowUnexpected,
+} from '@bazaar/contract'
+import { hashBody } from '@bazaar/data-directory'
+import type { InternalCommand } from '../domain/command-processor.ts'
+import type { Ledger } from '../domain/ledger.ts'
+import type { RecordsCommand } from '../domain/record-commands.ts'
+import type { ReplicatedLog } from '../log/replicated-log.ts'
+import type { Sequencer } from '../sequencer.ts'
+import type { BodyStore } from './body-store.ts'
+
+/** The most writes in progress. Each holds its bodies in memory. */
+export const maxPendingRecordWrites = 16
+
+export interface RecordWriterDeps {
+  readonly log: ReplicatedLog
+  readonly ledger: Ledger
+  readonly sequencer: Sequencer
+  readonly bodies: BodyStore
+  readonly randomBytes: (size: number) => Buffer
+}
+
+type Change = RecordsCommand['changes'][number]
+
+/** Writes records on the leader: first the bodies, outside the path of orders, and then one log entry. */
+export class RecordWriter {
+  readonly #deps: RecordWriterDeps
+  #lastSerial = 0
+  #pendingCount = 0
+  /** Resolves once every earlier write has entered the sequencer's queue, or has failed. */
+  #earlierWritesQueued: Promise<unknown> = Promise.resolve()
+
+  constructor(deps: RecordWriterDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Returns the new version of the records. A retry with the same `key` returns the version of the first attempt.
+   *
+   * @throws BazaarError such as `NOT_LEADER`, `CHANGED`, `OVERLOADED` or `UPGRADING`
+   */
+  async write(key: string, writes: readonly RecordWrite[]): Promise<number> {
+    validateWrites(writes)
+    if (this.#pendingCount >= maxPendingRecordWrites) {
+      throw new BazaarError('OVERLOADED', `${maxPendingRecordWrites} changes are already being saved; try again`)
+    }
+
+    const bodyIds: string[] = []
+    this.#pendingCount++
+    try {
+      // Older replicas can't store bodies, so the format begins before the first body is sent.
+      if (this.#deps.ledger.format < recordsLogFormat)
+        await this.#execute({ type: 'format', version: recordsLogFormat })
+      return await this.#storeAndCommit(key, writes, bodyIds)
+    } finally {
+      this.#pendingCount--
+      this.#retireUnusedBodies(bodyIds)
+    }
+  }
+
+  /** Adds the id of each body to `bodyIds` before storing it, so that the caller can clean up after a failure. */
+  async #storeAndCommit(key: string, writes: readonly RecordWrite[], bodyIds: string[]): Promise<number> {
+    const { term } = this.#deps.log.leadership
+    this.#assertLeaderOf(term)
+
+    const storing = Promise.all(writes.map(write => this.#storeBody(write, term, bodyIds)))
+    const serial = this.#lastSerial
+
+    // Entries must reach the log in the order of their serials, because `RecordTable.isDeadBody` relies on it.
+    const queued = Promise.allSettled([storing, this.#earlierWritesQueued]).then(([stored]) => {
+      if (stored.status === 'rejected') throw stored.reason
+      this.#assertLeaderOf(term)
+
+      // The object keeps `queued` from waiting for the commit.
+      return { committing: this.#execute({ type: 'records', key, serial, changes: stored.value }) }
+    })
+    this.#earlierWritesQueued = queued.catch(() => {})
+
+    const { committing } = await queued
+    return committing
+  }
+
+  async #storeBody({ body, ...change }: RecordWrite, term: number, bodyIds: string[]): Promise<Change> {
+    if (body === undefined) return change
+
+    this.#lastSerial++
+    const id = `${term}-${this.#lastSerial}`
+    bodyIds.push(id)
+
+    const salted = Buffer.concat([this.#deps.randomBytes(bodySaltBytes), body])
+    await this.#deps.bodies.store(id, salted)
+
+    return { ...change, body: { id, size: body.length, hash: hashBody(salted) } }
+  }
+
+  /** The bodies of a rejected or repeated write are dead only after a later entry, so this writes an empty one. */
+  #retireUnusedBodies(bodyIds: readonly string[]): void {
+    const { records } = this.#deps.ledger
+    const hasUnusedBody = bodyIds.some(id => !records.liveBodies.has(id) && !records.isDeadBody(id))
+
+    if (hasUnusedBody) this.#storeAndCommit('', [], []).catch(rethrowUnexpected)
+  }
+
+  async #execute(command: InternalCommand): Promise<number> {
+    const [result] = await this.#deps.sequencer.execute([command])
+    if (result === undefined || result.error !== undefined) throw BazaarError.from(result)
+    return result.index
+  }
+
+  #assertLeaderOf(term: number): void {
+    const { isLeader, leader, term: currentTerm } = this.#deps.log.leadership
+    if (isLeader && currentTerm === term) return
+    throw new BazaarError('NOT_LEADER', "this replica isn't the leader", isLeader ? null : leader)
+  }
+}
+
+function validateWrites(writes: readonly RecordWrite[]): void {
+  for (const { path, value = '', body } of writes) {
+    if (typeof path !== 'string' || typeof value !== 'string') {
+      throw new BazaarError('INVALID', "a record's path and value must be strings")
+    }
+    if (body !== undefined && body.length > maxRecordBodyBytes) {
+      throw new BazaarError(
+        'BODY_TOO_LARGE',
+        `${path} must have at most ${maxRecordBodyBytes} bytes, got ${body.length}`,
+      )
+    }
+  }
+}

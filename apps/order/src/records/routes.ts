@@ -1,0 +1,62 @@
+import { bodyIdPattern, decodeRecordWrites, maxLogLineBytes, maxRecordWriteBytes } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import Type from 'typebox'
+import type { ReplicatedLog } from '../log/replicated-log.ts'
+import type { FileBodyStore } from './file-body-store.ts'
+import type { RecordReader } from './record-reader.ts'
+import type { RecordWriter } from './record-writer.ts'
+
+const bodyLimit = maxRecordWriteBytes + maxLogLineBytes
+
+const UpdatesQuery = Type.Object({
+  after: Type.String({ pattern: '^\\d{1,16}$' }),
+  mode: Type.Optional(Type.Union([Type.Literal('wait'), Type.Literal('latest')])),
+})
+
+const BodyQuery = Type.Object({ path: Type.String() })
+const BodyParams = Type.Object({ id: Type.String({ pattern: bodyIdPattern.source }) })
+
+export interface RecordRoutesDeps {
+  readonly log: ReplicatedLog
+  readonly reader: RecordReader
+  readonly writer: Pick<RecordWriter, 'write'>
+}
+
+/** The routes for frontends and commands. They share the replica's socket, which other servers can already reach. */
+export function registerRecordRoutes(app: Service, { log, reader, writer }: RecordRoutesDeps): void {
+  app.addContentTypeParser('application/octet-stream', { parseAs: 'buffer', bodyLimit }, (_request, body, done) =>
+    done(null, body),
+  )
+  app.addHook('preClose', async () => reader.wakeWaiters())
+
+  app.post<{ Body: Buffer }>('/records', { bodyLimit }, async ({ body }) => {
+    const { key, writes } = decodeRecordWrites(body)
+    return { version: await writer.write(key, writes) }
+  })
+
+  app.get('/records', { schema: { querystring: UpdatesQuery } }, async ({ query }) => {
+    const afterIndex = Number(query.after)
+    if (query.mode === 'wait') await reader.waitForChange(afterIndex)
+    if (query.mode === 'latest') await log.readBarrier()
+
+    return reader.getUpdates(afterIndex)
+  })
+
+  app.get('/records/body', { schema: { querystring: BodyQuery } }, async ({ query }, reply) => {
+    const body = await reader.readBody(query.path)
+    if (body === null) return reply.code(204).send()
+    return reply.header('record-version', body.version).send(body.bytes)
+  })
+}
+
+/** The routes through which replicas exchange bodies. Register them after the record routes. */
+export function registerBodyRoutes(app: Service, bodies: FileBodyStore): void {
+  app.put('/bodies/:id', { schema: { params: BodyParams }, bodyLimit }, async ({ params, body }, reply) => {
+    await bodies.storeLocalCopy(params.id, body as Buffer)
+    return reply.code(204).send()
+  })
+
+  app.get('/bodies/:id', { schema: { params: BodyParams } }, async ({ params }, reply) => {
+    return (await bodies.readLocalCopy(params.id)) ?? reply.code(204).send()
+  })
+}

@@ -1,0 +1,73 @@
+import { encodeRecordWrites, type RecordUpdates, type RecordWrite } from '@bazaar/contract'
+import { Requester } from './requester.ts'
+
+/** How long a replica may take to send or store one body. */
+const bodyTimeoutMs = 3000
+
+/** How long a write may take. The leader may first wait `bodyTimeoutMs` for a replica that hangs. */
+const writeTimeoutMs = 5000
+
+/** Few connections, so that bodies don't crowd out Raft on the link between two servers. */
+const maxConnections = 4
+
+export interface RecordBody {
+  readonly version: number
+  readonly bytes: Buffer
+}
+
+export interface RecordUpdatesOptions {
+  /** `wait`: respond at the next change, or after `recordPollMs`. `latest`: fail unless this replica is the leader. */
+  readonly mode?: 'wait' | 'latest' | undefined
+  readonly timeoutMs?: number
+}
+
+/** Reads and writes records on one order replica. Throws a BazaarError or ConnectionError if a request fails. */
+export class RecordsClient {
+  readonly #requester: Requester
+  /** Has its own connections, so that an update never waits behind images. */
+  readonly #updateRequester: Requester
+
+  constructor(socket: string) {
+    this.#requester = new Requester(socket, maxConnections)
+    this.#updateRequester = new Requester(socket)
+  }
+
+  /** Returns the records that changed after this log index; with 0, all records. */
+  getUpdates(afterIndex: number, { mode, timeoutMs }: RecordUpdatesOptions = {}): Promise<RecordUpdates> {
+    const modeParameter = mode === undefined ? '' : `&mode=${mode}`
+    return this.#updateRequester.get(`/records?after=${afterIndex}${modeParameter}`, { timeoutMs })
+  }
+
+  /** Applies all writes or none, and returns the records' new version. A retry with the same `key` is safe. */
+  async write(key: string, writes: readonly RecordWrite[]): Promise<number> {
+    const request = encodeRecordWrites(key, writes)
+    const { bytes } = await this.#requester.bytes('POST', '/records', request, { timeoutMs: writeTimeoutMs })
+    return JSON.parse(bytes.toString()).version
+  }
+
+  /** Returns null if the record has no body. */
+  async readBody(path: string): Promise<RecordBody | null> {
+    const { status, headers, bytes } = await this.#requester.bytes(
+      'GET',
+      `/records/body?${new URLSearchParams({ path })}`,
+    )
+    return status === 204 ? null : { version: Number(headers['record-version']), bytes }
+  }
+
+  /** Returns the replica's own copy of a body, with its salt, or null if it has none. */
+  async getBody(id: string): Promise<Buffer | null> {
+    const { status, bytes } = await this.#requester.bytes('GET', `/bodies/${id}`, undefined, {
+      timeoutMs: bodyTimeoutMs,
+    })
+    return status === 204 ? null : bytes
+  }
+
+  /** Resolves once the replica has this salted body on its disk. */
+  async putBody(id: string, bytes: Buffer): Promise<void> {
+    await this.#requester.bytes('PUT', `/bodies/${id}`, bytes, { timeoutMs: bodyTimeoutMs })
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#requester.close(), this.#updateRequester.close()])
+  }
+}

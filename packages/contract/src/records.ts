@@ -1,0 +1,133 @@
+/**
+ * Records hold the shop's state other than orders and stock. A record has a path, and a value, a body or both:
+ * - A value is a short string in the order log. It stays there forever, so it never holds secrets or personal data.
+ * - A body is stored beside the log, and is erased when its record changes or is deleted.
+ */
+
+/** The first log format with `records` entries. */
+export const recordsLogFormat = 6
+
+/** The largest body. It fits an image, or the store's settings with all of its policies. */
+export const maxRecordBodyBytes = 2 * 1024 * 1024
+
+/** The most bytes of bodies in one write. */
+export const maxRecordWriteBytes = 4 * 1024 * 1024
+
+/** Each body is stored after this many random bytes. Without them, its hash would confirm a guess at erased data. */
+export const bodySaltBytes = 16
+
+/** How long a replica holds a request for changes before it responds that there are none. */
+export const recordPollMs = 500
+
+/** Where each kind of state is kept. A path that ends in a slash is the prefix of many records. */
+export const recordPaths = {
+  /** Value: where the real shop runs. A shop that finds itself anywhere else is a copy, and is paused. */
+  location: 'location',
+  /** Value: who may order. */
+  orderAccess: 'order-access',
+  /** Values: the digests and permissions of API tokens. */
+  tokens: 'token/',
+  /** Bodies: the keys that encrypt secrets, each wrapped with the owner's token. Values: a `SecretKeyInfo`. */
+  secretKeys: 'secret-key/',
+  /** Encrypted bodies: sessions and sign-in links. */
+  sessions: 'secret/session/',
+  /** Encrypted bodies: each webhook's URL and signing secret. */
+  webhooks: 'secret/webhook/',
+  /** Values: how far each webhook has been delivered. */
+  webhookProgress: 'webhook-progress/',
+  /** Encrypted body: the Stripe API key and the email account. */
+  storeSecrets: 'secret/store',
+  /** Body: the online store's settings. The shop has an online store if this record exists. */
+  storeSettings: 'store/settings',
+  /** Values: product descriptions. */
+  descriptions: 'store/description/',
+  /** Bodies: product images. */
+  images: 'store/image/',
+  /** Values: refunds that the job runner has to make, and their results. */
+  refundRequests: 'store/refund/',
+} as const
+
+/** The value of a record under `recordPaths.secretKeys`, as JSON. */
+export interface SecretKeyInfo {
+  /** False if the owner's token is short enough to be guessed. Backups then leave the key out. */
+  readonly isBackedUp: boolean
+}
+
+/** Identifies a body. `id` is `term-serial`, `size` excludes the salt, and `hash` covers salt and body. */
+export interface BodyRef {
+  readonly id: string
+  readonly size: number
+  readonly hash: string
+}
+
+export const bodyIdPattern = /^\d{1,15}-\d{1,15}$/
+
+/** Sets a record, or deletes it if it has neither a value nor a body. */
+export interface RecordChange {
+  readonly path: string
+  /** Always a string, because the SQL views find orders by searching each log line for `"number":`. */
+  readonly value?: string | undefined
+  readonly body?: BodyRef | undefined
+}
+
+/** A log entry that changes several records at once. `serial` is the last one that the leader had given to a body. */
+export interface RecordsLogEvent {
+  type: 'records'
+  serial: number
+  changes: readonly RecordChange[]
+  at: number
+  key: string
+}
+
+export interface StoredRecord extends RecordChange {
+  /** The index of the log entry that last wrote the record. */
+  readonly version: number
+}
+
+/** A request to set a record, or to delete it if it has neither a value nor a body. */
+export interface RecordWrite {
+  readonly path: string
+  readonly value?: string | undefined
+  readonly body?: Buffer | undefined
+  /** The write fails with `CHANGED` unless the record has this version. 0 means that it must not exist. */
+  readonly ifVersion?: number | undefined
+}
+
+/** A replica's response to `GET /records`. */
+export interface RecordUpdates {
+  /** The response reflects the log up to this index. */
+  readonly index: number
+  /** True if `records` has all records, rather than those that changed after the requested index. */
+  readonly isSnapshot: boolean
+  readonly records: readonly StoredRecord[]
+  readonly deletedPaths: readonly string[]
+  /** The leader that this replica knows of, as in `OrderStatus`. */
+  readonly leader: string | null
+  /** Identifies the data directory or database that the replica runs on. Null until it is known. */
+  readonly location: string | null
+}
+
+type WriteHeader = Omit<RecordWrite, 'body'> & { readonly bodySize?: number | undefined }
+
+/** Encodes the body of `POST /records`: one line of JSON, followed by the bodies. `key` is the idempotency key. */
+export function encodeRecordWrites(key: string, writes: readonly RecordWrite[]): Buffer {
+  const headers = writes.map(({ body, ...write }): WriteHeader => ({ ...write, bodySize: body?.length }))
+  const bodies = writes.flatMap(({ body }) => (body === undefined ? [] : [body]))
+
+  return Buffer.concat([Buffer.from(`${JSON.stringify({ key, headers })}\n`), ...bodies])
+}
+
+export function decodeRecordWrites(bytes: Buffer): { key: string; writes: RecordWrite[] } {
+  let offset = bytes.indexOf('\n') + 1
+  const { key, headers }: { key: string; headers: WriteHeader[] } = JSON.parse(bytes.toString('utf8', 0, offset))
+
+  const writes = headers.map(({ bodySize, ...write }) => {
+    if (bodySize === undefined) return write
+
+    const body = bytes.subarray(offset, offset + bodySize)
+    offset += bodySize
+    return { ...write, body }
+  })
+
+  return { key, writes }
+}

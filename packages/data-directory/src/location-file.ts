@@ -1,0 +1,18 @@
+import { join } from 'node:path'
+import { readJsonFile, writeFileAtomic } from './files.ts'
+
+/** A location that no shop has. A shop with this saved location stays paused until its owner confirms it. */
+export const unconfirmedLocation = 'unconfirmed'
+
+function locationFilePath(dataDirectory: string): string {
+  return join(dataDirectory, 'location.json')
+}
+
+/** Where this shop last ran as the real one. The file counts only until the shop has a `location` record. */
+export function readSavedLocation(dataDirectory: string): Promise<string | null> {
+  return readJsonFile<string | null>(locationFilePath(dataDirectory), null)
+}
+
+export function saveLocation(dataDirectory: string, location: string): Promise<void> {
+  return writeFileAtomic(locationFilePath(dataDirectory), `${JSON.stringify(location)}\n`)
+}
