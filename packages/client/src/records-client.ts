@@ -1,4 +1,4 @@
-import { encodeRecordWrites, type RecordUpdates, type RecordWrite } from '@bazaar/contract'
+import { type BodyRef, encodeRecordWrites, type RecordUpdates, type RecordWrite } from '@bazaar/contract'
 import { Requester } from './requester.ts'
 
 /** How long a replica may take to send or store one body. */
@@ -52,6 +52,13 @@ export class RecordsClient {
       `/records/body?${new URLSearchParams({ path })}`,
     )
     return status === 204 ? null : { version: Number(headers['record-version']), bytes }
+  }
+
+  /** Returns a body with its salt, from wherever the shop keeps it. Null if no intact copy can be reached. */
+  async readSaltedBody({ id, size, hash }: BodyRef): Promise<Buffer | null> {
+    const query = new URLSearchParams({ id, size: String(size), hash })
+    const { status, bytes } = await this.#requester.bytes('GET', `/records/salted-body?${query}`)
+    return status === 204 ? null : bytes
   }
 
   /** Returns the replica's own copy of a body, with its salt, or null if it has none. */

@@ -1,12 +1,13 @@
 import { lchown, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { localFiles } from './local-files.ts'
 
 /** A marker file in the data directory. Its modification time is the time of the last `bazaar backup`. */
-export const lastBackupFile = 'last-copy'
+export const lastBackupFile = localFiles.lastBackup.path
 
 /** While the data directory has this file, the log format isn't upgraded, so that a rollback stays possible. */
-export const keepFormatFile = 'keep-format'
+export const keepFormatFile = localFiles.keepFormat.path
 
 /** Operations on small files. Simulations replace them with a fake disk. Errors have a `code` such as `ENOENT`. */
 export interface FileStorage {

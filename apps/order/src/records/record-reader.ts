@@ -1,4 +1,12 @@
-import { BazaarError, bodySaltBytes, type Clock, type RecordUpdates, recordPollMs, sleep } from '@bazaar/contract'
+import {
+  BazaarError,
+  type BodyRef,
+  bodySaltBytes,
+  type Clock,
+  type RecordUpdates,
+  recordPollMs,
+  sleep,
+} from '@bazaar/contract'
 import type { Ledger } from '../domain/ledger.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { BodyStore } from './body-store.ts'
@@ -36,6 +44,11 @@ export class RecordReader {
   async waitForChange(afterIndex: number): Promise<void> {
     const { ledger, clock } = this.#deps
     if (ledger.records.changedAtIndex <= afterIndex) await sleep(clock, recordPollMs, this.#nextChange.signal)
+  }
+
+  /** Returns a body as it is stored, for a backup. Null if it has been erased, or no intact copy can be reached. */
+  readSaltedBody(body: BodyRef): Promise<Buffer | null> {
+    return this.#deps.bodies.read(body)
   }
 
   wakeWaiters(): void {

@@ -15,6 +15,7 @@ const UpdatesQuery = Type.Object({
 
 const BodyQuery = Type.Object({ path: Type.String() })
 const BodyParams = Type.Object({ id: Type.String({ pattern: bodyIdPattern.source }) })
+const SaltedBodyQuery = Type.Object({ ...BodyParams.properties, size: Type.String(), hash: Type.String() })
 
 export interface RecordRoutesDeps {
   readonly log: ReplicatedLog
@@ -46,6 +47,10 @@ export function registerRecordRoutes(app: Service, { log, reader, writer }: Reco
     const body = await reader.readBody(query.path)
     if (body === null) return reply.code(204).send()
     return reply.header('record-version', body.version).send(body.bytes)
+  })
+
+  app.get('/records/salted-body', { schema: { querystring: SaltedBodyQuery } }, async ({ query }, reply) => {
+    return (await reader.readSaltedBody({ ...query, size: Number(query.size) })) ?? reply.code(204).send()
   })
 }
 
