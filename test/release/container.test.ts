@@ -1,6 +1,7 @@
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pollUntil } from '@bazaar/contract'
 import t from 'tap'
 import { findMissingPrograms, repoRoot, run } from '../support/exec.ts'
 import { findFreePort } from '../support/free-port.ts'
@@ -11,6 +12,9 @@ import { waitFor } from '../support/wait.ts'
 // file system apart from its volume.
 
 type Podman = (...args: string[]) => Promise<string>
+
+/** This timeout only ends a hang. On a busy computer, a container can take minutes to start. */
+const startupTimeoutMs = 300_000
 
 /** The release workflow passes in the saved `bazaar` image that it's about to publish. The test then always runs. */
 const imageFile = process.env.IMAGE_FILE
@@ -58,7 +62,7 @@ t.test('a shop runs in a container and keeps its orders when the container is ki
       () => false,
     )
 
-  await waitFor('the shop to be ready', isReady)
+  t.ok(await pollUntil(isReady, startupTimeoutMs), 'the shop starts')
   const response = await fetch(`${url}/orders`, { method: 'POST', body: '{"name":"Tux","quantity":1}' })
   t.equal(response.status, 200)
   t.match(await podman('exec', 'shop', 'id'), 'uid=1000')
@@ -69,7 +73,7 @@ t.test('a shop runs in a container and keeps its orders when the container is ki
   await podman('kill', '--signal', 'KILL', 'shop')
   await podman('wait', 'shop')
   await podman('start', 'shop')
-  await waitFor('the shop to be ready again', isReady)
+  t.ok(await pollUntil(isReady, startupTimeoutMs), 'the shop starts again')
 
   const orderResponse = await fetch(`${url}/orders/1`)
   t.match(await orderResponse.json(), { data: { name: 'Tux' } }, 'the order is still there')
