@@ -49,6 +49,9 @@ if (skip === null) {
   try {
     baseImage = await buildBaseImage(directory)
   } catch (error) {
+    // tap doesn't run teardowns after an error at the top level.
+    rmSync(directory, { recursive: true, force: true })
+
     skip = findMissingPrerequisite(error as Error)
     if (skip === null || process.env.CI === 'true') throw error
   }

@@ -28,7 +28,9 @@ const timeoutExitCode = 124
 /** What npm, pnpm and apt print when they can't reach their servers. */
 const networkErrorPattern =
   /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ENETUNREACH|ETIMEDOUT|Temporary failure resolving|Could not (resolve|connect)/
-const privilegeErrorPattern = /Operation not permitted|Permission denied/
+
+/** "Permission denied" doesn't count, because apt prints it in a harmless warning about its download sandbox. */
+const privilegeErrorPattern = /Operation not permitted/
 
 /** Everything that a mock instance needs to boot and build the shop without a network. */
 export interface BaseImage {
