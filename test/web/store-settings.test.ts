@@ -189,7 +189,7 @@ t.test('an online order shows its shipping address and can be refunded in part o
   const clickCancel = async () => {
     // Move the pointer away first, because the admin ignores clicks on a button that appears under a resting pointer.
     await page.mouse.move(0, 0)
-    await clickCancel()
+    await page.getByRole('button', { name: 'Cancel and pay back €35.00' }).click()
   }
 
   await clickCancel()
