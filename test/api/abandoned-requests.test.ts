@@ -19,6 +19,9 @@ import { waitFor } from '../support/wait.ts'
 
 // Requests that the frontend abandons and retries must not fill up the queues of the process it sends them to.
 
+/** Long enough that the frontend keeps retrying until the test is done, even on a busy machine. */
+const deadlineMs = 300_000
+
 function createSocketDirectory(t: Test): string {
   const directory = mkdtempSync(join(tmpdir(), 'bazaar-given-up-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
@@ -47,7 +50,8 @@ t.test('the catalog drops lookups that the frontend abandoned, and responds to t
     await app.close()
   })
 
-  const cache = new ProductCache(new CatalogPool([client], systemClock), systemClock)
+  const pool = new CatalogPool([client], systemClock, { lookupDeadlineMs: deadlineMs })
+  const cache = new ProductCache(pool, systemClock)
   cache.open(1)
   const results = Promise.all(Array.from({ length: lookupCount }, (_, index) => cache.fetch(`product ${index}`)))
   await Promise.race([results, waitFor('every lookup to be retried', () => receivedCount >= attempts * lookupCount)])
@@ -95,7 +99,7 @@ t.test('while the order log is stalled, retried orders leave room in the queue f
     leader,
     clock: systemClock,
     onResult: () => {},
-    limits: { attemptTimeoutMs: 50 },
+    limits: { attemptTimeoutMs: 50, orderDeadlineMs: deadlineMs },
   })
 
   await orders.submit({ type: 'product', key: 'product', name: 'Tux', price: 1, quantity: 2000 })
