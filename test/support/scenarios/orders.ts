@@ -25,6 +25,9 @@ import { waitForCartSupport, waitForConvergence } from '../../../packages/lab/sr
 import { waitFor } from '../wait.ts'
 import { type CommandOutcome, runCheckoutScenarios } from './checkout.ts'
 
+/** Only there to end a hang. On a busy machine, an order may wait for a long time. */
+const responseTimeoutMs = 120_000
+
 /**
  * Order scenarios on real processes, each with the leader killed while requests are in flight. They share one shop, but
  * each has its own products. Orders are stored in files, or in PostgreSQL if `database` is given.

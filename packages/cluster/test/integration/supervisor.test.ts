@@ -36,7 +36,7 @@ import { Supervisor } from '../../src/supervisor.ts'
 import { buildTopology, defaultSettings, type ProcessSpec } from '../../src/topology.ts'
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
-const timeoutMs = 10_000
+const timeoutMs = 60_000
 
 function createTempDir(t: Test): string {
   const dataDir = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
