@@ -37,7 +37,7 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
   t.teardown(() => rmSync(dataDirectory, { recursive: true }))
   const cluster = await startCluster({ data: dataDirectory, database, restock: 0 })
 
-  const checkout = createCheckoutClient(cluster.url, cluster.adminToken)
+  const checkout = createCheckoutClient(cluster.url, cluster.adminToken, responseTimeoutMs)
   const shop = new FrontendClient(cluster.url)
   t.teardown(() => Promise.all([shop.close(), checkout.close()]))
   t.teardown(() => cluster.stop())
@@ -45,7 +45,7 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
 
   /** Executes a command on a separate connection, as an individual customer would. */
   async function executeCommand(command: CheckoutCommand): Promise<CommandOutcome> {
-    const customer = createCheckoutClient(cluster.url, cluster.adminToken)
+    const customer = createCheckoutClient(cluster.url, cluster.adminToken, responseTimeoutMs)
     const outcome: CommandOutcome = await customer.execute(command).catch((error: unknown) => {
       if (error instanceof BazaarError) return { reason: error.reason, details: error.details }
       throw error

@@ -21,7 +21,7 @@ export type Shopper = Pick<CheckoutClient, 'products' | 'lookUp' | 'order' | 'fi
  * Creates an API client with its own connection. It never retries, so each measured time covers exactly one request. It
  * throws `BazaarError` for an error response and `ConnectionError` if there is no response.
  */
-export function createCheckoutClient(url: string, timeoutMs?: number, token?: string) {
+export function createCheckoutClient(url: string, token?: string, timeoutMs?: number) {
   const connection = new HttpConnection(url, timeoutMs)
   const send = async <Data>(
     method: HttpRequest['method'],
