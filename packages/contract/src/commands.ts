@@ -20,6 +20,7 @@ import type { ErrorBody } from './errors.ts'
 import { maxScopedKeyLength } from './idempotency-key.ts'
 import { quantityMax } from './limits.ts'
 import type { LoggedOrder } from './log-entry.ts'
+import { OrderPayment } from './order-payment.ts'
 import type { ProductHistoryPage, SalesReportPage } from './product-history.ts'
 
 /** The most commands that a frontend sends to the leader in one request. The rest wait for the next request. */
@@ -48,6 +49,28 @@ const PageCursor = Type.String({
 
 const OrderNumber = Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })
 
+/** Unlike a client's adjustments, those of a payment may be as many and as large as Stripe makes them. */
+const PaymentExtras = Type.Array(strictObject({ title: Type.String(), price: Type.Number() }))
+
+/** What the online store changes in an order at once. Clients can't send it. */
+const PaymentUpdate = strictObject({
+  /** Replaces the order's payment. */
+  payment: OrderPayment,
+  /** Has the same effect as in a client's change. */
+  change: Type.Optional(
+    strictObject({
+      state: OrderChange.properties.state,
+      hold: OrderChange.properties.hold,
+      restock: OrderChange.properties.restock,
+      extras: Type.Optional(PaymentExtras),
+    }),
+  ),
+  /** The order's new `refunded`. Unlike a client's, it may be lower than before. */
+  refunded: Type.Optional(Type.Number({ minimum: 0 })),
+})
+
+export type PaymentUpdate = Static<typeof PaymentUpdate>
+
 /** A write request to the leader. A retry with the same `key` returns the same result and has no effect. */
 export const Command = Type.Union([
   /** Buys or sells units of one product. If `price` is given, it must be the current price. */
@@ -59,6 +82,25 @@ export const Command = Type.Union([
     number: OrderNumber,
     change: OrderChange,
     ifMatch: Type.Optional(IfMatch),
+  }),
+  /** Rejected with `CHANGED` unless the order's latest log entry has the index `ifIndex`. */
+  strictObject({
+    type: Type.Literal('payment'),
+    key: IdempotencyKey,
+    number: OrderNumber,
+    ifIndex: Type.Integer({ minimum: 1 }),
+    update: PaymentUpdate,
+  }),
+  /** Creates a paid, unshipped order of the online store that was lost, at the prices that its buyer paid. */
+  strictObject({
+    type: Type.Literal('rebuild'),
+    key: IdempotencyKey,
+    reference: Code,
+    lines: Type.Array(strictObject({ name: Name, quantity: Quantity, price: Type.Number({ minimum: 0 }) }), {
+      minItems: 1,
+    }),
+    extras: PaymentExtras,
+    payment: OrderPayment,
   }),
   /** Creates a product or changes its price. With `quantity` (the initial stock), an existing product is unchanged. */
   strictObject({
@@ -125,6 +167,15 @@ export const OrderQuery = Type.Union([
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: IdempotencyKey }),
   // An order's history.
+  /** Finds an order of the online store by the id of its Checkout Session or PaymentIntent. */
+  strictObject({ stripeId: Type.String({ maxLength: 300 }) }),
+  /** The store's orders above the number `after` that were created at or after `since` (in ms), oldest first. */
+  strictObject({
+    storeOrders: Type.Union([Type.Literal('all'), Type.Literal('active')]),
+    since: Type.Number(),
+    after: Type.Integer({ minimum: 0 }),
+    count: Type.Integer({ minimum: 1, maximum: ordersPerPageMax }),
+  }),
   strictObject({ historyOf: OrderNumber }),
   // The titles of these products.
   strictObject({ titlesOf: Type.Array(Type.String()) }),
@@ -184,6 +235,8 @@ export interface OrderHistoryEntry {
 interface QueryResults {
   number: SimpleOrder | LoggedOrder | null
   key: LoggedOrder | null
+  stripeId: LoggedOrder | null
+  storeOrders: OrderPage
   historyOf: OrderHistoryEntry[]
   titlesOf: (string | null)[]
   changesOf: ProductHistoryPage | null

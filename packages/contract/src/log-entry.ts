@@ -1,4 +1,5 @@
 import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from './api.ts'
+import type { OrderPayment } from './order-payment.ts'
 import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
 
 /**
@@ -235,6 +236,8 @@ export interface LoggedOrder extends OrderRecord {
   data?: OrderData
   /** Old releases wrote `data` only once for each order. This is the index of the log entry that has it. */
   dataAt?: number
+  /** Set for orders of the online store, from log format 6 on. Read it with `getOrderPayment`. */
+  payment?: OrderPayment
 }
 
 export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {

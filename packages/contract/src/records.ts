@@ -45,6 +45,18 @@ export const recordPaths = {
   images: 'store/image/',
   /** Values: refunds that the job runner has to make, and their results. */
   refundRequests: 'store/refund/',
+  /** Value: how far Stripe's events have been handled. */
+  stripeFeed: 'store/stripe-feed',
+  /** Value: how many reads were sent to Stripe on each recent day. */
+  stripeUsage: 'store/stripe-usage',
+  /** Value: what is currently wrong with Stripe. */
+  stripeProblems: 'store/stripe-problems',
+  /** Value: the outcome of the last reconciliation. */
+  reconciliation: 'store/reconciliation',
+  /** Value: the payments whose orders were lost and couldn't be rebuilt. */
+  lostPayments: 'store/lost-payments',
+  /** Value: whether test orders have to be voided. */
+  testOrders: 'store/test-orders',
 } as const
 
 /** The value of a record under `recordPaths.secretKeys`, as JSON. */

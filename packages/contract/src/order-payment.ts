@@ -1,0 +1,122 @@
+import Type, { type Static } from 'typebox'
+
+/** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
+export const storeKeyPrefix = 'store '
+
+const strict = { additionalProperties: false }
+const Amount = Type.Number({ minimum: 0 })
+const Time = Type.Number({ description: 'A time in ms since 1970.' })
+const OptionalText = Type.Optional(Type.String())
+
+/**
+ * How an order of the online store is paid at Stripe. Only the store itself can write it, unlike an order's `data`.
+ * Amounts are in the shop's currency, like prices. No member may be called `number`, which the SQL views search for.
+ */
+export const OrderPayment = Type.Object(
+  {
+    sessionId: Type.String({ description: 'The id of the Stripe Checkout Session.' }),
+    status: Type.Union(
+      [
+        Type.Literal('open'),
+        Type.Literal('processing'),
+        Type.Literal('paid'),
+        Type.Literal('paidOutside'),
+        Type.Literal('unpaid'),
+      ],
+      {
+        description:
+          '`processing`: a bank debit is pending. `paidOutside`: staff marked the order as paid. `unpaid`: the session expired, or the debit failed.',
+      },
+    ),
+    isTest: Type.Boolean(),
+    isVoid: Type.Optional(Type.Literal(true, { description: 'A test order that no longer counts anywhere.' })),
+    deadline: Type.Optional(Time),
+    intentId: Type.Optional(Type.String({ description: "The id of Stripe's PaymentIntent. A free order has none." })),
+    amount: Type.Optional(Type.Number({ minimum: 0, description: 'What Stripe charged.' })),
+    tax: Type.Optional(Type.Number({ minimum: 0, description: 'The tax in `amount`, whether included or added.' })),
+    lineTotals: Type.Optional(
+      Type.Array(Amount, { description: 'What each order line cost in the end, after discounts and with tax.' }),
+    ),
+    refunded: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the refunds that have succeeded.' })),
+    pendingRefunds: Type.Optional(Amount),
+    chargedBack: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the lost disputes.' })),
+    /** Set while a dispute is open, which blocks shipping and refunds. */
+    dispute: Type.Optional(Type.Object({ reason: Type.String(), since: Time }, strict)),
+    /** A refund up to this total, which the job runner has yet to start. `by` is the name of the token. */
+    refundRequest: Type.Optional(Type.Object({ total: Amount, by: OptionalText }, strict)),
+    /** A refund that may have been sent to Stripe. `id` is its idempotency key. */
+    refundAttempt: Type.Optional(
+      Type.Object({ id: Type.String(), amount: Amount, since: Time, by: OptionalText }, strict),
+    ),
+    /** Set until the refunds reach `total`, or the seller requests another refund. */
+    failedRefund: Type.Optional(Type.Object({ total: Amount, reason: Type.String(), since: Time }, strict)),
+    /** How many of Stripe's refunds had failed when it was last asked, so that each failure is reported once. */
+    failedRefundCount: Type.Optional(Type.Integer({ minimum: 0 })),
+    /** Something for the seller to check before shipping. */
+    mismatch: Type.Optional(Type.Object({ message: Type.String(), since: Time }, strict)),
+    withdrawnAt: Type.Optional(Type.String({ description: 'When the buyer withdrew, in ISO 8601.' })),
+    emailStatus: Type.Optional(
+      Type.String({ description: 'The confirmation email: `pending`, `sent`, or `not sent:` and the reason.' }),
+    ),
+  },
+  strict,
+)
+
+export type OrderPayment = Static<typeof OrderPayment>
+
+/** The members of an order that tell how it is paid. */
+export interface OrderWithPayment {
+  readonly key: string
+  readonly state: string
+  readonly packed?: boolean | undefined
+  readonly data?: Readonly<Record<string, string>> | undefined
+  readonly payment?: OrderPayment | undefined
+}
+
+export function isStoreOrder({ key }: Pick<OrderWithPayment, 'key'>): boolean {
+  return key.startsWith(storeKeyPrefix)
+}
+
+/** An order's payment. For orders from before log format 6, it comes from `data`. Null if there is no session. */
+export function getOrderPayment(order: OrderWithPayment): OrderPayment | null {
+  if (order.payment !== undefined) return order.payment
+
+  const { page: sessionId, payment: intentId, dispute, withdrawn, mail } = order.data ?? {}
+  if (!isStoreOrder(order) || sessionId === undefined) return null
+
+  // A free order has `none` here, and an order that staff marked as paid may have `cash`.
+  const hasIntent = intentId?.startsWith('pi_') === true
+  return {
+    sessionId,
+    status: hasIntent || intentId === 'none' ? 'paid' : getLegacyUnpaidStatus(order),
+    isTest: sessionId.startsWith('cs_test_'),
+    ...(hasIntent && { intentId }),
+    ...(dispute !== undefined && { dispute: { reason: dispute, since: 0 } }),
+    ...(withdrawn !== undefined && { withdrawnAt: withdrawn }),
+    ...(mail !== undefined && { emailStatus: mail }),
+  }
+}
+
+function getLegacyUnpaidStatus({ state }: OrderWithPayment): OrderPayment['status'] {
+  if (state === 'placed') return 'paidOutside'
+  return state === 'cancelled' ? 'unpaid' : 'open'
+}
+
+/** Whether the store still has work to do for this order, or has an alert about it. */
+export function isPaymentActive(order: OrderWithPayment): boolean {
+  if (!isStoreOrder(order)) return false
+
+  const payment = getOrderPayment(order)
+  if (payment === null) return order.state === 'held'
+  if (payment.isVoid) return false
+
+  const { status, dispute, refundRequest, refundAttempt, failedRefund, emailStatus } = payment
+  const isUnsettled = status === 'open' || status === 'processing'
+  const hasOpenItem = [dispute, refundRequest, refundAttempt, failedRefund].some(item => item !== undefined)
+  return isUnsettled || hasOpenItem || emailStatus === 'pending' || hasOpenMismatch(order)
+}
+
+/** A mismatch matters until the seller has shipped or canceled the order. */
+export function hasOpenMismatch({ payment, state, packed }: OrderWithPayment): boolean {
+  return payment?.mismatch !== undefined && state === 'placed' && packed !== true
+}
