@@ -1,15 +1,20 @@
-import { LineCursor, LineSplitter, maxLogLineBytes } from '@bazaar/contract'
+import { LineCursor, LineSplitter, maxRecordBodyBytes } from '@bazaar/contract'
+import { decodeBodyLine, isBodyLine } from '@bazaar/data-directory'
 import { readDatabaseUrl } from '../config.ts'
+import { bodyStatements, createBodiesTableSql } from '../postgres-log/postgres-body-store.ts'
 import { PostgresSession } from '../postgres-log/session.ts'
 import { statements } from '../postgres-log/statements.ts'
 import { ensureTables, SqlViewManager } from '../postgres-log/views.ts'
 
 /**
- * `BAZAAR_DATABASE=postgres://… node fill-database.js` reads log lines from standard input and stores them in
- * an empty database. If the program ends before its input does, the database stays empty.
+ * `BAZAAR_DATABASE=postgres://… node fill-database.js` reads body lines and then log lines from standard input,
+ * and stores them in an empty database. An empty line ends the input. Without it, the database stays empty.
  */
 
 const batchBytes = 1 << 20
+
+/** The longest line is the largest body in Base64, which takes a third more. */
+const maxInputLineBytes = 2 * maxRecordBodyBytes
 
 /**
  * The timeout of one SQL statement. It is long because COMMIT waits until the whole log has reached the standby
@@ -34,7 +39,10 @@ async function fillDatabase(session: PostgresSession): Promise<void> {
   if (firstEntry.rows.length > 0) throw new Error('the database already contains a shop')
 
   let last: LogPosition = { index: 0, term: 0 }
-  for await (const lines of readInputBatches()) last = await insertLines(session, lines, last)
+  for await (const lines of readInputBatches()) {
+    const logLines = await insertBodies(session, lines)
+    last = await insertLines(session, logLines, last)
+  }
 
   // Store the log's last term, because the next leader's term must be higher.
   await session.query(statements.claimLeadership, [0, last.term, '', ''])
@@ -46,7 +54,7 @@ async function fillDatabase(session: PostgresSession): Promise<void> {
 
 /** Reads standard input in batches of whole lines, about `batchBytes` at a time. */
 async function* readInputBatches(): AsyncGenerator<Buffer> {
-  const splitter = new LineSplitter(maxLogLineBytes)
+  const splitter = new LineSplitter(maxInputLineBytes)
   let chunks: Buffer[] = []
   let byteCount = 0
 
@@ -54,6 +62,10 @@ async function* readInputBatches(): AsyncGenerator<Buffer> {
     const lines = splitter.pushBytes(chunk as Buffer)
     if (lines.length > 0) chunks.push(Buffer.from(lines))
     byteCount += lines.length
+
+    // The end of the stream alone could also mean that `bazaar restore` was killed.
+    const isEnd = lines.length > 0 && (lines.length === 1 || lines.subarray(-2).toString() === '\n\n')
+    if (isEnd) return yield Buffer.concat(chunks).subarray(0, -1)
     if (byteCount < batchBytes) continue
 
     yield Buffer.concat(chunks)
@@ -61,7 +73,23 @@ async function* readInputBatches(): AsyncGenerator<Buffer> {
     byteCount = 0
   }
 
-  yield Buffer.concat(chunks)
+  throw new Error('the backup ended early')
+}
+
+/** Inserts the bodies at the start of `lines`, and returns the remaining lines. */
+async function insertBodies(session: PostgresSession, lines: Buffer): Promise<Buffer> {
+  const cursor = new LineCursor(lines)
+  let end = 0
+
+  while (cursor.next() && isBodyLine(cursor.text)) {
+    if (end === 0) await session.run(createBodiesTableSql)
+
+    const { id, salted } = decodeBodyLine(cursor.text)
+    await session.query(bodyStatements.insert, [id, salted], batchTimeoutMs)
+    end = cursor.end
+  }
+
+  return lines.subarray(end)
 }
 
 /** Inserts log lines after the entry `previous`, and returns the position of the last one. */

@@ -9,13 +9,14 @@ import {
   encodeLogLine,
   nextOrderNumberAfterDataLoss,
 } from '@bazaar/contract'
-import { claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
+import { bodiesDirectoryPath, claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
 import { ConfigError } from '@bazaar/service'
 import { Ledger } from '../domain/ledger.ts'
 import { openDiskFile, realDisk, UnsyncedFile } from '../log/disk.ts'
 import { LogFile } from '../log/log-file.ts'
 import { assertSupportedLogFormat } from '../log/replicated-log.ts'
 import { openReplicaFiles, type StateFile } from '../raft-log/recovery.ts'
+import { shareBodies } from './share-bodies.ts'
 
 /**
  * `node recover-shop.js DIR REPLICAS [--accept-loss]` repairs a stopped shop that cannot elect a leader, because too
@@ -140,6 +141,7 @@ async function recoverShop(dataDirectory: string, names: readonly string[], acce
   }
 
   await deleteCatalogSnapshots(dataDirectory)
+  await shareBodies(names.map(name => bodiesDirectoryPath(dataDirectory, name)))
 
   const term = termGap + Math.max(newest.lastTerm, ...replicas.map(({ stateFile }) => stateFile.state.term))
   const nextOrderNumber = mayHaveLostOrders ? nextOrderNumberAfterDataLoss(lastOrderNumber) : lastOrderNumber + 1

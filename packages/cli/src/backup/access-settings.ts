@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { resolveOrderAccess } from '@bazaar/cluster'
 import { readTokens, tokenFilePath, writeFileAtomic } from '@bazaar/data-directory'
-import { getStoreBackupPath } from './store-backup.ts'
+import { hasStoreFiles } from './store-files.ts'
 
 /** A backup's access settings and API tokens. They go in the trailer, where older releases ignore unknown fields. */
 export interface BackupAccessSettings {
@@ -18,7 +17,7 @@ export async function readAccessSettings(dataDirectory: string): Promise<BackupA
   const tokens = await readTokens(dataDirectory)
   return {
     isClosed: (await resolveOrderAccess(dataDirectory, null)) === 'token',
-    hasStore: existsSync(join(dataDirectory, 'store/settings.json')),
+    hasStore: hasStoreFiles(dataDirectory),
     tokens: tokens.length === 0 ? undefined : gzipSync(JSON.stringify({ tokens })).toString('base64'),
   }
 }
@@ -29,13 +28,10 @@ export const legacyBackupWarning =
 /** Applies a backup's access settings, but never overwrites existing tokens. Returns messages to print. */
 export async function restoreAccessSettings(
   access: BackupAccessSettings | undefined,
-  backupFile: string,
   dataDirectory: string,
+  { isStoreLost }: { isStoreLost: boolean },
 ): Promise<string[]> {
   const messages: string[] = []
-
-  const hadStore = access?.hasStore === true || existsSync(getStoreBackupPath(backupFile))
-  const isStoreLost = hadStore && !existsSync(join(dataDirectory, 'store'))
   if (isStoreLost) messages.push("the online store wasn't restored: its .store backup file is missing or damaged")
 
   // A shop that sold through its online store must not start accepting unpaid orders from anyone.
@@ -47,7 +43,7 @@ export async function restoreAccessSettings(
   const tokenFile = tokenFilePath(dataDirectory)
   if (access?.tokens !== undefined && !existsSync(tokenFile)) {
     await writeFileAtomic(tokenFile, gunzipSync(Buffer.from(access.tokens, 'base64')))
-    messages.push('tokens were restored as of the backup, including any removed since; the owner gets a new token')
+    messages.push('tokens were restored as of the backup, including any removed since')
   }
 
   return messages

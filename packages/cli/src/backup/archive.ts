@@ -17,6 +17,8 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
+import { isLogLine } from './backup-file.ts'
+import type { LiveRecords } from './live-records.ts'
 
 /** Orders younger than this stay in the log, because a client may still retry them with the same idempotency key. */
 const idempotencyWindowMs = 24 * 60 * 60 * 1000
@@ -36,9 +38,9 @@ interface ArchivePlan {
 
 /**
  * Yields a backup's log without the orders that were finished before `day`. Entries from `day` on keep their event IDs,
- * so that event stream subscribers can resume.
+ * so that event stream subscribers can resume. `records` are the backup's live records, which all stay.
  */
-export async function* archiveOrdersBefore(file: string, day: string): AsyncIterable<Buffer> {
+export async function* archiveOrdersBefore(file: string, day: string, records: LiveRecords): AsyncIterable<Buffer> {
   // First pass: find the shop's time zone and any clock corrections.
   const timeline = new ShopTimeline()
   for await (const entry of readEntries(file)) timeline.apply(entry)
@@ -54,6 +56,7 @@ export async function* archiveOrdersBefore(file: string, day: string): AsyncIter
   const log = new CompactedLog(day, plan.cutoff)
   for await (const entry of readEntries(file, timeline)) {
     if (shouldDrop(entry, plan)) log.drop(entry)
+    else if (entry.type === 'records' && entry.index <= plan.cutoff.lastIndex) log.keepLiveRecords(entry, records)
     else log.keep(entry)
 
     if (entry.index === plan.cutoff.lastIndex) log.writeCutoff(entry.term, { needsTimeZone: timeline.zone === null })
@@ -66,7 +69,7 @@ export async function* archiveOrdersBefore(file: string, day: string): AsyncIter
 /** Reads a backup's log entries. With a `timeline`, it applies clock corrections to their timestamps. */
 async function* readEntries(file: string, timeline?: ShopTimeline): AsyncIterable<LogEntry> {
   for await (const line of createInterface(createReadStream(file))) {
-    if (!line.startsWith('{"index":')) continue
+    if (!isLogLine(`${line}\n`)) continue
 
     const entry = decodeLogLine(line)
     yield timeline?.correctEntry(entry) ?? entry
@@ -200,6 +203,12 @@ class CompactedLog {
     if (event.type === 'restored') event.position += this.#eventIdOffset
 
     this.#append(term, event)
+  }
+
+  /** Drops the changes that later ones have replaced. The entry keeps its term, which its bodies' ids begin with. */
+  keepLiveRecords(entry: Extract<LogEntry, { type: 'records' }>, records: LiveRecords): void {
+    const changes = entry.changes.filter(({ path }) => records.get(path)?.version === entry.index)
+    if (changes.length > 0) this.keep({ ...entry, changes })
   }
 
   /** Ends the archived part with the remaining stock adjustments and a marker that records the archive date. */

@@ -1,5 +1,3 @@
-import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
 import { getUnsupportedFormatMessage } from '@bazaar/client/log-entry'
 import {
   createDataLossEvents,
@@ -7,33 +5,22 @@ import {
   encodeLogEvent,
   encodeLogLine,
   LineCursor,
-  LineSplitter,
   type LogEntry,
-  maxLogLineBytes,
+  type RecordChange,
   nextOrderNumberAfterDataLoss,
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
-import type { BackupAccessSettings } from './access-settings.ts'
+import { LiveRecords } from './live-records.ts'
 
-/** The last line of a backup file. A backup without this line is incomplete. */
-export interface BackupTrailer {
-  readonly entries: number
-  readonly orders: number
-  /** The hash of all earlier lines of the backup, in hex. */
-  readonly sha256: string
-  /** When the backup was made, in Unix milliseconds. Missing in backups from older releases. */
-  readonly madeAt?: number
-  readonly access?: BackupAccessSettings
-}
-
-const trailerPrefix = '{"copy":'
+/** With paths of a few hundred characters, this many changes still fit one log line. */
+const changesPerEntry = 100
 
 /** Thrown if a log line is damaged or out of sequence. */
 export class InvalidLogLineError extends Error {}
 
-/** Validates log lines during a backup or restore. Also hashes the lines, and counts the entries and orders in them. */
+/** Validates log lines during a backup or restore. Also counts the entries and orders, and tracks the records. */
 export class BackupLog {
-  readonly #hash = createHash('sha256')
+  readonly records = new LiveRecords()
   readonly #endIndex: number
   lastIndex = 0
   lastTerm = 0
@@ -42,9 +29,12 @@ export class BackupLog {
   lastOrderNumber = 0
   /** When the last order was placed, in Unix milliseconds, or 0 if the log has no timestamps. */
   lastOrderAt = 0
+  /** When records last changed. A restore reuses this time, because its own clock may be wrong. */
+  lastRecordsAt = 0
   format = 1
   /** Add this to a log index to get the entry's position in the event stream. Nonzero only after a restore. */
   positionOffset = 0
+  onEntry: (entry: LogEntry) => void = () => {}
 
   /** Entries after `endIndex` are ignored. */
   constructor(endIndex = Number.POSITIVE_INFINITY) {
@@ -68,13 +58,13 @@ export class BackupLog {
 
       this.lastIndex = line.index
       this.lastTerm = line.term
-      this.#updateStats(decodeLogLine(line.text))
+      const entry = decodeLogLine(line.text)
+      this.#updateStats(entry)
+      this.onEntry(entry)
       acceptedLines.push(lines.subarray(line.start, line.end))
     }
 
-    const accepted = Buffer.concat(acceptedLines)
-    this.#hash.update(accepted)
-    return accepted
+    return Buffer.concat(acceptedLines)
   }
 
   #updateStats(entry: LogEntry): void {
@@ -89,79 +79,34 @@ export class BackupLog {
     if (formatError !== null) throw new CommandLineError(formatError)
 
     if (entry.type === 'format') this.format = entry.version
+    if (entry.type === 'records') {
+this.records.applyChanges(entry.changes, entry.index)
+this.lastRecordsAt = entry.at
+}
     if (entry.type === 'restored') {
       this.positionOffset = entry.position - entry.index
       this.lastOrderNumber = entry.lastOrder
     }
   }
-
-  finalize(): BackupTrailer {
-    return { entries: this.lastIndex, orders: this.orders, sha256: this.#hash.digest('hex'), madeAt: Date.now() }
-  }
 }
 
-export function serializeBackupTrailer(trailer: BackupTrailer): string {
-  return `${trailerPrefix}${JSON.stringify(trailer)}}\n`
-}
+/** Appends record changes to a restored log, and returns the new lines. */
+export function appendRecordChanges(log: BackupLog, changes: readonly RecordChange[]): Buffer {
+  const lines: Buffer[] = []
 
-function parseTrailer(line: string): BackupTrailer | null {
-  if (!line.startsWith(trailerPrefix)) return null
-  try {
-    return (JSON.parse(line) as { copy: BackupTrailer }).copy
-  } catch {
-    return null
-  }
-}
-
-/** Streams a backup's entries through `log` to `write`. Throws if they don't match the trailer. */
-export async function readBackup(
-  file: string,
-  log: BackupLog,
-  write: (lines: Buffer) => Promise<void>,
-): Promise<BackupTrailer> {
-  const invalidBackupError = (problem: string) =>
-    new CommandLineError(`${file} ${log.lastIndex === 0 ? 'is not a Bazaar backup' : problem}; nothing was restored`)
-  const splitter = new LineSplitter(maxLogLineBytes)
-  let trailer: BackupTrailer | null = null
-
-  try {
-    for await (const chunk of createReadStream(file)) {
-      const lines = splitter.pushBytes(chunk as Buffer)
-      if (lines.length === 0) continue
-      if (trailer !== null) throw invalidBackupError('has extra data after the end of the backup')
-
-      const lastLineStart = lines.lastIndexOf('\n', -2) + 1
-      trailer = parseTrailer(lines.toString('latin1', lastLineStart))
-      const entryLines = trailer === null ? lines : lines.subarray(0, lastLineStart)
-      const validLines = log.consume(entryLines)
-
-      // If `consume` stopped at an invalid line, calling it again from that line throws the error.
-      if (validLines.length < entryLines.length) log.consume(entryLines.subarray(validLines.length))
-      await write(validLines)
-    }
-  } catch (error) {
-    const { message } = error as Error
-    const isLineTooLong = message.startsWith('a line of the stream')
-    if (error instanceof InvalidLogLineError || isLineTooLong) throw invalidBackupError(`is damaged: ${message}`)
-    throw error
+  for (let start = 0; start < changes.length; start += changesPerEntry) {
+    const batch = changes.slice(start, start + changesPerEntry)
+    const event = encodeLogEvent({ type: 'records', serial: 0, changes: batch, at: log.lastRecordsAt, key: '' })
+    lines.push(log.consume(Buffer.from(encodeLogLine(log.lastIndex + 1, log.lastTerm, event))))
   }
 
-  if (trailer === null) throw invalidBackupError('is incomplete: its end is missing')
-
-  const { sha256, entries } = log.finalize()
-  if (sha256 !== trailer.sha256 || entries !== trailer.entries) {
-    throw invalidBackupError(
-      `is damaged: its ${entries} entries don't match the ${trailer.entries} that were backed up`,
-    )
-  }
-
-  return trailer
+  return Buffer.concat(lines)
 }
 
 /** Builds the entries to append to a restored log so that numbering resumes at `requestedNextOrder` or its default. */
 export function buildPostRestoreEntries(
   log: BackupLog,
-  trailer: BackupTrailer,
+  trailer: { readonly madeAt?: number },
   requestedNextOrder: number | null,
 ): { lines: Buffer; nextOrder: number } {
   const { lastIndex, lastTerm, lastOrderNumber, format, positionOffset } = log
@@ -179,7 +124,7 @@ export function buildPostRestoreEntries(
 }
 
 /** Skips the numbers that orders placed after the backup may have used. */
-function getDefaultNextOrder(lastOrderNumber: number, trailer: BackupTrailer): number {
+function getDefaultNextOrder(lastOrderNumber: number, trailer: { readonly madeAt?: number }): number {
   // Backups without `madeAt` come from a release that can't read a log with a gap in its order numbers.
   if (trailer.madeAt === undefined) return lastOrderNumber + 1
   return nextOrderNumberAfterDataLoss(lastOrderNumber)

@@ -1,4 +1,4 @@
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { join } from 'node:path'
 import { fetchReadIndex, fetchStatuses, OrderClient } from '@bazaar/client'
@@ -9,13 +9,19 @@ import {
   readStoredReplicaCount,
   shellQuote,
 } from '@bazaar/cluster'
-import { rethrowUnexpected, sleep, systemClock } from '@bazaar/contract'
-import { lastBackupFile, socketPath, writeFileAtomic } from '@bazaar/data-directory'
-import { type BackupAccessSettings, readAccessSettings } from '../backup/access-settings.ts'
-import { BackupLog, type BackupTrailer, InvalidLogLineError, serializeBackupTrailer } from '../backup/backup-log.ts'
-import { getStoreBackupPath, serializeStoreFiles } from '../backup/store-backup.ts'
-import { type ChunkWriter, isRegularFilePath, writeOutputAtomically } from '../terminal/atomic-output.ts'
-import { defineCommand } from '../terminal/command.ts'
+import { recordPaths, rethrowUnexpected, sleep, systemClock } from '@bazaar/contract'
+import { lastBackupFile, minBackupTokenLength, socketPath, writeFileAtomic } from '@bazaar/data-directory'
+import { readAccessSettings } from '../backup/access-settings.ts'
+import { BackupWriter } from '../backup/backup-file.ts'
+import { BackupLog, InvalidLogLineError } from '../backup/backup-log.ts'
+import { copyBodies } from '../backup/copy-bodies.ts'
+import type { LiveRecords } from '../backup/live-records.ts'
+import { type BackupSecrets, encryptSecrets, readLocalSecrets } from '../backup/local-secrets.ts'
+import { OverwriteGuard } from '../backup/overwrite-guard.ts'
+import { describeLostImages } from '../backup/restore-plan.ts'
+import { readStoreFiles } from '../backup/store-files.ts'
+import { writeOutputAtomically } from '../terminal/atomic-output.ts'
+import { booleanOption, defineCommand } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, resolveOutputPath } from '../terminal/options.ts'
 import { progress } from '../terminal/progress-bar.ts'
 
@@ -32,11 +38,26 @@ const maxConsecutiveFailures = 10
 const cpuSliceMs = 5
 const pauseToWorkRatio = 4
 
-type LogSource = Pick<OrderClient, 'status' | 'log'>
+type LogSource = Pick<OrderClient, 'status' | 'log' | 'records'>
+
+interface BackupSummary {
+  readonly orders: number
+  readonly hasStore: boolean
+  readonly warnings: readonly string[]
+}
 
 export const backupCommand = defineCommand({
-  meta: { name: 'backup', description: "Back up a running shop's orders and products to a file." },
-  args: { file: { type: 'positional', description: 'backup file to write, or - for stdout' }, ...dataOption },
+  meta: {
+    name: 'backup',
+    description:
+      "Back up a running shop's orders, products, online store, tokens, and webhooks to one file.\n" +
+      "Secrets are encrypted with the owner's token, so keep that token too.",
+  },
+  args: {
+    file: { type: 'positional', description: 'backup file to write, or - for stdout' },
+    ...dataOption,
+    force: booleanOption("overwrite a backup even if it has orders that this shop doesn't have"),
+  },
   async run({ args }) {
     const file = resolveOutputPath('file', args.file) as string
     const dataDirectory = enterDataDirectory(args.data)
@@ -45,17 +66,19 @@ export const backupCommand = defineCommand({
     setPriority(backupNiceness)
 
     try {
-      const access = await readAccessSettings(dataDirectory)
-      const { orders } = await writeOutputAtomically(file, write => backUpLog(replicas, access, write))
+      const guard = args.force ? null : await OverwriteGuard.open(file)
+      const { orders, hasStore, warnings } = await writeOutputAtomically(file, write =>
+        writeBackup(dataDirectory, replicas, new BackupWriter(write), guard),
+      )
       await writeFileAtomic(join(dataDirectory, lastBackupFile), '')
 
       const destination = file === '-' ? 'stdout' : shellQuote(file)
       console.error(`${orders} orders backed up to ${destination}${isOverwrite ? ', replacing the existing file' : ''}`)
+      if (hasStore) console.error("online store backed up to the same file; keep the owner's token with it")
+      for (const warning of warnings) console.error(warning)
     } finally {
       for (const replica of replicas.values()) await replica.close()
     }
-
-    if (isRegularFilePath(file)) await backUpStore(dataDirectory, getStoreBackupPath(file))
   },
 })
 
@@ -68,41 +91,69 @@ function connectToReplicas(dataDirectory: string): Map<string, OrderClient> {
   return new Map(names.map(name => [name, new OrderClient(socketPath(dataDirectory, name))]))
 }
 
-/** Backs up the online store. If there is none, removes any stale store backup so that it isn't restored later. */
-async function backUpStore(dataDirectory: string, file: string): Promise<void> {
-  if (!existsSync(join(dataDirectory, 'store'))) return rmSync(file, { force: true })
+/** Writes a backup with every order and setting confirmed so far. */
+async function writeBackup(
+  dataDirectory: string,
+  replicas: ReadonlyMap<string, LogSource>,
+  writer: BackupWriter,
+  guard: OverwriteGuard | null,
+): Promise<BackupSummary> {
+  // Local files are read first. Whatever has left them by now is in the records that are listed next.
+  const access = await readAccessSettings(dataDirectory)
+  const localSecrets = await readLocalSecrets(dataDirectory)
 
-  await writeOutputAtomically(file, async write => {
-    for await (const line of serializeStoreFiles(dataDirectory)) await write(line)
-  })
-  console.error(`online store backed up to ${shellQuote(file)}; keep both files`)
+  const readIndex = await fetchReadIndex(replicas, systemClock, AbortSignal.timeout(leaderTimeoutMs))
+  if (readIndex === null) throw new ClusterError('NO_LEADER', `no leader was elected within ${leaderTimeoutMs} ms`)
+
+  const sources = await sortFollowersFirst(replicas)
+  const { index, records, lostImages } = await copyBodies(sources, readIndex, writer)
+  const hasStore = access.hasStore || records.hasStore
+
+  progress.startStage('copying', index)
+  const log = new BackupLog(index)
+  log.onEntry = entry => guard?.observe(entry)
+  await copyLog(sources, log, writer)
+  guard?.assertSameShop({ hasStore })
+
+  const isStoreInFiles = access.hasStore && !records.hasStore
+  if (isStoreInFiles) {
+    for await (const { name, content } of readStoreFiles(dataDirectory)) {
+      await writer.writeStoreFile(name, content, { index, term: log.lastTerm })
+    }
+  }
+
+  const store = isStoreInFiles ? localSecrets.store : null
+  const secrets = await encryptSecrets({ ...localSecrets, store }, dataDirectory)
+  await writer.writeTrailer(log, { access: { ...access, hasStore }, secrets, lostImages })
+
+  const warnings = lostImages.length > 0 ? [describeLostImages(lostImages)] : []
+  if (lacksSecrets(records, secrets)) {
+    warnings.push(
+      "the backup has no Stripe API key, email account or webhooks, because they need an owner's token " +
+        `of at least ${minBackupTokenLength} characters, in ADMIN_TOKEN or the admin-token file`,
+    )
+  }
+
+  return { orders: log.orders, hasStore, warnings }
 }
 
-/** Backs up the order log, including every order confirmed so far. If a replica dies, another one sends the rest. */
-async function backUpLog(
-  replicas: ReadonlyMap<string, LogSource>,
-  access: BackupAccessSettings,
-  write: ChunkWriter,
-): Promise<BackupTrailer> {
-  const lastIndex = await fetchReadIndex(replicas, systemClock, AbortSignal.timeout(leaderTimeoutMs))
-  if (lastIndex === null) throw new ClusterError('NO_LEADER', `no leader was elected within ${leaderTimeoutMs} ms`)
+function lacksSecrets(records: LiveRecords, localSecrets: BackupSecrets | undefined): boolean {
+  if (localSecrets !== undefined && localSecrets.encrypted === undefined) return true
 
-  progress.startStage('copying', lastIndex)
-  const log = new BackupLog(lastIndex)
-  const sources = await sortFollowersFirst(replicas)
+  const hasSecrets = records.get(recordPaths.storeSecrets) !== undefined || records.list(recordPaths.webhooks).length > 0
+  return hasSecrets && records.listOmitted().some(({ path }) => path.startsWith(recordPaths.secretKeys))
+}
 
+/** Copies the log until it is complete. If a replica dies, another one sends the rest. */
+async function copyLog(sources: readonly LogSource[], log: BackupLog, writer: BackupWriter): Promise<void> {
   for (let failures = 0; !log.isComplete; failures++) {
     const source = sources[failures % sources.length] as LogSource
     const previousIndex = log.lastIndex
-    const error = await copyFromReplica(source, log, write)
+    const error = await copyFromReplica(source, log, writer)
 
     if (log.lastIndex > previousIndex) failures = 0
     else if (failures >= maxConsecutiveFailures) throw error
   }
-
-  const trailer = { ...log.finalize(), access }
-  await write(serializeBackupTrailer(trailer))
-  return trailer
 }
 
 /** Sorts the replicas so that the busy leader and unreachable replicas come last. */
@@ -121,7 +172,7 @@ async function sortFollowersFirst(replicas: ReadonlyMap<string, LogSource>): Pro
 }
 
 /** Copies entries until the log is complete or the replica fails. Returns the replica's error, or null. */
-async function copyFromReplica(source: LogSource, log: BackupLog, write: ChunkWriter): Promise<unknown> {
+async function copyFromReplica(source: LogSource, log: BackupLog, writer: BackupWriter): Promise<unknown> {
   const abortController = new AbortController()
   let sliceStart = process.cpuUsage()
 
@@ -129,7 +180,7 @@ async function copyFromReplica(source: LogSource, log: BackupLog, write: ChunkWr
     for await (const lines of await source.log(log.lastIndex, { signal: abortController.signal })) {
       const previousIndex = log.lastIndex
       const validLines = log.consume(lines)
-      if (validLines.length > 0) await write(validLines)
+      if (validLines.length > 0) await writer.writeLines(validLines)
       progress.increment(log.lastIndex - previousIndex)
       if (log.isComplete) break
 

@@ -1,17 +1,18 @@
-import { execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { text } from 'node:stream/consumers'
-import { formatShopCommand, getProcessNames, prepareDataDirectory } from '@bazaar/cluster'
+import { formatShopCommand, prepareDataDirectory } from '@bazaar/cluster'
 import { isDateOrTimestamp, shopSettings } from '@bazaar/contract'
-import { type BackupAccessSettings, legacyBackupWarning, restoreAccessSettings } from '../backup/access-settings.ts'
+import { localFilePath, saveLocation, unconfirmedLocation } from '@bazaar/data-directory'
+import { legacyBackupWarning, restoreAccessSettings } from '../backup/access-settings.ts'
 import { archiveOrdersBefore } from '../backup/archive.ts'
-import { BackupLog, buildPostRestoreEntries, readBackup } from '../backup/backup-log.ts'
-import { getStoreBackupPath, restoreStore } from '../backup/store-backup.ts'
-import { projectRoot } from '../project-root.ts'
+import { type BackupTrailer, readBackup } from '../backup/backup-file.ts'
+import { appendRecordChanges, BackupLog, buildPostRestoreEntries } from '../backup/backup-log.ts'
+import { restoreSecrets } from '../backup/local-secrets.ts'
+import { pauseMessage, planRestore } from '../backup/restore-plan.ts'
+import { fillDatabase, fillReplicaDirectories, type RestoreTarget } from '../backup/restore-targets.ts'
+import { hasStoreFiles, StagedStore } from '../backup/store-files.ts'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
-import { type ChunkWriter, writeOutputAtomically } from '../terminal/atomic-output.ts'
 import {
   CommandLineError,
   createSettingOptions,
@@ -37,9 +38,14 @@ interface RestoreRequest {
   readonly since: string | undefined
 }
 
-interface RestoredLog {
+/** What `streamBackup` has found out, and what it leaves to be done in the data directory. */
+interface RestoredBackup {
   readonly messages: string[]
-  readonly access: BackupAccessSettings | undefined
+  readonly trailer: BackupTrailer
+  readonly store: StagedStore
+  /** Whether the shop had an online store that isn't in its records. */
+  readonly needsStoreFiles: boolean
+  readonly isPaused: boolean
 }
 
 export const restoreCommand = defineCommand({
@@ -70,10 +76,17 @@ export const restoreCommand = defineCommand({
       throw new CommandLineError(`${dataDirectory} already contains a shop (${shopFile}); choose another directory`)
     }
 
+    const stagingDirectory = localFilePath(dataDirectory, 'restoreStaging')
+    const removeStagedFiles = () => {
+      if (isDirectory(dataDirectory)) rmSync(stagingDirectory, { recursive: true, force: true })
+    }
+
     try {
+      removeStagedFiles()
       if (database === '') await restoreToDirectory(request, dataDirectory, replicas)
       else await restoreToDatabase(request, database, { dataDirectory, hasShop })
     } finally {
+      removeStagedFiles()
       chownRestoredFiles(dataDirectory, existingFiles)
     }
   },
@@ -94,122 +107,100 @@ function parseRestoreRequest(file: string, nextNumber: string | undefined, since
 }
 
 async function restoreToDirectory(request: RestoreRequest, dataDirectory: string, replicas: number): Promise<void> {
-  const { messages, access } = await writeReplicaLogs(request, dataDirectory, replicas)
-  messages.push(...(await restoreSettingsFiles(request.file, access, dataDirectory)))
+  enterDataDirectory(await prepareDataDirectory(dataDirectory))
 
-  // A restored replica has no Raft state yet, so it can't vote. Recovery writes that state and syncs the logs.
+  const messages = await fillReplicaDirectories(dataDirectory, replicas, async target => {
+    // The settings come before the logs, so that an interrupted restore leaves no shop that is open to anyone.
+    const restored = await streamBackup(request, dataDirectory, target, '')
+    return [...restored.messages, ...(await restoreLocalFiles(restored, dataDirectory)), ...explainPause(restored)]
+  })
+
+  // A restored replica has no Raft state yet, so it can't vote. Recovery writes that state and syncs the replicas.
   const exitCode = await runRecovery(dataDirectory, replicas, { quiet: true })
   if (exitCode === exitCodes.ok) printSummary(messages, formatShopCommand(dataDirectory, 'up'))
   else process.exitCode = exitCodes.failed
 }
 
-/** Orders go to the database. The data directory is used only if the backup has tokens, access settings, or a store. */
+/** Orders and records go to the database. The data directory is used only for settings that are in local files. */
 async function restoreToDatabase(
   request: RestoreRequest,
   databaseUrl: string,
   { dataDirectory, hasShop }: { dataDirectory: string; hasShop: boolean },
 ): Promise<void> {
-  const { messages, access } = await writeDatabaseLog(request, databaseUrl)
-  const hasSettings =
-    access?.isClosed || access?.hasStore || access?.tokens || existsSync(getStoreBackupPath(request.file))
+  const restored = await fillDatabase(databaseUrl, target =>
+    streamBackup(request, dataDirectory, target, ' to the database'),
+  )
+  const { messages, trailer, needsStoreFiles } = restored
+  const { access, secrets } = trailer
+  const hasLocalFiles = access?.isClosed || access?.tokens || secrets || needsStoreFiles
 
   let startCommand: string
-  if (!hasSettings) {
+  if (!hasLocalFiles) {
     if (access === undefined) messages.push(legacyBackupWarning)
     startCommand = formatShopCommand('NEW-DIR', 'up')
   } else if (hasShop) {
-    messages.push(`${dataDirectory} already contains a shop; copy tokens.json and store/ to the new directory yourself`)
+    const advice = 'copy any tokens.json, hooks.json and store/ to the new directory yourself'
+    messages.push(`${dataDirectory} already contains a shop; ${advice}`)
     startCommand = formatShopCommand('NEW-DIR', 'up --orders token')
   } else {
-    messages.push(...(await restoreSettingsFiles(request.file, access, dataDirectory)))
+    messages.push(...(await restoreLocalFiles(restored, await prepareDataDirectory(dataDirectory))))
     startCommand = formatShopCommand(dataDirectory, 'up')
   }
 
-  printSummary(messages, `${startCommand} --database URL`)
+  printSummary([...messages, ...explainPause(restored)], `${startCommand} --database URL`)
 }
 
-/** Restores the online store, the access settings, and the tokens. Returns messages to print. */
-async function restoreSettingsFiles(
-  backupFile: string,
-  access: BackupAccessSettings | undefined,
-  dataDirectory: string,
-): Promise<string[]> {
-  await prepareDataDirectory(dataDirectory)
-  const storeMessages = await restoreStore(backupFile, dataDirectory)
-  const accessMessages = await restoreAccessSettings(access, backupFile, dataDirectory)
-  return [...storeMessages, ...accessMessages]
+/** Restores the state that isn't in records, unless the data directory has its own. Returns messages to print. */
+async function restoreLocalFiles(restored: RestoredBackup, dataDirectory: string): Promise<string[]> {
+  const { trailer, store, needsStoreFiles, isPaused } = restored
+  if (isPaused) await saveLocation(dataDirectory, unconfirmedLocation)
+
+  const isStoreInstalled = await store.install(dataDirectory)
+  const isStoreLost = needsStoreFiles && !hasStoreFiles(dataDirectory)
+
+  return [
+    ...(await restoreSecrets(trailer.secrets, dataDirectory, { isStoreInstalled })),
+    ...(await restoreAccessSettings(trailer.access, dataDirectory, { isStoreLost })),
+  ]
+}
+
+function explainPause({ isPaused }: RestoredBackup): string[] {
+  return isPaused ? [pauseMessage] : []
 }
 
 function printSummary(messages: readonly string[], startCommand: string): void {
   console.log(`${messages.join('\n')}\nstart the shop with: ${startCommand}`)
 }
 
-/** Writes the backup's log to each replica's directory. If the backup is damaged, throws and changes nothing. */
-async function writeReplicaLogs(
+/** Streams the restored log and its bodies to `target`, and stages the files of the online store. */
+async function streamBackup(
   request: RestoreRequest,
   dataDirectory: string,
-  replicas: number,
-): Promise<RestoredLog> {
-  const preparedDirectory = enterDataDirectory(await prepareDataDirectory(dataDirectory))
-  const tempFile = join(preparedDirectory, 'restoring.jsonl')
-  const restored = await writeOutputAtomically(tempFile, write => streamRestoredLog(request, write, ''))
-
-  try {
-    for (const name of getProcessNames('order', replicas)) {
-      mkdirSync(join(dataDirectory, name))
-      copyFileSync(tempFile, join(dataDirectory, name, 'log.jsonl'))
-    }
-  } finally {
-    rmSync(tempFile)
-  }
-
-  return restored
-}
-
-/** Writes the backup's log to an empty database. If the backup is damaged, throws and leaves the database empty. */
-async function writeDatabaseLog(request: RestoreRequest, databaseUrl: string): Promise<RestoredLog> {
-  const program = join(projectRoot, 'apps/order/dist/fill-database.js')
-  const env = { ...process.env, BAZAAR_DATABASE: databaseUrl }
-  const child = spawn(process.execPath, [program], { env, stdio: ['pipe', 'inherit', 'pipe'] })
-  const stderr = text(child.stderr)
-  const exited = once(child, 'exit')
-
-  // A write error means that the child process has exited, and its stderr has the reason.
-  child.stdin.on('error', () => {})
-  const write: ChunkWriter = lines => new Promise(resolve => child.stdin.write(lines, () => resolve()))
-
-  try {
-    const restored = await streamRestoredLog(request, write, ' to the database')
-    child.stdin.end()
-
-    const [exitCode] = await exited
-    if (exitCode !== 0) throw new CommandLineError((await stderr).trim().replace(/^bazaar: /, ''))
-    return restored
-  } finally {
-    child.kill()
-  }
-}
-
-/** Streams the restored log to `write`. Damage may only show after the last line, so discard the output on error. */
-async function streamRestoredLog(
-  request: RestoreRequest,
-  write: ChunkWriter,
+  target: RestoreTarget,
   destinationSuffix: string,
-): Promise<RestoredLog> {
+): Promise<RestoredBackup> {
   const { file, since } = request
+  const store = new StagedStore(localFilePath(dataDirectory, 'restoreStaging'))
 
-  // When archiving, this first read only validates the backup.
+  // When archiving, this first read only validates the log.
   const fullLog = new BackupLog()
-  const trailer = await readBackup(file, fullLog, since === undefined ? write : async () => {})
+  const trailer = await readBackup(file, fullLog, {
+    writeBody: target.writeBody,
+    writeLog: since === undefined ? target.writeLog : async () => {},
+    appendToStoreFile: (name, bytes) => store.append(name, bytes),
+  })
 
-  let log = fullLog
-  if (since !== undefined) {
-    log = new BackupLog()
-    for await (const lines of archiveOrdersBefore(file, since)) await write(log.consume(lines))
-  }
+  const legacyStoreFile = `${file}.store`
+  const hasLegacyStore = !trailer.isSelfContained && existsSync(legacyStoreFile)
+  const storeMessages = hasLegacyStore ? await store.readLegacyFile(legacyStoreFile) : []
+  const needsStoreFiles = hasLegacyStore || (trailer.access?.hasStore === true && !fullLog.records.hasStore)
+
+  const log = since === undefined ? fullLog : await writeArchivedLog(file, since, fullLog, target)
+  const plan = await planRestore(log.records, trailer, { dataDirectory, hasStoreFiles: store.isComplete })
+  await target.writeLog(appendRecordChanges(log, plan.recordChanges))
 
   const { lines, nextOrder } = buildPostRestoreEntries(log, trailer, request.nextOrder)
-  await write(lines)
+  await target.writeLog(lines)
 
   const numberingHint = request.nextOrder === null ? explainDefaultNumbering(log, nextOrder) : ''
   const messages = [
@@ -221,8 +212,15 @@ async function streamRestoredLog(
       `orders archived: ${fullLog.orders - log.orders}; keep the backup, which has the sales before ${since}`,
     )
   }
+  messages.push(...storeMessages, ...plan.messages)
 
-  return { messages, access: trailer.access }
+  return { messages, trailer, store, needsStoreFiles, isPaused: plan.isPaused }
+}
+
+async function writeArchivedLog(file: string, since: string, fullLog: BackupLog, target: RestoreTarget): Promise<BackupLog> {
+  const log = new BackupLog()
+  for await (const lines of archiveOrdersBefore(file, since, fullLog.records)) await target.writeLog(log.consume(lines))
+  return log
 }
 
 function describeRestoredOrders({ orders, lastOrderAt }: BackupLog): string {

@@ -12,6 +12,7 @@ import {
   type SupervisorStatus,
 } from '@bazaar/cluster'
 import { keepFormatFile } from '@bazaar/data-directory'
+import { hasStoreFiles } from '../backup/store-files.ts'
 import { exchangeBundles } from '../exchange-bundles.ts'
 import { projectRoot, requireSourceCheckout } from '../project-root.ts'
 import { updateInstalledUnit } from '../systemd/service-unit.ts'
@@ -25,6 +26,7 @@ const versionMarkers = {
   logFormat: 'packages/client/src/log-entry.ts',
   upgradeCommand: 'packages/cli/src/commands/upgrade.ts',
   clustering: 'packages/cluster/src/machine-link.ts',
+  store: 'apps/frontend/src/store',
 }
 
 export const upgradeCommand = defineCommand({
@@ -103,6 +105,11 @@ async function switchToVersion(version: string, status: SupervisorStatus): Promi
     if (status.machine !== undefined && !target.supportsClustering) {
       throw new CommandLineError(`${version} cannot run on several machines`)
     }
+
+    // A store that has been imported into records is protected by their log format instead.
+    if (hasStoreFiles(status.data) && !target.supportsStore) {
+      throw new CommandLineError(`can't roll back: ${version} has no online store, so anyone could order without paying`)
+    }
     assertFormatSupported(await fetchLogFormat(status), target.newestFormat, version)
     git('checkout', version, '--')
 
@@ -129,6 +136,7 @@ function inspectVersion(version: string) {
     newestFormat: Number(/^export const newestFormat = (\d+)$/m.exec(formatSource)?.[1] ?? 1),
     hasUpgradeCommand: files.includes(versionMarkers.upgradeCommand),
     supportsClustering: files.includes(versionMarkers.clustering),
+    supportsStore: files.some(file => file.startsWith(`${versionMarkers.store}/`)),
   }
 }
 

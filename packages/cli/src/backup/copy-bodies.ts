@@ -1,0 +1,177 @@
+import type { OrderClient } from '@bazaar/client'
+import {
+  BazaarError,
+  type BodyRef,
+  type RecordUpdates,
+  recordPaths,
+  rethrowUnexpected,
+  type StoredRecord,
+  sleep,
+  systemClock,
+} from '@bazaar/contract'
+import { progress } from '../terminal/progress-bar.ts'
+import type { BackupWriter } from './backup-file.ts'
+import { LiveRecords } from './live-records.ts'
+
+/** A round fails only if a body is erased before it is read. Later rounds read so few that this is rare. */
+const maxRounds = 100
+
+/** A body counts as lost once its record has stayed the same for this many rounds in which no replica had it. */
+const maxRoundsWithoutBody = 3
+
+/** How often all replicas are asked for the records before the backup fails. */
+const maxListingAttempts = 40
+
+/** The pause before asking again, in which a replica can catch up or restart. */
+const retryPauseMs = 250
+
+/** The timeout of a request for all records, which may be many megabytes. */
+const listingTimeoutMs = 10_000
+
+/** Bodies are read ahead by this much, so that a slow output doesn't give them time to be replaced. */
+const readAheadBytes = 8 * 1024 * 1024
+
+type RecordSource = Pick<OrderClient, 'records' | 'status'>
+
+export interface CopiedBodies {
+  /** The backup has the bodies of the records at this log index, so its log must end exactly here. */
+  readonly index: number
+  readonly records: LiveRecords
+  readonly lostImages: string[]
+}
+
+/**
+ * Copies the bodies of all records, as of `minIndex` or later. If one is replaced and erased before it has been read,
+ * lists the records again and copies what is new.
+ */
+export function copyBodies(
+  replicas: readonly RecordSource[],
+  minIndex: number,
+  writer: Pick<BackupWriter, 'writeBody'>,
+): Promise<CopiedBodies> {
+  return new BodyCopier(replicas, writer).run(minIndex)
+}
+
+class BodyCopier {
+  readonly #writer: Pick<BackupWriter, 'writeBody'>
+  readonly #records = new LiveRecords()
+  readonly #copiedIds = new Set<string>()
+  readonly #failedRoundsById = new Map<string, number>()
+  readonly #readAhead: { id: string; salted: Buffer }[] = []
+  /** The replicas that failed most recently come last. */
+  #replicas: readonly RecordSource[]
+  #index = 0
+
+  constructor(replicas: readonly RecordSource[], writer: Pick<BackupWriter, 'writeBody'>) {
+    this.#replicas = replicas
+    this.#writer = writer
+  }
+
+  async run(minIndex: number): Promise<CopiedBodies> {
+    for (let round = 0; round < maxRounds; round++) {
+      await this.#listRecords(Math.max(minIndex, this.#index))
+      const missing = await this.#copyNewBodies()
+
+      const failedRounds = missing.map(({ body }) => this.#failedRoundsById.get(body.id) ?? 0)
+      if (failedRounds.every(count => count >= maxRoundsWithoutBody)) {
+        return { index: this.#index, records: this.#records, lostImages: missing.map(toLostImage) }
+      }
+      if (failedRounds.some(count => count > 1)) await sleep(systemClock, retryPauseMs)
+    }
+
+    throw new BazaarError('OVERLOADED', "the shop's images or settings change too fast to be backed up; try again")
+  }
+
+  async #listRecords(minIndex: number): Promise<void> {
+    for (let attempt = 0; attempt < maxListingAttempts; attempt++) {
+      for (const replica of this.#replicas) {
+        const updates = await fetchUpdates(replica, this.#index).catch(error => this.#demote(replica, error))
+        if (updates === undefined || updates.index < minIndex) continue
+
+        this.#records.applyUpdates(updates)
+        this.#index = updates.index
+        return
+      }
+
+      await sleep(systemClock, retryPauseMs)
+    }
+
+    throw new BazaarError('NO_QUORUM', "no replica sent the shop's settings; check 'bazaar status'")
+  }
+
+  /** Returns the records whose bodies couldn't be read. */
+  async #copyNewBodies(): Promise<RecordWithBody[]> {
+    // The newest go first, because they are the most likely to change again.
+    const pending = this.#records
+      .listBackedUp()
+      .filter(hasBody)
+      .filter(({ body }) => !this.#copiedIds.has(body.id))
+      .sort((a, b) => b.version - a.version)
+    if (pending.length > 0) progress.startStage('copying images and settings', pending.length)
+
+    for (const { body } of pending) {
+      await this.#copyBody(body)
+      progress.increment()
+    }
+    await this.#flush()
+
+    return pending.filter(({ body }) => !this.#copiedIds.has(body.id))
+  }
+
+  async #copyBody(body: BodyRef): Promise<void> {
+    const { id } = body
+    const salted = await this.#readBody(body)
+    if (salted === null) this.#failedRoundsById.set(id, (this.#failedRoundsById.get(id) ?? 0) + 1)
+    if (!salted) return
+
+    this.#copiedIds.add(id)
+    this.#readAhead.push({ id, salted })
+    if (this.#readAhead.reduce((total, { salted }) => total + salted.length, 0) >= readAheadBytes) await this.#flush()
+  }
+
+  /** Returns null if the replicas have no intact copy, and undefined if none of them responded. */
+  async #readBody(body: BodyRef): Promise<Buffer | null | undefined> {
+    let result: null | undefined
+    for (const replica of this.#replicas) {
+      const salted = await replica.records.readSaltedBody(body).catch(error => this.#demote(replica, error))
+      if (salted) return salted
+      if (salted === null) result = null
+    }
+
+    return result
+  }
+
+  async #flush(): Promise<void> {
+    for (const { id, salted } of this.#readAhead.splice(0)) await this.#writer.writeBody(id, salted)
+  }
+
+  #demote(replica: RecordSource, error: unknown): undefined {
+    rethrowUnexpected(error)
+    this.#replicas = [...this.#replicas.filter(other => other !== replica), replica]
+    return undefined
+  }
+}
+
+type RecordWithBody = StoredRecord & { readonly body: BodyRef }
+
+function hasBody(record: StoredRecord): record is RecordWithBody {
+  return record.body !== undefined
+}
+
+/** A lost image must not keep the orders from being backed up. Without any other body, a restore would be unsafe. */
+function toLostImage({ path }: StoredRecord): string {
+  if (path.startsWith(recordPaths.images)) return path
+  throw new BazaarError('NO_QUORUM', `no reachable replica has an intact copy of ${path}; check 'bazaar status'`)
+}
+
+async function fetchUpdates(replica: RecordSource, afterIndex: number): Promise<RecordUpdates> {
+  try {
+    return await replica.records.getUpdates(afterIndex, { timeoutMs: listingTimeoutMs })
+  } catch (error) {
+    if (!(error instanceof BazaarError && error.reason === 'ROUTE_NOT_FOUND')) throw error
+  }
+
+  // The replica runs a release without records, so the log that it has applied has none.
+  const { appliedIndex, leader } = await replica.status()
+  return { index: appliedIndex, isSnapshot: true, records: [], deletedPaths: [], leader, location: null }
+}

@@ -1,0 +1,124 @@
+import { statSync } from 'node:fs'
+import { type FileHandle, open } from 'node:fs/promises'
+import { shellQuote } from '@bazaar/cluster'
+import { decodeLogLine, getStockChanges, LineCursor, type LogEntry, maxLogLineBytes } from '@bazaar/contract'
+import { CommandLineError } from '../terminal/index.ts'
+import { type BackupTrailer, isLogLine, parseTrailer } from './backup-file.ts'
+
+/** How much of an existing backup is read at a time, from its end. It holds the longest log line or trailer. */
+const readBackwardBytes = 2 * maxLogLineBytes
+
+type NewOrderEntry = Extract<LogEntry, { number: number }>
+
+/**
+ * Keeps a backup from being replaced with that of another shop, such as the new, empty shop after a lost disk. It
+ * watches this shop's log go by, and looks for the last order of the existing backup.
+ */
+export class OverwriteGuard {
+  readonly #file: string
+  readonly #lastOrder: NewOrderEntry | null
+  readonly #hadStore: boolean
+  /** This shop's order with the same number as `#lastOrder`. */
+  #counterpart: NewOrderEntry | null = null
+  /** Orders up to this number may have been archived. */
+  #archivedUpTo = 0
+
+  private constructor(file: string, lastOrder: NewOrderEntry | null, hadStore: boolean) {
+    this.#file = file
+    this.#lastOrder = lastOrder
+    this.#hadStore = hadStore
+  }
+
+  /** Returns null if there is nothing to protect, because `file` isn't a complete backup. */
+  static async open(file: string): Promise<OverwriteGuard | null> {
+    if (file === '-' || !statSync(file, { throwIfNoEntry: false })?.isFile()) return null
+
+    const handle = await open(file).catch(error => {
+      if (error.code !== 'EACCES') throw error
+      console.error(`${shellQuote(file)} isn't readable, so it is replaced without checking whose backup it is`)
+    })
+    if (handle === undefined) return null
+
+    try {
+      const trailer = await readTrailer(handle)
+      if (trailer === null) return null
+
+      const lastOrder = trailer.orders === 0 ? null : await findLastOrder(handle)
+      return new OverwriteGuard(file, lastOrder, trailer.access?.hasStore === true)
+    } finally {
+      await handle.close()
+    }
+  }
+
+  observe(entry: LogEntry): void {
+    if (isNewOrder(entry) && entry.number === this.#lastOrder?.number) this.#counterpart = entry
+    if (entry.type === 'restored' && entry.since !== undefined) this.#archivedUpTo = entry.lastOrder
+  }
+
+  /** Call this after the whole log has been observed. */
+  assertSameShop({ hasStore }: { hasStore: boolean }): void {
+    const difference = this.#findDifference(hasStore)
+    if (difference === null) return
+
+    throw new CommandLineError(
+      `${shellQuote(this.#file)} was not replaced, because ${difference}; ` +
+        'restore that backup, choose another file, or overwrite it with --force',
+    )
+  }
+
+  #findDifference(hasStore: boolean): string | null {
+    const order = this.#lastOrder
+    if (order === null) return this.#hadStore && !hasStore ? 'it has an online store, and this shop has none' : null
+
+    const mayBeArchived = order.number <= this.#archivedUpTo
+    const counterpart = this.#counterpart
+    if (counterpart === null) return mayBeArchived ? null : `it has order ${order.number}, and this shop doesn't`
+
+    // Archiving rewrites the times that `bazaar clock` has corrected.
+    const isSameTime = this.#archivedUpTo > 0 || counterpart.at === order.at
+    const isSame = isSameTime && describeOrder(counterpart) === describeOrder(order)
+    return isSame ? null : `its order ${order.number} differs from this shop's`
+  }
+}
+
+/** Later changes of an order point to its previous entry with `before`. */
+function isNewOrder(entry: LogEntry): entry is NewOrderEntry {
+  return 'number' in entry && !('before' in entry)
+}
+
+function describeOrder(entry: NewOrderEntry): string {
+  return JSON.stringify([entry.key, getStockChanges(entry).map(({ name, stock }) => [name, stock])])
+}
+
+async function readTrailer(handle: FileHandle): Promise<BackupTrailer | null> {
+  const tail = await readBefore(handle, (await handle.stat()).size)
+  return parseTrailer(tail.toString('latin1', tail.lastIndexOf('\n', -2) + 1))
+}
+
+/** Reads backward, because the last order is near the end of a file that may have gigabytes. */
+async function findLastOrder(handle: FileHandle): Promise<NewOrderEntry | null> {
+  let end = (await handle.stat()).size
+
+  while (end > 0) {
+    const chunk = await readBefore(handle, end)
+    const line = new LineCursor(chunk)
+
+    let lastOrder: NewOrderEntry | null = null
+    while (line.next()) {
+      const entry = isLogLine(line.text) && line.verify() ? decodeLogLine(line.text) : null
+      if (entry !== null && isNewOrder(entry)) lastOrder = entry
+    }
+    if (lastOrder !== null) return lastOrder
+
+    // The chunks overlap, so that the line that this one has cut is whole in the next.
+    end = end > readBackwardBytes ? end - readBackwardBytes + maxLogLineBytes : 0
+  }
+
+  return null
+}
+
+async function readBefore(handle: FileHandle, end: number): Promise<Buffer> {
+  const length = Math.min(end, readBackwardBytes)
+  const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, end - length)
+  return buffer.subarray(0, bytesRead)
+}

@@ -1,0 +1,76 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { copyFileSync, existsSync, mkdirSync, renameSync } from 'node:fs'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { getProcessNames } from '@bazaar/cluster'
+import { bodiesDirectoryPath, encodeBodyLine, localFilePath, syncDirectory } from '@bazaar/data-directory'
+import { projectRoot } from '../project-root.ts'
+import { type ChunkWriter, writeOutputAtomically } from '../terminal/atomic-output.ts'
+import { CommandLineError } from '../terminal/index.ts'
+import type { BackupSink } from './backup-file.ts'
+
+/** Where a restored shop's bodies and log go. The bodies come first. */
+export type RestoreTarget = Pick<BackupSink, 'writeBody' | 'writeLog'>
+
+/**
+ * Gives every replica's directory the log that `produce` writes, and the first one the bodies, which recovery then
+ * shares with the others. If `produce` throws, creates no replica.
+ */
+export async function fillReplicaDirectories<Result>(
+  dataDirectory: string,
+  replicas: number,
+  produce: (target: RestoreTarget) => Promise<Result>,
+): Promise<Result> {
+  const stagingDirectory = localFilePath(dataDirectory, 'restoreStaging')
+  const stagedBodies = join(stagingDirectory, 'bodies')
+  const stagedLog = join(stagingDirectory, 'log.jsonl')
+  await mkdir(stagingDirectory)
+
+  const writeBody = async (id: string, salted: Buffer) => {
+    await mkdir(stagedBodies, { recursive: true })
+    await writeFile(join(stagedBodies, id), salted, { flush: true })
+  }
+  const result = await writeOutputAtomically(stagedLog, writeLog => produce({ writeBody, writeLog }))
+
+  for (const name of getProcessNames('order', replicas)) {
+    mkdirSync(join(dataDirectory, name))
+    if (existsSync(stagedBodies)) {
+      await syncDirectory(stagedBodies)
+      renameSync(stagedBodies, bodiesDirectoryPath(dataDirectory, name))
+    }
+    copyFileSync(stagedLog, join(dataDirectory, name, 'log.jsonl'))
+  }
+
+  return result
+}
+
+/** Stores what `produce` writes in an empty database, in one transaction. If `produce` throws, it stays empty. */
+export async function fillDatabase<Result>(
+  databaseUrl: string,
+  produce: (target: RestoreTarget) => Promise<Result>,
+): Promise<Result> {
+  const program = join(projectRoot, 'apps/order/dist/fill-database.js')
+  const env = { ...process.env, BAZAAR_DATABASE: databaseUrl }
+  const child = spawn(process.execPath, [program], { env, stdio: ['pipe', 'inherit', 'pipe'] })
+  const stderr = text(child.stderr)
+  const exited = once(child, 'exit')
+
+  // A write error means that the child process has exited, and its stderr has the reason.
+  child.stdin.on('error', () => {})
+  const write: ChunkWriter = lines => new Promise(resolve => child.stdin.write(lines, () => resolve()))
+
+  try {
+    const result = await produce({ writeBody: (id, salted) => write(encodeBodyLine(id, salted)), writeLog: write })
+
+    // The empty line tells the child process to commit.
+    child.stdin.end('\n')
+
+    const [exitCode] = await exited
+    if (exitCode !== 0) throw new CommandLineError((await stderr).trim().replace(/^bazaar: /, ''))
+    return result
+  } finally {
+    child.kill()
+  }
+}
