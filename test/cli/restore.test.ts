@@ -78,6 +78,9 @@ t.test('a restored shop still requires a token for orders, and its tokens work',
   })
 
   await t.test('with a truncated .store file, the shop is restored with its tokens but no online store', async t => {
+    // Only the backups of older releases, which lack this field, have a .store file.
+    const backupPath = join(shop.directory, 'before.copy')
+    writeFileSync(backupPath, readFileSync(backupPath, 'utf8').replace('"isSelfContained":true,', ''))
     writeFileSync(join(shop.directory, 'before.copy.store'), '{"name":"pictures/0a","bytes":""}\n{"name":"settings.js')
 
     t.match(

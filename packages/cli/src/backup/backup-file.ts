@@ -180,7 +180,9 @@ class BackupReader {
 
     const entries = this.#log.lastIndex + this.#storeFileLineCount
     if (entries !== trailer.entries) {
-      throw this.createError(`is damaged: its ${entries} entries don't match the ${trailer.entries} that were backed up`)
+      throw this.createError(
+        `is damaged: its ${entries} entries don't match the ${trailer.entries} that were backed up`,
+      )
     }
     if (this.#hash.digest('hex') !== trailer.sha256) throw this.createError("is damaged: its checksum doesn't match")
 

@@ -6,8 +6,8 @@ import {
   encodeLogLine,
   LineCursor,
   type LogEntry,
-  type RecordChange,
   nextOrderNumberAfterDataLoss,
+  type RecordChange,
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
 import { LiveRecords } from './live-records.ts'
@@ -80,9 +80,9 @@ export class BackupLog {
 
     if (entry.type === 'format') this.format = entry.version
     if (entry.type === 'records') {
-this.records.applyChanges(entry.changes, entry.index)
-this.lastRecordsAt = entry.at
-}
+      this.records.applyChanges(entry.changes, entry.index)
+      this.lastRecordsAt = entry.at
+    }
     if (entry.type === 'restored') {
       this.positionOffset = entry.position - entry.index
       this.lastOrderNumber = entry.lastOrder

@@ -140,7 +140,8 @@ async function writeBackup(
 function lacksSecrets(records: LiveRecords, localSecrets: BackupSecrets | undefined): boolean {
   if (localSecrets !== undefined && localSecrets.encrypted === undefined) return true
 
-  const hasSecrets = records.get(recordPaths.storeSecrets) !== undefined || records.list(recordPaths.webhooks).length > 0
+  const hasSecrets =
+    records.get(recordPaths.storeSecrets) !== undefined || records.list(recordPaths.webhooks).length > 0
   return hasSecrets && records.listOmitted().some(({ path }) => path.startsWith(recordPaths.secretKeys))
 }
 

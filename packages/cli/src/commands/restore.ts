@@ -217,7 +217,12 @@ async function streamBackup(
   return { messages, trailer, store, needsStoreFiles, isPaused: plan.isPaused }
 }
 
-async function writeArchivedLog(file: string, since: string, fullLog: BackupLog, target: RestoreTarget): Promise<BackupLog> {
+async function writeArchivedLog(
+  file: string,
+  since: string,
+  fullLog: BackupLog,
+  target: RestoreTarget,
+): Promise<BackupLog> {
   const log = new BackupLog()
   for await (const lines of archiveOrdersBefore(file, since, fullLog.records)) await target.writeLog(log.consume(lines))
   return log

@@ -108,7 +108,9 @@ async function switchToVersion(version: string, status: SupervisorStatus): Promi
 
     // A store that has been imported into records is protected by their log format instead.
     if (hasStoreFiles(status.data) && !target.supportsStore) {
-      throw new CommandLineError(`can't roll back: ${version} has no online store, so anyone could order without paying`)
+      throw new CommandLineError(
+        `can't roll back: ${version} has no online store, so anyone could order without paying`,
+      )
     }
     assertFormatSupported(await fetchLogFormat(status), target.newestFormat, version)
     git('checkout', version, '--')
