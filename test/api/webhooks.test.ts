@@ -11,11 +11,11 @@ import { BazaarClient, OrderClient, type OrderEvent } from '@bazaar/client'
 import { resolveWebhookHost } from '@bazaar/client/webhook-host'
 import { type Cluster, startCluster } from '@bazaar/cluster'
 import { PositionMap, systemClock } from '@bazaar/contract'
-import { readWebhooks, type StoredWebhook, socketPath, updateWebhooks } from '@bazaar/data-directory'
+import { readWebhooks, type StoredWebhook, socketPath, updateLocalWebhooks } from '@bazaar/data-directory'
 import { Webhook } from 'standardwebhooks'
 import t, { type Test } from 'tap'
 import { OrderEventReader } from '../../apps/frontend/src/events/order-event-reader.ts'
-import { WebhookDispatcher } from '../../apps/frontend/src/webhooks/dispatcher.ts'
+import { WebhookSender } from '../../apps/frontend/src/webhooks/sender.ts'
 import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
@@ -295,12 +295,12 @@ await t.test('receivers get every change, signed and in order, while the leader 
   t.match(await bazaar(['hooks', 'remove', healthy.url]), /^removed after position \d+$/)
 })
 
-/** Starts a webhook dispatcher in this process. It reads the shop's order log, and the test controls its clock. */
-async function startDispatcher(t: Test, hook: Pick<StoredWebhook, 'url'> & Partial<StoredWebhook>) {
+/** Starts a webhook sender in this process. It reads the shop's order log, and the test controls its clock. */
+async function startSender(t: Test, hook: Pick<StoredWebhook, 'url'> & Partial<StoredWebhook>) {
   const data = mkdtempSync(join(directory, 'sender-'))
   const secret = `whsec_${btoa('a secret of twenty-four bytes')}`
   const { next: after } = await fetchEventPage('')
-  await updateWebhooks(data, hooks => hooks.push({ secret, edition: 'first', mayBeInside: true, after, ...hook }))
+  await updateLocalWebhooks(data, ({ webhooks }) => webhooks.push({ id: 'first', secret, edition: 'first', mayBeInside: true, after, ...hook }))
 
   const clock = new FakeClock()
   const startedAtMs = Date.now()
@@ -325,15 +325,19 @@ async function startDispatcher(t: Test, hook: Pick<StoredWebhook, 'url'> & Parti
   }
 
   const controller = new AbortController()
-  new WebhookDispatcher({
+  const running = new WebhookSender({
     dataDirectory: data,
     orderEvents,
     positions,
     clock,
+    isJobRunner: () => true,
     waitForLocalLeader: async () => Number.MAX_SAFE_INTEGER,
     warn: () => {},
-  }).start(controller.signal)
-  t.teardown(() => controller.abort())
+  }).run(controller.signal)
+  t.teardown(() => {
+    controller.abort()
+    return running
+  })
   t.teardown(() => replica.close())
 
   const getStuckState = async () => (await readWebhooks(data))[0]?.stuck ?? null
@@ -354,7 +358,7 @@ async function startDispatcher(t: Test, hook: Pick<StoredWebhook, 'url'> & Parti
 
 await t.test('a receiver that hangs, redirects, and is down all night gets every change in the morning', async t => {
   const [receiver, redirectTarget] = await Promise.all([startReceiver(t), startReceiver(t)])
-  const { clock, secret, getStuckState, waitForFailure } = await startDispatcher(t, { url: receiver.url })
+  const { clock, secret, getStuckState, waitForFailure } = await startSender(t, { url: receiver.url })
   receiver.getReply = () => hang
   const numbers = [(await shop.orderBasket({ lines })).number]
   await waitFor('a message', () => receiver.received.length === 1)
@@ -387,7 +391,7 @@ await t.test('a receiver that hangs, redirects, and is down all night gets every
 
 await t.test('a webhook stops after three days, and can be resumed where it stopped or at a later change', async t => {
   const receiver = await startReceiver(t)
-  const { data, clock, getStuckState, waitForFailure } = await startDispatcher(t, { url: receiver.url })
+  const { data, clock, getStuckState, waitForFailure } = await startSender(t, { url: receiver.url })
   receiver.getReply = () => 503
   const orders = [await shop.orderBasket({ lines }), await shop.orderBasket({ lines })]
 
@@ -412,7 +416,7 @@ await t.test('days when the shop was not running do not count against a stuck we
   const receiver = await startReceiver(t)
   const since = Date.now() - 96 * hourMs
   const stateBeforeShutdown = { position: 0, order: 0, since, attempts: 2, reason: 'answered 502', isStopped: false }
-  const { getStuckState } = await startDispatcher(t, { url: receiver.url, stuck: stateBeforeShutdown })
+  const { getStuckState } = await startSender(t, { url: receiver.url, stuck: stateBeforeShutdown })
   receiver.getReply = () => 503
 
   await shop.orderBasket({ lines })
@@ -440,7 +444,7 @@ await t.test('webhooks are not sent to a private network unless the owner allows
   t.equal((await resolveWebhookHost('https://93.184.216.34/')).privateAddress, undefined)
 
   const receiver = await startReceiver(t)
-  const { getStuckState } = await startDispatcher(t, {
+  const { getStuckState } = await startSender(t, {
     url: receiver.url.replace('127.0.0.1', 'localhost'),
     mayBeInside: false,
   })

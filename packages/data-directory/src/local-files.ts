@@ -37,6 +37,7 @@ export const localFiles = {
   /** Who may order. */
   orderAccess: { path: 'orders-setting', isSecret: false, isBackedUp: true },
   webhooks: { path: 'hooks.json', isSecret: true, isBackedUp: true },
+  webhookState: { path: 'hooks-state.json', isSecret: true, isBackedUp: false },
   classroom: { path: 'class.json', isSecret: true, isBackedUp: false },
 
   /** The online store of an older release, until it is imported into records. */

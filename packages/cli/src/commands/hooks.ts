@@ -1,12 +1,18 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { resolveWebhookHost } from '@bazaar/client/webhook-host'
-import { readWebhooks, type StoredWebhook, updateWebhooks } from '@bazaar/data-directory'
+import { connectCluster } from '@bazaar/cluster'
+import { pollUntil } from '@bazaar/contract'
+import { hashWebhookUrl, type LocalWebhooks, readLocalWebhooks, type StoredWebhook, stripUrlCredentials, updateLocalWebhooks } from '@bazaar/data-directory'
 import { withShopConnection } from '../shop-connection.ts'
+import { confirmShop, describeShopPause, findShopPause } from '../shop-pause.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, parseChoiceOption, parseIntegerOption } from '../terminal/options.ts'
 
 /** Each webhook reads the order log separately, which costs a replica CPU time. */
 const maxWebhooks = 16
+
+/** How long to wait for a running shop to write a change to its records. It outlasts a leader election. */
+const sharingTimeoutMs = 15_000
 
 export const hooksCommand = defineCommand({
   meta: {
@@ -15,12 +21,12 @@ export const hooksCommand = defineCommand({
       'Manage webhooks, which receive every order change.\n\n' +
       '  list    show each webhook and whether its deliveries are stuck\n' +
       '  add     add a webhook and print its signing secret (or use HOOK_SECRET)\n' +
-      '  resume  retry now, even if the webhook has stopped\n' +
+      '  resume  retry now, even if the webhook has stopped; also confirms a paused shop without a store\n' +
       '  remove  remove a webhook',
   },
   args: {
     action: { type: 'positional', optional: true, description: 'list (default), add, resume, or remove' },
-    url: { type: 'positional', optional: true, description: 'URL of the webhook endpoint' },
+    url: { type: 'positional', optional: true, description: 'URL of the webhook endpoint, or the ID of a locked webhook' },
     after: stringOption('POSITION', 'with add or resume: send the events after this position; 0 sends all'),
     yes: booleanOption('with add: allow http:// and private network addresses'),
     ...dataOption,
@@ -29,13 +35,12 @@ export const hooksCommand = defineCommand({
     const action = parseChoiceOption('action', args.action ?? 'list', ['list', 'add', 'resume', 'remove'])
     const dataDirectory = enterDataDirectory(args.data)
     if (action === 'list') return listWebhooks(dataDirectory)
+    if (action === 'remove') return removeWebhook(dataDirectory, args.url)
 
-    const url = parseWebhookUrl(args.url)
     const after = args.after === undefined ? null : parseIntegerOption('after', args.after, 0, Number.MAX_SAFE_INTEGER)
+    if (action === 'resume') return resume(dataDirectory, args.url, after)
 
-    if (action === 'add') await addWebhook(dataDirectory, url, { after, allowUnsafeUrl: args.yes })
-    else if (action === 'resume') await resumeWebhook(dataDirectory, url, after)
-    else await removeWebhook(dataDirectory, url)
+    await addWebhook(dataDirectory, parseWebhookUrl(args.url), { after, allowUnsafeUrl: args.yes })
   },
 })
 
@@ -46,19 +51,32 @@ function parseWebhookUrl(text: string | undefined): string {
 }
 
 async function listWebhooks(dataDirectory: string): Promise<void> {
-  const webhooks = await readWebhooks(dataDirectory)
-  console.log(webhooks.length === 0 ? 'no webhooks' : webhooks.map(describeWebhook).join('\n'))
+  const pause = await findShopPause(dataDirectory)
+  const { webhooks, locked } = await readLocalWebhooks(dataDirectory)
+  const lines = [...webhooks.map(describeWebhook), ...locked.map(describeLockedWebhook)]
+
+  console.log(lines.length === 0 ? 'no webhooks' : lines.join('\n'))
+  if (pause !== null) console.log(`\n${describeShopPause(pause)}`)
+}
+
+function describeLockedWebhook({ id, after }: LocalWebhooks['locked'][number]): string {
+  return [
+    `${id}: locked after position ${after}, because its URL and secret were encrypted with another owner's token`,
+    '  Start the shop with that token in ADMIN_TOKEN, or replace the webhook:',
+    `    bazaar hooks add URL --after ${after}`,
+    `    bazaar hooks remove ${id}`,
+  ].join('\n')
 }
 
 function describeWebhook({ url, after, stuck }: StoredWebhook): string {
-  if (stuck === undefined) return `${stripCredentials(url)}: sent up to position ${after}`
+  if (stuck === undefined) return `${stripUrlCredentials(url)}: sent up to position ${after}`
 
   const { position, order, since, attempts, reason, isStopped } = stuck
   const state = isStopped ? 'stopped' : 'stuck'
   const details = `at position ${position} (order ${order}) since ${new Date(since).toISOString()}`
   const hint = isStopped ? '\n  No events were lost. Send them with: bazaar hooks resume URL' : ''
 
-  return `${stripCredentials(url)}: ${state} ${details}; attempt ${attempts}: ${reason}${hint}`
+  return `${stripUrlCredentials(url)}: ${state} ${details}; attempt ${attempts}: ${reason}${hint}`
 }
 
 async function addWebhook(
@@ -72,20 +90,23 @@ async function addWebhook(
   }
   if (!allowUnsafeUrl) await assertPublicHttpsUrl(url)
 
+  const id = randomUUID()
   await withShopConnection(dataDirectory, async ({ requester }) => {
     const headers = { accept: 'application/json' }
     const { next: currentPosition } = await requester.get<{ next: number }>('/events?orders', { headers })
 
-    await updateWebhooks(dataDirectory, webhooks => {
+    await updateLocalWebhooks(dataDirectory, ({ webhooks }) => {
       if (webhooks.some(webhook => hasUrl(webhook, url))) {
-        throw new CommandLineError(`a webhook for ${stripCredentials(url)} already exists`)
+        throw new CommandLineError(`a webhook for ${stripUrlCredentials(url)} already exists`)
       }
       if (webhooks.length >= maxWebhooks) throw new CommandLineError(`a shop can have at most ${maxWebhooks} webhooks`)
 
       webhooks.push({
+        id,
         url,
         secret,
-        edition: randomUUID(),
+        edition: id,
+        addedAt: Date.now(),
         mayBeInside: allowUnsafeUrl,
         after: after ?? currentPosition,
       })
@@ -94,6 +115,22 @@ async function addWebhook(
 
   console.log(secret)
   if (process.stdout.isTTY) console.error('Use this secret to verify webhook signatures.')
+
+  await waitUntilShared(dataDirectory, ({ webhooks }) => webhooks.some(webhook => webhook.id === id && webhook.isShared))
+}
+
+/** Waits until a change is in the shop's records, where it survives the loss of this server. */
+async function waitUntilShared(dataDirectory: string, isShared: (local: LocalWebhooks) => boolean): Promise<void> {
+  const isRunning = await connectCluster(dataDirectory).status().then(() => true, () => false)
+  const isSettled = async () => {
+    const local = await readLocalWebhooks(dataDirectory)
+    return isShared(local) || local.isSharingDelayed
+  }
+  if (isRunning) await pollUntil(isSettled, sharingTimeoutMs)
+  if (isShared(await readLocalWebhooks(dataDirectory))) return
+
+  const when = isRunning ? 'later, as soon as the shop can save it' : 'when the shop starts'
+  console.error(`bazaar: the change applies on this server now, and will be shared with any others ${when}`)
 }
 
 async function assertPublicHttpsUrl(url: string): Promise<void> {
@@ -109,12 +146,29 @@ async function assertPublicHttpsUrl(url: string): Promise<void> {
   }
 }
 
+/** Resumes a webhook, a paused shop, or both. */
+async function resume(dataDirectory: string, urlText: string | undefined, after: number | null): Promise<void> {
+  const pause = await findShopPause(dataDirectory)
+  const isForShopOnly = pause !== null && urlText === undefined && after === null
+
+  // The webhook goes first, so that the confirmed shop doesn't send events that `--after` skips.
+  if (!isForShopOnly) await resumeWebhook(dataDirectory, parseWebhookUrl(urlText), after)
+  if (pause === null) return
+
+  // Confirming a shop with a store lets it move money, which is more than this command should decide.
+  if (!pause.isRunning || pause.hasStore) throw new CommandLineError(describeShopPause(pause))
+
+  await confirmShop(dataDirectory)
+  console.log('confirmed that this is the real shop; it is no longer paused, and calls all of its webhooks')
+}
+
 async function resumeWebhook(dataDirectory: string, url: string, after: number | null): Promise<void> {
-  const position = await updateWebhooks(dataDirectory, webhooks => {
+  const position = await updateLocalWebhooks(dataDirectory, ({ webhooks }) => {
     const webhook = requireWebhook(webhooks, url)
+    const resumedAt = Math.max(Date.now(), (webhook.resumedAt ?? 0) + 1)
 
     // A new edition makes the running shop restart delivery.
-    Object.assign(webhook, { edition: randomUUID(), stuck: undefined })
+    Object.assign(webhook, { edition: randomUUID(), resumedAt, stuck: undefined })
     if (after !== null) Object.assign(webhook, { after, afterAt: undefined })
     return webhook.after
   })
@@ -122,26 +176,33 @@ async function resumeWebhook(dataDirectory: string, url: string, after: number |
   console.log(`resuming after position ${position}`)
 }
 
-async function removeWebhook(dataDirectory: string, url: string): Promise<void> {
-  const position = await updateWebhooks(dataDirectory, webhooks => {
-    const webhook = requireWebhook(webhooks, url)
-    webhooks.splice(webhooks.indexOf(webhook), 1)
-    return webhook.after
+async function removeWebhook(dataDirectory: string, urlOrId: string | undefined): Promise<void> {
+  const { id, after, isShared } = await updateLocalWebhooks(dataDirectory, local => {
+    const locked = local.locked.find(({ id }) => id === urlOrId)
+    if (locked !== undefined) {
+      local.locked.splice(local.locked.indexOf(locked), 1)
+      local.removals.push({ id: locked.id })
+      return { ...locked, isShared: true }
+    }
+
+    const webhook = requireWebhook(local.webhooks, parseWebhookUrl(urlOrId))
+    local.webhooks.splice(local.webhooks.indexOf(webhook), 1)
+    local.removals.push({ id: webhook.id, urlHash: hashWebhookUrl(webhook.url) })
+    return webhook
   })
 
-  console.log(`removed after position ${position}`)
+  console.log(`removed after position ${after}`)
+  if (!isShared) return
+
+  await waitUntilShared(dataDirectory, ({ removals }) => removals.some(removal => removal.id === id && removal.isShared))
 }
 
 function requireWebhook(webhooks: readonly StoredWebhook[], url: string): StoredWebhook {
   const webhook = webhooks.find(candidate => hasUrl(candidate, url))
   if (webhook !== undefined) return webhook
-  throw new CommandLineError(`no webhook for ${stripCredentials(url)}; list them with: bazaar hooks`)
+  throw new CommandLineError(`no webhook for ${stripUrlCredentials(url)}; list them with: bazaar hooks`)
 }
 
 function hasUrl(webhook: StoredWebhook, url: string): boolean {
-  return stripCredentials(webhook.url) === stripCredentials(url)
-}
-
-function stripCredentials(url: string): string {
-  return url.replace(/\/\/[^/]*@/, '//')
+  return stripUrlCredentials(webhook.url) === stripUrlCredentials(url)
 }

@@ -1,0 +1,51 @@
+import { readLocalWebhooks, readSavedLocation, unconfirmedLocation } from '@bazaar/data-directory'
+import { withShopConnection } from './shop-connection.ts'
+
+/** How long to wait for a running shop. After that, its files answer the question. */
+const queryTimeoutMs = 10_000
+
+/** A restored or copied shop that waits for its owner to confirm it. Only a running shop says whether it has a store. */
+export type ShopPause = { isRunning: true; hasStore: boolean } | { isRunning: false }
+
+/** Returns null if the shop isn't paused. */
+export async function findShopPause(dataDirectory: string): Promise<ShopPause | null> {
+  try {
+    return await fetchShopPause(dataDirectory)
+  } catch {
+    const { isPaused } = await readLocalWebhooks(dataDirectory)
+    const isUnconfirmed = isPaused || (await readSavedLocation(dataDirectory)) === unconfirmedLocation
+    return isUnconfirmed ? { isRunning: false } : null
+  }
+}
+
+async function fetchShopPause(dataDirectory: string): Promise<ShopPause | null> {
+  let pause: ShopPause | null = null
+
+  await withShopConnection(dataDirectory, async ({ requester }) => {
+    const options = { timeoutMs: queryTimeoutMs }
+    const store = await requester.get<{ data: { state: string } }>('/store', options)
+    const { frontend } = await requester.get<{ frontend: { isPaused?: true } }>('/cluster', options)
+    if (frontend.isPaused) pause = { isRunning: true, hasStore: store.data.state !== 'none' }
+  })
+
+  return pause
+}
+
+export function describeShopPause(pause: ShopPause): string {
+  const problem = 'This shop was restored or copied, so it is paused and calls no webhooks.'
+  const condition = 'If it is the real shop and the old one is gone for good,'
+
+  if (!pause.isRunning) return `${problem}\n${condition} start it and run: bazaar hooks resume`
+  if (!pause.hasStore) return `${problem}\n${condition} confirm that with: bazaar hooks resume`
+
+  return (
+    `${problem}\n${condition} confirm that in the admin pages, or with PUT /store {"oldIsGone":true}.\n` +
+    'That also resumes checkout, refunds, and email.'
+  )
+}
+
+export function confirmShop(dataDirectory: string): Promise<void> {
+  return withShopConnection(dataDirectory, async ({ requester }) => {
+    await requester.call('PUT', '/store', JSON.stringify({ oldIsGone: true }))
+  })
+}
