@@ -300,7 +300,9 @@ async function startSender(t: Test, hook: Pick<StoredWebhook, 'url'> & Partial<S
   const data = mkdtempSync(join(directory, 'sender-'))
   const secret = `whsec_${btoa('a secret of twenty-four bytes')}`
   const { next: after } = await fetchEventPage('')
-  await updateLocalWebhooks(data, ({ webhooks }) => webhooks.push({ id: 'first', secret, edition: 'first', mayBeInside: true, after, ...hook }))
+  await updateLocalWebhooks(data, ({ webhooks }) =>
+    webhooks.push({ id: 'first', secret, edition: 'first', mayBeInside: true, after, ...hook }),
+  )
 
   const clock = new FakeClock()
   const startedAtMs = Date.now()
@@ -342,7 +344,7 @@ async function startSender(t: Test, hook: Pick<StoredWebhook, 'url'> & Partial<S
 
   const getStuckState = async () => (await readWebhooks(data))[0]?.stuck ?? null
 
-  /** Waits for the given attempt to fail and skips the backoff after it. Returns the backoff, or 0 if delivery stopped. */
+  /** Waits for an attempt to fail and skips the backoff after it. Returns the backoff, or 0 if delivery stopped. */
   const waitForFailure = async (attempt: number) => {
     const isStopped = async () => (await getStuckState())?.isStopped === true
     // Each attempt sets two timers: the response timeout and the backoff.

@@ -1,10 +1,11 @@
+import type { FrontendStatus } from '@bazaar/contract'
 import { readLocalWebhooks, readSavedLocation, unconfirmedLocation } from '@bazaar/data-directory'
 import { withShopConnection } from './shop-connection.ts'
 
 /** How long to wait for a running shop. After that, its files answer the question. */
 const queryTimeoutMs = 10_000
 
-/** A restored or copied shop that waits for its owner to confirm it. Only a running shop says whether it has a store. */
+/** A restored or copied shop that waits for its owner to confirm it. `hasStore` is known only while it runs. */
 export type ShopPause = { isRunning: true; hasStore: boolean } | { isRunning: false }
 
 /** Returns null if the shop isn't paused. */
@@ -24,8 +25,8 @@ async function fetchShopPause(dataDirectory: string): Promise<ShopPause | null> 
   await withShopConnection(dataDirectory, async ({ requester }) => {
     const options = { timeoutMs: queryTimeoutMs }
     const store = await requester.get<{ data: { state: string } }>('/store', options)
-    const { frontend } = await requester.get<{ frontend: { isPaused?: true } }>('/cluster', options)
-    if (frontend.isPaused) pause = { isRunning: true, hasStore: store.data.state !== 'none' }
+    const cluster = await requester.get<{ data: { frontend: FrontendStatus } }>('/cluster', options)
+    if (cluster.data.frontend.isPaused) pause = { isRunning: true, hasStore: store.data.state !== 'none' }
   })
 
   return pause

@@ -40,7 +40,9 @@ export function mergeWebhooks(local: WorkingCopy, shared: SharedWebhooks): Worki
   return {
     // This server's copy of a duplicate stays until the records have one webhook that covers its position.
     webhooks: groupByUrl(remaining).map(([first]) => first as StoredWebhook),
-    removals: markedRemovals.filter(({ isShared }, index) => !isShared || index >= ownRemovals.length - maxSharedRemovals),
+    removals: markedRemovals.filter(
+      ({ isShared }, index) => !isShared || index >= ownRemovals.length - maxSharedRemovals,
+    ),
     locked,
   }
 }
@@ -73,7 +75,7 @@ export function getProgress({ after, afterAt, stuck, resumedAt, step }: WebhookP
   return { after, afterAt, stuck, resumedAt, step }
 }
 
-/** Lists this server's webhooks with their newest progress, followed by the readable ones that only the records have. */
+/** Lists this server's webhooks with their newest progress, then the readable ones that only the records have. */
 function combine(local: WorkingCopy, shared: SharedWebhooks): StoredWebhook[] {
   const own = local.webhooks.map(webhook => {
     const progress = shared.webhooks.find(({ id }) => id === webhook.id)?.progress

@@ -2,7 +2,14 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { resolveWebhookHost } from '@bazaar/client/webhook-host'
 import { connectCluster } from '@bazaar/cluster'
 import { pollUntil } from '@bazaar/contract'
-import { hashWebhookUrl, type LocalWebhooks, readLocalWebhooks, type StoredWebhook, stripUrlCredentials, updateLocalWebhooks } from '@bazaar/data-directory'
+import {
+  hashWebhookUrl,
+  type LocalWebhooks,
+  readLocalWebhooks,
+  type StoredWebhook,
+  stripUrlCredentials,
+  updateLocalWebhooks,
+} from '@bazaar/data-directory'
 import { withShopConnection } from '../shop-connection.ts'
 import { confirmShop, describeShopPause, findShopPause } from '../shop-pause.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
@@ -26,7 +33,11 @@ export const hooksCommand = defineCommand({
   },
   args: {
     action: { type: 'positional', optional: true, description: 'list (default), add, resume, or remove' },
-    url: { type: 'positional', optional: true, description: 'URL of the webhook endpoint, or the ID of a locked webhook' },
+    url: {
+      type: 'positional',
+      optional: true,
+      description: 'URL of the webhook endpoint, or the ID of a locked webhook',
+    },
     after: stringOption('POSITION', 'with add or resume: send the events after this position; 0 sends all'),
     yes: booleanOption('with add: allow http:// and private network addresses'),
     ...dataOption,
@@ -116,12 +127,19 @@ async function addWebhook(
   console.log(secret)
   if (process.stdout.isTTY) console.error('Use this secret to verify webhook signatures.')
 
-  await waitUntilShared(dataDirectory, ({ webhooks }) => webhooks.some(webhook => webhook.id === id && webhook.isShared))
+  await waitUntilShared(dataDirectory, ({ webhooks }) =>
+    webhooks.some(webhook => webhook.id === id && webhook.isShared),
+  )
 }
 
 /** Waits until a change is in the shop's records, where it survives the loss of this server. */
 async function waitUntilShared(dataDirectory: string, isShared: (local: LocalWebhooks) => boolean): Promise<void> {
-  const isRunning = await connectCluster(dataDirectory).status().then(() => true, () => false)
+  const isRunning = await connectCluster(dataDirectory)
+    .status()
+    .then(
+      () => true,
+      () => false,
+    )
   const isSettled = async () => {
     const local = await readLocalWebhooks(dataDirectory)
     return isShared(local) || local.isSharingDelayed
@@ -194,7 +212,9 @@ async function removeWebhook(dataDirectory: string, urlOrId: string | undefined)
   console.log(`removed after position ${after}`)
   if (!isShared) return
 
-  await waitUntilShared(dataDirectory, ({ removals }) => removals.some(removal => removal.id === id && removal.isShared))
+  await waitUntilShared(dataDirectory, ({ removals }) =>
+    removals.some(removal => removal.id === id && removal.isShared),
+  )
 }
 
 function requireWebhook(webhooks: readonly StoredWebhook[], url: string): StoredWebhook {
