@@ -17,9 +17,6 @@ export interface FrontendSettings {
   name: string
   access: AccessControl
   dataDirectory: string
-  priceDecimals: number
-  /** The ISO 4217 currency code, or '' if the shop hasn't set one. */
-  currency: string
   /** The supervisor's socket, which lets the admin kill processes. Null if that isn't allowed. */
   supervisorSocket: string | null
   /** Returns the URL that students open on their phones in a classroom demo; null in other shops. */
@@ -38,6 +35,9 @@ export interface AppDeps extends FrontendSettings {
   /** The online store, where customers order and pay. Null in a classroom demo and in some tests. */
   onlineStore: StoreServices | null
   shared: SharedState
+  /** The ISO 4217 currency code, or '' if the shop hasn't set one. Opening the online store can set it at any time. */
+  getCurrency: () => string
+  getPriceDecimals: () => number
   cache: ProductCache
   commands: CommandSender
   queries: OrderQueries

@@ -1,7 +1,5 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { type CatalogClient, fetchReadIndex, LeaderTracker, type OrderClient } from '@bazaar/client'
-import { type Clock, CoalescedCall, type FrontendStatus, recordPaths } from '@bazaar/contract'
+import { type Clock, CoalescedCall, type FrontendStatus, getCurrencyDecimals, recordPaths } from '@bazaar/contract'
 import { readWebhooks } from '@bazaar/data-directory'
 import { getRssMiB, RequestDurationMetrics, type Service } from '@bazaar/service'
 import { buildInternalApp, buildPublicApp } from './app.ts'
@@ -21,7 +19,7 @@ import { type CacheLimits, defaultCacheLimits, ProductCache, productListTimeoutM
 import { type CatalogLimits, CatalogPool } from './products/catalog-pool.ts'
 import { consumeChangeFeed } from './products/change-feed.ts'
 import { SharedState } from './records/shared-state.ts'
-import { type OpenStore, storeServices } from './store/services.ts'
+import { createStoreServices, type StoreOptions } from './store/services.ts'
 import { WebhookDispatcher } from './webhooks/dispatcher.ts'
 
 export interface FrontendDeps extends FrontendSettings {
@@ -33,7 +31,9 @@ export interface FrontendDeps extends FrontendSettings {
   cacheLimits?: Partial<CacheLimits>
   catalogLimits?: Partial<CatalogLimits>
   orderLimits?: Partial<OrderLimits>
-  store?: OpenStore | null
+  /** The `--currency` option, or '' if it wasn't given. */
+  currency: string
+  store?: StoreOptions | null
 }
 
 export interface Frontend {
@@ -63,7 +63,8 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     )
   const positions = new PositionTracker(replicas, clock)
   const events = new EventBroadcaster({ clock, changedSince, positions })
-  const orderEvents = new OrderEventReader({ replicas, leader, clock, currency, positions })
+  const getCurrency = (): string => onlineStore?.store.currency ?? currency
+  const orderEvents = new OrderEventReader({ replicas, leader, clock, getCurrency, positions })
 
   const getStatus = (): FrontendStatus => {
     const { size, hits, misses } = cache
@@ -94,12 +95,16 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     clock,
     dataDirectory: deps.dataDirectory,
     getOwnerToken: () => deps.access.ownerToken,
-    hasIntegrations: () => hasIntegrations(shared, deps.dataDirectory),
+    hasIntegrations: async () => deps.access.hasOnlineStore() || hasWebhooks(shared, deps.dataDirectory),
     warn,
   })
 
   const accessSync = new AccessSync({ shared, access: deps.access, dataDirectory: deps.dataDirectory, warn })
-  const onlineStore = deps.store ? storeServices(deps.store, { commands, queries, cache }, warn) : null
+  const onlineStore = deps.store
+    ? createStoreServices({ ...deps.store, shared, commands, queries, cache, currency, clock, warn })
+    : null
+  if (onlineStore !== null) deps.access.hasOnlineStore = () => onlineStore.store.exists
+
   const webhooks = new WebhookDispatcher({
     dataDirectory: deps.dataDirectory,
     orderEvents,
@@ -114,6 +119,8 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     ...deps,
     shared,
     onlineStore,
+    getCurrency,
+    getPriceDecimals: createDecimalsGetter(getCurrency),
     webhooks,
     cache,
     commands,
@@ -148,10 +155,10 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       await positions.load(readIndex, signal)
       cache.open(readIndex)
       webhooks.start(signal)
-      void onlineStore?.upkeep.run(signal)
 
       const loadFeatures = async () => {
         await accessSync.load()
+        await onlineStore?.store.load()
       }
       const sharedState = shared.run(readIndex, loadFeatures, signal)
 
@@ -164,7 +171,13 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
         isPartitioned: () => leader.partitionError !== null,
       })
 
-      await Promise.all([sharedState, accessSync.run(signal), changeFeed, positions.watchForDataLoss(signal)])
+      await Promise.all([
+        sharedState,
+        onlineStore?.run(signal),
+        accessSync.run(signal),
+        changeFeed,
+        positions.watchForDataLoss(signal),
+      ])
     },
     async stop() {
       shutdown.abort()
@@ -174,11 +187,20 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   }
 }
 
-/** Whether the shop has an online store or webhooks, in its records or in files that have yet to be imported. */
-async function hasIntegrations({ records }: SharedState, dataDirectory: string): Promise<boolean> {
-  const hasStore =
-    records.get(recordPaths.storeSettings) !== undefined || existsSync(join(dataDirectory, 'store/settings.json'))
-  if (hasStore || records.list(recordPaths.webhooks).length > 0) return true
+/** Looking up a currency is too slow to do for every order, so the result is kept until the currency changes. */
+function createDecimalsGetter(getCurrency: () => string): () => number {
+  let known: { currency: string; decimals: number } | null = null
+
+  return () => {
+    const currency = getCurrency()
+    if (known?.currency !== currency) known = { currency, decimals: getCurrencyDecimals(currency) ?? 2 }
+    return known.decimals
+  }
+}
+
+/** Whether the shop has webhooks, in its records or in a file that has yet to be imported. */
+async function hasWebhooks({ records }: SharedState, dataDirectory: string): Promise<boolean> {
+  if (records.list(recordPaths.webhooks).length > 0) return true
 
   // An unreadable file may have webhooks, too.
   return readWebhooks(dataDirectory).then(

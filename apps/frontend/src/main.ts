@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import { CatalogClient, getNetworkUrls, OrderClient } from '@bazaar/client'
-import { getCurrencyDecimals, systemClock } from '@bazaar/contract'
+import { systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { runMain, startService } from '@bazaar/service'
 import { AccessControl } from './auth/access-control.ts'
 import { SessionStore } from './auth/session-store.ts'
 import { readFrontendConfig } from './config.ts'
 import { buildFrontend } from './frontend.ts'
-import { openStore } from './store/services.ts'
+import { LegacyStoreFiles } from './store/legacy-files.ts'
 
 await runMain(async () => {
   const config = readFrontendConfig()
@@ -23,9 +23,10 @@ await runMain(async () => {
   // A classroom demo has no online store, because nobody pays there.
   const store = isClassroom
     ? null
-    : await openStore(config.BAZAAR_DATA, { currency: config.currency, stripeUrl: config.BAZAAR_STRIPE_URL })
-  const currency = store?.store.currency ?? config.currency
-  access.hasOnlineStore = () => store?.store.exists === true
+    : {
+        stripeUrl: config.BAZAAR_STRIPE_URL,
+        legacyFiles: await LegacyStoreFiles.read(config.BAZAAR_DATA, config.currency),
+      }
 
   const nodeNumber = config.BAZAAR_ON_MACHINES === 1 ? Number(config.BAZAAR_NAME.split('-')[1]) : undefined
   const frontend = buildFrontend({
@@ -47,8 +48,7 @@ await runMain(async () => {
     generateIdempotencyKey: randomUUID,
     access,
     dataDirectory: config.BAZAAR_DATA,
-    priceDecimals: getCurrencyDecimals(currency) ?? 2,
-    currency,
+    currency: config.currency,
     store,
     supervisorSocket: config.BAZAAR_SUPERVISOR === '' ? null : getSocketPath(config.BAZAAR_SUPERVISOR),
     getClassroomUrl: isClassroom ? () => getNetworkUrls(host, port, keyPair !== null)[0] ?? '' : null,

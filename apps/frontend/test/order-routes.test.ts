@@ -455,7 +455,7 @@ tap.test('prices are limited to the decimals of the currency, and names to the m
     )
   }
 
-  const whole = await shop(t, { priceDecimals: 0 })
+  const whole = await shop(t, { currency: 'JPY' })
   t.match((await whole.owner.put('/products/Fox', { price: 1.5 })).json(), {
     error: { reason: 'INVALID', message: 'price must have at most 0 decimals, got 1.5' },
   })

@@ -22,7 +22,7 @@ export interface OrderEventReaderDeps {
   replicas: ReplicaClients<keyof LogSource>
   leader: Pick<LeaderTracker, 'name'>
   clock: Clock
-  currency: string
+  getCurrency: () => string
   positions: PositionMap
 }
 
@@ -70,13 +70,13 @@ export class OrderEventReader {
   }
 
   async #toOrderChanges(entries: readonly LogEntry[], replica: LogSource): Promise<OrderEventBatch['changes']> {
-    const { currency, positions } = this.#deps
+    const { getCurrency, positions } = this.#deps
     const changes: OrderEventBatch['changes'] = []
     for (const entry of entries) {
       const order = toLoggedOrder(entry)
       if (order === null) continue
 
-      const event = { ...toOrderDetails(order, true, currency), position: positions.toPosition(entry.index) }
+      const event = { ...toOrderDetails(order, true, getCurrency()), position: positions.toPosition(entry.index) }
       changes.push({ entry, event })
     }
 

@@ -38,17 +38,17 @@ type Translations = ReadonlyMap<string, BuiltPage>
 export function servePage(
   app: Service,
   url: string,
-  getPageName: () => PageName,
+  getPageName: () => PageName | Promise<PageName>,
   renderHead?: (request: FastifyRequest) => string,
 ): void {
   const translationsByName = new Map<PageName, Translations>()
   const variants = new LRUCache<string, BuiltPage>({ max: maxCachedVariants })
 
-  app.get(url, routeOptions({ requires: 'nothing' }), (request, reply) => {
+  app.get(url, routeOptions({ requires: 'nothing' }), async (request, reply) => {
     const { accept = '*/*', 'accept-language': acceptLanguage = '' } = request.headers
     if (!htmlAcceptPattern.test(accept)) throw new BazaarError('ROUTE_NOT_FOUND', `no route for GET ${url}`)
 
-    const name = getPageName()
+    const name = await getPageName()
     const translations = translationsByName.get(name) ?? readTranslations(name)
     translationsByName.set(name, translations)
 

@@ -12,7 +12,7 @@ const sampleNames = sampleProducts.map(({ name }) => name)
 
 /** Adds the internal routes that the admin calls. They can change with any release. */
 export function registerAdminRoutes(app: Service, deps: AppDeps): void {
-  const { access, cluster, queries, currency } = deps
+  const { access, cluster, queries, getCurrency } = deps
   const { host = '127.0.0.1', port = 0, keyPair = null } = deps.http
 
   // The cached cluster status, keyed by whether the caller has a token.
@@ -34,7 +34,7 @@ export function registerAdminRoutes(app: Service, deps: AppDeps): void {
     const hasStore = deps.onlineStore?.store.exists === true
     const shop = {
       now: Date.now(),
-      currency,
+      currency: getCurrency(),
       address,
       ordersNeedToken: access.ordersRequireToken,
       hasStore,

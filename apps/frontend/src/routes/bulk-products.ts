@@ -44,9 +44,9 @@ export function registerBulkProductRoutes(app: Service, deps: AppDeps): void {
 }
 
 /** Returns the saved product, or an entry with the error if it was rejected. */
-async function putProduct({ commands, priceDecimals }: AppDeps, product: unknown, key: string) {
+async function putProduct({ commands, getPriceDecimals }: AppDeps, product: unknown, key: string) {
   try {
-    const command = createPutCommand(validateProduct(product), key, priceDecimals)
+    const command = createPutCommand(validateProduct(product), key, getPriceDecimals())
     return getChangedProduct(await commands.submit(command))
   } catch (error) {
     if (!(error instanceof BazaarError)) throw error

@@ -62,7 +62,7 @@ const CustomersOrder = Type.Object({
 type Numbered = { Params: { number: string } }
 
 export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'http'>, services: StoreServices): void {
-  const { store, checkout, payments } = services
+  const { store, checkout, refunds } = services
   app.post(
     '/checkout',
     routeOptions({
@@ -78,6 +78,7 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
       errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK', 'PRICE_CHANGED', 'STORE_CLOSED', 'PAYMENT_DOWN', 'ALREADY_PAID'],
     }),
     async request => {
+      await store.waitUntilLoaded()
       const { home: given, ...wanted } = request.body
       const key = parseIdempotencyKey(request.headers['idempotency-key']) ?? randomUUID()
       const home = homeOf(request, given, http.cors ?? [])
@@ -98,6 +99,7 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
       errors: ['ORDER_NOT_FOUND', 'STORE_CLOSED', 'PAYMENT_DOWN'],
     }),
     async ({ params: { page } }) => {
+      await store.waitUntilLoaded()
       const { order, isSlow, isPaid } = await checkout.outcome(page)
       const { number, lines, extras = [], refunded = 0, created, data } = order
       return {
@@ -122,10 +124,12 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
     if (!withdrawals.tryAcquire(getClientKey(request.ip), performance.now())) {
       throw new BazaarError('TOO_MANY_REQUESTS', 'one address may withdraw from one contract a second')
     }
+    await store.waitUntilLoaded()
     return { data: await checkout.withdraw(request.body) }
   })
 
   app.get<Numbered>('/orders/:number/address', routeOptions({ requires: 'orders' }), async ({ params: { number } }) => {
+    await store.waitUntilLoaded()
     return { data: await checkout.addressOf(parseOrderNumberParam(number)) }
   })
 
@@ -142,12 +146,9 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
       errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'STORE_CLOSED', 'PAYMENT_DOWN'],
     }),
     async ({ params: { number }, body: { total, cancel = false } }) => {
+      await store.waitUntilLoaded()
       return {
-        data: toOrderDetails(
-          await payments.giveBack(parseOrderNumberParam(number), total, cancel),
-          true,
-          store.currency,
-        ),
+        data: toOrderDetails(await refunds.refund(parseOrderNumberParam(number), total, cancel), true, store.currency),
       }
     },
   )

@@ -84,7 +84,7 @@ export function registerOrderRoutes(app: Service, deps: AppDeps): void {
 }
 
 function registerPlaceOrderRoute(app: Service, deps: AppDeps): void {
-  const { commands, access, withIdempotencyKey, currency, priceDecimals } = deps
+  const { commands, access, withIdempotencyKey, getCurrency, getPriceDecimals } = deps
 
   app.post(
     '/orders',
@@ -112,14 +112,14 @@ function registerPlaceOrderRoute(app: Service, deps: AppDeps): void {
       const cart = parseCartRequest(request.body)
       if (cart !== null) {
         access.requirePermission('orders', request, reply)
-        validateAdjustments(cart.extras, priceDecimals)
+        validateAdjustments(cart.extras, getPriceDecimals())
 
         const { record } = await withIdempotencyKey(request, reply, key =>
           commands.submit({ type: 'order', key, ...cart }),
         )
         if (record === undefined) throw new Error('the leader accepted a cart without returning an order')
 
-        return respondWithETag(reply, record, currency)
+        return respondWithETag(reply, record, getCurrency())
       }
 
       const { type = 'buy', name, quantity, price } = validateOrderRequest(request.body)
@@ -134,12 +134,14 @@ function registerPlaceOrderRoute(app: Service, deps: AppDeps): void {
 
       const { number } = placed
       // Older clients expect the order number as `order_number` or `transaction_number`.
-      return { data: { ...toOrderDetails(placed, false, currency), order_number: number, transaction_number: number } }
+      return {
+        data: { ...toOrderDetails(placed, false, getCurrency()), order_number: number, transaction_number: number },
+      }
     },
   )
 }
 
-function registerListOrdersRoute(app: Service, { queries, access, currency }: AppDeps): void {
+function registerListOrdersRoute(app: Service, { queries, access, getCurrency }: AppDeps): void {
   app.get(
     '/orders',
     routeOptions({
@@ -158,7 +160,7 @@ function registerListOrdersRoute(app: Service, { queries, access, currency }: Ap
 
         const scopedKey = toScopedKey(access.getCaller(request).tokenName, parseIdempotencyKey(key) as string)
         const order = await queries.execute({ key: scopedKey })
-        return { data: order === null ? [] : [toOrderDetails(order, true, currency)], next: null }
+        return { data: order === null ? [] : [toOrderDetails(order, true, getCurrency())], next: null }
       }
 
       if (filters.after !== undefined && filters.before !== undefined) {
@@ -174,12 +176,12 @@ function registerListOrdersRoute(app: Service, { queries, access, currency }: Ap
         alike: alike === undefined ? undefined : true,
       })
 
-      return { data: orders.map(order => toOrderDetails(order, true, currency)), next }
+      return { data: orders.map(order => toOrderDetails(order, true, getCurrency())), next }
     },
   )
 }
 
-function registerGetOrderRoute(app: Service, { queries, events, access, currency }: AppDeps): void {
+function registerGetOrderRoute(app: Service, { queries, events, access, getCurrency }: AppDeps): void {
   app.get<OrderNumberRoute>(
     '/orders/:number',
     routeOptions({
@@ -205,14 +207,14 @@ function registerGetOrderRoute(app: Service, { queries, events, access, currency
       const isLoggedOrder = 'state' in order
       if (isLoggedOrder && order.plain === undefined) access.requirePermission('orders', request, reply)
 
-      if (isLoggedOrder && withKey) return respondWithETag(reply, order, currency)
-      return { data: toOrderDetails(order, withKey, currency) }
+      if (isLoggedOrder && withKey) return respondWithETag(reply, order, getCurrency())
+      return { data: toOrderDetails(order, withKey, getCurrency()) }
     },
   )
 }
 
 function registerChangeOrderRoute(app: Service, deps: AppDeps): void {
-  const { commands, withIdempotencyKey, currency, priceDecimals } = deps
+  const { commands, withIdempotencyKey, getCurrency, getPriceDecimals } = deps
 
   app.patch<OrderNumberRoute & { Body: OrderChange }>(
     '/orders/:number',
@@ -246,8 +248,8 @@ function registerChangeOrderRoute(app: Service, deps: AppDeps): void {
       const number = parseOrderNumberParam(request.params.number)
       const change = request.body
       validateOrderChange(change)
-      validateAdjustments(change.extras, priceDecimals)
-      validatePriceDecimals(change.refunded ?? 0, priceDecimals, 'refunded')
+      validateAdjustments(change.extras, getPriceDecimals())
+      validatePriceDecimals(change.refunded ?? 0, getPriceDecimals(), 'refunded')
 
       const returnsItems = change.state === 'cancelled' || change.lines?.some(({ returned }) => returned !== undefined)
       if (change.restock !== undefined && returnsItems !== true) {
@@ -258,10 +260,10 @@ function registerChangeOrderRoute(app: Service, deps: AppDeps): void {
       const { record, order } = await withIdempotencyKey(request, reply, key =>
         commands.submit({ type: 'change', key, number, change, ifMatch }),
       )
-      if (record !== undefined) return respondWithETag(reply, record, currency)
+      if (record !== undefined) return respondWithETag(reply, record, getCurrency())
       if (order === undefined) throw new Error(`the leader changed order ${number} without returning it`)
 
-      return { data: toOrderDetails(order, true, currency) }
+      return { data: toOrderDetails(order, true, getCurrency()) }
     },
   )
 }

@@ -142,7 +142,7 @@ function registerReadRoutes(
 }
 
 function registerWriteRoutes(app: Service, deps: AppDeps, { path, noun }: ProductResource): void {
-  const { commands, withIdempotencyKey, priceDecimals } = deps
+  const { commands, withIdempotencyKey, getPriceDecimals } = deps
   const writeOptions = { requires: 'stock', response: dataEnvelope(Product) } as const
 
   app.put(
@@ -162,7 +162,7 @@ function registerWriteRoutes(app: Service, deps: AppDeps, { path, noun }: Produc
     async (request, reply) => {
       const product = { name: request.params.name, ...request.body }
       const result = await withIdempotencyKey(request, reply, key =>
-        commands.submit(createPutCommand(product, key, priceDecimals)),
+        commands.submit(createPutCommand(product, key, getPriceDecimals())),
       )
       return { data: getChangedProduct(result) }
     },

@@ -47,7 +47,7 @@ const SalesResponse = Type.Object({
 const getSoldUnits = (sale: Sale): number => sale.sold
 const getReturnedUnits = (sale: Sale): number => sale.returned
 
-export function registerSalesRoute(app: Service, { queries, access, currency }: AppDeps): void {
+export function registerSalesRoute(app: Service, { queries, access, getCurrency }: AppDeps): void {
   app.get(
     '/sales',
     routeOptions({
@@ -80,7 +80,7 @@ export function registerSalesRoute(app: Service, { queries, access, currency }: 
         refunded: sumAmounts(refunds),
         ...sumAdjustments(adjustments.extras, maxListedAdjustments, adjustments.otherExtras),
         payments: includePayments ? visiblePayments : undefined,
-        currency: currency || null,
+        currency: getCurrency() || null,
         from,
         to,
       }

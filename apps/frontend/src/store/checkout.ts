@@ -10,9 +10,9 @@ import {
 import { LRUCache } from 'lru-cache'
 import { toMinorUnits } from './amounts.ts'
 import type { Letters } from './letters.ts'
+import type { OnlineStore } from './online-store.ts'
 import type { StoreOrders } from './orders.ts'
 import { askEveryMs, type Payments, type Unpaid } from './payments.ts'
-import type { Store } from './store.ts'
 import { type PageRequest, type PaymentPage, StripeError } from './stripe.ts'
 
 /** How long goods stay reserved, in seconds. It outlasts Stripe's payment page (24 h), so nobody pays for sold-out goods. */
@@ -63,7 +63,7 @@ export interface OpenedPage {
 }
 
 interface CheckoutParts {
-  readonly store: Store
+  readonly store: OnlineStore
   readonly orders: StoreOrders
   readonly payments: Payments
   readonly letters: Letters
@@ -243,7 +243,7 @@ export class Checkout {
 
   #requestFor(order: LoggedOrder, { home, language }: CheckoutRequest, countries: readonly string[]): PageRequest {
     const currency = this.#parts.store.currency
-    const metadata = { order: String(order.number), shop: this.#parts.store.secrets?.marks[0] ?? '', language }
+    const metadata = { order: String(order.number), shop: this.#parts.store.mark, language }
 
     const item = ({ title, price, quantity = 1 }: Extra & { quantity?: number }) => ({
       quantity,

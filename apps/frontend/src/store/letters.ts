@@ -3,9 +3,9 @@ import type { LoggedOrder } from '@bazaar/contract'
 import type { Transporter } from 'nodemailer'
 import { fromMinorUnits } from './amounts.ts'
 import { connectTo } from './mail.ts'
+import type { OnlineStore } from './online-store.ts'
 import type { StoreOrders } from './orders.ts'
 import type { MailAccount } from './settings.ts'
-import type { Store } from './store.ts'
 import type { PaymentPage } from './stripe.ts'
 import { de } from './words/de.ts'
 import { en, type Letter, type LetterWords } from './words/en.ts'
@@ -20,7 +20,7 @@ const firstPauseMs = 20_000
 const attemptsMax = 13
 
 interface LettersParts {
-  readonly store: Store
+  readonly store: OnlineStore
   readonly orders: StoreOrders
   readonly warn: (message: string) => void
 }
@@ -41,7 +41,7 @@ export class Letters {
   confirm({ number, state, data }: LoggedOrder, page: PaymentPage): void {
     const isDone = data?.mail !== undefined || state !== 'placed'
     if (isDone || this.#waiting.has(number) || this.#waiting.size >= waitingMax) return
-    if (this.#parts.store.secrets?.mail == null) return
+    if (this.#parts.store.secrets?.mail == null || !this.#parts.store.isJobRunner) return
 
     this.#waiting.add(number)
     void this.#confirm(number, page)
@@ -53,7 +53,7 @@ export class Letters {
     let outcome = 'sent'
     for (let attempt = 1; ; attempt++) {
       const order = await this.#parts.orders.find(number)
-      if (order === null || order.data?.mail !== undefined) return
+      if (order === null || order.data?.mail !== undefined || !this.#parts.store.isJobRunner) return
       try {
         const { words, bill, foot } = this.#about(order, page)
         await this.#send(page, words.confirmation(bill, foot), `confirmation-${page.id}`)
@@ -101,6 +101,7 @@ export class Letters {
   async #send(page: PaymentPage, { subject, text }: Letter, id: string): Promise<void> {
     const account = this.#parts.store.secrets?.mail
     const email = page.customer_details?.email
+    if (this.#parts.store.isPaused) throw new Error('the shop is paused')
     if (account == null) throw new Error('the store has no account for e-mails')
     if (email == null) throw new Error('Stripe has no e-mail address of this customer')
 

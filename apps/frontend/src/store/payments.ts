@@ -8,8 +8,8 @@ import {
 } from '@bazaar/contract'
 import { amountOf, fromMinorUnits, toMinorUnits } from './amounts.ts'
 import type { Letters } from './letters.ts'
+import type { OnlineStore } from './online-store.ts'
 import type { StoreOrders } from './orders.ts'
-import type { Store } from './store.ts'
 import { chargeOf, intentOf, type PaymentPage, paymentOf, type Stripe, StripeError } from './stripe.ts'
 
 /** How often the shop polls Stripe for an unpaid order, in ms. This is the fallback if Stripe's payment event is missed. */
@@ -41,7 +41,7 @@ export interface Unpaid {
 }
 
 export interface PaymentsParts {
-  readonly store: Store
+  readonly store: OnlineStore
   readonly orders: StoreOrders
   readonly letters: Letters
 }
@@ -59,7 +59,7 @@ export class Payments {
 
   get stripe(): Stripe {
     const { stripe } = this.#parts.store
-    if (stripe === null) throw new BazaarError('STORE_CLOSED', 'this shop has no store')
+    if (stripe === null) throw new BazaarError('STORE_CLOSED', 'this shop has no Stripe API key; enter it in the admin')
     return stripe
   }
 
@@ -77,7 +77,7 @@ export class Payments {
   /** Reads the order number from a Stripe object's metadata. Null if it comes from another shop on the same Stripe account. */
   numberIn(metadata: PaymentPage['metadata']): number | null {
     const { order, shop } = metadata ?? {}
-    const isOurs = shop === undefined || this.#parts.store.isOurs(shop)
+    const isOurs = shop === undefined || this.#parts.store.ownsMark(shop)
     return isOurs && order !== undefined && /^[1-9]\d{0,14}$/.test(order) ? Number(order) : null
   }
 
@@ -166,7 +166,8 @@ export class Payments {
 
   async #giveAllBack(page: PaymentPage): Promise<void> {
     const payment = paymentOf(page)
-    if (payment === null) return
+    // The job runner makes this refund when it gets Stripe's event for the payment.
+    if (payment === null || !this.#parts.store.isJobRunner) return
     await this.#refund(() => Promise.resolve({ payment, amount: null, key: `late-${page.id}` }))
   }
 
@@ -237,12 +238,13 @@ export class Payments {
   async #refund(
     refundStillDue: () => Promise<{ payment: string; amount: number | null; key: string } | null>,
   ): Promise<void> {
-    const mark = this.#parts.store.secrets?.marks[0]
+    const { store } = this.#parts
     for (let attempt = 1; ; attempt++) {
       const refund = await refundStillDue()
       if (refund === null) return
+      if (!store.isJobRunner) throw new BazaarError('PAYMENT_DOWN', 'another server has taken over refunds; try again')
       try {
-        await this.stripe.giveBack(refund.payment, refund.amount, `${mark}-${refund.key}-${attempt}`)
+        await this.stripe.giveBack(refund.payment, refund.amount, `${store.mark}-${refund.key}-${attempt}`)
         return
       } catch (error) {
         if (!(error instanceof StripeError)) throw error

@@ -1,77 +1,84 @@
 import { Price, strictObject } from '@bazaar/contract'
 import Type, { type Static } from 'typebox'
 
-/** The most characters on a text page of the storefront, such as the terms of sale. */
-const pageLengthMax = 50_000
-const pagesMax = 10
-const deliveryMax = 20
-const countriesMax = 250
+/** The most characters in a policy, such as the terms of sale. */
+const maxPolicyLength = 50_000
 
-const line = (maxLength: number) =>
+/** These limits keep the settings small enough to send to every visitor. */
+const maxPolicies = 10
+const maxShippingMethods = 20
+
+/** ISO 3166 has 249 countries. */
+const maxCountries = 250
+
+const singleLineText = (maxLength: number) =>
   Type.String({ maxLength, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' })
-export const text = (maxLength: number) => Type.String({ maxLength, pattern: '^\\P{Cs}*$', description: 'text' })
 
-const Country = Type.String({ pattern: '^[A-Z]{2}$', description: 'a code of ISO 3166, such as DE' })
+export const multilineText = (maxLength: number): Type.TString =>
+  Type.String({ maxLength, pattern: '^\\P{Cs}*$', description: 'text' })
 
-const Delivery = strictObject({
+const Country = Type.String({ pattern: '^[A-Z]{2}$', description: 'an ISO 3166 country code, such as DE' })
+
+const ShippingMethod = strictObject({
   title: Type.String({ pattern: '^[^\\p{Cc}\\p{Cs}]{1,100}$', description: '1–100 characters' }),
-  text: Type.Optional(line(200)),
-  /** The countries to which the goods can be sent. If there are none, customers are not asked for an address. */
-  countries: Type.Array(Country, { maxItems: countriesMax }),
+  text: Type.Optional(singleLineText(200)),
+  /** The countries that this method ships to. If there are none, customers aren't asked for an address. */
+  countries: Type.Array(Country, { maxItems: maxCountries }),
   price: Price,
 })
 
-/** The storefront's public settings. */
-const shown = {
-  name: line(100),
-  text: text(500),
-  delivery: Type.Array(Delivery, { maxItems: deliveryMax }),
-  pages: Type.Array(strictObject({ title: line(100), text: text(pageLengthMax) }), { maxItems: pagesMax }),
-  /** When customers can begin to order, as a time in ISO 8601; null if they can order at once. */
+const Policy = strictObject({ title: singleLineText(100), text: multilineText(maxPolicyLength) })
+
+const publicSettings = {
+  name: singleLineText(100),
+  text: multilineText(500),
+  delivery: Type.Array(ShippingMethod, { maxItems: maxShippingMethods }),
+  pages: Type.Array(Policy, { maxItems: maxPolicies }),
+  /** The launch time in ISO 8601, or null if customers can order right away. */
   opens: Type.Union([Type.String(), Type.Null()]),
-  currency: Type.String({ pattern: '^[A-Z]{3}$', description: 'a code of ISO 4217, such as EUR' }),
+  currency: Type.String({ pattern: '^[A-Z]{3}$', description: 'an ISO 4217 currency code, such as EUR' }),
   hasVAT: Type.Boolean(),
   payMinutes: Type.Number({ exclusiveMinimum: 0, maximum: 60 }),
 }
 
-const forOwner = Type.Optional(Type.Unknown({ description: 'Only the owner gets this.' }))
+const OwnerOnly = Type.Optional(Type.Unknown({ description: 'Only returned to the owner.' }))
 
-export const ShownStore = Type.Object({
-  ...shown,
+export const StoreResponse = Type.Object({
+  ...publicSettings,
   currency: Type.String(),
-  state: Type.String({ description: 'none, closed, soon, open, or down: the store cannot take money.' }),
+  state: Type.String({ description: "`none`, `closed`, `soon`, `open`, or `down` (the store can't accept payments)." }),
   now: Type.Integer(),
   isTest: Type.Boolean(),
-  isOpen: forOwner,
-  isCopy: forOwner,
-  stripe: forOwner,
-  mail: forOwner,
+  isOpen: OwnerOnly,
+  isCopy: OwnerOnly,
+  stripe: OwnerOnly,
+  mail: OwnerOnly,
 })
 
-/** The owner's account at a mail server, from which the shop sends e-mails to customers. */
+/** The SMTP account that sends emails to customers. */
 const MailAccount = strictObject({
-  host: Type.String({ pattern: '^[\\w.:-]{1,253}$', description: 'the name of a mail server' }),
+  host: Type.String({ pattern: '^[\\w.:-]{1,253}$', description: 'the host name of a mail server' }),
   port: Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535 })),
-  user: Type.Optional(line(320)),
-  password: Type.Optional(line(1000)),
-  from: Type.String({ pattern: '^[^\\s@<>"]{1,64}@[^\\s@<>"]{1,255}$', description: 'an e-mail address' }),
+  user: Type.Optional(singleLineText(320)),
+  password: Type.Optional(singleLineText(1000)),
+  from: Type.String({ pattern: '^[^\\s@<>"]{1,64}@[^\\s@<>"]{1,255}$', description: 'an email address' }),
 })
 
 export type MailAccount = Static<typeof MailAccount>
 
-/** Stripe's secret API key. `writeOnly` keeps a rejected value out of the error message. */
-const Key = Type.String({
+/** `writeOnly` keeps a rejected value out of the error message. */
+const StripeApiKey = Type.String({
   pattern: '^[sr]k_\\w{1,250}$',
-  description: 'a secret key of Stripe: sk_… or rk_…',
+  description: 'a secret Stripe API key (sk_… or rk_…)',
   writeOnly: true,
 })
 
-/** The body of `PUT /store`. Settings that the body leaves out stay as they are. */
+/** The body of `PUT /store`. Settings that it omits stay as they are. */
 export const StoreChange = Type.Object(
   {
-    ...Type.Partial(Type.Object(shown)).properties,
+    ...Type.Partial(Type.Object(publicSettings)).properties,
     isOpen: Type.Optional(Type.Boolean()),
-    key: Type.Optional(Key),
+    key: Type.Optional(StripeApiKey),
     mail: Type.Optional(Type.Union([MailAccount, Type.Null()], { writeOnly: true })),
     oldIsGone: Type.Optional(Type.Literal(true)),
   },
@@ -80,15 +87,27 @@ export const StoreChange = Type.Object(
 
 export type StoreChange = Static<typeof StoreChange>
 
-/** The storefront's settings. They go into backups, so secrets such as the Stripe key must not be stored here. */
-export interface StoreSettings extends Static<Type.TObject<typeof shown>> {
+/** The settings are stored unencrypted, so anything confidential belongs in `StoreSecrets`. */
+export interface StoreSettings extends Static<Type.TObject<typeof publicSettings>> {
   isOpen: boolean
-  texts: Record<string, string>
-  /** The random ids of this shop and of the shops it was copied from. Each Stripe payment page is tagged with its shop's id. */
+  /**
+   * Random ids that tag this shop's payments, because several shops may share a Stripe account. New payments get the
+   * first; the others come from the shops that this one replaced. Empty until the first Stripe API key is entered.
+   */
   marks: string[]
 }
 
-export const newSettings: StoreSettings = {
+/** The Stripe API key and the email password must never appear in a response or a log. */
+export interface StoreSecrets {
+  readonly key: string
+  /** When the key was entered, in ISO 8601. */
+  readonly since: string
+  /** The name of the Stripe account, or null if the key isn't allowed to read it. */
+  readonly account: string | null
+  readonly mail: MailAccount | null
+}
+
+export const defaultSettings: StoreSettings = {
   name: '',
   text: '',
   delivery: [],
@@ -98,6 +117,5 @@ export const newSettings: StoreSettings = {
   currency: '',
   hasVAT: true,
   payMinutes: 15,
-  texts: {},
   marks: [],
 }

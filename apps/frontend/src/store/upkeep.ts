@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { LoggedOrder } from '@bazaar/contract'
+import { type LoggedOrder, rethrowUnexpected } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
+import type { OnlineStore } from './online-store.ts'
 import type { StoreOrders } from './orders.ts'
 import { askEveryMs, type Payments, type Unpaid } from './payments.ts'
-import type { Store } from './store.ts'
 import { eventsPerPage, moneyEvents, pageEvents, paymentOf, type StripeEvent } from './stripe.ts'
 
 /** The pause between two polls of Stripe's events and of the unpaid orders, in ms. */
@@ -33,9 +33,10 @@ const togetherMax = 50
 const slowAskEveryMs = 60 * 60 * 1000
 
 export interface StoreUpkeepParts {
-  readonly store: Store
+  readonly store: OnlineStore
   readonly orders: StoreOrders
   readonly payments: Payments
+  readonly isMultiServer: () => boolean
   readonly warn: (message: string) => void
 }
 
@@ -47,7 +48,7 @@ export class StoreUpkeep {
   #hasSearched = false
   #hasFollowed = false
   /** The secrets at the last poll. When they change, as with a new Stripe key, all orders and events are checked again. */
-  #secrets: Store['secrets'] = null
+  #secrets: OnlineStore['secrets'] = null
 
   constructor(parts: StoreUpkeepParts) {
     this.#parts = parts
@@ -55,6 +56,7 @@ export class StoreUpkeep {
 
   async run(signal: AbortSignal): Promise<void> {
     const { store, warn } = this.#parts
+    this.#beginAnew()
 
     const repeat = async (work: () => Promise<void>): Promise<void> => {
       while (!signal.aborted) {
@@ -73,6 +75,26 @@ export class StoreUpkeep {
     ])
   }
 
+  /** Runs on every server. One that isn't the job runner forgets its carts here once they are paid or canceled. */
+  async pruneUnpaid(signal: AbortSignal): Promise<void> {
+    const { store, payments } = this.#parts
+
+    while (!signal.aborted) {
+      if (!store.isJobRunner && payments.unpaid.size > 0) await this.#prune().catch(rethrowUnexpected)
+      await sleep(lookEveryMs, undefined, { signal }).catch(() => {})
+    }
+  }
+
+  async #prune(): Promise<void> {
+    const { store, orders, payments } = this.#parts
+    const ended = new Set(payments.unpaid.keys())
+    for await (const { number } of orders.inState('held', Date.now() - moneyMaxMs)) ended.delete(number)
+
+    // The job runner still has to close the Checkout Sessions of canceled orders.
+    if (store.isJobRunner) return
+    for (const number of ended) payments.unpaid.delete(number)
+  }
+
   #beginAnew(): void {
     this.#secrets = this.#parts.store.secrets
     this.#done.clear()
@@ -83,9 +105,17 @@ export class StoreUpkeep {
 
   /** Finds unpaid orders that this process does not track yet: those from before its start, and those of other machines. */
   async #search(): Promise<void> {
-    if (performance.now() - this.#searchedAt < searchEveryMs) return
-
     const now = Date.now()
+
+    if (performance.now() - this.#searchedAt < searchEveryMs) {
+      // Carts that were opened on other servers have deadlines too. Until then, Stripe's events report their payments.
+      if (!this.#parts.isMultiServer()) return
+      for await (const order of this.#parts.orders.inState('held', now - pageMaxMs)) {
+        if (order.data?.page !== undefined) this.#found(order, now, now + askEveryMs)
+      }
+      return
+    }
+
     // The first search includes cancelled orders: a customer may have paid for one while this process was down.
     const states = this.#hasSearched ? (['held', 'expired'] as const) : (['held', 'expired', 'cancelled'] as const)
     for (const state of states) {
@@ -96,14 +126,16 @@ export class StoreUpkeep {
     this.#searchedAt = performance.now()
   }
 
-  #found({ number, created, state, paid = 0, data, lines }: LoggedOrder, now: number): void {
+  #found({ number, created, state, paid = 0, data, lines }: LoggedOrder, now: number, askAt = now): void {
     const { payments, store } = this.#parts
     const isOver = paid > 0 || (state === 'cancelled' && now - created > pageMaxMs)
-    if (isOver || payments.unpaid.has(number)) return
-
     const page = data?.page ?? null
+    const known = payments.unpaid.get(number)
+    const hasNewPage = known?.page === null && !known.isOurs && page !== null
+    if (isOver || (known !== undefined && !hasNewPage)) return
+
     const until = created + (page === null ? openingMaxMs : store.settings.payMinutes * 60_000)
-    payments.unpaid.set(number, { page, until, askAt: now, client: '', lines, isOurs: false })
+    payments.unpaid.set(number, { page, until, askAt, client: '', lines, isOurs: false })
   }
 
   /** Polls Stripe for each unpaid order whose next check is due, and closes the payment pages that are past their deadline. */
@@ -114,7 +146,7 @@ export class StoreUpkeep {
       Math.min(until, askAt) <= now || (Number.isFinite(askAt) && askAt > now + slowAskEveryMs)
     const due = [...this.#parts.payments.unpaid].filter(([, unpaid]) => isDue(unpaid))
 
-    for (let at = 0; at < due.length; at += togetherMax) {
+    for (let at = 0; at < due.length && this.#parts.store.isJobRunner; at += togetherMax) {
       await Promise.all(due.slice(at, at + togetherMax).map(([number, unpaid]) => this.#ask(number, unpaid, now)))
     }
   }
@@ -177,7 +209,8 @@ export class StoreUpkeep {
   async #carryOut(event: StripeEvent): Promise<void> {
     try {
       await this.#apply(event)
-      this.#done.set(event.id, true)
+      // Only the job runner refunds and sends email, so the event may not be finished otherwise.
+      if (this.#parts.store.isJobRunner) this.#done.set(event.id, true)
     } catch (error) {
       this.#parts.warn(`Stripe's event ${event.id}: ${(error as Error).message}`)
     }

@@ -1,0 +1,150 @@
+import { isDeepStrictEqual } from 'node:util'
+import { type Clock, CoalescedCall, recordPaths, rethrowUnexpected, sleep } from '@bazaar/contract'
+import type { SharedState } from '../records/shared-state.ts'
+import type { LegacyImport } from './legacy-import.ts'
+import { defaultSettings, type StoreSecrets, type StoreSettings } from './settings.ts'
+import { getSnapshotVersions, readSnapshot, type StoreSnapshot, snapshotPaths } from './store-records.ts'
+import { Stripe } from './stripe.ts'
+
+/** How often to retry settings that couldn't be read, and secrets that are locked. */
+const retryIntervalMs = 1000
+
+type StoreState = 'none' | 'closed' | 'soon' | 'open' | 'down'
+
+export interface OnlineStoreDeps {
+  readonly shared: SharedState
+  readonly legacy: LegacyImport
+  readonly clock: Clock
+  readonly stripeUrl: string
+  /** The `--currency` option, or '' if it wasn't given. */
+  readonly currency: string
+}
+
+/** This server's view of the online store: its settings, its secrets and its connection to Stripe. */
+export class OnlineStore {
+  readonly #deps: OnlineStoreDeps
+  readonly #reload = new CoalescedCall(() => this.#read())
+  #snapshot: StoreSnapshot = { settings: defaultSettings, secrets: null, isLocked: false, versions: {} }
+  stripe: Stripe | null = null
+
+  constructor(deps: OnlineStoreDeps) {
+    this.#deps = deps
+    this.#useLegacyFiles()
+  }
+
+  get snapshot(): StoreSnapshot {
+    return this.#snapshot
+  }
+
+  get settings(): Readonly<StoreSettings> {
+    return this.#snapshot.settings
+  }
+
+  /** Stays the same object until the secrets change. */
+  get secrets(): StoreSecrets | null {
+    return this.#snapshot.secrets
+  }
+
+  /** A store's currency overrides `--currency`, so that all servers charge in the same one. */
+  get currency(): string {
+    const { currency } = this.settings
+    return this.exists ? currency || this.#deps.currency : this.#deps.currency || currency
+  }
+
+  /** Whether a Stripe API key was ever entered. It's true even before the settings have been read. */
+  get exists(): boolean {
+    const { shared, legacy } = this.#deps
+    return shared.records.get(recordPaths.storeSettings) !== undefined || legacy.files?.hasStore === true
+  }
+
+  get isPaused(): boolean {
+    return this.#deps.shared.pause.isPaused
+  }
+
+  /** Whether this server is the one that polls Stripe, makes refunds and sends confirmation emails. */
+  get isJobRunner(): boolean {
+    return this.#deps.shared.jobs.isActive
+  }
+
+  get isTest(): boolean {
+    return this.secrets?.key.includes('_test_') === true
+  }
+
+  get state(): StoreState {
+    const { isOpen, opens } = this.settings
+    if (!this.exists) return 'none'
+    if (this.stripe === null || !isOpen || this.isPaused) return 'closed'
+    if (opens !== null && Date.parse(opens) > Date.now()) return 'soon'
+
+    return this.stripe.isDown ? 'down' : 'open'
+  }
+
+  /** The id that tags this shop's new payments. */
+  get mark(): string {
+    return this.settings.marks[0] ?? ''
+  }
+
+  ownsMark(mark: string): boolean {
+    return this.settings.marks.includes(mark)
+  }
+
+  /** Call this once the records are loaded. Unreadable settings don't keep the rest of the shop from starting. */
+  async load(): Promise<void> {
+    const { shared, legacy } = this.#deps
+
+    if (legacy.currentFiles?.isCopy) await shared.pause.markAsCopy()
+    await this.#reload.run().catch(rethrowUnexpected)
+  }
+
+  /** Resolves once the settings match this server's records. @throws BazaarError `NO_QUORUM` */
+  async waitUntilLoaded(): Promise<void> {
+    await this.#deps.shared.waitUntilLoaded()
+    if (this.#isOutdated) await this.#reload.run()
+  }
+
+  /** Follows the changes that other servers make, until `signal` aborts. */
+  async follow(signal: AbortSignal): Promise<void> {
+    const { shared, clock } = this.#deps
+    const reload = () => this.#reload.run().catch(rethrowUnexpected)
+    const subscriptions = snapshotPaths.map(path => shared.records.subscribe(path, reload))
+
+    while (!signal.aborted) {
+      if (this.#isOutdated || this.#snapshot.isLocked) await reload()
+      await sleep(clock, retryIntervalMs, signal)
+    }
+
+    for (const unsubscribe of subscriptions) unsubscribe()
+  }
+
+  get #isOutdated(): boolean {
+    const { records } = this.#deps.shared
+    return snapshotPaths.some(path => (records.get(path)?.version ?? 0) !== this.#snapshot.versions[path])
+  }
+
+  async #read(): Promise<void> {
+    if (!this.#useLegacyFiles()) this.#apply(await readSnapshot(this.#deps.shared))
+  }
+
+  /** Returns false if the settings are in the records. */
+  #useLegacyFiles(): boolean {
+    const { shared, legacy } = this.#deps
+    const { settings = null, secrets = null } = legacy.currentFiles ?? {}
+    const versions = getSnapshotVersions(shared)
+    const isDraftImported = !legacy.files?.hasStore && Object.values(versions).some(version => version > 0)
+    if (settings === null || isDraftImported) return false
+
+    this.#apply({ settings, secrets, isLocked: false, versions })
+    return true
+  }
+
+  #apply(snapshot: StoreSnapshot): void {
+    const previous = this.secrets
+    const secrets = isDeepStrictEqual(snapshot.secrets, previous) ? previous : snapshot.secrets
+    this.#snapshot = { ...snapshot, secrets }
+
+    // Entering the same key again also reconnects, which clears the errors that the owner sees.
+    if (secrets?.key === previous?.key && secrets?.since === previous?.since) return
+    void this.stripe?.close()
+    this.stripe = secrets && new Stripe(secrets.key, this.#deps.stripeUrl)
+  }
+}
