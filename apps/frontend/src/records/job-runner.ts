@@ -3,6 +3,9 @@ import { type Clock, sleep } from '@bazaar/contract'
 /** How long jobs keep running without word that the leader is on this server. It outlasts an election. */
 const leaderGraceMs = 3000
 
+/** The pause before a failed job starts again, so that a lasting failure doesn't flood the logs. */
+const restartDelayMs = 3000
+
 /** How often the runner checks whether its jobs should start or stop. */
 const checkIntervalMs = 100
 
@@ -48,8 +51,10 @@ export class JobRunner {
     while (await this.#waitUntil(() => this.isActive, signal)) {
       const ended = new AbortController()
       const running = job(ended.signal).catch(async error => {
+        if (ended.signal.aborted) return
+
         this.#deps.warn(`a background job failed and will be restarted: ${error.stack}`)
-        await sleep(this.#deps.clock, leaderGraceMs, ended.signal)
+        await sleep(this.#deps.clock, restartDelayMs, ended.signal)
         ended.abort()
       })
 

@@ -1,4 +1,4 @@
-import { type RecordWrite, recordPaths } from '@bazaar/contract'
+import { BazaarError, type RecordWrite, recordPaths } from '@bazaar/contract'
 import { readSavedLocation, saveLocation, unconfirmedLocation } from '@bazaar/data-directory'
 import type { RecordStore } from './record-store.ts'
 
@@ -18,8 +18,8 @@ export class PauseGuard {
   readonly #deps: PauseGuardDeps
   #savedLocation: string | null = null
   #isLoaded = false
-  /** True if the shop is a copy, but had no store or webhooks at startup, so that there is nothing to pause. */
-  #isHarmlessCopy = false
+  /** True if the shop started without a store or webhooks, until its location is saved. It has nothing to pause. */
+  #isHarmless = false
 
   constructor(deps: PauseGuardDeps) {
     this.#deps = deps
@@ -27,12 +27,12 @@ export class PauseGuard {
 
   /** False until `load` has finished. Whatever must not happen in a copy has to wait for that. */
   get isPaused(): boolean {
-    return this.#isLoaded && this.#isCopy && !this.#isHarmlessCopy
+    return this.#isLoaded && this.#isCopy && !this.#isHarmless
   }
 
   get #isCopy(): boolean {
     const { location } = this.#deps.records
-    return Boolean(location) && this.#realLocation !== location
+    return location ? this.#realLocation !== location : this.#realLocation === unconfirmedLocation
   }
 
   get #realLocation(): string | null {
@@ -45,47 +45,71 @@ export class PauseGuard {
     const { dataDirectory, hasIntegrations } = this.#deps
 
     this.#savedLocation = await readSavedLocation(dataDirectory).catch(() => unconfirmedLocation)
-    this.#isHarmlessCopy = this.#isCopy && !(await hasIntegrations())
+    this.#isHarmless = !(await hasIntegrations())
     this.#isLoaded = true
   }
 
-  /** Marks this server's files as a copy. Call it before `load`. It has no effect if the location is a record. */
+  /** Marks this server's files as a copy. It has no effect if the location is a record. */
   markAsCopy(): Promise<void> {
+    this.#savedLocation = unconfirmedLocation
     return saveLocation(this.#deps.dataDirectory, unconfirmedLocation)
   }
 
-  /** The write that creates the location record, if it is missing. Add it when creating a store or a webhook. */
+  /**
+   * The write that creates the location record, if it is missing. Add it when creating a store or a webhook.
+   *
+   * @throws BazaarError `UPGRADING` while no replica has told its location
+   */
   createLocationWrites(): RecordWrite[] {
     if (this.#deps.records.get(recordPaths.location) !== undefined) return []
 
-    const location = this.#isHarmlessCopy ? this.#deps.records.location : this.#realLocation
-    return [{ path: recordPaths.location, value: location || unconfirmedLocation, ifVersion: 0 }]
+    const location = this.#requireLocation()
+    const value = this.#isHarmless ? location : (this.#savedLocation ?? location)
+    return [{ path: recordPaths.location, value, ifVersion: 0 }]
   }
 
   /** Remembers the location of a new shop, or of a copy that has nothing to pause. Does nothing in the usual case. */
   async saveLocationIfNew(): Promise<void> {
-    const { records, dataDirectory } = this.#deps
+    const { location } = this.#deps.records
+    if (!location) return
 
-    if (this.#isHarmlessCopy) {
-      await this.confirm()
-    } else if (this.#savedLocation === null && !this.#isCopy && records.location) {
-      await saveLocation(dataDirectory, records.location)
-      this.#savedLocation = records.location
+    if (this.#isCopy) {
+      if (this.#isHarmless) await this.confirm()
+      return
     }
+
+    this.#isHarmless = false
+    if (this.#savedLocation === null) await this.#saveLocation(location)
   }
 
-  /** Makes this shop the real one, which ends a pause. */
+  /**
+   * Makes this shop the real one, which ends a pause.
+   *
+   * @throws BazaarError like `RecordStore.write`
+   */
   async confirm(): Promise<void> {
-    const { records, dataDirectory } = this.#deps
-    const { location } = records
-    if (!location) return
+    const { records } = this.#deps
+    if (!records.location && !this.#isCopy) return
+    const location = this.#requireLocation()
 
     // A shop without records stays without them, so that it can still be rolled back to an older release.
     const needsRecord = !records.isEmpty && records.get(recordPaths.location)?.value !== location
     if (needsRecord) await records.write([{ path: recordPaths.location, value: location }])
 
-    await saveLocation(dataDirectory, location)
+    await this.#saveLocation(location)
+    this.#isHarmless = false
+  }
+
+  async #saveLocation(location: string): Promise<void> {
+    await saveLocation(this.#deps.dataDirectory, location)
     this.#savedLocation = location
-    this.#isHarmlessCopy = false
+  }
+
+  /** Replicas of an older release don't know their location, and saving a guess would pause the real shop. */
+  #requireLocation(): string {
+    const { location } = this.#deps.records
+    if (location) return location
+
+    throw new BazaarError('UPGRADING', 'the shop is being upgraded; try again once every server has the new version')
   }
 }

@@ -6,6 +6,7 @@ import {
   type RecordUpdates,
   type RecordWrite,
   recordPollMs,
+  recordsLogFormat,
   rethrowUnexpected,
   sleep,
 } from '@bazaar/contract'
@@ -18,8 +19,8 @@ const recordDeadlineMs = 10_000
 /** A replica that is slower than this is skipped, so that a removed token still ends everywhere within two seconds. */
 const pollTimeoutMs = recordPollMs + 750
 
-/** The timeout of a request for all records, which may be many megabytes. */
-const snapshotTimeoutMs = 10_000
+/** The timeout doubles up to this while all replicas miss it, because all records may be many megabytes. */
+const maxPollTimeoutMs = 10_000
 
 /** The pause before asking another replica. */
 const retryPauseMs = 50
@@ -39,6 +40,7 @@ export class RecordStore extends RecordCache {
   readonly #deps: RecordStoreDeps
   /** The replica that updates come from. */
   #sourceName: string
+  #consecutiveFailures = 0
   /**
    * Identifies the data directory or database that this shop runs on. Null until the records are loaded, and ''
    * while all replicas that have responded run a release without records.
@@ -61,7 +63,7 @@ export class RecordStore extends RecordCache {
   /** Resolves once the copy reflects the log up to `index`, or when `signal` aborts. */
   async load(index: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.#poll({ timeoutMs: snapshotTimeoutMs }, signal)
+      await this.#poll(undefined, signal)
       if (this.index >= index && this.location !== null) return
       await sleep(this.#deps.clock, retryPauseMs, signal)
     }
@@ -69,7 +71,7 @@ export class RecordStore extends RecordCache {
 
   /** Keeps the copy up to date until `signal` aborts. */
   async follow(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) await this.#poll({ mode: 'wait', timeoutMs: pollTimeoutMs }, signal)
+    while (!signal.aborted) await this.#poll('wait', signal)
   }
 
   /**
@@ -126,17 +128,21 @@ export class RecordStore extends RecordCache {
   }
 
   /** Gets one round of updates. Then turns to the leader if it is known, and to the next replica after a failure. */
-  async #poll(options: RecordUpdatesOptions, signal: AbortSignal): Promise<void> {
+  async #poll(mode: RecordUpdatesOptions['mode'], signal: AbortSignal): Promise<void> {
     const { replicas, clock } = this.#deps
     const source = replicas.get(this.#sourceName) as Replica
-    const updates = await this.#fetchUpdates(source, options).catch(rethrowUnexpected)
+    const failedRounds = Math.floor(this.#consecutiveFailures / replicas.size)
+    const timeoutMs = Math.min(pollTimeoutMs * 2 ** failedRounds, maxPollTimeoutMs)
+    const updates = await this.#fetchUpdates(source, { mode, timeoutMs }).catch(rethrowUnexpected)
 
     if (updates === undefined) {
+      this.#consecutiveFailures++
       this.#turnToNextReplica()
       await sleep(clock, retryPauseMs, signal)
       return
     }
 
+    this.#consecutiveFailures = 0
     this.apply(updates)
     this.location = updates.location || (this.location ?? updates.location)
     this.onLeaderSeen(updates.leader)
@@ -156,8 +162,11 @@ export class RecordStore extends RecordCache {
 
     // During a rolling upgrade, a replica may not know records yet. Then the log that it has applied has none.
     if (options.mode === 'wait') await sleep(this.#deps.clock, recordPollMs)
-    const { appliedIndex, leader } = await replica.status()
-    return { index: appliedIndex, isSnapshot: false, records: [], deletedPaths: [], leader, location: '' }
+    const { appliedIndex, leader, format } = await replica.status({ timeoutMs: pollTimeoutMs })
+
+    // The replica may have been upgraded since it rejected the request. Taking its index would then skip records.
+    const index = format >= recordsLogFormat ? this.index : appliedIndex
+    return { index, isSnapshot: false, records: [], deletedPaths: [], leader, location: '' }
   }
 
   /** Retries `call` until it returns a value. On a standby server, a local replica forwards it to the leader. */

@@ -18,7 +18,7 @@ import type { RecordStore } from './record-store.ts'
 const keyIdLength = 16
 
 export interface SecretVaultDeps {
-  readonly records: Pick<RecordStore, 'get' | 'list' | 'readBody' | 'write'>
+  readonly records: Pick<RecordStore, 'get' | 'list' | 'readBody' | 'refresh' | 'write'>
   readonly dataDirectory: string
   /** Undefined if the shop has no owner's token. */
   readonly getOwnerToken: () => string | undefined
@@ -45,11 +45,21 @@ export class SecretVault {
 
   /** Returns null if there is no such secret. */
   async read<Data>(path: string): Promise<Secret<Data> | null> {
-    const body = await this.#deps.records.readBody(path)
+    const { records } = this.#deps
+    const body = await records.readBody(path)
     if (body === null) return null
 
     const { version, bytes } = body
-    const key = await this.#enqueue(() => this.#findKey(bytes.toString('latin1', 0, keyIdLength)))
+    const keyId = bytes.toString('latin1', 0, keyIdLength)
+
+    // A known key doesn't wait in the queue, where a write may be waiting for a leader.
+    let key = this.#getKnownKey(keyId)
+    if (key === null) {
+      // The body may be newer than this frontend's copy of the records, and so may its key.
+      if (records.get(path)?.version !== version) await records.refresh()
+      key = await this.#enqueue(() => this.#findKey(keyId))
+    }
+
     const plaintext = key && decrypt(key, bytes.subarray(keyIdLength), path)
 
     if (plaintext === null) return { version, isLocked: true }
@@ -65,7 +75,8 @@ export class SecretVault {
 
   /**
    * After the owner's token was renewed, wraps this server's keys with the new one, and retires the current key so that
-   * the old token unlocks nothing new. Also saves keys that a backup left out. Does nothing in the usual case.
+   * the old token unlocks nothing new. Also saves keys that a backup left out, and unwraps those of other
+   * servers, which would be lost with their server after a renewal. Does nothing in the usual case.
    */
   rewrapKeys(): Promise<void> {
     return this.#enqueue(() => this.#rewrapKeys())
@@ -85,6 +96,10 @@ export class SecretVault {
 
       if (isRenewed && file.currentKeyId === id) file.currentKeyId = null
       await this.#publishKey(id, Buffer.from(key, 'base64'), token)
+    }
+
+    for (const { path } of records.list(recordPaths.secretKeys)) {
+      await this.#findKey(path.slice(recordPaths.secretKeys.length))
     }
   }
 
@@ -117,9 +132,15 @@ export class SecretVault {
     await this.#saveKey(id, key, token)
   }
 
+  #getKnownKey(id: string): Buffer | null {
+    const saved = this.#file?.keys[id]
+    return saved === undefined ? null : Buffer.from(saved.key, 'base64')
+  }
+
   async #findKey(id: string): Promise<Buffer | null> {
-    const saved = (await this.#loadFile()).keys[id]
-    if (saved !== undefined) return Buffer.from(saved.key, 'base64')
+    await this.#loadFile()
+    const knownKey = this.#getKnownKey(id)
+    if (knownKey !== null) return knownKey
 
     const { records, getOwnerToken } = this.#deps
     const path = recordPaths.secretKeys + id

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { BazaarError, type Clock, sleep } from '@bazaar/contract'
 import { JobRunner } from './job-runner.ts'
 import { PauseGuard, type PauseGuardDeps } from './pause-guard.ts'
@@ -35,6 +36,8 @@ export class SharedState {
     this.#clock = clock
     this.#warn = warn
 
+    // Every request that waits for the records listens to this signal.
+    setMaxListeners(0, this.#loading.signal)
     records.onLeaderSeen = leader => this.jobs.observeLeader(leader)
   }
 
@@ -61,8 +64,9 @@ export class SharedState {
   }
 
   async #loadAndMaintain(loadFeatures: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    await loadFeatures()
+    // The pause comes first, so that a feature that imports its files can't make a copy the real shop.
     await this.pause.load()
+    await loadFeatures()
     this.#loading.abort()
 
     let lastProblem = ''
@@ -82,7 +86,7 @@ export class SharedState {
     await this.pause.saveLocationIfNew()
 
     // Only the leader's server may claim the location. A standby with copied files would pause the real shop.
-    const locationWrites = this.records.isEmpty ? [] : this.pause.createLocationWrites()
+    const locationWrites = this.records.isEmpty || !this.records.location ? [] : this.pause.createLocationWrites()
     if (locationWrites.length > 0 && this.jobs.isLeaderLocal) await this.records.write(locationWrites)
 
     await this.vault.rewrapKeys()
