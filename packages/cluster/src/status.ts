@@ -24,6 +24,8 @@ export interface ProcessStatus {
   rssMiB: number | null
   /** A problem to show to the owner: a full disk, a database error, or the leader's warning that the clock is wrong. */
   trouble: string | null
+  /** How many record bodies a replica has yet to fetch from the others. Omitted if it has all of them. */
+  missingBodies?: number
   /** Only in a multi-node shop: the name of the node that runs the process. */
   machine?: string
 }
@@ -75,6 +77,7 @@ export async function fetchProcessStatus(
     appliedIndex: reported.appliedIndex ?? null,
     rssMiB: reported.rssMiB ?? null,
     trouble: reported.trouble ?? findWarning(reported),
+    ...(reported.missingBodies ? { missingBodies: reported.missingBodies } : {}),
   }
 }
 

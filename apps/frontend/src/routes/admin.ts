@@ -38,6 +38,9 @@ export function registerAdminRoutes(app: Service, deps: AppDeps): void {
       address,
       ordersNeedToken: access.ordersRequireToken,
       hasStore,
+      // Until the records are loaded, the members about orders, the store and the pause are only defaults.
+      isLoaded: deps.shared.isLoaded,
+      isPaused: deps.shared.pause.isPaused,
       samples: sampleNames,
     }
 

@@ -1,9 +1,13 @@
 import { FrontendClient, getNetworkUrls, Requester } from '@bazaar/client'
-import { type Cluster, type ClusterSettings, formatShopCommand, shellQuote } from '@bazaar/cluster'
+import { type Cluster, type ClusterSettings, formatShopCommand } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
+import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop-summary.ts'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { isDetached } from './detach.ts'
 import { describeSeedChanges } from './seed-changes.ts'
+
+/** How long the banner waits for the frontend to load the shop's records. That usually takes milliseconds. */
+const summaryTimeoutMs = 30_000
 
 const waitingForNodesHint =
   'the shop opens once a majority of nodes are running; a new shop, or a node without data, needs all of them once\n' +
@@ -50,40 +54,34 @@ function describeHowToStop(dataDirectory: string): string {
 }
 
 async function printShopBanner(cluster: Cluster, options: BannerOptions): Promise<void> {
-  const { url, orders } = cluster
+  const { url } = cluster
   const tokenFile = `${cluster.data}/admin-token`
   const isTokenFromEnv = options.adminToken !== ''
+  const tokenExpression = formatTokenExpression(cluster.data, isTokenFromEnv)
   const productName = await fetchFirstProductName(cluster)
+  const summary = await pollUntil(() => fetchShopSummary(url, summaryTimeoutMs), summaryTimeoutMs)
+  const { hasStore = false, orders = cluster.orders, isPaused = false } = summary ?? {}
 
   console.log(`ready ${url}`)
 
   // This link signs in as the owner, so keep it out of logs that other people may read.
   if (process.stdout.isTTY) console.log(`  page:  ${url}/#code=${await createSignInCode(cluster)}`)
 
-  const hasStore = await hasOnlineStore(url)
   if (hasStore) {
     console.log(`  store: ${url}`)
   } else if (productName === undefined) {
     console.log('  sell:  no products yet; add some with --products FILE or in the admin')
   } else {
-    const tokenExpression = isTokenFromEnv ? '$ADMIN_TOKEN' : `$(cat ${shellQuote(tokenFile)})`
-    console.log(`  buy:   ${formatSampleOrder(url, productName, orders === 'open' ? null : tokenExpression)}`)
+    const order = { name: productName, quantity: 1, type: 'buy' }
+    console.log(`  buy:   ${formatCurl(`${url}/orders`, orders === 'open' ? null : tokenExpression, order)}`)
   }
 
   console.log(`  admin: the token is ${isTokenFromEnv ? 'ADMIN_TOKEN' : `in ${tokenFile}`}`)
   if (orders === 'open' && !hasStore && !isLoopback(options.host)) {
     console.log('  open:  anyone who can reach this port can place orders; use --orders token to require a token')
   }
-}
 
-/** Formats a curl command that buys one unit of a product. */
-function formatSampleOrder(url: string, productName: string, tokenExpression: string | null): string {
-  // `-k` skips the certificate check, because the certificate is for the shop's domain rather than this URL.
-  const curl = url.startsWith('https:') ? 'curl -k' : 'curl'
-  const authHeader = tokenExpression === null ? '' : ` -H "authorization: Bearer ${tokenExpression}"`
-  const body = JSON.stringify({ name: productName, quantity: 1, type: 'buy' })
-
-  return `${curl} ${shellQuote(`${url}/orders`)}${authHeader} -d ${shellQuote(body)}`
+  if (isPaused) for (const line of describePause(url, tokenExpression)) console.log(`  ${line}`)
 }
 
 async function printClassroomBanner(cluster: Cluster, { host, tlsCert }: BannerOptions): Promise<void> {
@@ -103,12 +101,6 @@ async function fetchFirstProductName({ url, adminToken }: Cluster): Promise<stri
   const headers = { authorization: `Bearer ${adminToken}` }
   const [product] = await frontend.products({ headers, limit: 1 }).finally(() => frontend.close())
   return product?.name
-}
-
-async function hasOnlineStore(url: string): Promise<boolean> {
-  const requester = new Requester(url, 1)
-  const { data } = await requester.get<{ data: { hasStore: boolean } }>('/page/shop').finally(() => requester.close())
-  return data.hasStore
 }
 
 /** Creates a one-time sign-in code for the owner or for the projector view, which the API calls `wall`. */

@@ -9,6 +9,7 @@ import { formatInteger } from './format.ts'
 import { loadOrdersToShip, ordersToShip } from './orders/order-cache.ts'
 import { OrdersView } from './orders/orders-view.tsx'
 import { OutboxNotices } from './outbox-notices.tsx'
+import { PauseBanner } from './pause-banner.tsx'
 import { ImportView } from './products/import-view.tsx'
 import { ProductsView } from './products/products-view.tsx'
 import { RegisterView } from './register/register-view.tsx'
@@ -125,6 +126,7 @@ export function App() {
           </span>
         </p>
       )}
+      <PauseBanner />
       {isSignedOut.value && <SignInForm title={t('You are signed out.')} />}
       {pendingInvitation.value && <AcceptInvitationForm invitation={pendingInvitation.value} />}
       {isOwner.value && <ClockBanner />}

@@ -30,6 +30,10 @@ interface ShopInfo {
   ordersNeedToken: boolean
   /** True if the shop has an online store. The storefront is then served at `/`, and the admin at `/shop`. */
   hasStore: boolean
+  /** False while the server is still loading the shop's settings. */
+  isLoaded: boolean
+  /** True while a restored or copied shop waits for its owner to confirm it. */
+  isPaused: boolean
   isOwner: boolean
   /** The name of this tab's access token. The owner's token has no name. */
   by?: string

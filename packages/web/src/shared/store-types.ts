@@ -21,8 +21,6 @@ export interface StoreSettingsResponse {
   /** The Stripe connection. Here and in `mail`, `trouble` is the current error message, or null if there is none. */
   stripe: { account: string | null; since: string; trouble: string | null } | null
   mail: { host: string; port: number; user: string; from: string; trouble: string | null } | null
-  /** True if the shop was restored from a backup and the original may still be running. */
-  isCopy: boolean
 }
 
 export interface StorefrontProduct extends Product {

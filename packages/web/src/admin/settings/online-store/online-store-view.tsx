@@ -6,7 +6,7 @@ import { isParseError, parsePriceInput } from '../../products/number-input.ts'
 import { externalUrl } from '../../shop-state.ts'
 import { Checkbox, Form } from '../../ui/form.tsx'
 import { formatCountries, parseCountries } from './countries.ts'
-import { EmailCard, EmbedCard, PaymentsCard, RestoredShopCard, StoreStatusCard } from './settings-cards.tsx'
+import { EmailCard, EmbedCard, PaymentsCard, StoreStatusCard } from './settings-cards.tsx'
 import type { PolicyDraft, ShippingMethodDraft } from './store-settings.ts'
 import {
   getStoreFormValues,
@@ -31,7 +31,6 @@ export function OnlineStoreView() {
       <div class="split online">
         <StoreSettingsForm store={store} />
         <aside>
-          {store.isCopy && <RestoredShopCard />}
           <PaymentsCard store={store} />
           {store.stripe && (
             <>

@@ -56,7 +56,7 @@ export function PaymentsCard({ store }: CardProps) {
   }
 
   const summary = t(
-    'Stripe takes the payments: account <b>{account}</b>. The key was typed here ({day}). Nobody can read it.',
+    'Stripe takes the payments: account <b>{account}</b>. The key was entered here ({day}). It’s stored encrypted, and the owner’s token unlocks it.',
     values,
   )
 
@@ -147,18 +147,6 @@ export function StoreStatusCard({ store: { state } }: CardProps) {
     </Form>
   )
 }
-
-/**
- * After a restore from a backup, the original shop may still be running. To avoid double refunds, the restored shop
- * doesn't refund the original's orders until the owner confirms here that the original has been shut down.
- */
-export const RestoredShopCard = () => (
-  <Form class="card" onSubmit={() => saveStoreSettings({ oldIsGone: true })}>
-    <h2>{t('This shop is a copy. Is the old one gone?')}</h2>
-    <p class="quiet">{t('Until you say so, this shop gives back no money that the old one took.')}</p>
-    <Button type="submit" class="main" label={t('The old one is gone')} />
-  </Form>
-)
 
 export function EmbedCard() {
   const storeUrl = externalUrl.value ?? baseUrl

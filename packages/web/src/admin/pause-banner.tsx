@@ -1,0 +1,33 @@
+import { useEffect } from 'preact/hooks'
+import { startPolling } from '../shared/api.ts'
+import { t } from '../shared/i18n.ts'
+import { Button } from '../shared/ui/components.tsx'
+import { saveStoreSettings } from './settings/online-store/store-settings.ts'
+import { isOwner, loadShopInfo, shopInfo } from './shop-state.ts'
+import { Form } from './ui/form.tsx'
+
+/** How often a paused or starting shop is checked, because the owner may confirm it somewhere else. */
+const pausePollIntervalMs = 3000
+
+/** Tells everyone that a restored or copied shop is paused, and lets the owner confirm that it is the real one. */
+export function PauseBanner() {
+  const isPaused = shopInfo.value?.isPaused === true
+  const shouldPoll = isPaused || shopInfo.value?.isLoaded === false
+  useEffect(() => (shouldPoll ? startPolling(pausePollIntervalMs, loadShopInfo) : undefined), [shouldPoll])
+  if (!isPaused) return null
+
+  return (
+    <Form class="card paused" aria-label={t('Paused shop')} onSubmit={() => saveStoreSettings({ oldIsGone: true })}>
+      <div role="status">
+        <b class="large">{t('This shop is paused because it was restored or copied.')}</b>
+        <p>{t('Checkout is off, nothing is changed in Stripe, and no emails or webhooks are sent.')}</p>
+        <p>
+          {isOwner.value
+            ? t('Confirm only if the original shop is shut down for good. If this is a trial copy, leave it paused.')
+            : t('To resume, the owner has to sign in here and confirm that this is the real shop.')}
+        </p>
+      </div>
+      {isOwner.value && <Button type="submit" class="main" label={t('Confirm this is the real shop')} />}
+    </Form>
+  )
+}
