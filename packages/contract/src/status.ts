@@ -32,6 +32,8 @@ export interface OrderStatus {
   /** Where the event IDs jump ahead. A restore from a backup skips IDs that clients may have seen. */
   steps?: readonly PositionJump[]
   diskFull: boolean
+  /** How many bodies of records, such as images, the replica has no intact copy of. Omitted if there are none. */
+  missingBodies?: number
   /** Only with PostgreSQL: whether the database has just confirmed that this replica is the leader. */
   confirmed?: boolean
   /** Only with PostgreSQL: the current database error. */
