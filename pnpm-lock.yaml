@@ -71,6 +71,9 @@ importers:
       rapidoc:
         specifier: 12.3.0
         version: 12.3.0
+      stripe:
+        specifier: 23.4.0
+        version: 23.4.0(@types/node@24.19.2)
       typebox:
         specifier: 1.4.3
         version: 1.4.3
@@ -343,9 +346,6 @@ importers:
       standardwebhooks:
         specifier: 1.4.2
         version: 1.4.2
-      stripe:
-        specifier: 23.4.0
-        version: 23.4.0(@types/node@24.19.2)
       tap:
         specifier: 21.8.0
         version: 21.8.0(@types/node@24.19.2)(react-dom@18.3.1(react@18.3.1))(react@18.3.1)(typescript@5.9.3)

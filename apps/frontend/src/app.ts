@@ -17,6 +17,7 @@ import { registerClusterRoutes } from './routes/cluster.ts'
 import { registerDocsRoutes } from './routes/docs.ts'
 import { registerEventRoutes } from './routes/events.ts'
 import { registerOrderRoutes } from './routes/orders.ts'
+import { registerPaymentRoutes } from './routes/payments.ts'
 import { registerProcessRoutes } from './routes/processes.ts'
 import { registerProductHistoryRoute } from './routes/product-history.ts'
 import { registerProductRoutes } from './routes/products.ts'
@@ -76,6 +77,7 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
     registerStoreRoutes(app, deps, deps.onlineStore)
     registerStoreProductRoutes(app, deps, deps.onlineStore)
     registerCheckoutRoutes(app, deps, deps.onlineStore)
+    registerPaymentRoutes(app, deps, deps.onlineStore)
   }
 }
 

@@ -101,7 +101,17 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
 
   const accessSync = new AccessSync({ shared, access: deps.access, dataDirectory: deps.dataDirectory, warn })
   const onlineStore = deps.store
-    ? createStoreServices({ ...deps.store, shared, commands, queries, cache, currency, clock, warn })
+    ? createStoreServices({
+        ...deps.store,
+        shared,
+        commands,
+        queries,
+        cache,
+        currency,
+        getArchiveDate: () => positions.since,
+        clock,
+        warn,
+      })
     : null
   if (onlineStore !== null) deps.access.hasOnlineStore = () => onlineStore.store.exists
 
@@ -181,7 +191,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     },
     async stop() {
       shutdown.abort()
-      onlineStore?.letters.close()
+      onlineStore?.payments.emails.close()
       await Promise.all([...replicas.values(), ...catalogs.values()].map(client => client.close()))
     },
   }

@@ -25,4 +25,6 @@ export { maxPort, parseDurationMs, parseNodeAddress } from './setting-parsers.ts
 export * from './settings.ts'
 export * from './shop-timeline.ts'
 export * from './status.ts'
+export * from './store-api.ts'
+export * from './store-settings.ts'
 export * from './tokens.ts'

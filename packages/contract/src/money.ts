@@ -52,6 +52,15 @@ export function calculateRefundDue(order: RefundableOrder, pendingReturn = 0): n
   return Math.max(0, sumAmounts([refundable, -alreadyRefunded]))
 }
 
+/** The price of shipping this many items: the first at `price`, and each additional one at `extraItemPrice`. */
+export function calculateShippingPrice(method: { price: number; extraItemPrice?: number }, itemCount: number): number {
+  const rates = [
+    { price: method.price, quantity: 1 },
+    { price: method.extraItemPrice ?? 0, quantity: Math.max(0, itemCount - 1) },
+  ]
+  return sumLineItems(rates, ({ quantity }) => quantity)
+}
+
 function isExactAtScale(price: number, scale: number): boolean {
   return Math.round(price * scale) / scale === price
 }

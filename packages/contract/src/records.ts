@@ -43,8 +43,6 @@ export const recordPaths = {
   descriptions: 'store/description/',
   /** Bodies: product images. */
   images: 'store/image/',
-  /** Values: refunds that the job runner has to make, and their results. */
-  refundRequests: 'store/refund/',
   /** Value: how far Stripe's events have been handled. */
   stripeFeed: 'store/stripe-feed',
   /** Value: how many reads were sent to Stripe on each recent day. */

@@ -257,6 +257,8 @@ function registerChangeOrderRoute(app: Service, deps: AppDeps): void {
       }
 
       const ifMatch = parseIfMatch(request.headers['if-match'])
+      if (change.state === 'placed') await onlineStore?.payments.prepareManualPayment(number)
+
       const { record, order } = await withIdempotencyKey(request, reply, key =>
         commands.submit({ type: 'change', key, number, change, ifMatch }),
       )

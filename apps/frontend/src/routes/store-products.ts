@@ -1,4 +1,4 @@
-import { BazaarError, strictObject } from '@bazaar/contract'
+import { BazaarError, multilineText, strictObject } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
 import type { AppDeps } from '../app-deps.ts'
@@ -6,7 +6,6 @@ import { routeOptions } from '../http/route-options.ts'
 import type { ProductCache } from '../products/cache.ts'
 import { maxImageBytes } from '../store/images.ts'
 import type { StoreServices } from '../store/services.ts'
-import { multilineText } from '../store/settings.ts'
 import { StorefrontList } from '../store/storefront-list.ts'
 
 /** Every description is part of the storefront's product list, so they have to be short. */

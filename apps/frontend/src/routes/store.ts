@@ -1,4 +1,4 @@
-import { BazaarError, getCurrencyDecimals } from '@bazaar/contract'
+import { BazaarError, getCurrencyDecimals, StoreChange, StoreResponse } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { AppDeps } from '../app-deps.ts'
 import { routeOptions } from '../http/route-options.ts'
@@ -6,7 +6,6 @@ import { validatePriceDecimals } from '../http/validation.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import type { OnlineStore } from '../store/online-store.ts'
 import type { StoreServices } from '../store/services.ts'
-import { StoreChange, StoreResponse } from '../store/settings.ts'
 
 /** The body limit of `PUT /store`. It leaves room for several long policies. */
 const maxSettingsBytes = 512 * 1024
@@ -72,30 +71,34 @@ export function registerStoreRoutes(app: Service, deps: AppDeps, services: Store
 }
 
 function toPublicView({ settings, currency, state, isTest }: OnlineStore) {
-  const { name, text, delivery, pages, opens, hasVAT, payMinutes } = settings
-  return { name, text, delivery, pages, opens, currency, hasVAT, payMinutes, state, now: Date.now(), isTest }
+  const { isOpen: _isOpen, marks: _marks, ...publicSettings } = settings
+  return { ...publicSettings, currency, state, now: Date.now(), isTest }
 }
 
-function toOwnerView({ store, letters }: StoreServices) {
+function toOwnerView({ store, payments, health }: StoreServices) {
   const account = store.secrets?.mail
 
   return {
     ...toPublicView(store),
     isOpen: store.settings.isOpen,
     isCopy: store.isPaused,
-    stripe: describeStripeConnection(store),
-    mail: account ? { ...account, password: undefined, trouble: letters.trouble } : null,
+    stripe: describeStripeConnection(store, health),
+    mail: account ? { ...account, password: undefined, trouble: payments.emails.lastError } : null,
+    hasTestOrders: payments.testOrders.needsConfirmation,
   }
 }
 
-function describeStripeConnection({ snapshot, secrets, isTest, stripe }: OnlineStore) {
+function describeStripeConnection({ snapshot, secrets, isTest }: OnlineStore, health: StoreServices['health']) {
   if (snapshot.isLocked) return { account: null, since: null, isTest, isLocked: true, trouble: lockedSecretsMessage }
-  return secrets && { account: secrets.account, since: secrets.since, isTest, trouble: stripe?.trouble ?? null }
+
+  const trouble = health.alerts.map(({ message }) => message).join(' ') || null
+  return secrets && { account: secrets.account, since: secrets.since, isTest, trouble }
 }
 
 function validateShippingMethods(methods: StoreChange['delivery'], priceDecimals: number): void {
-  for (const { price, countries } of methods ?? []) {
+  for (const { price, extraItemPrice = 0, countries } of methods ?? []) {
     validatePriceDecimals(price, priceDecimals, 'delivery.price')
+    validatePriceDecimals(extraItemPrice, priceDecimals, 'delivery.extraItemPrice')
 
     const unsupported = countries.find(code => countryNames.of(code) === undefined || unsupportedCountries.has(code))
     if (unsupported !== undefined) {

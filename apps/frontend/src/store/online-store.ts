@@ -1,10 +1,20 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type Clock, CoalescedCall, recordPaths, rethrowUnexpected, sleep } from '@bazaar/contract'
+import {
+  BazaarError,
+  type Clock,
+  CoalescedCall,
+  type MailAccount,
+  recordPaths,
+  rethrowUnexpected,
+  sleep,
+} from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
 import type { LegacyImport } from './legacy-import.ts'
+import type { ReadAllowance } from './payments/read-allowance.ts'
+import type { StripeHealth } from './payments/stripe-health.ts'
 import { defaultSettings, type StoreSecrets, type StoreSettings } from './settings.ts'
 import { getSnapshotVersions, readSnapshot, type StoreSnapshot, snapshotPaths } from './store-records.ts'
-import { Stripe } from './stripe.ts'
+import { isTestKey, StripeGateway } from './stripe/gateway.ts'
 
 /** How often to retry settings that couldn't be read, and secrets that are locked. */
 const retryIntervalMs = 1000
@@ -14,6 +24,8 @@ type StoreState = 'none' | 'closed' | 'soon' | 'open' | 'down'
 export interface OnlineStoreDeps {
   readonly shared: SharedState
   readonly legacy: LegacyImport
+  readonly health: StripeHealth
+  readonly allowance: ReadAllowance
   readonly clock: Clock
   readonly stripeUrl: string
   /** The `--currency` option, or '' if it wasn't given. */
@@ -25,7 +37,7 @@ export class OnlineStore {
   readonly #deps: OnlineStoreDeps
   readonly #reload = new CoalescedCall(() => this.#read())
   #snapshot: StoreSnapshot = { settings: defaultSettings, secrets: null, isLocked: false, versions: {} }
-  stripe: Stripe | null = null
+  stripe: StripeGateway | null = null
 
   constructor(deps: OnlineStoreDeps) {
     this.#deps = deps
@@ -61,13 +73,20 @@ export class OnlineStore {
     return this.#deps.shared.pause.isPaused
   }
 
-  /** Whether this server is the one that polls Stripe, makes refunds and sends confirmation emails. */
-  get isJobRunner(): boolean {
-    return this.#deps.shared.jobs.isActive
+  get paymentWindowMs(): number {
+    return this.settings.payMinutes * 60_000
+  }
+
+  get mailAccount(): MailAccount | null {
+    return this.secrets?.mail ?? null
+  }
+
+  get sendsEmail(): boolean {
+    return this.mailAccount !== null
   }
 
   get isTest(): boolean {
-    return this.secrets?.key.includes('_test_') === true
+    return isTestKey(this.secrets?.key ?? '')
   }
 
   get state(): StoreState {
@@ -76,7 +95,13 @@ export class OnlineStore {
     if (this.stripe === null || !isOpen || this.isPaused) return 'closed'
     if (opens !== null && Date.parse(opens) > Date.now()) return 'soon'
 
-    return this.stripe.isDown ? 'down' : 'open'
+    return this.#deps.health.isDown ? 'down' : 'open'
+  }
+
+  assertOpen(): void {
+    const { state, settings } = this
+    if (state === 'soon') throw new BazaarError('STORE_CLOSED', `this store opens at ${settings.opens}`)
+    if (state === 'none' || state === 'closed') throw new BazaarError('STORE_CLOSED', 'this store is closed')
   }
 
   /** The id that tags this shop's new payments. */
@@ -84,7 +109,7 @@ export class OnlineStore {
     return this.settings.marks[0] ?? ''
   }
 
-  ownsMark(mark: string): boolean {
+  isOwnMark(mark: string): boolean {
     return this.settings.marks.includes(mark)
   }
 
@@ -142,9 +167,23 @@ export class OnlineStore {
     const secrets = isDeepStrictEqual(snapshot.secrets, previous) ? previous : snapshot.secrets
     this.#snapshot = { ...snapshot, secrets }
 
-    // Entering the same key again also reconnects, which clears the errors that the owner sees.
-    if (secrets?.key === previous?.key && secrets?.since === previous?.since) return
-    void this.stripe?.close()
-    this.stripe = secrets && new Stripe(secrets.key, this.#deps.stripeUrl)
+    if (secrets?.key !== previous?.key) this.stripe = secrets && this.#connect(secrets.key)
+  }
+
+  #connect(key: string): StripeGateway {
+    const { stripeUrl, clock, health, allowance } = this.#deps
+
+    const gateway: StripeGateway = new StripeGateway({
+      key,
+      url: stripeUrl,
+      clock,
+      onResponse: (permission, error) => {
+        allowance.observeResponse(permission, error)
+
+        // A late failure of the previous key is no problem any more.
+        if (gateway === this.stripe) health.observeResponse(permission, error)
+      },
+    })
+    return gateway
   }
 }

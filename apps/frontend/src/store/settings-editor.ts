@@ -1,12 +1,22 @@
 import { randomBytes } from 'node:crypto'
-import { BazaarError, createSerialQueue } from '@bazaar/contract'
+import {
+  BazaarError,
+  type Clock,
+  createSerialQueue,
+  type MailAccount,
+  rethrowUnexpected,
+  type StoreChange,
+} from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
+import { verifyMailAccount } from './email/smtp.ts'
 import type { LegacyImport } from './legacy-import.ts'
-import { checkAccount } from './mail.ts'
 import type { OnlineStore } from './online-store.ts'
-import type { MailAccount, StoreChange, StoreSecrets, StoreSettings } from './settings.ts'
+import type { PaymentSystem } from './payments/payment-system.ts'
+import type { StripeHealth } from './payments/stripe-health.ts'
+import type { StoreSecrets, StoreSettings } from './settings.ts'
 import { createSnapshotWrites } from './store-records.ts'
-import { Stripe } from './stripe.ts'
+import { isTestKey, StripeGateway } from './stripe/gateway.ts'
+import { checkApiKey } from './stripe/key-check.ts'
 
 /** How often a change is applied again after losing to another server's. Each loss means that one was saved. */
 const maxSaveAttempts = 20
@@ -15,6 +25,9 @@ export interface SettingsEditorDeps {
   readonly store: OnlineStore
   readonly shared: SharedState
   readonly legacy: LegacyImport
+  readonly payments: Pick<PaymentSystem, 'testOrders' | 'reconciler'>
+  readonly health: StripeHealth
+  readonly clock: Clock
   readonly stripeUrl: string
 }
 
@@ -39,33 +52,84 @@ export class SettingsEditor {
   }
 
   /** Changes the given settings and keeps the others. @throws BazaarError such as `INVALID` or `UPGRADING` */
-  async change({ oldIsGone, ...change }: StoreChange): Promise<void> {
+  async change({ oldIsGone, voidTestOrders, ...change }: StoreChange): Promise<void> {
+    const { legacy, payments, store } = this.#deps
+    const { testOrders } = payments
+
     if (Object.keys(change).length > 0) {
-      await this.#deps.legacy.requireFinished()
-      await this.#save(await this.#verify(change))
+      await legacy.requireFinished()
+      const verified = await this.#verify(change)
+      await (verified.credentials === undefined
+        ? this.#save(verified)
+        : this.#saveWithKey(verified, verified.credentials))
     }
 
     if (oldIsGone) await this.#confirmCopy()
+    if (voidTestOrders !== undefined && testOrders.needsConfirmation) await testOrders.confirm(voidTestOrders)
+
+    // If this fails, the job runner finishes it.
+    if (!store.isPaused) await testOrders.voidIfDue().catch(rethrowUnexpected)
   }
 
-  async #verify({ key, mail, ...settings }: Omit<StoreChange, 'oldIsGone'>): Promise<VerifiedChange> {
-    const { store, shared, stripeUrl } = this.#deps
+  async #saveWithKey(change: VerifiedChange, { key }: StripeCredentials): Promise<void> {
+    const { store, payments, health } = this.#deps
+    const previousStripe = store.stripe
+
+    // This is noted before the key is saved, so that a crash in between can't turn test orders into real ones.
+    if (isTestKey(key) || previousStripe?.isTest) await payments.testOrders.voidWhenLive()
+
+    const isGoingLive = previousStripe?.isTest === true && !isTestKey(key)
+    if (isGoingLive && !store.isPaused) await payments.testOrders.expireOpenSessions(previousStripe)
+
+    await this.#save(change)
+    await health.reset()
+  }
+
+  async #verify({
+    key,
+    mail,
+    ...settings
+  }: Omit<StoreChange, 'oldIsGone' | 'voidTestOrders'>): Promise<VerifiedChange> {
+    const { store, shared } = this.#deps
 
     // The owner may just have saved something through another server.
     await shared.records.refresh()
     await store.waitUntilLoaded()
-    this.#resolveCurrency(settings.currency, key !== undefined)
+    const currency = this.#resolveCurrency(settings.currency, key !== undefined)
 
     // The admin never gets the saved password, so a change without one keeps it.
     const account = mail && { password: store.secrets?.mail?.password, ...mail }
-    if (account) await checkAccount(account)
+    if (account) await verifyMailAccount(account)
 
-    if (key === undefined) return { settings, mail: account }
-    return { settings: { isOpen: true, ...settings }, mail: account, credentials: await verifyKey(key, stripeUrl) }
+    const newSettings = { ...store.settings, ...settings, currency }
+    if (key !== undefined) {
+      const credentials = await this.#verifyKey(key, newSettings)
+      return { settings: { isOpen: true, ...settings }, mail: account, credentials }
+    }
+
+    // Stripe rejects every checkout with tax until the account has its tax settings, so that is better found out now.
+    const turnsOnTax = Boolean(settings.stripeTax) && store.settings.stripeTax === null
+    if (turnsOnTax && store.secrets !== null) await this.#verifyKey(store.secrets.key, newSettings)
+
+    return { settings, mail: account }
+  }
+
+  async #verifyKey(key: string, { currency, stripeTax, promotionCodes }: StoreSettings): Promise<StripeCredentials> {
+    const { store, stripeUrl, clock } = this.#deps
+    const stripe = new StripeGateway({ key, url: stripeUrl, clock })
+
+    await checkApiKey(stripe, {
+      currency,
+      stripeTax,
+      allowsPromotionCodes: promotionCodes,
+      isRestricted: key.startsWith('rk_'),
+      canWrite: !store.isPaused,
+    })
+    return { key, since: new Date().toISOString(), account: await stripe.readAccountName() }
   }
 
   async #confirmCopy(): Promise<void> {
-    const { store, shared, legacy } = this.#deps
+    const { store, shared, legacy, payments } = this.#deps
     if (!store.isPaused) return
 
     if (!(await legacy.waitUntilFinished())) {
@@ -73,6 +137,7 @@ export class SettingsEditor {
     } else if (store.exists) {
       // A restored shop reuses order numbers. With a new mark, its idempotency keys differ from the original's.
       await this.#save({ settings: {}, needsNewMark: true })
+      await payments.reconciler.beginRecovery()
     }
 
     await shared.pause.confirm()
@@ -133,18 +198,4 @@ function mergeSecrets(current: StoreSecrets | null, { credentials, mail }: Verif
   if (stripe === null) throw new BazaarError('INVALID', 'key is missing: enter your Stripe API key first')
 
   return { ...stripe, mail: mail === undefined ? (current?.mail ?? null) : mail }
-}
-
-/** Only reads from Stripe, so a paused shop may do this too. */
-async function verifyKey(key: string, stripeUrl: string): Promise<StripeCredentials> {
-  const stripe = new Stripe(key, stripeUrl)
-
-  try {
-    await stripe.events([], Math.floor(Date.now() / 1000))
-    return { key, since: new Date().toISOString(), account: await stripe.account() }
-  } catch (error) {
-    throw new BazaarError('INVALID', `key must be one that Stripe accepts: ${(error as Error).message}`)
-  } finally {
-    await stripe.close()
-  }
 }

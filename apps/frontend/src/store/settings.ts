@@ -1,94 +1,7 @@
-import { Price, strictObject } from '@bazaar/contract'
-import Type, { type Static } from 'typebox'
-
-/** The most characters in a policy, such as the terms of sale. */
-const maxPolicyLength = 50_000
-
-/** These limits keep the settings small enough to send to every visitor. */
-const maxPolicies = 10
-const maxShippingMethods = 20
-
-/** ISO 3166 has 249 countries. */
-const maxCountries = 250
-
-const singleLineText = (maxLength: number) =>
-  Type.String({ maxLength, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' })
-
-export const multilineText = (maxLength: number): Type.TString =>
-  Type.String({ maxLength, pattern: '^\\P{Cs}*$', description: 'text' })
-
-const Country = Type.String({ pattern: '^[A-Z]{2}$', description: 'an ISO 3166 country code, such as DE' })
-
-const ShippingMethod = strictObject({
-  title: Type.String({ pattern: '^[^\\p{Cc}\\p{Cs}]{1,100}$', description: '1–100 characters' }),
-  text: Type.Optional(singleLineText(200)),
-  /** The countries that this method ships to. If there are none, customers aren't asked for an address. */
-  countries: Type.Array(Country, { maxItems: maxCountries }),
-  price: Price,
-})
-
-const Policy = strictObject({ title: singleLineText(100), text: multilineText(maxPolicyLength) })
-
-const publicSettings = {
-  name: singleLineText(100),
-  text: multilineText(500),
-  delivery: Type.Array(ShippingMethod, { maxItems: maxShippingMethods }),
-  pages: Type.Array(Policy, { maxItems: maxPolicies }),
-  /** The launch time in ISO 8601, or null if customers can order right away. */
-  opens: Type.Union([Type.String(), Type.Null()]),
-  currency: Type.String({ pattern: '^[A-Z]{3}$', description: 'an ISO 4217 currency code, such as EUR' }),
-  hasVAT: Type.Boolean(),
-  payMinutes: Type.Number({ exclusiveMinimum: 0, maximum: 60 }),
-}
-
-const OwnerOnly = Type.Optional(Type.Unknown({ description: 'Only returned to the owner.' }))
-
-export const StoreResponse = Type.Object({
-  ...publicSettings,
-  currency: Type.String(),
-  state: Type.String({ description: "`none`, `closed`, `soon`, `open`, or `down` (the store can't accept payments)." }),
-  now: Type.Integer(),
-  isTest: Type.Boolean(),
-  isOpen: OwnerOnly,
-  isCopy: OwnerOnly,
-  stripe: OwnerOnly,
-  mail: OwnerOnly,
-})
-
-/** The SMTP account that sends emails to customers. */
-const MailAccount = strictObject({
-  host: Type.String({ pattern: '^[\\w.:-]{1,253}$', description: 'the host name of a mail server' }),
-  port: Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535 })),
-  user: Type.Optional(singleLineText(320)),
-  password: Type.Optional(singleLineText(1000)),
-  from: Type.String({ pattern: '^[^\\s@<>"]{1,64}@[^\\s@<>"]{1,255}$', description: 'an email address' }),
-})
-
-export type MailAccount = Static<typeof MailAccount>
-
-/** `writeOnly` keeps a rejected value out of the error message. */
-const StripeApiKey = Type.String({
-  pattern: '^[sr]k_\\w{1,250}$',
-  description: 'a secret Stripe API key (sk_… or rk_…)',
-  writeOnly: true,
-})
-
-/** The body of `PUT /store`. Settings that it omits stay as they are. */
-export const StoreChange = Type.Object(
-  {
-    ...Type.Partial(Type.Object(publicSettings)).properties,
-    isOpen: Type.Optional(Type.Boolean()),
-    key: Type.Optional(StripeApiKey),
-    mail: Type.Optional(Type.Union([MailAccount, Type.Null()], { writeOnly: true })),
-    oldIsGone: Type.Optional(Type.Literal(true)),
-  },
-  { additionalProperties: false, writeOnly: true },
-)
-
-export type StoreChange = Static<typeof StoreChange>
+import type { MailAccount, PublicStoreSettings } from '@bazaar/contract'
 
 /** The settings are stored unencrypted, so anything confidential belongs in `StoreSecrets`. */
-export interface StoreSettings extends Static<Type.TObject<typeof publicSettings>> {
+export interface StoreSettings extends PublicStoreSettings {
   isOpen: boolean
   /**
    * Random ids that tag this shop's payments, because several shops may share a Stripe account. New payments get the
@@ -117,5 +30,8 @@ export const defaultSettings: StoreSettings = {
   currency: '',
   hasVAT: true,
   payMinutes: 15,
+  promotionCodes: false,
+  stripeTax: null,
+  maxItemsPerProduct: 10,
   marks: [],
 }

@@ -39,9 +39,9 @@ export class StorefrontList {
   }
 
   async #build(): Promise<EncodedList> {
-    const { store, images, descriptions } = this.#services
+    const { store, images, descriptions, payments } = this.#services
     const { data }: { data: Product[] } = JSON.parse((await this.#cache.getListJson()).toString())
-    const unitsInCarts = this.#countUnitsInCarts()
+    const unitsInCarts = payments.activeOrders.countReservedUnits()
 
     const products = data.map(product => {
       const { name } = product
@@ -53,14 +53,5 @@ export class StorefrontList {
     const json = Buffer.from(JSON.stringify({ data: products, state: store.state, now: Date.now() }))
     this.#cached = { json, gzipped: gzipSync(json), builtAtMs: performance.now() }
     return this.#cached
-  }
-
-  #countUnitsInCarts(): Map<string, number> {
-    const units = new Map<string, number>()
-    for (const { lines } of this.#services.payments.unpaid.values()) {
-      for (const { name, quantity } of lines) units.set(name, (units.get(name) ?? 0) + quantity)
-    }
-
-    return units
   }
 }

@@ -1,0 +1,92 @@
+import { Alert, OrderDetails, ReconciliationResult, RefundBody } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import Type, { type Static } from 'typebox'
+import type { AppDeps } from '../app-deps.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { parseOrderNumberParam } from '../http/validation.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
+import { toOrderDetails } from '../orders/order-details.ts'
+import type { StoreServices } from '../store/services.ts'
+
+const pausedMessage =
+  'This shop was restored or copied, so checkout, refunds, email and webhooks are paused. If it is the real one, confirm it in the admin, or send PUT /store {"oldIsGone":true}.'
+
+type OrderRoute = { Params: { number: string } }
+
+/** Adds the routes through which staff handle the online store's payments. */
+export function registerPaymentRoutes(
+  app: Service,
+  { access }: Pick<AppDeps, 'access'>,
+  services: StoreServices,
+): void {
+  const { store, payments } = services
+
+  // A shop is paused from the moment it starts.
+  const startedAt = new Date().toISOString()
+
+  app.get<OrderRoute>('/orders/:number/address', routeOptions({ requires: 'orders' }), async ({ params }) => {
+    await store.waitUntilLoaded()
+    return { data: await payments.buyerOrders.getBuyer(parseOrderNumberParam(params.number)) }
+  })
+
+  app.post<OrderRoute & { Body: Static<typeof RefundBody> }>(
+    '/orders/:number/refund',
+    routeOptions({
+      schema: { body: RefundBody },
+      requires: 'orders',
+      id: 'refundOrder',
+      summary: 'Refund an order of the online store through Stripe',
+      description:
+        '`total` is what the buyer should have been refunded altogether, so repeating the request is safe. With `cancel`, the order is also canceled.',
+      requestExamples: { 'everything, and cancel': { total: 67.9, cancel: true }, 'a part': { total: 29 } },
+      response: dataEnvelope(OrderDetails),
+      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'STORE_CLOSED', 'PAYMENT_DOWN'],
+    }),
+    async request => {
+      const { total, cancel = false, release = false } = request.body
+      const number = parseOrderNumberParam(request.params.number)
+      const by = access.getCaller(request).tokenName
+      await store.waitUntilLoaded()
+
+      const order = await payments.refunds.request({ number, total, cancel, release, by })
+      return { data: toOrderDetails(order, true, store.currency) }
+    },
+  )
+
+  app.post(
+    '/store/reconcile',
+    routeOptions({
+      requires: 'owner',
+      id: 'reconcileStore',
+      summary: "Compare the online store's orders with Stripe now",
+      description:
+        'Handles all of Stripe’s events, settles the differences, and rebuilds lost orders. Whatever remains is listed by `GET /alerts`.',
+      response: dataEnvelope(ReconciliationResult),
+      errors: ['STORE_CLOSED', 'PAYMENT_DOWN'],
+    }),
+    async request => {
+      // A large store takes longer than a connection may otherwise stay silent.
+      request.raw.socket.setTimeout?.(0)
+
+      await store.waitUntilLoaded()
+      return { data: await payments.reconciler.reconcile() }
+    },
+  )
+
+  app.get(
+    '/alerts',
+    routeOptions({
+      requires: 'orders',
+      id: 'listAlerts',
+      summary: 'List what needs attention',
+      description: 'An alert goes away when its cause does.',
+      response: dataEnvelope(Type.Array(Alert)),
+    }),
+    async () => {
+      await store.waitUntilLoaded()
+
+      const paused: Alert[] = store.isPaused ? [{ kind: 'paused', since: startedAt, message: pausedMessage }] : []
+      return { data: [...paused, ...(store.exists ? await payments.listAlerts() : [])] }
+    },
+  )
+}

@@ -1,0 +1,338 @@
+import { hash } from 'node:crypto'
+import {
+  BazaarError,
+  type CheckoutResponse,
+  type Clock,
+  calculateOrderTotal,
+  calculateShippingPrice,
+  getOrderETag,
+  type LineRequest,
+  type LoggedOrder,
+  type ShippingMethod,
+  sleep,
+  wasPaid,
+} from '@bazaar/contract'
+import type { ProductCache } from '../../products/cache.ts'
+import { toMinorUnits } from '../amounts.ts'
+import { type PaymentAccount, requireStripe } from '../payments/payment-account.ts'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+import type { Settler } from '../payments/settler.ts'
+import type { StripeHealth } from '../payments/stripe-health.ts'
+import { type Cart, isRejection, type StoreOrders, withPayment } from '../store-orders.ts'
+import { type CheckoutSession, type SessionRequest, StripeError } from '../stripe/types.ts'
+import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
+import type { SessionCache } from './session-cache.ts'
+
+/** How long a request waits for its Checkout Session. After that, the buyer is told to retry. */
+const maxCheckoutWaitMs = 25_000
+
+/** The most checkouts that are being opened at the same time. */
+const maxOpeningCheckouts = 5000
+
+/** The most lines in a Checkout Session. */
+const maxSessionLines = 100
+
+/** A shorter idempotency key, such as `cart-7`, could be anybody's, so it counts only for the client's address. */
+const minGlobalKeyLength = 16
+
+/** How often a checkout looks whether a restored shop has finished rebuilding its lost orders. */
+const recoveryPollMs = 100
+
+/** The store's settings that a checkout depends on. */
+export interface CheckoutSettings {
+  readonly delivery: readonly ShippingMethod[]
+  readonly promotionCodes: boolean
+  readonly stripeTax: SessionRequest['stripeTax']
+  readonly maxItemsPerProduct: number
+}
+
+export interface CheckoutAccount extends PaymentAccount {
+  readonly settings: CheckoutSettings
+  /** The shop mark for new sessions. */
+  readonly mark: string
+  /** @throws BazaarError `STORE_CLOSED` unless the store takes orders right now */
+  assertOpen(): void
+}
+
+export interface CheckoutRequest {
+  /** The buyer's `Idempotency-Key`. */
+  readonly key: string
+  readonly lines: readonly LineRequest[]
+  /** The title of a shipping method. */
+  readonly delivery?: string | undefined
+  /** The storefront's URL, to which Stripe sends the buyer back. */
+  readonly home: string
+  /** The session that the buyer left without paying. The new order replaces its order. */
+  readonly instead?: string | undefined
+  readonly clientAddress: string
+  /** The buyer's network, or '' if the address may be that of a proxy. */
+  readonly network: string
+  readonly language: 'de' | 'en'
+}
+
+export interface CheckoutDeps {
+  readonly account: CheckoutAccount
+  readonly orders: StoreOrders
+  readonly settler: Settler
+  readonly health: StripeHealth
+  readonly limits: ReservationLimits
+  readonly sessions: SessionCache
+  readonly cache: Pick<ProductCache, 'getProduct'>
+  readonly isRecovering: () => boolean
+  readonly clock: Clock
+  readonly now: () => number
+}
+
+/** Reserves a buyer's items, and opens a Stripe Checkout Session to pay for them. */
+export class Checkout {
+  readonly #deps: CheckoutDeps
+  readonly #openings = new Map<string, Promise<CheckoutResponse>>()
+
+  constructor(deps: CheckoutDeps) {
+    this.#deps = deps
+  }
+
+  /** A retry gets the same session. @throws BazaarError such as `OUT_OF_STOCK` or `PAYMENT_DOWN` */
+  async begin(request: CheckoutRequest): Promise<CheckoutResponse> {
+    const key = this.#scopeKey(request)
+
+    // The cart is part of the id, so that a key that is reused for another cart doesn't get the first cart's session.
+    const id = JSON.stringify([key, request.lines, request.delivery])
+    let opening = this.#openings.get(id)
+    if (opening === undefined) {
+      this.#assertCanOpen(request)
+      opening = this.#open({ ...request, key }).finally(() => this.#openings.delete(id))
+      this.#openings.set(id, opening)
+    }
+
+    const finished = new AbortController()
+    const timeout = sleep(this.#deps.clock, maxCheckoutWaitMs, finished.signal)
+    const response = await Promise.race([opening, timeout]).finally(() => finished.abort(null))
+    if (response !== undefined) return response
+
+    throw new BazaarError('OVERLOADED', 'the store is busy; repeat the request with the same Idempotency-Key')
+  }
+
+  /** The key is logged forever, so it gets a hash of the address. The mark, which isn't logged, prevents guessing. */
+  #scopeKey({ key, clientAddress }: CheckoutRequest): string {
+    if (key.length >= minGlobalKeyLength) return key
+
+    const scope = hash('sha256', `${this.#deps.account.mark} ${clientAddress}`, 'base64url').slice(
+      0,
+      minGlobalKeyLength,
+    )
+    return `${scope} ${key}`
+  }
+
+  #assertCanOpen({ lines }: CheckoutRequest): void {
+    const { account, health } = this.#deps
+    account.assertOpen()
+
+    if (health.isDown) throw createPaymentDownError()
+    if (lines.length > maxSessionLines) {
+      const rule = `a cart can have at most ${maxSessionLines} different products`
+      throw new BazaarError('INVALID', `${rule}, got ${lines.length}; split it into several orders`)
+    }
+    if (this.#openings.size >= maxOpeningCheckouts) {
+      throw new BazaarError('OVERLOADED', `${maxOpeningCheckouts} buyers are already waiting; try again in a minute`)
+    }
+  }
+
+  async #open(request: CheckoutRequest): Promise<CheckoutResponse> {
+    const { account, limits, cache } = this.#deps
+    const { key, network, lines } = request
+    const shipping = findShipping(account.settings.delivery, request)
+    await this.#waitForRecovery()
+
+    const previous = await this.#findReplaceable(request.instead)
+    const products = await Promise.all(lines.map(({ name }) => cache.getProduct(name)))
+
+    // A product can be named in several ways, which must all count as one.
+    const ticket = limits.admit({
+      key,
+      network,
+      lines: lines.map(({ name, quantity }, index) => ({ name: products[index]?.name ?? name, quantity })),
+      maxItemsPerProduct: account.settings.maxItemsPerProduct,
+      replaces: previous?.number ?? null,
+    })
+
+    // Even free shipping is added to the order, because whoever packs it needs to know the method.
+    const extras = shipping === null ? [] : [{ title: shipping.title, price: shipping.price }]
+    const hasLimitedProduct = products.some(product => product?.perCustomer !== undefined)
+    const order = await this.#reserve({ key, lines, extras, hasLimitedProduct }, previous, ticket)
+    if (order.state !== 'held') throw createEndedError(order)
+
+    const session = await this.#getSession(order, request, shipping, previous?.payment.deadline)
+    if (session?.url == null) throw createEndedError(order, session)
+
+    return { page: session.id, url: session.url, number: order.number, total: calculateOrderTotal(order) }
+  }
+
+  async #waitForRecovery(): Promise<void> {
+    const { isRecovering, clock } = this.#deps
+    const deadline = clock.now() + maxCheckoutWaitMs
+
+    while (isRecovering()) {
+      if (clock.now() >= deadline) throw createPaymentDownError()
+      await sleep(clock, recoveryPollMs)
+    }
+  }
+
+  /** Returns the unpaid order that a new cart replaces. Null if the id is unknown or its time is up. */
+  async #findReplaceable(sessionId: string | undefined): Promise<StoreOrder | null> {
+    const { orders, account, now } = this.#deps
+    const order = sessionId === undefined ? null : await orders.findByStripeId(sessionId)
+    if (order === null || order.payment.isVoid || order.payment.isTest !== requireStripe(account).isTest) return null
+    if (wasPaid(order)) throw createEndedError(order)
+
+    const { status, deadline = Number.POSITIVE_INFINITY } = order.payment
+    return order.state === 'held' && status === 'open' && deadline > now() ? order : null
+  }
+
+  async #reserve(cart: Cart, previous: StoreOrder | null, ticket: CartTicket | null): Promise<LoggedOrder> {
+    const { orders, limits } = this.#deps
+
+    try {
+      const closed = previous && (await this.#closePrevious(previous))
+
+      // The cancellation and the new order are sent back to back, so that nobody else gets the items in between.
+      const canceling = closed && this.#cancelPrevious(closed)
+      const [order] = await Promise.all([orders.reserve(cart), canceling])
+
+      if (ticket !== null) limits.attach(ticket, order.number)
+      return order
+    } catch (error) {
+      if (ticket?.orderNumber === null) limits.release(ticket)
+      throw error
+    }
+  }
+
+  /** Returns null if the buyer has completed the earlier session with a bank debit, which then stays. */
+  async #closePrevious(previous: StoreOrder): Promise<StoreOrder | null> {
+    const { isClosed, order } = await this.#deps.settler.closeSession(previous)
+    if (wasPaid(order)) throw createEndedError(order)
+    return isClosed ? order : null
+  }
+
+  async #cancelPrevious(previous: StoreOrder): Promise<void> {
+    const { orders } = this.#deps
+    const payment = { ...previous.payment, status: 'unpaid' as const }
+
+    await orders.updatePayment(previous, { payment, change: { state: 'cancelled' } }).catch(ignoreRejection)
+  }
+
+  /** Returns the order's session, and opens it first unless this is a retry. Null if Stripe no longer has it. */
+  async #getSession(
+    order: LoggedOrder,
+    request: CheckoutRequest,
+    shipping: Shipping | null,
+    inheritedDeadline: number | undefined,
+  ): Promise<CheckoutSession | null> {
+    const { account, orders, now } = this.#deps
+
+    const existing = withPayment(order)
+    if (existing !== null) return this.#deps.sessions.get(existing)
+
+    const session = await this.#createSession(order, request, shipping)
+    this.#deps.sessions.remember(session)
+
+    // The session is logged before the buyer gets its URL, so that every payment can be found after a crash.
+    const deadline = inheritedDeadline ?? now() + account.paymentWindowMs
+    const payment = { sessionId: session.id, status: 'open' as const, isTest: session.isTest, deadline }
+    const attached =
+      (await orders.updatePayment(order, { payment }).catch(ignoreRejection)) ??
+      (await orders.findWithPayment(order.number))
+
+    return attached?.payment.sessionId === session.id && attached.state === 'held' ? session : null
+  }
+
+  async #createSession(
+    order: LoggedOrder,
+    request: CheckoutRequest,
+    shipping: Shipping | null,
+  ): Promise<CheckoutSession> {
+    const { account, orders, health } = this.#deps
+    const idempotencyKey = hash('sha256', `${account.mark} ${order.key}`)
+
+    try {
+      const sessionRequest = toSessionRequest(order, request, shipping, account)
+      const session = await requireStripe(account).createSession(sessionRequest, idempotencyKey)
+      health.observeCheckout(null)
+      return session
+    } catch (error) {
+      await orders.cancelUnopened(order, getOrderETag(order))
+      throw error instanceof StripeError ? this.#explainRejection(error) : error
+    }
+  }
+
+  /** The buyer learns what is wrong with their cart. Any other reason is for the seller. */
+  #explainRejection(error: StripeError): BazaarError {
+    if (error.stripeCode === 'amount_too_small') {
+      return new BazaarError(
+        'INVALID',
+        `the total is below Stripe's minimum; add something to your cart. ${error.detail}`,
+      )
+    }
+    if (error.stripeCode === 'amount_too_large') {
+      return new BazaarError('INVALID', `the total is above Stripe's maximum; split your order. ${error.detail}`)
+    }
+
+    if (error.isRejection || error.status === 403) this.#deps.health.observeCheckout(error)
+    return createPaymentDownError()
+  }
+}
+
+type Shipping = NonNullable<SessionRequest['shipping']>
+
+/** The chosen shipping method, with its price for this cart. Null if the store has no shipping methods. */
+function findShipping(methods: readonly ShippingMethod[], { delivery, lines }: CheckoutRequest): Shipping | null {
+  const method = delivery === undefined ? methods[0] : methods.find(({ title }) => title === delivery)
+  if (method === undefined && delivery !== undefined) {
+    const titles = methods.map(({ title }) => JSON.stringify(title)).join(', ')
+    throw new BazaarError('INVALID', `delivery must be one of ${titles}, got ${JSON.stringify(delivery)}`)
+  }
+  if (method === undefined) return null
+
+  const itemCount = lines.reduce((sum, { quantity }) => sum + quantity, 0)
+  return { title: method.title, countries: method.countries, price: calculateShippingPrice(method, itemCount) }
+}
+
+function toSessionRequest(
+  order: LoggedOrder,
+  { home, language }: CheckoutRequest,
+  shipping: Shipping | null,
+  { currency, mark, settings }: CheckoutAccount,
+): SessionRequest {
+  return {
+    currency,
+    lines: order.lines.map(({ name, title = name, price, quantity }) => {
+      return { name, title, quantity, unitPrice: toMinorUnits(price, currency) }
+    }),
+    shipping: shipping && { ...shipping, price: toMinorUnits(shipping.price, currency) },
+    metadata: { order: String(order.number), shop: mark, language, delivery: shipping?.title ?? '' },
+    successUrl: `${home}${home.includes('?') ? '&' : '?'}paid={CHECKOUT_SESSION_ID}`,
+    cancelUrl: home,
+    allowsPromotionCodes: settings.promotionCodes,
+    stripeTax: settings.stripeTax,
+  }
+}
+
+/** The error for a request whose order can no longer be paid. */
+function createEndedError(order: LoggedOrder, session: CheckoutSession | null = null): BazaarError {
+  const { number, state } = order
+  if (wasPaid(order) || session?.status === 'paid' || session?.status === 'processing') {
+    return new BazaarError('ALREADY_PAID', `order ${number} is already paid`)
+  }
+
+  const message = `the time to pay for order ${number} is over; order again with a new Idempotency-Key`
+  return new BazaarError('WRONG_STATE', message, undefined, { state: state === 'held' ? 'expired' : state })
+}
+
+function createPaymentDownError(): BazaarError {
+  return new BazaarError('PAYMENT_DOWN', "this store can't take payments right now; try again in a few minutes")
+}
+
+function ignoreRejection(error: unknown): null {
+  if (!isRejection(error)) throw error
+  return null
+}

@@ -1,0 +1,162 @@
+import { BazaarError, type LineRequest, normalizeProductName } from '@bazaar/contract'
+
+/** The most unpaid carts from one network. It is generous, because a whole school may share an address. */
+const maxUnpaidCartsPerNetwork = 12
+
+/** The most waiting periods that are remembered. The oldest are forgotten first. */
+const maxWaitingPeriods = 10_000
+
+/** One unpaid cart, from the moment its request is admitted. */
+export interface CartTicket {
+  readonly key: string
+  readonly network: string
+  /** By normalized product name. */
+  readonly quantities: ReadonlyMap<string, number>
+  /** When the network began to hold these items, in ms since 1970. A replacement inherits it. */
+  readonly heldSince: number
+  /** The cart that this one replaces. It is released once this cart's order exists. */
+  replaces: CartTicket | undefined
+  /** Null until the order exists. */
+  orderNumber: number | null
+  /** The products that were sold out while this cart held some of them. */
+  readonly soldOutProducts: Set<string>
+}
+
+export interface CartAdmission {
+  /** The idempotency key. A retry gets the ticket of the first request. */
+  readonly key: string
+  /** '' if the client's address is unknown, as behind a proxy that isn't trusted. Then only the cart is limited. */
+  readonly network: string
+  readonly lines: readonly LineRequest[]
+  readonly maxItemsPerProduct: number
+  /** The number of the unpaid order that this cart replaces. */
+  readonly replaces: number | null
+}
+
+/** Keeps one network from reserving the stock without paying. Each server limits only the carts that it has opened. */
+export class ReservationLimits {
+  readonly #now: () => number
+  readonly #ticketsByNetwork = new Map<string, Set<CartTicket>>()
+  /** Until when a network may not reserve a product, by network and product. */
+  readonly #waitingUntil = new Map<string, number>()
+
+  constructor(now: () => number) {
+    this.#now = now
+  }
+
+  get tickets(): CartTicket[] {
+    return [...this.#ticketsByNetwork.values()].flatMap(tickets => [...tickets])
+  }
+
+  /**
+   * Counts the cart at once, so that simultaneous requests can't all pass. Returns null without a network.
+   *
+   * @throws BazaarError `INVALID` if the cart itself is too large, and `TOO_MANY_REQUESTS` if the network has too much
+   */
+  admit({ key, network, lines, maxItemsPerProduct, replaces }: CartAdmission): CartTicket | null {
+    const quantities = sumQuantities(lines)
+    for (const [name, quantity] of quantities) {
+      if (quantity <= maxItemsPerProduct) continue
+      const product = findTypedName(lines, name)
+      throw new BazaarError(
+        'INVALID',
+        `you can buy at most ${maxItemsPerProduct} of ${product} at a time, got ${quantity}`,
+      )
+    }
+    if (network === '') return null
+
+    const tickets = this.#ticketsByNetwork.get(network) ?? new Set()
+    const retried = [...tickets].find(ticket => ticket.key === key)
+    if (retried !== undefined) return retried
+
+    const replaced = [...tickets].find(({ orderNumber }) => replaces !== null && orderNumber === replaces)
+    const others = [...tickets].filter(ticket => ticket !== replaced)
+    if (others.length >= maxUnpaidCartsPerNetwork) {
+      throw new BazaarError('TOO_MANY_REQUESTS', `your network has ${others.length} unpaid carts; pay for one, or wait`)
+    }
+
+    for (const [name, quantity] of quantities) {
+      const product = findTypedName(lines, name)
+      const reserved = others.reduce((sum, ticket) => sum + (ticket.quantities.get(name) ?? 0), 0)
+      if (reserved + quantity > maxItemsPerProduct) {
+        const message = `your network already has ${reserved} of ${product} in unpaid carts; pay for them, or wait`
+        throw new BazaarError('TOO_MANY_REQUESTS', message)
+      }
+      this.#assertNotWaiting(network, name, product)
+    }
+
+    const heldSince = replaced?.heldSince ?? this.#now()
+    const ticket: CartTicket = {
+      key,
+      network,
+      quantities,
+      heldSince,
+      replaces: replaced,
+      orderNumber: null,
+      soldOutProducts: new Set(),
+    }
+    this.#ticketsByNetwork.set(network, tickets.add(ticket))
+    return ticket
+  }
+
+  /** Links a ticket to the order that now reserves its items. */
+  attach(ticket: CartTicket, orderNumber: number): void {
+    ticket.orderNumber = orderNumber
+    if (ticket.replaces === undefined) return
+
+    // Dropping a sold-out product from the cart must not avoid the wait.
+    for (const name of ticket.replaces.soldOutProducts) ticket.soldOutProducts.add(name)
+    this.release(ticket.replaces)
+    ticket.replaces = undefined
+  }
+
+  /** Stops counting a cart that was paid, replaced, or never reserved. */
+  release(ticket: CartTicket): void {
+    const tickets = this.#ticketsByNetwork.get(ticket.network)
+    tickets?.delete(ticket)
+    if (tickets?.size === 0) this.#ticketsByNetwork.delete(ticket.network)
+  }
+
+  /** A network that kept a sold-out product from others, and didn't pay, waits as long as it held the product. */
+  abandon(ticket: CartTicket): void {
+    const now = this.#now()
+    const tickets = [...(this.#ticketsByNetwork.get(ticket.network) ?? [])]
+    const isReplaced = !tickets.includes(ticket) || tickets.some(({ replaces }) => replaces === ticket)
+    this.release(ticket)
+    if (isReplaced) return
+
+    for (const name of ticket.soldOutProducts) {
+      const key = `${ticket.network} ${name}`
+      this.#waitingUntil.delete(key)
+      this.#waitingUntil.set(key, now + (now - ticket.heldSince))
+    }
+
+    for (const [key, until] of this.#waitingUntil) {
+      if (until > now && this.#waitingUntil.size <= maxWaitingPeriods) break
+      this.#waitingUntil.delete(key)
+    }
+  }
+
+  #assertNotWaiting(network: string, name: string, product: string): void {
+    const waitMs = (this.#waitingUntil.get(`${network} ${name}`) ?? 0) - this.#now()
+    if (waitMs <= 0) return
+
+    const minutes = Math.ceil(waitMs / 60_000)
+    const wait = minutes === 1 ? 'a minute' : `${minutes} minutes`
+    throw new BazaarError('TOO_MANY_REQUESTS', `your network reserved ${product} and didn't pay; try again in ${wait}`)
+  }
+}
+
+function sumQuantities(lines: readonly LineRequest[]): Map<string, number> {
+  const quantities = new Map<string, number>()
+  for (const { name, quantity } of lines) {
+    const normalized = normalizeProductName(name)
+    quantities.set(normalized, (quantities.get(normalized) ?? 0) + quantity)
+  }
+
+  return quantities
+}
+
+function findTypedName(lines: readonly LineRequest[], normalized: string): string {
+  return lines.find(({ name }) => normalizeProductName(name) === normalized)?.name ?? normalized
+}

@@ -1,0 +1,94 @@
+import { backoffDelayMs, getOrderETag, type LoggedOrder } from '@bazaar/contract'
+import { type StoreOrders, withPayment } from '../store-orders.ts'
+import { forEachConcurrently } from './concurrency.ts'
+import { type PaymentAccount, requireStripe } from './payment-account.ts'
+import { isRefundAttemptStale } from './refund-settlement.ts'
+import { isSessionOverdue } from './settlement.ts'
+import type { StoreOrder } from './settlement-types.ts'
+import { type Settler, withDeadline } from './settler.ts'
+import type { TestOrders } from './test-orders.ts'
+
+/** An order without a session after this long was left behind by a crash. In a rush, opening one takes minutes. */
+const maxOpeningMs = 5 * 60_000
+
+/** The pauses before an order is tried again while its work is unfinished. Each try costs a read. */
+const retryBackoff = { initialMs: 2000, maxMs: 10 * 60_000 }
+
+export interface OrderJobsDeps {
+  readonly account: PaymentAccount
+  readonly orders: StoreOrders
+  readonly settler: Settler
+  readonly testOrders: TestOrders
+  /** Whether this server is already sending the order's confirmation email. */
+  readonly isSendingEmail: (number: number) => boolean
+  readonly now: () => number
+  readonly warn: (message: string) => void
+}
+
+/** The job runner's work on single orders: enforcing deadlines, sending refunds, and finishing what a crash left. */
+export class OrderJobs {
+  readonly #deps: OrderJobsDeps
+  /** The orders that were tried in their current version, by number. */
+  #attempts = new Map<number, { index: number; count: number; triedAt: number }>()
+
+  constructor(deps: OrderJobsDeps) {
+    this.#deps = deps
+  }
+
+  /** `activeOrders` are all orders for which `isPaymentActive` holds. */
+  async runOnce(activeOrders: readonly LoggedOrder[]): Promise<void> {
+    const activeNumbers = new Set(activeOrders.map(({ number }) => number))
+    this.#attempts = new Map([...this.#attempts].filter(([number]) => activeNumbers.has(number)))
+
+    await forEachConcurrently(activeOrders, async order => {
+      const work = this.#findWork(order)
+      if (work === null || !this.#beginAttempt(order)) return
+
+      await work().catch(error => this.#deps.warn(`couldn't update order ${order.number}: ${error.message}`))
+    })
+  }
+
+  #findWork(listed: LoggedOrder): (() => Promise<unknown>) | null {
+    const { account, orders, settler, testOrders, now } = this.#deps
+    const order = withPayment(listed)
+    if (order === null) {
+      return now() - listed.created > maxOpeningMs ? () => orders.cancelUnopened(listed, getOrderETag(listed)) : null
+    }
+
+    const { isTest, status } = order.payment
+    if (isTest === requireStripe(account).isTest) {
+      return this.#needsSettling(order) ? () => settler.settle(order.number) : null
+    }
+
+    // This checkout was being opened with the test key while the store went live.
+    const isUnpaidTestOrder = isTest && (status === 'open' || status === 'processing')
+    return isUnpaidTestOrder ? () => testOrders.voidOrder(order.number) : null
+  }
+
+  #needsSettling(order: StoreOrder): boolean {
+    const { account, isSendingEmail, now } = this.#deps
+    const { status, refundRequest, refundAttempt, emailStatus, dispute, amount } = order.payment
+    if (status === 'open') return isSessionOverdue(withDeadline(order, account.paymentWindowMs), now())
+
+    const hasRefundToSend =
+      (refundRequest ?? refundAttempt) !== undefined && !isRefundAttemptStale(order.payment, now())
+    const hasEmailToSend = emailStatus === 'pending' && !isSendingEmail(order.number)
+
+    // Older releases never closed a dispute.
+    const hasLegacyDispute = dispute !== undefined && amount === undefined
+    return hasRefundToSend || hasEmailToSend || hasLegacyDispute
+  }
+
+  /** Returns false while the order has to wait after an earlier try. */
+  #beginAttempt({ number, index }: LoggedOrder): boolean {
+    const now = this.#deps.now()
+    const previous = this.#attempts.get(number)
+    const count = previous?.index === index ? previous.count : 0
+
+    const elapsedMs = Math.abs(now - (previous?.triedAt ?? 0))
+    if (count > 0 && elapsedMs < backoffDelayMs(count, retryBackoff)) return false
+
+    this.#attempts.set(number, { index, count: count + 1, triedAt: now })
+    return true
+  }
+}

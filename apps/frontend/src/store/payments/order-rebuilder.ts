@@ -1,0 +1,149 @@
+import { type Alert, type OrderLine, recordPaths } from '@bazaar/contract'
+import { fromMinorUnits } from '../amounts.ts'
+import { SharedValue, type ValueRecords } from '../shared-value.ts'
+import { isRejection, type RebuiltOrder, type StoreOrders } from '../store-orders.ts'
+import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
+import { type PaymentAccount, requireStripe } from './payment-account.ts'
+import { bookAdjustments, getLineTotals } from './settlement.ts'
+import type { Settler } from './settler.ts'
+
+/** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
+const maxLostPayments = 200
+
+/** A payment whose order was lost and couldn't be rebuilt. */
+interface LostPayment {
+  readonly sessionId: string
+  readonly intentId: string | null
+  readonly since: number
+  readonly message: string
+}
+
+export interface OrderRebuilderDeps {
+  readonly account: PaymentAccount
+  readonly orders: StoreOrders
+  readonly settler: Settler
+  readonly records: ValueRecords
+  readonly now: () => number
+  /** The date given to `restore --since`. Orders that were finished earlier are missing on purpose. */
+  readonly getArchiveDate: () => string | undefined
+}
+
+/** Creates orders again that buyers paid for after the backup that this shop was restored from. */
+export class OrderRebuilder {
+  readonly #deps: OrderRebuilderDeps
+  readonly #lostPayments: SharedValue<LostPayment[]>
+
+  constructor(deps: OrderRebuilderDeps) {
+    this.#deps = deps
+    this.#lostPayments = new SharedValue<LostPayment[]>(deps.records, recordPaths.lostPayments, [])
+  }
+
+  get alerts(): Alert[] {
+    return this.#lostPayments
+      .get()
+      .map(({ since, message }) => ({ kind: 'payment-mismatch', since: new Date(since).toISOString(), message }))
+  }
+
+  get lostSessionIds(): string[] {
+    return this.#lostPayments.get().map(({ sessionId }) => sessionId)
+  }
+
+  /** Whether this shop opened the session, and should have its order. A session without a mark could be anyone's. */
+  expectsOrder({ metadata, createdAt }: CheckoutSession): boolean {
+    const { account, getArchiveDate } = this.#deps
+    const archiveDate = getArchiveDate()
+
+    // The date is in the shop's time zone, so this takes the latest moment at which it begins anywhere.
+    const isArchived = archiveDate !== undefined && createdAt < Date.parse(`${archiveDate}T00:00-12:00`)
+    return metadata.shop !== undefined && account.isOwnMark(metadata.shop) && !isArchived
+  }
+
+  /** Handles an event about a session or PaymentIntent that no order has. Other shops' payments cost no read. */
+  async handleUnknownId(stripeId: string, isOwnSession: boolean): Promise<void> {
+    const lostPayment = this.#lostPayments.get().find(({ intentId }) => intentId === stripeId)
+    const sessionId = isOwnSession ? stripeId : lostPayment?.sessionId
+    if (sessionId !== undefined) await this.rebuild(sessionId)
+  }
+
+  /** Returns whether it created an order. If it can't, the seller gets an alert; it never refunds by itself. */
+  async rebuild(sessionId: string): Promise<boolean> {
+    const { account, orders, settler, now } = this.#deps
+    const snapshot = await requireStripe(account).readPayment(sessionId, false)
+    const isMissing = snapshot !== null && (await this.#isOrderMissing(snapshot.session))
+    if (snapshot === null || !isMissing) {
+      await this.#setLostPayment(sessionId, null)
+      return false
+    }
+
+    const { session } = snapshot
+    const order = toRebuiltOrder(snapshot, account.currency, now())
+    if (order === null) return this.#giveUp(session, "Stripe doesn't have its product names. Ship it by hand")
+
+    try {
+      const { number } = await orders.rebuild(order)
+      await this.#setLostPayment(sessionId, null)
+      await settler.settle(number)
+      return true
+    } catch (error) {
+      if (!isRejection(error)) throw error
+      return this.#giveUp(session, `${error.message}. Restock and reconcile again`)
+    }
+  }
+
+  async #isOrderMissing(session: CheckoutSession): Promise<boolean> {
+    const isFullyRefunded = session.total > 0 && session.refunded >= session.total
+    if (session.status !== 'paid' || isFullyRefunded || !this.expectsOrder(session)) return false
+
+    return (await this.#deps.orders.findByStripeId(session.id)) === null
+  }
+
+  async #giveUp({ id, intentId, total, metadata }: CheckoutSession, reason: string): Promise<false> {
+    const { currency } = this.#deps.account
+    const payment = `${fromMinorUnits(total, currency)} ${currency} (${intentId ?? id})`
+    const message = `A buyer paid ${payment} for order ${metadata.order}, which was lost and can't be rebuilt: ${reason}, or refund the payment in Stripe.`
+
+    await this.#setLostPayment(id, { sessionId: id, intentId, message, since: this.#deps.now() })
+    return false
+  }
+
+  #setLostPayment(sessionId: string, payment: LostPayment | null): Promise<void> {
+    return this.#lostPayments.update(payments => {
+      const index = payments.findIndex(lost => lost.sessionId === sessionId)
+      const earlier = payments[index]
+
+      if (earlier === undefined) return payment ? [...payments, payment].slice(0, maxLostPayments) : payments
+      return payment ? payments.with(index, { ...payment, since: earlier.since }) : payments.toSpliced(index, 1)
+    })
+  }
+}
+
+/** Uses the prices that the buyer paid. Null if the session doesn't name its products. */
+function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number): RebuiltOrder | null {
+  const { session } = snapshot
+  const { order: oldNumber = '', delivery } = session.metadata
+
+  const lines: OrderLine[] = []
+  for (const { name, quantity, unitPrice } of snapshot.lines) {
+    if (name === null) return null
+    lines.push({ name, quantity, price: fromMinorUnits(unitPrice, currency), returned: 0 })
+  }
+
+  const shipping = delivery ? [{ title: delivery, price: fromMinorUnits(session.shipping, currency) }] : []
+  const message = `This order was lost with a disk, and has been rebuilt from Stripe. It may already have shipped as order ${oldNumber}.`
+
+  return {
+    reference: oldNumber,
+    lines: lines.map(({ name, quantity, price }) => ({ name, quantity, price })),
+    extras: bookAdjustments({ lines, extras: shipping }, snapshot, currency).extras,
+    payment: {
+      sessionId: session.id,
+      status: 'paid',
+      isTest: session.isTest,
+      intentId: session.intentId ?? undefined,
+      amount: fromMinorUnits(session.total, currency),
+      tax: session.tax > 0 ? fromMinorUnits(session.tax, currency) : undefined,
+      lineTotals: getLineTotals({ lines }, snapshot, currency),
+      mismatch: { message, since: now },
+    },
+  }
+}

@@ -1,0 +1,186 @@
+import { type Alert, CoalescedCall, type ReconciliationResult, recordPaths } from '@bazaar/contract'
+import { toMinorUnits } from '../amounts.ts'
+import { SharedValue, type ValueRecords } from '../shared-value.ts'
+import { type StoreOrders, withPayment } from '../store-orders.ts'
+import type { StripeGateway } from '../stripe/gateway.ts'
+import type { CheckoutSession } from '../stripe/types.ts'
+import type { StripeEventFeed } from './event-feed.ts'
+import type { OrderRebuilder } from './order-rebuilder.ts'
+import { type PaymentAccount, requireStripe } from './payment-account.ts'
+import type { StoreOrder } from './settlement-types.ts'
+import type { Settler } from './settler.ts'
+
+const dayMs = 24 * 60 * 60 * 1000
+
+/** Each run covers this long before the previous run, because refunds can fail for 30 days. */
+const windowMs = 30 * dayMs
+
+/** A younger session without an order may belong to a checkout that is still being opened. */
+const minOrphanAgeMs = 5 * 60_000
+
+/** The most orders without a payment that are listed. */
+const maxUnmatchedOrders = 200
+
+interface ReconciliationState {
+  /** When the last complete run began, in ms since 1970; 0 before the first. */
+  readonly reconciledAt: number
+  /** True from a restore until the next complete run. Lost orders must get their stock back before anyone else buys. */
+  readonly isRecovering: boolean
+  /** The paid orders for which Stripe has no payment. */
+  readonly unmatched: readonly { readonly order: number; readonly since: number }[]
+}
+
+export interface ReconcilerDeps {
+  readonly account: PaymentAccount
+  readonly orders: StoreOrders
+  readonly settler: Settler
+  readonly feed: StripeEventFeed
+  readonly rebuilder: OrderRebuilder
+  readonly records: ValueRecords
+  readonly now: () => number
+}
+
+/** Checks that every payment has its order and every paid order its payment, and settles the differences. */
+export class Reconciler {
+  readonly #deps: ReconcilerDeps
+  readonly #state: SharedValue<ReconciliationState>
+  readonly #running = new CoalescedCall(() => this.#reconcile())
+
+  constructor(deps: ReconcilerDeps) {
+    const initial: ReconciliationState = { reconciledAt: 0, isRecovering: false, unmatched: [] }
+    this.#deps = deps
+    this.#state = new SharedValue(deps.records, recordPaths.reconciliation, initial)
+  }
+
+  get isRecovering(): boolean {
+    return this.#state.get().isRecovering
+  }
+
+  /** A run in the future means that the clock was set back. */
+  get isDue(): boolean {
+    const { reconciledAt, isRecovering } = this.#state.get()
+    return isRecovering || Math.abs(this.#deps.now() - reconciledAt) >= dayMs
+  }
+
+  get alerts(): Alert[] {
+    return this.#state.get().unmatched.map(({ order, since }) => ({
+      kind: 'payment-mismatch',
+      order,
+      since: new Date(since).toISOString(),
+      message: `Order ${order} is paid, but Stripe has no payment for it. Check that the API key is for the right account.`,
+    }))
+  }
+
+  /** Call this before a restored shop resumes. */
+  beginRecovery(): Promise<void> {
+    return this.#state.update(state => ({ ...state, isRecovering: true }))
+  }
+
+  /** Resolves once a run that began after the call is complete. */
+  reconcile(): Promise<ReconciliationResult> {
+    return this.#running.run()
+  }
+
+  async #reconcile(): Promise<ReconciliationResult> {
+    const { account, feed, now } = this.#deps
+    const stripe = requireStripe(account)
+    const startedAt = now()
+    const { reconciledAt, isRecovering } = this.#state.get()
+    const since = Math.min(reconciledAt || startedAt, startedAt) - windowMs
+
+    // Orphans go first: one that is paid just before it expires is then found by the steps below.
+    await this.#expireOrphanedSessions(stripe, isRecovering ? Number.POSITIVE_INFINITY : startedAt - minOrphanAgeMs)
+    await feed.drain()
+
+    const { sessionIds, result } = await this.#checkSessions(stripe, since)
+    const unmatchedNumbers = await this.#findUnmatchedOrders(stripe, since, sessionIds)
+
+    await this.#state.update(state => ({
+      reconciledAt: startedAt,
+      isRecovering: state.isRecovering && !isRecovering,
+      unmatched: unmatchedNumbers.map(
+        order => state.unmatched.find(earlier => earlier.order === order) ?? { order, since: startedAt },
+      ),
+    }))
+
+    return result
+  }
+
+  /** Expires the open sessions whose orders were lost, so that nobody pays for items that aren't reserved. */
+  async #expireOrphanedSessions(stripe: StripeGateway, createdBefore: number): Promise<void> {
+    const { orders, rebuilder } = this.#deps
+    const orphanIds: string[] = []
+
+    for await (const session of stripe.listSessions('open', 0)) {
+      if (session.createdAt >= createdBefore || !rebuilder.expectsOrder(session)) continue
+      if ((await orders.findByStripeId(session.id)) === null) orphanIds.push(session.id)
+    }
+
+    for (const id of orphanIds) await stripe.expireSession(id, false)
+  }
+
+  /** From Stripe to the shop. Returns the ids of the paid sessions that have an order. */
+  async #checkSessions(stripe: StripeGateway, since: number) {
+    const { orders, settler, rebuilder, account } = this.#deps
+    const sessionIds = new Set<string>()
+    const lostIds = new Set(rebuilder.lostSessionIds)
+    const result = { checked: 0, updated: 0, rebuilt: 0 }
+
+    for await (const session of stripe.listSessions('complete', since)) {
+      const order = await orders.findByStripeId(session.id)
+      if (order === null) {
+        const isLost = session.status === 'paid' && session.refunded < Math.max(session.total, 1)
+        if (isLost && rebuilder.expectsOrder(session)) lostIds.add(session.id)
+        continue
+      }
+
+      result.checked++
+      if (session.status === 'paid') sessionIds.add(session.id)
+      if (matchesSession(order, session, account.currency)) continue
+
+      const settled = await settler.settle(order.number)
+      if (settled?.index !== order.index) result.updated++
+    }
+
+    // Stripe lists the newest first, and the earliest buyers should get the remaining stock.
+    for (const id of [...lostIds].reverse()) {
+      if (await rebuilder.rebuild(id)) {
+        result.rebuilt++
+        sessionIds.add(id)
+      }
+    }
+
+    return { sessionIds, result }
+  }
+
+  /** From the shop to Stripe. */
+  async #findUnmatchedOrders(stripe: StripeGateway, since: number, sessionIds: ReadonlySet<string>): Promise<number[]> {
+    const numbers: number[] = []
+
+    for await (const listed of this.#deps.orders.listSince(since)) {
+      const payment = withPayment(listed)?.payment
+      const expectsPayment = payment?.status === 'paid' && payment.isTest === stripe.isTest && !payment.isVoid
+      if (!expectsPayment || sessionIds.has(payment.sessionId)) continue
+
+      // The session may have been paid after Stripe listed the others, or be older than its rebuilt order.
+      const snapshot = await stripe.readPayment(payment.sessionId, false)
+      if (snapshot?.session.status !== 'paid') numbers.push(listed.number)
+      if (numbers.length === maxUnmatchedOrders) break
+    }
+
+    return numbers
+  }
+}
+
+/** Compares what Stripe's list shows. Disputes aren't in it, so a disputed payment is always read again. */
+function matchesSession({ payment, refunded = 0 }: StoreOrder, session: CheckoutSession, currency: string): boolean {
+  if (payment.isVoid) return true
+  if (session.status === 'failed') return payment.status === 'unpaid' || payment.status === 'paidOutside'
+  if (session.status !== payment.status || session.isDisputed) return false
+
+  // Orders from older releases don't say what Stripe charged, and keep their refunds only in `refunded`.
+  const isAmountSame = payment.amount === undefined || toMinorUnits(payment.amount, currency) === session.total
+  const sent =
+    toMinorUnits(payment.refunded ?? refunded, currency) + toMinorUnits(payment.pendingRefunds ?? 0, currency)
+  return isAmountSame && sent === session.refunded && payment.pendingRefunds === undefined
+}

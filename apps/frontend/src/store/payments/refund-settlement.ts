@@ -1,0 +1,145 @@
+import type { OrderPayment, PaymentUpdate } from '@bazaar/contract'
+import { fromMinorUnits, toMinorUnits } from '../amounts.ts'
+import type { PaymentSnapshot, Refund } from '../stripe/types.ts'
+import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
+
+/** Stripe remembers an idempotency key for 24 hours. Sending the refund again after that could double it. */
+const refundRetryWindowMs = 23 * 60 * 60 * 1000
+
+/** Whether Stripe never confirmed the refund, and it is too late to send it again. Only the seller may release it. */
+export function isRefundAttemptStale({ refundAttempt }: OrderPayment, now: number): boolean {
+  return refundAttempt !== undefined && now - refundAttempt.since > refundRetryWindowMs
+}
+
+/** Copies Stripe's refunds and disputes into a paid order. The update may turn out to change nothing. */
+export function syncRefunds(
+  order: StoreOrder,
+  { session, refunds, disputes }: PaymentSnapshot,
+  { currency, now }: SettlementContext,
+): { update: PaymentUpdate; by: string | undefined } {
+  const toAmount = (minorUnits: number) => (minorUnits === 0 ? undefined : fromMinorUnits(minorUnits, currency))
+  const succeeded = sumByStatus(refunds, 'succeeded')
+  const pending = sumByStatus(refunds, 'pending')
+  const chargedBack = Math.min(sumByStatus(disputes, 'lost'), session.total - succeeded)
+  const openDispute = disputes.find(({ status }) => status === 'open')
+
+  const { refundAttempt } = order.payment
+  const isAttemptAnswered = refunds.some(({ attemptId }) => attemptId === refundAttempt?.id)
+  const failedRefund = findNewFailure(order.payment, refunds, currency, now) ?? order.payment.failedRefund
+  const returnedToBuyer = succeeded + pending + chargedBack
+  const isFailureResolved = returnedToBuyer >= Math.min(toMinorUnits(failedRefund?.total ?? 0, currency), session.total)
+
+  const payment: OrderPayment = {
+    ...order.payment,
+    refunded: fromMinorUnits(succeeded, currency),
+    pendingRefunds: toAmount(pending),
+    chargedBack: toAmount(chargedBack),
+    dispute: openDispute && { reason: openDispute.reason, since: openDispute.createdAt },
+    refundAttempt: isAttemptAnswered ? undefined : refundAttempt,
+    failedRefund: isFailureResolved ? undefined : failedRefund,
+    failedRefundCount: refunds.filter(({ status }) => status === 'failed').length || undefined,
+  }
+
+  const refunded = getOrderRefunded(order, refunds, currency)
+  const isFullyReturned = session.total > 0 && succeeded + chargedBack >= session.total
+  const shouldCancel = isFullyReturned && order.state === 'placed' && order.packed !== true
+  const hasRisen = refunded > (order.refunded ?? 0)
+
+  return {
+    update: {
+      payment,
+      refunded: refunded === (order.refunded ?? 0) ? undefined : refunded,
+      change: shouldCancel ? { state: 'cancelled' } : undefined,
+    },
+    by: hasRisen ? refunds.findLast(({ status }) => status === 'succeeded')?.by : undefined,
+  }
+}
+
+/** The order's `refunded` follows Stripe, unless staff have recorded a higher total, as for a refund in cash. */
+function getOrderRefunded({ refunded = 0, payment }: StoreOrder, refunds: readonly Refund[], currency: string): number {
+  const succeeded = sumByStatus(refunds, 'succeeded')
+
+  // Older releases counted every refund that they sent, whether it succeeded or not.
+  const everSent = succeeded + sumByStatus(refunds, 'pending') + sumByStatus(refunds, 'failed')
+  const countedFromStripe = payment.refunded === undefined ? everSent : toMinorUnits(payment.refunded, currency)
+
+  const recorded = toMinorUnits(refunded, currency)
+  const recordedByStaff = recorded > countedFromStripe ? recorded : 0
+  return fromMinorUnits(Math.max(recordedByStaff, succeeded), currency)
+}
+
+/** Its `total` is what the refunds would have added up to if the last failed one had succeeded. */
+function findNewFailure(
+  { failedRefundCount = 0, refunded, pendingRefunds }: OrderPayment,
+  refunds: readonly Refund[],
+  currency: string,
+  now: number,
+): OrderPayment['failedRefund'] {
+  const failures = refunds.filter(({ status }) => status === 'failed')
+  const failure = failures.at(-1)
+  if (failure === undefined || failures.length <= failedRefundCount) return undefined
+
+  // A later refund may be the replacement for this one, unless the shop had counted both.
+  const earlier = refunds.slice(0, refunds.indexOf(failure))
+  const totalWithFailure = sumByStatus(earlier, 'succeeded') + sumByStatus(earlier, 'pending') + failure.amount
+  const intendedTotal = Math.max(totalWithFailure, sumMinorUnits([refunded, pendingRefunds], currency))
+
+  return { total: fromMinorUnits(intendedTotal, currency), reason: failure.failureReason ?? 'unknown', since: now }
+}
+
+/** Starts or repeats a requested refund. The order's amounts must have just been synced with Stripe. */
+export function decideRefund({ payment }: StoreOrder, context: SettlementContext): SettlementAction {
+  const { refundAttempt, refundRequest, intentId } = payment
+  const { currency, now } = context
+
+  if (refundAttempt !== undefined && intentId !== undefined) {
+    if (isRefundAttemptStale(payment, now)) return { type: 'none' }
+
+    const { id, amount, by } = refundAttempt
+    return { type: 'sendRefund', attempt: { id, intentId, amount: toMinorUnits(amount, currency), by } }
+  }
+  if (refundRequest === undefined) return { type: 'none' }
+
+  const { total, by } = refundRequest
+  const withoutRequest = { ...payment, refundRequest: undefined }
+  const amount = getRefundableAmount(payment, total, currency)
+  if (amount <= 0) return { type: 'update', update: { payment: withoutRequest }, by }
+
+  if (payment.dispute !== undefined) {
+    const failedRefund = { total, reason: 'the payment is disputed', since: now }
+    return { type: 'update', update: { payment: { ...withoutRequest, failedRefund } }, by }
+  }
+
+  // The attempt is logged before it is sent, so that a crash can't lose its idempotency key.
+  const attempt = { id: context.newAttemptId, amount, since: now, by }
+  return { type: 'update', update: { payment: { ...withoutRequest, refundAttempt: attempt } }, by }
+}
+
+/** Closes the refund attempt after Stripe has rejected it. It isn't retried automatically. */
+export function createRefundRejectedUpdate(
+  { payment }: StoreOrder,
+  reason: string,
+  { currency, now }: SettlementContext,
+): PaymentUpdate {
+  const amounts = [payment.refunded, payment.pendingRefunds, payment.refundAttempt?.amount]
+  const total = fromMinorUnits(sumMinorUnits(amounts, currency), currency)
+
+  return { payment: { ...payment, refundAttempt: undefined, failedRefund: { total, reason, since: now } } }
+}
+
+/** What is left to refund so that the refunds add up to `total`. The buyer never gets more than they paid. */
+function getRefundableAmount(payment: OrderPayment, total: number, currency: string): number {
+  const { amount = 0, chargedBack = 0, refunded, pendingRefunds } = payment
+  const limit = toMinorUnits(amount, currency) - toMinorUnits(chargedBack, currency)
+  const alreadySent = sumMinorUnits([refunded, pendingRefunds], currency)
+
+  return fromMinorUnits(Math.min(toMinorUnits(total, currency), limit) - alreadySent, currency)
+}
+
+function sumMinorUnits(amounts: readonly (number | undefined)[], currency: string): number {
+  return amounts.reduce<number>((sum, amount = 0) => sum + toMinorUnits(amount, currency), 0)
+}
+
+function sumByStatus<Status>(items: readonly { status: Status; amount: number }[], status: Status): number {
+  return items.reduce((sum, item) => (item.status === status ? sum + item.amount : sum), 0)
+}

@@ -1,0 +1,25 @@
+import type { LoggedOrder, OrderPayment, PaymentUpdate } from '@bazaar/contract'
+import type { RefundAttempt } from '../stripe/types.ts'
+
+/** An order together with its payment, which older orders keep in `data`. */
+export type StoreOrder = LoggedOrder & { readonly payment: OrderPayment }
+
+export interface SettlementContext {
+  /** In ms since 1970. */
+  readonly now: number
+  readonly currency: string
+  /** True once the shop has rejected this order for lack of stock. */
+  readonly isOutOfStock: boolean
+  /** True only on the job runner, so that no two servers refund the same order. */
+  readonly canRefund: boolean
+  readonly sendsEmail: boolean
+  /** A fresh random id, in case a refund is started. */
+  readonly newAttemptId: string
+}
+
+/** `by` is the name of the token that the order's history shows for the update. */
+export type SettlementAction =
+  | { readonly type: 'none' }
+  | { readonly type: 'update'; readonly update: PaymentUpdate; readonly by?: string | undefined }
+  | { readonly type: 'expireSession' }
+  | { readonly type: 'sendRefund'; readonly attempt: RefundAttempt }

@@ -1,0 +1,109 @@
+import { type Alert, recordPaths } from '@bazaar/contract'
+import { SharedValue, type ValueRecords } from '../shared-value.ts'
+import { type StoreOrders, withPayment } from '../store-orders.ts'
+import type { StripeGateway } from '../stripe/gateway.ts'
+import { forEachConcurrently } from './concurrency.ts'
+import type { PaymentAccount } from './payment-account.ts'
+import { createVoidUpdate } from './settlement.ts'
+import type { StoreOrder } from './settlement-types.ts'
+import type { Settler } from './settler.ts'
+
+/**
+ * - `unknown`: the store was set up by a release that didn't void test orders, and hasn't been checked yet.
+ * - `unconfirmed`: that store is live and has test orders. Its owner may have corrected the stock by hand.
+ * - `due`: the test orders are voided as soon as the API key is a live one.
+ * - `done`: there is nothing to void.
+ */
+interface TestOrderState {
+  readonly status: 'unknown' | 'unconfirmed' | 'due' | 'done'
+  readonly since: number
+}
+
+export interface TestOrdersDeps {
+  readonly account: PaymentAccount
+  readonly orders: StoreOrders
+  readonly settler: Settler
+  readonly records: ValueRecords
+  readonly now: () => number
+}
+
+/** Voids the orders from Stripe's test mode when the store goes live. */
+export class TestOrders {
+  readonly #deps: TestOrdersDeps
+  readonly #state: SharedValue<TestOrderState>
+
+  constructor(deps: TestOrdersDeps) {
+    this.#deps = deps
+    this.#state = new SharedValue<TestOrderState>(deps.records, recordPaths.testOrders, { status: 'unknown', since: 0 })
+  }
+
+  get needsConfirmation(): boolean {
+    return this.#state.get().status === 'unconfirmed'
+  }
+
+  get alerts(): Alert[] {
+    if (!this.needsConfirmation) return []
+
+    const message =
+      'Test orders still count in your stock and sales. To void and restock them, send PUT /store {"voidTestOrders":true}; to keep them, send false.'
+    return [{ kind: 'payment-mismatch', since: new Date(this.#state.get().since).toISOString(), message }]
+  }
+
+  /** Call this whenever the store uses a test key. */
+  voidWhenLive(): Promise<void> {
+    return this.#setStatus('due')
+  }
+
+  /** Call this with the test key, before a live key replaces it. A session that stays open does no harm. */
+  async expireOpenSessions(testStripe: StripeGateway): Promise<void> {
+    const openOrders: StoreOrder[] = []
+    for await (const listed of this.#deps.orders.listActive()) {
+      const order = withPayment(listed)
+      if (order?.payment.isTest && order.payment.status === 'open') openOrders.push(order)
+    }
+
+    await forEachConcurrently(openOrders, async ({ payment }) => {
+      await testStripe.expireSession(payment.sessionId, true).catch(() => null)
+    })
+  }
+
+  /** Records the owner's choice about the test orders of a store that was already live. */
+  confirm(shouldVoid: boolean): Promise<void> {
+    return this.#setStatus(shouldVoid ? 'due' : 'done')
+  }
+
+  /** Safe to repeat, and to run on several servers at once. Does nothing in the usual case. */
+  async voidIfDue(): Promise<void> {
+    const { status } = this.#state.get()
+    const isLive = this.#deps.account.stripe?.isTest === false
+    if (!isLive || status === 'done' || status === 'unconfirmed') return
+
+    const testOrders = await this.#findTestOrders()
+    if (status === 'unknown') {
+      const hasPaidOrders = testOrders.some(({ payment }) => payment.status === 'paid')
+      const next = { status: hasPaidOrders ? 'unconfirmed' : 'done', since: this.#deps.now() } as const
+      return this.#state.update(state => (state.status === 'unknown' ? next : state))
+    }
+
+    await forEachConcurrently(testOrders, ({ number }) => this.voidOrder(number))
+    await this.#setStatus('done')
+  }
+
+  async voidOrder(number: number): Promise<void> {
+    await this.#deps.settler.update(number, order => (order.payment.isVoid ? null : createVoidUpdate(order)))
+  }
+
+  async #findTestOrders(): Promise<StoreOrder[]> {
+    const testOrders: StoreOrder[] = []
+    for await (const listed of this.#deps.orders.listSince(0)) {
+      const order = withPayment(listed)
+      if (order?.payment.isTest && !order.payment.isVoid) testOrders.push(order)
+    }
+
+    return testOrders
+  }
+
+  #setStatus(status: TestOrderState['status']): Promise<void> {
+    return this.#state.update(() => ({ status, since: this.#deps.now() }))
+  }
+}

@@ -1,0 +1,146 @@
+import { randomUUID } from 'node:crypto'
+import {
+  BazaarError,
+  type Command,
+  type CommandSuccess,
+  type Extra,
+  getOrderPayment,
+  isStoreOrder,
+  type LineRequest,
+  type LoggedOrder,
+  type OrderPage,
+  type PaymentUpdate,
+  storeKeyPrefix,
+  toScopedKey,
+} from '@bazaar/contract'
+import type { CommandSender } from '../orders/command-sender.ts'
+import type { OrderQueries } from '../orders/queries.ts'
+import type { StoreOrder } from './payments/settlement-types.ts'
+
+const ordersPerPage = 500
+
+/** How long items stay reserved, in seconds. It outlasts a Checkout Session, so nobody can pay for sold-out items. */
+const reservationSeconds = 25 * 60 * 60
+
+export interface Cart {
+  /** The idempotency key. */
+  readonly key: string
+  readonly lines: readonly LineRequest[]
+  readonly extras: readonly Extra[]
+  /** Whether a product in the cart has a per-customer limit. */
+  readonly hasLimitedProduct: boolean
+}
+
+export type RebuiltOrder = Omit<Extract<Command, { type: 'rebuild' }>, 'type' | 'key'>
+
+export interface StoreOrdersDeps {
+  readonly commands: Pick<CommandSender, 'submit'>
+  readonly queries: Pick<OrderQueries, 'execute'>
+}
+
+/** Reads and changes the orders that were placed in the online store. */
+export class StoreOrders {
+  readonly #deps: StoreOrdersDeps
+
+  constructor(deps: StoreOrdersDeps) {
+    this.#deps = deps
+  }
+
+  /** Creates an unpaid order that reserves the items. @throws BazaarError such as OUT_OF_STOCK */
+  reserve({ key, lines, extras, hasLimitedProduct }: Cart): Promise<LoggedOrder> {
+    return this.#submit({
+      type: 'order',
+      key: storeKeyPrefix + key,
+      lines: [...lines],
+      extras: extras.length > 0 ? [...extras] : undefined,
+      // The storefront has no accounts, so each order gets its own customer id, and the limit applies per order.
+      customer: hasLimitedProduct ? `${storeKeyPrefix}${key}`.slice(0, 255) : undefined,
+      hold: reservationSeconds,
+      packed: false,
+    })
+  }
+
+  /**
+   * `by` is the name of the token that the order's history shows.
+   *
+   * @throws BazaarError `CHANGED` if the order has changed since it was read, or a rejection such as `OUT_OF_STOCK`
+   */
+  async updatePayment({ number, index }: LoggedOrder, update: PaymentUpdate, by?: string): Promise<StoreOrder> {
+    const key = toScopedKey(by, `${storeKeyPrefix}payment ${randomUUID()}`)
+    const updated = await this.#submit({ type: 'payment', key, number, ifIndex: index, update })
+    return withPayment(updated) as StoreOrder
+  }
+
+  /** Cancels an order that never got a session. Does nothing if it has changed since it was read. */
+  async cancelUnopened(order: LoggedOrder, ifMatch: string): Promise<void> {
+    const { number } = order
+    const change = { state: 'cancelled', ifState: 'held' } as const
+
+    await this.#submit({ type: 'change', key: `${storeKeyPrefix}end ${number}`, number, change, ifMatch }).catch(
+      error => {
+        if (!isRejection(error)) throw error
+      },
+    )
+  }
+
+  /** Creates a paid order again that was lost with a disk. @throws BazaarError OUT_OF_STOCK or PRODUCT_NOT_FOUND */
+  async rebuild(order: RebuiltOrder): Promise<StoreOrder> {
+    const key = `${storeKeyPrefix}rebuilt ${order.payment.sessionId.slice(-200)}`
+    return withPayment(await this.#submit({ type: 'rebuild', key, ...order })) as StoreOrder
+  }
+
+  /** Null if there is no such order, or it wasn't placed in the online store. */
+  async find(number: number): Promise<LoggedOrder | null> {
+    const order = await this.#deps.queries.execute({ number, withKey: true })
+    return order !== null && 'state' in order && isStoreOrder(order) ? order : null
+  }
+
+  /** Like `find`, but also null if the order has no session. */
+  async findWithPayment(number: number): Promise<StoreOrder | null> {
+    return withPayment(await this.find(number))
+  }
+
+  /** Finds an order by the id of its Checkout Session or PaymentIntent. */
+  async findByStripeId(stripeId: string): Promise<StoreOrder | null> {
+    return withPayment(await this.#deps.queries.execute({ stripeId }))
+  }
+
+  /** The orders for which `isPaymentActive` holds, oldest first. */
+  listActive(): AsyncGenerator<LoggedOrder> {
+    return this.#list('active', 0)
+  }
+
+  /** The orders that were created at or after `since` (in ms since 1970), oldest first. */
+  listSince(since: number): AsyncGenerator<LoggedOrder> {
+    return this.#list('all', since)
+  }
+
+  async *#list(storeOrders: 'active' | 'all', since: number): AsyncGenerator<LoggedOrder> {
+    for (let after: number | null = 0; after !== null; ) {
+      const page: OrderPage = await this.#deps.queries.execute({ storeOrders, since, after, count: ordersPerPage })
+      yield* page.orders
+      after = page.next
+    }
+  }
+
+  async #submit(command: Command): Promise<LoggedOrder> {
+    const { record }: CommandSuccess = await this.#deps.commands.submit(command)
+    if (record === undefined) throw new BazaarError('INTERNAL', "the leader's response has no order")
+    return record
+  }
+}
+
+/** Null if the order has no session. */
+export function withPayment(order: LoggedOrder | null): StoreOrder | null {
+  const payment = order && getOrderPayment(order)
+  return order && payment && { ...order, payment }
+}
+
+/** Whether the shop rejected a change because of the current state of the order, a product or its stock. */
+export function isRejection(error: unknown): error is BazaarError {
+  return error instanceof BazaarError && [404, 409, 412].includes(error.code)
+}
+
+export function isOrderChanged(error: unknown): boolean {
+  return error instanceof BazaarError && error.reason === 'CHANGED'
+}

@@ -1,0 +1,148 @@
+import type Stripe from 'stripe'
+import type { CheckoutSession, Dispute, PaymentEvent, Refund, SessionLine, SessionRequest } from './types.ts'
+
+/** Stripe's tax code for shipping. */
+const shippingTaxCode = 'txcd_92010001'
+
+/** The statuses of a PaymentIntent after its bank debit has failed. */
+const failedIntentStatuses = ['requires_payment_method', 'canceled']
+
+/** The dispute statuses after which the seller keeps the money. */
+const wonDisputeStatuses = ['won', 'warning_closed', 'prevented']
+
+type SessionParams = Stripe.Checkout.SessionCreateParams
+type AllowedCountries = NonNullable<SessionParams['shipping_address_collection']>['allowed_countries']
+
+export function toSessionParams(request: SessionRequest): SessionParams {
+  const { lines, shipping, metadata, stripeTax } = request
+  const currency = request.currency.toLowerCase()
+
+  // Without it, the account's default would decide whether tax is added. Prices without Stripe Tax are final.
+  const taxBehavior = stripeTax ?? 'inclusive'
+
+  const params: SessionParams = {
+    mode: 'payment',
+    // Managed Payments is only for digital goods, but some accounts turn it on by default.
+    managed_payments: { enabled: false },
+    success_url: request.successUrl,
+    cancel_url: request.cancelUrl,
+    locale: metadata.language === 'de' ? 'de' : 'en',
+    metadata,
+    payment_intent_data: { metadata },
+    allow_promotion_codes: request.allowsPromotionCodes,
+    automatic_tax: { enabled: stripeTax !== null },
+    line_items: lines.map(({ name, title, unitPrice, quantity }) => ({
+      quantity,
+      metadata: { name },
+      price_data: { currency, unit_amount: unitPrice, tax_behavior: taxBehavior, product_data: { name: title } },
+    })),
+  }
+  if (shipping === null) return params
+
+  const rate = {
+    type: 'fixed_amount' as const,
+    display_name: shipping.title,
+    fixed_amount: { amount: shipping.price, currency },
+    tax_behavior: taxBehavior,
+    tax_code: shippingTaxCode,
+  }
+  params.shipping_options = [{ shipping_rate_data: rate }]
+  if (shipping.countries.length > 0) {
+    params.shipping_address_collection = { allowed_countries: [...shipping.countries] as AllowedCountries }
+  }
+
+  return params
+}
+
+export function toCheckoutSession(session: Stripe.Checkout.Session): CheckoutSession {
+  const { customer_details: customer, total_details: totals } = session
+  const recipient = session.collected_information?.shipping_details
+  const charge = getExpandedCharge(session)
+
+  return {
+    id: session.id,
+    isTest: !session.livemode,
+    status: getSessionStatus(session),
+    url: session.url,
+    successUrl: session.success_url,
+    createdAt: session.created * 1000,
+    metadata: session.metadata ?? {},
+    intentId: getId(session.payment_intent),
+    total: session.amount_total ?? 0,
+    discount: totals?.amount_discount ?? 0,
+    tax: totals?.amount_tax ?? 0,
+    shipping: session.shipping_options[0]?.shipping_amount ?? 0,
+    refunded: charge?.amount_refunded ?? 0,
+    isDisputed: charge?.disputed ?? false,
+    buyer: {
+      name: recipient?.name ?? customer?.name ?? null,
+      email: customer?.email ?? null,
+      phone: customer?.phone ?? null,
+      address: recipient?.address ?? null,
+    },
+  }
+}
+
+/** A free session has the payment status `no_payment_required`, so anything but `unpaid` counts as paid. */
+function getSessionStatus(session: Stripe.Checkout.Session): CheckoutSession['status'] {
+  if (session.status === 'expired') return 'expired'
+  if (session.status !== 'complete') return 'open'
+  if (session.payment_status !== 'unpaid') return 'paid'
+
+  const intentStatus = getExpanded(session.payment_intent)?.status ?? ''
+  return failedIntentStatuses.includes(intentStatus) ? 'failed' : 'processing'
+}
+
+export function getExpandedCharge(session: Stripe.Checkout.Session): Stripe.Charge | null {
+  return getExpanded(getExpanded(session.payment_intent)?.latest_charge)
+}
+
+export function toSessionLine(item: Stripe.LineItem): SessionLine {
+  return {
+    name: item.metadata?.name ?? null,
+    quantity: item.quantity ?? 0,
+    unitPrice: item.price?.unit_amount ?? 0,
+    total: item.amount_total,
+    isTaxIncluded: item.price?.tax_behavior !== 'exclusive',
+  }
+}
+
+export function toRefund(refund: Stripe.Refund): Refund {
+  const hasFailed = refund.status === 'failed' || refund.status === 'canceled'
+  const unfinishedStatus = hasFailed ? 'failed' : 'pending'
+
+  return {
+    status: refund.status === 'succeeded' ? 'succeeded' : unfinishedStatus,
+    amount: refund.amount,
+    attemptId: refund.metadata?.attempt ?? null,
+    by: refund.metadata?.by,
+    failureReason: hasFailed ? (refund.failure_reason ?? refund.status) : null,
+  }
+}
+
+export function toDispute({ status, amount, reason, created }: Stripe.Dispute): Dispute {
+  const unlostStatus = wonDisputeStatuses.includes(status) ? 'won' : 'open'
+  return { status: status === 'lost' ? 'lost' : unlostStatus, amount, reason, createdAt: created * 1000 }
+}
+
+/** An event has the API version of the seller's account, not ours, so this reads only fields that every version has. */
+export function toPaymentEvent({ id, type, created, data }: Stripe.Event): PaymentEvent {
+  const subject = data.object as { id: string; payment_intent?: string | null; metadata?: Stripe.Metadata | null }
+  const isSession = type.startsWith('checkout.session.')
+
+  return {
+    id,
+    createdAt: created * 1000,
+    sessionId: isSession ? subject.id : null,
+    intentId: isSession ? null : (subject.payment_intent ?? null),
+    shopMark: isSession ? (subject.metadata?.shop ?? null) : null,
+  }
+}
+
+function getExpanded<Expanded extends object>(field: string | Expanded | null | undefined): Expanded | null {
+  return typeof field === 'object' ? field : null
+}
+
+function getId(field: string | { id: string } | null): string | null {
+  return typeof field === 'string' ? field : (field?.id ?? null)
+}

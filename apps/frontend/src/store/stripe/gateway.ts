@@ -1,0 +1,279 @@
+import { backoffDelayMs, type Clock } from '@bazaar/contract'
+import Stripe from 'stripe'
+import {
+  getExpandedCharge,
+  toCheckoutSession,
+  toDispute,
+  toPaymentEvent,
+  toRefund,
+  toSessionLine,
+  toSessionParams,
+} from './convert.ts'
+import { StripeRateLimiter } from './rate-limiter.ts'
+import {
+  type CheckoutSession,
+  type PaymentEvent,
+  type PaymentSnapshot,
+  type RefundAttempt,
+  type SessionRequest,
+  StripeError,
+} from './types.ts'
+
+/** How long Stripe may take for one response. Some take 5 s. */
+const stripeTimeoutMs = 12_000
+
+/** How often the SDK repeats a request after a network error or a 5xx, with the same idempotency key. */
+const maxNetworkRetries = 2
+
+/** How often a request is sent while Stripe responds with a 429, which the SDK doesn't retry. */
+const maxRateLimitedAttempts = 6
+const rateLimitBackoff = { initialMs: 250, maxMs: 4000 }
+
+/** How many idempotency keys are tried to create a session. Stripe replays an error for a key that has had one. */
+const maxSessionAttempts = 4
+
+/** The most objects in one of Stripe's pages, and the most pages that one list may have. */
+const pageSize = 100
+const maxListPages = 2000
+
+const paymentEventTypes = [
+  'checkout.session.completed',
+  'checkout.session.async_payment_succeeded',
+  'checkout.session.async_payment_failed',
+  'refund.created',
+  'refund.updated',
+  'refund.failed',
+  'charge.refunded',
+  'charge.dispute.created',
+  'charge.dispute.updated',
+  'charge.dispute.closed',
+  'charge.dispute.funds_reinstated',
+]
+
+/** The kinds of request, named after the permission that a restricted key needs for each. */
+export type StripePermission =
+  | 'Checkout Sessions: Read'
+  | 'Checkout Sessions: Write'
+  | 'Charges and Refunds: Read'
+  | 'Charges and Refunds: Write'
+  | 'Disputes: Read'
+  | 'Events: Read'
+
+export interface StripeGatewayOptions {
+  readonly key: string
+  /** `https://api.stripe.com`, or a mock. */
+  readonly url: string
+  readonly clock: Clock
+  /** Called after each request, with its error or null. */
+  readonly onResponse?: (permission: StripePermission, error: StripeError | null) => void
+  /** Replaces the network. A simulation uses it to reach its mock without real time passing. */
+  readonly fetch?: typeof fetch
+}
+
+/** The only module that talks to Stripe. The SDK's version pins the API version. Its methods throw a StripeError. */
+export class StripeGateway {
+  readonly isTest: boolean
+  readonly #sdk: Stripe
+  readonly #limiter: StripeRateLimiter
+  readonly #onResponse: NonNullable<StripeGatewayOptions['onResponse']>
+
+  constructor({ key, url, clock, onResponse = () => {}, fetch }: StripeGatewayOptions) {
+    const { hostname, port, protocol } = new URL(url)
+    const isSecure = protocol === 'https:'
+
+    this.isTest = isTestKey(key)
+    this.#limiter = new StripeRateLimiter(clock)
+    this.#onResponse = onResponse
+    this.#sdk = new Stripe(key, {
+      host: hostname,
+      port: port || (isSecure ? 443 : 80),
+      protocol: isSecure ? 'https' : 'http',
+      telemetry: false,
+      timeout: stripeTimeoutMs,
+      ...(fetch === undefined
+        ? { maxNetworkRetries }
+        : { maxNetworkRetries: 0, httpClient: Stripe.createFetchHttpClient(fetch) }),
+    })
+  }
+
+  /** A session left over from a failed attempt is harmless, because no buyer gets its URL. */
+  async createSession(request: SessionRequest, key: string): Promise<CheckoutSession> {
+    const params = toSessionParams(request)
+
+    for (let attempt = 1; ; attempt++) {
+      const create = () => this.#sdk.checkout.sessions.create(params, { idempotencyKey: `${key}.${attempt}` })
+      try {
+        return toCheckoutSession(await this.#send('Checkout Sessions: Write', true, create))
+      } catch (error) {
+        if (attempt === maxSessionAttempts || !needsNewIdempotencyKey(error)) throw error
+      }
+    }
+  }
+
+  /** Returns null if the session is no longer open, or doesn't exist. */
+  async expireSession(id: string, isUrgent: boolean): Promise<CheckoutSession | null> {
+    const expire = () => this.#sdk.checkout.sessions.expire(id)
+    const session = await this.#send('Checkout Sessions: Write', isUrgent, expire).catch(ignoreRejection)
+    return session && toCheckoutSession(session)
+  }
+
+  /** Usually takes one read. Returns null if Stripe has no such session. */
+  async readPayment(sessionId: string, isUrgent: boolean): Promise<PaymentSnapshot | null> {
+    const { checkout, refunds, disputes } = this.#sdk
+    const expand = ['line_items', 'payment_intent.latest_charge.refunds']
+    const retrieve = () => checkout.sessions.retrieve(sessionId, { expand })
+    const session = await this.#send('Checkout Sessions: Read', isUrgent, retrieve).catch(ignoreMissing)
+    if (session === null) return null
+
+    // An expanded list has only its first few items.
+    const lines = await this.#completeList(session.line_items, 'Checkout Sessions: Read', page =>
+      checkout.sessions.listLineItems(sessionId, page),
+    )
+    const snapshot = { session: toCheckoutSession(session), lines: lines.map(toSessionLine), refunds: [], disputes: [] }
+
+    const charge = getExpandedCharge(session)
+    if (charge === null) return snapshot
+
+    const allRefunds = await this.#completeList(charge.refunds, 'Charges and Refunds: Read', page =>
+      refunds.list({ charge: charge.id, ...page }),
+    )
+    const allDisputes = charge.disputed
+      ? await this.#completeList(null, 'Disputes: Read', page => disputes.list({ charge: charge.id, ...page }))
+      : []
+
+    return { ...snapshot, refunds: allRefunds.map(toRefund).reverse(), disputes: allDisputes.map(toDispute) }
+  }
+
+  /** The account's sessions that were created at or after `since` (in ms since 1970), newest first. */
+  async *listSessions(status: 'open' | 'complete', since: number): AsyncGenerator<CheckoutSession> {
+    const filter = { status, created: { gte: toUnixSeconds(since) }, expand: ['data.payment_intent.latest_charge'] }
+    const pages = this.#listPages('Checkout Sessions: Read', page =>
+      this.#sdk.checkout.sessions.list({ ...filter, ...page }),
+    )
+
+    for await (const sessions of pages) yield* sessions.map(toCheckoutSession)
+  }
+
+  /** The events about payments, refunds and disputes at or after `since`, newest first, one page at a time. */
+  async *listEventPages(since: number): AsyncGenerator<PaymentEvent[]> {
+    const filter = { types: paymentEventTypes, created: { gte: toUnixSeconds(since) } }
+    const pages = this.#listPages('Events: Read', page => this.#sdk.events.list({ ...filter, ...page }))
+
+    for await (const events of pages) yield events.map(toPaymentEvent)
+  }
+
+  /** Safe to repeat for 24 hours, because the attempt's id is the idempotency key. */
+  async createRefund({ id, intentId, amount, by }: RefundAttempt): Promise<void> {
+    const params = { payment_intent: intentId, amount, metadata: { attempt: id, ...(by !== undefined && { by }) } }
+    await this.#send('Charges and Refunds: Write', true, () => this.#sdk.refunds.create(params, { idempotencyKey: id }))
+  }
+
+  /** Null if the key isn't allowed to read the account, which the store doesn't need. */
+  async readAccountName(): Promise<string | null> {
+    const account = await this.#sdk.accounts.retrieveCurrent().catch(() => null)
+    return account?.settings?.dashboard?.display_name ?? null
+  }
+
+  /** Makes the smallest request that needs this permission. */
+  async probe(permission: Exclude<StripePermission, 'Checkout Sessions: Write'>): Promise<void> {
+    const sdk = this.#sdk
+    const probes = {
+      'Checkout Sessions: Read': () =>
+        sdk.checkout.sessions.list({ limit: 1, expand: ['data.payment_intent.latest_charge'] }),
+      'Charges and Refunds: Read': () => sdk.refunds.list({ limit: 1 }),
+      // Stripe checks the permission before it looks for the payment.
+      'Charges and Refunds: Write': () => sdk.refunds.create({ payment_intent: 'pi_permission_check' }),
+      'Disputes: Read': () => sdk.disputes.list({ limit: 1 }),
+      'Events: Read': () => sdk.events.list({ limit: 1 }),
+    }
+
+    await this.#send<unknown>(permission, true, probes[permission]).catch(ignoreRejection)
+  }
+
+  async #completeList<Item extends { id: string }>(
+    firstItems: Stripe.ApiList<Item> | null | undefined,
+    permission: StripePermission,
+    fetchPage: PageFetcher<Item>,
+  ): Promise<Item[]> {
+    if (firstItems?.has_more === false) return firstItems.data
+
+    const items: Item[] = []
+    for await (const page of this.#listPages(permission, fetchPage)) items.push(...page)
+    return items
+  }
+
+  /** The SDK can paginate by itself, but its requests would bypass the rate limiter and the count of reads. */
+  async *#listPages<Item extends { id: string }>(
+    permission: StripePermission,
+    fetchPage: PageFetcher<Item>,
+  ): AsyncGenerator<Item[]> {
+    let lastId: string | undefined
+
+    for (let pageCount = 0; pageCount < maxListPages; pageCount++) {
+      const page = await this.#send(permission, false, () => fetchPage({ limit: pageSize, starting_after: lastId }))
+      yield page.data
+
+      if (!page.has_more) return
+      lastId = page.data.at(-1)?.id
+    }
+
+    throw new StripeError(400, 'list_too_long', `a list has more than ${maxListPages * pageSize} items`)
+  }
+
+  async #send<Result>(
+    permission: StripePermission,
+    isUrgent: boolean,
+    request: () => Promise<Result>,
+  ): Promise<Result> {
+    for (let attempt = 1; ; attempt++) {
+      await this.#limiter.waitForTurn(isUrgent)
+
+      try {
+        const result = await request()
+        this.#onResponse(permission, null)
+        return result
+      } catch (cause) {
+        const error = toStripeError(cause)
+        if (error.status !== 429 || attempt === maxRateLimitedAttempts) {
+          this.#onResponse(permission, error)
+          throw error
+        }
+
+        this.#limiter.backOff(backoffDelayMs(attempt, rateLimitBackoff))
+      }
+    }
+  }
+}
+
+type PageFetcher<Item> = (page: Stripe.PaginationParams) => Promise<Stripe.ApiList<Item>>
+
+export function isTestKey(key: string): boolean {
+  return /^[sr]k_test_/.test(key)
+}
+
+function toStripeError(cause: unknown): StripeError {
+  if (!(cause instanceof Stripe.errors.StripeError)) throw cause
+
+  // The message goes into alerts and the order log, and Stripe may quote part of the API key in it.
+  const detail = cause.message.replaceAll(/\b([sr]k_(?:test|live))_[\w*]+/g, '$1_…')
+  const code = cause.rawType === 'idempotency_error' ? cause.rawType : (cause.code ?? '')
+  return new StripeError(cause.statusCode ?? null, code, detail)
+}
+
+function needsNewIdempotencyKey(error: unknown): boolean {
+  return error instanceof StripeError && ((error.status ?? 0) >= 500 || error.stripeCode === 'idempotency_error')
+}
+
+function ignoreRejection(error: unknown): null {
+  if (error instanceof StripeError && error.isRejection) return null
+  throw error
+}
+
+function ignoreMissing(error: unknown): null {
+  if (error instanceof StripeError && error.status === 404) return null
+  throw error
+}
+
+function toUnixSeconds(ms: number): number {
+  return Math.max(0, Math.floor(ms / 1000))
+}

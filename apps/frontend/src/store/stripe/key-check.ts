@@ -1,0 +1,76 @@
+import { randomUUID } from 'node:crypto'
+import { BazaarError } from '@bazaar/contract'
+import type { StripeGateway, StripePermission } from './gateway.ts'
+import { type SessionRequest, StripeError } from './types.ts'
+
+/** In minor units. It is above Stripe's minimum in every currency, and a multiple of 100, as some require. */
+const probeAmount = 5_000_000
+
+const readPermissions = [
+  'Events: Read',
+  'Checkout Sessions: Read',
+  'Charges and Refunds: Read',
+  'Disputes: Read',
+] as const
+
+export interface KeyCheckOptions extends Pick<SessionRequest, 'currency' | 'stripeTax' | 'allowsPromotionCodes'> {
+  /** Only a restricted key (`rk_…`) can lack a permission. */
+  readonly isRestricted: boolean
+  /** False in a paused shop, which must not write to Stripe. */
+  readonly canWrite: boolean
+}
+
+/**
+ * Checks that the store can work with an API key, by opening a Checkout Session and expiring it again.
+ *
+ * @throws BazaarError `INVALID` with Stripe's reason, or with all permissions that the key lacks
+ */
+export async function checkApiKey(stripe: StripeGateway, options: KeyCheckOptions): Promise<void> {
+  const { isRestricted, canWrite } = options
+  const probes = new Map<StripePermission, () => Promise<void>>()
+
+  for (const permission of isRestricted ? readPermissions : readPermissions.slice(0, 1)) {
+    probes.set(permission, () => stripe.probe(permission))
+  }
+  if (canWrite) probes.set('Checkout Sessions: Write', () => openAndExpireSession(stripe, options))
+  if (canWrite && isRestricted)
+    probes.set('Charges and Refunds: Write', () => stripe.probe('Charges and Refunds: Write'))
+
+  const missingPermissions: string[] = []
+  for (const [permission, probe] of probes) {
+    await probe().catch(error => {
+      if (!(error instanceof StripeError)) throw error
+      if (error.status !== 403)
+        throw new BazaarError(
+          'INVALID',
+          `key must be one that can open a checkout with these settings. ${error.message}`,
+        )
+      missingPermissions.push(`"${permission}"`)
+    })
+  }
+
+  if (missingPermissions.length > 0) {
+    throw new BazaarError(
+      'INVALID',
+      `key lacks these permissions: ${missingPermissions.join(', ')}; add them in Stripe`,
+    )
+  }
+}
+
+/** The session has no shop mark, so the store never takes it for an order. */
+async function openAndExpireSession(stripe: StripeGateway, options: KeyCheckOptions): Promise<void> {
+  const { currency, stripeTax, allowsPromotionCodes } = options
+  const request: SessionRequest = {
+    currency,
+    stripeTax,
+    allowsPromotionCodes,
+    lines: [{ name: 'key-check', title: 'API key check', unitPrice: probeAmount, quantity: 1 }],
+    shipping: null,
+    metadata: { order: '', shop: '', language: 'en', delivery: '' },
+    successUrl: 'https://example.com/',
+    cancelUrl: 'https://example.com/',
+  }
+
+  const session = await stripe.createSession(request, randomUUID())
+  await stripe.expireSession(session.id, true)
+}

@@ -1,0 +1,124 @@
+import { BazaarError } from '@bazaar/contract'
+
+// What the store needs to know about Stripe's objects. Amounts are in minor units, and times in ms since 1970.
+
+export interface CheckoutSession {
+  readonly id: string
+  readonly isTest: boolean
+  /** `processing`: a bank debit is pending. `failed`: the debit has failed. */
+  readonly status: 'open' | 'expired' | 'processing' | 'failed' | 'paid'
+  /** Null once nobody can pay there. */
+  readonly url: string | null
+  readonly successUrl: string | null
+  readonly createdAt: number
+  readonly metadata: Readonly<Partial<SessionMetadata>>
+  readonly intentId: string | null
+  readonly total: number
+  readonly discount: number
+  readonly tax: number
+  /** The price of the shipping rate, before any tax is added. */
+  readonly shipping: number
+  /** The sum of succeeded and pending refunds, according to the charge. */
+  readonly refunded: number
+  readonly isDisputed: boolean
+  readonly buyer: Buyer
+}
+
+/** What the store writes on each session and its payment, to find or rebuild the order. */
+export type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string>
+
+export interface Buyer {
+  readonly name: string | null
+  readonly email: string | null
+  readonly phone: string | null
+  readonly address: Record<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country', string | null> | null
+}
+
+export interface SessionLine {
+  /** The product's name in the shop. Null in sessions from releases that didn't send it. */
+  readonly name: string | null
+  readonly quantity: number
+  readonly unitPrice: number
+  /** After discounts, and with tax. */
+  readonly total: number
+  readonly isTaxIncluded: boolean
+}
+
+export interface Refund {
+  readonly status: 'succeeded' | 'pending' | 'failed'
+  readonly amount: number
+  /** Null for a refund that was made in Stripe's Dashboard. */
+  readonly attemptId: string | null
+  /** The name of the token that requested it. */
+  readonly by?: string | undefined
+  readonly failureReason: string | null
+}
+
+export interface Dispute {
+  /** A status that the store doesn't know counts as `open`. An inquiry that was closed counts as `won`. */
+  readonly status: 'open' | 'won' | 'lost'
+  readonly amount: number
+  readonly reason: string
+  readonly createdAt: number
+}
+
+/** Everything that Stripe knows about one checkout. Refunds are oldest first. */
+export interface PaymentSnapshot {
+  readonly session: CheckoutSession
+  readonly lines: readonly SessionLine[]
+  readonly refunds: readonly Refund[]
+  readonly disputes: readonly Dispute[]
+}
+
+/** Says only which payment to read again. It has a session id or a PaymentIntent id. */
+export interface PaymentEvent {
+  readonly id: string
+  readonly createdAt: number
+  readonly sessionId: string | null
+  readonly intentId: string | null
+  /** The shop mark in a session's metadata. */
+  readonly shopMark: string | null
+}
+
+export interface SessionRequest {
+  readonly currency: string
+  readonly lines: readonly { name: string; title: string; unitPrice: number; quantity: number }[]
+  readonly shipping: { readonly title: string; readonly price: number; readonly countries: readonly string[] } | null
+  readonly metadata: SessionMetadata
+  readonly successUrl: string
+  readonly cancelUrl: string
+  readonly allowsPromotionCodes: boolean
+  readonly stripeTax: 'inclusive' | 'exclusive' | null
+}
+
+export interface RefundAttempt {
+  readonly id: string
+  readonly intentId: string
+  readonly amount: number
+  readonly by?: string | undefined
+}
+
+/** Stripe rejected a request, or didn't respond. `status` is null if there was no response. */
+export class StripeError extends BazaarError {
+  readonly status: number | null
+  readonly stripeCode: string
+  /** Stripe's own explanation. */
+  readonly detail: string
+
+  constructor(status: number | null, stripeCode: string, detail: string) {
+    super('PAYMENT_DOWN', status === null ? `Stripe isn't responding: ${detail}` : `Stripe says: ${detail}`)
+    this.status = status
+    this.stripeCode = stripeCode
+    this.detail = detail
+  }
+
+  /** Whether Stripe has looked at the request and won't carry it out, so that repeating it is pointless. */
+  get isRejection(): boolean {
+    return [400, 402, 404].includes(this.status ?? 0) && this.stripeCode !== 'idempotency_error'
+  }
+
+  /** Whether Stripe may have carried out the request, or may still do so. */
+  get isOutcomeUnknown(): boolean {
+    return this.status === null || this.status >= 500
+  }
+}

@@ -1,0 +1,95 @@
+import Type, { type Static } from 'typebox'
+import { LineRequest, linesMax, Price, strictObject } from './api.ts'
+
+// The requests and responses of the online store. Their member names are public.
+
+/** The id of a Stripe Checkout Session. Its prefix is up to Stripe. */
+export const CheckoutSessionId = Type.String({
+  pattern: '^\\w{4,255}$',
+  description: 'the id of a Stripe Checkout Session, such as cs_…',
+})
+
+export const CheckoutBody = strictObject({
+  lines: Type.Array(LineRequest, { minItems: 1, maxItems: linesMax }),
+  delivery: Type.Optional(Type.String({ title: 'The title of a shipping method. Defaults to the first one.' })),
+  home: Type.Optional(
+    Type.String({
+      maxLength: 2000,
+      title: 'Where the buyer returns to: a page of this shop, or of a site in `--cors`.',
+    }),
+  ),
+  instead: Type.Optional(CheckoutSessionId),
+})
+
+export const CheckoutResponse = Type.Object({
+  page: CheckoutSessionId,
+  url: Type.String(),
+  number: Type.Integer(),
+  total: Type.Number({ description: 'Before the discount and any tax that Stripe adds.' }),
+})
+
+export type CheckoutResponse = Static<typeof CheckoutResponse>
+
+/** An order as its buyer sees it. */
+export const BuyerOrder = Type.Object({
+  number: Type.Integer(),
+  state: Type.Union([
+    Type.Literal('unpaid'),
+    Type.Literal('paid'),
+    Type.Literal('packed'),
+    Type.Literal('refunded'),
+    Type.Literal('ended'),
+  ]),
+  isSlow: Type.Boolean({ description: 'The buyer pays by bank debit, which takes several days.' }),
+  total: Type.Number(),
+  refunded: Type.Number(),
+  lines: Type.Array(Type.Unknown()),
+  extras: Type.Array(Type.Unknown()),
+  withdrawnAt: Type.Union([Type.String(), Type.Null()]),
+  createdAt: Type.String(),
+})
+
+export type BuyerOrder = Static<typeof BuyerOrder>
+
+/** Names the order by its Checkout Session (`page`), or by its number and the buyer's email address. */
+export const WithdrawalRequest = strictObject({
+  page: Type.Optional(CheckoutSessionId),
+  number: Type.Optional(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })),
+  email: Type.Optional(Type.String({ maxLength: 320 })),
+  name: Type.Optional(
+    Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' }),
+  ),
+})
+
+export type WithdrawalRequest = Static<typeof WithdrawalRequest>
+
+export const RefundBody = strictObject({
+  total: Price,
+  cancel: Type.Optional(Type.Boolean()),
+  release: Type.Optional(Type.Boolean({ title: 'Gives up on a refund that Stripe has not confirmed for 23 hours.' })),
+})
+
+/** Something that needs the seller's attention. It goes away when its cause does. */
+export const Alert = Type.Object({
+  kind: Type.Union([
+    Type.Literal('checkout-rejected'),
+    Type.Literal('stripe-unreachable'),
+    Type.Literal('refund-failed'),
+    Type.Literal('dispute'),
+    Type.Literal('payment-mismatch'),
+    Type.Literal('paused'),
+  ]),
+  order: Type.Optional(Type.Integer()),
+  since: Type.String({ description: 'In ISO 8601.' }),
+  message: Type.String(),
+})
+
+export type Alert = Static<typeof Alert>
+
+export const ReconciliationResult = Type.Object({
+  checked: Type.Integer({ description: "How many of Stripe's completed sessions were compared with their orders." }),
+  updated: Type.Integer({ description: 'How many orders were behind Stripe.' }),
+  rebuilt: Type.Integer({ description: 'How many lost orders were created again.' }),
+})
+
+export type ReconciliationResult = Static<typeof ReconciliationResult>
