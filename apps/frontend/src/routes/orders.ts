@@ -214,7 +214,7 @@ function registerGetOrderRoute(app: Service, { queries, events, access, getCurre
 }
 
 function registerChangeOrderRoute(app: Service, deps: AppDeps): void {
-  const { commands, withIdempotencyKey, getCurrency, getPriceDecimals } = deps
+  const { commands, withIdempotencyKey, getCurrency, getPriceDecimals, onlineStore } = deps
 
   app.patch<OrderNumberRoute & { Body: OrderChange }>(
     '/orders/:number',
