@@ -83,7 +83,7 @@ tap.test('an order can be paid with adjustments, shipped, and refunded', async t
   t.equal((await patch('/orders/1', { state: 'cancelled' }, late)).statusCode, 412, 'it was packed meanwhile')
   t.match((await owner.patch('/orders/1', { refunded: 20.79 })).json().data, { refunded: 20.79, refund: 0 })
   t.match((await owner.get(`/sales?from=${date(0).slice(0, 10)}`)).json(), {
-    ...{ total: 51.98, charged: 51.68, refunded: 20.79, otherExtras: 0 },
+    ...{ total: 51.98, charged: 51.68, refunded: 20.79, chargedBack: 0, tax: 0, otherExtras: 0 },
     extras: extras.map(({ title, price }) => ({ title, total: price })),
   })
   t.match((await owner.get('/sales?from=2026-01-01T00:00+01:00')).json(), { total: 51.98 }, 'from then until now')

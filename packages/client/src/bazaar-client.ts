@@ -80,7 +80,12 @@ export interface Sales {
   refund: number
   /** The total of the orders that were paid in the requested period, including adjustments such as shipping. */
   charged: number
+  /** A refund that fails later is subtracted on that day, so this can be negative. */
   refunded: number
+  /** The money lost in disputes. */
+  chargedBack: number
+  /** The tax that Stripe calculated, minus the tax in refunds. */
+  tax: number
   /** The 50 adjustments, such as shipping, that brought in the most. `otherExtras` is the sum of the rest. */
   extras: ExtraSales[]
   otherExtras: number

@@ -1,5 +1,6 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
 import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
+import { PaymentDetails } from './order-payment.ts'
 
 /** The maximum length of an idempotency key. Keys are limited because the order log stores them forever. */
 export const keyLengthMax = 255
@@ -71,6 +72,9 @@ export const OrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), D
 })
 
 export type OrderData = Record<string, string>
+
+/** `data` in a response. The fields that the online store adds don't count toward the limits. */
+export const StoredOrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, strict)
 
 /** A change to an order's custom fields (`data`). Null removes a field. */
 const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), Type.Union([DataValue, Type.Null()]), {
@@ -214,7 +218,10 @@ export const OrderLine = strictObject({
 
 export type OrderLine = Static<typeof OrderLine>
 
-/** An order as clients see it. Only authenticated clients get `version`, `key`, `reference`, `customer`, and `data`. */
+/**
+ * An order as clients see it. Only authenticated clients get `version`, `key`, `reference`, `customer`, `data`, and
+ * `payment`.
+ */
 export const OrderDetails = Type.Object({
   number: Type.Integer({ minimum: 1 }),
   state: OrderState,
@@ -231,8 +238,11 @@ export const OrderDetails = Type.Object({
   ),
   key: Type.Optional(Type.String()),
   ...orderMetadata,
+  data: Type.Optional(StoredOrderData),
+  /** Only for orders of the online store. */
+  payment: Type.Optional(PaymentDetails),
   lines: Type.Array(OrderLine),
-  extras: Type.Optional(Extras),
+  extras: Type.Optional(Type.Array(Extra)),
   total: Type.Number({ minimum: 0 }),
   /** The amount owed to the customer for returned units. `refunded` is the amount that was actually paid back. */
   refund: Type.Number({ minimum: 0 }),

@@ -166,7 +166,6 @@ export const OrderQuery = Type.Union([
   // One order, by its number or by its idempotency key.
   strictObject({ number: OrderNumber, withKey: Type.Boolean() }),
   strictObject({ key: IdempotencyKey }),
-  // An order's history.
   /** Finds an order of the online store by the id of its Checkout Session or PaymentIntent. */
   strictObject({ stripeId: Type.String({ maxLength: 300 }) }),
   /** The store's orders above the number `after` that were created at or after `since` (in ms), oldest first. */
@@ -176,6 +175,7 @@ export const OrderQuery = Type.Union([
     after: Type.Integer({ minimum: 0 }),
     count: Type.Integer({ minimum: 1, maximum: ordersPerPageMax }),
   }),
+  // An order's history.
   strictObject({ historyOf: OrderNumber }),
   // The titles of these products.
   strictObject({ titlesOf: Type.Array(Type.String()) }),

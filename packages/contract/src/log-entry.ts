@@ -1,5 +1,6 @@
 import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from './api.ts'
-import type { OrderPayment } from './order-payment.ts'
+import { calculateRefundDue } from './money.ts'
+import { type OrderPayment, paymentLogFormat } from './order-payment.ts'
 import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
 
 /**
@@ -28,7 +29,8 @@ import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
  * Version 5 lets the time zone change, and adds the type `clock`, which corrects timestamps from a clock that ran
  * ahead.
  *
- * Version 6 adds the type `records`, which holds the shop's other state, such as settings and tokens.
+ * Version 6 adds the type `records`, which holds the shop's other state, such as settings and tokens, and the
+ * field `payment` in `order`.
  *
  * An entry of the type `format` marks where a new version begins. All type and field names are fixed by the log format.
  */
@@ -97,6 +99,7 @@ export interface OrderLogEvent {
   before?: number
   /** For a new order: how many seconds the client asked to reserve the units. */
   hold?: number
+  /** Omitted for a new order and an expiry. Empty if the entry only changes `payment`. */
   change?: OrderChange
   /** The shop owner's own order number and customer number, by which the order can be found. */
   reference?: string
@@ -116,6 +119,8 @@ export interface OrderLogEvent {
   paid?: number
   /** The damaged units: for each line item, how many units this entry returned without restocking them. */
   broken?: readonly number[]
+  /** For orders of the online store. Null records that the order has no session, whatever its `data` says. */
+  payment?: OrderPayment | null
 }
 
 /**
@@ -150,6 +155,7 @@ export function getEventKey(event: LogEvent): string {
 export function getMinFormatVersion(event: LogEvent): number {
   switch (event.type) {
     case 'order':
+      if (event.payment !== undefined) return paymentLogFormat
       if (needsFormat4(event)) return 4
       return needsFormat3(event) ? 3 : 2
     case 'product':
@@ -199,6 +205,11 @@ export function isSaleEvent({ state, before, change, paid }: OrderLogEvent): boo
   return state === 'placed' && (before === undefined || (change?.state === 'placed' && paid === undefined))
 }
 
+/** True for an entry that only changes an order's `payment`, which neither webhooks nor the history report. */
+export function isBookkeepingEvent(event: LogEvent): boolean {
+  return event.type === 'order' && event.change !== undefined && Object.keys(event.change).length === 0
+}
+
 export function isAwaitingShipment({ state, packed }: { state: OrderState; packed?: boolean | undefined }): boolean {
   return state === 'placed' && packed === false
 }
@@ -206,6 +217,15 @@ export function isAwaitingShipment({ state, packed }: { state: OrderState; packe
 /** Whether an order is or was paid. Single-product orders (`plain`) count as paid even without a payment time. */
 export function wasPaid({ state, paid, plain }: Pick<LoggedOrder, 'state' | 'paid' | 'plain'>): boolean {
   return state === 'placed' || (state === 'cancelled' && (paid !== 0 || plain !== undefined))
+}
+
+/** Whether the shop got money for an order. Unlike `wasPaid`, this includes a payment that came too late. */
+export function wasCharged(order: Pick<LoggedOrder, 'state' | 'paid' | 'plain' | 'payment'>): boolean {
+  return wasPaid(order) || order.payment?.amount !== undefined
+}
+
+export function isRefundDue(order: OrderLogEvent): boolean {
+  return wasCharged(order) && calculateRefundDue(order) > 0
 }
 
 /** An order's state: an `OrderLogEvent` without the fields that describe one change, such as `at` and `change`. */
@@ -237,7 +257,7 @@ export interface LoggedOrder extends OrderRecord {
   /** Old releases wrote `data` only once for each order. This is the index of the log entry that has it. */
   dataAt?: number
   /** Set for orders of the online store, from log format 6 on. Read it with `getOrderPayment`. */
-  payment?: OrderPayment
+  payment?: OrderPayment | null
 }
 
 export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
@@ -247,8 +267,10 @@ export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
   const { index } = entry
   if (entry.type !== 'order') return { ...record, index, updated: record.created, paid: record.created }
 
-  const { at, data, dataAt } = entry
-  return { ...record, index, updated: at, paid: getPaymentTime(entry), data, dataAt }
+  const { at, data, dataAt, payment } = entry
+  const order: LoggedOrder = { ...record, index, updated: at, paid: getPaymentTime(entry), data, dataAt }
+  if (payment !== undefined) order.payment = payment
+  return order
 }
 
 /** An order's `ETag`: its last log index and time. The index alone could be reused after a restore from a backup. */

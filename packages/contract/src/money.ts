@@ -1,4 +1,5 @@
 import type { Extra, OrderDetails, OrderLine } from './api.ts'
+import type { OrderPayment } from './order-payment.ts'
 
 /** Sums of money are exact up to this many decimal places. A price with more, such as 1/3, is rounded. */
 const maxDecimals = 9
@@ -9,9 +10,7 @@ export function sumLineItems<Line extends { price: number }>(
   getUnits: (line: Line) => number,
 ): number {
   let scale = 100
-  for (const { price } of lines) {
-    while (!isExactAtScale(price, scale) && scale < 10 ** maxDecimals) scale *= 10
-  }
+  for (const { price } of lines) scale = refineScale(scale, price)
 
   let sum = 0
   for (const line of lines) sum += Math.round(line.price * scale) * getUnits(line)
@@ -36,20 +35,65 @@ export function calculateOrderTotal({ lines, extras = [] }: PricedOrder): number
   return sumLineItems([...lines, ...adjustments], ({ quantity }) => quantity)
 }
 
-type RefundableOrder = PricedOrder & Pick<OrderDetails, 'state' | 'refunded'>
+type PaymentAmounts = Pick<
+  OrderPayment,
+  'isVoid' | 'amount' | 'decimals' | 'tax' | 'lineTotals' | 'pendingRefunds' | 'chargedBack'
+>
+
+interface RefundableOrder extends PricedOrder, Pick<OrderDetails, 'state' | 'refunded'> {
+  payment?: PaymentAmounts | null
+}
+
+/** What the customer paid for the returned units, including their share of Stripe's discount and tax. */
+export function calculateReturnedValue({ lines, payment }: Pick<RefundableOrder, 'lines' | 'payment'>): number {
+  if (payment?.isVoid) return 0
+  if (payment?.lineTotals?.length !== lines.length) return sumLineItems(lines, ({ returned }) => returned)
+
+  const { lineTotals } = payment
+  const scale = getPaymentScale(payment)
+  const shares = lines.map(({ quantity, returned }, index) =>
+    prorate(lineTotals[index] ?? 0, returned, quantity, scale),
+  )
+  return sumAmounts(shares)
+}
 
 /** The refund still owed for a paid order. To preview an unsaved return, pass its value as `pendingReturn`. */
 export function calculateRefundDue(order: RefundableOrder, pendingReturn = 0): number {
   const returnedValue =
-    order.state === 'cancelled'
-      ? calculateOrderTotal(order)
-      : sumLineItems(order.lines, ({ returned }) => returned) + pendingReturn
-  if (returnedValue === 0) return 0
+    order.state === 'cancelled' ? Number.POSITIVE_INFINITY : calculateReturnedValue(order) + pendingReturn
+  if (returnedValue === 0 || order.payment?.isVoid) return 0
 
   // After a discount, the returned items may be worth more than the customer paid.
-  const refundable = Math.min(returnedValue, calculateOrderTotal(order))
+  const { amount = calculateOrderTotal(order), pendingRefunds = 0, chargedBack = 0 } = order.payment ?? {}
+  const refundable = Math.min(returnedValue, amount)
   const alreadyRefunded = order.refunded ?? 0
-  return Math.max(0, sumAmounts([refundable, -alreadyRefunded]))
+  return Math.max(0, sumAmounts([refundable, -alreadyRefunded, -pendingRefunds, -chargedBack]))
+}
+
+/** The tax in an order's refunds. A chargeback doesn't lower the tax. */
+export function calculateRefundedTax({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
+  if (!payment?.tax || !payment.amount) return 0
+
+  const scale = getPaymentScale(payment)
+  const charged = Math.round(payment.amount * scale)
+  return prorate(payment.tax, Math.min(Math.round(refunded * scale), charged), charged, scale)
+}
+
+/** The share `part / whole` of an amount, rounded to whole minor units. `part` and `whole` are integers. */
+function prorate(amount: number, part: number, whole: number, scale: number): number {
+  return part === 0 ? 0 : Math.round((Math.round(amount * scale) * part) / whole) / scale
+}
+
+/** How many minor units make one unit of the payment's currency. Cents, unless the payment shows otherwise. */
+function getPaymentScale({ decimals = defaultDecimals, amount = 0, tax = 0, lineTotals = [] }: PaymentAmounts): number {
+  return [amount, tax, ...lineTotals].reduce(refineScale, 10 ** decimals)
+}
+
+/** Raises a power of ten until it turns the price into a whole number. */
+function refineScale(initialScale: number, price: number): number {
+  let scale = initialScale
+  while (!isExactAtScale(price, scale) && scale < 10 ** maxDecimals) scale *= 10
+  return scale
 }
 
 /** The price of shipping this many items: the first at `price`, and each additional one at `extraItemPrice`. */

@@ -3,6 +3,9 @@ import Type, { type Static } from 'typebox'
 /** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
 export const storeKeyPrefix = 'store '
 
+/** The first log format whose order entries have the field `payment`. */
+export const paymentLogFormat = 6
+
 const strict = { additionalProperties: false }
 const Amount = Type.Number({ minimum: 0 })
 const Time = Type.Number({ description: 'A time in ms since 1970.' })
@@ -33,6 +36,10 @@ export const OrderPayment = Type.Object(
     deadline: Type.Optional(Time),
     intentId: Type.Optional(Type.String({ description: "The id of Stripe's PaymentIntent. A free order has none." })),
     amount: Type.Optional(Type.Number({ minimum: 0, description: 'What Stripe charged.' })),
+    currency: Type.Optional(Type.String({ description: 'The currency of `amount`, such as EUR.' })),
+    decimals: Type.Optional(
+      Type.Integer({ minimum: 0, maximum: 3, description: 'The decimal places of a refund, such as 0 for yen.' }),
+    ),
     tax: Type.Optional(Type.Number({ minimum: 0, description: 'The tax in `amount`, whether included or added.' })),
     lineTotals: Type.Optional(
       Type.Array(Amount, { description: 'What each order line cost in the end, after discounts and with tax.' }),
@@ -64,13 +71,31 @@ export const OrderPayment = Type.Object(
 
 export type OrderPayment = Static<typeof OrderPayment>
 
+const {
+  refundRequest: _request,
+  refundAttempt: _attempt,
+  failedRefundCount: _count,
+  ...shared
+} = OrderPayment.properties
+
+/** An order's payment as clients with a token see it. */
+export const PaymentDetails = Type.Object({
+  ...shared,
+  /** The total that a refund was requested up to, until the refund is sent to Stripe. */
+  requestedRefundTotal: Type.Optional(Amount),
+  /** A refund that was sent to Stripe, which hasn't confirmed it yet. */
+  unconfirmedRefund: Type.Optional(Type.Object({ amount: Amount, since: Time })),
+})
+
+export type PaymentDetails = Static<typeof PaymentDetails>
+
 /** The members of an order that tell how it is paid. */
 export interface OrderWithPayment {
   readonly key: string
   readonly state: string
   readonly packed?: boolean | undefined
   readonly data?: Readonly<Record<string, string>> | undefined
-  readonly payment?: OrderPayment | undefined
+  readonly payment?: OrderPayment | null | undefined
 }
 
 export function isStoreOrder({ key }: Pick<OrderWithPayment, 'key'>): boolean {

@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { Extra, Name, OrderData, type OrderLine, Price } from './api.ts'
+import { Extra, Name, type OrderLine, Price, StoredOrderData } from './api.ts'
 import { sumAmounts } from './money.ts'
 
 const changeKinds = [
@@ -50,6 +50,8 @@ export interface Sale extends Pick<OrderLine, 'name' | 'price'> {
 export interface SalesReportPage extends AdjustmentTotals {
   sales: readonly Sale[]
   refunded: number
+  chargedBack: number
+  tax: number
   payments?: readonly Payment[]
   next: string | null
 }
@@ -63,8 +65,20 @@ export const Payment = Type.Object({
   lines: Type.Array(Type.Object({ name: Name, quantity: Type.Integer({ minimum: 0 }) })),
   extras: Type.Array(Extra),
   amount: Type.Number(),
+  kind: Type.Optional(
+    Type.Union(
+      [
+        Type.Literal('failed refund'),
+        Type.Literal('chargeback'),
+        Type.Literal('reversed chargeback'),
+        Type.Literal('tax correction'),
+      ],
+      { title: 'Omitted for a payment or a refund.' },
+    ),
+  ),
+  tax: Type.Optional(Type.Number({ title: 'The tax in `amount`, if Stripe calculated any.' })),
   /** The order's current custom fields. Only for tokens with the `orders` permission. */
-  data: Type.Optional(OrderData),
+  data: Type.Optional(StoredOrderData),
 })
 
 export type Payment = Static<typeof Payment>
@@ -87,7 +101,12 @@ export type ExtraSales = Static<typeof ExtraSales>
 /** The totals of a sales report for a date range. `charged` is what customers paid, including adjustments. */
 export const salesTotalsProperties = {
   charged: Type.Number({ minimum: 0 }),
-  refunded: Type.Number({ minimum: 0 }),
+  /** A refund that fails later is subtracted on that day, so this can be negative. So can the next two. */
+  refunded: Type.Number(),
+  /** The money lost in disputes. */
+  chargedBack: Type.Number(),
+  /** The tax that Stripe calculated, minus the tax in refunds. */
+  tax: Type.Number(),
   /** The 50 largest kinds of adjustments, such as shipping. `otherExtras` is the sum of the rest. */
   extras: Type.Array(ExtraSales),
   otherExtras: Type.Number(),

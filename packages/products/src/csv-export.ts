@@ -112,7 +112,7 @@ const maxAddedColumns = 100
 
 /**
  * A CSV file for accounting, with a row per payment or refund (negative). Each custom order field and each adjustment,
- * such as shipping, gets a column.
+ * such as shipping, gets a column. The columns `kind` and `tax` come last, if any row has a value for them.
  */
 export function exportPaymentsCsv(
   payments: readonly Payment[],
@@ -124,6 +124,8 @@ export function exportPaymentsCsv(
   const dataKeys = pickMostFrequent(payments.flatMap(({ data = {} }) => Object.keys(data))).filter(
     key => key !== 'payment',
   )
+
+  const lastColumns = (['kind', 'tax'] as const).filter(name => payments.some(payment => payment[name] !== undefined))
 
   const rows = payments.map(payment => {
     const { at, order, reference = '', lines, extras, amount, data = {} } = payment
@@ -141,28 +143,34 @@ export function exportPaymentsCsv(
       escapeSpreadsheetText(method),
       ...dataKeys.map(key => (Object.hasOwn(data, key) ? escapeSpreadsheetText(data[key] ?? '') : '')),
       ...adjustmentTitles.map(title => getAdjustmentCell(payment, title)),
+      ...lastColumns.map(name => payment[name] ?? ''),
     ]
   })
 
-  return formatCsv([buildPaymentHeaders(dataKeys, adjustmentTitles), ...rows], decimalSeparator)
+  return formatCsv([buildPaymentHeaders(dataKeys, adjustmentTitles, lastColumns), ...rows], decimalSeparator)
 }
 
-/** Refund rows leave the adjustment columns empty, so that a column's sum doesn't count a charge twice. */
-function getAdjustmentCell({ extras, amount }: Payment, title: string): number | '' {
-  if (amount < 0) return ''
+/** Only payments fill the adjustment columns, so that a column's sum doesn't count a charge twice. */
+function getAdjustmentCell({ extras, amount, kind }: Payment, title: string): number | '' {
+  if (amount < 0 || kind !== undefined) return ''
 
   const prices = extras.filter(adjustment => adjustment.title === title).map(({ price }) => price)
   return prices.length === 0 ? '' : sumAmounts(prices)
 }
 
 /** An added column gets a prefix if its header is already taken. */
-function buildPaymentHeaders(dataKeys: readonly string[], adjustmentTitles: readonly string[]): string[] {
+function buildPaymentHeaders(
+  dataKeys: readonly string[],
+  adjustmentTitles: readonly string[],
+  lastColumns: readonly string[],
+): string[] {
   const headers = ['time', 'order', 'reference', 'products', 'extras', 'amount', 'payment']
   for (const key of dataKeys) headers.push(headers.includes(key) ? `data: ${key}` : escapeSpreadsheetText(key))
   for (const title of adjustmentTitles) {
     const header = escapeSpreadsheetText(title)
     headers.push(headers.includes(header) ? `extra: ${title}` : header)
   }
+  for (const name of lastColumns) headers.push(headers.includes(name) ? `payment: ${name}` : name)
 
   return headers
 }

@@ -233,7 +233,7 @@ function getBatchSize(queue: readonly PendingCommand[]): number {
 }
 
 function countLineItems(command: Command): number {
-  if (command.type === 'order') return command.lines.length
+  if (command.type === 'order' || command.type === 'rebuild') return command.lines.length
   if (command.type === 'change') return command.change.lines?.length ?? 0
   return 1
 }

@@ -1,11 +1,13 @@
 import {
   calculateOrderTotal,
+  calculateReturnedValue,
   getOrderETag,
+  getOrderPayment,
   type LoggedOrder,
   type OrderDetails,
+  type PaymentDetails,
   parseScopedKey,
   type SimpleOrder,
-  sumLineItems,
 } from '@bazaar/contract'
 
 // Each field has its own formatter, because a formatter only caches its last result.
@@ -28,7 +30,14 @@ export function toOrderDetails(
   // A plain order has a single product, which the API also shows in top-level fields.
   const [line] = plain === undefined ? [] : lines
   const privateFields = includePrivateFields
-    ? { version: getOrderETag(order), key: parseScopedKey(key).key, reference, customer, data }
+    ? {
+        version: getOrderETag(order),
+        key: parseScopedKey(key).key,
+        reference,
+        customer,
+        data,
+        ...describePayment(order),
+      }
     : {}
 
   return {
@@ -46,11 +55,20 @@ export function toOrderDetails(
     lines: [...lines],
     extras: extras && [...extras],
     total: calculateOrderTotal(order),
-    refund: sumLineItems(lines, ({ returned }) => returned),
+    refund: calculateReturnedValue(order),
     refunded,
     packed,
     currency: currency || null,
   }
+}
+
+function describePayment(order: LoggedOrder): { payment?: PaymentDetails } {
+  const payment = getOrderPayment(order)
+  if (payment === null) return {}
+
+  const { refundRequest, refundAttempt, failedRefundCount: _, ...details } = payment
+  const unconfirmedRefund = refundAttempt && { amount: refundAttempt.amount, since: refundAttempt.since }
+  return { payment: { ...details, requestedRefundTotal: refundRequest?.total, unconfirmedRefund } }
 }
 
 function expandSimpleOrder({ number, name, title, type, quantity, price, at = 0 }: SimpleOrder): LoggedOrder {

@@ -44,7 +44,7 @@ export class OrderQueries {
   async #executeWithRetries<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>> {
     const { replicas, leader, clock } = this.#deps
     const { orderDeadlineMs, attemptTimeoutMs } = this.#limits
-    const isListQuery = 'limit' in query
+    const isListQuery = 'limit' in query || 'storeOrders' in query
     const timeoutMs = isListQuery ? pageTimeoutMs : attemptTimeoutMs
     const deadline = clock.now() + orderDeadlineMs
 

@@ -362,7 +362,7 @@ function getAffectedNames(command: Command, error?: unknown): string[] {
 
 function getRequestedNames(command: Command): string[] {
   if ('name' in command) return [command.name]
-  if (command.type === 'order') return command.lines.map(({ name }) => name)
+  if (command.type === 'order' || command.type === 'rebuild') return command.lines.map(({ name }) => name)
   if (command.type === 'change') return command.change.lines?.map(({ name }) => name) ?? []
   return []
 }

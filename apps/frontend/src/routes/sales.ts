@@ -30,7 +30,7 @@ const SalesQuery = Type.Object({
   to: Type.Optional(
     Type.String({ title: 'The last date or time. Defaults to `from` if that is a date, and to now if it is a time.' }),
   ),
-  payments: Type.Optional(Type.String({ title: 'Also lists each payment and refund.' })),
+  payments: Type.Optional(Type.String({ title: 'Also lists each payment, refund and chargeback.' })),
 })
 
 const SalesResponse = Type.Object({
@@ -56,7 +56,7 @@ export function registerSalesRoute(app: Service, { queries, access, getCurrency 
       id: 'listSales',
       summary: 'Get sales and returns by product for a date range',
       description:
-        "An order counts on the date it's paid, and a return on the date it's returned, so the figures for a past date never change. Dates are in the shop's time zone.",
+        "An order counts on the date it's paid, and a return on the date it's returned, so the figures for a past date only change when test orders are voided. Dates are in the shop's time zone.",
       response: SalesResponse,
     }),
     async request => {
@@ -65,7 +65,7 @@ export function registerSalesRoute(app: Service, { queries, access, getCurrency 
       const to = range.to ?? getDefaultRangeEnd(from)
       const includePayments = request.query.payments !== undefined
 
-      const { sales, refunds, payments, adjustments } = await fetchSales(queries, from, to, includePayments)
+      const { sales, amounts, payments, adjustments } = await fetchSales(queries, from, to, includePayments)
       const total = sumLineItems(sales, getSoldUnits)
 
       // A payment's `data` comes from the order, so it's only shown to callers who can read orders.
@@ -77,7 +77,9 @@ export function registerSalesRoute(app: Service, { queries, access, getCurrency 
         total,
         refund: sumLineItems(sales, getReturnedUnits),
         charged: sumAmounts([total, adjustments.otherExtras, ...adjustments.extras.map(extra => extra.total)]),
-        refunded: sumAmounts(refunds),
+        refunded: sumAmounts(amounts.map(({ refunded }) => refunded)),
+        chargedBack: sumAmounts(amounts.map(({ chargedBack }) => chargedBack)),
+        tax: sumAmounts(amounts.map(({ tax }) => tax)),
         ...sumAdjustments(adjustments.extras, maxListedAdjustments, adjustments.otherExtras),
         payments: includePayments ? visiblePayments : undefined,
         currency: getCurrency() || null,
@@ -98,7 +100,7 @@ function getDefaultRangeEnd(from: string): string {
 async function fetchSales(queries: OrderQueries, from: string, to: string, includePayments: boolean) {
   const query = { soldFrom: from, soldTo: to, payments: includePayments || undefined }
   const sales: Sale[] = []
-  const refunds: number[] = []
+  const amounts: Record<'refunded' | 'chargedBack' | 'tax', number>[] = []
   const payments: Payment[] = []
   let adjustments: AdjustmentTotals = { extras: [], otherExtras: 0 }
   let cursor: string | undefined
@@ -106,10 +108,10 @@ async function fetchSales(queries: OrderQueries, from: string, to: string, inclu
   while (true) {
     const page = await queries.execute({ ...query, after: cursor })
     // The defaults are for leaders on older releases, which don't send these fields.
-    const { extras = [], otherExtras = 0, refunded = 0 } = page
+    const { extras = [], otherExtras = 0, refunded = 0, chargedBack = 0, tax = 0 } = page
 
     sales.push(...page.sales)
-    refunds.push(refunded)
+    amounts.push({ refunded, chargedBack, tax })
     payments.push(...(page.payments ?? []))
     if (payments.length > maxPayments) {
       throw new BazaarError('INVALID', `payments requires a shorter date range: this one has over ${maxPayments}`)
@@ -118,7 +120,7 @@ async function fetchSales(queries: OrderQueries, from: string, to: string, inclu
     const untitledTotal = sumAmounts([adjustments.otherExtras, otherExtras])
     adjustments = sumAdjustments([...adjustments.extras, ...extras], maxTrackedAdjustments, untitledTotal)
 
-    if (page.next === null) return { sales, refunds, payments, adjustments }
+    if (page.next === null) return { sales, amounts, payments, adjustments }
     cursor = page.next
   }
 }

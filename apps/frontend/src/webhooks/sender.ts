@@ -1,7 +1,15 @@
 import { once } from 'node:events'
 import { unwatchFile, watchFile } from 'node:fs'
 import type { OrderEvent } from '@bazaar/client'
-import { backoffDelayMs, type Clock, CoalescedCall, type LogEntry, type PositionMap, sleep } from '@bazaar/contract'
+import {
+  backoffDelayMs,
+  type Clock,
+  CoalescedCall,
+  isBookkeepingEvent,
+  type LogEntry,
+  type PositionMap,
+  sleep,
+} from '@bazaar/contract'
 import { readLocalWebhooks, type StoredWebhook, updateLocalWebhooks, webhooksFilePath } from '@bazaar/data-directory'
 import type { OrderEventReader } from '../events/order-event-reader.ts'
 import { getEventTimeMs, postWebhookEvent } from './delivery.ts'
@@ -106,7 +114,7 @@ export class WebhookSender {
     const { index, sinceMs } = await this.#findResumePoint(hook, signal)
     for await (const { changes } of this.#deps.orderEvents.readAfter(index, signal)) {
       for (const { entry, event } of changes) {
-        if (isPackerClaim(entry) || getEventTimeMs(event) < sinceMs) continue
+        if (isPackerClaim(entry) || isBookkeepingEvent(entry) || getEventTimeMs(event) < sinceMs) continue
         const isDelivered = await this.#deliver(hook, event, signal)
         if (!isDelivered) return
       }

@@ -13,6 +13,7 @@ import {
   type SimpleOrder,
   toLoggedOrder,
 } from '@bazaar/contract'
+import { upgradingError } from './errors.ts'
 import type { Ledger } from './ledger.ts'
 import { BatchPurchaseLimits } from './purchase-limits.ts'
 import { type InventoryItem, toPublicProduct } from './stock-table.ts'
@@ -22,10 +23,6 @@ const maxPayloadLength = maxLogLineBytes - 100
 
 /** The first log format whose entries have timestamps. */
 export const timestampsFormat = 2
-
-const upgradingMessage =
-  'this request needs a newer log format, which every replica must agree to once, ' +
-  'but the shop is being upgraded or a replica is down'
 
 type ResultFields = Omit<CommandSuccess, 'index'>
 
@@ -82,6 +79,10 @@ export class Batch {
     return Math.max(this.format, getMinFormatVersion(event)) >= timestampsFormat ? this.now : undefined
   }
 
+  canUseFormat(version: number): boolean {
+    return version <= this.format || this.#formatPolicy.canUpgradeTo(version)
+  }
+
   get zone(): ShopTimeZone {
     return this.ledger.timeline.zone ?? this.#formatPolicy.zone
   }
@@ -118,6 +119,11 @@ export class Batch {
     return this.#orders.get(number) ?? this.ledger.record(number)
   }
 
+  findOrderBySession(sessionId: string): LoggedOrder | null {
+    const uncommitted = [...this.#orders.values()].find(({ payment }) => payment?.sessionId === sessionId)
+    return uncommitted ?? this.ledger.findOrderByStripeId(sessionId)
+  }
+
   setOrder(event: OrderLogEvent, previous: LoggedOrder | null): LoggedOrder {
     const logged = toLoggedOrder({ index: this.#lastIndex, term: 0, ...event }) as LoggedOrder
     const order = { ...logged, data: logged.data ?? previous?.data, paid: logged.paid ?? previous?.paid }
@@ -146,7 +152,7 @@ export class Batch {
   /** Raises the format to `version` and returns the log entry that records it. Returns null if no upgrade is needed. */
   #raiseFormat(version: number): string | null {
     if (version <= this.format) return null
-    if (!this.#formatPolicy.canUpgradeTo(version)) throw new BazaarError('UPGRADING', upgradingMessage)
+    if (!this.canUseFormat(version)) throw upgradingError()
 
     this.format = version
     this.#lastIndex++

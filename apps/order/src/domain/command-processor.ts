@@ -5,6 +5,7 @@ import {
   getMinFormatVersion,
   getReservedDelta,
   isAwaitingShipment,
+  isStoreOrder,
   type LoggedOrder,
   maxLogLineBytes,
   type OrderChange,
@@ -14,7 +15,13 @@ import {
 } from '@bazaar/contract'
 import { Batch, type Decision, type LogFormatPolicy, noUpgradePolicy, timestampsFormat } from './batch.ts'
 import { processClockCommand } from './clock-commands.ts'
-import { customerRequiredError, keyReusedError, outOfStockError, priceChangedError } from './errors.ts'
+import {
+  customerRequiredError,
+  keyReusedError,
+  orderChangedError,
+  outOfStockError,
+  priceChangedError,
+} from './errors.ts'
 import { satisfiesIfMatch } from './if-match.ts'
 import type { Ledger } from './ledger.ts'
 import {
@@ -25,6 +32,7 @@ import {
   validateOrderData,
   validateOrderTotal,
 } from './order-lifecycle.ts'
+import { applyPaymentUpdate, createRebuiltOrder, preservePayment } from './payment-updates.ts'
 import { processProductCommand } from './product-commands.ts'
 import { processRecordsCommand, type RecordsCommand } from './record-commands.ts'
 import { isRetryOfEntry, mergeOrderLines, normalizeRequest, omitPrecondition } from './requests.ts'
@@ -113,6 +121,10 @@ export class CommandProcessor {
         return this.#createOrder(command)
       case 'change':
         return this.#changeOrder(command)
+      case 'payment':
+        return this.#updatePayment(command)
+      case 'rebuild':
+        return this.#rebuildOrder(command)
       case 'clock':
         return processClockCommand(this.#batch, command)
       case 'seeded':
@@ -199,14 +211,13 @@ export class CommandProcessor {
     })
   }
 
-  #changeOrder({ number, change, key, ifMatch }: Command & { type: 'change' }): Decision {
+  #changeOrder(command: Command & { type: 'change' }): Decision {
+    const { number, change, key, ifMatch } = command
     const order = this.#batch.order(number)
     if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order`)
 
     const isStale = ifMatch !== undefined && !satisfiesIfMatch(ifMatch, order, this.#batch.ledger)
-    if (isStale && !this.#isAlreadyApplied(order, change)) {
-      throw new BazaarError('CHANGED', `order ${number} has changed since you read it: read it again`)
-    }
+    if (isStale && !this.#isAlreadyApplied(order, change)) throw orderChangedError(number)
 
     let transition = this.computeTransition(order, change)
     if (transition === null) {
@@ -214,7 +225,30 @@ export class CommandProcessor {
       transition = noopTransition(order)
     }
 
-    return this.#acceptTransition(order, transition, { key, change: omitPrecondition(change) })
+    const payment = preservePayment(this.#batch, order, command)
+    const event = this.#createChangeEvent(order, { ...transition, payment }, { key, change: omitPrecondition(change) })
+    return this.#acceptOrderEvent(event, order)
+  }
+
+  #updatePayment({ key, number, ifIndex, update }: Command & { type: 'payment' }): Decision {
+    const order = this.#batch.order(number)
+    if (order === null || !isStoreOrder(order)) {
+      throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order in the online store`)
+    }
+    if (order.index !== ifIndex) throw orderChangedError(number)
+
+    const effect = applyPaymentUpdate(this.#batch, order, update, change => this.computeTransition(order, change))
+    if (effect === null) return this.#batch.confirmOrder(number)
+
+    const event = this.#createChangeEvent(order, effect.transition, { key, change: effect.change })
+    return this.#acceptOrderEvent(event, order, { isFromStripe: true })
+  }
+
+  #rebuildOrder(command: Command & { type: 'rebuild' }): Decision {
+    const existing = this.#batch.findOrderBySession(command.payment.sessionId)
+    if (existing !== null) return this.#batch.confirmOrder(existing.number)
+
+    return this.#acceptOrderEvent(createRebuiltOrder(this.#batch, command), null, { isFromStripe: true })
   }
 
   /** Whether the order already is as the change would leave it. Such a change succeeds despite a stale `If-Match`. */
@@ -233,20 +267,22 @@ export class CommandProcessor {
     if (order === null) return this.#batch.confirm()
 
     const transition = this.computeTransition(order, null)
-    return transition === null ? this.#batch.confirm() : this.#acceptTransition(order, transition, { key: '' })
+    if (transition === null) return this.#batch.confirm()
+
+    return this.#acceptOrderEvent(this.#createChangeEvent(order, transition, { key: '' }), order)
   }
 
-  /** Writes the log entry for a change to an order: its new state, and the client's `change` request, if any. */
-  #acceptTransition(
+  /** Builds the log entry for a change to an order: its new state, and the client's `change` request, if any. */
+  #createChangeEvent(
     order: LoggedOrder,
     transition: OrderTransition,
     { key, change }: { key: string; change?: OrderChange },
-  ): Decision {
+  ): OrderLogEvent {
     const { number, created, plain, reference, customer, paid = 0 } = order
 
     // A log entry is a full snapshot of the order, so fields that this change does not set are copied from the old
     // order.
-    const { data, extras = [], refunded, packed } = { ...order, ...transition }
+    const { data, extras = [], refunded, packed, payment } = { ...order, ...transition }
     const toPack = computeUnitsToShipDeltas(order, { ...transition, packed })
 
     const event: OrderLogEvent = {
@@ -267,6 +303,7 @@ export class CommandProcessor {
       packed,
       toPack: toPack.some(units => units !== 0) ? toPack : undefined,
       extras: extras.length > 0 ? extras : undefined,
+      payment,
     }
 
     if (Math.max(this.#batch.format, getMinFormatVersion(event)) >= paidFieldFormat) {
@@ -274,17 +311,22 @@ export class CommandProcessor {
       if (change?.restock === false) event.broken = countDamagedUnits(order, transition)
     }
 
-    return this.#acceptOrderEvent(event, order)
+    return event
   }
 
   /**
    * Accepts a new or changed order and updates the stock. Throws if stock is too low or a purchase limit is exceeded.
+   * What Stripe reports has already happened, so only the stock can stand in its way.
    */
-  #acceptOrderEvent(event: OrderLogEvent, previous: LoggedOrder | null = null): Decision {
+  #acceptOrderEvent(
+    event: OrderLogEvent,
+    previous: LoggedOrder | null = null,
+    { isFromStripe = false } = {},
+  ): Decision {
     const batch = this.#batch
     const products = this.#computeStockUpdates(event)
     assertInStock(products)
-    batch.purchaseLimits.assertWithinLimits(event)
+    if (!isFromStripe) batch.purchaseLimits.assertWithinLimits(event)
 
     const visibleProducts = products.filter(({ isInactive, stockDelta }) => !isInactive && stockDelta !== 0)
     const result = { products: visibleProducts.map(product => toPublicProduct(product.name, product)) }
@@ -293,7 +335,7 @@ export class CommandProcessor {
     // canceled.
     const { lines, extras } = event.change ?? {}
     const mayGrow = previous === null || extras !== undefined || lines?.[0]?.quantity !== undefined
-    const decision = batch.accept(event, result, mayGrow ? maxOrderEntryLength : undefined)
+    const decision = batch.accept(event, result, mayGrow && !isFromStripe ? maxOrderEntryLength : undefined)
 
     for (const product of products) batch.setProduct(product.name, product)
     batch.purchaseLimits.recordOrder(event)

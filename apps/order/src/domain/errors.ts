@@ -30,6 +30,10 @@ export function priceChangedError(lines: readonly { name: string; price: number 
   return new BazaarError('PRICE_CHANGED', `${message}: nothing was ordered`, undefined, { prices })
 }
 
+export function orderChangedError(number: number): BazaarError {
+  return new BazaarError('CHANGED', `order ${number} has changed since you read it: read it again`)
+}
+
 export function customerRequiredError(name: string, perCustomer: number): BazaarError {
   return new BazaarError('INVALID', `customer is missing: ${name} is limited to ${perCustomer} per customer`)
 }
@@ -38,4 +42,11 @@ export function customerRequiredError(name: string, perCustomer: number): Bazaar
 export function keyReusedError(scopedKey: string): BazaarError {
   const { key } = parseScopedKey(scopedKey)
   return new BazaarError('KEY_REUSED', `the idempotency key ${key} was already used for a different request`)
+}
+
+export function upgradingError(): BazaarError {
+  const message =
+    'this request needs a newer log format, which every replica must agree to once, ' +
+    'but the shop is being upgraded or a replica is down'
+  return new BazaarError('UPGRADING', message)
 }

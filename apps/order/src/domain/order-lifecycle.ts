@@ -17,12 +17,13 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import { priceChangedError } from './errors.ts'
+import { omitPaymentData } from './payment-data.ts'
 import { mergeOrderLines } from './requests.ts'
 
 /** The result of a change to an order: its new fields, and the effect on reserved, expired and returned units. */
 export type OrderTransition = Pick<
   OrderLogEvent,
-  'state' | 'until' | 'held' | 'expired' | 'returned' | 'lines' | 'data' | 'extras' | 'refunded' | 'packed'
+  'state' | 'until' | 'held' | 'expired' | 'returned' | 'lines' | 'data' | 'extras' | 'refunded' | 'packed' | 'payment'
 >
 
 /** Looks up the name and the current price of a product that a client adds to an existing order. */
@@ -250,18 +251,30 @@ function refund(order: LoggedOrder, refunded: number): OrderTransition | null {
 function setPacked(order: LoggedOrder, packed: boolean): OrderTransition | null {
   if (order.state !== 'placed' || order.plain === 'sell')
     throw wrongStateError(order, packed ? 'packed' : 'marked as unpacked')
-  return packed === order.packed ? null : { ...noopTransition(order), packed }
+  if (packed === order.packed) return null
+
+  if (packed && order.payment?.dispute !== undefined) {
+    const message = `the payment for order ${order.number} is disputed; don't ship it until the dispute is closed`
+    throw new BazaarError('WRONG_STATE', message, undefined, { state: order.state })
+  }
+
+  return { ...noopTransition(order), packed }
 }
 
-/** Merges a change into the order's `data`. A value of null removes the field. */
 function mergeOrderData(order: LoggedOrder, change: NonNullable<OrderChange['data']>): OrderData {
-  const data = { ...order.data }
+  const data = applyDataChange(order.data, change)
+  if (!isDeepStrictEqual(data, { ...order.data })) validateOrderData(omitPaymentData(data, order))
+  return data
+}
+
+/** Merges a change into an order's `data`. A value of null removes the field. */
+export function applyDataChange(previous: OrderData | undefined, change: NonNullable<OrderChange['data']>): OrderData {
+  const data = { ...previous }
   for (const [name, value] of Object.entries(change)) {
     if (value === null) delete data[name]
     else data[name] = value
   }
 
-  if (!isDeepStrictEqual(data, { ...order.data })) validateOrderData(data)
   return data
 }
 

@@ -7,7 +7,7 @@ import {
   type OrderQuery,
   parseDateRange,
   type ShopTimeZone,
-  wasPaid,
+  wasCharged,
 } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
@@ -24,18 +24,42 @@ const maxLogReadsPerPage = 2_000
 const maxLinesPerPage = 5_000
 
 type OrderListQuery = Extract<OrderQuery, { limit: number }>
+type StoreOrdersQuery = Extract<OrderQuery, { storeOrders: string }>
+
+/** `mayMatch` is a quick in-memory check, and `matches` checks the order as read from the log. */
+interface OrderFilter {
+  readonly mayMatch: (number: number) => boolean
+  readonly matches: (order: LoggedOrder) => boolean
+}
 
 /** Returns one page of the order list. Its `next` is the cursor for the next page, or null at the end. */
 export function listOrders(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone): OrderPage {
-  const { mayMatch, matches } = createFilter(ledger, query, zone)
+  return readPage(ledger, listCandidates(ledger, query), createFilter(ledger, query, zone), query.limit)
+}
+
+/** Returns one page of the online store's orders, oldest first. */
+export function listStoreOrders(ledger: Ledger, { storeOrders, since, after, count }: StoreOrdersQuery): OrderPage {
+  const index = ledger.storeOrders
+  const candidates = storeOrders === 'active' ? index.listActive(after) : index.listAll(after)
+  const filter: OrderFilter = {
+    // The creation time in memory is rounded down to the second.
+    mayMatch: number => ledger.getCreatedAt(number) + 1000 > since,
+    matches: order => order.created >= since,
+  }
+
+  return readPage(ledger, candidates, filter, count)
+}
+
+function readPage(ledger: Ledger, candidates: Iterable<number>, filter: OrderFilter, limit: number): OrderPage {
+  const { mayMatch, matches } = filter
   const orders: LoggedOrder[] = []
   let lineCount = 0
   let scannedCount = 0
   let readCount = 0
   let lastScanned = 0
 
-  for (const number of listCandidates(ledger, query)) {
-    const isFull = orders.length >= query.limit || lineCount >= maxLinesPerPage
+  for (const number of candidates) {
+    const isFull = orders.length >= limit || lineCount >= maxLinesPerPage
     if (isFull || scannedCount >= maxScannedPerPage || readCount >= maxLogReadsPerPage)
       return { orders, next: lastScanned }
 
@@ -73,8 +97,7 @@ function* listCandidates(ledger: Ledger, query: OrderListQuery): Iterable<number
   }
 }
 
-/** Builds two filters: `mayMatch` is a quick in-memory check, and `matches` checks the order as read from the log. */
-function createFilter(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone) {
+function createFilter(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone): OrderFilter {
   const { state, reference, customer, product, packed, owed } = query
   const isFuzzy = query.alike === true
   const [start, end] = parseDateRange(query.from, query.to, zone)
@@ -103,7 +126,7 @@ function createFilter(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone)
   function matches(order: LoggedOrder): boolean {
     if (order.created < start || order.created >= end) return false
     if (!matchesReference(order) || !matchesText(order.customer, customer)) return false
-    if (owed !== undefined && !wasPaid(order)) return false
+    if (owed !== undefined && !wasCharged(order)) return false
     if (packed !== undefined && !hasUnitsToShip(order)) return false
     return productName === undefined || order.lines.some(line => line.name === productName)
   }

@@ -3,15 +3,15 @@ import { Uint32Column } from '../columns.ts'
 import { hashString } from './idempotency-key-index.ts'
 
 /** The fields by which an order can be searched. */
-type SearchField = 'reference' | 'customer'
-const searchFields: readonly SearchField[] = ['reference', 'customer']
+type SearchField = 'reference' | 'customer' | 'stripeId'
+const orderFields = ['reference', 'customer'] as const
 
 /** Items are numbered from 1, so that 0 can mark an empty bucket or the end of a chain. */
 const noItem = 0
 
 /**
- * Finds orders by customer or by reference (an ID that the client gave the order). Only hashes are stored, so the
- * caller must read each candidate order and compare the text.
+ * Finds orders by customer, by reference (an ID that the client gave the order), or by one of Stripe's ids. Only hashes
+ * are stored, so the caller must read each candidate order and compare the text.
  *
  * This is a chained hash table, in which an item is one searchable text of one order. It grows one bucket at a time
  * (linear hashing, Litwin 1980), so no request waits for a full rehash.
@@ -33,16 +33,16 @@ export class OrderSearchIndex {
 
   /** Indexes a new order by its reference and its customer. */
   addOrder(order: OrderLogEvent): void {
-    for (const field of searchFields) {
+    for (const field of orderFields) {
       const text = order[field]
-      if (text !== undefined) this.#add(field, order.number, text)
+      if (text !== undefined) this.add(field, order.number, text)
     }
 
     const referenceNumber = extractReferenceNumber(order.reference ?? '')
-    if (referenceNumber !== undefined) this.#add('reference', order.number, referenceNumber)
+    if (referenceNumber !== undefined) this.add('reference', order.number, referenceNumber)
   }
 
-  #add(field: SearchField, orderNumber: number, text: string): void {
+  add(field: SearchField, orderNumber: number, text: string): void {
     if (this.#hashes.length % 2 === 0) this.#addBucket()
 
     const hash = this.#hash(field, text)

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict'
 import {
-  calculateRefundDue,
   decodeLogLine,
+  getOrderPayment,
   isAwaitingShipment,
+  isBookkeepingEvent,
+  isRefundDue,
   type LogEntry,
   type LoggedOrder,
   type OrderHistoryEntry,
@@ -12,11 +14,11 @@ import {
   ShopTimeline,
   type SimpleOrder,
   toLoggedOrder,
-  wasPaid,
 } from '@bazaar/contract'
 import { BitPackedColumn, binarySearch, Uint32Column } from '../columns.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
 import { ReservationQueue } from './reservation-queue.ts'
+import { StoreOrderIndex } from './store-order-index.ts'
 
 const orderStates: readonly OrderState[] = ['held', 'placed', 'expired', 'cancelled']
 
@@ -48,6 +50,7 @@ export class OrderStore {
   readonly #refundDueFlags = new BitPackedColumn(1)
   readonly #gaps: Gap[] = []
   readonly searchIndex: OrderSearchIndex
+  readonly storeOrders: StoreOrderIndex
   readonly reservations = new ReservationQueue(number => this.getOrderState(number) === 'held')
   readonly timeline = new ShopTimeline()
   readonly ordersByState: Record<OrderState, number> = { held: 0, placed: 0, expired: 0, cancelled: 0 }
@@ -60,6 +63,7 @@ export class OrderStore {
   constructor(readLine: (index: number) => Buffer, seed: number) {
     this.#readLine = readLine
     this.searchIndex = new OrderSearchIndex(seed)
+    this.storeOrders = new StoreOrderIndex(seed)
   }
 
   get orderCount(): number {
@@ -92,13 +96,10 @@ export class OrderStore {
     this.ordersByState[state]++
     if (entry.type !== 'order') return
 
-    if (previousState === null) {
-      this.searchIndex.addOrder(entry)
-    } else {
-      const isRefundDue = wasPaid(entry) && calculateRefundDue(entry) > 0
-      this.#refundDueFlags.set(row, isRefundDue ? 1 : 0)
-    }
+    if (previousState === null) this.searchIndex.addOrder(entry)
+    else this.#refundDueFlags.set(row, isRefundDue(entry) ? 1 : 0)
 
+    this.storeOrders.apply(entry, previousState === null)
     this.#awaitingShipmentFlags.set(row, isAwaitingShipment(entry) ? 1 : 0)
     if (state === 'held') this.reservations.add(number, entry.until)
 
@@ -184,6 +185,18 @@ export class OrderStore {
     return order
   }
 
+  /** The store order with this Checkout Session or PaymentIntent, or null. */
+  findOrderByStripeId(stripeId: string): LoggedOrder | null {
+    const candidates = this.storeOrders.findCandidates(stripeId).map(number => this.record(number) as LoggedOrder)
+    const matches = candidates.filter(order => {
+      const payment = getOrderPayment(order)
+      return payment?.sessionId === stripeId || payment?.intentId === stripeId
+    })
+
+    // Before log format 6, a client could copy the id into another order's `data`, so the first to have it wins.
+    return matches.at(-1) ?? null
+  }
+
   /**
    * Fills in the payment time and the client's custom `data` from the order's earlier log entries, because older
    * releases did not repeat these fields in every entry.
@@ -221,7 +234,7 @@ export class OrderStore {
       if (entry.type !== 'order') return [...history, { index: entry.index, at: entry.at ?? 0, state: 'placed', by }]
 
       const { index, at, state, hold, change, before } = entry
-      history.push({ index, at, state, by, hold, change })
+      if (!isBookkeepingEvent(entry)) history.push({ index, at, state, by, hold, change })
       entry = before === undefined ? null : this.readEntry(before)
     }
 

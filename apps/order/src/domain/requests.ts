@@ -73,6 +73,7 @@ export function normalizeRequest(command: Command, resolveName: NameResolver): N
   if (command.type === 'change') {
     return { type: 'change', number: command.number, change: omitPrecondition(command.change) }
   }
+  if (command.type === 'payment') return { type: 'payment', number: command.number }
   if ('timeZone' in command) return { type: command.type, timeZone: command.timeZone }
   if (!('name' in command)) return { type: command.type }
 
@@ -90,6 +91,11 @@ export function normalizeRequest(command: Command, resolveName: NameResolver): N
 export function reconstructRequest(entry: Exclude<LogEntry, { type: 'noop' }>, retry: Command): NormalizedRequest {
   if (entry.type === 'order') {
     const { number, change } = entry
+
+    // Only the online store sends these commands, and it never reuses a key.
+    if (retry.type === 'payment' && change !== undefined) return { type: 'payment', number }
+    if (retry.type === 'rebuild' && change === undefined) return { type: 'rebuild' }
+
     return change === undefined ? normalizeOrder(entry) : { type: 'change', number, change }
   }
   if (!('name' in entry)) return { type: entry.type }

@@ -6,6 +6,7 @@ import {
   isSaleEvent,
   LineCursor,
   type LogEntry,
+  type Order,
   type OrderLogEvent,
   type Payment,
   parseDateRange,
@@ -17,6 +18,7 @@ import {
   sumAmounts,
 } from '@bazaar/contract'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
+import { type Booking, listBookings } from './bookings.ts'
 import type { Ledger } from './ledger.ts'
 import { entriesPerBlock } from './product-bloom-index.ts'
 
@@ -37,6 +39,7 @@ const maxAdjustmentTitles = 1000
 /**
  * Sums up the sales and returns in a date range. A sale counts on the date of payment, and a return on the date it was
  * recorded. If the log's timestamps go backwards, as after a change of leader, the latest timestamp so far is used.
+ * Void test orders are left out on every date.
  */
 export function readSales(
   log: Pick<ReplicatedLog, 'readLines' | 'getBatchEnd'>,
@@ -68,7 +71,7 @@ export function readSales(
 
       latestTimestamp = Math.max(latestTimestamp, entry.at ?? 0)
       if (latestTimestamp >= end) return report.toPage(null)
-      if (latestTimestamp >= start) report.addEntry(entry, latestTimestamp)
+      if (latestTimestamp >= start && !ledger.storeOrders.isVoid(entry.number)) report.addEntry(entry, latestTimestamp)
     }
 
     from = to + 1
@@ -83,7 +86,7 @@ class SalesReportBuilder {
   readonly #includesPayments: boolean
   readonly #sales = new Map<string, Sale>()
   readonly #adjustments: ExtraSales[] = []
-  readonly #refunds: number[] = []
+  readonly #amounts: Record<'refunded' | 'chargedBack' | 'tax', number[]> = { refunded: [], chargedBack: [], tax: [] }
   readonly #payments: Payment[] = []
 
   constructor(ledger: Ledger, includesPayments: boolean) {
@@ -95,25 +98,37 @@ class SalesReportBuilder {
     const ledger = this.#ledger
     for (const sale of extractSales(entry, ledger)) this.#addSale(sale)
 
-    const payment = this.#includesPayments ? extractPayment(entry, timestamp, ledger) : null
-    if (payment !== null) this.#payments.push({ ...payment, data: ledger.record(payment.order)?.data })
-
+    if (entry.type === 'buy' && this.#includesPayments) this.#addPayment(toSimplePayment(entry), timestamp)
     if (entry.type !== 'order') return
 
-    if (isSaleEvent(entry)) {
-      for (const { title, price } of entry.extras ?? []) this.#adjustments.push({ title, total: price })
+    for (const booking of extractBookings(entry, ledger)) {
+      this.#addBooking(booking)
+      if (this.#includesPayments) this.#addPayment(toPayment(entry, booking), timestamp)
     }
-    if (entry.change?.refunded !== undefined) this.#refunds.push(getRefundAmount(entry, ledger))
   }
 
   toPage(next: string | null): SalesReportPage {
     return {
       sales: [...this.#sales.values()],
-      refunded: sumAmounts(this.#refunds),
+      refunded: sumAmounts(this.#amounts.refunded),
+      chargedBack: sumAmounts(this.#amounts.chargedBack),
+      tax: sumAmounts(this.#amounts.tax),
       ...sumAdjustments(this.#adjustments, maxAdjustmentTitles),
       payments: this.#includesPayments ? this.#payments : undefined,
       next,
     }
+  }
+
+  #addBooking({ account, amount, extras, tax }: Booking): void {
+    if (tax !== undefined) this.#amounts.tax.push(tax)
+
+    if (account === 'charged') this.#adjustments.push(...extras.map(({ title, price }) => ({ title, total: price })))
+    else this.#amounts[account].push(-amount)
+  }
+
+  #addPayment(payment: Omit<Payment, 'at'>, timestamp: number): void {
+    const at = new Date(timestamp).toISOString()
+    this.#payments.push({ at, ...payment, data: this.#ledger.record(payment.order)?.data })
   }
 
   /** Adds a sale to the total for the same product at the same price. */
@@ -161,28 +176,28 @@ function extractReturns(entry: OrderLogEvent, ledger: Ledger): Sale[] {
   })
 }
 
-/** The payment or refund that a log entry records, or null if there is none. */
-function extractPayment(entry: LogEntry, timestamp: number, ledger: Ledger): Payment | null {
-  const at = new Date(timestamp).toISOString()
-  if (entry.type === 'buy') {
-    const { number: order, name, price, quantity } = entry
-    const amount = calculateOrderTotal({ lines: [{ name, price, quantity, returned: 0 }] })
-    return { at, order, lines: [{ name, quantity }], extras: [], amount }
-  }
-  if (entry.type !== 'order') return null
-
-  const refunded = entry.change?.refunded === undefined ? 0 : getRefundAmount(entry, ledger)
-  if (refunded === 0 && !isSaleEvent(entry)) return null
-
-  const { number: order, reference, extras = [], data } = entry
-  const lines = entry.lines.map(({ name, quantity }) => ({ name, quantity }))
-  const amount = refunded === 0 ? calculateOrderTotal(entry) : -refunded
-  return { at, order, reference, payment: data?.payment, lines, extras: [...extras], amount }
+/** Reads the order's previous entry only if this one may depend on it. */
+function extractBookings(entry: OrderLogEvent, ledger: Ledger): Booking[] {
+  const { before, change, payment } = entry
+  const needsPrevious = before !== undefined && (change?.refunded !== undefined || payment?.amount !== undefined)
+  const previous = needsPrevious ? ledger.readEntry(before) : null
+  return listBookings(entry, previous?.type === 'order' ? previous : {})
 }
 
-/** The amount that this entry refunds: the order's new refund total minus the previous one. */
-function getRefundAmount({ refunded = 0, before }: OrderLogEvent, ledger: Ledger): number {
-  const previous = ledger.readEntry(before as number)
-  const refundedBefore = previous.type === 'order' ? (previous.refunded ?? 0) : 0
-  return sumAmounts([refunded, -refundedBefore])
+function toSimplePayment({ number, name, price, quantity }: Omit<Order, 'type'>): Omit<Payment, 'at'> {
+  const amount = calculateOrderTotal({ lines: [{ name, price, quantity, returned: 0 }] })
+  return { order: number, lines: [{ name, quantity }], extras: [], amount }
+}
+
+function toPayment(entry: OrderLogEvent, { amount, extras, kind, tax }: Booking): Omit<Payment, 'at'> {
+  return {
+    order: entry.number,
+    reference: entry.reference,
+    payment: entry.payment?.intentId ?? entry.data?.payment,
+    lines: entry.lines.map(({ name, quantity }) => ({ name, quantity })),
+    extras: [...extras],
+    amount,
+    ...(kind !== undefined && { kind }),
+    ...(tax !== undefined && { tax }),
+  }
 }

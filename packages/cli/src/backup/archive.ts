@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
 import {
-  calculateRefundDue,
   createFormatEvent,
   decodeLogLine,
   encodeLogEvent,
@@ -9,12 +8,13 @@ import {
   getStockChanges,
   getSystemTimeZone,
   isAwaitingShipment,
+  isPaymentActive,
+  isRefundDue,
   type LogEntry,
   type LogEvent,
   type OrderLogEvent,
   ShopTimeline,
   startOfDay,
-  wasPaid,
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
 import { isLogLine } from './backup-file.ts'
@@ -113,7 +113,8 @@ function advanceCutoff(cutoff: Cutoff, entry: LogEntry): Cutoff {
 }
 
 function isOpen(order: OrderLogEvent): boolean {
-  return order.state === 'held' || isAwaitingShipment(order) || (wasPaid(order) && calculateRefundDue(order) > 0)
+  if (order.state === 'held' || isAwaitingShipment(order) || isRefundDue(order)) return true
+  return isPaymentActive({ ...order, key: order.orderKey ?? order.key })
 }
 
 function shouldDrop(entry: LogEntry, { cutoff, retainedOrders }: ArchivePlan): boolean {

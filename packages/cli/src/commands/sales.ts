@@ -101,11 +101,19 @@ function formatSalesCsv(sales: Sales): string {
   return formatCsv([['product', 'title', 'sold', 'returned', 'total', 'refund'], ...productRows, ...adjustmentRows])
 }
 
+/** Lists the totals that aren't zero, each after a comma. */
+function formatOtherTotals({ refunded = 0, chargedBack = 0, tax = 0 }: Partial<Sales>): string {
+  return Object.entries({ refunded, 'charged back': chargedBack, tax })
+    .filter(([, amount]) => amount !== 0)
+    .map(([label, amount]) => `, ${label} ${formatAmount(amount)}`)
+    .join('')
+}
+
 function formatSalesTable(sales: Sales): string {
-  const { data, total, refund, charged = total, refunded = 0, currency, from, to } = sales
+  const { data, total, refund, charged = total, currency, from, to } = sales
   const period = from === to ? `on ${from}` : `from ${from} to ${to}`
-  const refundSuffix = refunded === 0 ? '' : `, refunded ${formatAmount(refunded)}`
-  if (data.length === 0) return `nothing was sold ${period}${refundSuffix}`
+  const otherTotals = formatOtherTotals(sales)
+  if (data.length === 0 && charged === 0) return `nothing was sold ${period}${otherTotals}`
 
   const productRows = data.map(({ name, title = name, sold, returned, total, refund }) => {
     return [title, String(sold), String(returned), formatAmount(total), formatAmount(refund)]
@@ -120,6 +128,6 @@ function formatSalesTable(sales: Sales): string {
     'refund',
   ]
 
-  const summary = `sold ${period}: charged ${formatAmount(charged)}${refundSuffix}`
+  const summary = `sold ${period}: charged ${formatAmount(charged)}${otherTotals}`
   return `${summary}\n\n${formatTextTable(headings, [...productRows, totalRow, ...adjustmentRows])}`
 }

@@ -1,0 +1,149 @@
+import { isDeepStrictEqual } from 'node:util'
+import {
+  BazaarError,
+  type Command,
+  calculateOrderTotal,
+  getOrderPayment,
+  isStoreOrder,
+  type LoggedOrder,
+  type OrderChange,
+  type OrderLogEvent,
+  type OrderPayment,
+  type PaymentUpdate,
+  paymentLogFormat,
+  storeKeyPrefix,
+  wasPaid,
+} from '@bazaar/contract'
+import type { Batch } from './batch.ts'
+import { upgradingError } from './errors.ts'
+import { applyDataChange, noopTransition, type OrderTransition, validateOrderTotal } from './order-lifecycle.ts'
+import { diffPaymentData, toPaymentData } from './payment-data.ts'
+
+/** A new version of an order, and the `change` that its log entry reports. */
+interface PaymentEffect {
+  readonly transition: OrderTransition
+  readonly change: OrderChange
+}
+
+type ComputeTransition = (change: OrderChange) => OrderTransition | null
+
+/** Computes the effect of a `payment` command, or returns null if it has none. The caller must check the stock. */
+export function applyPaymentUpdate(
+  batch: Batch,
+  order: LoggedOrder,
+  requested: PaymentUpdate,
+  computeTransition: ComputeTransition,
+): PaymentEffect | null {
+  const canStorePayment = batch.canUseFormat(paymentLogFormat)
+  const update = canStorePayment ? requested : toLegacyUpdate(order, requested)
+  const { payment, refunded = order.refunded ?? 0 } = update
+
+  const moved = computeTransition(update.change ?? {})
+  const transition = { ...(moved ?? noopTransition(order)), ...(canStorePayment && { payment }) }
+  const change = moved === null ? {} : describeTransition(order, moved, update.change ?? {})
+  const updated = { ...order, ...transition, payment }
+
+  if (refunded !== (order.refunded ?? 0)) {
+    validateRefunded(updated, refunded)
+    transition.refunded = refunded
+    change.refunded = refunded
+  }
+
+  const dataChange = diffPaymentData(order, updated)
+  if (Object.keys(dataChange).length > 0) {
+    transition.data = applyDataChange(order.data, dataChange)
+    change.data = dataChange
+  }
+
+  const isPaymentChanged = canStorePayment && !isSamePayment(payment, getOrderPayment(order))
+  return isPaymentChanged || Object.keys(change).length > 0 ? { transition, change } : null
+}
+
+/** Reduces an update to what older releases can read, so that buyers can go on paying during an upgrade. */
+function toLegacyUpdate(order: LoggedOrder, { payment, change, refunded = 0 }: PaymentUpdate): PaymentUpdate {
+  if (payment.refundRequest !== undefined || payment.refundAttempt !== undefined || payment.isVoid) {
+    throw upgradingError()
+  }
+
+  // The log can't record that a bank debit is pending, so the store asks for the longer reservation again and again.
+  const isAlreadyExtended =
+    order.state === 'held' && change?.hold !== undefined && order.until - order.created >= change.hold * 1000
+  const refundLimit = wasPaid(order) ? calculateOrderTotal(order) : 0
+
+  return {
+    payment,
+    change: isAlreadyExtended ? { ...change, hold: undefined } : change,
+    refunded: Math.max(order.refunded ?? 0, Math.min(refunded, refundLimit)),
+  }
+}
+
+/** The parts of a requested change that took effect. Reports would count a repeated change of state twice. */
+function describeTransition(order: LoggedOrder, transition: OrderTransition, requested: OrderChange): OrderChange {
+  const { state, restock, hold, extras } = requested
+  if (state === 'cancelled') return { state, ...(restock !== undefined && { restock }) }
+  if (hold !== undefined) return { hold }
+
+  const hasNewExtras = extras !== undefined && !isDeepStrictEqual(extras, order.extras ?? [])
+  return { ...(transition.state !== order.state && { state }), ...(hasNewExtras && { extras }) }
+}
+
+function validateRefunded(order: LoggedOrder, refunded: number): void {
+  const limit = Math.max(wasPaid(order) ? calculateOrderTotal(order) : 0, order.payment?.amount ?? 0)
+  if (refunded > limit) {
+    throw new BazaarError('INVALID', `refunded must be at most the ${limit} that was paid, got ${refunded}`)
+  }
+}
+
+/** Compares as JSON, in which a member that is undefined is the same as one that is missing. */
+function isSamePayment(a: OrderPayment, b: OrderPayment | null): boolean {
+  return isDeepStrictEqual(JSON.parse(JSON.stringify(a)), JSON.parse(JSON.stringify(b)))
+}
+
+/**
+ * The payment to log with a client's change. A store order from an older release has its payment in `data`, so the
+ * payment is saved before a client can overwrite it there.
+ */
+export function preservePayment(
+  batch: Batch,
+  order: LoggedOrder,
+  { key, change }: Command & { type: 'change' },
+): LoggedOrder['payment'] {
+  // During an upgrade, the store of an older release still records payments this way.
+  const isClientData = change.data !== undefined && !key.startsWith(storeKeyPrefix)
+  const mustSave = isClientData && isStoreOrder(order) && batch.format >= paymentLogFormat
+  return mustSave ? getOrderPayment(order) : order.payment
+}
+
+/** The log entry for a `rebuild` command. The caller must check the stock. */
+export function createRebuiltOrder(batch: Batch, command: Command & { type: 'rebuild' }): OrderLogEvent {
+  const { key, reference, extras, payment } = command
+  const lines = command.lines.map(({ name: input, quantity, price }) => {
+    const name = batch.resolveName(input)
+    batch.requireActiveProduct(name)
+    return { name, quantity, price, returned: 0, stock: -quantity }
+  })
+
+  const hasDuplicates = new Set(lines.map(({ name }) => name)).size < lines.length
+  if (hasDuplicates) throw new BazaarError('INVALID', 'lines must name each product only once')
+  validateOrderTotal(lines, extras)
+
+  return {
+    type: 'order',
+    number: batch.nextOrderNumber,
+    state: 'placed',
+    until: 0,
+    at: batch.now,
+    held: 0,
+    expired: 0,
+    returned: 0,
+    key,
+    lines,
+    created: batch.now,
+    reference,
+    data: toPaymentData({ key, state: 'placed', lines, extras, payment }),
+    extras: extras.length > 0 ? extras : undefined,
+    packed: false,
+    toPack: lines.map(({ quantity }) => quantity),
+    payment,
+  }
+}
