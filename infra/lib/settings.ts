@@ -32,7 +32,7 @@ export const contextKeyDescriptions = {
   repositoryKey: "SSM parameter with a private repository's deploy key or token",
   commit: "commit to deploy (this checkout's HEAD)",
   registry: 'npm registry (from your npm configuration)',
-  database: 'SSM parameter with the URL of a PostgreSQL database for the orders (stored on the volume)',
+  database: 'SSM parameter with the URL of a PostgreSQL database for the shop (stored on the volume)',
   adminToken: 'SSM parameter with the admin token, which then outlives the volume (generated on the instance)',
   ...forwardedHelp,
   instanceProfile: 'name or ARN of an instance profile for Session Manager (none)',

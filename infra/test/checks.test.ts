@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import type * as ec2 from '@aws-sdk/client-ec2'
 import t, { type Test } from 'tap'
 import { AwsClient, type DeployedInstance } from '../lib/deploy/aws-client.ts'
-import { checkCommit, checkLogFormat } from '../lib/deploy/commit-checks.ts'
+import { checkCommit, checkLogFormat, checkOnlineStore } from '../lib/deploy/commit-checks.ts'
 import { chooseDefaultInstanceType, describeDnsStatus } from '../lib/deploy/deploy.ts'
-import { environmentChecks } from '../lib/deploy/preflight.ts'
+import { describeVolumeLoss, environmentChecks } from '../lib/deploy/preflight.ts'
 import { mergePreviousDeployment } from '../lib/deploy/previous-deployment.ts'
 import { waitForSnapshot } from '../lib/deploy/snapshots.ts'
 import type { StackSettings } from '../lib/settings.ts'
@@ -137,6 +137,33 @@ t.test("a commit that can't read the shop's order log is rejected", async t => {
   })
   t.equal(await check(next, downShop, current), '2, which the commit can read')
   t.match(await check(old, downShop, 'f'.repeat(40)), /^unknown, /)
+})
+
+t.test("a commit that doesn't support the shop's online store is rejected", async t => {
+  const withoutStore = commitWithFormat(5)
+  mkdirSync(join(repository, 'apps/frontend/src/store'), { recursive: true })
+  writeFileSync(join(repository, 'apps/frontend/src/store/store.ts'), '')
+  const withStore = commitWithFormat(5)
+
+  const check = async (commit: string, status: number, state?: string) => {
+    const port = await listen(t, (_request, response) =>
+      response.writeHead(status).end(JSON.stringify({ data: { state } })),
+    )
+    return checkOnlineStore({ url, key: null }, commit, { ...instance, httpUrl: `http://127.0.0.1:${port}` })
+  }
+
+  await t.rejects(check(withoutStore, 200, 'closed'), { message: /has an online store, but commit \w+ doesn't/ })
+  t.equal(await check(withStore, 200, 'open'), 'the commit supports it')
+  t.equal(await check(withoutStore, 200, 'none'), 'none')
+  t.equal(await check(withoutStore, 404), 'none')
+  t.match(await check(withoutStore, 503), /^unknown, /)
+})
+
+t.test("a shop in a database is warned if the owner's token is only on its volume", async t => {
+  t.equal(describeVolumeLoss(false, true), '')
+  t.match(describeVolumeLoss(false, false), 'warning: without --admin-token')
+  t.match(describeVolumeLoss(true, true), 'continues from the database')
+  t.match(describeVolumeLoss(true, false), 'enter the Stripe API key')
 })
 
 t.test("a deployment keeps the previous deployment's orders, or is rejected", async t => {

@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { missingRepositoryMessage } from '../settings.ts'
 import type { DeployedInstance } from './aws-client.ts'
 import { DeployError } from './error.ts'
-import { fetchRemoteClusterStatus } from './shop-api.ts'
+import { fetchHasOnlineStore, fetchRemoteClusterStatus } from './shop-api.ts'
 
 const fetchTimeoutMs = 120_000
 
@@ -21,12 +21,18 @@ export interface GitRepository {
 
 export async function checkCommit(repository: GitRepository, commit: string): Promise<string> {
   if (repository.url === '') throw new DeployError(missingRepositoryMessage)
-  await fetchNewestFormat(repository, commit)
+  await inspectCommit(repository, commit)
   return `${commit.slice(0, 12)} is in ${repository.url}`
 }
 
-/** Fetches a commit, as the instance would, and returns the newest order log format that it can read. */
-async function fetchNewestFormat(repository: GitRepository, commit: string): Promise<number> {
+interface CommitFeatures {
+  /** The newest order log format that the commit can read. */
+  newestFormat: number
+  supportsStore: boolean
+}
+
+/** Fetches a commit, as the instance would, and returns what it supports. */
+async function inspectCommit(repository: GitRepository, commit: string): Promise<CommitFeatures> {
   const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-fetch-'))
   try {
     const env = { ...createIsolatedEnv(tempDir), ...writeKeyFile(repository, join(tempDir, 'key')) }
@@ -44,7 +50,12 @@ async function fetchNewestFormat(repository: GitRepository, commit: string): Pro
     })
 
     const source = await git('show', 'FETCH_HEAD:packages/client/src/log-entry.ts').catch(() => '')
-    return Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? firstFormat)
+    const storeSource = await git('ls-tree', 'FETCH_HEAD', 'apps/frontend/src/store')
+
+    return {
+      newestFormat: Number(/^export const newestFormat = (\d+)$/m.exec(source)?.[1] ?? firstFormat),
+      supportsStore: storeSource !== '',
+    }
   } finally {
     rmSync(tempDir, { recursive: true, force: true })
   }
@@ -105,5 +116,22 @@ export async function checkLogFormat(repository: GitRepository, commit: string, 
       : `the shop's log has format ${format}`
   throw new DeployError(
     `${problem}, but commit ${commit} only reads formats up to ${newestReadable}: choose a newer commit`,
+  )
+}
+
+async function fetchNewestFormat(repository: GitRepository, commit: string): Promise<number> {
+  return (await inspectCommit(repository, commit)).newestFormat
+}
+
+/** Throws if the commit doesn't know the shop's online store. The log format shows that only once it is imported. */
+export async function checkOnlineStore(repository: GitRepository, commit: string, instance: DeployedInstance) {
+  const hasStore = await fetchHasOnlineStore(instance.httpUrl)
+  if (hasStore === null) return "unknown, because the shop isn't responding"
+  if (!hasStore) return 'none'
+  if ((await inspectCommit(repository, commit)).supportsStore) return 'the commit supports it'
+
+  throw new DeployError(
+    `the shop has an online store, but commit ${commit} doesn't support one, and could let anyone order without ` +
+      'paying: choose a newer commit',
   )
 }

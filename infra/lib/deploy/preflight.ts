@@ -2,7 +2,7 @@ import * as ec2 from '@aws-sdk/client-ec2'
 import { getPostgresHost, splitPostgresUrl } from '@bazaar/contract'
 import { canonicalAccountId, type StackSettings, ubuntuImagePattern } from '../settings.ts'
 import type { AwsClient, DeployedInstance } from './aws-client.ts'
-import { checkCommit, checkLogFormat, type GitRepository } from './commit-checks.ts'
+import { checkCommit, checkLogFormat, checkOnlineStore, type GitRepository } from './commit-checks.ts'
 import { DeployError } from './error.ts'
 import { mergePreviousDeployment } from './previous-deployment.ts'
 
@@ -25,6 +25,10 @@ export const environmentChecks: Record<string, Check> = {
   'log format': async context => {
     if (context.instance === null) return 'no log yet'
     return checkLogFormat(await loadRepository(context), context.settings.commit, context.instance)
+  },
+  'online store': async context => {
+    if (context.instance === null) return 'no running shop to check'
+    return checkOnlineStore(await loadRepository(context), context.settings.commit, context.instance)
   },
   'default VPC': checkVpc,
   'instance type': checkInstanceType,
@@ -53,11 +57,21 @@ async function checkOrders({ aws, settings, instance }: PreflightContext): Promi
   const databaseUrl = await aws.getParameter(database)
   try {
     const location = `in ${splitPostgresUrl(databaseUrl).map(getPostgresHost).join(', ')}`
-    if (instance !== null || generation === 1 || dataVolume !== null) return location
-    return `${location}; the volume is gone: recreate the API keys, and set up the online store again if you had one`
+    const isVolumeLost = instance === null && generation > 1 && dataVolume === null
+    return location + describeVolumeLoss(isVolumeLost, adminToken !== null)
   } catch (error) {
     throw new DeployError(`the parameter ${database} ${(error as Error).message}`)
   }
+}
+
+/** The database has the shop's secrets only encrypted, and the owner's token is the way to unlock them. */
+export function describeVolumeLoss(isVolumeLost: boolean, isTokenKept: boolean): string {
+  if (isTokenKept) return isVolumeLost ? '; the volume is gone, and the shop continues from the database' : ''
+
+  const secrets = 'the Stripe API key, the email password and the webhooks'
+  return isVolumeLost
+    ? `; the volume is gone, and the owner's token with it: pass the old one with --admin-token, or enter ${secrets} again`
+    : `; warning: without --admin-token, losing the volume loses the owner's token, which unlocks ${secrets}`
 }
 
 async function checkVpc({ aws }: PreflightContext): Promise<string> {

@@ -20,3 +20,13 @@ export async function fetchRemoteClusterStatus(
   if (!response?.ok) return { replicas: [], catalogs: [] }
   return JSON.parse(await response.text()).data
 }
+
+/** Returns null if the shop doesn't respond. With a domain, the request is redirected to HTTPS. */
+export async function fetchHasOnlineStore(url: string | null): Promise<boolean | null> {
+  const response = await fetchFromShop(url, '/store')
+
+  // Releases without an online store don't have this route.
+  if (response?.status === 404) return false
+  if (!response?.ok) return null
+  return JSON.parse(await response.text()).data.state !== 'none'
+}
