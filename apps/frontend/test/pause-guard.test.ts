@@ -1,0 +1,75 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { recordPaths } from '@bazaar/contract'
+import { unconfirmedLocation } from '@bazaar/data-directory'
+import t, { type Test } from 'tap'
+import { PauseGuard } from '../src/records/pause-guard.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
+
+/** `start` runs the same data at a location, as after a restart or a copy. */
+function createShop(t: Test) {
+  const records = new FakeRecords()
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-pause-'))
+  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+
+  const start = async (location: string, { hasIntegrations = true } = {}) => {
+    records.location = location
+    const guard = new PauseGuard({ records, dataDirectory, hasIntegrations: async () => hasIntegrations })
+    await guard.load()
+    await guard.saveLocationIfNew()
+    return guard
+  }
+
+  return { records, start }
+}
+
+t.test('a copy stays paused across restarts until it is confirmed', async t => {
+  const { records, start } = createShop(t)
+  await records.write((await start('here')).createLocationWrites())
+  t.notOk((await start('here')).isPaused)
+  t.ok((await start('there')).isPaused)
+
+  const copy = await start('there')
+  t.ok(copy.isPaused)
+  await copy.confirm()
+  t.notOk(copy.isPaused)
+  t.equal(records.get(recordPaths.location)?.value, 'there')
+})
+
+t.test('a copy without records is paused too, and neither an import nor a confirmation gets that wrong', async t => {
+  const { records, start } = createShop(t)
+  await start('here')
+
+  const copy = await start('there')
+  t.ok(copy.isPaused)
+  t.match(copy.createLocationWrites(), [{ value: 'here', ifVersion: 0 }])
+
+  await copy.confirm()
+  t.notOk((await start('there')).isPaused)
+  t.ok(records.isEmpty, 'the shop can still be rolled back')
+})
+
+t.test('a copy with nothing to pause becomes the real shop', async t => {
+  const { start } = createShop(t)
+  await start('here')
+  t.notOk((await start('there', { hasIntegrations: false })).isPaused)
+  t.notOk((await start('there')).isPaused, 'a store that is added later works')
+})
+
+t.test('files that are marked as a copy pause the shop at once', async t => {
+  const guard = await createShop(t).start('here')
+  await guard.markAsCopy()
+  t.ok(guard.isPaused)
+  t.match(guard.createLocationWrites(), [{ value: unconfirmedLocation }])
+})
+
+t.test('no location is saved while the replicas run an older release', async t => {
+  const { records, start } = createShop(t)
+  const guard = await start('')
+  t.notOk(guard.isPaused)
+  t.throws(() => guard.createLocationWrites(), { reason: 'UPGRADING' })
+
+  records.location = 'here'
+  t.match(guard.createLocationWrites(), [{ value: 'here' }])
+})

@@ -1,0 +1,87 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { recordPaths } from '@bazaar/contract'
+import t from 'tap'
+import { SecretVault } from '../src/records/secret-vault.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'bazaar-vault-'))
+t.teardown(() => rmSync(root, { recursive: true }))
+
+const [oldToken, newToken] = ['old'.repeat(10), 'new'.repeat(10)]
+const path = recordPaths.storeSecrets
+const unlocked = { isLocked: false, data: 'sk_test_secret' }
+
+function startServer(records: FakeRecords, token: string, dataDirectory = mkdtempSync(join(root, 'data-'))) {
+  const owner = { token }
+  const vault = new SecretVault({ records, dataDirectory, getOwnerToken: () => owner.token })
+  return { vault, owner, dataDirectory }
+}
+
+async function createShop(token = oldToken) {
+  const records = new FakeRecords()
+  const server = startServer(records, token)
+  await records.write([
+    { path: recordPaths.location, value: 'cluster' },
+    await server.vault.encrypt(path, unlocked.data),
+  ])
+  return { records, ...server }
+}
+
+t.test("a second server needs only the owner's token", async t => {
+  const { records, vault } = await createShop()
+  t.notOk([...records.bodies.values()].some(bytes => bytes.includes(unlocked.data)))
+  t.equal(await vault.read('secret/missing'), null)
+
+  const second = startServer(records, newToken)
+  t.match(await second.vault.read(path), { isLocked: true })
+  second.owner.token = oldToken
+  t.match(await second.vault.read(path), unlocked)
+})
+
+t.test("a secret can't be read under another path", async t => {
+  const { records, vault } = await createShop()
+  await records.write([{ path: 'secret/other', body: records.bodies.get(path) }])
+  t.match(await vault.read('secret/other'), { isLocked: true })
+})
+
+t.test('after a renewal, the new token unlocks the secrets, and old keys unlock nothing new', async t => {
+  const { records, dataDirectory } = await createShop()
+  const formerServer = startServer(records, oldToken)
+  await formerServer.vault.read(path)
+
+  const { vault } = startServer(records, newToken, dataDirectory)
+  await vault.rewrapKeys()
+  t.match(await startServer(records, newToken).vault.read(path), unlocked)
+  t.match(await startServer(records, oldToken).vault.read(path), { isLocked: true })
+
+  const { index } = records
+  await Promise.all([vault.rewrapKeys(), formerServer.vault.rewrapKeys()])
+  t.equal(records.index, index, "a server with the old token doesn't undo the renewal")
+
+  await records.write([await vault.encrypt(path, 'newer')])
+  t.match(await formerServer.vault.read(path), { isLocked: true })
+})
+
+t.test("a lost server's key survives a renewal, even if nobody had read its secrets", async t => {
+  const { records } = await createShop()
+  const survivor = startServer(records, oldToken)
+  await survivor.vault.rewrapKeys()
+
+  survivor.owner.token = newToken
+  await survivor.vault.rewrapKeys()
+  t.match(await startServer(records, newToken).vault.read(path), unlocked)
+})
+
+t.test('a key that is wrapped with a short token is marked to stay out of backups', async t => {
+  const { records } = await createShop('short')
+  t.match(records.list(recordPaths.secretKeys), [{ value: '{"isBackedUp":false}' }])
+})
+
+t.test("leftover keys don't write the first record", async t => {
+  const { dataDirectory } = await createShop()
+  const records = new FakeRecords()
+  await startServer(records, oldToken, dataDirectory).vault.rewrapKeys()
+  t.ok(records.isEmpty)
+})
