@@ -4,7 +4,7 @@ import { systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { runMain, startService } from '@bazaar/service'
 import { AccessControl } from './auth/access-control.ts'
-import { SessionStore } from './auth/session-store.ts'
+import { watchCredentials } from './auth/credential-loader.ts'
 import { readFrontendConfig } from './config.ts'
 import { buildFrontend } from './frontend.ts'
 import { LegacyStoreFiles } from './store/legacy-files.ts'
@@ -57,7 +57,7 @@ await runMain(async () => {
   })
 
   const warn = (message: string) => frontend.publicApp.log.warn(message)
-  await new SessionStore(config.BAZAAR_DATA).watch(access, config.ADMIN_TOKEN, warn)
+  await watchCredentials({ access, dataDirectory: config.BAZAAR_DATA, ownerToken: config.ADMIN_TOKEN, warn })
 
   await startService({
     listeners: [

@@ -5,7 +5,7 @@ import tap from 'tap'
 import { isSoak } from '../../../test/support/soak.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
-import { SessionStore } from '../src/auth/session-store.ts'
+import { watchCredentials } from '../src/auth/credential-loader.ts'
 import { ownerHeaders, ownerToken, setUpFrontend } from './fixtures/frontend.ts'
 import { listRoutes } from './fixtures/openapi-validator.ts'
 
@@ -106,7 +106,7 @@ async function setUpShopWithTokens(
     tokenHeaders[sign] = { authorization: `Bearer ${await addToken(dataDirectory, `for-${permission}`, [permission])}` }
   }
 
-  await new SessionStore(dataDirectory).watch(access, ownerToken, t.fail)
+  await watchCredentials({ access, dataDirectory, ownerToken, warn: t.fail })
   const getOrdersWithRemovedToken = () => app.inject({ url: '/orders', headers: tokenHeaders.x ?? {} })
   t.equal((await getOrdersWithRemovedToken()).statusCode, 200)
 

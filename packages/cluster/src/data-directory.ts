@@ -12,7 +12,14 @@ import {
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { jsonChecksum } from '@bazaar/contract'
-import { generateToken, syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
+import {
+  generateToken,
+  localFilePath,
+  readOrderAccessRequest,
+  saveOrderAccessRequest,
+  syncDirectory,
+  writeFileAtomic,
+} from '@bazaar/data-directory'
 import { ClusterError } from './errors.ts'
 
 export const controlSocketName = 'supervisor'
@@ -131,14 +138,19 @@ export async function rotateAdminToken(dataDir: string, token = generateToken())
 
 /**
  * Returns whether anyone may order (`open`) or only clients with a token (`token`). `requested` is the value of
- * `--orders`. If it's null, the previous value applies, which is stored in the data directory.
+ * `--orders`. If it's null, the previous value applies, which is stored in the data directory. The frontend passes
+ * a requested value on to the records, which override the setting of every server.
  */
 export async function resolveOrderAccess(
   dataDir: string,
   requested: 'open' | 'token' | null,
 ): Promise<'open' | 'token'> {
-  const path = join(dataDir, 'orders-setting')
+  const path = localFilePath(dataDir, 'orderAccess')
   const stored = existsSync(path) ? readFileSync(path, 'utf8').trim() : 'open'
+  if (requested !== null) {
+    const isChange = requested !== stored || (await readOrderAccessRequest(dataDir))?.reason === 'changed'
+    await saveOrderAccessRequest(dataDir, { access: requested, reason: isChange ? 'changed' : 'repeated' })
+  }
   if (requested !== null && requested !== stored) await writeFileAtomic(path, `${requested}\n`)
 
   // An unrecognized stored value falls back to `token`, the safer choice.

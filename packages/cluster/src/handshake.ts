@@ -1,9 +1,8 @@
 import { hash, randomUUID } from 'node:crypto'
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { createSerialQueue } from '@bazaar/contract'
-import { writeFileAtomic } from '@bazaar/data-directory'
+import { readOrderAccessRequest, saveOrderAccessRequest, writeFileAtomic } from '@bazaar/data-directory'
 import {
   getOrCreateAdminToken,
   listReplicaDirectories,
@@ -30,6 +29,8 @@ export interface HandshakeMessage {
   tokenDigest: string
   /** Identifies the shop: a hash of the log it had before it moved to several nodes, or `new`. Null if unknown. */
   origin: string | null
+  /** True if the sender learns from the records who may order. Older releases don't send this. */
+  hasRecords?: boolean
 }
 
 export interface Handshake {
@@ -40,19 +41,13 @@ export interface Handshake {
   findMismatch(peer: HandshakeMessage): Promise<string | null>
 }
 
-/** Throws `WRONG_MACHINES` if the data directory is another node's, or has an online store, which needs one server. */
+/** Throws `WRONG_MACHINES` if the data directory is another node's. */
 export function assertDataDirectoryMatchesNode(dataDir: string, nodes: ClusterNodes | null): void {
   const { place } = readJsonOrEmpty(nodeFilePath(dataDir))
   if (place !== undefined && (nodes === null || place !== describeLocalNode(nodes))) {
     const advice = `delete ${nodeFilePath(dataDir)} only if the shop has never opened on these nodes`
     throwNodeConfigError(
       `${dataDir} belongs to ${place} in --machines: start it as that node, or use an empty directory; ${advice}`,
-    )
-  }
-
-  if (nodes !== null && hasOnlineStore(dataDir)) {
-    throwNodeConfigError(
-      `${dataDir} has an online store, which can't run with --machines; use --database to survive losing a server`,
     )
   }
 }
@@ -73,7 +68,7 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
       readJsonOrEmpty(nodeFilePath(dataDir)).origin ?? (findNonEmptyLog(dataDir) === undefined ? null : 'new')
     const tokenHash = hash('sha256', settings.adminToken || (await getOrCreateAdminToken(dataDir)))
 
-    return { machine: nodes.local.name, run: runId, options, tokenDigest: tokenHash, origin }
+    return { machine: nodes.local.name, run: runId, options, tokenDigest: tokenHash, origin, hasRecords: true }
   }
 
   async function claimDataDirectory(): Promise<void> {
@@ -97,6 +92,7 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
     if (differences.length > 0) return differences.join('; it ')
 
     if (local.origin === null && peer.origin !== null) await writeNodeFile(peer.origin)
+    if (peer.options.orders === 'token' && settings.orders !== 'token') await noteClosedPeer(dataDir)
     acceptedRunIds.set(peer.machine, peer.run)
     return null
   }
@@ -122,7 +118,7 @@ function listDifferences(local: HandshakeMessage, peer: HandshakeMessage): strin
   const differences: string[] = []
   for (const [name, value] of Object.entries(local.options)) {
     // A peer on an older release may not send every option.
-    if (name in peer.options && peer.options[name] !== value) {
+    if (name in peer.options && peer.options[name] !== value && !mayDiffer(name, local, peer)) {
       differences.push(`has --${name} ${peer.options[name]}, but this node has ${value}`)
     }
   }
@@ -134,13 +130,26 @@ function listDifferences(local: HandshakeMessage, peer: HandshakeMessage): strin
   return differences
 }
 
+/** An older release rejects every difference, so this node must do the same with such a peer. */
+function mayDiffer(option: string, local: HandshakeMessage, peer: HandshakeMessage): boolean {
+  if (!peer.hasRecords) return false
+  if (option === 'orders') return true
+
+  // A node without a product list would fill a new shop with the samples. An existing shop has its products in the log.
+  const nodeWithList = local.options.products === 'FILE' ? local : peer
+  return option === 'products' && nodeWithList.origin !== null
+}
+
+/** A shop that an older release closed has no record of that. This makes the frontend write one before it sells. */
+async function noteClosedPeer(dataDir: string): Promise<void> {
+  const request = await readOrderAccessRequest(dataDir)
+  if (request === null) await saveOrderAccessRequest(dataDir, { access: 'token', reason: 'inherited' })
+  else if (request.reason === 'repeated') await saveOrderAccessRequest(dataDir, { ...request, reason: 'changed' })
+}
+
 /** This text is stored in `machine.json` and compared on every start, so its wording must not change. */
 function describeLocalNode({ local, all }: ClusterNodes): string {
   return `machine ${local.number} of ${all.length}`
-}
-
-function hasOnlineStore(dataDir: string): boolean {
-  return readJsonOrEmpty(join(dataDir, 'store/settings.json')).marks?.length > 0
 }
 
 function findNonEmptyLog(dataDir: string): string | undefined {

@@ -101,14 +101,14 @@ const lockPollIntervalMs = 20
 export async function updateJsonFile<Data extends object, Result>(
   path: string,
   read: () => Promise<Data>,
-  edit: (data: Data) => Result,
+  edit: (data: Data) => Result | Promise<Result>,
 ): Promise<Result> {
   const lockPath = `${path}.tmp`
   await acquireLock(lockPath)
 
   try {
     const data = await read()
-    const result = edit(data)
+    const result = await edit(data)
     await writeFileAtomic(path, `${JSON.stringify(data, null, 2)}\n`)
     return result
   } finally {

@@ -32,10 +32,14 @@ export const localFiles = {
   secretKeys: { path: 'secret-keys.json', isSecret: true, isBackedUp: false },
   /** The hashes and permissions of API tokens. */
   tokens: { path: 'tokens.json', isSecret: false, isBackedUp: true },
+  /** Changes to tokens that have yet to reach the records. */
+  tokenChanges: { path: 'token-changes.json', isSecret: false, isBackedUp: false },
   tokenUsage: { path: 'tokens-used.json', isSecret: false, isBackedUp: false },
   sessions: { path: 'sessions.json', isSecret: true, isBackedUp: false },
   /** Who may order. */
   orderAccess: { path: 'orders-setting', isSecret: false, isBackedUp: true },
+  /** A value of `--orders` that has yet to reach the records. */
+  orderAccessRequest: { path: 'orders-request.json', isSecret: false, isBackedUp: false },
   webhooks: { path: 'hooks.json', isSecret: true, isBackedUp: true },
   webhookState: { path: 'hooks-state.json', isSecret: true, isBackedUp: false },
   classroom: { path: 'class.json', isSecret: true, isBackedUp: false },

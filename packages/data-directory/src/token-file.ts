@@ -1,7 +1,11 @@
 import { hash, randomBytes } from 'node:crypto'
-import { join } from 'node:path'
+import { rm } from 'node:fs/promises'
 import { BazaarError, maxTokens, ownerTokenName, type TokenPermission, tokenNamePattern } from '@bazaar/contract'
-import { readJsonFile, updateJsonFile } from './files.ts'
+import { readJsonFile, updateJsonFile, writeFileAtomic } from './files.ts'
+import { localFilePath } from './local-files.ts'
+
+/** The most changes that wait for the records: enough to replace every token while the shop is stopped. */
+const maxTokenChanges = 2 * maxTokens
 
 /** A named token. The field names are fixed by the format of `tokens.json`. Times are in ms since 1970. */
 export interface StoredToken {
@@ -16,15 +20,27 @@ export interface StoredToken {
   old?: { digest: string; until: number }
   /** True if this record holds the permissions of a staff member, who signs in with a link instead of this token. */
   isPerson?: true
+  /** A rotated token's first `digest`. */
+  firstDigest?: string
+}
+
+/** A change that has yet to reach the records. It has its own file, so that a stale `tokens.json` can't undo it. */
+export type TokenChange =
+  | { readonly type: 'add' | 'remove'; readonly token: StoredToken }
+  | { readonly type: 'renew'; readonly token: StoredToken; readonly previousDigest: string }
+
+/** Identifies a token across rotations. A token that is added under the name of a removed one has another id. */
+export function getTokenId({ firstDigest, digest }: StoredToken): string {
+  return firstDigest ?? digest
 }
 
 export function tokenFilePath(dataDir: string): string {
-  return join(dataDir, 'tokens.json')
+  return localFilePath(dataDir, 'tokens')
 }
 
 /** The file with the date of each token's last use. It's safe to delete. */
 export function tokenUsageFilePath(dataDir: string): string {
-  return join(dataDir, 'tokens-used.json')
+  return localFilePath(dataDir, 'tokenUsage')
 }
 
 export function readTokenUsage(dataDir: string): Promise<Record<string, string>> {
@@ -51,7 +67,7 @@ export function addToken(
     throw new BazaarError('INVALID', `name must be ${rule}, got ${JSON.stringify(name)}`)
   }
 
-  return updateTokens(dataDir, tokens => {
+  return updateTokens(dataDir, async tokens => {
     const takenName = isSameName(name, ownerTokenName) ? ownerTokenName : findToken(tokens, name)?.name
     if (takenName !== undefined)
       throw new BazaarError('INVALID', `name must be unique: a token named ${takenName} already exists`)
@@ -59,36 +75,73 @@ export function addToken(
 
     const token = generateToken()
     const uniquePermissions = [...new Set(permissions)]
-    tokens.push({
+    const stored: StoredToken = {
       name,
       may: uniquePermissions,
       digest: hashToken(token),
       since: Date.now(),
       isPerson: isPerson || undefined,
-    })
+    }
+
+    await addTokenChange(dataDir, { type: 'add', token: stored })
+    tokens.push(stored)
     return token
   })
 }
 
 /** Replaces the named token. The old one keeps working for `gracePeriodSeconds`. Throws `TOKEN_NOT_FOUND`. */
 export function rotateToken(dataDir: string, name: string, gracePeriodSeconds = 0): Promise<string> {
-  return updateTokens(dataDir, tokens => {
+  return updateTokens(dataDir, async tokens => {
     const stored = findTokenOrThrow(tokens, name)
     const token = generateToken()
     const until = Date.now() + gracePeriodSeconds * 1000
     if (gracePeriodSeconds > 0) stored.old = { digest: stored.digest, until }
     else delete stored.old
 
+    const previousDigest = stored.digest
+    stored.firstDigest = getTokenId(stored)
     stored.digest = hashToken(token)
     stored.since = Date.now()
+
+    await addTokenChange(dataDir, { type: 'renew', token: stored, previousDigest })
     return token
   })
 }
 
 export function removeToken(dataDir: string, name: string): Promise<void> {
-  return updateTokens(dataDir, tokens => {
-    const index = tokens.indexOf(findTokenOrThrow(tokens, name))
-    tokens.splice(index, 1)
+  return updateTokens(dataDir, async tokens => {
+    const stored = findTokenOrThrow(tokens, name)
+    await addTokenChange(dataDir, { type: 'remove', token: stored })
+    tokens.splice(tokens.indexOf(stored), 1)
+  })
+}
+
+/** Replaces the working copy with what `merge` makes of it. That doesn't count as a change. */
+export function replaceTokens(
+  dataDir: string,
+  merge: (tokens: readonly StoredToken[], changes: readonly TokenChange[]) => StoredToken[],
+): Promise<void> {
+  return updateTokens(dataDir, async tokens => {
+    const merged = merge(tokens, await readTokenChanges(dataDir))
+    tokens.splice(0, tokens.length, ...merged)
+  })
+}
+
+/** Returns the changes that have yet to reach the records, oldest first. */
+export function readTokenChanges(dataDir: string): Promise<TokenChange[]> {
+  return readJsonFile(localFilePath(dataDir, 'tokenChanges'), [])
+}
+
+/** Forgets changes that have reached the records, and keeps any that were made in the meantime. */
+export function clearTokenChanges(dataDir: string, done: readonly TokenChange[]): Promise<void> {
+  const identify = ({ type, token }: TokenChange) => `${type} ${token.digest}`
+  const doneIds = new Set(done.map(identify))
+  const path = localFilePath(dataDir, 'tokenChanges')
+
+  return updateTokens(dataDir, async () => {
+    const remaining = (await readTokenChanges(dataDir)).filter(change => !doneIds.has(identify(change)))
+    if (remaining.length === 0) await rm(path, { force: true })
+    else await writeFileAtomic(path, JSON.stringify(remaining))
   })
 }
 
@@ -116,7 +169,17 @@ function isSameName(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase()
 }
 
-function updateTokens<Result>(dataDir: string, edit: (tokens: StoredToken[]) => Result): Promise<Result> {
+/** Call this only inside `updateTokens`, whose lock covers both files. Removals are never refused. */
+async function addTokenChange(dataDir: string, change: TokenChange): Promise<void> {
+  const changes = await readTokenChanges(dataDir)
+  if (changes.length >= maxTokenChanges && change.type !== 'remove') {
+    throw new BazaarError('INVALID', `${maxTokenChanges} token changes are waiting to be saved; start the shop first`)
+  }
+
+  await writeFileAtomic(localFilePath(dataDir, 'tokenChanges'), JSON.stringify([...changes, change]))
+}
+
+function updateTokens<Result>(dataDir: string, edit: (tokens: StoredToken[]) => Promise<Result>): Promise<Result> {
   const read = async () => ({ tokens: await readTokens(dataDir) })
   return updateJsonFile(tokenFilePath(dataDir), read, ({ tokens }) => edit(tokens))
 }

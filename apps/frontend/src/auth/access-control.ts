@@ -1,16 +1,17 @@
 import type { ClusterStatus } from '@bazaar/client'
 import {
   BazaarError,
-  CoalescedCall,
   normalizeProductName,
+  rethrowUnexpected,
   sampleProducts,
   type TokenPermission,
   tokenPermissions,
 } from '@bazaar/contract'
-import { hashToken, type StoredToken } from '@bazaar/data-directory'
+import { hashToken, type OrderAccess, type StoredToken, type TokenChange } from '@bazaar/data-directory'
 import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { type AccessRequirement, getRouteMetadata } from '../http/route-options.ts'
+import type { StoredSession } from './session-store.ts'
 
 type Permission = TokenPermission | 'owner'
 
@@ -31,24 +32,32 @@ export interface Caller {
   readonly participant?: ClassroomParticipant
 }
 
-/**
- * The session of a browser that signed in with a link. It has its own secret, but inherits a token's permissions.
- * The field names are fixed by the format of the sessions file.
- */
-export interface StoredSession {
-  readonly id: string
-  /** The hash of the session's secret. */
-  readonly digest: string
-  /** The hash of the token whose permissions the session inherits. The session ends when that token stops working. */
-  readonly of: string
-  /** That token's name, or null for the owner's token. */
-  readonly name: string | null
-  /** When the session was created, in Unix milliseconds. */
-  readonly since: number
-  readonly device?: string
-  /** True for the projector view in a classroom demo. It can kill replicas, but has no other permissions. */
-  readonly isWall?: true
-  endedAt?: number
+/** The tokens and sessions in the data directory. */
+export interface Credentials {
+  readonly ownerToken: string | undefined
+  readonly tokens: readonly StoredToken[]
+  readonly tokenChanges: readonly TokenChange[]
+  readonly sessions: readonly StoredSession[]
+}
+
+/** This server's files, as `watchCredentials` provides them. */
+interface CredentialFiles {
+  /** Resolves once the files' current content is in effect. */
+  reload(): Promise<void>
+  recordTokenUse(name: string): void
+}
+
+/** What this server shares with the others, as `AccessSync` provides it. */
+export interface SharedAccess {
+  readonly isLoaded: boolean
+  readonly ordersRequireToken: boolean
+  waitUntilLoaded(timeoutMs?: number): Promise<void>
+  /** Corrects the files with the records, which are ahead of them for a moment, or for longer on a full disk. */
+  merge(credentials: Credentials): Pick<Credentials, 'tokens' | 'sessions'>
+  /** Fetches the other servers' latest changes. Gives up quietly if that takes long. */
+  refresh(): Promise<void>
+  /** Sends this server's changes to the others. If that takes long, it continues in the background. */
+  publish(): Promise<void>
 }
 
 export interface AccessPolicy {
@@ -58,6 +67,12 @@ export interface AccessPolicy {
   /** True in a classroom demo, where unauthenticated clients can buy only one unit per order and can't sell any. */
   readonly isClassroom?: boolean
 }
+
+/**
+ * How long after a start a token waits for the records, in case it was removed while this server was down. After that,
+ * the working copy applies, so that staff can sign in without a quorum.
+ */
+const startupWaitMs = 2000
 
 const sampleNames = new Set(sampleProducts.map(({ name }) => name))
 const anonymousCaller: Caller = { permissions: [] }
@@ -75,14 +90,13 @@ export class AccessControl {
   #callers: ReadonlyMap<string, Caller> = new Map()
   /** When each ended session was ended, by the hash of its secret. */
   #sessionEndTimes: ReadonlyMap<string, number> = new Map()
-  readonly #reloader = new CoalescedCall(() => this.loadCredentials())
+  #credentials: Credentials
+  #files: CredentialFiles | null = null
+  #shared: SharedAccess | null = null
+  readonly #startedAt = performance.now()
   ownerToken: string | undefined
   ownerTokenHash = ''
 
-  /** Called with the token's name for each request that uses a token other than the owner's. */
-  onTokenUsed: (name: string) => void = () => {}
-  /** Loads the tokens from the data directory. `SessionStore.watch` sets this at startup. */
-  loadCredentials: () => Promise<void> = async () => {}
   /** Whether the shop has an online store. If so, the order API requires a token, so nobody can skip paying. */
   hasOnlineStore: () => boolean = () => false
   /** Identifies a classroom participant by their pass. The classroom routes set this. */
@@ -90,19 +104,45 @@ export class AccessControl {
 
   constructor(ownerToken: string | undefined, policy: AccessPolicy = {}) {
     this.#policy = policy
-    this.setCredentials(ownerToken, [])
+    this.#credentials = { ownerToken, tokens: [], tokenChanges: [], sessions: [] }
+    this.applyRecords()
   }
 
+  connectFiles(files: CredentialFiles): void {
+    this.#files = files
+  }
+
+  connectRecords(shared: SharedAccess): void {
+    this.#shared = shared
+  }
+
+  /** False until this server knows who may order, and which tokens were removed on other servers. */
+  get isLoaded(): boolean {
+    return this.#shared?.isLoaded ?? true
+  }
+
+  /** Who may order according to this server's own setting. */
+  get localOrderAccess(): OrderAccess {
+    return this.#policy.ordersRequireToken ? 'token' : 'open'
+  }
+
+  /** True until the records are loaded, because the shop may turn out to be closed. */
   get ordersRequireToken(): boolean {
-    return this.#policy.ordersRequireToken === true || this.hasOnlineStore()
+    const isClosed = this.#shared?.ordersRequireToken ?? this.localOrderAccess === 'token'
+    return isClosed || !this.isLoaded || this.hasOnlineStore()
   }
 
   /** Replaces all valid tokens and sessions. */
-  setCredentials(
-    ownerToken: string | undefined,
-    tokens: readonly StoredToken[],
-    sessions: readonly StoredSession[] = [],
-  ): void {
+  setCredentials(credentials: Credentials): void {
+    this.#credentials = credentials
+    this.applyRecords()
+  }
+
+  /** Works out the valid tokens and sessions again. Call it when their records have changed. */
+  applyRecords(): void {
+    const { ownerToken } = this.#credentials
+    const { tokens, sessions } = this.#shared?.merge(this.#credentials) ?? this.#credentials
+
     const callers = new Map<string, Caller>()
     for (const { name, may: permissions, digest: tokenHash, old: previousSecret } of tokens) {
       const caller = { tokenName: name, permissions: [...new Set<Permission>([...permissions, 'read'])] }
@@ -127,8 +167,20 @@ export class AccessControl {
   }
 
   /** Reloads the tokens from the data directory. Resolves when they're in effect. */
-  reload(): Promise<void> {
-    return this.#reloader.run()
+  async reload(): Promise<void> {
+    await this.#files?.reload()
+  }
+
+  /** Puts a change to the files into effect: here, and on the other servers if they can be reached. */
+  async publish(): Promise<void> {
+    await this.reload()
+    await this.#shared?.publish()
+  }
+
+  /** Catches up with the files and with the other servers, which may have just created a token or a link. */
+  async refresh(): Promise<void> {
+    await this.reload()
+    await this.#shared?.refresh()
   }
 
   isValidTokenHash(tokenHash: string): boolean {
@@ -137,7 +189,7 @@ export class AccessControl {
 
   getCaller(request: Pick<FastifyRequest, 'headers'>): Caller {
     const caller = this.#authenticate(request) ?? anonymousCaller
-    if (caller.tokenName !== undefined) this.onTokenUsed(caller.tokenName)
+    if (caller.tokenName !== undefined) this.#files?.recordTokenUse(caller.tokenName)
     return caller
   }
 
@@ -200,9 +252,8 @@ export class AccessControl {
       }
 
       const onRequest = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void => {
-        // An unknown token may have just been created, so reload the tokens before rejecting it.
-        if (request.headers.authorization !== undefined && this.#hasUnknownToken(request)) {
-          const checked = this.reload().then(() => authorize(request, reply))
+        if (!this.isLoaded || (request.headers.authorization !== undefined && this.#hasUnknownToken(request))) {
+          const checked = this.#catchUp(request, requires, ignoresInvalidToken).then(() => authorize(request, reply))
           checked.then(() => done(), done)
         } else {
           authorize(request, reply)
@@ -212,6 +263,22 @@ export class AccessControl {
 
       route.onRequest = [...[route.onRequest ?? []].flat(), onRequest]
     })
+  }
+
+  /** Waits for whatever this server needs to judge the request. Throws NO_QUORUM if it can't tell who may order. */
+  async #catchUp(request: FastifyRequest, requires: AccessRequirement, ignoresInvalidToken: boolean): Promise<void> {
+    const token = getBearerToken(request)
+    const startupLeftMs = this.#startedAt + startupWaitMs - performance.now()
+    if (token !== undefined && hashToken(token) !== this.ownerTokenHash && !ignoresInvalidToken && startupLeftMs > 0) {
+      await this.#shared?.waitUntilLoaded(startupLeftMs).catch(rethrowUnexpected)
+    }
+
+    // An unknown token may have just been created, here or on another server.
+    if (this.#hasUnknownToken(request)) await this.reload()
+    if (this.#hasUnknownToken(request) && !ignoresInvalidToken) await this.#shared?.refresh()
+
+    const dependsOnOrderAccess = requires.endsWith('where closed') && !this.hasPermission('orders', request)
+    if (dependsOnOrderAccess) await this.#shared?.waitUntilLoaded()
   }
 
   /** Returns the permissions that satisfy a route's requirement. Any one is enough; none means the route is public. */

@@ -1,57 +1,74 @@
 import { hash } from 'node:crypto'
-import { watchFile } from 'node:fs'
-import { readFile, stat, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { BazaarError } from '@bazaar/contract'
-import {
-  generateToken,
-  hashToken,
-  readJsonFile,
-  readTokens,
-  readTokenUsage,
-  tokenFilePath,
-  tokenUsageFilePath,
-  updateJsonFile,
-} from '@bazaar/data-directory'
-import type { AccessControl, StoredSession } from './access-control.ts'
+import { generateToken, hashToken, localFilePath, readJsonFile, updateJsonFile } from '@bazaar/data-directory'
 
-/** How often to check the token and session files for changes, so that a removed token stops working in a second. */
-const filePollIntervalMs = 500
 const maxSessions = 1000
 const sessionIdLength = 8
 
 /** How long an ended session is kept, so that the 401 response can say when the user was signed out. */
 const endedSessionRetentionMs = 30 * 24 * 60 * 60 * 1000
 
+/**
+ * The session of a browser that signed in with a link. It has its own secret, but inherits a token's permissions.
+ * The field names are fixed by the format of the sessions file.
+ */
+export interface StoredSession {
+  readonly id: string
+  /** The hash of the session's secret. */
+  readonly digest: string
+  /** The hash of the token whose permissions the session inherits. The session ends when that token stops working. */
+  readonly of: string
+  /** That token's name, or null for the owner's token. */
+  readonly name: string | null
+  /** When the session was created, in Unix milliseconds. */
+  readonly since: number
+  readonly device?: string
+  /** True for the projector view in a classroom demo. It can kill replicas, but has no other permissions. */
+  readonly isWall?: true
+  endedAt?: number
+  /** The hash of the code of the link that began the session. Sessions from older releases don't have it. */
+  readonly linkDigest?: string
+  /** True once this server has seen the record. If the record is then missing, it was deleted. */
+  readonly isShared?: true
+  readonly isFromOtherServer?: true
+}
+
 /** A sign-in link that hasn't been used yet. `digest` is the hash of its code. Stored like `StoredSession`. */
-interface Invitation extends Pick<StoredSession, 'digest' | 'of' | 'name' | 'isWall'> {
+export interface Invitation extends Pick<StoredSession, 'digest' | 'of' | 'name' | 'isWall' | 'isShared'> {
   /** When the link expires, in Unix milliseconds. */
   readonly until: number
 }
 
-interface SessionFile {
+export interface SessionFile {
   sessions: StoredSession[]
   invitations: Invitation[]
+  /** True after a change that other servers need to know, which is a reason to write the shop's first record. */
+  hasChanged?: true
 }
 
 /** Stores browser sessions and unused sign-in links in a file in the data directory. */
 export class SessionStore {
-  readonly #dataDirectory: string
   readonly #path: string
 
   constructor(dataDirectory: string) {
-    this.#dataDirectory = dataDirectory
-    this.#path = join(dataDirectory, 'sessions.json')
+    this.#path = localFilePath(dataDirectory, 'sessions')
   }
 
   read(): Promise<SessionFile> {
     return readJsonFile<SessionFile>(this.#path, { sessions: [], invitations: [] })
   }
 
-  /** Stores an invitation and returns the code for its sign-in link. Only the code's hash is stored. */
-  async createInvitation(invitation: Omit<Invitation, 'digest'>): Promise<string> {
+  /**
+   * Stores an invitation and returns the code for its sign-in link. Only the code's hash is stored. A routine link,
+   * which nobody has asked for, is shared only in a shop that already has records.
+   */
+  async createInvitation(invitation: Omit<Invitation, 'digest'>, { isRoutine = false } = {}): Promise<string> {
     const code = generateToken()
-    await this.#update(({ invitations }) => void invitations.push({ ...invitation, digest: hashToken(code) }))
+    await this.update(file => {
+      file.invitations.push({ ...invitation, digest: hashToken(code) })
+      if (!isRoutine) file.hasChanged = true
+    })
+
     return code
   }
 
@@ -63,7 +80,8 @@ export class SessionStore {
     const secret = hash('sha256', `${code} ${key}`, 'base64url')
     const secretHash = hashToken(secret)
 
-    return this.#update(({ sessions, invitations }) => {
+    return this.update(file => {
+      const { sessions, invitations } = file
       if (sessions.some(session => session.digest === secretHash && session.endedAt === undefined)) return secret
 
       const index = invitations.findIndex(invitation => invitation.digest === hashToken(code))
@@ -71,10 +89,11 @@ export class SessionStore {
       if (invitation === undefined) throw new BazaarError('UNAUTHORIZED', 'this link was used already or has expired')
       invitations.splice(index, 1)
 
-      const { until: _, ...grant } = invitation
+      const { until: _, digest: linkDigest, ...grant } = invitation
       const id = generateToken().slice(0, sessionIdLength)
-      sessions.push({ ...grant, id, digest: secretHash, since: Date.now(), device })
-      if (sessions.length > maxSessions) evictSession(sessions)
+      sessions.push({ ...grant, id, digest: secretHash, linkDigest, since: Date.now(), device })
+      pruneSessions(file, Date.now())
+      file.hasChanged = true
 
       return secret
     })
@@ -82,80 +101,35 @@ export class SessionStore {
 
   /** Ends the active sessions that match and returns how many there were. */
   revoke(matches: (session: StoredSession) => boolean): Promise<number> {
-    return this.#update(({ sessions }) => {
-      const revoked = sessions.filter(session => session.endedAt === undefined && matches(session))
+    return this.update(file => {
+      const revoked = file.sessions.filter(session => session.endedAt === undefined && matches(session))
       for (const session of revoked) session.endedAt = Date.now()
+      if (revoked.length > 0) file.hasChanged = true
+
       return revoked.length
     })
   }
 
-  /** Keeps `access` in sync with the token and session files, and records the date each token was last used. */
-  async watch(access: AccessControl, ownerToken: string | undefined, warn: (message: string) => void): Promise<void> {
-    const ownerTokenPath = join(this.#dataDirectory, 'admin-token')
-    const paths = [ownerTokenPath, tokenFilePath(this.#dataDirectory), this.#path]
-    let loadedVersion = ''
-
-    const applyCredentials = async () => {
-      const owner = ownerToken ?? (await readFile(ownerTokenPath, 'utf8').catch(ignoreMissingFile)).trim()
-      const [tokens, { sessions }] = await Promise.all([readTokens(this.#dataDirectory), this.read()])
-      access.setCredentials(owner === '' ? undefined : owner, tokens, sessions)
-      return sessions
-    }
-
-    // A session is orphaned when the token that it gets its permissions from has been removed or rotated.
-    const isOrphaned = (session: StoredSession) => session.endedAt === undefined && !access.isValidTokenHash(session.of)
-
-    access.loadCredentials = async () => {
-      try {
-        const version = (await Promise.all(paths.map(getFileVersion))).join()
-        if (version === loadedVersion) return
-
-        const sessions = await applyCredentials()
-        if (sessions.some(isOrphaned)) {
-          await this.revoke(isOrphaned)
-          await applyCredentials()
-        }
-
-        loadedVersion = version
-      } catch (error) {
-        warn(`can't reload the tokens, so the previous ones stay in effect: ${(error as Error).message}`)
-      }
-    }
-
-    for (const path of paths)
-      watchFile(path, { interval: filePollIntervalMs, persistent: false }, () => access.reload())
-    await this.#trackTokenUsage(access, warn)
-    await access.reload()
-  }
-
-  async #trackTokenUsage(access: AccessControl, warn: (message: string) => void): Promise<void> {
-    const path = tokenUsageFilePath(this.#dataDirectory)
-    const lastUsedDates = await readTokenUsage(this.#dataDirectory)
-
-    access.onTokenUsed = name => {
-      const today = new Date().toISOString().slice(0, 10)
-      if (lastUsedDates[name] === today) return
-
-      lastUsedDates[name] = today
-      writeFile(path, JSON.stringify(lastUsedDates), { mode: 0o600 }).catch(error => warn(error.message))
-    }
-  }
-
   /** Edits the session file, after dropping expired invitations and sessions that ended long ago. */
-  #update<Result>(edit: (file: SessionFile) => Result): Promise<Result> {
+  update<Result>(edit: (file: SessionFile) => Result): Promise<Result> {
     return updateJsonFile(
       this.#path,
       () => this.read(),
       file => {
-        const now = Date.now()
-        file.invitations = file.invitations.filter(({ until }) => until > now)
-        file.sessions = file.sessions.filter(
-          ({ endedAt }) => endedAt === undefined || now - endedAt < endedSessionRetentionMs,
-        )
+        pruneSessions(file, Date.now())
         return edit(file)
       },
     )
   }
+}
+
+/** Drops expired invitations, sessions that ended long ago, and sessions beyond the limit. */
+export function pruneSessions(file: SessionFile, now: number): void {
+  file.invitations = file.invitations.filter(({ until }) => until > now)
+  file.sessions = file.sessions.filter(
+    ({ endedAt }) => endedAt === undefined || now - endedAt < endedSessionRetentionMs,
+  )
+  while (file.sessions.length > maxSessions) evictSession(file.sessions)
 }
 
 /** Makes room by removing the oldest ended session, or the oldest session if none has ended. */
@@ -163,15 +137,4 @@ function evictSession(sessions: StoredSession[]): void {
   const oldestEnded = sessions.find(({ endedAt }) => endedAt !== undefined)
   if (oldestEnded === undefined) sessions.shift()
   else sessions.splice(sessions.indexOf(oldestEnded), 1)
-}
-
-/** Returns a string that changes whenever the file is replaced. It's empty if the file doesn't exist. */
-async function getFileVersion(path: string): Promise<string> {
-  const stats = await stat(path).catch(ignoreMissingFile)
-  return typeof stats === 'string' ? stats : `${stats.ino} ${stats.size} ${stats.mtimeMs}`
-}
-
-function ignoreMissingFile(error: NodeJS.ErrnoException): string {
-  if (error.code === 'ENOENT') return ''
-  throw error
 }

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { BazaarError, strictObject } from '@bazaar/contract'
+import { BazaarError, maxGracePeriodSeconds, strictObject } from '@bazaar/contract'
 import { addToken, getTokenByName, hashToken } from '@bazaar/data-directory'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
@@ -39,7 +39,7 @@ const SessionSummary = Type.Object({
 
 const toIsoString = (ms: number): string => new Date(ms).toISOString()
 
-/** Adds the routes for sign-in links and sessions. Each change is reloaded, so it's in effect before the response. */
+/** Adds the routes for sign-in links and sessions. Each change is in effect before the response. */
 export function registerSessionRoutes(app: Service, { dataDirectory, access }: AppDeps): void {
   const sessions = new SessionStore(dataDirectory)
 
@@ -68,7 +68,6 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
         }
 
         await addToken(dataDirectory, name, may, true)
-        await access.reload()
       }
 
       const token = name === undefined ? undefined : await getTokenByName(dataDirectory, name)
@@ -78,7 +77,11 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
         until: Date.now() + validFor * 1000,
         isWall: wall || undefined,
       }
-      const code = await sessions.createInvitation(invitation)
+
+      // `bazaar up` asks for such a link at every start, and merely starting a shop must not prevent a rollback.
+      const isRoutine = name === undefined && validFor === maxGracePeriodSeconds
+      const code = await sessions.createInvitation(invitation, { isRoutine })
+      await access.publish()
 
       return { data: { name: invitation.name, until: toIsoString(invitation.until), code } }
     },
@@ -101,11 +104,20 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
     }),
     async ({ headers, body: { code, device } }) => {
       const key = parseIdempotencyKey(headers['idempotency-key']) ?? randomUUID()
-      const token = await sessions.redeemInvitation(code, key, device)
-      await access.reload()
+      await access.refresh()
 
+      // The link isn't used up here, because its token may be one that only another server has.
+      const invitation = (await sessions.read()).invitations.find(({ digest }) => digest === hashToken(code))
+      if (invitation !== undefined && !access.isValidTokenHash(invitation.of)) {
+        throw new BazaarError('UNAUTHORIZED', 'this link is no longer valid: its token was removed or renewed')
+      }
+
+      const token = await sessions.redeemInvitation(code, key, device)
+      await access.publish()
+
+      // Another server may have redeemed the link at the same moment.
       if (access.isValidTokenHash(hashToken(token))) return { data: { token } }
-      throw new BazaarError('UNAUTHORIZED', 'this link is no longer valid: its token was removed or renewed')
+      throw new BazaarError('UNAUTHORIZED', 'this link was used already or has expired')
     },
   )
 
@@ -119,7 +131,7 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
     }),
     async () => {
       const file = await sessions.read()
-      const activeSessions = file.sessions.filter(({ endedAt }) => endedAt === undefined)
+      const activeSessions = file.sessions.filter(({ digest }) => access.isValidTokenHash(digest))
       const pendingInvitations = file.invitations.filter(
         invitation => !invitation.isWall && invitation.until > Date.now() && access.isValidTokenHash(invitation.of),
       )
@@ -153,7 +165,7 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
       if (id !== sessionId) access.requirePermission('owner', request, reply)
 
       const revokedCount = await sessions.revoke(session => session.id === id)
-      await access.reload()
+      await access.publish()
 
       if (revokedCount > 0) return { data: { id } }
       throw new BazaarError('INVALID', `id must identify an active session, got ${JSON.stringify(id)}`)

@@ -20,7 +20,7 @@ const TokenSummary = Type.Object({
   isPerson: Type.Boolean({ description: 'Whether the token was created by an invitation.' }),
 })
 
-/** Adds the routes that manage API tokens. Each change is reloaded, so it's in effect before the response. */
+/** Adds the routes that manage API tokens. Each change is in effect before the response. */
 export function registerTokenRoutes(app: Service, { dataDirectory, access }: AppDeps): void {
   app.get(
     '/tokens',
@@ -56,7 +56,7 @@ export function registerTokenRoutes(app: Service, { dataDirectory, access }: App
     }),
     async ({ body: { name, may } }) => {
       const token = await addToken(dataDirectory, name, may)
-      await access.reload()
+      await access.publish()
       return { data: { name, may, token } }
     },
   )
@@ -76,7 +76,7 @@ export function registerTokenRoutes(app: Service, { dataDirectory, access }: App
     }),
     async ({ params: { name }, body: { keepOldFor } }) => {
       const token = await rotateToken(dataDirectory, name, keepOldFor)
-      await access.reload()
+      await access.publish()
       return { data: { name, token } }
     },
   )
@@ -94,7 +94,7 @@ export function registerTokenRoutes(app: Service, { dataDirectory, access }: App
     }),
     async ({ params: { name } }) => {
       await removeToken(dataDirectory, name)
-      await access.reload()
+      await access.publish()
       return { data: { name } }
     },
   )

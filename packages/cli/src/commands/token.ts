@@ -1,6 +1,16 @@
+import { existsSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { rotateAdminToken } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, ownerTokenName, type TokenPermission, tokenPermissions } from '@bazaar/contract'
-import { addToken, readTokens, readTokenUsage, removeToken, rotateToken } from '@bazaar/data-directory'
+import {
+  addToken,
+  readTokenChanges,
+  readTokens,
+  readTokenUsage,
+  removeToken,
+  rotateToken,
+  socketPath,
+} from '@bazaar/data-directory'
 import { CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
@@ -12,6 +22,13 @@ import {
 } from '../terminal/options.ts'
 
 const actions = ['add', 'list', 'remove', 'renew'] as const
+
+/** How long the command waits for a running shop to pass a change on to its other servers, and how often it checks. */
+const shareTimeoutMs = 2000
+const sharePollIntervalMs = 20
+
+/** A frontend has the number of its node. */
+const frontendNames = Array.from({ length: 9 }, (_, index) => `frontend-${index + 1}`)
 
 export const tokenCommand = defineCommand({
   meta: {
@@ -51,8 +68,20 @@ export const tokenCommand = defineCommand({
     if (action === 'add') printToken(await addToken(dataDirectory, name, parsePermissions(args.may)))
     else if (action === 'renew') printToken(await renewToken(dataDirectory, name, args.keepOld))
     else await removeToken(dataDirectory, name)
+
+    await waitUntilShared(dataDirectory)
   },
 })
+
+/** Lets a script use a new token on any server right away. A change that takes longer is shared later. */
+async function waitUntilShared(dataDirectory: string): Promise<void> {
+  if (!frontendNames.some(name => existsSync(socketPath(dataDirectory, name)))) return
+
+  const deadline = performance.now() + shareTimeoutMs
+  while (performance.now() < deadline && (await readTokenChanges(dataDirectory)).length > 0) {
+    await sleep(sharePollIntervalMs)
+  }
+}
 
 function parsePermissions(text: string | undefined): TokenPermission[] {
   if (text === undefined) throw new CommandLineError(`--may is required: one or more of ${tokenPermissions.join(', ')}`)

@@ -160,7 +160,6 @@ t.test("nodes with different settings don't link, and both report why", async t 
   const differences: [Partial<ClusterSettings>, RegExp, Record<string, string>?][] = [
     [{ clusterKey: createKeyFile('other') }, /has a different --cluster-key/],
     [{ currency: 'EUR' }, /has --currency/],
-    [{ orders: 'token' }, /has --orders/],
     [{ timeZone: 'Europe/Berlin' }, /has --time-zone/],
     [{ adminToken: 'other' }, /has a different admin token/],
     [{}, /has --products/, { 'listed-products.json': '[]' }],

@@ -1,0 +1,99 @@
+import { watchFile } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { CoalescedCall } from '@bazaar/contract'
+import { localFilePath, readTokenChanges, readTokens } from '@bazaar/data-directory'
+import type { AccessControl } from './access-control.ts'
+import { getFilesVersion } from './file-version.ts'
+import { SessionStore, type StoredSession } from './session-store.ts'
+import { createTokenUsageRecorder } from './token-usage.ts'
+
+/** How often to check the token and session files for changes, so that a removed token stops working in a second. */
+const filePollIntervalMs = 500
+
+const watchedFiles = ['ownerToken', 'tokens', 'tokenChanges', 'sessions'] as const
+
+export interface CredentialLoaderDeps {
+  readonly access: AccessControl
+  readonly dataDirectory: string
+  /** The token that the owner has chosen. Without one, it is read from the data directory. */
+  readonly ownerToken: string | undefined
+  readonly warn: (message: string) => void
+}
+
+/** Loads the tokens and sessions in the data directory into `access`, now and whenever their files change. */
+export async function watchCredentials(deps: CredentialLoaderDeps): Promise<void> {
+  const { access, dataDirectory, warn } = deps
+  const loader = new CredentialLoader(deps)
+  const reloader = new CoalescedCall(() => loader.loadIfChanged())
+  const reload = () => reloader.run()
+
+  access.connectFiles({ reload, recordTokenUse: await createTokenUsageRecorder(dataDirectory, warn) })
+  for (const path of loader.paths) watchFile(path, { interval: filePollIntervalMs, persistent: false }, reload)
+  await reload()
+}
+
+class CredentialLoader {
+  readonly paths: readonly string[]
+  readonly #deps: CredentialLoaderDeps
+  readonly #sessions: SessionStore
+  #loadedVersion = ''
+
+  constructor(deps: CredentialLoaderDeps) {
+    this.paths = watchedFiles.map(name => localFilePath(deps.dataDirectory, name))
+    this.#deps = deps
+    this.#sessions = new SessionStore(deps.dataDirectory)
+  }
+
+  async loadIfChanged(): Promise<void> {
+    const { access, warn } = this.#deps
+    const { isLoaded } = access
+    const version = `${isLoaded} ${await getFilesVersion(this.paths)}`
+    if (version === this.#loadedVersion) return
+
+    try {
+      const sessions = await this.#load()
+      if (isLoaded) await this.#endOrphans(sessions)
+      this.#loadedVersion = version
+    } catch (error) {
+      warn(`can't reload the tokens, so the previous ones stay in effect: ${(error as Error).message}`)
+    }
+  }
+
+  async #load(): Promise<StoredSession[]> {
+    const { access, dataDirectory } = this.#deps
+    const ownerToken = this.#deps.ownerToken ?? (await readOwnerToken(dataDirectory))
+
+    // A session's token is saved before the session, so reading in the opposite order never misses that token.
+    const { sessions } = await this.#sessions.read()
+    const tokenChanges = await readTokenChanges(dataDirectory)
+    const tokens = await readTokens(dataDirectory)
+
+    access.setCredentials({ ownerToken, tokens, tokenChanges, sessions })
+    return sessions
+  }
+
+  /**
+   * Ends the sessions whose token was removed or renewed. Only the server that began a session does this, because
+   * another one may not know the token yet.
+   */
+  async #endOrphans(sessions: readonly StoredSession[]): Promise<void> {
+    const orphans = sessions.filter(
+      ({ endedAt, isFromOtherServer, of }) =>
+        endedAt === undefined && !isFromOtherServer && !this.#deps.access.isValidTokenHash(of),
+    )
+    if (orphans.length === 0) return
+
+    const ids = new Set(orphans.map(({ id }) => id))
+    await this.#sessions.revoke(({ id }) => ids.has(id))
+    await this.#load()
+  }
+}
+
+async function readOwnerToken(dataDirectory: string): Promise<string | undefined> {
+  try {
+    return (await readFile(localFilePath(dataDirectory, 'ownerToken'), 'utf8')).trim() || undefined
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw error
+  }
+}

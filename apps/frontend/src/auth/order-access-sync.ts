@@ -1,0 +1,60 @@
+import { recordPaths } from '@bazaar/contract'
+import {
+  clearOrderAccessRequest,
+  type OrderAccess,
+  type OrderAccessRequest,
+  readOrderAccessRequest,
+} from '@bazaar/data-directory'
+import type { RecordStore } from '../records/record-store.ts'
+
+/** Shares who may order. The latest `--orders` on any server decides, and otherwise this server's own setting. */
+export class OrderAccessSync {
+  readonly #records: RecordStore
+  readonly #dataDirectory: string
+  readonly #localSetting: OrderAccess
+  #request: OrderAccessRequest | null = null
+
+  constructor(records: RecordStore, dataDirectory: string, localSetting: OrderAccess) {
+    this.#records = records
+    this.#dataDirectory = dataDirectory
+    this.#localSetting = localSetting
+  }
+
+  get requiresToken(): boolean {
+    return this.#resolve(this.#request) !== 'open'
+  }
+
+  async pull(): Promise<void> {
+    this.#request = await readOrderAccessRequest(this.#dataDirectory)
+  }
+
+  /** Writes this server's request to the records. Throws what `RecordStore.write` throws. */
+  async push(): Promise<void> {
+    const request = await readOrderAccessRequest(this.#dataDirectory)
+    if (request !== null && this.#records.isMultiServer) await this.#records.refresh()
+
+    const path = recordPaths.orderAccess
+    const record = this.#records.get(path)
+    const value = this.#resolve(request)
+    const isNeeded = record === undefined ? this.#needsFirstRecord(value, request) : record.value !== value
+    if (isNeeded) await this.#records.write([{ path, value, ifVersion: record?.version ?? 0 }])
+
+    if (request !== null) await clearOrderAccessRequest(this.#dataDirectory, request)
+  }
+
+  #resolve(request: OrderAccessRequest | null): string {
+    const recorded = this.#records.get(recordPaths.orderAccess)?.value
+    if (request !== null && request.reason !== 'inherited') return request.access
+    return recorded ?? request?.access ?? this.#localSetting
+  }
+
+  /** A shop's first record prevents a rollback, so it is written only if another server could get this wrong. */
+  #needsFirstRecord(value: string, request: OrderAccessRequest | null): boolean {
+    const { isEmpty, isMultiServer, location } = this.#records
+    const isNews = request !== null && request.reason !== 'repeated'
+    if (isMultiServer && isNews) return true
+
+    // A new node learns from its peers that a cluster is closed. A new server on a database has nobody to ask.
+    return value === 'token' && (!isEmpty || (isMultiServer && location !== 'cluster'))
+  }
+}

@@ -1,0 +1,32 @@
+import { rm } from 'node:fs/promises'
+import { readJsonFile, writeFileAtomic } from './files.ts'
+import { localFilePath } from './local-files.ts'
+
+/** Who may order: anyone, or only clients with a token. */
+export type OrderAccess = 'open' | 'token'
+
+/** A value of `--orders` that has yet to reach the records. */
+export interface OrderAccessRequest {
+  readonly access: OrderAccess
+  /**
+   * `changed`: the flag differs from the previous setting. `repeated`: it doesn't, although the record may differ.
+   * `inherited`: there was no flag, but another node is closed. That counts only as long as there is no record.
+   */
+  readonly reason: 'changed' | 'repeated' | 'inherited'
+}
+
+export function readOrderAccessRequest(dataDirectory: string): Promise<OrderAccessRequest | null> {
+  return readJsonFile(localFilePath(dataDirectory, 'orderAccessRequest'), null)
+}
+
+export function saveOrderAccessRequest(dataDirectory: string, request: OrderAccessRequest): Promise<void> {
+  return writeFileAtomic(localFilePath(dataDirectory, 'orderAccessRequest'), JSON.stringify(request))
+}
+
+/** Deletes the request, unless it has been replaced with a different one. */
+export async function clearOrderAccessRequest(dataDirectory: string, request: OrderAccessRequest): Promise<void> {
+  const current = await readOrderAccessRequest(dataDirectory)
+  if (current?.access !== request.access || current.reason !== request.reason) return
+
+  await rm(localFilePath(dataDirectory, 'orderAccessRequest'), { force: true })
+}
