@@ -38,8 +38,7 @@ export async function planRestore(
 }
 
 export function describeLostImages(paths: readonly string[]): string {
-  const names = paths.map(path => path.slice(recordPaths.images.length))
-  return `these product images were damaged and aren't in the backup, so upload them again: ${names.join(', ')}`
+  return `damaged product images left out of the backup: ${paths.length}; upload the missing ones again`
 }
 
 /** Only the shop's own data directory has its secrets in plain text. Archiving restores into that directory. */

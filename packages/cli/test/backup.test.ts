@@ -1,0 +1,192 @@
+import { randomBytes } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { OrderClient } from '@bazaar/client'
+import {
+  type BodyRef,
+  decodeLogLine,
+  encodeLogEvent,
+  encodeLogLine,
+  type LogEvent,
+  type RecordChange,
+  recordPaths,
+  type StoredRecord,
+} from '@bazaar/contract'
+import { hashBody } from '@bazaar/data-directory'
+import t from 'tap'
+import { archiveOrdersBefore } from '../src/backup/archive.ts'
+import { BackupWriter, readBackup } from '../src/backup/backup-file.ts'
+import { BackupLog } from '../src/backup/backup-log.ts'
+import { copyBodies } from '../src/backup/copy-bodies.ts'
+import { OverwriteGuard } from '../src/backup/overwrite-guard.ts'
+
+const file = join(t.testdir(), 'shop.copy')
+const salted = randomBytes(2000)
+const createBodyRef = (id: string): BodyRef => ({ id, size: salted.length, hash: hashBody(salted) })
+const image = { path: `${recordPaths.images}a`, body: createBodyRef('1-1') }
+
+const order = (number: number, fields = {}): LogEvent => {
+  return { type: 'buy', number, name: 'Tux', quantity: 1, price: 5, at: number, key: `key-${number}`, ...fields }
+}
+const setRecords = (...changes: RecordChange[]): LogEvent => ({ type: 'records', serial: 1, changes, at: 1, key: '' })
+const toLines = (events: LogEvent[]) => events.map((event, index) => encodeLogLine(index + 1, 1, encodeLogEvent(event)))
+
+interface BackupParts {
+  readonly bodyIds?: string[]
+  readonly storeFile?: Buffer
+  readonly hasStore?: boolean
+}
+
+async function writeBackup(events: LogEvent[], { bodyIds = [], storeFile, hasStore = false }: BackupParts = {}) {
+  const chunks: Buffer[] = []
+  const writer = new BackupWriter(async bytes => void chunks.push(Buffer.from(bytes)))
+  const log = new BackupLog()
+
+  for (const id of bodyIds) await writer.writeBody(id, salted)
+  await writer.writeLines(log.consume(Buffer.from(toLines(events).join(''))))
+  if (storeFile) await writer.writeStoreFile('pictures/0a', storeFile, { index: log.lastIndex, term: 1 })
+  await writer.writeTrailer(log, { access: { isClosed: false, hasStore } })
+
+  writeFileSync(file, Buffer.concat(chunks))
+}
+
+async function readParts() {
+  const parts = { bodies: [] as Buffer[], log: '', storeFile: [] as Buffer[] }
+  const log = new BackupLog()
+  await readBackup(file, log, {
+    writeBody: async (_id, bytes) => void parts.bodies.push(bytes),
+    writeLog: async lines => {
+      parts.log += lines
+    },
+    appendToStoreFile: async (_name, bytes) => void parts.storeFile.push(bytes),
+  })
+
+  return { ...parts, records: log.records }
+}
+
+t.test('a backup returns its bodies, log and store files unchanged, and reports any damage', async t => {
+  const events = [order(1), setRecords(image)]
+  const storeFile = randomBytes(300_000)
+  await writeBackup(events, { bodyIds: ['1-1'], storeFile })
+
+  const parts = await readParts()
+  t.ok(parts.bodies[0]?.equals(salted))
+  t.equal(parts.log, toLines(events).join(''))
+  t.ok(Buffer.concat(parts.storeFile).equals(storeFile))
+
+  const intact = readFileSync(file)
+  for (const offset of [200, 1000, intact.indexOf('key-1'), 100_000]) {
+    writeFileSync(file, Buffer.from(intact).fill('!', offset, offset + 1))
+    await t.rejects(readParts(), /is damaged/, `at byte ${offset}`)
+  }
+
+  writeFileSync(file, intact.subarray(0, 1000))
+  await t.rejects(readParts(), /is incomplete/)
+
+  await writeBackup(events)
+  await t.rejects(readParts(), /no intact copy of store\/image\/a/)
+})
+
+t.test('without bodies, every line before the trailer is a log entry, as older releases require', async t => {
+  await writeBackup([order(1)], { storeFile: randomBytes(300_000) })
+  const backup = readFileSync(file)
+  const trailerStart = backup.lastIndexOf('\n', -2) + 1
+
+  const log = new BackupLog()
+  t.equal(log.consume(backup.subarray(0, trailerStart)).length, trailerStart)
+  t.equal(JSON.parse(backup.toString('utf8', trailerStart)).copy.entries, log.lastIndex)
+})
+
+t.test('archiving keeps the live records, and drops replaced and deleted ones', async t => {
+  const changes = [setRecords(image, { path: 'a', value: 'old' }, { path: 'b', value: 'deleted' })]
+  await writeBackup([...changes, order(1), setRecords({ path: 'a', value: 'new' }, { path: 'b' })], {
+    bodyIds: ['1-1'],
+  })
+
+  const archived = new BackupLog()
+  let text = ''
+  for await (const lines of archiveOrdersBefore(file, '2020-01-01', (await readParts()).records)) {
+    text += archived.consume(lines)
+  }
+
+  t.match(archived.records.list(), [image, { path: 'a', value: 'new' }])
+  t.notMatch(text, /"old"|"deleted"/)
+  t.equal(archived.orders, 0)
+})
+
+t.test('the overwrite guard', async t => {
+  async function checkAgainst(events: LogEvent[], hasStore = false): Promise<void> {
+    const guard = await OverwriteGuard.open(file)
+    for (const line of toLines(events)) guard?.observe(decodeLogLine(line))
+    guard?.assertSameShop({ hasStore })
+  }
+  const skipTo = (lastOrder: number, since?: string): LogEvent => {
+    return { type: 'restored', lastOrder, position: 9, since, key: '' }
+  }
+
+  // The last order is several chunks away from the end.
+  await writeBackup([order(1), order(2)], { storeFile: randomBytes(1_000_000) })
+  await t.resolves(checkAgainst([order(1), order(2), order(3)]), 'accepts the same shop')
+  await t.resolves(checkAgainst([skipTo(2, '2026-01-01')]), 'accepts archived orders')
+  await t.rejects(checkAgainst([]), /it has order 2, and this shop doesn't.*--force/)
+  await t.rejects(checkAgainst([order(1), skipTo(1100), order(1101)]), /it has order 2/, 'rejects an older restore')
+  await t.rejects(checkAgainst([order(1), order(2, { key: 'other' })]), /its order 2 differs/)
+  await t.rejects(checkAgainst([order(1), order(2, { at: 7 })]), /its order 2 differs/)
+
+  await writeBackup([{ type: 'noop' }], { hasStore: true })
+  await t.rejects(checkAgainst([]), /it has an online store, and this shop has none/)
+  await t.resolves(checkAgainst([], true))
+
+  for (const content of ['', 'some notes\n', toLines([order(1)]).join('')]) {
+    writeFileSync(file, content)
+    await t.resolves(checkAgainst([]), 'accepts a file that is no complete backup')
+  }
+})
+
+t.test('copying bodies', async t => {
+  /** `list` gets the number of the listing, which is also its log index. */
+  async function copy(list: (index: number) => RecordChange[], isReadable: (id: string) => boolean) {
+    let index = 0
+    const records = {
+      async getUpdates() {
+        index++
+        const listed = list(index).map((change): StoredRecord => ({ ...change, version: index }))
+        return { index, isSnapshot: true, records: listed, deletedPaths: [] }
+      },
+      readSaltedBody: async ({ id }: BodyRef) => (isReadable(id) ? salted : null),
+    }
+
+    const ids: string[] = []
+    const writeBody = async (id: string) => void ids.push(id)
+    return { ...(await copyBodies([{ records } as unknown as OrderClient], 1, { writeBody })), ids }
+  }
+  const settings = (serial: number) => ({ path: recordPaths.storeSettings, body: createBodyRef(`2-${serial}`) })
+
+  const replaced = await copy(
+    index => [image, settings(index)],
+    id => id === '1-1' || id === '2-5',
+  )
+  t.strictSame([replaced.index, replaced.ids], [5, ['1-1', '2-5']], 'lists again until no body has been replaced')
+
+  const never = () => false
+  await t.rejects(
+    copy(index => [settings(index)], never),
+    /change too fast/,
+  )
+  await t.rejects(
+    copy(() => [settings(1)], never),
+    /no reachable replica has an intact copy of store\/settings/,
+  )
+  t.strictSame((await copy(() => [image], never)).lostImages, [image.path], 'goes on without a lost image')
+
+  const secrets = [
+    { path: `${recordPaths.sessions}a`, body: createBodyRef('3-1') },
+    { path: `${recordPaths.secretKeys}weak`, value: '{"isBackedUp":false}', body: createBodyRef('3-2') },
+    { path: `${recordPaths.secretKeys}strong`, value: '{"isBackedUp":true}', body: createBodyRef('3-3') },
+  ]
+  const { ids } = await copy(
+    () => secrets,
+    () => true,
+  )
+  t.strictSame(ids, ['3-3'], 'leaves out sessions, and keys that a short token protects')
+})
