@@ -9,12 +9,13 @@ import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres
 import { buyOneUnit } from '../support/buyers.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
 import { TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
 
 // The tests run in order, and each continues with the shop or the backup of the one before.
 
 const shop = new TestShop(t)
 const ownerToken = 'an-owner-token-that-is-long-enough'
-Object.assign(shop.environment, { BAZAAR_REPLICAS: '1', ADMIN_TOKEN: ownerToken })
+shop.environment.BAZAAR_REPLICAS = '1'
 
 const largeImage = { path: `${recordPaths.images}0a`, body: randomBytes(maxRecordBodyBytes) }
 const changingImagePath = `${recordPaths.images}0b`
@@ -38,9 +39,11 @@ async function restoreAndStart(name: string, backup: string, ...args: string[]):
 }
 
 t.test('a backup through a pipe has the whole shop and no plain secret, while records keep changing', async t => {
+  mkdirSync(shop.dataDirectory)
+  writeFileSync(join(shop.dataDirectory, localFiles.ownerToken.path), ownerToken)
   await shop.up()
   await buyOneUnit(shop.url)
-  await shop.request('PUT', '/store', { name: 'Night Trains' }, { authorization: `Bearer ${ownerToken}` })
+  await shop.request('PUT', '/store', { name: 'Night Trains' })
   await shop.runOrThrow('token', 'add', 'checkout', '--may', 'orders')
   await shop.runOrThrow('hooks', 'add', `${shop.url}/private-path`, '--yes')
   await writeRecord(largeImage)
@@ -77,12 +80,13 @@ t.test('a shop that is restored into its own directory, as when archiving, is no
 })
 
 t.test('a shop that is restored elsewhere has its bodies on every replica, and is paused', async t => {
+  shop.environment.ADMIN_TOKEN = ownerToken
   t.match(await restoreAndStart('restored', 'shop.copy', '--replicas', '3'), /starts paused.*oldIsGone/)
   t.ok(await hasLargeImage())
 
   const { records } = await withRecords(client => client.getUpdates(0))
   t.equal(records.find(({ path }) => path === recordPaths.location)?.value, unconfirmedLocation)
-  t.match(await shop.runOrThrow('hooks', 'list'), 'private-path')
+  await waitFor('the webhook is unlocked', async () => (await shop.runOrThrow('hooks')).includes('private-path'))
 
   await t.test('recover gives the bodies back to replicas that have lost their directories', async t => {
     await shop.runOrThrow('down')
@@ -105,7 +109,7 @@ t.test('bodies move to PostgreSQL and back', { skip: postgresSkipReason }, async
 
   writeFileSync(pathOf('cut.copy'), readFileSync(pathOf('shop.copy')).subarray(0, -10))
   t.match(await shop.run('restore', 'cut.copy', '--database', server.url), { status: 2, stderr: /is incomplete/ })
-  t.equal(server.sql("SELECT to_regclass('bazaar_bodies') IS NULL").trim(), 't')
+  t.equal(server.sql('SELECT count(*) FROM bazaar_bodies').trim(), '0')
 
   await restoreAndStart('on-database', 'shop.copy', '--database', server.url)
   t.ok(await hasLargeImage())
@@ -154,4 +158,17 @@ t.test('a store and webhooks that are still in local files are backed up, with t
     await shop.runOrThrow('restore', 'files.copy', '--data', 'without-secrets'),
     /add the webhooks to 127\.0\.0\.1:\d+ again.*\nenter your Stripe API key/,
   )
+})
+
+t.test('upgrade --to refuses a version without the online store while the store is still in files', async t => {
+  // A separate repository keeps a wrong checkout away from the code under test.
+  const repository = pathOf('repository')
+  mkdirSync(join(repository, 'packages/client/src'), { recursive: true })
+  writeFileSync(join(repository, 'packages/client/src/log-entry.ts'), 'export const newestFormat = 5\n')
+  Object.assign(shop.environment, { GIT_DIR: join(repository, '.git'), GIT_WORK_TREE: repository })
+
+  const commit = 'git -c user.name=Test -c user.email=test@example.com commit -qm old'
+  await shop.exec('sh', '-ec', `git init -q; git add -A; ${commit}; git tag old`)
+
+  t.match(await shop.run('upgrade', '--to', 'old'), { status: 2, stderr: /old has no online store/ })
 })

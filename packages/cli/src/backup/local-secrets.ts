@@ -6,7 +6,7 @@ import {
   localFilePath,
   minBackupTokenLength,
   readJsonFile,
-  readWebhooks,
+  readLocalWebhooks,
   type StoredWebhook,
   writeFileAtomic,
 } from '@bazaar/data-directory'
@@ -29,8 +29,9 @@ export interface BackupSecrets {
 const encryptionContext = 'backup secrets'
 
 export async function readLocalSecrets(dataDirectory: string): Promise<LocalSecrets> {
+  const { webhooks } = await readLocalWebhooks(dataDirectory)
   return {
-    webhooks: await readWebhooks(dataDirectory),
+    webhooks: webhooks.filter(({ isShared }) => !isShared),
     store: await readJsonFile(localFilePath(dataDirectory, 'storeSecrets'), null),
   }
 }

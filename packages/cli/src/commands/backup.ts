@@ -124,7 +124,9 @@ async function writeBackup(
 
   const store = isStoreInFiles ? localSecrets.store : null
   const secrets = await encryptSecrets({ ...localSecrets, store }, dataDirectory)
-  await writer.writeTrailer(log, { access: { ...access, hasStore }, secrets, lostImages })
+  const sharedAccess = records.get(recordPaths.orderAccess)?.value
+  const isClosed = sharedAccess === undefined ? access.isClosed : sharedAccess !== 'open'
+  await writer.writeTrailer(log, { access: { ...access, isClosed, hasStore }, secrets, lostImages })
 
   const warnings = lostImages.length > 0 ? [describeLostImages(lostImages)] : []
   if (lacksSecrets(records, secrets)) {
