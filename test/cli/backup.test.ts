@@ -109,7 +109,7 @@ t.test('bodies move to PostgreSQL and back', { skip: postgresSkipReason }, async
 
   writeFileSync(pathOf('cut.copy'), readFileSync(pathOf('shop.copy')).subarray(0, -10))
   t.match(await shop.run('restore', 'cut.copy', '--database', server.url), { status: 2, stderr: /is incomplete/ })
-  t.equal(server.sql('SELECT count(*) FROM bazaar_bodies').trim(), '0')
+  t.equal(server.sql('SELECT count(*) FROM bazaar_log').trim(), '0')
 
   await restoreAndStart('on-database', 'shop.copy', '--database', server.url)
   t.ok(await hasLargeImage())

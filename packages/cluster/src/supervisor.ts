@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { localFilePath } from '@bazaar/data-directory'
 import { throwUnknownProcess } from './errors.ts'
 import { ManagedProcess, type SupervisorNotice } from './managed-process.ts'
 import { ProcessOutput } from './process-output.ts'
@@ -22,7 +23,7 @@ export class Supervisor {
 
   /** Opens the log files, but starts no process yet. */
   constructor(specs: readonly ProcessSpec[], { dataDir, isHealthy, onNotice, onOutput }: SupervisorOptions) {
-    const logsDir = join(dataDir, 'logs')
+    const logsDir = localFilePath(dataDir, 'processLogs')
     mkdirSync(logsDir, { recursive: true, mode: 0o700 })
 
     const runner = getNodeCommand(process.execPath)

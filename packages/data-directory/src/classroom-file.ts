@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { LowSync } from 'lowdb'
 import { JSONFileSync } from 'lowdb/node'
+import { localFilePath } from './local-files.ts'
 import { generateToken } from './token-file.ts'
 
 /** The field names are fixed by the format of `class.json`. */
@@ -28,5 +28,5 @@ export function isClassroomShop(dataDir: string): boolean {
 }
 
 function classroomFilePath(dataDir: string): string {
-  return join(dataDir, 'class.json')
+  return localFilePath(dataDir, 'classroom')
 }

@@ -1,11 +1,11 @@
-import { join } from 'node:path'
 import { readJsonFile, writeFileAtomic } from './files.ts'
+import { localFilePath } from './local-files.ts'
 
 /** A location that no shop has. A shop with this saved location stays paused until its owner confirms it. */
 export const unconfirmedLocation = 'unconfirmed'
 
 function locationFilePath(dataDirectory: string): string {
-  return join(dataDirectory, 'location.json')
+  return localFilePath(dataDirectory, 'location')
 }
 
 /** Where this shop last ran as the real one. The file counts only until the shop has a `location` record. */

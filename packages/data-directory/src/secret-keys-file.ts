@@ -1,5 +1,5 @@
-import { join } from 'node:path'
 import { readJsonFile, writeFileAtomic } from './files.ts'
+import { localFilePath } from './local-files.ts'
 
 /** This server's copies of the keys that encrypt the shop's secrets. */
 export interface SecretKeysFile {
@@ -10,7 +10,7 @@ export interface SecretKeysFile {
 }
 
 function secretKeysFilePath(dataDirectory: string): string {
-  return join(dataDirectory, 'secret-keys.json')
+  return localFilePath(dataDirectory, 'secretKeys')
 }
 
 export function readSecretKeys(dataDirectory: string): Promise<SecretKeysFile> {

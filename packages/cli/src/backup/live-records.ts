@@ -18,6 +18,11 @@ export class LiveRecords {
     return this.#records.has(recordPaths.storeSettings)
   }
 
+  /** Also true for a store that is still being set up, whose settings are a draft beside `storeSettings`. */
+  get hasStoreSettings(): boolean {
+    return this.list(recordPaths.storeSettings).length > 0
+  }
+
   get(path: string): StoredRecord | undefined {
     return this.#records.get(path)
   }

@@ -107,7 +107,7 @@ async function writeBackup(
 
   const sources = await sortFollowersFirst(replicas)
   const { index, records, lostImages } = await copyBodies(sources, readIndex, writer)
-  const hasStore = access.hasStore || records.hasStore
+  const hasStore = access.hasStore || records.hasStoreSettings
 
   progress.startStage('copying', index)
   const log = new BackupLog(index)
@@ -115,7 +115,7 @@ async function writeBackup(
   await copyLog(sources, log, writer)
   guard?.assertSameShop({ hasStore })
 
-  const isStoreInFiles = access.hasStore && !records.hasStore
+  const isStoreInFiles = access.hasStore && !records.hasStoreSettings
   if (isStoreInFiles) {
     for await (const { name, content } of readStoreFiles(dataDirectory)) {
       await writer.writeStoreFile(name, content, { index, term: log.lastTerm })

@@ -2,6 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectCluster } from '@bazaar/cluster'
+import { localFilePath } from '@bazaar/data-directory'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '../terminal/index.ts'
 
@@ -23,7 +24,7 @@ export const logsCommand = defineCommand({
   },
   async run({ args }) {
     const dataDirectory = enterDataDirectory(args.data)
-    const logDirectory = join(dataDirectory, 'logs')
+    const logDirectory = localFilePath(dataDirectory, 'processLogs')
     const names = selectLogs(logDirectory, args.name)
 
     const tails = names.map(name => {

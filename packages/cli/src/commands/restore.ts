@@ -193,7 +193,7 @@ async function streamBackup(
   const legacyStoreFile = `${file}.store`
   const hasLegacyStore = !trailer.isSelfContained && existsSync(legacyStoreFile)
   const storeMessages = hasLegacyStore ? await store.readLegacyFile(legacyStoreFile) : []
-  const needsStoreFiles = hasLegacyStore || (trailer.access?.hasStore === true && !fullLog.records.hasStore)
+  const needsStoreFiles = hasLegacyStore || (trailer.access?.hasStore === true && !fullLog.records.hasStoreSettings)
 
   const log = since === undefined ? fullLog : await writeArchivedLog(file, since, fullLog, target)
   const plan = await planRestore(log.records, trailer, { dataDirectory, hasStoreFiles: store.isComplete })

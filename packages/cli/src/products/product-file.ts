@@ -1,7 +1,6 @@
 import { open } from 'node:fs/promises'
-import { join } from 'node:path'
 import { ClusterError } from '@bazaar/cluster'
-import { readJsonFile, writeFileAtomic } from '@bazaar/data-directory'
+import { localFilePath, readJsonFile, writeFileAtomic } from '@bazaar/data-directory'
 import {
   type ColumnOverrides,
   type ColumnRole,
@@ -44,14 +43,14 @@ function parseColumnOption(text: string): [heading: string, role: ColumnRole] {
 
 /** Loads the `--column` options that earlier commands saved in this data directory. */
 export function loadColumnMappings(dataDirectory: string): Promise<SavedColumnMappings> {
-  return readJsonFile(join(dataDirectory, 'columns.json'), []).catch(() => [])
+  return readJsonFile(localFilePath(dataDirectory, 'columnMappings'), []).catch(() => [])
 }
 
 export async function saveColumnMappings(dataDirectory: string, overrides: ColumnOverrides): Promise<void> {
   if (overrides.size === 0) return
 
   const mappings = mergeColumnMappings(await loadColumnMappings(dataDirectory), overrides)
-  await writeFileAtomic(join(dataDirectory, 'columns.json'), JSON.stringify(mappings))
+  await writeFileAtomic(localFilePath(dataDirectory, 'columnMappings'), JSON.stringify(mappings))
 }
 
 /** Reads a product file. If it's invalid, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) that lists the problems. */

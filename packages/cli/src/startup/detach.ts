@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { localFilePath } from '@bazaar/data-directory'
 import { exitCodes } from '../terminal/index.ts'
 
 const detachedVariable = 'BAZAAR_DETACHED'
@@ -16,7 +17,7 @@ const pollIntervalMs = 100
 
 /** Reruns this command in the background, waits until the shop is ready, and prints its startup banner. */
 export async function startDetached(dataDirectory: string): Promise<void> {
-  mkdirSync(join(dataDirectory, 'logs'), { recursive: true })
+  mkdirSync(localFilePath(dataDirectory, 'processLogs'), { recursive: true })
   const logPath = join(dataDirectory, 'logs/up.log')
   const logFd = openSync(logPath, 'a', 0o600)
   const startOffset = statSync(logPath).size
