@@ -1,11 +1,14 @@
 import { getNetworkUrls } from '@bazaar/client'
-import { BazaarError, sampleProducts } from '@bazaar/contract'
+import { BazaarError, rethrowUnexpected, sampleProducts } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { AppDeps } from '../app-deps.ts'
 import { routeOptions } from '../http/route-options.ts'
 
 /** How long the cluster status is cached. Each browser tab with the admin polls it several times a second. */
 const statusMaxAgeMs = 150
+
+/** How long `/page/shop` waits for the records. It then responds anyway, so that the admin can show the outage. */
+const recordsWaitMs = 1000
 
 const publicRoute = routeOptions({ requires: 'nothing' })
 const sampleNames = sampleProducts.map(({ name }) => name)
@@ -19,6 +22,8 @@ export function registerAdminRoutes(app: Service, deps: AppDeps): void {
   const statusCache = new Map<boolean, { atMs: number; json: Promise<string> }>()
 
   app.get('/page/shop', routeOptions({ requires: 'nothing', ignoresInvalidToken: true }), async request => {
+    await deps.shared.waitUntilLoaded(recordsWaitMs).catch(rethrowUnexpected)
+
     const { tokenName, permissions, sessionId } = access.getCaller(request)
     const isOwner = permissions.includes('owner')
     const hasControl = isOwner && deps.supervisorSocket !== null

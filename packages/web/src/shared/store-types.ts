@@ -19,7 +19,7 @@ export interface StoreSettingsResponse {
   state: 'none' | 'closed' | 'soon' | 'open' | 'down'
   isTest: boolean
   /** The Stripe connection. Here and in `mail`, `trouble` is the current error message, or null if there is none. */
-  stripe: { account: string | null; since: string; trouble: string | null } | null
+  stripe: { account: string | null; since: string | null; isLocked?: boolean; trouble: string | null } | null
   mail: { host: string; port: number; user: string; from: string; trouble: string | null } | null
 }
 

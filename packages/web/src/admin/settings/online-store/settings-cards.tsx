@@ -63,7 +63,7 @@ export function PaymentsCard({ store }: CardProps) {
   return (
     <SettingCard
       title={t('Money')}
-      summary={stripe && summary}
+      summary={stripe && !stripe.isLocked ? summary : null}
       error={stripe?.trouble}
       editLabel={t('Type another key')}
       onSubmit={submit}
