@@ -33,6 +33,8 @@ const parameters = {
 
 const authenticatedCurl = `curl -sf --max-time 15 -H 'authorization: Bearer ${token}'`
 
+const storeName = 'Night Trains'
+
 const postgresBin = findPostgresBinDirectory()
 const skip =
   skipUnlessSoak || getInstanceSkipReason() || getCdkSkipReason() || (postgresBin === null && 'needs PostgreSQL')
@@ -83,6 +85,12 @@ t.test('a private shop on PostgreSQL survives losing its instance and disks whil
     t.notMatch([instance.console(), JSON.stringify(template), unitProperties].join(), secret)
   }
 
+  // The store's settings can be saved only once the deployment has released the log format.
+  const staffToken = (await requestAsOwner(instance, 'POST', '/tokens', { name: 'staff', may: ['orders'] })).token
+  await waitFor("the store's settings are saved", () =>
+    requestAsOwner(instance, 'PUT', '/store', { name: storeName }).catch(() => null),
+  )
+
   const customers = startCustomers(instance, directory)
   t.teardown(customers.stop)
   await waitFor('customers have placed orders', () => customers.getOrders().length > ordersPerPhase)
@@ -108,6 +116,14 @@ t.test('a private shop on PostgreSQL survives losing its instance and disks whil
     await instance.execInNetwork('curl', ...printStatus, ...orderWithoutToken),
     '401',
     'orders still need a token',
+  )
+
+  t.match(await requestAsOwner(instance, 'GET', '/store'), { name: storeName, isCopy: false }, 'the store is kept')
+  const staffHeader = ['-H', `authorization: Bearer ${staffToken}`]
+  t.equal(
+    await instance.execInNetwork('curl', ...printStatus, ...staffHeader, ...orderWithoutToken),
+    '200',
+    'other tokens still work',
   )
 
   // A deployment that leaves out the database must fail instead of starting an empty shop.
@@ -152,6 +168,13 @@ function startCustomers(instance: MockEc2Instance, directory: string) {
       return Promise.all(loops)
     },
   }
+}
+
+/** Returns the `data` of the response, and throws if the request fails. */
+async function requestAsOwner(instance: MockEc2Instance, method: string, path: string, body?: object) {
+  const bodyOptions = body === undefined ? '' : `-H 'content-type: application/json' -d '${JSON.stringify(body)}'`
+  const command = `${authenticatedCurl} -X ${method} ${shopUrl}${path} ${bodyOptions}`
+  return JSON.parse(await instance.execInNetwork('sh', '-c', command)).data
 }
 
 async function fetchOrders(instance: MockEc2Instance, orderNumbers: number[]) {
