@@ -83,7 +83,7 @@ t.test('while the order log is stalled, retried orders leave room in the queue f
     return execute(commands, callerGone)
   }
 
-  const app = buildOrderApp('order-1', replica)
+  const app = buildOrderApp('order-1', replica, { missingCount: 0 })
   await app.listen({ path: socket })
   log.becomeLeader()
 

@@ -5,6 +5,7 @@ import {
   commandEndpoint,
   maxCommandsPerRequest,
   OrderQuery,
+  type OrderStatus,
   queryEndpoint,
 } from '@bazaar/contract'
 import {
@@ -19,7 +20,10 @@ import Type from 'typebox'
 import { withProductTitles } from './domain/product-titles.ts'
 import { syncDurationHistogram } from './log/disk.ts'
 import { maxLogSubscribers } from './log/log-feed.ts'
+import type { BodyStore } from './records/body-store.ts'
 import type { Replica } from './replica.ts'
+
+type BodyCounts = Pick<BodyStore, 'missingCount'>
 
 const Commands = Type.Array(Command, { minItems: 1, maxItems: maxCommandsPerRequest })
 const validateCommands = createValidator(Commands, 'the command list')
@@ -30,7 +34,7 @@ const LogQuery = Type.Object({ after: Type.String({ pattern: '^(0|[1-9][0-9]{0,1
  * Builds a replica's HTTP server. Other processes upgrade connections at `/commands` and `/queries` and then send one
  * request per line. `GET /log?after=N` streams the committed log after index N.
  */
-export function buildOrderApp(name: string, replica: Replica): Service {
+export function buildOrderApp(name: string, replica: Replica, bodies: BodyCounts): Service {
   const { sequencer, reader, feed, ledger } = replica
   const app = buildService({ name })
 
@@ -62,8 +66,8 @@ export function buildOrderApp(name: string, replica: Replica): Service {
     feed.subscribe(reply.raw, Number(request.query.after))
   })
 
-  registerStatusRoutes(app, replica)
-  registerReplicaMetrics(app, replica)
+  registerStatusRoutes(app, replica, bodies)
+  registerReplicaMetrics(app, replica, bodies)
 
   app.addHook('preClose', async () => {
     callServer.stop()
@@ -73,9 +77,12 @@ export function buildOrderApp(name: string, replica: Replica): Service {
   return app
 }
 
-function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica): void {
+function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica, bodies: BodyCounts): void {
   registerHealthRoute(app)
-  app.get('/status', getConfirmedStatus)
+  app.get('/status', async (): Promise<OrderStatus> => {
+    const status = await getConfirmedStatus()
+    return bodies.missingCount > 0 ? { ...status, missingBodies: bodies.missingCount } : status
+  })
   app.get('/votes', () => log.voteHistory?.votes ?? [])
   app.get('/ready', (_request, reply) => {
     const hasLeader = log.leadership.leader !== null
@@ -84,7 +91,11 @@ function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica
   })
 }
 
-function registerReplicaMetrics(app: Service, { log, ledger, sequencer, clockMonitor, getStatus }: Replica): void {
+function registerReplicaMetrics(
+  app: Service,
+  { log, ledger, sequencer, clockMonitor, getStatus }: Replica,
+  bodies: BodyCounts,
+): void {
   const { gauge, counter, histogram } = registerMetricsRoute(app)
 
   gauge('bazaar_log_applied_index', 'Index of the last applied log entry.', () => log.appliedIndex)
@@ -111,6 +122,11 @@ function registerReplicaMetrics(app: Service, { log, ledger, sequencer, clockMon
   )
   counter('bazaar_clock_jumps_total', 'Clock jumps of more than a minute.', () => clockMonitor.jumpCount)
 
+  gauge(
+    'bazaar_missing_bodies',
+    'Images and settings that this replica has no intact copy of.',
+    () => bodies.missingCount,
+  )
   gauge('bazaar_disk_free_bytes', 'Free space on the data disk.', () => getDiskSpace().freeBytes)
   gauge('bazaar_disk_size_bytes', 'Size of the data disk.', () => getDiskSpace().totalBytes)
   gauge('bazaar_disk_full', '1 while the disk is too full for another order.', () => (log.isWritable ? 0 : 1))

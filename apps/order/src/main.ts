@@ -1,4 +1,4 @@
-import { randomBytes, randomInt } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { join } from 'node:path'
@@ -9,11 +9,10 @@ import { buildOrderApp } from './app.ts'
 import { readOrderConfig } from './config.ts'
 import type { LogOpener, ReplicatedLogOptions } from './log/replicated-log.ts'
 import { openRaftLog } from './raft-log/open-raft-log.ts'
-import type { BodyStore } from './records/body-store.ts'
 import { FileBodyStore } from './records/file-body-store.ts'
-import { openFileBodyStore } from './records/open-body-store.ts'
+import { openFileRecords } from './records/open-file-records.ts'
 import { RecordReader } from './records/record-reader.ts'
-import { RecordWriter } from './records/record-writer.ts'
+import type { RecordStorage } from './records/record-storage.ts'
 import { registerBodyRoutes, registerRecordRoutes } from './records/routes.ts'
 import { buildReplica, type Replica } from './replica.ts'
 
@@ -53,12 +52,12 @@ await runMain(async () => {
     getRssMiB,
   })
 
-  const { log, ledger, sequencer } = replica
-  const bodies = await openBodyStore(storageOptions, replica)
+  const { log, ledger } = replica
+  const records = await openRecordStorage(storageOptions, replica)
+  const { bodies, writer } = records
   const reader = new RecordReader({ log, ledger, bodies, clock: systemClock })
-  const writer = new RecordWriter({ log, ledger, sequencer, bodies, randomBytes })
 
-  const app = buildOrderApp(name, replica)
+  const app = buildOrderApp(name, replica, bodies)
   registerRecordRoutes(app, { log, reader, writer })
   if (bodies instanceof FileBodyStore) registerBodyRoutes(app, bodies)
 
@@ -66,13 +65,13 @@ await runMain(async () => {
     listeners: [{ app, listen: { socket: socketPath(dataDirectory, name) } }],
     isSupervised: supervised,
     onStop: () => {
-      bodies.stop()
+      records.stop()
       return replica.stop()
     },
   })
 
   watchClock(replica, warn)
-  bodies.start()
+  records.start()
   await replica.start()
 })
 
@@ -85,12 +84,11 @@ async function createLogOpener(options: ReplicatedLogOptions): Promise<LogOpener
   return openPostgresLog(options)
 }
 
-async function openBodyStore(options: ReplicatedLogOptions, { log, ledger }: Replica): Promise<BodyStore> {
-  const { databaseUrl } = options
-  if (databaseUrl === '') return openFileBodyStore(options, ledger.records, systemClock)
+async function openRecordStorage(options: ReplicatedLogOptions, replica: Replica): Promise<RecordStorage> {
+  if (options.databaseUrl === '') return openFileRecords(options, replica)
 
-  const { PostgresBodyStore } = await import('./postgres-log/postgres-body-store.ts')
-  return new PostgresBodyStore({ databaseUrl, records: ledger.records, log, clock: systemClock })
+  const { openPostgresRecords } = await import('./postgres-log/open-postgres-records.ts')
+  return openPostgresRecords(options.databaseUrl, replica)
 }
 
 /** Logs each new clock warning once. */

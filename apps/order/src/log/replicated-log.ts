@@ -71,6 +71,8 @@ export type LogOpener = (stateMachine: StateMachine) => Promise<ReplicatedLog>
 export interface ReplicatedLog {
   /** True if the replicas share the log in a database; false if each replica stores the log in its own files. */
   readonly isDatabaseBacked: boolean
+  /** Identifies the database, as of the latest connection. Absent until then, and if the log is stored in files. */
+  readonly databaseLocation?: string | undefined
   readonly leadership: Leadership
   /** False while this replica cannot store more entries, for example because its disk is full. */
   readonly isWritable: boolean

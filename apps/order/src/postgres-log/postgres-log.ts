@@ -13,6 +13,7 @@ import { describeDatabaseError, isDatabaseDiskFull, isUniqueViolation, standbyUn
 import { readLeaderState } from './leader-state.ts'
 import { databaseHasEntry } from './log-cache.ts'
 import type { LostEntryTracker } from './lost-entries.ts'
+import { readDatabaseLocation } from './record-schema.ts'
 import type { PostgresSession } from './session.ts'
 import { PostgresSessionManager } from './session-manager.ts'
 import { statements } from './statements.ts'
@@ -78,6 +79,7 @@ const noLeader: Leadership = { isLeader: false, leader: null, term: 0 }
  */
 export class PostgresLog implements ReplicatedLog {
   readonly isDatabaseBacked = true
+  databaseLocation: string | undefined
   leadership = noLeader
   appliedIndex: number
   /** The newest log format that all connected replicas can read. Offline replicas aren't considered. */
@@ -110,7 +112,7 @@ export class PostgresLog implements ReplicatedLog {
     this.#options = options
     this.#sessionManager = new PostgresSessionManager({
       ...options,
-      onConnect: session => this.#checkForDataLoss(session),
+      onConnect: session => this.#onConnect(session),
       poll: session => this.#poll(session),
       onDisconnect: () => this.#onDisconnect(),
     })
@@ -261,6 +263,13 @@ export class PostgresLog implements ReplicatedLog {
     await this.#trackDiskFull(() => session.query(statements.probeDiskSpace, [], writeTimeoutMs)).catch(error => {
       if (!isDatabaseDiskFull(error)) throw error
     })
+  }
+
+  async #onConnect(session: PostgresSession): Promise<void> {
+    await this.#checkForDataLoss(session)
+
+    // The same URL may now lead to a database that was loaded from a dump.
+    if (session.isOpen) this.databaseLocation = await readDatabaseLocation(session)
   }
 
   #onDisconnect(): void {

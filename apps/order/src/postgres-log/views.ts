@@ -1,4 +1,5 @@
 import { systemClock } from '@bazaar/contract'
+import { ensureRecordTables } from './record-schema.ts'
 import {
   createdAtIndexStatements,
   createSchemaSql,
@@ -35,6 +36,8 @@ const indexTimeoutMs = 60 * 60 * 1000
 export async function ensureTables(session: PostgresSession): Promise<void> {
   const isSchemaIncomplete = await session.queryValue({ name: 'schema', text: isSchemaIncompleteSql })
   if (isSchemaIncomplete !== false) await session.run(createSchemaSql)
+
+  await ensureRecordTables(session)
 }
 
 /**

@@ -1,5 +1,6 @@
 import { BazaarError, type BodyRef, rethrowUnexpected } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
+import type { BodyPacer } from './body-pacer.ts'
 
 /** A replica with this many unanswered requests gets no more bodies. It fetches them itself once it has recovered. */
 const maxPendingRequestsPerPeer = 32
@@ -13,10 +14,10 @@ export interface BodyPeer {
 /** Sends bodies to the other replicas, and fetches bodies from them. */
 export class BodyPeers {
   /** The peers that failed most recently come last. */
-  #peers: { readonly peer: BodyPeer; pendingCount: number }[]
+  #peers: { readonly peer: BodyPeer; readonly pace: BodyPacer; pendingCount: number }[]
 
-  constructor(peers: readonly BodyPeer[]) {
-    this.#peers = peers.map(peer => ({ peer, pendingCount: 0 }))
+  constructor(peers: readonly BodyPeer[], createPacer: () => BodyPacer) {
+    this.#peers = peers.map(peer => ({ peer, pace: createPacer(), pendingCount: 0 }))
   }
 
   /** Sends a body to all peers. Resolves once they form a majority together with this replica. */
@@ -44,8 +45,8 @@ export class BodyPeers {
         }
 
         state.pendingCount++
-        void state.peer
-          .putBody(id, bytes)
+        void state
+          .pace(bytes.length, () => state.peer.putBody(id, bytes))
           .then(onStored, onFailed)
           .finally(() => state.pendingCount--)
       }

@@ -2,6 +2,7 @@ import { BazaarError, type BodyRef, type Clock, sleep } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
 import type { RecordTable } from '../domain/record-table.ts'
 import type { BodyDirectory } from './body-directory.ts'
+import type { BodyPacer } from './body-pacer.ts'
 import { type BodyPeer, BodyPeers } from './body-peers.ts'
 import type { BodyStore } from './body-store.ts'
 
@@ -23,6 +24,7 @@ const minLargeBodyBytes = 32 * 1024
 export interface FileBodyStoreDeps {
   readonly directory: BodyDirectory
   readonly peers: readonly BodyPeer[]
+  readonly createPacer: () => BodyPacer
   readonly records: RecordTable
   readonly clock: Clock
   readonly location: string
@@ -33,6 +35,7 @@ export interface FileBodyStoreDeps {
 export class FileBodyStore implements BodyStore {
   readonly #deps: FileBodyStoreDeps
   readonly #peers: BodyPeers
+  readonly #paceRepair: BodyPacer
   readonly #stopping = new AbortController()
   /** Bodies on this disk that no record refers to. They are dead, or their log entry hasn't been applied yet. */
   readonly #unreferencedIds: Set<string>
@@ -42,7 +45,8 @@ export class FileBodyStore implements BodyStore {
   private constructor(deps: FileBodyStoreDeps, storedIds: ReadonlySet<string>) {
     const { liveBodies } = deps.records
     this.#deps = deps
-    this.#peers = new BodyPeers(deps.peers)
+    this.#peers = new BodyPeers(deps.peers, deps.createPacer)
+    this.#paceRepair = deps.createPacer()
     this.#unreferencedIds = new Set([...storedIds].filter(id => !liveBodies.has(id)))
     this.#missingIds = new Set([...liveBodies.keys()].filter(id => !storedIds.has(id)))
 
@@ -79,10 +83,18 @@ export class FileBodyStore implements BodyStore {
     const { records, directory } = this.#deps
     if (records.isDeadBody(id)) return
 
-    await this.#assertDiskHasRoom(bytes.length)
+    if (!(await this.#hasRoomFor(bytes.length))) {
+      throw new BazaarError(
+        'OVERLOADED',
+        "the shop's disk is almost full, and the rest is reserved for orders; delete some images or enlarge the disk",
+      )
+    }
+
     try {
       await directory.write(id, bytes)
     } catch (error) {
+      // If only the final sync has failed, the file exists, and nothing else would erase it.
+      if (!records.liveBodies.has(id)) await directory.remove(id).catch(() => {})
       throw new BazaarError('OVERLOADED', `couldn't write to the shop's disk: ${(error as Error).message}`)
     }
 
@@ -153,7 +165,10 @@ export class FileBodyStore implements BodyStore {
     const ids = [...this.#missingIds]
     for (const id of ids) {
       const body = this.#deps.records.liveBodies.get(id)
-      if (body !== undefined && this.#missingIds.has(id) && !this.#stopping.signal.aborted) await this.read(body)
+      if (body === undefined || !this.#missingIds.has(id) || this.#stopping.signal.aborted) continue
+
+      // Without this check, a replica with a full disk would download the same bodies again and again.
+      if (await this.#hasRoomFor(body.size)) await this.#paceRepair(body.size, () => this.read(body))
     }
 
     const hasRepairedNothing = ids.length > 0 && ids.every(id => this.#missingIds.has(id))
@@ -168,17 +183,12 @@ export class FileBodyStore implements BodyStore {
     }
   }
 
-  async #assertDiskHasRoom(bodyBytes: number): Promise<void> {
+  async #hasRoomFor(bodyBytes: number): Promise<boolean> {
     const { freeBytes, totalBytes } = await this.#deps.directory.getDiskSpace()
     const { share, minBytes, maxBytes } = reservedDiskSpace
     const reservedBytes = Math.min(Math.max(totalBytes * share, minBytes), maxBytes)
     const minFreeBytes = bodyBytes >= minLargeBodyBytes ? reservedBytes : reservedBytes / 2
 
-    if (freeBytes - bodyBytes < minFreeBytes) {
-      throw new BazaarError(
-        'OVERLOADED',
-        "the shop's disk is almost full, and the rest is reserved for orders; delete some images or enlarge the disk",
-      )
-    }
+    return freeBytes - bodyBytes >= minFreeBytes
   }
 }

@@ -1,10 +1,12 @@
 import {
   BazaarError,
   bodySaltBytes,
+  type Clock,
   maxRecordBodyBytes,
   type RecordWrite,
   recordsLogFormat,
   rethrowUnexpected,
+  sleep,
 } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
 import type { InternalCommand } from '../domain/command-processor.ts'
@@ -17,11 +19,15 @@ import type { BodyStore } from './body-store.ts'
 /** The most writes in progress. Each holds its bodies in memory. */
 export const maxPendingRecordWrites = 16
 
+/** The pause before another attempt to retire unused bodies, as when the log's disk is full. */
+const retireRetryMs = 500
+
 export interface RecordWriterDeps {
   readonly log: ReplicatedLog
   readonly ledger: Ledger
   readonly sequencer: Sequencer
   readonly bodies: BodyStore
+  readonly clock: Clock
   readonly randomBytes: (size: number) => Buffer
 }
 
@@ -32,6 +38,9 @@ export class RecordWriter {
   readonly #deps: RecordWriterDeps
   #lastSerial = 0
   #pendingCount = 0
+  /** Whether a write has left bodies behind since the last empty entry was begun. */
+  #hasUnusedBodies = false
+  #isRetiring = false
   /** Resolves once every earlier write has entered the sequencer's queue, or has failed. */
   #earlierWritesQueued: Promise<unknown> = Promise.resolve()
 
@@ -54,8 +63,10 @@ export class RecordWriter {
     this.#pendingCount++
     try {
       // Older replicas can't store bodies, so the format begins before the first body is sent.
-      if (this.#deps.ledger.format < recordsLogFormat)
+      if (this.#deps.ledger.format < recordsLogFormat) {
         await this.#execute({ type: 'format', version: recordsLogFormat })
+      }
+
       return await this.#storeAndCommit(key, writes, bodyIds)
     } finally {
       this.#pendingCount--
@@ -102,8 +113,29 @@ export class RecordWriter {
   #retireUnusedBodies(bodyIds: readonly string[]): void {
     const { records } = this.#deps.ledger
     const hasUnusedBody = bodyIds.some(id => !records.liveBodies.has(id) && !records.isDeadBody(id))
+    if (!hasUnusedBody) return
 
-    if (hasUnusedBody) this.#storeAndCommit('', [], []).catch(rethrowUnexpected)
+    this.#hasUnusedBodies = true
+    if (!this.#isRetiring) void this.#commitEmptyEntries()
+  }
+
+  /** Retries until an entry is committed. Another leader needs none, because a new term retires all earlier bodies. */
+  async #commitEmptyEntries(): Promise<void> {
+    const { log, clock } = this.#deps
+    this.#isRetiring = true
+
+    while (this.#hasUnusedBodies && log.leadership.isLeader) {
+      this.#hasUnusedBodies = false
+      try {
+        await this.#storeAndCommit('', [], [])
+      } catch (error) {
+        rethrowUnexpected(error)
+        this.#hasUnusedBodies = true
+        await sleep(clock, retireRetryMs)
+      }
+    }
+
+    this.#isRetiring = false
   }
 
   async #execute(command: InternalCommand): Promise<number> {

@@ -1,0 +1,53 @@
+import { randomBytes } from 'node:crypto'
+import { rm, stat } from 'node:fs/promises'
+import { RecordsClient } from '@bazaar/client'
+import { systemClock as clock } from '@bazaar/contract'
+import { bodiesDirectoryPath, socketPath } from '@bazaar/data-directory'
+import type { ReplicatedLogOptions } from '../log/replicated-log.ts'
+import type { Replica } from '../replica.ts'
+import { openBodyDirectory } from './body-directory.ts'
+import { createBodyPacer, unpaced } from './body-pacer.ts'
+import { FileBodyStore } from './file-body-store.ts'
+import type { RecordStorage } from './record-storage.ts'
+import { RecordWriter } from './record-writer.ts'
+
+/** Keeps the bodies of records in the replica's directory, and exchanges them with the other replicas. */
+export async function openFileRecords(options: ReplicatedLogOptions, replica: Replica): Promise<RecordStorage> {
+  const { name, replicaCount, dataDirectory, isMultiNode, warn } = options
+  const { log, ledger, sequencer } = replica
+  const replicaNames = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
+  const peerNames = replicaNames.filter(replicaName => replicaName !== name)
+
+  if (isMultiNode) await removePeerBodies(options, peerNames)
+
+  const bodies = await FileBodyStore.open({
+    directory: await openBodyDirectory(bodiesDirectoryPath(dataDirectory, name)),
+    peers: peerNames.map(peerName => new RecordsClient(socketPath(dataDirectory, peerName))),
+    createPacer: () => (isMultiNode ? createBodyPacer(clock) : unpaced),
+    location: await getLocation(options),
+    records: ledger.records,
+    clock,
+    warn,
+  })
+
+  const writer = new RecordWriter({ log, ledger, sequencer, bodies, clock, randomBytes })
+  return { bodies, writer, start: () => bodies.start(), stop: () => bodies.stop() }
+}
+
+/** A data directory that was copied to a cluster node has the other replicas' bodies, which nobody would erase. */
+async function removePeerBodies({ dataDirectory, warn }: ReplicatedLogOptions, peerNames: string[]): Promise<void> {
+  for (const peerName of peerNames) {
+    const path = bodiesDirectoryPath(dataDirectory, peerName)
+    await rm(path, { recursive: true, force: true }).catch(({ message }: Error) =>
+      warn(`couldn't delete the unused directory ${path}: ${message}; delete it yourself`),
+    )
+  }
+}
+
+/** A copied directory gets a new inode. Cluster nodes share one location, because each of them may be replaced. */
+async function getLocation({ isMultiNode, dataDirectory }: ReplicatedLogOptions): Promise<string> {
+  if (isMultiNode) return 'cluster'
+
+  const { ino } = await stat(dataDirectory)
+  return `directory ${ino}`
+}
