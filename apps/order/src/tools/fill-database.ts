@@ -1,7 +1,7 @@
 import { LineCursor, LineSplitter, maxRecordBodyBytes } from '@bazaar/contract'
 import { decodeBodyLine, isBodyLine } from '@bazaar/data-directory'
 import { readDatabaseUrl } from '../config.ts'
-import { bodyStatements, createBodiesTableSql } from '../postgres-log/postgres-body-store.ts'
+import { bodyStatements } from '../postgres-log/postgres-body-store.ts'
 import { PostgresSession } from '../postgres-log/session.ts'
 import { statements } from '../postgres-log/statements.ts'
 import { ensureTables, SqlViewManager } from '../postgres-log/views.ts'
@@ -82,7 +82,6 @@ async function insertBodies(session: PostgresSession, lines: Buffer): Promise<Bu
   let end = 0
 
   while (cursor.next() && isBodyLine(cursor.text)) {
-    if (end === 0) await session.run(createBodiesTableSql)
 
     const { id, salted } = decodeBodyLine(cursor.text)
     await session.query(bodyStatements.insert, [id, salted], batchTimeoutMs)
