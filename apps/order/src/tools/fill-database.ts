@@ -82,7 +82,6 @@ async function insertBodies(session: PostgresSession, lines: Buffer): Promise<Bu
   let end = 0
 
   while (cursor.next() && isBodyLine(cursor.text)) {
-
     const { id, salted } = decodeBodyLine(cursor.text)
     await session.query(bodyStatements.insert, [id, salted], batchTimeoutMs)
     end = cursor.end
