@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, globSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { promisify } from 'node:util'
 import { BazaarClient, OrderClient, type OrderEvent } from '@bazaar/client'
 import { resolveWebhookHost } from '@bazaar/client/webhook-host'
 import { type Cluster, startCluster } from '@bazaar/cluster'
-import { PositionMap, systemClock } from '@bazaar/contract'
+import { PositionMap, recordPaths, systemClock } from '@bazaar/contract'
 import { readWebhooks, type StoredWebhook, socketPath, updateLocalWebhooks } from '@bazaar/data-directory'
 import { Webhook } from 'standardwebhooks'
 import t, { type Test } from 'tap'
@@ -98,6 +98,11 @@ async function fetchEventPage(query: string, { url, adminToken }: Cluster = clus
   }
 }
 
+/** Returns the paths of the records that a running shop's log has, or ever had. */
+function readRecordPaths({ data }: Cluster): string {
+  return readFileSync(join(data, 'order-1/log.jsonl'), 'utf8').match(/"path":"[^"]*"/g)?.join() ?? ''
+}
+
 await t.test('a client that polls gets each change once, page by page', async t => {
   const { data, next: start } = await fetchEventPage('')
   t.strictSame(data, [], 'without `after`, the response only has the position to start from')
@@ -179,6 +184,8 @@ await t.test('receivers get every change, signed and in order, while the leader 
     (await readWebhooks(cluster.data)).find(hook => hook.url === url)?.secret ?? ''
   t.ok(secrets.includes(await getSecret(healthy.url)))
 
+  t.match(await readWebhooks(cluster.data), Array(4).fill({ isShared: true }), '`add` waits for the records')
+
   const { next: start } = await fetchEventPage('')
   for (let round = 0; round < 12; round++) {
     const { number } = await shop.orderBasket({ lines, hold: 60, packed: false })
@@ -242,14 +249,19 @@ await t.test('receivers get every change, signed and in order, while the leader 
 
   await bazaar(['backup', join(directory, 'copy')])
   t.equal(statSync(join(cluster.data, 'hooks.json')).mode & 0o777, 0o600)
-  const files = globSync(['data/**/*.{log,jsonl}', 'copy*'], { cwd: directory }).map(file =>
+  const files = globSync(['data/**/*.{log,jsonl}', 'data/*/bodies/*', 'copy*'], { cwd: directory }).map(file =>
     readFileSync(join(directory, file), 'utf8'),
   )
   t.match(files.join(), /has stopped: answered 410/)
 
+  t.ok(globSync('*/bodies/*', { cwd: cluster.data }).length >= 4, 'the webhooks are stored in bodies')
   for (const secret of [...secrets, 'her-password', 'in-the-path']) {
-    t.notOk(files.join().includes(secret), 'logs and backups contain no secrets')
+    t.notOk(files.join().includes(secret), 'logs, bodies and backups contain no secrets')
   }
+
+  const orderLog = readFileSync(join(cluster.data, 'order-1/log.jsonl'), 'utf8')
+  t.match(orderLog, 'answered 410', 'that a webhook has stopped is shared at once')
+  t.notMatch(orderLog, '127.0.0.1', 'the order log does not name the receivers')
 
   t.notMatch(list, /whsec_|her-password/)
   await Promise.all([failing, hanging, gone].map(({ url }) => bazaar(['hooks', 'remove', url])))
@@ -269,12 +281,15 @@ await t.test('receivers get every change, signed and in order, while the leader 
       const data = join(directory, name)
       const previousCount = healthy.accepted.length
       await bazaar(['restore', join(directory, 'copy'), ...args], data)
-      copyFileSync(join(cluster.data, 'hooks.json'), join(data, 'hooks.json'))
+      for (const file of ['hooks.json', 'hooks-state.json']) copyFileSync(join(cluster.data, file), join(data, file))
       currentCluster = await startCluster({ data, restock: 0 })
 
       const restored = createClient(currentCluster)
       t.teardown(currentCluster.stop)
       t.teardown(() => restored.close())
+      t.match(await bazaar(['hooks', 'resume'], data), /^confirmed/)
+      t.match(await readWebhooks(data), { length: 1 }, 'the webhooks that were removed after the backup stay removed')
+
       const numbers = [(await restored.orderBasket({ lines })).number, (await restored.orderBasket({ lines })).number]
       await waitFor('two changes', () => healthy.accepted.length >= previousCount + 2)
       t.strictSame(
@@ -459,40 +474,108 @@ await t.test('webhooks are not sent to a private network unless the owner allows
   t.strictSame(receiver.received, [])
 })
 
-await t.test('with two servers, only the leader sends webhooks', { skip: postgresSkipReason }, async t => {
+await t.test('a webhook of an older release, in a shop that is copied and later restored', async t => {
+  const [receiver, added] = await Promise.all([startReceiver(t), startReceiver(t)])
+  const start = async (name: string) => {
+    const node = await startCluster({ data: join(directory, name), replicas: 1, restock: 0 })
+    const client = createClient(node)
+    const stop = () => client.close().then(node.stop)
+    t.teardown(node.stop)
+    return { node, stop, order: async () => (await client.order({ name: 'Tux', quantity: 1 })).number }
+  }
+
+  const original = await start('original')
+  const secret = `whsec_${btoa('a secret of twenty-four bytes')}`
+  const existing = { url: receiver.url, secret, edition: 'first', mayBeInside: true, after: 0 }
+  writeFileSync(join(original.node.data, 'hooks.json'), JSON.stringify([existing]))
+  await receiver.waitForOrder(await original.order())
+  await bazaar(['hooks', 'resume', receiver.url], original.node.data)
+  await receiver.waitForOrder(await original.order())
+  t.equal(readRecordPaths(original.node), '', 'an existing webhook does not begin the new log format')
+
+  await bazaar(['hooks', 'add', added.url, '--yes'], original.node.data)
+  t.match(readRecordPaths(original.node), `${recordPaths.webhooks}first`, 'a new one does, and both are shared')
+  await added.waitForOrder(await original.order())
+  await waitFor('the positions to be saved', async () => {
+    const webhooks = await readWebhooks(original.node.data)
+    return webhooks.every(({ after }) => after === added.accepted[0]?.order.position)
+  })
+  await original.stop()
+
+  await t.test('a copy calls no webhook until its owner confirms it', async t => {
+    await promisify(execFile)('cp', ['-a', original.node.data, join(directory, 'trial')])
+    const copy = await start('trial')
+    const number = await copy.order()
+    t.match(await bazaar(['hooks'], copy.node.data), /is paused and calls no webhooks.*\n.*bazaar hooks resume$/)
+    t.strictSame([receiver.received.length, added.received.length], [3, 1])
+
+    t.match(await bazaar(['hooks', 'resume'], copy.node.data), /^confirmed that this is the real shop/)
+    await Promise.all([receiver.waitForOrder(number), added.waitForOrder(number)])
+    t.strictSame([receiver.received.length, added.received.length], [4, 2], 'nothing is repeated')
+    t.notMatch(await bazaar(['hooks'], copy.node.data), 'paused')
+    await copy.stop()
+  })
+
+  await t.test("with another owner's token, a webhook is locked until it is replaced", async t => {
+    const { data } = original.node
+    await bazaar(['hooks', 'remove', added.url], data)
+    for (const file of ['hooks.json', 'secret-keys.json', 'admin-token']) rmSync(join(data, file))
+
+    const { order, stop } = await start('original')
+    const number = await order()
+    const list = await waitFor('the list', async () => (await bazaar(['hooks'], data)).match(/^first: locked.*/s))
+    t.notMatch(list[0], /\n\S/, 'the webhook that was removed while the shop was stopped is gone')
+
+    const [, after = ''] = /hooks add URL --after (\d+)\n +bazaar hooks remove first/.exec(list[0]) ?? []
+    await bazaar(['hooks', 'add', receiver.url, '--yes', '--after', after], data)
+    await bazaar(['hooks', 'remove', 'first'], data)
+    await waitFor('the order', () => receiver.received.filter(({ order }) => order.number === number).length === 2)
+    t.match(await bazaar(['hooks'], data), /^http\S+: sent up to position \d+$/)
+    await stop()
+  })
+})
+
+await t.test('a second server that never had the webhook takes it over', { skip: postgresSkipReason }, async t => {
   const server = await PostgresServer.create()
   t.teardown(() => server.destroy())
   const receiver = await startReceiver(t)
 
   const start = (name: string) => startCluster({ data: join(directory, name), database: server.url, replicas: 1 })
-  const [firstNode, secondNode] = [await start('one'), await start('other')]
+  const firstNode = await start('one')
+  mkdirSync(join(directory, 'other'))
+  copyFileSync(join(firstNode.data, 'admin-token'), join(directory, 'other/admin-token'))
+  const secondNode = await start('other')
   const [first, second] = [createClient(firstNode), createClient(secondNode)]
   t.teardown(() => Promise.all([first.close(), second.close(), firstNode.stop(), secondNode.stop()]))
 
-  const secret = await bazaar(['hooks', 'add', receiver.url, '--yes'], firstNode.data)
-  await bazaar(['hooks', 'add', receiver.url, '--yes'], secondNode.data, { HOOK_SECRET: secret })
+  const order = async (client: BazaarClient) => (await client.order({ name: 'Tux', quantity: 1 })).number
+  const waitForList = ({ data }: Cluster, pattern: RegExp) =>
+    waitFor(`a list with ${pattern}`, async () => pattern.test(await bazaar(['hooks'], data)))
 
-  await receiver.waitForOrder((await first.order({ name: 'Tux', quantity: 1 })).number)
-  await waitFor(
-    'the delivered position to be saved',
-    async () => (await readWebhooks(firstNode.data))[0]?.afterAt !== undefined,
-  )
-  t.equal(receiver.received.length, 1)
+  const secret = await bazaar(['hooks', 'add', receiver.url, '--yes'], firstNode.data)
+  await receiver.waitForOrder(await order(first))
+  t.equal(receiver.received.length, 1, 'only the job runner delivers')
+
+  receiver.getReply = () => 503
+  await order(first)
+  await waitForList(secondNode, /stuck at position \d+ \(order 2\).*answered 503/)
 
   await firstNode.kill('order-1', { keepDown: true })
-  await receiver.waitForOrder((await second.order({ name: 'Tux', quantity: 1 })).number)
+  await firstNode.kill('frontend-1', { keepDown: true })
+  receiver.getReply = () => 200
+  await receiver.waitForOrder(await order(second))
 
   await firstNode.start('order-1')
-  await waitFor(
-    'the old leader to catch up',
-    async () => (await fetchEventPage('&after=0', firstNode)).data.length === 2,
-  )
-  await receiver.waitForOrder((await second.order({ name: 'Tux', quantity: 1 })).number)
+  await firstNode.start('frontend-1')
+  await waitForList(firstNode, /sent up to position/)
+  await receiver.waitForOrder(await order(second))
   t.strictSame(
-    receiver.received.map(({ order }) => order.number),
-    [1, 1, 2, 3],
-    'the new leader starts from its own saved position',
+    receiver.accepted.map(({ order }) => order.number),
+    [1, 2, 3, 4],
+    'the new job runner starts from the shared position',
   )
-  t.equal(receiver.received[0]?.id, receiver.received[1]?.id)
   for (const { body, headers } of receiver.received) t.ok(new Webhook(secret).verify(body, headers))
+
+  await bazaar(['hooks', 'remove', receiver.url], firstNode.data)
+  await waitForList(secondNode, /^no webhooks$/)
 })
