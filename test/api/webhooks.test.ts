@@ -100,7 +100,11 @@ async function fetchEventPage(query: string, { url, adminToken }: Cluster = clus
 
 /** Returns the paths of the records that a running shop's log has, or ever had. */
 function readRecordPaths({ data }: Cluster): string {
-  return readFileSync(join(data, 'order-1/log.jsonl'), 'utf8').match(/"path":"[^"]*"/g)?.join() ?? ''
+  return (
+    readFileSync(join(data, 'order-1/log.jsonl'), 'utf8')
+      .match(/"path":"[^"]*"/g)
+      ?.join() ?? ''
+  )
 }
 
 await t.test('a client that polls gets each change once, page by page', async t => {
@@ -330,7 +334,7 @@ async function startSender(t: Test, hook: Pick<StoredWebhook, 'url'> & Partial<S
     replicas,
     leader: { name: null },
     clock: systemClock,
-    currency: '',
+    getCurrency: () => '',
     positions,
   })
 

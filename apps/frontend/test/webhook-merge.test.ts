@@ -61,7 +61,14 @@ await t.test('a webhook reaches a server that never had it', async t => {
 await t.test('copies from an older release become one webhook at the earliest position, in any order', async t => {
   const [a, b, c] = [createCopy('a', { after: 90, step: 7 }), createCopy('b', { after: 12 }), createCopy('c')]
 
-  for (const order of [[a, b, c], [a, c, b], [b, a, c], [b, c, a], [c, a, b], [c, b, a]]) {
+  for (const order of [
+    [a, b, c],
+    [a, c, b],
+    [b, a, c],
+    [b, c, a],
+    [c, a, b],
+    [c, b, a],
+  ]) {
     for (const { webhooks } of settle(order).copies) t.match(webhooks, { length: 1, 0: { id: 'a', after: 10 } })
   }
 
