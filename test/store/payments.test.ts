@@ -239,14 +239,14 @@ t.test('Two shops on one account leave the money of the other alone', async t =>
   t.equal(kept?.amount_refunded, 0)
 })
 
-t.test('A restored copy sells, and gives back only its own money until the old shop is gone', async t => {
+t.test('A restored shop neither sells nor refunds until its owner confirms it', async t => {
   await shop.putProduct('J', { price: 29, quantity: 5 })
   await own('PUT', '/store', { payMinutes: 10 })
   await own('PUT', '/products/J/text', { text: 'Numbered' })
   const held = (await begin(one('J'))).body.data
   const copy = join(folder, 'shop.copy')
   const bazaar = (...args: string[]) => spawnSync(join(root, 'bin/bazaar'), args, { encoding: 'utf8' })
-  t.match(bazaar('backup', copy, '--data', main.cluster.data), { status: 0, stderr: /online store backed up to/ })
+  t.match(bazaar('backup', copy, '--data', main.cluster.data), { status: 0 })
 
   const restored = join(folder, 'restored')
   t.match(bazaar('restore', copy, '--data', restored), { status: 0 })
@@ -256,7 +256,8 @@ t.test('A restored copy sells, and gives back only its own money until the old s
   t.match((await other.ask('GET', '/store')).body.data, { name: 'Night Trains', state: 'closed', currency: 'EUR' })
   t.equal((await other.own('PUT', '/store', { currency: 'USD' })).body.error.message, 'currency must stay EUR, got USD')
   t.equal((await other.ask('POST', '/orders', { name: 'J', quantity: 1 })).status, 401)
-  t.match((await other.own('PUT', '/store', { key: secretKey })).body.data, { state: 'open', isCopy: true })
+  t.match((await other.own('PUT', '/store', { key: secretKey })).body.data, { state: 'closed', isCopy: true })
+  t.equal((await other.begin(one('J'))).body.error.reason, 'STORE_CLOSED')
 
   const listed = (await other.ask('GET', '/store/products')).body.data as { name: string }[]
   t.match(
@@ -268,13 +269,14 @@ t.test('A restored copy sells, and gives back only its own money until the old s
   await other.shop.changeOrder(held.number, { state: 'cancelled' })
   stripe.pay(held.page)
   await until(held.number, 'to be paid', ({ state }) => state === 'placed')
-  t.equal((await other.ask('GET', `/checkout/${held.page}`)).body.error.reason, 'ORDER_NOT_FOUND')
+  t.equal((await other.ask('GET', `/checkout/${held.page}`)).status, 200)
+  t.equal((await other.own('POST', `/orders/${held.number}/refund`, { total: 1 })).body.error.reason, 'STORE_CLOSED')
 
   const charge = [...stripe.charges.values()].find(
     ({ payment_intent }) => payment_intent === stripe.sessions.get(held.page)?.payment_intent,
   )
   t.equal(charge?.amount_refunded, 0)
-  t.match((await other.own('PUT', '/store', { oldIsGone: true })).body.data, { isCopy: false })
+  t.match((await other.own('PUT', '/store', { oldIsGone: true })).body.data, { isCopy: false, state: 'open' })
   await waitFor('the refund by the shop that is left', () => charge?.refunded === true)
 })
 
@@ -298,12 +300,8 @@ t.test(
   },
 )
 
-t.test('The key is nowhere but in its file', async t => {
-  const found = spawnSync('grep', ['-rl', secretKey, folder]).stdout.toString().trim().split('\n')
-  t.same(
-    found.map(file => file.slice(folder.length + 1)).sort(),
-    ['main', 'other', 'restored'].map(name => `${name}/store/secrets.json`),
-  )
+t.test('No file has the Stripe API key in plain text', async t => {
+  t.equal(spawnSync('grep', ['-rl', secretKey, folder], { encoding: 'utf8' }).stdout, '')
 
   const found2 = spawnSync('grep', ['-rlE', 'mara@example|Example Street', folder], { encoding: 'utf8' }).stdout
   t.equal(found2, '', 'and the address of a customer is in no file')

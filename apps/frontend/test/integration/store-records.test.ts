@@ -1,0 +1,170 @@
+import { hash } from 'node:crypto'
+import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { BazaarError, type LoggedOrder, recordPaths, systemClock } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { startMockStripe } from '../../../../test/support/mocks/stripe.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
+import { RefundRequests } from '../../src/store/refund-requests.ts'
+import { createDataDirectory, FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
+
+const stripe = await startMockStripe({ maxRequestsPerSecond: 1000 })
+t.teardown(() => stripe.stop())
+
+const key = 'sk_test_51TheKeyThatNobodyReads'
+const image = Buffer.from('ffd8ff0102', 'hex')
+
+const start = (t: Test, log: FakeRecordLog, options = {}) =>
+  startStoreServer(t, log, { stripeUrl: stripe.url, ...options })
+
+/** Creates a data directory with the `store/` directory of an older release. */
+function createLegacyDirectory(secretOverrides = {}, settingOverrides = {}): string {
+  const dataDirectory = createDataDirectory()
+  const write = (name: string, data: string | Buffer) => writeFileSync(join(dataDirectory, 'store', name), data)
+  const settings = { name: 'Old', currency: 'EUR', isOpen: true, marks: ['own'], texts: { lp: 'Numbered' } }
+  const secrets = { key, since: '', account: null, mail: null, marks: ['own'], folder: statSync(dataDirectory).ino }
+
+  mkdirSync(join(dataDirectory, 'store/pictures'), { recursive: true })
+  write('settings.json', JSON.stringify({ ...settings, ...settingOverrides }))
+  write('secrets.json', JSON.stringify({ ...secrets, ...secretOverrides }))
+  write(`pictures/${hash('sha256', 'lp').slice(0, 40)}`, image)
+
+  return dataDirectory
+}
+
+const waitForImport = (dataDirectory: string) => waitFor('the import', () => !existsSync(join(dataDirectory, 'store')))
+
+t.test('two servers share one store', async t => {
+  const log = new FakeRecordLog()
+  const [first, second] = await Promise.all([start(t, log), start(t, log, { number: 2 })])
+
+  await first.editor.change({ oldIsGone: true })
+  await first.images.remove('LP')
+  t.equal(log.entries.length, 0, 'a shop without a store writes no record needlessly')
+
+  await first.editor.change({ name: 'Draft', currency: 'JPY' })
+  t.match(first.store, { state: 'none', exists: false }, 'settings without a key are not a store yet')
+
+  await Promise.all([first.editor.change({ key }), second.editor.change({ text: 'Hello' })])
+  await Promise.all([first.editor.change({ payMinutes: 5 }), second.editor.change({ hasVAT: false })])
+  t.ok(log.rejectedCount > 0, 'the changes conflicted')
+
+  await second.descriptions.set('constructor', 'Text')
+  t.equal(log.entries.at(-1)?.length, 1, 'a description is one small write')
+  await second.images.write('LP', image)
+
+  for (const { shared, store, descriptions, images } of [first, second]) {
+    await shared.records.refresh()
+    await store.waitUntilLoaded()
+    t.match(store.settings, { name: 'Draft', text: 'Hello', payMinutes: 5, hasVAT: false })
+    t.strictSame([store.state, store.currency, store.secrets?.key], ['open', 'JPY', key])
+    t.strictSame([descriptions.get('constructor'), descriptions.get('toString')], ['Text', undefined])
+    t.strictSame(await images.read('LP'), { contentType: 'image/jpeg', bytes: image })
+  }
+
+  await t.test("with another owner's token, the store is closed until the key is entered again", async t => {
+    await Promise.all([first.stop(), second.stop()])
+    const { store, editor } = await start(t, log, { ownerToken: 'another-token' })
+    t.strictSame([store.state, store.snapshot.isLocked], ['closed', true])
+
+    await editor.change({ key })
+    t.strictSame([store.state, store.snapshot.isLocked], ['open', false])
+    t.strictSame(store.settings.marks, first.store.settings.marks)
+  })
+})
+
+t.test('an import that is interrupted after each write loses nothing, and serves the store throughout', async t => {
+  const log = new FakeRecordLog()
+  const dataDirectory = createLegacyDirectory()
+
+  for (log.maxEntries = 0; existsSync(join(dataDirectory, 'store')); log.maxEntries++) {
+    log.rejectedCount = 0
+    const { store, descriptions, images, stop } = await start(t, log, { dataDirectory })
+    await waitFor('a write to fail', () => log.rejectedCount > 0 || !existsSync(join(dataDirectory, 'store')))
+    await store.waitUntilLoaded()
+
+    t.strictSame([store.state, store.settings.name, store.mark], ['open', 'Old', 'own'])
+    t.strictSame([descriptions.get('lp'), (await images.read('lp'))?.bytes], ['Numbered', image])
+    await stop()
+  }
+
+  t.equal(log.entries.length, 5, 'the location, descriptions, image, encryption key and settings are written once')
+  t.match(log.entries.at(-1), [{ path: recordPaths.storeSettings }])
+
+  const leftover = createLegacyDirectory({ folder: 1 }, { name: 'Stale' })
+  const { store } = await start(t, log, { dataDirectory: leftover })
+  await waitForImport(leftover)
+  t.strictSame([store.state, store.settings.name], ['open', 'Old'], 'files that outlive the import are only deleted')
+})
+
+t.test('while the log format is kept, changes fail and a copy can still be confirmed', async t => {
+  const log = new FakeRecordLog()
+  log.maxEntries = 0
+  const dataDirectory = createLegacyDirectory({ folder: 1 })
+  const { editor, descriptions, stop } = await start(t, log, { dataDirectory })
+
+  await Promise.all([
+    t.rejects(editor.change({ name: 'New' }), { reason: 'UPGRADING' }),
+    t.rejects(descriptions.set('lp', 'New'), { reason: 'UPGRADING' }),
+    editor.change({ oldIsGone: true }),
+  ])
+  await stop()
+
+  t.equal((await start(t, log, { dataDirectory })).store.state, 'open')
+})
+
+t.test('copied files start paused, and a confirmed copy owns the marks of the original', async t => {
+  const withoutSecrets = createLegacyDirectory()
+  rmSync(join(withoutSecrets, 'store/secrets.json'))
+  const copies = [createLegacyDirectory({ folder: 1 }), createLegacyDirectory({ marks: ['copy'] }), withoutSecrets]
+
+  for (const dataDirectory of copies) {
+    const { store, editor, refunds } = await start(t, new FakeRecordLog(), { dataDirectory })
+    await waitForImport(dataDirectory)
+    t.strictSame([store.isPaused, store.isJobRunner, store.state], [true, false, 'closed'])
+    await t.rejects(refunds.refund(1, 1, false), { reason: 'STORE_CLOSED' })
+
+    await editor.change({ oldIsGone: true })
+    t.strictSame([store.isPaused, store.ownsMark('own')], [false, true])
+    t.equal(store.state, dataDirectory === withoutSecrets ? 'closed' : 'open')
+    t.not(store.mark, 'own', 'new payments get a new mark')
+  }
+})
+
+t.test("a standby server with copied files leaves the import to the leader's server", async t => {
+  const log = new FakeRecordLog()
+  const copy = createLegacyDirectory({ folder: 1 }, { name: 'Copy' })
+  const standby = await start(t, log, { number: 2, dataDirectory: copy })
+  await start(t, log, { dataDirectory: createLegacyDirectory() })
+
+  await waitForImport(copy)
+  await standby.store.waitUntilLoaded()
+  t.strictSame([standby.store.state, standby.store.settings.name], ['open', 'Old'])
+})
+
+t.test('a refund that is requested on another server is made by the job runner', async t => {
+  const log = new FakeRecordLog()
+  const refundedBy: number[] = []
+  const order = { number: 7 } as LoggedOrder
+
+  const startRefunds = async (number: number) => {
+    const { shared, payments } = await start(t, log, { number })
+    payments.giveBack = async (_orderNumber, total) => {
+      if (total > 10) throw new BazaarError('INVALID', 'total must be at most 10')
+      refundedBy.push(number)
+      return order
+    }
+
+    const orders = { find: async () => order }
+    return new RefundRequests({ shared, payments, orders, clock: systemClock, warn: message => t.fail(message) })
+  }
+
+  const [, follower] = await Promise.all([startRefunds(1), startRefunds(2)])
+  t.equal(await follower.refund(7, 10, false), order)
+  await t.rejects(follower.refund(7, 11, false), { reason: 'INVALID', message: 'total must be at most 10' })
+  t.strictSame(refundedBy, [1])
+
+  await waitFor('the requests to be deleted', () =>
+    [...log.records.keys()].every(path => !path.startsWith(recordPaths.refundRequests)),
+  )
+})
