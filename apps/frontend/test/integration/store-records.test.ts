@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BazaarError, type LoggedOrder, recordPaths, systemClock } from '@bazaar/contract'
+import { saveLocation } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { startMockStripe } from '../../../../test/support/mocks/stripe.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
@@ -46,7 +47,8 @@ t.test('two servers share one store', async t => {
   t.match(first.store, { state: 'none', exists: false }, 'settings without a key are not a store yet')
 
   await Promise.all([first.editor.change({ key }), second.editor.change({ text: 'Hello' })])
-  await Promise.all([first.editor.change({ payMinutes: 5 }), second.editor.change({ hasVAT: false })])
+  log.beforeNextWrite = () => second.editor.change({ hasVAT: false })
+  await first.editor.change({ payMinutes: 5 })
   t.ok(log.rejectedCount > 0, 'the changes conflicted')
 
   await second.descriptions.set('constructor', 'Text')
@@ -129,6 +131,18 @@ t.test('copied files start paused, and a confirmed copy owns the marks of the or
     t.equal(store.state, dataDirectory === withoutSecrets ? 'closed' : 'open')
     t.not(store.mark, 'own', 'new payments get a new mark')
   }
+})
+
+t.test('confirming a copy that has only webhooks creates neither a store nor a record', async t => {
+  const log = new FakeRecordLog()
+  const dataDirectory = createDataDirectory()
+  await saveLocation(dataDirectory, 'elsewhere')
+
+  const { store, editor } = await start(t, log, { dataDirectory, hasWebhooks: true })
+  t.ok(store.isPaused)
+
+  await editor.change({ oldIsGone: true })
+  t.strictSame([store.isPaused, store.state, log.entries.length], [false, 'none', 0])
 })
 
 t.test("a standby server with copied files leaves the import to the leader's server", async t => {
