@@ -18,6 +18,7 @@ import { OrderQueries } from './orders/queries.ts'
 import { type CacheLimits, defaultCacheLimits, ProductCache, productListTimeoutMs } from './products/cache.ts'
 import { type CatalogLimits, CatalogPool } from './products/catalog-pool.ts'
 import { consumeChangeFeed } from './products/change-feed.ts'
+import { fetchRecordsIndex } from './records/records-index.ts'
 import { SharedState } from './records/shared-state.ts'
 import { createStoreServices, type StoreOptions } from './store/services.ts'
 import { WebhookDispatcher } from './webhooks/dispatcher.ts'
@@ -142,6 +143,38 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const certificate = deps.http.keyPair ? watchCertificate(publicApp, deps.http.keyPair) : null
   const internalApp = buildInternalApp(appDeps, getStatus, certificate)
 
+  /** Also runs on a standby server, which has to know the tokens and the store before it takes over. */
+  const followRecords = async (signal: AbortSignal) => {
+    const index = await fetchRecordsIndex(replicas, clock, signal)
+    if (index === null) return
+
+    const loadFeatures = async () => {
+      await accessSync.load()
+      await onlineStore?.store.load()
+    }
+    await shared.run(index, loadFeatures, signal)
+  }
+
+  const serveOrders = async (signal: AbortSignal) => {
+    const readIndex = await fetchReadIndex(replicas, clock, signal)
+    if (readIndex === null) return
+
+    await positions.load(readIndex, signal)
+    cache.open(readIndex)
+    webhooks.start(signal)
+
+    const changeFeed = consumeChangeFeed({
+      catalogs: [...catalogs.values()],
+      clock,
+      listeners: [cache, events],
+      feedTimeoutMs: limits.feedTimeoutMs,
+      signal,
+      isPartitioned: () => leader.partitionError !== null,
+    })
+
+    await Promise.all([changeFeed, positions.watchForDataLoss(signal)])
+  }
+
   return {
     publicApp,
     internalApp,
@@ -149,35 +182,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       const { signal } = shutdown
       if (nodeNumber !== undefined) void watchForPartition(deps, leader, signal)
 
-      const readIndex = await fetchReadIndex(replicas, clock, signal)
-      if (readIndex === null) return
-
-      await positions.load(readIndex, signal)
-      cache.open(readIndex)
-      webhooks.start(signal)
-
-      const loadFeatures = async () => {
-        await accessSync.load()
-        await onlineStore?.store.load()
-      }
-      const sharedState = shared.run(readIndex, loadFeatures, signal)
-
-      const changeFeed = consumeChangeFeed({
-        catalogs: [...catalogs.values()],
-        clock,
-        listeners: [cache, events],
-        feedTimeoutMs: limits.feedTimeoutMs,
-        signal,
-        isPartitioned: () => leader.partitionError !== null,
-      })
-
-      await Promise.all([
-        sharedState,
-        onlineStore?.run(signal),
-        accessSync.run(signal),
-        changeFeed,
-        positions.watchForDataLoss(signal),
-      ])
+      await Promise.all([followRecords(signal), accessSync.run(signal), onlineStore?.run(signal), serveOrders(signal)])
     },
     async stop() {
       shutdown.abort()
