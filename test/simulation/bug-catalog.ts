@@ -261,6 +261,26 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
       }
     },
   },
+  'a record is proposed before its body is on a majority': {
+    seed: 3,
+    records: {
+      peer: peer => ({ ...peer, putBody: async (id, bytes) => void peer.putBody(id, bytes).catch(() => {}) }),
+    },
+  },
+  'a body is erased before its entry arrives': {
+    seed: 1,
+    records: {
+      table(table) {
+        // Takes every body that has arrived for dead if no record refers to it yet.
+        const arrivedIds = new Set<string>()
+        table.isDeadBody = id => {
+          const hasArrived = arrivedIds.has(id)
+          arrivedIds.add(id)
+          return hasArrived && !table.liveBodies.has(id)
+        }
+      },
+    },
+  },
 }
 
 /** Returns a proxy of the object with some of its methods or callbacks replaced. */

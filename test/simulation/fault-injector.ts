@@ -1,3 +1,4 @@
+import type { BodyMonitor } from './body-monitor.ts'
 import type { Fault } from './faults.ts'
 import { pageSizeBytes } from './file.ts'
 import type { PowerLossOutcome } from './file-system.ts'
@@ -13,15 +14,17 @@ type Partition = Fault & { type: 'split' | 'oneWay' | 'ring' }
 export class FaultInjector {
   readonly #world: World
   readonly #supervisor: SimulatedSupervisor
+  readonly #bodyMonitor: BodyMonitor
   readonly #random: Random
   /** The replica whose data was destroyed and that isn't voting again yet. */
   #damagedReplica: string | null = null
   /** The replicas that have been seen voting. In a new cluster, all replicas start as non-voting. */
   readonly #voters = new Set<string>()
 
-  constructor(world: World, supervisor: SimulatedSupervisor, random: Random) {
+  constructor(world: World, supervisor: SimulatedSupervisor, bodyMonitor: BodyMonitor, random: Random) {
     this.#world = world
     this.#supervisor = supervisor
+    this.#bodyMonitor = bodyMonitor
     this.#random = random
   }
 
@@ -184,7 +187,12 @@ export class FaultInjector {
       if (isVoting()) this.#voters.add(replica)
     }
 
-    if (this.#damagedReplica !== null || probe === undefined || this.#voters.size < this.#world.replicas.length) {
+    const directory = getProcessDirectory(name)
+    const areOthersIntact =
+      this.#damagedReplica === null &&
+      this.#voters.size === this.#world.replicas.length &&
+      this.#bodyMonitor.canWipe(directory)
+    if (!areOthersIntact || probe === undefined) {
       trace.log('  skipped')
       return
     }
@@ -192,8 +200,12 @@ export class FaultInjector {
     const syncedBytes = probe.recordedSyncedBytes()
     this.#supervisor.kill(name, downMs)
     this.#damagedReplica = name
-    if (type === 'removeDirectory') files.removeDirectory(getProcessDirectory(name))
-    else this.#flipBit(name, syncedBytes, flip as Fault & { type: 'flip' })
+    if (type === 'removeDirectory') {
+      this.#bodyMonitor.recordWipe(directory)
+      files.removeDirectory(directory)
+    } else {
+      this.#flipBit(name, syncedBytes, flip as Fault & { type: 'flip' })
+    }
   }
 
   #flipBit(name: string, syncedBytes: number, { position, inStateFile }: Fault & { type: 'flip' }): void {

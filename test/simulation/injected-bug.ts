@@ -1,12 +1,14 @@
 import type { ProductCache } from '../../apps/frontend/src/products/cache.ts'
 import type { CommandProcessor } from '../../apps/order/src/domain/command-processor.ts'
 import type { Ledger } from '../../apps/order/src/domain/ledger.ts'
+import type { RecordTable } from '../../apps/order/src/domain/record-table.ts'
 import type { StockHistoryReader } from '../../apps/order/src/domain/stock-history-reader.ts'
 import type { Disk } from '../../apps/order/src/log/disk.ts'
 import type { LogFile } from '../../apps/order/src/log/log-file.ts'
 import type { ReplicatedLog } from '../../apps/order/src/log/replicated-log.ts'
 import type { StateFile } from '../../apps/order/src/raft-log/recovery.ts'
 import type { Transport } from '../../apps/order/src/raft-log/transport.ts'
+import type { BodyPeer } from '../../apps/order/src/records/body-peers.ts'
 import type { Replica } from '../../apps/order/src/replica.ts'
 
 /** The hooks through which a bug replaces or wraps a component. Without any, the system runs as it ships. */
@@ -29,4 +31,10 @@ export interface InjectedBug {
   /** Wraps the log that order queries use. */
   readonly readLog?: (log: ReplicatedLog) => ReplicatedLog
   readonly cache?: typeof ProductCache
+  /** The hooks of a bug in records. Other bugs are searched for without records, which would only cost time. */
+  readonly records?: {
+    /** Wraps each replica that bodies are sent to. */
+    readonly peer?: (peer: BodyPeer) => BodyPeer
+    readonly table?: (table: RecordTable) => void
+  }
 }

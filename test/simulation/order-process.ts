@@ -15,6 +15,7 @@ import { type DiskHealth, SimulatedDisk } from './disk.ts'
 import type { InjectedBug } from './injected-bug.ts'
 import { PeerTransport } from './peer-transport.ts'
 import type { ProcessInstance } from './process-instance.ts'
+import { startReplicaRecords } from './replica-records.ts'
 import type { World } from './world.ts'
 
 export interface OrderProcessOptions {
@@ -22,6 +23,7 @@ export interface OrderProcessOptions {
   readonly instance: ProcessInstance
   readonly diskHealth: DiskHealth
   readonly bug: InjectedBug
+  readonly hasRecords?: boolean
   /** Called when the process can't continue. */
   readonly onFatalError: (error: Error) => void
 }
@@ -132,6 +134,11 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     query: <Query extends OrderQuery>(query: Query) => reader.read(query) as Promise<OrderQueryResult<Query>>,
     status,
     log: (after: number, sink: object) => feed.subscribe(sink as Parameters<LogFeed['subscribe']>[0], after),
+  }
+
+  if (options.hasRecords) {
+    const bodyDisk = { files, instance, health: diskHealth, random: processRandom.fork('bodies') }
+    await startReplicaRecords({ world, replica, directory: getProcessDirectory(name), disk: bodyDisk, bug })
   }
 
   world.orderRpc.serve(instance, service)

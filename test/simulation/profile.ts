@@ -25,6 +25,8 @@ export interface SimulationProfile {
   /** How long the load lasts. All faults are injected during this time. */
   readonly loadDurationMs: number
   readonly faultCount: number
+  /** How many clients write records. With none, the log keeps an older format. */
+  readonly recordClients: number
 }
 
 const plainOrdersOnly = { cart: 0, changeOrder: 0, withdraw: 0, limit: 0 }
@@ -68,5 +70,6 @@ export function generateProfile(random: Random): SimulationProfile {
     startsBeforeFormatUpgrade: random.chance(0.15),
     loadDurationMs: random.between(1000, 4000),
     faultCount: random.pick([4, 8, 12, 20]),
+    recordClients: random.pick([0, 1, 3]),
   }
 }

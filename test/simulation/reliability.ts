@@ -130,7 +130,7 @@ function renderReport(): string {
   })
 
   const outcome =
-    violations.length === 0 ? 'I1–I7 held in all.' : `**${violations.length} FAILED:** ${violations.join('; ')}`
+    violations.length === 0 ? 'I1–I8 held in all.' : `**${violations.length} FAILED:** ${violations.join('; ')}`
   const bugSummary =
     missedBugs.length === 0
       ? `Each was found within ${Math.max(...runsToFind.map(Number))} runs.`
@@ -139,7 +139,7 @@ function renderReport(): string {
 
   return `# Reliability
 
-Can you trust Bazaar with your orders? See what was tried to break its [invariants](design.md#invariants) I1–I7, and repeat it.
+Can you trust Bazaar with your orders? See what was tried to break its [invariants](design.md#invariants) I1–I8, and repeat it.
 
 ## The simulator
 

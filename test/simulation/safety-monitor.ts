@@ -9,6 +9,8 @@ export class SafetyMonitor {
   readonly #leaderByTerm = new Map<number, string>()
   /** The first violation of the run. */
   violation: Violation | null = null
+  /** Called when the first replica commits a line, before it applies the line. */
+  onNewCommit: (line: string) => void = () => {}
 
   /** The committed log, line by line. */
   get lines(): readonly string[] {
@@ -20,6 +22,7 @@ export class SafetyMonitor {
     const committed = this.#lines[index - 1]
     if (committed === undefined && index === this.#lines.length + 1) {
       this.#lines.push(line)
+      this.onNewCommit(line)
     } else if (committed !== line) {
       this.reportViolation(
         `I5: ${replica} committed ${line.trim()} at index ${index}, others ${committed?.trim() ?? 'nothing yet'}`,

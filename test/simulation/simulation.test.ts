@@ -28,7 +28,7 @@ t.test('the same seed produces the same run, message for message', async t => {
   }
 })
 
-t.test('I1–I7 hold and the shop makes progress under every kind of fault', async t => {
+t.test('I1–I8 hold and the shop makes progress under every kind of fault', async t => {
   const firstFreshSeed = randomInt(1_000_000, 1_000_000_000)
   // The runner shows stderr even when a test passes.
   console.error(`simulation: new seeds ${firstFreshSeed} to ${firstFreshSeed + freshSeedCount - 1}`)

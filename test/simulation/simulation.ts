@@ -1,4 +1,5 @@
 import { maxCommandsPerRequest, type Product } from '@bazaar/contract'
+import { BodyMonitor } from './body-monitor.ts'
 import { startCatalogProcess } from './catalog-process.ts'
 import { FaultInjector } from './fault-injector.ts'
 import { type PlannedFault, planFaults } from './faults.ts'
@@ -7,10 +8,11 @@ import { History } from './history.ts'
 import type { InjectedBug } from './injected-bug.ts'
 import { checkInvariants } from './invariants.ts'
 import { LeaderMonitor } from './leader-monitor.ts'
-import { startOrderProcess } from './order-process.ts'
+import { getProcessDirectory, startOrderProcess } from './order-process.ts'
 import { ProcessInstance } from './process-instance.ts'
 import { generateProfile, type SimulationProfile } from './profile.ts'
 import { Random } from './random.ts'
+import { RecordClient } from './record-client.ts'
 import { ReservationMonitor } from './reservation-monitor.ts'
 import { Violation } from './safety-monitor.ts'
 import { Scheduler } from './scheduler.ts'
@@ -85,11 +87,13 @@ class SimulationRun {
   readonly #random: Random
   readonly #supervisor: SimulatedSupervisor
   readonly #injector: FaultInjector
+  readonly #bodyMonitor: BodyMonitor
   readonly #frontends: readonly string[]
 
   constructor({ seed, plan, bug = {}, withMessages = false }: SimulationOptions) {
     const random = new Random(seed)
-    const profile = generateProfile(random.fork('profile'))
+    const skipsRecords = Object.keys(bug).length > 0 && bug.records === undefined
+    const profile = { ...generateProfile(random.fork('profile')), ...(skipsRecords && { recordClients: 0 }) }
     const scheduler = new Scheduler()
     const trace = new Trace(() => scheduler.now, withMessages)
     this.#random = random
@@ -98,7 +102,9 @@ class SimulationRun {
     this.world = createWorld({ ...profile, scheduler, random, trace })
     this.history = new History(() => scheduler.now)
     this.#supervisor = new SimulatedSupervisor(this.world)
-    this.#injector = new FaultInjector(this.world, this.#supervisor, random.fork('injector'))
+    const { files, replicas, safetyMonitor } = this.world
+    this.#bodyMonitor = new BodyMonitor(files, replicas.map(getProcessDirectory), safetyMonitor)
+    this.#injector = new FaultInjector(this.world, this.#supervisor, this.#bodyMonitor, random.fork('injector'))
 
     this.plan =
       plan ??
@@ -129,13 +135,16 @@ class SimulationRun {
     await this.#fillLog()
 
     const shoppers = this.#startShoppers()
+    const recordClients = this.#startRecordClients()
+    const clients = [...shoppers, ...recordClients]
     await this.#injectFaults()
-    for (const shopper of shoppers) shopper.stop()
+    for (const client of clients) client.stop()
 
-    await this.#waitUntil('every customer is served', () => shoppers.every(({ isFinished }) => isFinished))
+    await this.#waitUntil('every client is served', () => clients.every(({ isFinished }) => isFinished))
     await this.#waitUntil('the due reservations have expired', () => !reservationMonitor.isExpiryPending)
     await this.#waitUntil('the replicas agree', () => this.#isSettled())
 
+    await this.#verifyRecords(recordClients)
     await this.#verifyAvailability()
     await this.#waitUntil('the replicas agree again', () => this.#isSettled())
     checkInvariants(this.world, this.history)
@@ -143,10 +152,10 @@ class SimulationRun {
 
   #addProcesses(bug: InjectedBug): void {
     const { world } = this
-    const { products, restockIntervalMs, maxCacheEntries } = this.#profile
+    const { products, restockIntervalMs, maxCacheEntries, recordClients } = this.#profile
     for (const name of world.replicas) {
       this.#supervisor.add(name, (instance, diskHealth, onFatalError) =>
-        startOrderProcess({ world, instance, diskHealth, bug, onFatalError }),
+        startOrderProcess({ world, instance, diskHealth, bug, hasRecords: recordClients > 0, onFatalError }),
       )
     }
 
@@ -220,6 +229,27 @@ class SimulationRun {
 
       return shopper
     })
+  }
+
+  #startRecordClients(): RecordClient[] {
+    return Array.from({ length: this.#profile.recordClients }, (_, index) => {
+      const name = `record-client-${index + 1}`
+      const client = new RecordClient(this.world, name, this.#random.fork(name))
+      void client.run()
+
+      return client
+    })
+  }
+
+  /** I8: each replica ends up with exactly the live bodies, and serves every acknowledged record. */
+  async #verifyRecords(clients: readonly RecordClient[]): Promise<void> {
+    if (clients.length === 0) return
+    await this.#waitUntil('each replica has exactly the live bodies', () => this.#bodyMonitor.isSettled)
+    await this.#waitUntil('the replicas agree on the records', () => this.#isSettled())
+
+    let verifiedCount = 0
+    for (const client of clients) void client.verify().then(() => verifiedCount++)
+    await this.#waitUntil('the records are read', () => verifiedCount === clients.length)
   }
 
   #createClient(instance: ProcessInstance, random: Random): ShopClient {

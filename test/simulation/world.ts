@@ -8,6 +8,7 @@ import type {
   Product,
   ProductChange,
   ReadResult,
+  RecordWrite,
   SalesReportPage,
 } from '@bazaar/contract'
 import type { ShopOutcome } from '@bazaar/lab'
@@ -29,6 +30,14 @@ interface OrderService {
   query<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>>
   status(): OrderStatus
   log(after: number, sink: Sink): void
+}
+
+/** The API for an order replica's records. Responses are JSON, so bodies travel as text or in hexadecimal. */
+interface RecordService {
+  write(key: string, writes: readonly RecordWrite[]): Promise<number>
+  readBody(path: string): Promise<{ version: number; text: string } | null>
+  putBody(id: string, hex: string): Promise<void>
+  getBody(id: string): Promise<string | null>
 }
 
 /** Requests up to `limit` products, starting after the one named by `after`. */
@@ -93,6 +102,7 @@ export interface World {
   readonly probes: Map<string, ReplicaProbe>
   readonly peers: Map<number, PeerTransport>
   readonly orderRpc: SimulatedRpc<OrderService>
+  readonly recordRpc: SimulatedRpc<RecordService>
   readonly logStreams: SimulatedStreams<OrderService>
   readonly catalogRpc: SimulatedRpc<CatalogService>
   readonly changeStreams: SimulatedStreams<CatalogService>
@@ -131,6 +141,7 @@ export function createWorld(options: WorldOptions): World {
     probes: new Map(),
     peers: new Map(),
     orderRpc: new SimulatedRpc(network),
+    recordRpc: new SimulatedRpc(network),
     logStreams: new SimulatedStreams(network, now),
     catalogRpc: new SimulatedRpc(network),
     changeStreams: new SimulatedStreams(network, now),
