@@ -17,6 +17,9 @@ const maxWaitMs = 2000
 /** Unknown tokens make a server ask the leader at most this often, however many there are. */
 const refreshIntervalMs = 100
 
+/** A standby server can't ask the leader. It polls the database every 250 ms, so it has caught up after this time. */
+const standbyLagMs = 300
+
 /** The pause after a failure, such as a missing quorum. */
 const retryPauseMs = 500
 
@@ -188,7 +191,10 @@ export class AccessSync implements SharedAccess {
     await sleep(systemClock, Math.max(0, this.#refreshedAt + refreshIntervalMs - performance.now()))
     this.#refreshedAt = performance.now()
 
-    await this.#deps.shared.records.refresh().catch(rethrowUnexpected)
+    const { records, jobs } = this.#deps.shared
+    if (records.location !== 'cluster' && !jobs.isLeaderLocal) await sleep(systemClock, standbyLagMs)
+
+    await records.refresh().catch(rethrowUnexpected)
     await runAll(this.#pulls)
   }
 }

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { parseNodeAddress, pollUntil } from '@bazaar/contract'
-import { socketPath } from '@bazaar/data-directory'
+import { readOrderAccessRequest, socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/handshake.ts'
 import { NodeLinks } from '../../src/machine-link.ts'
@@ -108,7 +108,7 @@ t.test('conflicting settings are rejected with a reason', async t => {
   }
 })
 
-t.test("a data directory belongs to one node, and an online store can't run on several", async t => {
+t.test('a data directory belongs to one node, and may have an online store', async t => {
   const machines = await createNodeList()
   const resolveAs = (machine: string) => resolveClusterNodes(createSettings({ machines, machine }))
   const { data: dataDir } = await startNode(t, { machines, machine: 'a' })
@@ -118,7 +118,7 @@ t.test("a data directory belongs to one node, and an online store can't run on s
     t.throws(() => assertDataDirectoryMatchesNode(dataDir, nodes), /belongs to machine 1 of 3/)
   await t.rejects(startNode(t, { machines, machine: 'a' }), /cannot listen as node a .*in use/, 'the same name twice')
   write(join(dataDir, 'store/settings.json'), '{"marks":["x"]}')
-  t.throws(() => assertDataDirectoryMatchesNode(dataDir, resolveAs('a')), /has an online store/)
+  t.doesNotThrow(() => assertDataDirectoryMatchesNode(dataDir, resolveAs('a')))
 })
 
 t.test('a node that hears from both peers during startup joins one shop and remembers it', async t => {
@@ -154,6 +154,26 @@ t.test('a node that hears from both peers during startup joins one shop and reme
     /another shop/,
     'a node that was empty at the first handshake',
   )
+})
+
+t.test('a replacement node needs neither --orders nor --products, unless its peer runs an older release', async t => {
+  const machines = await createNodeList()
+  const createNode = (overrides: Partial<ClusterSettings>) => {
+    const dataDir = mkdtempSync(join(root, 'data-'))
+    const settings = createSettings({ machines, ...overrides })
+    return { dataDir, ...createHandshake(dataDir, resolveClusterNodes(settings) as ClusterNodes, settings) }
+  }
+
+  const existing = createNode({ machine: 'a', orders: 'token' })
+  write(join(existing.dataDir, 'listed-products.json'), '[]')
+  write(join(existing.dataDir, 'order-1/log.jsonl'), 'orders')
+  const replacement = createNode({ machine: 'b', orders: 'open' })
+  const message = await existing.createMessage()
+
+  t.match(await replacement.findMismatch({ ...message, hasRecords: undefined }), /--orders token.*--products FILE/)
+  t.equal(await existing.findMismatch(await replacement.createMessage()), null)
+  t.equal(await replacement.findMismatch(message), null)
+  t.strictSame(await readOrderAccessRequest(replacement.dataDir), { access: 'token', reason: 'inherited' })
 })
 
 t.test("nodes with different settings don't link, and both report why", async t => {
