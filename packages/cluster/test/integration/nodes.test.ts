@@ -201,7 +201,7 @@ t.test('nodes with different node lists both report the mismatch', async t => {
   const machines = await createNodeList()
   const a = await startNode(t, { machines, machine: 'a' })
   const b = await startNode(t, { machines: machines.with(1, `b=${await findFreeAddress()}`), machine: 'b' })
-  await Promise.all([a.waitForNotice(/^machine b has --machines a=/), b.waitForNotice(/^machine a has --machines a=/)])
+  await Promise.all([a.waitForNotice(/^node b has --machines a=/), b.waitForNotice(/^node a has --machines a=/)])
 })
 
 async function startLinkedPair(t: Test, serve: (socket: Socket) => void) {
@@ -249,7 +249,7 @@ t.test("an unread connection doesn't block the others on a link or buffer withou
 
   // HTTP/2 would close the link after a thousand resets.
   for (let count = 0; count < 1200; count++) await echo(openConnection(), Buffer.from('x'))
-  t.equal(a.notices.filter(line => line.startsWith('machine b')).at(-1), 'machine b is linked')
+  t.equal(a.notices.filter(line => line.startsWith('node b')).at(-1), 'node b is linked')
   const open = openConnection()
   await once(open, 'connect')
   b.links.close()
