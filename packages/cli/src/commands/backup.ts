@@ -9,8 +9,14 @@ import {
   readStoredReplicaCount,
   shellQuote,
 } from '@bazaar/cluster'
-import { recordPaths, rethrowUnexpected, sleep, systemClock } from '@bazaar/contract'
-import { lastBackupFile, minBackupTokenLength, socketPath, writeFileAtomic } from '@bazaar/data-directory'
+import { pollUntil, recordPaths, recordsLogFormat, rethrowUnexpected, sleep, systemClock } from '@bazaar/contract'
+import {
+  lastBackupFile,
+  minBackupTokenLength,
+  readTokenChanges,
+  socketPath,
+  writeFileAtomic,
+} from '@bazaar/data-directory'
 import { readAccessSettings } from '../backup/access-settings.ts'
 import { BackupWriter } from '../backup/backup-file.ts'
 import { BackupLog, InvalidLogLineError } from '../backup/backup-log.ts'
@@ -30,6 +36,9 @@ const backupNiceness = 10
 
 const leaderTimeoutMs = 10_000
 const statusTimeoutMs = 1000
+
+/** How long the backup waits for the frontend to copy a recent change of tokens into the records. */
+const tokenChangesTimeoutMs = 5000
 
 /** The backup fails after this many consecutive attempts that yield no new log entries. */
 const maxConsecutiveFailures = 10
@@ -98,6 +107,8 @@ async function writeBackup(
   writer: BackupWriter,
   guard: OverwriteGuard | null,
 ): Promise<BackupSummary> {
+  const hasUnsharedChanges = !(await waitForTokenChanges(dataDirectory, replicas))
+
   // Local files are read first. Whatever has left them by now is in the records that are listed next.
   const access = await readAccessSettings(dataDirectory)
   const localSecrets = await readLocalSecrets(dataDirectory)
@@ -129,6 +140,8 @@ async function writeBackup(
   await writer.writeTrailer(log, { access: { ...access, isClosed, hasStore }, secrets, lostImages })
 
   const warnings = lostImages.length > 0 ? [describeLostImages(lostImages)] : []
+  if (hasUnsharedChanges)
+    warnings.push('the backup lacks the latest changes to tokens; check the frontend, and back up again')
   if (lacksSecrets(records, secrets)) {
     warnings.push(
       "the backup has no Stripe API key, email account or webhooks, because they need an owner's token " +
@@ -202,4 +215,14 @@ async function copyFromReplica(source: LogSource, log: BackupLog, writer: Backup
   } finally {
     abortController.abort()
   }
+}
+
+/** Returns false if a token was changed on this server, and the records don't show that yet. */
+async function waitForTokenChanges(dataDirectory: string, replicas: ReadonlyMap<string, LogSource>): Promise<boolean> {
+  const areShared = async () => (await readTokenChanges(dataDirectory)).length === 0
+  if (await areShared()) return true
+
+  const statuses = await fetchStatuses(replicas, statusTimeoutMs)
+  const usesRecords = [...statuses.values()].some(({ format }) => format >= recordsLogFormat)
+  return !usesRecords || (await pollUntil(areShared, tokenChangesTimeoutMs)) !== null
 }
