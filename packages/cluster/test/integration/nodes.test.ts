@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { parseNodeAddress, pollUntil } from '@bazaar/contract'
-import { socketPath } from '@bazaar/data-directory'
+import { readOrderAccessRequest, socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/handshake.ts'
 import { NodeLinks } from '../../src/machine-link.ts'
@@ -108,7 +108,7 @@ t.test('conflicting settings are rejected with a reason', async t => {
   }
 })
 
-t.test("a data directory belongs to one node, and an online store can't run on several", async t => {
+t.test('a data directory belongs to one node, and may have an online store', async t => {
   const machines = await createNodeList()
   const resolveAs = (machine: string) => resolveClusterNodes(createSettings({ machines, machine }))
   const { data: dataDir } = await startNode(t, { machines, machine: 'a' })
@@ -118,7 +118,7 @@ t.test("a data directory belongs to one node, and an online store can't run on s
     t.throws(() => assertDataDirectoryMatchesNode(dataDir, nodes), /belongs to machine 1 of 3/)
   await t.rejects(startNode(t, { machines, machine: 'a' }), /cannot listen as node a .*in use/, 'the same name twice')
   write(join(dataDir, 'store/settings.json'), '{"marks":["x"]}')
-  t.throws(() => assertDataDirectoryMatchesNode(dataDir, resolveAs('a')), /has an online store/)
+  t.doesNotThrow(() => assertDataDirectoryMatchesNode(dataDir, resolveAs('a')))
 })
 
 t.test('a node that hears from both peers during startup joins one shop and remembers it', async t => {
@@ -156,11 +156,30 @@ t.test('a node that hears from both peers during startup joins one shop and reme
   )
 })
 
+t.test('a replacement node needs neither --orders nor --products, unless its peer runs an older release', async t => {
+  const machines = await createNodeList()
+  const createNode = (overrides: Partial<ClusterSettings>) => {
+    const dataDir = mkdtempSync(join(root, 'data-'))
+    const settings = createSettings({ machines, ...overrides })
+    return { dataDir, ...createHandshake(dataDir, resolveClusterNodes(settings) as ClusterNodes, settings) }
+  }
+
+  const existing = createNode({ machine: 'a', orders: 'token' })
+  write(join(existing.dataDir, 'listed-products.json'), '[]')
+  write(join(existing.dataDir, 'order-1/log.jsonl'), 'orders')
+  const replacement = createNode({ machine: 'b', orders: 'open' })
+  const message = await existing.createMessage()
+
+  t.match(await replacement.findMismatch({ ...message, hasRecords: undefined }), /--orders token.*--products FILE/)
+  t.equal(await existing.findMismatch(await replacement.createMessage()), null)
+  t.equal(await replacement.findMismatch(message), null)
+  t.strictSame(await readOrderAccessRequest(replacement.dataDir), { access: 'token', reason: 'inherited' })
+})
+
 t.test("nodes with different settings don't link, and both report why", async t => {
   const differences: [Partial<ClusterSettings>, RegExp, Record<string, string>?][] = [
     [{ clusterKey: createKeyFile('other') }, /has a different --cluster-key/],
     [{ currency: 'EUR' }, /has --currency/],
-    [{ orders: 'token' }, /has --orders/],
     [{ timeZone: 'Europe/Berlin' }, /has --time-zone/],
     [{ adminToken: 'other' }, /has a different admin token/],
     [{}, /has --products/, { 'listed-products.json': '[]' }],
@@ -182,7 +201,7 @@ t.test('nodes with different node lists both report the mismatch', async t => {
   const machines = await createNodeList()
   const a = await startNode(t, { machines, machine: 'a' })
   const b = await startNode(t, { machines: machines.with(1, `b=${await findFreeAddress()}`), machine: 'b' })
-  await Promise.all([a.waitForNotice(/^machine b has --machines a=/), b.waitForNotice(/^machine a has --machines a=/)])
+  await Promise.all([a.waitForNotice(/^node b has --machines a=/), b.waitForNotice(/^node a has --machines a=/)])
 })
 
 async function startLinkedPair(t: Test, serve: (socket: Socket) => void) {
@@ -230,7 +249,7 @@ t.test("an unread connection doesn't block the others on a link or buffer withou
 
   // HTTP/2 would close the link after a thousand resets.
   for (let count = 0; count < 1200; count++) await echo(openConnection(), Buffer.from('x'))
-  t.equal(a.notices.filter(line => line.startsWith('machine b')).at(-1), 'machine b is linked')
+  t.equal(a.notices.filter(line => line.startsWith('node b')).at(-1), 'node b is linked')
   const open = openConnection()
   await once(open, 'connect')
   b.links.close()
