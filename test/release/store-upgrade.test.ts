@@ -1,0 +1,171 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { repoRoot } from '../support/exec.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { skipUnlessSoak } from '../support/soak.ts'
+import { type Checkout, findPaymentMismatches, listOrders } from '../support/store/payment-audit.ts'
+import { ShopServer } from '../support/store/shop-server.ts'
+import {
+  addProduct,
+  addToken,
+  createImage,
+  fetchTokenStatus,
+  openStore,
+  servesImage,
+  storeArgs,
+} from '../support/store/store-setup.ts'
+import { startWebhookReceiver } from '../support/store/webhook-receiver.ts'
+import { waitFor } from '../support/wait.ts'
+
+/** The last release that kept the store in local files, and the last one without a store. */
+const releaseWithFiles = '5013ac4b'
+const releaseWithoutStore = '7007e95'
+
+const buyerCount = 3
+
+/** The pause after each purchase. It keeps the shop below Stripe's rate limit. */
+const buyerPauseMs = 300
+
+const hasHistory = spawnSync('git', ['cat-file', '-e', releaseWithoutStore], { cwd: repoRoot }).status === 0
+const skip = skipUnlessSoak || (!hasHistory && 'needs the full Git history')
+
+t.setTimeout(900_000)
+
+t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip }, async t => {
+  const repoDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+  const stripe = await StripeServer.start()
+  const receiver = await startWebhookReceiver()
+  const environment = { BAZAAR_STRIPE_URL: stripe.url, HOOK_SECRET: receiver.secret }
+  const server = new ShopServer({ args: storeArgs, environment, repoDirectory })
+  t.teardown(async () => {
+    await Promise.all([server.destroy(), stripe.stop(), receiver.stop()])
+    rmSync(repoDirectory, { recursive: true })
+  })
+
+  git(repoRoot, 'clone', '--quiet', repoRoot, repoDirectory)
+  git(repoDirectory, 'checkout', '--quiet', releaseWithFiles)
+  await server.start()
+  const { image, tokens } = await setUpStore(server, receiver.url)
+  const storeDirectory = join(server.dataDirectory, 'store')
+  t.ok(existsSync(storeDirectory))
+
+  const buyers = startBuyers(server, stripe, () => checkAccess(server, image, tokens))
+  t.teardown(buyers.stop)
+  await buyers.waitForPurchases()
+
+  const latestCommit = git(repoRoot, 'rev-parse', 'HEAD')
+  git(repoDirectory, 'checkout', '--quiet', latestCommit)
+  t.match(await server.run('upgrade'), { status: 0, output: /upgraded/ })
+  await waitFor('store/ to be imported and deleted', () => !existsSync(storeDirectory))
+  await buyers.waitForPurchases()
+
+  for (const release of [releaseWithoutStore, releaseWithFiles]) {
+    t.match(await server.run('upgrade', '--to', release), { status: 2, output: /can't roll back/ }, release)
+    t.equal(git(repoDirectory, 'rev-parse', 'HEAD'), latestCommit)
+  }
+
+  t.strictSame(await buyers.stop(), [], 'no request failed')
+  t.comment(`${buyers.checkouts.length} buyers paid`)
+
+  await waitFor('the shop to notice every payment', async () => (await listOrders(server, 'held')).length === 0)
+  t.strictSame(await findPaymentMismatches(server, stripe, buyers.checkouts), [], 'payments and paid orders match')
+  await waitFor('a webhook for every order', () =>
+    buyers.checkouts.every(({ number }) => receiver.orderNumbers.has(number)),
+  )
+
+  // After a restart, nothing can come from the memory of a process that read the old files.
+  await server.cutPower()
+  await server.start()
+  await t.resolves(checkAccess(server, image, tokens), 'the image, the tokens, and the session survive a restart')
+
+  const { data: products } = await server.requestOrThrow('GET', '/store/products')
+  t.match(
+    products.find(({ name }: { name: string }) => name === 'LP'),
+    { text: '180 g vinyl' },
+  )
+
+  await server.requestOrThrow('POST', `/orders/${buyers.checkouts[0]?.number}/refund`, { body: { total: 10 } })
+  t.match(stripe.all('refund'), { length: 1, 0: { amount: 1000 } }, 'an order from before the upgrade is refunded')
+})
+
+type Tokens = Record<'kept' | 'removed' | 'session', string>
+
+async function setUpStore(server: ShopServer, webhookUrl: string): Promise<{ image: Buffer; tokens: Tokens }> {
+  const image = createImage(150_000)
+  await addProduct(server, 'LP', 100_000)
+  await openStore(server)
+  await server.requestOrThrow('PUT', '/products/LP/picture', { body: image })
+  await server.requestOrThrow('PUT', '/products/LP/text', { body: { text: '180 g vinyl' } })
+  await server.runOrThrow('hooks', 'add', webhookUrl, '--yes')
+
+  const kept = await addToken(server, 'kept')
+  const removed = await addToken(server, 'removed')
+  await server.requestOrThrow('DELETE', '/tokens/removed')
+
+  const invitation = await server.requestOrThrow('POST', '/invitations', { body: { name: 'packer', may: ['orders'] } })
+  const session = await server.requestOrThrow('POST', '/sessions', {
+    body: { code: invitation.data.code },
+    token: null,
+  })
+
+  return { image, tokens: { kept, removed, session: session.data.token } }
+}
+
+/** Throws unless the image is served, the valid tokens work, and everyone else has to pay. */
+async function checkAccess(server: ShopServer, image: Buffer, tokens: Tokens): Promise<void> {
+  if (!(await servesImage(server, 'LP', image))) throw new Error("the image isn't served")
+
+  for (const token of [tokens.kept, tokens.session]) await server.requestOrThrow('GET', '/orders?limit=1', { token })
+
+  const removedStatus = await fetchTokenStatus(server, tokens.removed)
+  if (removedStatus !== 401) throw new Error(`the removed token got a ${removedStatus}`)
+
+  const { status } = await server.request('POST', '/orders', { body: { name: 'LP', quantity: 1 }, token: null })
+  if (status !== 401) throw new Error(`an order without a payment got a ${status}`)
+}
+
+/** Keeps buying, without retries, and calls `check` after each purchase. `stop` returns the errors. */
+function startBuyers(server: ShopServer, stripe: StripeServer, check: () => Promise<void>) {
+  const checkouts: Checkout[] = []
+  const failures: string[] = []
+  let isStopped = false
+
+  const buy = async (): Promise<void> => {
+    const body = { lines: [{ name: 'LP', quantity: 1 }] }
+    const { data: checkout } = await server.requestOrThrow('POST', '/checkout', { body, token: null })
+    checkouts.push(checkout)
+    stripe.pay(checkout.page)
+
+    await server.requestOrThrow('GET', `/checkout/${checkout.page}`, { token: null })
+    await check()
+  }
+
+  const runBuyer = async (): Promise<void> => {
+    while (!isStopped) {
+      await buy().catch(error => failures.push(`${error} ${error.cause ?? ''}`))
+      await sleep(buyerPauseMs)
+    }
+  }
+  const running = Promise.all(Array.from({ length: buyerCount }, runBuyer))
+
+  const waitForPurchases = async (): Promise<void> => {
+    const targetCount = checkouts.length + 2 * buyerCount
+    await waitFor('more purchases', () => checkouts.length >= targetCount)
+  }
+
+  const stop = async (): Promise<string[]> => {
+    isStopped = true
+    await running
+    return failures
+  }
+
+  return { checkouts, waitForPurchases, stop }
+}
+
+function git(cwd: string, ...args: string[]): string {
+  return execFileSync('git', args, { cwd, encoding: 'utf8' }).trim()
+}

@@ -1,0 +1,112 @@
+import { randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { StripeMock } from '../mocks/stripe-api/stripe-mock.ts'
+import type { Checkout } from './payment-audit.ts'
+import type { ShopRequest, ShopResponse, ShopServer } from './shop-server.ts'
+import type { Topology } from './topologies.ts'
+
+/** Where buyers return after paying, on every server. It has to be in `--cors`, and is never requested. */
+export const storefrontOrigin = 'https://shop.example'
+
+/** How many buyers check out at the same time. */
+const concurrentBuyers = 12
+const retryDelayMs = 100
+
+/** Only there to end a hang, so it's long enough for a failover on a very busy machine. */
+const retryTimeoutMs = 90_000
+
+export interface FailoverSale {
+  topology: Topology
+  stripe: StripeMock
+  productName: string
+  buyerCount: number
+  /** The power fails while Stripe creates the session with this number, so that the response may be lost. */
+  sessionsBeforeOutage: number
+}
+
+/**
+ * Runs a flash sale in which the server that runs the jobs loses power and is replaced with an empty one. Every buyer
+ * who gets a checkout pays for one unit. Returns those checkouts.
+ */
+export async function runFailoverSale(sale: FailoverSale): Promise<Checkout[]> {
+  const { topology, stripe, productName, buyerCount } = sale
+  const outage = scheduleOutage(sale)
+  const checkouts: Checkout[] = []
+  const payments: Promise<unknown>[] = []
+
+  const pay = async (buyer: number, { page }: Checkout): Promise<void> => {
+    // A third of the buyers pay only after the power has failed, and another third return to the store. The shop has
+    // to find out about all other payments by itself.
+    if (buyer % 3 === 0) await outage
+    stripe.pay(page, { email: `buyer-${buyer}@example.org` })
+    if (buyer % 3 === 1) await requestAnyServer(topology, buyer, 'GET', `/checkout/${page}`, { token: null })
+  }
+
+  const buyers = Array.from({ length: buyerCount }).keys()
+  const serveBuyers = async (): Promise<void> => {
+    for (const buyer of buyers) {
+      const body = { lines: [{ name: productName, quantity: 1 }], home: storefrontOrigin }
+      const request = { body, token: null, idempotencyKey: randomUUID() }
+      const response = await requestAnyServer(topology, buyer, 'POST', '/checkout', request)
+      if (response.error?.reason === 'OUT_OF_STOCK') continue
+      if (response.status !== 200) throw new Error(`a checkout returned ${response.status}: ${response.bytes}`)
+
+      checkouts.push(response.data)
+      payments.push(pay(buyer, response.data))
+    }
+  }
+
+  const replaceServer = async (): Promise<void> => {
+    const server = await outage
+    server.eraseDisk()
+
+    // An empty server that started before the takeover might become the active one itself.
+    await topology.findJobRunner()
+    await server.start()
+  }
+
+  await Promise.all([replaceServer(), ...Array.from({ length: concurrentBuyers }, serveBuyers)])
+  await Promise.all(payments)
+
+  return checkouts
+}
+
+/** Resolves to the job runner's server once it has lost power. */
+function scheduleOutage({ topology, stripe, sessionsBeforeOutage }: FailoverSale): Promise<ShopServer> {
+  const { promise, resolve } = Promise.withResolvers<ShopServer>()
+  let sessionCount = 0
+
+  stripe.rule = async ({ method, path }, proceed) => {
+    const response = proceed()
+    if (method !== 'POST' || path !== '/v1/checkout/sessions' || ++sessionCount < sessionsBeforeOutage) return response
+
+    stripe.rule = null
+    const server = await topology.findJobRunner()
+    await server.cutPower()
+    resolve(server)
+
+    return response
+  }
+
+  return promise
+}
+
+/** Tries the servers in turn, as a load balancer would, until one gives a response that isn't worth retrying. */
+async function requestAnyServer(
+  { servers }: Topology,
+  firstIndex: number,
+  method: string,
+  path: string,
+  request: ShopRequest,
+): Promise<ShopResponse> {
+  const deadline = performance.now() + retryTimeoutMs
+
+  for (let index = firstIndex; ; index++) {
+    const server = servers[index % servers.length] as ShopServer
+    const response = await server.request(method, path, request).catch(() => null)
+    if (response !== null && response.status !== 429 && response.status < 500) return response
+    if (performance.now() > deadline) throw new Error(`${method} ${path} kept failing: ${response?.bytes}`)
+
+    await sleep(retryDelayMs)
+  }
+}

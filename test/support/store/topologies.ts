@@ -1,0 +1,69 @@
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Test } from 'tap'
+import { findPostgresBinDirectory, PostgresServer } from '../../../packages/lab/src/bench/comparison/postgres-server.ts'
+import { findFreePort } from '../free-port.ts'
+import { waitFor } from '../wait.ts'
+import { ShopServer, type ShopServerOptions } from './shop-server.ts'
+
+/** A running shop on several servers, all on loopback. */
+export interface Topology {
+  servers: readonly ShopServer[]
+  /** Waits for a leader and returns its server, which runs the background jobs. */
+  findJobRunner: () => Promise<ShopServer>
+  /** Only with PostgreSQL: returns the output of `pg_dump`. */
+  dumpDatabase?: () => Buffer
+}
+
+export async function startThreeNodes(t: Test, options: ShopServerOptions): Promise<Topology> {
+  const keyDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+  const keyFile = join(keyDirectory, 'cluster.key')
+  writeFileSync(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 })
+  t.teardown(() => rmSync(keyDirectory, { recursive: true }))
+
+  const names = ['a', 'b', 'c']
+  const addresses = await Promise.all(names.map(async name => `${name}=127.0.0.1:${await findFreePort()}`))
+  const clusterArgs = ['--cluster-key', keyFile, '--machines', addresses.join(',')]
+  const servers = names.map(name => createServer(t, options, [...clusterArgs, '--machine', name]))
+
+  await Promise.all(servers.map(server => server.start()))
+  for (const server of servers) await waitFor('every node to be ready', () => server.isReady())
+
+  // The nodes run order-1, order-2, and order-3, in that order.
+  const findJobRunner = (): Promise<ShopServer> =>
+    waitFor('a leader', async () => {
+      const responses = await Promise.all(servers.map(server => server.request('GET', '/cluster').catch(() => null)))
+      return servers.find((_, index) => responses[index]?.data?.leader === `order-${index + 1}`) ?? null
+    })
+
+  return { servers, findJobRunner }
+}
+
+export async function startTwoServersOnPostgres(t: Test, options: ShopServerOptions): Promise<Topology> {
+  const database = await PostgresServer.create()
+  t.teardown(() => database.destroy())
+
+  const servers = Array.from({ length: 2 }, () => createServer(t, options, ['--database', database.url]))
+  for (const server of servers) await server.start()
+
+  const findJobRunner = (): Promise<ShopServer> =>
+    waitFor('an active server', async () => {
+      const readiness = await Promise.all(servers.map(server => server.isReady()))
+      return servers[readiness.indexOf(true)] ?? null
+    })
+
+  const pgDump = join(findPostgresBinDirectory() ?? '', 'pg_dump')
+  const dumpDatabase = (): Buffer => execFileSync(pgDump, [database.url], { maxBuffer: 2 ** 30 })
+
+  return { servers, findJobRunner, dumpDatabase }
+}
+
+function createServer(t: Test, options: ShopServerOptions, topologyArgs: readonly string[]): ShopServer {
+  const server = new ShopServer({ ...options, args: [...(options.args ?? []), ...topologyArgs] })
+  t.teardown(() => server.destroy())
+
+  return server
+}
