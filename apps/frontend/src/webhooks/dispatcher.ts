@@ -15,6 +15,7 @@ export class WebhookDispatcher {
   readonly #deps: WebhookDispatcherDeps
   readonly #sync: WebhookSync
   readonly #sender: WebhookSender
+  #sharing: Promise<void> | null = null
 
   constructor(deps: WebhookDispatcherDeps) {
     this.#deps = deps
@@ -31,8 +32,15 @@ export class WebhookDispatcher {
     return this.#deps.shared.jobs.isActive ? this.#sender.failingCount + this.#sync.lockedCount : 0
   }
 
+  /** Keeps the working copy up to date until `signal` aborts. A standby server needs this long before `start`. */
+  share(signal: AbortSignal): Promise<void> {
+    this.#sharing ??= this.#sync.run(signal)
+    return this.#sharing
+  }
+
+  /** Starts delivering. Call it once the event positions are loaded. */
   start(signal: AbortSignal): void {
-    void this.#sync.run(signal)
+    void this.share(signal)
     void this.#deps.shared.jobs.run(async jobSignal => {
       // The previous job runner may have moved on, and a webhook may have been removed while this server was down.
       await this.#sync.pull()
