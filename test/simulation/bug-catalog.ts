@@ -17,15 +17,15 @@ import type { InjectedBug } from './injected-bug.ts'
  */
 export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   'no fsync': { seed: 52, disk: disk => withFileOverrides(disk, file => ({ sync: async () => void file.size })) },
-  'acknowledge before a majority': { seed: 6, transport: acknowledgeOnSend },
-  'leader is simply the highest id, without a vote': { seed: 136, transport: grantAllVotes },
+  'acknowledge before a majority': { seed: 2, transport: acknowledgeOnSend },
+  'leader is simply the highest id, without a vote': { seed: 286, transport: grantAllVotes },
   'no key memory': {
     seed: 1,
     ledger: { findEntryByKey: () => null },
   },
-  'a deposed leader still answers': { seed: 58, log: trustOwnLeadership, readLog: trustOwnLeadership },
+  'a deposed leader still answers': { seed: 146, log: trustOwnLeadership, readLog: trustOwnLeadership },
   'a cache fill without lease': {
-    seed: 75,
+    seed: 2,
     cache: class extends ProductCache {
       /** Ignores the changes that arrived while the product was being fetched. */
       protected override canCache(name: string, fetch: PendingFetch, index: number): boolean {
@@ -35,13 +35,13 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a miss answered without ReadIndex': {
-    seed: 141,
+    seed: 83,
     readLog: log => withOverrides(log, { readBarrier: async () => {} }),
   },
-  'a follower acknowledges before its fsync': { seed: 6, disk: skipFollowerSyncWait },
+  'a follower acknowledges before its fsync': { seed: 49, disk: skipFollowerSyncWait },
   'truncation of a committed entry': { seed: 15, disk: truncateOnOpen },
   'a start does not look into the ring': {
-    seed: 23,
+    seed: 24,
     disk: disk => withFileOverrides(disk, (_, path) => (path.endsWith('.ring') ? { read: () => Buffer.alloc(0) } : {})),
   },
   'a request for a pre-vote counts as word of the leader': { seed: 8, transport: replayHeartbeatOnPreVote },
@@ -52,7 +52,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'the end of a hold overtakes its payment': {
-    seed: 41,
+    seed: 7,
     CommandProcessor: class extends CommandProcessor {
       /** Expires an order that has been paid since its expiry was requested. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
@@ -103,7 +103,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a conditional change is judged on old state': {
-    seed: 72,
+    seed: 39,
     CommandProcessor: class extends CommandProcessor {
       readonly #ledger: Ledger
 
@@ -199,7 +199,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a repeated message with other data is a second sale': {
-    seed: 174,
+    seed: 134,
     CommandProcessor: class extends CommandProcessor {
       /** Doesn't record that the order was already paid. */
       override process(command: Command | InternalCommand): Decision {
@@ -211,7 +211,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a refund falls with an older message': {
-    seed: 67,
+    seed: 146,
     CommandProcessor: class extends CommandProcessor {
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
         if (change?.refunded === undefined) return super.computeTransition(order, change)

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { buildTopology, defaultSettings } from '@bazaar/cluster'
+import { buildTopology, defaultClusterSettings } from '@bazaar/cluster'
 import { findFreePort } from './free-port.ts'
 import { waitFor } from './wait.ts'
 
@@ -37,7 +37,7 @@ const port = await findFreePort()
 
 const children = new Map<string, ChildProcess>()
 
-for (const { name, entry, env } of buildTopology({ ...defaultSettings, port, restock: 0 }, dataDirectory)) {
+for (const { name, entry, env } of buildTopology({ ...defaultClusterSettings, port, restock: 0 }, dataDirectory)) {
   const args = ['--import', coverageHook, entry.replace('bundle.js', 'main.js')]
   const environment = { PATH: process.env.PATH, ...env, NODE_V8_COVERAGE: getCoverageDirectory(name) }
   mkdirSync(getCoverageDirectory(name), { recursive: true })

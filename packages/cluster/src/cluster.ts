@@ -18,7 +18,13 @@ import { type ClusterNodes, resolveClusterNodes } from './nodes.ts'
 import { buildFrontendUrl, openPublicPort, type PublicPort } from './public-port.ts'
 import { fetchReadiness, probeHealth, type Readiness } from './status.ts'
 import { Supervisor } from './supervisor.ts'
-import { buildTopology, type ClusterSettings, defaultSettings, getServiceName, type ProcessSpec } from './topology.ts'
+import {
+  buildTopology,
+  type ClusterSettings,
+  defaultClusterSettings,
+  getServiceName,
+  type ProcessSpec,
+} from './topology.ts'
 import { waitUntilReady } from './wait-until-ready.ts'
 
 /** How long a health or readiness probe waits. It must outlast the frontend's collection of the cluster status. */
@@ -83,7 +89,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 /** Starts the shop. Adds a function to `cleanups` for each resource that it opens; the caller runs them in reverse. */
 async function launch(dataDir: string, options: ClusterOptions, cleanups: Cleanup[]): Promise<Omit<Cluster, 'stop'>> {
   const { onNotice = () => {}, onOutput } = options
-  const requested = { ...defaultSettings, port: 0, ...options }
+  const requested = { ...defaultClusterSettings, port: 0, ...options }
   const controlServer = await startControlServer(dataDir)
   cleanups.push(controlServer.close)
 

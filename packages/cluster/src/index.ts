@@ -22,7 +22,7 @@ export { fetchLogFormat, type ProcessStatus, type SupervisorStatus } from './sta
 export {
   buildTopology,
   type ClusterSettings,
-  defaultSettings,
+  defaultClusterSettings,
   getProcessNames,
   getServiceName,
   type ProcessSpec,

@@ -22,7 +22,7 @@ export interface ClusterSettings extends Omit<SettingValues<typeof shopSettings>
   adminToken: string
 }
 
-export const defaultSettings: ClusterSettings = {
+export const defaultClusterSettings: ClusterSettings = {
   ...getDefaultValues(shopSettings),
   products: null,
   isDemo: false,

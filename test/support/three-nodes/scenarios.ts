@@ -80,10 +80,10 @@ async function makeLeader(node: ClusterNode): Promise<void> {
 scenario('nodes start in any order, and both sides report a configuration mismatch', async t => {
   c.start()
   a.start('--currency', 'EUR')
-  await a.waitForOutput(/machine c has --currency \(none\), but this node has EUR/)
-  await c.waitForOutput(/machine a has --currency EUR, but this node has \(none\)/)
+  await a.waitForOutput(/node c has --currency \(none\), but this node has EUR/)
+  await c.waitForOutput(/node a has --currency EUR, but this node has \(none\)/)
   await c.waitForOutput(/^waiting http.*\n {2}this node is cut off from order-1 and order-2/m)
-  t.match((await c.run('status')).text, /^machine a has --currency EUR.*\nmachine b does not answer at 10.8.2.2:7000$/m)
+  t.match((await c.run('status')).text, /^node a has --currency EUR.*\nnode b does not answer at 10.8.2.2:7000$/m)
 
   await a.kill()
   for (const node of [a, b]) node.start()
@@ -277,7 +277,7 @@ scenario("a replacement node can start with an empty data directory, but not wit
   await waitUntilHealthy()
   await b.kill()
   await waitFor('a notices that b is gone', async () => (await fetchStatus(a)).machines?.[1]?.trouble ?? null)
-  t.match(await a.run('restart'), { status: 1, text: /can't restart while machine b / })
+  t.match(await a.run('restart'), { status: 1, text: /can't restart while node b / })
   t.match(await b.run('recover', '--accept-loss'), { status: 2, text: /other nodes may have newer orders/ })
 
   rmSync(b.dataDirectory, { recursive: true })
@@ -397,8 +397,8 @@ soakScenario("a backup can be restored to three nodes, but a node's data directo
   }
 
   for (const node of clusterNodes) node.start()
-  await c.waitForOutput(/machine a has another shop's orders/)
-  await a.waitForOutput(/machine c has another shop's orders/)
+  await c.waitForOutput(/node a has another shop's orders/)
+  await a.waitForOutput(/node c has another shop's orders/)
   await a.waitForOutput(/^ready /m)
 
   await c.kill()

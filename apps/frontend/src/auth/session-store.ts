@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { BazaarError } from '@bazaar/contract'
 import { generateToken, hashToken, localFilePath, readJsonFile, updateJsonFile } from '@bazaar/data-directory'
 
+/** The most sessions that a shop keeps. Beyond that, the oldest are dropped. */
 const maxSessions = 1000
 const sessionIdLength = 8
 

@@ -1,5 +1,6 @@
 import type { ClassroomFault, ClassroomState } from '@bazaar/contract'
 
+/** How many recent faults the projector view lists. */
 const maxFaults = 5
 
 /** The latest replica outages of a classroom demo, and what the students' phones have observed during them. */

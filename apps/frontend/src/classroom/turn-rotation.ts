@@ -1,3 +1,4 @@
+/** How long a student has to kill a replica before the turn passes on. */
 const turnDurationMs = 20_000
 
 /** Decides whose turn it is in the challenge, in which students take turns killing a replica. */

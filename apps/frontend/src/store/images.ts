@@ -19,7 +19,7 @@ const versionLength = 16
 /** The accepted image types, each with the magic bytes at the start of its files, in hex. */
 const signatures = { 'image/jpeg': /^ffd8ff/, 'image/png': /^89504e470d0a1a0a/, 'image/webp': /^52494646.{8}57454250/ }
 
-export interface ProductImage {
+export interface StoredImage {
   readonly contentType: string
   readonly bytes: Buffer
 }
@@ -55,11 +55,11 @@ export class ProductImages {
     return this.#getVersion(hashProductName(productName))
   }
 
-  read(productName: string): Promise<ProductImage | null> {
+  read(productName: string): Promise<StoredImage | null> {
     return this.#read(hashProductName(productName))
   }
 
-  async readNewest(): Promise<ProductImage | null> {
+  async readNewest(): Promise<StoredImage | null> {
     const productHash = this.#findNewest()
     return productHash === null ? null : this.#read(productHash)
   }
@@ -96,7 +96,7 @@ export class ProductImages {
     return this.#newest ?? [...(this.#legacy.currentFiles?.imageVersions.keys() ?? [])].at(-1) ?? null
   }
 
-  async #read(productHash: string): Promise<ProductImage | null> {
+  async #read(productHash: string): Promise<StoredImage | null> {
     const version = this.#getVersion(productHash)
     if (version === undefined) return null
 

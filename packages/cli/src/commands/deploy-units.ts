@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import {
   assertStorageMatches,
   buildTopology,
-  defaultSettings,
+  defaultClusterSettings,
   getOrCreateAdminToken,
   resolveOrderAccess,
 } from '@bazaar/cluster'
@@ -38,7 +38,7 @@ export const deployUnitsCommand = defineCommand({
     // The frontend reads the admin token from a file, so that file must exist first.
     await getOrCreateAdminToken(dataDirectory)
     const orders = await resolveOrderAccess(dataDirectory, settings.orders)
-    const clusterSettings = { ...defaultSettings, ...settings, orders, host: '0.0.0.0', products: null }
+    const clusterSettings = { ...defaultClusterSettings, ...settings, orders, host: '0.0.0.0', products: null }
     const processes = buildTopology(clusterSettings, dataDirectory)
 
     const secrets = `BAZAAR_DATABASE="${settings.database.replace(/["\\$`]/g, '\\$&')}"\n`

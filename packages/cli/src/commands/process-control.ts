@@ -128,7 +128,7 @@ export async function performRollingRestart(cluster: ClusterControl, nodeName?: 
 /** Throws if a replica or a node is already down, because a second outage would stop the shop. */
 function assertSafeToRestart({ data: dataDirectory, machines, processes }: SupervisorStatus): void {
   const failedNode = machines?.find(node => node.trouble !== null)
-  if (failedNode !== undefined) throw stateError(`can't restart while machine ${failedNode.name} ${failedNode.trouble}`)
+  if (failedNode !== undefined) throw stateError(`can't restart while node ${failedNode.name} ${failedNode.trouble}`)
 
   const downReplica = processes.filter(isReplica).find(({ state }) => state === 'down')
   if (downReplica !== undefined) {

@@ -45,7 +45,7 @@ export function formatSupervisorStatus(status: ShopStatus): string {
     ...(status.isPaused ? [formatPauseNotice(status)] : []),
     ...processes.filter(({ trouble }) => trouble).map(({ name, trouble }) => `${name}: ${trouble}`),
     ...processes.filter(({ missingBodies }) => missingBodies).map(describeMissingBodies),
-    ...machines.filter(({ trouble }) => trouble !== null).map(({ name, trouble }) => `machine ${name} ${trouble}`),
+    ...machines.filter(({ trouble }) => trouble !== null).map(({ name, trouble }) => `node ${name} ${trouble}`),
   ]
 
   const headings = [

@@ -64,7 +64,7 @@ export const upgradeCommand = defineCommand({
 
     console.log('upgraded; the supervisor will switch to the new code the next time the shop starts')
     if (status.machine !== undefined) {
-      console.log(`only machine ${status.machine} was upgraded; run the upgrade on each of the others too`)
+      console.log(`only node ${status.machine} was upgraded; run the upgrade on each of the others too`)
     }
   },
 })
@@ -103,7 +103,7 @@ async function switchToVersion(version: string, status: SupervisorStatus): Promi
 
     const target = inspectVersion(version)
     if (status.machine !== undefined && !target.supportsClustering) {
-      throw new CommandLineError(`${version} cannot run on several machines`)
+      throw new CommandLineError(`${version} can't run on several nodes`)
     }
 
     // A store that has been imported into records is protected by their log format instead.

@@ -15,7 +15,7 @@ export function createEventFormatter(): (notice: SupervisorNotice, nowMs: number
 
   return (notice, nowMs) => {
     const { name } = notice
-    if (notice.type === 'node') return `machine ${name} ${notice.description}`
+    if (notice.type === 'node') return `node ${name} ${notice.description}`
     if (notice.type === 'leader') return `${name} is the leader (term ${notice.term})`
     if (notice.type === 'up') {
       return countRecentCrashes(name, nowMs) > maxReportedCrashes ? null : `${name} is back (pid ${notice.pid})`

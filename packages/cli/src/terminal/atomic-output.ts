@@ -45,7 +45,7 @@ export async function writeOutputAtomically<Result>(
 }
 
 /** True for a regular file or a path that doesn't exist yet. False for stdout (`-`), a pipe, or a device. */
-export function isRegularFilePath(file: string): boolean {
+function isRegularFilePath(file: string): boolean {
   if (file === '-') return false
 
   const stats = statSync(file, { throwIfNoEntry: false })

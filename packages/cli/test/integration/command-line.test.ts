@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { rootCertificates } from 'node:tls'
 import { fileURLToPath } from 'node:url'
-import { buildTopology, defaultSettings, getOrCreateAdminToken, type SupervisorNotice } from '@bazaar/cluster'
+import { buildTopology, defaultClusterSettings, getOrCreateAdminToken, type SupervisorNotice } from '@bazaar/cluster'
 import { shopSettings, splitPostgresUrl, toFlagName } from '@bazaar/contract'
 import { exportPaymentsCsv } from '@bazaar/products'
 import t, { type Test } from 'tap'
@@ -488,7 +488,7 @@ const getUnitText = (files: readonly { name: string; text: string }[], name: str
   files.find(file => file.name === name)?.text ?? ''
 
 t.test('every process of the topology has a unit that restarts it, and the target wants them all', async t => {
-  const processes = buildTopology({ ...defaultSettings, replicas: 5 }, data)
+  const processes = buildTopology({ ...defaultClusterSettings, replicas: 5 }, data)
   const files = renderUnitFiles(processes, unitOptions)
   const units = processes.map(({ name }) => `bazaar-${name}.service`)
   t.same(files.map(({ name }) => name).sort(), ['bazaar.target', ...units].sort())
@@ -511,7 +511,7 @@ t.test('every process of the topology has a unit that restarts it, and the targe
 t.test('only the frontend has network access, and only a privileged port gets a capability', async t => {
   const unit = (port: number, name: string) =>
     getUnitText(
-      renderUnitFiles(buildTopology({ ...defaultSettings, port }, data), unitOptions),
+      renderUnitFiles(buildTopology({ ...defaultClusterSettings, port }, data), unitOptions),
       `bazaar-${name}.service`,
     )
   t.match(unit(80, 'order-1'), '\nPrivateNetwork=yes\n')

@@ -12,7 +12,7 @@ import t, { type Test } from 'tap'
 import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/handshake.ts'
 import { NodeLinks } from '../../src/machine-link.ts'
 import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes.ts'
-import { type ClusterSettings, defaultSettings } from '../../src/topology.ts'
+import { type ClusterSettings, defaultClusterSettings } from '../../src/topology.ts'
 
 const timeoutMs = 20_000
 const root = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
@@ -43,7 +43,7 @@ const createNodeList = async (): Promise<string[]> => [
 ]
 
 const createSettings = (overrides: Partial<ClusterSettings>) => ({
-  ...defaultSettings,
+  ...defaultClusterSettings,
   clusterKey,
   adminToken: 'secret',
   ...overrides,

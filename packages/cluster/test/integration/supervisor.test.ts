@@ -33,7 +33,7 @@ import { maxLogFileBytes, ProcessOutput } from '../../src/process-output.ts'
 import { calculateReadyTimeoutMs } from '../../src/startup-timeout.ts'
 import { probeHealth, sendProcessRequest } from '../../src/status.ts'
 import { Supervisor } from '../../src/supervisor.ts'
-import { buildTopology, defaultSettings, type ProcessSpec } from '../../src/topology.ts'
+import { buildTopology, defaultClusterSettings, type ProcessSpec } from '../../src/topology.ts'
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
 const timeoutMs = 60_000
@@ -71,7 +71,14 @@ function isAlive(pid: number): boolean {
 }
 
 t.test('the topology names every process and gives each its environment', async t => {
-  const settings = { ...defaultSettings, replicas: 5, catalogs: 2, products: [], restock: 5000, adminToken: 'secret' }
+  const settings = {
+    ...defaultClusterSettings,
+    replicas: 5,
+    catalogs: 2,
+    products: [],
+    restock: 5000,
+    adminToken: 'secret',
+  }
   const specs = buildTopology(settings, '/data')
   t.strictSame(
     specs.map(({ name }) => name),
