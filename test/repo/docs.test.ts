@@ -73,6 +73,7 @@ const readFrontendConstant = createConstantReader('apps/frontend')
 const readOrderConstant = createConstantReader('apps/order')
 
 const secondsPerDay = 24 * 60 * 60
+const hourMs = 60 * 60 * 1000
 const KiB = 2 ** 10
 const MiB = 2 ** 20
 
@@ -103,12 +104,14 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/GET \/events/, /readers/, readFrontendConstant('maxEventSubscribers')],
   [/token/, /places/, readFrontendConstant('reservedTokenSlots')],
   [/connection/, /waiting requests/, readServiceConstant('maxQueuedPerConnection')],
-  [/not paid|unpaid/, /baskets/, readFrontendConstant('unpaidOfClientMax')],
-  [/a second/, /payment pages/, readFrontendConstant('requestsPerSecond')],
+  [/unpaid/, /unpaid carts/, readFrontendConstant('maxUnpaidCartsPerNetwork')],
+  [/per product/, /items/, readFrontendConstant('maxItemsPerProduct')],
+  [/Stripe/, /requests per second/, readFrontendConstant('requestsPerSecond')],
+  [/refund/, /hours/, readFrontendConstant('refundRetryWindowMs') / hourMs],
   [/Minutes to pay/, /minutes/, readFrontendConstant('payMinutes')],
-  [/at most/, /ways of delivery/, readFrontendConstant('deliveryMax')],
-  [/ways of delivery/, /pages/, readFrontendConstant('pagesMax')],
-  [/Pictures/, /Mi?B/, readFrontendConstant('pictureBytesMax') / MiB],
+  [/at most/, /shipping methods/, readContractConstant('maxShippingMethods')],
+  [/shipping methods/, /policies/, readContractConstant('maxPolicies')],
+  [/admin scales images/, /Mi?B/, readFrontendConstant('maxImageBytes') / MiB],
   [/restore.* skips/, /numbers/, readContractConstant('minOrderNumberGap')],
   [/leader writes nothing/, /s\b/, readOrderConstant('leaderLeaseMs') / 1000],
 ]

@@ -7,13 +7,13 @@ import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { createTranslator } from '../../bin/translate.js'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
-import { startMockStripe } from '../support/mocks/stripe.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 
 // Tests the storefront in real browsers, against a shop of real processes and a mock of Stripe.
 const browser = await launchBrowser()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-store-page-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
-const stripe = await startMockStripe({ maxRequestsPerSecond: 1000 })
+const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
 
@@ -28,6 +28,7 @@ const products = [
   ...sizes,
   { name: 'LP-01', title: 'Night Trains, vinyl', price: 34, quantity: 300 },
   { name: 'PO-01', title: 'Poster, signed', price: 15, quantity: 1 },
+  { name: 'ST-01', title: 'Sticker', price: 0.2, quantity: 100 },
 ]
 
 const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
@@ -192,6 +193,73 @@ t.test('every view passes axe and fits the screen width, in both languages', asy
       }
     }
   }
+})
+
+t.test('the cart explains Stripe’s minimum, the quantity limit, shipping, tax, and discount codes', async t => {
+  const delivery = [
+    { title: 'Pick up', countries: [], price: 0 },
+    { title: 'To Germany', countries: ['DE'], price: 4.9, extraItemPrice: 1.5 },
+  ]
+  await setStore({ delivery, promotionCodes: true, stripeTax: 'exclusive', maxItemsPerProduct: 3 })
+
+  const page = await open(t)
+  await page.getByText('Tax and shipping are added at checkout.').waitFor()
+  t.equal(await page.getByText('VAT').count(), 0)
+
+  await page.getByRole('button', { name: 'Add Sticker' }).click()
+  await page.getByRole('link', { name: 'Check out' }).click()
+  await page.getByText('You can enter a discount code at checkout.').waitFor()
+  t.equal(await page.getByText('VAT').count(), 0)
+
+  await page.getByRole('button', { name: 'Order and pay €0.20 plus tax' }).click()
+  await page.getByText('Your total is below the minimum').waitFor()
+
+  const addOne = page.getByRole('button', { name: 'One Sticker more' })
+  await addOne.click()
+  await addOne.click()
+  t.ok(await addOne.isDisabled())
+
+  // The owner lowers the limit while the cart is open.
+  await setStore({ maxItemsPerProduct: 2 })
+  await page.getByLabel('To Germany').check()
+  await page.getByRole('button', { name: 'Order and pay €8.50 plus tax' }).click()
+  await page.getByText('You can buy at most 2 of “Sticker” at a time.').waitFor()
+  await page.getByRole('button', { name: 'Go on with the rest, €6.80' }).click()
+  await page.mouse.move(0, 0)
+  await page.getByRole('button', { name: 'Order and pay €6.80 plus tax' }).click()
+  await page.waitForURL(`${stripe.url}/**`)
+
+  const { id } = stripe.pay(page.url().split('/').at(-1) ?? '', { discount: 10, tax: 67 })
+  await page.goto(`${cluster.url}/?paid=${id}&lang=de`)
+  await page.getByText('Rabatt').waitFor()
+  t.match(await page.locator('p.line').allTextContents(), [/^To Germany6,40/, /^Rabatt.0,10/, /^Steuer0,67/, /7,37/])
+})
+
+t.test('a cart with too many different products says so', async t => {
+  const page = await open(t)
+  await page.getByRole('button', { name: 'Add Night Trains' }).click()
+  await page.getByRole('link', { name: 'Check out' }).click()
+
+  const lines = Array.from({ length: 101 }, (_, index) => ({ name: `P-${index}`, quantity: 1 }))
+  await page.route('**/checkout', route => route.continue({ postData: JSON.stringify({ lines }) }))
+  await page.getByRole('button', { name: 'Order and pay' }).click()
+  await page.getByText('Your cart has too many different products.').waitFor()
+})
+
+t.test('a checkout that was left open in test mode doesn’t block an order once the store is live', async t => {
+  const page = await open(t)
+  await page.getByRole('button', { name: 'Add Night Trains' }).click()
+
+  const checkOut = async () => {
+    await page.goto(`${cluster.url}/#basket`)
+    await page.getByRole('button', { name: 'Order and pay' }).click()
+    await page.waitForURL(`${stripe.url}/**`)
+  }
+
+  await checkOut()
+  await setStore({ key: 'sk_live_51TheKeyThatNobodyReads' })
+  await checkOut()
+  t.match(page.url(), '/cs_live_')
 })
 
 t.test('bookmarked admin URLs redirect to the admin', async t => {

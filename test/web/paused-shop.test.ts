@@ -2,12 +2,12 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
-import { startMockStripe } from '../support/mocks/stripe.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const browser = await launchBrowser()
-const stripe = await startMockStripe()
+const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
 
 const store = { name: 'Night Trains', delivery: [{ title: 'Pick up', countries: [], price: 0 }] }

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
-import type { OrderDetails } from '@bazaar/contract'
+import type { CheckoutResponse, OrderDetails } from '@bazaar/contract'
 import t from 'tap'
 import {
   browserErrors,
@@ -13,14 +13,16 @@ import {
   launchBrowser,
   openPage,
 } from '../support/browser.ts'
-import { startMockStripe } from '../support/mocks/stripe.ts'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import type { PaymentOptions } from '../support/mocks/stripe-api/payments.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests how the owner sets up and runs the online store.
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-online-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
-const stripe = await startMockStripe()
+const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
 const products = [{ name: 'LP-01', title: 'Night Trains, vinyl', price: 34, quantity: 300 }]
@@ -55,7 +57,7 @@ const stripeKey = 'sk_test_4eC39HqLyjWDarjtT1zdp7dc'
 t.test('the store is set up on one page, and a wrong Stripe API key doesn’t clear the form', async t => {
   await page.getByRole('link', { name: 'Online' }).click()
   await page.getByLabel('Name', { exact: true }).fill('Night Trains, the tour')
-  await page.getByLabel('Secret key').fill('sk_test_wrong')
+  await page.getByLabel('Secret key').fill('sk_wrong')
   await page.getByRole('button', { name: 'Open the store' }).click()
   await page.getByRole('alert').filter({ hasText: 'First say how customers get their goods.' }).waitFor()
 
@@ -65,19 +67,20 @@ t.test('the store is set up on one page, and a wrong Stripe API key doesn’t cl
   await page.getByLabel('Countries').first().fill('germany and AT')
   await page.getByText('Customers give an address in: Germany, Austria.').waitFor()
   await page.getByLabel('Price', { exact: true }).first().fill('4,90')
+  await page.getByLabel('Each additional item').first().fill('1,50')
   await page.getByLabel('What customers choose').nth(1).fill('Pick up')
   await page.getByLabel('Text of Imprint').fill('Example Band, 10115 Berlin')
 
   // Phones can reload a page without warning.
   await page.reload()
-  await page.getByLabel('Secret key').fill('sk_test_wrong')
+  await page.getByLabel('Secret key').fill('sk_wrong')
   await page.getByRole('button', { name: 'Open the store' }).click()
   await page
     .locator('section', { hasText: 'Money' })
     .getByRole('alert')
-    .filter({ hasText: 'Stripe refuses this key: Invalid API Key provided.' })
+    .filter({ hasText: 'Stripe refuses this key: Invalid API key.' })
     .waitFor()
-  t.equal(await page.getByLabel('Secret key').inputValue(), 'sk_test_wrong')
+  t.equal(await page.getByLabel('Secret key').inputValue(), 'sk_wrong')
 
   await page.getByLabel('Secret key').fill(stripeKey)
   await page.getByRole('button', { name: 'Open the store' }).click()
@@ -85,7 +88,7 @@ t.test('the store is set up on one page, and a wrong Stripe API key doesn’t cl
   t.match(await read('/store'), {
     name: 'Night Trains, the tour',
     delivery: [
-      { title: 'To Germany and Austria', countries: ['DE', 'AT'], price: 4.9 },
+      { title: 'To Germany and Austria', countries: ['DE', 'AT'], price: 4.9, extraItemPrice: 1.5 },
       { title: 'Pick up', countries: [], price: 0 },
     ],
     pages: [{ title: 'Imprint', text: 'Example Band, 10115 Berlin' }],
@@ -157,18 +160,20 @@ t.test('an uploaded photo is scaled down and loses its location data', async t =
   t.equal(await picture.evaluate('document.querySelector(".picture img").naturalWidth'), 1200)
 })
 
-/** Buys a record in the online store and pays for it. */
-async function buyAndPay(): Promise<OrderDetails> {
-  const body = JSON.stringify({ lines: [{ name: 'LP-01', quantity: 1 }] })
-  const response = await fetch(`${cluster.url}/checkout`, { method: 'POST', body })
-  const { data } = (await response.json()) as { data: { page: string; number: number } }
-  stripe.pay(data.page)
+const beginCheckout = (quantity = 1) =>
+  request<CheckoutResponse>('POST', '/checkout', { lines: [{ name: 'LP-01', quantity }] })
+
+/** Buys records in the online store and pays for them. */
+async function buyAndPay(quantity = 1, options: PaymentOptions = {}): Promise<OrderDetails> {
+  const data = await beginCheckout(quantity)
+  stripe.pay(data.page, options)
   await waitFor('the payment', async () => (await read<{ state: string }>(`/checkout/${data.page}`)).state === 'paid')
 
   return read(`/orders/${data.number}`)
 }
 
-const getRefundedCents = ({ data = {} }: OrderDetails) => stripe.charges.get(data.payment ?? '')?.amount_refunded
+const getRefundedCents = ({ payment }: OrderDetails) =>
+  stripe.all('charge').find(charge => charge.payment_intent === payment?.intentId)?.amount_refunded
 
 t.test('an online order shows its shipping address and can be refunded in part or in full', async t => {
   const order = await buyAndPay()
@@ -176,7 +181,7 @@ t.test('an online order shows its shipping address and can be refunded in part o
   await page.getByText('1 Example Street').waitFor()
 
   const browserState = await page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }])')
-  t.notMatch(browserState, /Example Street|mara@/, "the browser doesn't store the address")
+  t.notMatch(browserState, /Example Street|kim@/, "the browser doesn't store the address")
 
   await page.getByRole('button', { name: 'Give money back' }).click()
   await page.getByLabel('Amount, €38.90 at most').fill('3,90')
@@ -186,11 +191,7 @@ t.test('an online order shows its shipping address and can be refunded in part o
   t.equal(getRefundedCents(order), 390)
 
   const confirmation = page.getByRole('heading', { name: `Cancel order ${order.number}?` })
-  const clickCancel = async () => {
-    // Move the pointer away first, because the admin ignores clicks on a button that appears under a resting pointer.
-    await page.mouse.move(0, 0)
-    await page.getByRole('button', { name: 'Cancel and pay back €35.00' }).click()
-  }
+  const clickCancel = () => click('Cancel and pay back €35.00')
 
   await clickCancel()
   await confirmation.waitFor()
@@ -248,6 +249,97 @@ t.test('the buy button in the docs matches the one in the admin, and works on an
   await visitor.getByRole('button', { name: 'Buy' }).click()
   await visitor.getByRole('button', { name: 'Pay', exact: true }).click()
   await visitor.getByRole('heading', { name: /^Thank you/ }).waitFor()
+})
+
+/** Moves the pointer away first, because the admin ignores clicks on a button that appears under a resting pointer. */
+async function click(name: string): Promise<void> {
+  await page.mouse.move(0, 0)
+  await page.getByRole('button', { name, exact: true }).click()
+}
+
+const openAdmin = (hash: string) => page.goto(`${cluster.url}/shop#${hash}`)
+const reconcile = () => request('POST', '/store/reconcile')
+
+t.test('discount codes, tax, and the cart limit are saved, and shipping keeps its rate for additional items', async t => {
+  await page.getByLabel('Accept discount codes').check()
+  await page.getByRole('combobox', { name: 'Tax' }).selectOption('Added at checkout')
+  await page.getByLabel('Most items per product in a cart').fill('4')
+  await page.getByLabel('Takes').first().fill('3 days')
+  await click('Save')
+  await page.getByText('Saved.').waitFor()
+
+  t.match(await read('/store'), {
+    promotionCodes: true,
+    stripeTax: 'exclusive',
+    maxItemsPerProduct: 4,
+    delivery: [{ text: '3 days', extraItemPrice: 1.5 }],
+  })
+})
+
+t.test('an order follows Stripe through a discounted return, a failed refund, and a lost dispute', async t => {
+  // Two records cost 68.00 - 8.00 + 6.00 in tax. Shipping costs 6.40 + 0.64 in tax.
+  const order = await buyAndPay(2, { discount: 800, tax: 664 })
+  await openAdmin(`orders/${order.number}`)
+  await click('Something came back')
+  await page.getByLabel('Night Trains, vinyl that came back').fill('1')
+  await page.getByText('Refund €33.00.').waitFor()
+  await click('Take it back')
+
+  stripe.refundStatus = 'pending'
+  await click('Pay back €33.00')
+  await page.getByText('A refund of €33.00 is pending.').waitFor()
+  await page.getByRole('button', { name: 'Cancel and pay back €40.04' }).waitFor()
+  stripe.refundStatus = 'succeeded'
+
+  stripe.failRefund(stripe.all('refund')[0]?.id ?? '')
+  await reconcile()
+  await page.getByText('A refund failed').waitFor()
+  await page.getByRole('button', { name: 'Pay back €33.00', exact: true }).waitFor()
+
+  const dispute = stripe.openDispute(order.payment?.sessionId ?? '', { amount: 1000 })
+  await reconcile()
+  await page.getByText('The customer disputed this payment: fraudulent.').waitFor()
+  t.equal(await page.getByRole('button', { name: /pay back/i }).count(), 0)
+
+  stripe.closeDispute(dispute.id, 'lost')
+  await reconcile()
+  await page.getByText('Chargeback: €10.00.').waitFor()
+
+  await openAdmin('day')
+  await page.getByRole('row', { name: /^Chargebacks .€10.00/ }).waitFor()
+  await page.getByText('Includes €6.64 in tax.').waitFor()
+})
+
+t.test('staff can mark an unpaid store order as paid, which closes its checkout', async t => {
+  const { number, page: sessionId } = await beginCheckout()
+  await openAdmin(`orders/${number}`)
+  await click('Mark as paid')
+  await page.getByText('Paid outside Stripe.').waitFor()
+  t.equal(stripe.get(sessionId).status, 'expired')
+})
+
+t.test('the settings show why Stripe rejects checkouts, and reconcile on request', async () => {
+  stripe.rule = ({ method }) => (method === 'POST' ? refusal(400, 'Your account is under review.') : undefined)
+  await beginCheckout()
+  stripe.rule = null
+
+  await openAdmin('online')
+  await page.locator('section', { hasText: 'Money' }).getByText('Your account is under review.').waitFor()
+  await click('Reconcile with Stripe')
+  await page.getByText(/^Payments checked: [1-9]/).waitFor()
+})
+
+t.test('the owner is told that a live key voids the test orders, which are then labeled', async t => {
+  await click('Type another key')
+  await page.getByText('all test orders are voided and their items are restocked').waitFor()
+  await page.getByLabel('Secret key').fill('sk_live_4eC39HqLyjWDarjtT1zdp7dc')
+  await click('Use this key')
+  await page.getByRole('button', { name: 'Type another key' }).waitFor()
+
+  await openAdmin('orders/1')
+  await page.getByText('This test order was voided.').waitFor()
+  t.ok(await page.getByText('Voided test').count())
+  await openAdmin('online')
 })
 
 t.test('the settings pass axe and fit a phone, and the browsers logged no errors', async t => {

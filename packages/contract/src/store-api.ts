@@ -69,6 +69,8 @@ export const RefundBody = strictObject({
   release: Type.Optional(Type.Boolean({ title: 'Gives up on a refund that Stripe has not confirmed for 23 hours.' })),
 })
 
+export type RefundBody = Static<typeof RefundBody>
+
 /** Something that needs the seller's attention. It goes away when its cause does. */
 export const Alert = Type.Object({
   kind: Type.Union([

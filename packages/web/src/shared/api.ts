@@ -130,6 +130,8 @@ interface RequestOptions {
   ifMatch?: string | undefined
   /** Overrides this tab's access token. Pass null to send no token. */
   authToken?: string | null
+  /** How long to wait for the response, if the request takes unusually long. */
+  timeoutMs?: number
 }
 
 function buildHeaders({ body, idempotencyKey, ifMatch }: RequestOptions, authToken: string | null) {
@@ -151,7 +153,7 @@ export async function requestOnce<T>(
   path: string,
   options: RequestOptions = {},
 ): Promise<T | ApiRequestError> {
-  const { body, authToken = accessToken.value } = options
+  const { body, authToken = accessToken.value, timeoutMs = requestTimeoutMs } = options
   const headers = buildHeaders(options, authToken)
 
   expectServerActivity()
@@ -159,7 +161,7 @@ export async function requestOnce<T>(
     const response = await fetch(toRelativeUrl(path), {
       method,
       headers,
-      signal: AbortSignal.timeout(requestTimeoutMs),
+      signal: AbortSignal.timeout(timeoutMs),
       body: encodeBody(body),
     })
 

@@ -8,9 +8,11 @@ import {
   checkoutError,
   checkoutStatus,
   getAvailableQuantity,
+  getQuantityLimit,
+  getShippingPrice,
+  reducedLines,
   selectedShippingMethod,
   selectShippingMethod,
-  understockedLines,
   updateCartQuantities,
 } from './cart.ts'
 import { formatStorePrice, getDisplayName, productGroups, storeInfo } from './catalog.ts'
@@ -18,8 +20,8 @@ import { CartQuantityStepper, LineItemRow, SummaryRow } from './components.tsx'
 
 export function CartView() {
   const lines = cartLines.value
-  const shortages = understockedLines.value
-  const { delivery: shippingMethods = [], hasVAT = true, payMinutes = 15 } = storeInfo.value ?? {}
+  const shortages = reducedLines.value
+  const { delivery: shippingMethods = [], stripeTax, promotionCodes, payMinutes = 15 } = storeInfo.value ?? {}
   if (lines.length === 0) return <h1>{t('Your basket is empty.')}</h1>
 
   const submit = (event: Event) => {
@@ -32,7 +34,10 @@ export function CartView() {
 
   const total = formatStorePrice(cartTotal.value)
   const submitLabels = {
-    none: t('Order and pay {sum}', { sum: total }),
+    none:
+      stripeTax === 'exclusive'
+        ? t('Order and pay {sum} plus tax', { sum: total })
+        : t('Order and pay {sum}', { sum: total }),
     asking: t('One moment…'),
     waiting: t('It is your turn soon…'),
   }
@@ -44,11 +49,7 @@ export function CartView() {
         {shortages.length > 0 && (
           <p class="tell">
             {shortages.map(({ product, quantity }) => (
-              <b key={product.name}>
-                {quantity > 0
-                  ? t('Only {count} of “{title}” are left.', { count: quantity, title: getDisplayName(product) })
-                  : t('The last “{title}” has just been sold.', { title: getDisplayName(product) })}{' '}
-              </b>
+              <b key={product.name}>{describeShortage(product, quantity)} </b>
             ))}
             {t('You have not paid anything.')}
           </p>
@@ -80,11 +81,13 @@ export function CartView() {
               {method.title}
               <small>{method.text}</small>
             </span>
-            <span>{method.price > 0 ? formatStorePrice(method.price) : t('free')}</span>
+            <span>{getShippingPrice(method) > 0 ? formatStorePrice(getShippingPrice(method)) : t('free')}</span>
           </label>
         ))}
       </fieldset>
-      <SummaryRow label={hasVAT ? t('Total, with VAT') : t('Total')} amount={cartTotal.value} isTotal />
+      <SummaryRow label={getTotalLabel()} amount={cartTotal.value} isTotal />
+      {stripeTax === 'exclusive' && <p class="small">{t('Tax is added at checkout.')}</p>}
+      {promotionCodes && <p class="small">{t('You can enter a discount code at checkout.')}</p>}
       <p class="small quiet">
         {t(
           'When you go on, these pieces are yours for {count} minutes. You pay at Stripe, with a card or what else it offers.',
@@ -113,6 +116,21 @@ export function CartView() {
       </div>
     </form>
   )
+}
+
+function getTotalLabel(): string {
+  const { stripeTax, hasVAT } = storeInfo.value ?? {}
+  if (stripeTax) return stripeTax === 'inclusive' ? t('Total, including tax') : t('Total before tax')
+  return hasVAT ? t('Total, with VAT') : t('Total')
+}
+
+/** Explains why the customer can have only `count` units. */
+function describeShortage(product: StorefrontProduct, count: number): string {
+  const title = getDisplayName(product)
+  if (count === 0) return t('The last “{title}” has just been sold.', { title })
+  if (count === getQuantityLimit(product))
+    return t('You can buy at most {limit} of “{title}” at a time.', { limit: count, title })
+  return t('Only {count} of “{title}” are left.', { count, title })
 }
 
 /** Offers another size of a product that is sold out. */

@@ -1,15 +1,11 @@
+import type { CheckoutResponse, ShippingMethod } from '@bazaar/contract'
+import { calculateShippingPrice } from '@bazaar/contract/money'
 import { computed, signal } from '@preact/signals'
 import { ApiRequestError, delay, generateIdempotencyKey, isRetryableApiError, requestOnce } from '../shared/api.ts'
 import { t } from '../shared/i18n.ts'
 import { getStorageKey, persistedSignal, safeLocalStorage } from '../shared/storage.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
-import {
-  loadStorefrontProducts,
-  loadStoreInfo,
-  type StorefrontShippingMethod,
-  storefrontProducts,
-  storeInfo,
-} from './catalog.ts'
+import { loadStorefrontProducts, loadStoreInfo, storefrontProducts, storeInfo } from './catalog.ts'
 
 /** How long a checkout request is retried. During a flash sale, a customer may have to wait a minute. */
 const checkoutRetryTimeoutMs = 90_000
@@ -51,38 +47,48 @@ export const checkoutStatus = signal<'none' | 'asking' | 'waiting'>('none')
 export const getAvailableQuantity = ({ name, quantity }: StorefrontProduct): number =>
   quantity + (cart.value.kept?.[name] ?? 0)
 
+/** Returns how many units of a product one order may have, whatever the stock. */
+export const getQuantityLimit = ({ perCustomer = Infinity }: StorefrontProduct): number =>
+  Math.min(perCustomer, storeInfo.value?.maxItemsPerProduct ?? Infinity)
+
 export function updateCartQuantities(changes: Quantities): void {
   const units = Object.entries({ ...cart.value.units, ...changes }).filter(([, quantity]) => quantity > 0)
   updateCart({ units: Object.fromEntries(units), sent: undefined })
   checkoutError.value = ''
 }
 
-export const selectShippingMethod = ({ title }: StorefrontShippingMethod): void =>
+export const selectShippingMethod = ({ title }: ShippingMethod): void =>
   updateCart({ delivery: title, sent: undefined })
 
 export const cartLines = computed(() =>
   Object.entries(cart.value.units).flatMap(([name, requested]) => {
     const product = storefrontProducts.value.get(name)
     if (product === undefined) return []
-    return [{ product, requested, quantity: Math.min(requested, getAvailableQuantity(product)) }]
+    return [
+      { product, requested, quantity: Math.min(requested, getAvailableQuantity(product), getQuantityLimit(product)) },
+    ]
   }),
 )
 
-/** The cart lines that ask for more units than are available. */
-export const understockedLines = computed(() =>
-  cartLines.value.filter(({ requested, quantity }) => quantity < requested),
-)
+/** The cart lines that ask for more units than are available or allowed. */
+export const reducedLines = computed(() => cartLines.value.filter(({ requested, quantity }) => quantity < requested))
 
 export const cartSubtotal = computed(() =>
   cartLines.value.reduce((sum, { product, quantity }) => sum + quantity * product.price, 0),
 )
 
-export const selectedShippingMethod = computed((): StorefrontShippingMethod | undefined => {
+export const selectedShippingMethod = computed((): ShippingMethod | undefined => {
   const methods = storeInfo.value?.delivery ?? []
   return methods.find(({ title }) => title === cart.value.delivery) ?? methods[0]
 })
 
-export const cartTotal = computed(() => cartSubtotal.value + (selectedShippingMethod.value?.price ?? 0))
+export const cartItemCount = computed(() => cartLines.value.reduce((sum, { quantity }) => sum + quantity, 0))
+
+export const getShippingPrice = (method: ShippingMethod | undefined): number =>
+  method === undefined ? 0 : calculateShippingPrice(method, cartItemCount.value)
+
+/** The total before any discount code, and before the tax that Stripe adds. */
+export const cartTotal = computed(() => cartSubtotal.value + getShippingPrice(selectedShippingMethod.value))
 
 /** Returns the storefront's URL or, given a Checkout Session ID, the URL of that order's confirmation. */
 export function getStorefrontUrl(checkoutSessionId?: string): string {
@@ -125,9 +131,7 @@ export async function beginCheckout(): Promise<void> {
   checkoutStatus.value = 'none'
 }
 
-type CheckoutResponse = { data: { page: string; url: string; total: number } }
-
-async function createCheckoutSession(): Promise<CheckoutResponse['data']> {
+async function createCheckoutSession(): Promise<CheckoutResponse> {
   const request = getCheckoutRequest()
   updateCart({ sent: request })
 
@@ -135,7 +139,7 @@ async function createCheckoutSession(): Promise<CheckoutResponse['data']> {
   const deadline = performance.now() + checkoutRetryTimeoutMs
 
   while (true) {
-    const result = await requestOnce<CheckoutResponse>('POST', '/checkout', options)
+    const result = await requestOnce<{ data: CheckoutResponse }>('POST', '/checkout', options)
     if (!(result instanceof ApiRequestError)) return result.data
 
     const shouldGiveUp =
@@ -168,8 +172,20 @@ const messagesByReason: Readonly<Record<string, string>> = {
   PRICE_CHANGED: priceChangedMessage,
   STORE_CLOSED: t('The shop is closed right now. You have not paid anything.'),
   PAYMENT_DOWN: t('The shop cannot take money right now. You have not paid anything, and your basket stays.'),
-  TOO_MANY_REQUESTS: t('Too many people order from your network. Please try again in a few minutes.'),
+  TOO_MANY_REQUESTS: t('Your network has too many unpaid items reserved. Pay for them, or try again in a few minutes.'),
   UNREACHABLE: t('The shop does not answer. Please try again: it stays one order.'),
+}
+
+/** These rejections all have the reason `INVALID`, so only their English messages tell them apart. */
+const invalidCartMessages: readonly [pattern: RegExp, message: string][] = [
+  [/Stripe's minimum/, t('Your total is below the minimum that we can charge. Add something to your cart.')],
+  [/Stripe's maximum/, t('Your total is above the maximum that we can charge. Split it into several orders.')],
+  [/different products|^lines must/, t('Your cart has too many different products. Split it into several orders.')],
+]
+
+function describeCheckoutError({ reason, message }: ApiRequestError): string | undefined {
+  if (reason !== 'INVALID') return messagesByReason[reason]
+  return invalidCartMessages.find(([pattern]) => pattern.test(message))?.[1]
 }
 
 async function handleCheckoutError(error: ApiRequestError): Promise<void> {
@@ -179,7 +195,7 @@ async function handleCheckoutError(error: ApiRequestError): Promise<void> {
   const reserved = applyReportedChanges(details)
   updateCart({ kept: reserved, sent: isDefiniteFailure(error) ? undefined : cart.value.sent })
 
-  const message = messagesByReason[reason]
+  const message = describeCheckoutError(error)
   checkoutError.value = message ?? t('Something has changed in the shop. Please look at your basket again.')
   if (message === undefined || reason === 'STORE_CLOSED') await Promise.all([loadStoreInfo(), loadStorefrontProducts()])
 }

@@ -4,7 +4,7 @@ import { formatCountdown } from '../shared/format.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
 import { Button, Link } from '../shared/ui/components.tsx'
-import { cart, cartLines, cartSubtotal, getAvailableQuantity, updateCartQuantities } from './cart.ts'
+import { cart, cartItemCount, cartSubtotal, getAvailableQuantity, updateCartQuantities } from './cart.ts'
 import { formatStorePrice, type ProductGroup, productGroups, storeInfo, storeState } from './catalog.ts'
 import { CartQuantityStepper, ProductImage } from './components.tsx'
 
@@ -12,9 +12,9 @@ import { CartQuantityStepper, ProductImage } from './components.tsx'
 const lowStockThreshold = 10
 
 export function CatalogView() {
-  const { name = '', text = '', hasVAT = true } = storeInfo.value ?? {}
+  const { name = '', text = '' } = storeInfo.value ?? {}
   const state = storeState.value
-  const cartUnits = cartLines.value.reduce((sum, { quantity }) => sum + quantity, 0)
+  const cartUnits = cartItemCount.value
 
   return (
     <>
@@ -30,9 +30,7 @@ export function CatalogView() {
           <ProductCard key={group.title} {...group} />
         ))}
       </ul>
-      <p class="small quiet">
-        {hasVAT ? t('All prices with VAT, plus delivery.') : t('Plus delivery. A small business charges no VAT.')}
-      </p>
+      <p class="small quiet">{getPriceNote()}</p>
       {state !== 'soon' && cartUnits > 0 && (
         <aside class="bar" aria-label={t('Your basket')}>
           <span>{t('{count} pieces', { count: cartUnits })}</span>
@@ -42,6 +40,13 @@ export function CatalogView() {
       )}
     </>
   )
+}
+
+function getPriceNote(): string {
+  const { stripeTax, hasVAT } = storeInfo.value ?? {}
+  if (stripeTax === 'exclusive') return t('Tax and shipping are added at checkout.')
+  if (stripeTax === 'inclusive') return t('Prices include tax. Shipping is added at checkout.')
+  return hasVAT ? t('All prices with VAT, plus delivery.') : t('Plus delivery. A small business charges no VAT.')
 }
 
 function LaunchCountdown({ opensAt }: { opensAt: Date }) {

@@ -8,8 +8,7 @@ import type { StorefrontProduct, StoreSettingsResponse } from '../shared/store-t
 /** How often the stock is polled in an open store, in a closed store, and in a hidden tab. */
 const pollIntervalsMs = { open: 4_000, closed: 15_000, hidden: 60_000 }
 
-type StoreInfo = Omit<StoreSettingsResponse, 'stripe' | 'mail'> & { now: number }
-export type StorefrontShippingMethod = StoreInfo['delivery'][number]
+type StoreInfo = Omit<StoreSettingsResponse, 'stripe' | 'mail' | 'hasTestOrders'> & { now: number }
 
 export const storeInfo = signal<StoreInfo | null>(null)
 export const storefrontProducts = signal<ReadonlyMap<string, StorefrontProduct>>(new Map())

@@ -1,7 +1,7 @@
 import { t } from '../shared/i18n.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
 import { QuantityStepper, type Slots } from '../shared/ui/components.tsx'
-import { cart, getAvailableQuantity, updateCartQuantities } from './cart.ts'
+import { cart, getAvailableQuantity, getQuantityLimit, updateCartQuantities } from './cart.ts'
 import { formatStorePrice, getDisplayName } from './catalog.ts'
 
 export const ProductImage = ({ src, title = '' }: { src: string | undefined; title?: string }) => (
@@ -33,9 +33,9 @@ export const SummaryRow = ({ label, amount, isTotal = false }: SummaryRowProps) 
 )
 
 export function CartQuantityStepper({ product }: { product: StorefrontProduct }) {
-  const { name, perCustomer = Infinity } = product
+  const { name } = product
   const quantity = cart.value.units[name] ?? 0
-  const max = Math.min(getAvailableQuantity(product), perCustomer)
+  const max = Math.min(getAvailableQuantity(product), getQuantityLimit(product))
 
   return (
     <QuantityStepper

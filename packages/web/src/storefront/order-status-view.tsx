@@ -1,8 +1,8 @@
-import type { Extra, OrderDetails } from '@bazaar/contract'
+import type { BuyerOrder, Extra, OrderLine } from '@bazaar/contract'
 import { signal } from '@preact/signals'
+import { translateAdjustmentTitle } from '../shared/adjustments.ts'
 import { catchApiError, delay } from '../shared/api.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
-import type { StorefrontProduct } from '../shared/store-types.ts'
 import { Link } from '../shared/ui/components.tsx'
 import { cart, clearCheckoutSession, getStorefrontUrl } from './cart.ts'
 import { formatStorePrice, getAnonymously, storefrontProducts } from './catalog.ts'
@@ -11,15 +11,7 @@ import { LineItemRow, SummaryRow } from './components.tsx'
 /** How often an order is polled while its payment is being confirmed, and afterward. */
 const pollIntervalsMs = { confirming: 2_000, settled: 60_000 }
 
-interface CheckoutOrder extends Pick<OrderDetails, 'number' | 'total'> {
-  state: 'unpaid' | 'paid' | 'packed' | 'refunded' | 'ended'
-  /** True if the customer pays by bank debit, which takes a few days. */
-  isSlow: boolean
-  lines: readonly Pick<StorefrontProduct, 'name' | 'title' | 'quantity' | 'price'>[]
-  extras: readonly Extra[]
-  refunded: number
-  withdrawnAt: string | null
-}
+type CheckoutOrder = Omit<BuyerOrder, 'lines' | 'extras'> & { lines: readonly OrderLine[]; extras: readonly Extra[] }
 
 export const checkoutOrder = signal<CheckoutOrder | null>(null)
 const isNotFound = signal(false)
@@ -60,9 +52,13 @@ export async function checkPreviousCheckout(): Promise<void> {
   const { page: sessionId } = cart.value
   if (sessionId === undefined) return
 
-  const order = await fetchOrder(sessionId).catch(() => null)
-  if (order?.state === 'ended') clearCheckoutSession()
-  else if (order !== null && isCheckoutOver(order)) location.replace(getStorefrontUrl(sessionId))
+  const error = await catchApiError(async () => {
+    const order = await fetchOrder(sessionId)
+    if (order.state === 'ended') clearCheckoutSession()
+    else if (isCheckoutOver(order)) location.replace(getStorefrontUrl(sessionId))
+  })
+
+  if (error?.reason === 'ORDER_NOT_FOUND') clearCheckoutSession()
 }
 
 export function OrderStatusView() {
@@ -96,7 +92,7 @@ export function OrderStatusView() {
         ))}
       </ul>
       {extras.map(({ title, price }) => (
-        <SummaryRow key={title} label={title} amount={price} />
+        <SummaryRow key={title} label={translateAdjustmentTitle(title)} amount={price} />
       ))}
       <SummaryRow label={state === 'unpaid' || state === 'ended' ? t('Total') : t('Paid')} amount={total} isTotal />
       {refunded > 0 && <SummaryRow label={t('Given back')} amount={refunded} />}

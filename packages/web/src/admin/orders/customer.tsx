@@ -3,9 +3,9 @@ import { useEffect, useState } from 'preact/hooks'
 import { apiGet, catchApiError, forEachConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { Banner } from '../../shared/ui/components.tsx'
-import { formatCurrency, formatLongDate, toShopDate } from '../format.ts'
+import { formatLongDate, toShopDate } from '../format.ts'
 import { formatCountries } from '../settings/online-store/countries.ts'
-import { isOnlineStoreOrder } from './order-helpers.ts'
+import { isPaidThroughStripe } from './order-helpers.ts'
 
 /** What Stripe knows about a customer of the online store. `address` is null for a pickup order. */
 export interface Customer {
@@ -25,7 +25,7 @@ const batchSize = 20
 export function useCustomers(orders: readonly OrderDetails[]) {
   const [customers, setCustomers] = useState<ReadonlyMap<number, Customer>>(new Map())
   const [isLoading, setLoading] = useState(true)
-  const orderNumbers = orders.filter(isOnlineStoreOrder).map(({ number }) => number)
+  const orderNumbers = orders.filter(isPaidThroughStripe).map(({ number }) => number)
   const missingNumbers = orderNumbers.filter(number => !customers.has(number))
 
   useEffect(() => {
@@ -85,11 +85,11 @@ export function ShippingAddress({ customer }: { customer: Customer | undefined }
   )
 }
 
-/** Shows an order's customer and any alerts for staff, such as a withdrawal from the contract or a dispute. */
+/** Shows an order's customer and any notices about them, such as a withdrawal from the contract. */
 export function CustomerDetails({ order }: { order: OrderDetails }) {
   const { customers, missingCount } = useCustomers([order])
   const customer = customers.get(order.number)
-  const { withdrawn: withdrawnAt, dispute, took: chargedAmount, mail: emailStatus = 'sent' } = order.data ?? {}
+  const { withdrawnAt, emailStatus = 'sent' } = order.payment ?? {}
   const withdrawalAdvice = order.packed
     ? t('Pay everything back within 14 days, as soon as the goods are here.')
     : t('Do not send it. Cancel the order and pay everything back.')
@@ -112,22 +112,7 @@ export function CustomerDetails({ order }: { order: OrderDetails }) {
           detail={withdrawalAdvice}
         />
       )}
-      {dispute !== undefined && (
-        <Banner
-          title={t('The customer’s bank takes the money back: {reason}.', { reason: dispute })}
-          detail={t('Answer at Stripe, and send nothing until that is settled.')}
-        />
-      )}
-      {chargedAmount !== undefined && (
-        <Banner
-          title={t('Stripe took {took}, and the order costs {total}.', {
-            took: chargedAmount,
-            total: formatCurrency(order.total),
-          })}
-          detail={t('Compare the payment at Stripe, and give back what is too much.')}
-        />
-      )}
-      {emailStatus !== 'sent' && (
+      {emailStatus !== 'sent' && emailStatus !== 'pending' && (
         <Banner
           title={t('The customer has no confirmation: {why}.', { why: emailStatus })}
           detail={t('Write to him yourself, and look at the account for e-mails in Online.')}

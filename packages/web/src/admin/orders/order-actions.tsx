@@ -17,8 +17,10 @@ import {
   countUnreturnedUnits,
   describePaymentMethod,
   getDisplayStatus,
+  getIssuedRefunds,
   getOutstandingRefund,
-  isOnlineStoreOrder,
+  getRefundableAmount,
+  isPaidThroughStripe,
 } from './order-helpers.ts'
 import { describeOrderConflict, refundViaStripe, updateOrderIfUnchanged } from './order-updates.ts'
 
@@ -59,8 +61,8 @@ export function OrderActions({ order }: { order: OrderDetails }) {
   const update = (change: OrderChange) => submit(() => updateOrderIfUnchanged(baseOrder, change))
 
   const refund = (amount: number, { cancel } = { cancel: false }) => {
-    const total = sumAmounts([order.refunded ?? 0, amount])
-    if (!isOnlineStoreOrder(order)) return update({ refunded: total })
+    const total = sumAmounts([getIssuedRefunds(order), amount])
+    if (!isPaidThroughStripe(order)) return update({ refunded: total })
     return submit(() => refundViaStripe(baseOrder, { total, cancel }))
   }
 
@@ -80,20 +82,22 @@ export function OrderActions({ order }: { order: OrderDetails }) {
   return <OverviewStep {...props} hasConflict={hasConflict} />
 }
 
-const getRefundableAmount = ({ total, refunded = 0 }: OrderDetails): number => sumAmounts([total, -refunded])
-
 function OverviewStep(props: StepProps & { hasConflict: boolean }) {
   const { order, isBusy, errorAlert, goToStep, update, refund, hasConflict } = props
-  const { number, type, packed, data = {} } = order
+  const { number, type, packed, payment } = order
   const status = getDisplayStatus(order)
   const isPaidPurchase = order.state === 'placed' && type !== 'sell'
-  const isWithdrawn = data.withdrawn !== undefined
-  // An order with a Checkout Session can only be paid through Stripe.
-  const canMarkPaid = data.page === undefined
+  const isWithdrawn = payment?.withdrawnAt !== undefined
+  const isDisputed = payment?.dispute !== undefined
+  const canShipOrRefund = isPaidPurchase && !isDisputed
+  // A bank debit can't be stopped, so the customer would pay twice.
+  const canMarkPaid = payment?.status !== 'processing'
 
-  const refundDue = getOutstandingRefund(order)
+  // `PaymentNotices` explains a dispute, and a refund that Stripe has yet to confirm.
+  const isRefundUnderway = (payment?.unconfirmedRefund ?? payment?.requestedRefundTotal) !== undefined
+  const refundDue = isDisputed || isRefundUnderway ? 0 : getOutstandingRefund(order)
   const due = formatCurrency(refundDue)
-  const refundLabel = isOnlineStoreOrder(order) ? t('Pay back {due}', { due }) : t('I gave back {due}', { due })
+  const refundLabel = isPaidThroughStripe(order) ? t('Pay back {due}', { due }) : t('I gave back {due}', { due })
 
   const actionButton = (label: string, onClick: () => unknown, className = '') => (
     <Button key={label} class={className} disabled={isBusy} onClick={onClick} label={label} />
@@ -114,11 +118,14 @@ function OverviewStep(props: StepProps & { hasConflict: boolean }) {
         {status === 'unpaid' && updateButton(t('Cancel'), { state: 'cancelled' })}
         {status === 'late' && canMarkPaid && updateButton(t('Paid after all'), { state: 'placed' })}
         {isPaidPurchase && packed === undefined && updateButton(t('Have it packed'), { packed: false })}
-        {isPaidPurchase && packed === false && updateButton(t('Packed'), { packed: true }, isWithdrawn ? '' : 'main')}
+        {canShipOrRefund && packed === false && updateButton(t('Packed'), { packed: true }, isWithdrawn ? '' : 'main')}
         {isPaidPurchase && packed && updateButton(t('Not packed yet'), { packed: false })}
         {isPaidPurchase && stepButton(t('Something came back'), 'return')}
-        {isPaidPurchase && getRefundableAmount(order) > 0 && stepButton(t('Give money back'), 'refund')}
-        {isPaidPurchase &&
+        {canShipOrRefund &&
+          !isRefundUnderway &&
+          getRefundableAmount(order) > 0 &&
+          stepButton(t('Give money back'), 'refund')}
+        {canShipOrRefund &&
           stepButton(getCancelLabel(order, hasConflict), 'cancel', isWithdrawn && !packed ? 'main' : '')}
         {status !== 'cancelled' && status !== 'late' && (
           <Link to={buildHref('pack', 'sheets', number)} label={t('Print')} />
@@ -130,14 +137,14 @@ function OverviewStep(props: StepProps & { hasConflict: boolean }) {
 
 function getCancelLabel(order: OrderDetails, hasConflict: boolean): string {
   const values = { all: formatCurrency(getRefundableAmount(order)) }
-  if (isOnlineStoreOrder(order)) return t('Cancel and pay back {all}', values)
+  if (isPaidThroughStripe(order)) return t('Cancel and pay back {all}', values)
 
   // The user may have tried to cancel an unpaid order that was paid in the meantime, so point out the refund.
   return hasConflict ? t('Cancel and give back {all}', values) : t('Cancel')
 }
 
 function CancelStep({ order, isBusy, errorAlert, goToStep, update, refund }: StepProps) {
-  const isOnline = isOnlineStoreOrder(order)
+  const isOnline = isPaidThroughStripe(order)
   const refundable = getRefundableAmount(order)
   const willRestock = !(isOnline && order.packed)
   const label = isOnline ? t('Cancel and pay back {all}', { all: formatCurrency(refundable) }) : t('Cancel the order')
@@ -168,7 +175,7 @@ const ReturnStep = ({ order, isBusy, errorAlert, goToStep, update }: StepProps) 
 )
 
 function RefundStep({ order, isBusy, errorAlert, goToStep, refund }: StepProps) {
-  const isOnline = isOnlineStoreOrder(order)
+  const isOnline = isPaidThroughStripe(order)
   const refundable = getRefundableAmount(order)
   const values = { all: formatCurrency(refundable) }
 
@@ -209,7 +216,7 @@ function RefundDueBanner({ order, amount }: { order: OrderDetails; amount: numbe
 
   const { payment } = order.data ?? {}
   const paymentNote = payment === undefined ? '' : describePaymentMethod(payment)
-  const detail = isOnlineStoreOrder(order)
+  const detail = isPaidThroughStripe(order)
     ? t('Stripe pays it to the customer at once.')
     : `${paymentNote} ${manualRefundHint}`
 

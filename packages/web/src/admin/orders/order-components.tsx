@@ -1,5 +1,4 @@
 import type { OrderChange, OrderDetails, OrderHistoryEntry } from '@bazaar/contract'
-import { sumLineItems } from '@bazaar/contract/money'
 import { useState } from 'preact/hooks'
 import { apiGet } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
@@ -12,7 +11,7 @@ import { Checkbox, Form } from '../ui/form.tsx'
 import {
   getDisplayStatus,
   getOutstandingRefund,
-  isOnlineStoreOrder,
+  isPaidThroughStripe,
   orderStatusLabels,
   parsePackerName,
 } from './order-helpers.ts'
@@ -22,7 +21,7 @@ const recentChangeMs = 60_000
 const pageOpenedAtMs = Date.now()
 
 export function OrderStatusBadge({ order }: { order: OrderDetails }) {
-  const { expiresAt, createdAt, updatedAt } = order
+  const { expiresAt, createdAt, updatedAt, payment } = order
   const status = getDisplayStatus(order)
   const timeLeftSuffix = status === 'unpaid' && expiresAt !== null ? `, ${formatTimeLeft(expiresAt)}` : ''
   const updatedAtMs = Date.parse(updatedAt ?? '')
@@ -32,6 +31,7 @@ export function OrderStatusBadge({ order }: { order: OrderDetails }) {
   return (
     <>
       <span class={`pill ${status}`}>{orderStatusLabels[status] + timeLeftSuffix}</span>
+      {payment?.isTest && <span class="pill test">{payment.isVoid ? t('Voided test') : t('Test')}</span>}
       {isRecentlyChanged && <small class="now">{t('just now')}</small>}
     </>
   )
@@ -69,7 +69,7 @@ function describeHistoryEntry(entry: OrderHistoryEntry, order: OrderDetails): st
   if (entry.hold === undefined) return order.type === 'sell' ? t('Given back') : t('Ordered and paid')
 
   // The deadline of an online order would mislead, because Stripe Checkout closes before the reservation expires.
-  if (order.data?.page !== undefined) return t('Ordered in the store')
+  if (order.payment !== undefined) return t('Ordered in the store')
   return t('Ordered, to be paid within {time}', { time: formatDuration(entry.hold) })
 }
 
@@ -127,12 +127,13 @@ export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
   const [returnQuantities, setReturnQuantities] = useState<ReadonlyMap<string, number>>(new Map())
   const [restock, setRestock] = useState(true)
   const getReturnQuantity = ({ name }: { name: string }) => returnQuantities.get(name) ?? 0
-  const returnValue = sumLineItems(order.lines, getReturnQuantity)
+  const linesAfterReturn = order.lines.map(line => ({ ...line, returned: line.returned + getReturnQuantity(line) }))
+  const refundDue = getOutstandingRefund({ ...order, lines: linesAfterReturn })
 
   // Send the total number of returned units rather than the increase, so a retry can't count a return twice.
-  const lines = order.lines
+  const lines = linesAfterReturn
     .filter(line => getReturnQuantity(line) > 0)
-    .map(line => ({ name: line.name, returned: line.returned + getReturnQuantity(line) }))
+    .map(({ name, returned }) => ({ name, returned }))
 
   return (
     <Form class="cut" onSubmit={() => onSave({ lines, restock })}>
@@ -158,8 +159,7 @@ export function ReturnForm({ order, isBusy, onSave, onBack }: ReturnFormProps) {
       />
       <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put it back into stock')} />
       <p class="note" role="status">
-        {t('Refund {sum}.', { sum: formatCurrency(getOutstandingRefund(order, returnValue)) })}{' '}
-        {!isOnlineStoreOrder(order) && manualRefundHint}
+        {t('Refund {sum}.', { sum: formatCurrency(refundDue) })} {!isPaidThroughStripe(order) && manualRefundHint}
       </p>
       <div class="row">
         <Button type="submit" class="main" disabled={isBusy || lines.length === 0} label={t('Take it back')} />

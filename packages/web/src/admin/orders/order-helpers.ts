@@ -1,5 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
-import { calculateRefundDue } from '@bazaar/contract/money'
+import { calculateRefundDue, sumAmounts } from '@bazaar/contract/money'
+import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 
 export const orderStatusLabels = {
@@ -21,11 +22,22 @@ export function getDisplayStatus({ state, packed }: OrderDetails): OrderDisplayS
 /** Returns the index of the log entry that last changed the order. A higher number means a newer version. */
 export const getVersionNumber = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
-/** Returns the refund that is still due. `unsavedReturnValue` is the value of a return that isn't saved yet. */
-export function getOutstandingRefund(order: OrderDetails, unsavedReturnValue = 0): number {
+/** Returns the refund that is still due. */
+export function getOutstandingRefund(order: OrderDetails): number {
   // Orders of type `buy` are always paid, but those from old releases may lack `paidAt`.
   const wasPaid = order.state === 'placed' || Boolean(order.paidAt) || order.type === 'buy'
-  return wasPaid ? calculateRefundDue(order, unsavedReturnValue) : 0
+
+  // Stripe may also have charged for an order that was never placed, because the payment came too late.
+  return wasPaid || order.payment?.amount !== undefined ? calculateRefundDue(order) : 0
+}
+
+/** The refunds that the customer has received or that are on their way. */
+export const getIssuedRefunds = ({ refunded = 0, payment }: OrderDetails): number =>
+  sumAmounts([refunded, payment?.pendingRefunds ?? 0])
+
+export function getRefundableAmount(order: OrderDetails): number {
+  const { amount = order.total, chargedBack = 0 } = order.payment ?? {}
+  return Math.max(0, sumAmounts([amount, -getIssuedRefunds(order), -chargedBack]))
 }
 
 /** The labels of the register's payment methods, keyed by the value of an order's `data.payment`. */
@@ -37,17 +49,21 @@ export const paymentMethodLabels: ReadonlyMap<string, string> = new Map(
 export const parsePackerName = (data: { packer?: string | null } = {}): string | undefined =>
   data.packer?.replace(/ \w{4} \d\d:\d\d$/, '').replace(/^owner$/, t('owner'))
 
-export const formatAdjustmentTitles = ({ extras = [] }: OrderDetails): string =>
-  extras.map(({ title }) => title).join(', ')
+/** Tells packers the shipping method. Stripe's discount and tax don't matter to them. */
+export const formatAdjustmentTitles = ({ extras = [], payment }: OrderDetails): string =>
+  extras
+    .map(({ title }) => title)
+    .filter(title => payment === undefined || !isStoreAdjustment(title))
+    .join(', ')
 
-/** Returns whether an order was paid in the online store. Only those orders can be refunded automatically. */
-export const isOnlineStoreOrder = ({ data }: OrderDetails): boolean =>
-  data?.page !== undefined && data.payment !== undefined
+/** Only orders that were paid through Stripe can be refunded automatically. */
+export const isPaidThroughStripe = ({ payment }: OrderDetails): boolean => payment?.status === 'paid'
 
 /** Returns a warning not to ship an online order, such as after a dispute, or '' if it can be shipped. */
-export function getDoNotShipWarning({ data = {} }: OrderDetails): string {
-  if (data.withdrawn !== undefined) return t('The customer has withdrawn. Do not send it.')
-  return data.dispute === undefined ? '' : t('The customer’s bank takes the money back. Do not send it.')
+export function getDoNotShipWarning({ payment }: OrderDetails): string {
+  if (payment?.withdrawnAt !== undefined) return t('The customer has withdrawn. Do not send it.')
+  if (payment?.dispute !== undefined) return t('The customer disputed this payment. Don’t ship the order.')
+  return payment?.mismatch === undefined ? '' : t('Check this order’s payment before you ship it.')
 }
 
 /** Returns an order's products, each with the number of units that the customer hasn't returned. */

@@ -1,5 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { useEffect } from 'preact/hooks'
+import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 import { SummaryTable } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
@@ -12,6 +13,7 @@ import { OrderActions } from './order-actions.tsx'
 import { cachedOrders, loadOrder } from './order-cache.ts'
 import { OrderStatusBadge, OrderTimeline } from './order-components.tsx'
 import { describePaymentMethod, parsePackerName } from './order-helpers.ts'
+import { PaymentNotices } from './payment-notices.tsx'
 
 export function OrderPanel({ number }: { number: number }) {
   const { run, error } = useAction()
@@ -39,8 +41,8 @@ export function OrderPanel({ number }: { number: number }) {
 const hiddenOnlineFields = ['page', 'payment', 'withdrawn', 'dispute', 'took', 'mail']
 
 function OrderMetadata({ order }: { order: OrderDetails }) {
-  const { customer, reference, key, data: { note, ...data } = {} } = order
-  const isOnlineOrder = data.page !== undefined
+  const { customer, reference, key, payment, data: { note, ...data } = {} } = order
+  const isOnlineOrder = payment !== undefined
   const identifiers = [reference, customer && t('customer {customer}', { customer })].filter(Boolean).join(', ')
   const visibleFields = Object.entries(data).filter(([name]) => !(isOnlineOrder && hiddenOnlineFields.includes(name)))
 
@@ -58,6 +60,7 @@ function OrderMetadata({ order }: { order: OrderDetails }) {
       {identifiers && <bdi class="known quiet">{identifiers}</bdi>}
       {note && <p class="tell">{note}</p>}
       {isOnlineOrder && <CustomerDetails order={order} />}
+      {payment && <PaymentNotices order={order} payment={payment} />}
       {key && !isOnlineOrder && <small class="known">{t('Key <bdi>{key}</bdi>', { key })}</small>}
       {visibleFields.map(([name, text]) => (
         <small class="known" key={name}>
@@ -69,7 +72,7 @@ function OrderMetadata({ order }: { order: OrderDetails }) {
 }
 
 export function OrderLineItems({ order }: { order: OrderDetails }) {
-  const { lines, extras = [], total, refund, refunded = 0 } = order
+  const { lines, extras = [], total, refund, refunded = 0, payment } = order
 
   const productRows = lines.map(({ name, quantity, price, returned }) => [
     <>
@@ -80,13 +83,14 @@ export function OrderLineItems({ order }: { order: OrderDetails }) {
     formatPlainAmount(price * quantity),
   ])
   const adjustmentRows = extras.map(({ title, price }) => [
-    <span class="quiet">{title}</span>,
+    <span class="quiet">{translateAdjustmentTitle(title)}</span>,
     formatPlainAmount(price),
   ])
 
   const footerRows = [[t('Total'), formatCurrency(total)]]
   if (refund > 0) footerRows.push([t('Came back'), formatCurrency(-refund)])
   if (refunded > 0) footerRows.push([t('Given back'), formatCurrency(-refunded)])
+  if (payment?.chargedBack) footerRows.push([t('Chargebacks'), formatCurrency(-payment.chargedBack)])
 
   return <SummaryTable rows={[...productRows, ...adjustmentRows]} footerRows={footerRows} />
 }

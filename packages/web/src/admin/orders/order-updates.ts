@@ -1,5 +1,5 @@
-import type { OrderChange, OrderDetails } from '@bazaar/contract'
-import { ApiRequestError, requestWithRetry } from '../../shared/api.ts'
+import type { OrderChange, OrderDetails, RefundBody } from '@bazaar/contract'
+import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { sendMutation } from '../outbox.ts'
@@ -34,16 +34,21 @@ function describeOrderChange({ state, packed, lines, refunded }: OrderChange, nu
 }
 
 /** Refunds through Stripe. `total` includes all earlier refunds. With `cancel`, the order is also cancelled. */
-export async function refundViaStripe(
-  { number, version }: OrderDetails,
-  body: { total: number; cancel: boolean },
-): Promise<void> {
+export async function refundViaStripe({ number, version }: OrderDetails, body: RefundBody): Promise<void> {
   const latest = await loadOrder(number)
   if (latest.version !== version) throw new ApiRequestError('CHANGED', '')
 
   // This needs no idempotency key: `total` is cumulative, so a retry can't refund twice.
-  const { data } = await requestWithRetry<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })
-  cacheOrders([data])
+  const error = await catchApiError(async () => {
+    const { data } = await requestWithRetry<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })
+    cacheOrders([data])
+  })
+  if (error === null) return
+
+  // Once the shop has logged the request, the order itself shows that the refund is unconfirmed or has failed.
+  const { version: newVersion, payment } = await loadOrder(number)
+  const outcome = payment?.requestedRefundTotal ?? payment?.unconfirmedRefund ?? payment?.failedRefund
+  if (newVersion === version || outcome === undefined) throw error
 }
 
 /** For each status, the words that complete "Order 7 was … just now." */

@@ -21,9 +21,14 @@ const reportsByPath = signal<ReadonlyMap<string, CachedSalesReport>>(new Map())
 const getReportPath = ([from, to]: ReportDateRange, extraQuery: string): string =>
   `/sales?from=${from}&to=${to}${extraQuery}`
 
-export const getNetSales = ({ charged, refunded }: CachedSalesReport): number => sumAmounts([charged, -refunded])
+export const getNetSales = ({ charged, refunded, chargedBack }: CachedSalesReport): number =>
+  sumAmounts([charged, -refunded, -chargedBack])
 export const getCachedSalesReport = (range: ReportDateRange, extraQuery = ''): CachedSalesReport | null =>
   reportsByPath.value.get(getReportPath(range, extraQuery)) ?? null
+
+export function clearSalesReports(): void {
+  reportsByPath.value = new Map()
+}
 
 /** Keeps the reports for these ranges in the cache, and up to date, while the component is mounted. */
 export function useSalesReports(ranges: readonly ReportDateRange[], extraQuery: '' | '&payments' = ''): void {

@@ -1,6 +1,7 @@
 import type { Payment } from '@bazaar/contract'
 import { exportPaymentsCsv } from '@bazaar/products'
 import { useEffect } from 'preact/hooks'
+import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { Button, PageHeader, SummaryTable, useShowMore } from '../../shared/ui/components.tsx'
@@ -145,15 +146,16 @@ function TotalsCard({ report, fileName, includesToday }: TotalsCardProps) {
   const count = payments.length
   const exportCsv = () => downloadCsv(fileName, exportPaymentsCsv(payments, shopTimeZone.value, decimalSeparator))
 
+  const rows = [
+    [t('Charged'), formatCurrency(report.charged)],
+    [t('Refunded'), formatCurrency(-report.refunded)],
+  ]
+  if (report.chargedBack !== 0) rows.push([t('Chargebacks'), formatCurrency(-report.chargedBack)])
+
   return (
     <section class="card">
-      <SummaryTable
-        rows={[
-          [t('Charged'), formatCurrency(report.charged)],
-          [t('Refunded'), formatCurrency(-report.refunded)],
-        ]}
-        footerRows={[[t('Left'), formatCurrency(getNetSales(report))]]}
-      />
+      <SummaryTable rows={rows} footerRows={[[t('Left'), formatCurrency(getNetSales(report))]]} />
+      {report.tax !== 0 && <p class="note">{t('Includes {sum} in tax.', { sum: formatCurrency(report.tax) })}</p>}
       <PaymentMethodTotals payments={payments} />
       <div class="cut">
         <h2>{t('For the bookkeeper')}</h2>
@@ -217,7 +219,9 @@ function SalesChart({
     isMonth ? getDayOfMonth(toShopDate(at)) : Number(formatTimeOfDay(at).slice(0, 2))
   const formatBucket = (bucket: number) => (isMonth ? String(bucket) : `${bucket}:00`)
   const sumCharges = (list: readonly Payment[], bucket: number) =>
-    sumPayments(list.filter(payment => payment.amount > 0 && getBucket(payment) === bucket))
+    sumPayments(
+      list.filter(payment => payment.amount > 0 && payment.kind === undefined && getBucket(payment) === bucket),
+    )
 
   const isAlwaysShown = (bucket: number) => isMonth || (bucket >= businessHours.from && bucket <= businessHours.to)
   const bars = buckets
@@ -273,7 +277,7 @@ function SalesBreakdown({ report: { data, extras, otherExtras } }: { report: Cac
         <section>
           <h2>{t('Discounts and shipping')}</h2>
           <SummaryTable
-            rows={adjustments.map(({ title, total }) => [title, formatPlainAmount(total)])}
+            rows={adjustments.map(({ title, total }) => [translateAdjustmentTitle(title), formatPlainAmount(total)])}
             footerRows={[[t('Together'), formatTotal(adjustments)]]}
           />
         </section>

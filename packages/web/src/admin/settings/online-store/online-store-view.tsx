@@ -6,6 +6,7 @@ import { isParseError, parsePriceInput } from '../../products/number-input.ts'
 import { externalUrl } from '../../shop-state.ts'
 import { Checkbox, Form } from '../../ui/form.tsx'
 import { formatCountries, parseCountries } from './countries.ts'
+import { ReconcileCard, TestOrdersCard } from './payment-cards.tsx'
 import { EmailCard, EmbedCard, PaymentsCard, StoreStatusCard } from './settings-cards.tsx'
 import type { PolicyDraft, ShippingMethodDraft } from './store-settings.ts'
 import {
@@ -31,11 +32,13 @@ export function OnlineStoreView() {
       <div class="split online">
         <StoreSettingsForm store={store} />
         <aside>
+          {store.hasTestOrders && <TestOrdersCard />}
           <PaymentsCard store={store} />
           {store.stripe && (
             <>
               <EmailCard store={store} />
               <StoreStatusCard store={store} />
+              <ReconcileCard />
               <EmbedCard />
             </>
           )}
@@ -76,7 +79,7 @@ function StoreSettingsForm({ store }: { store: StoreSettingsResponse }) {
     storeDrafts.value = {}
   }
 
-  const renderField = (name: 'name' | 'text' | 'payMinutes' | 'currency', maxLength: number) => (
+  const renderField = (name: 'name' | 'text' | 'payMinutes' | 'maxItemsPerProduct' | 'currency', maxLength: number) => (
     <TextField
       label={storeFieldLabels[name]}
       value={values[name]}
@@ -118,13 +121,10 @@ function StoreSettingsForm({ store }: { store: StoreSettingsResponse }) {
           onValueChange={text => setStoreDraft('opens', text)}
         />
         {renderField('payMinutes', 2)}
+        {renderField('maxItemsPerProduct', 6)}
         {store.currency === '' && renderField('currency', 3)}
       </div>
-      <Checkbox
-        label={storeFieldLabels.hasVAT}
-        checked={values.hasVAT}
-        onChange={() => setStoreDraft('hasVAT', !values.hasVAT)}
-      />
+      <DiscountAndTaxFields store={store} />
       {hasChanges ? (
         <div class="row next">
           <Button type="submit" class={store.stripe ? 'main' : ''} label={t('Save')} />
@@ -139,7 +139,36 @@ function StoreSettingsForm({ store }: { store: StoreSettingsResponse }) {
   )
 }
 
-const emptyShippingMethod: ShippingMethodDraft = { title: '', countries: '', text: '', price: '' }
+function DiscountAndTaxFields({ store }: { store: StoreSettingsResponse }) {
+  const values = getStoreFormValues(store)
+
+  const renderCheckbox = (name: 'promotionCodes' | 'hasVAT') => (
+    <Checkbox
+      label={storeFieldLabels[name]}
+      checked={values[name]}
+      onChange={() => setStoreDraft(name, !values[name])}
+    />
+  )
+
+  return (
+    <fieldset>
+      <legend>{t('Discounts and tax')}</legend>
+      <p class="note">{t('You manage discount codes and tax registrations in Stripe.')}</p>
+      {renderCheckbox('promotionCodes')}
+      <label>
+        {storeFieldLabels.stripeTax}
+        <select value={values.stripeTax} onChange={event => setStoreDraft('stripeTax', event.currentTarget.value)}>
+          <option value="">{t('Off')}</option>
+          <option value="inclusive">{t('Included in prices')}</option>
+          <option value="exclusive">{t('Added at checkout')}</option>
+        </select>
+      </label>
+      {values.stripeTax === '' && renderCheckbox('hasVAT')}
+    </fieldset>
+  )
+}
+
+const emptyShippingMethod: ShippingMethodDraft = { title: '', countries: '', text: '', price: '', extraItemPrice: '' }
 
 type ShippingMethodFieldsProps = { method: ShippingMethodDraft; onChange: (method: ShippingMethodDraft) => void }
 
@@ -160,17 +189,21 @@ function ShippingMethodFields({ method, onChange }: ShippingMethodFieldsProps) {
       {renderField('countries', t('Countries'), t('none: pick up'))}
       {renderField('text', t('Takes'), t('2 to 3 days'))}
       {renderField('price', t('Price'), t('free'))}
+      {renderField('extraItemPrice', t('Each additional item'), t('free'))}
       <small role="status">{isRowFilled(method) && getShippingMethodHint(method)}</small>
     </div>
   )
 }
 
-function getShippingMethodHint({ countries, price }: ShippingMethodDraft): string {
+function getShippingMethodHint({ countries, price, extraItemPrice }: ShippingMethodDraft): string {
   const { codes, unknown } = parseCountries(countries)
   if (unknown !== undefined) return `${t('“{unknown}” is no country that Stripe knows', { unknown })}.`
 
-  const parsedPrice = parsePriceInput(price)
-  if (price !== '' && isParseError(parsedPrice)) return parsedPrice
+  const priceError = [price, extraItemPrice]
+    .filter(Boolean)
+    .map(text => parsePriceInput(text))
+    .find(isParseError)
+  if (priceError !== undefined) return priceError
   if (codes.length === 0) return t('Customers pick it up: they give no address.')
 
   const names = formatCountries(codes)

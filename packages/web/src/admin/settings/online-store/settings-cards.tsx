@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { ApiRequestError } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import type { StoreSettingsResponse } from '../../../shared/store-types.ts'
-import { Button, type Slots, TextField } from '../../../shared/ui/components.tsx'
+import { Banner, Button, type Slots, TextField } from '../../../shared/ui/components.tsx'
 import { formatShortDate, toShopDate } from '../../format.ts'
 import { baseUrl, externalUrl, getProductTitle, products } from '../../shop-state.ts'
 import { Form, type GetFormField } from '../../ui/form.tsx'
@@ -52,7 +52,9 @@ export function PaymentsCard({ store }: CardProps) {
     if (currency === '') throw new ApiRequestError('INVALID', t('the store needs a currency, such as EUR'))
 
     await saveStoreDrafts()
-    await saveStoreSettings({ key: getField('key') }, message => t('Stripe refuses this key: {why}', { why: message }))
+    await saveStoreSettings({ key: getField('key') }, message =>
+      t('Stripe refuses this key: {why}', { why: message.replace(/^.*?Stripe says: /, '') }),
+    )
   }
 
   const summary = t(
@@ -80,6 +82,9 @@ export function PaymentsCard({ store }: CardProps) {
       <p class="note">
         {t('To try everything, take the test key, sk_test_…: nobody pays, and 4242 4242 4242 4242 is a card.')}
       </p>
+      {stripe && store.isTest && (
+        <Banner detail={t('When you enter a live key, all test orders are voided and their items are restocked.')} />
+      )}
       <Button type="submit" class="main" label={stripe ? t('Use this key') : t('Open the store')} />
     </SettingCard>
   )
@@ -102,7 +107,9 @@ export function EmailCard({ store: { mail } }: CardProps) {
       user: getField('user') || from,
       password: getField('password'),
     }
-    return saveStoreSettings({ mail: account }, message => t('The mail server refuses this: {why}', { why: message }))
+    return saveStoreSettings({ mail: account }, message =>
+      t('The mail server refuses this: {why}', { why: message.replace(/^.*?: /, '') }),
+    )
   }
 
   const summary = mail && t('Confirmations go out from <b>{from}</b>.', { from: mail.from })

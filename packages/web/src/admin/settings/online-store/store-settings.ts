@@ -1,3 +1,4 @@
+import type { StoreChange } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { ApiRequestError, apiGet, requestWithRetry, startPolling } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
@@ -5,20 +6,26 @@ import { persistedSignal } from '../../../shared/storage.ts'
 import type { StoreSettingsResponse } from '../../../shared/store-types.ts'
 import { formatPlainAmount } from '../../format.ts'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../../products/number-input.ts'
+import { clearSalesReports } from '../../sales/sales-report.ts'
 import { loadShopInfo } from '../../shop-state.ts'
 import { formatCountries, parseCountries } from './countries.ts'
 
 export type PolicyDraft = { title: string; text: string }
 
 /** A shipping method as typed into the form. */
-export type ShippingMethodDraft = PolicyDraft & { countries: string; price: string }
+export type ShippingMethodDraft = PolicyDraft & { countries: string; price: string; extraItemPrice: string }
 
 /** The store's settings as typed into the form. */
-interface StoreFormValues extends Pick<StoreSettingsResponse, 'name' | 'text' | 'pages' | 'hasVAT' | 'currency'> {
+interface StoreFormValues
+  extends Pick<StoreSettingsResponse, 'name' | 'text' | 'hasVAT' | 'currency' | 'promotionCodes'> {
+  pages: readonly PolicyDraft[]
   delivery: readonly ShippingMethodDraft[]
   /** When the store opens, such as `2026-12-24T18:00`, in the browser's time zone. Empty means immediately. */
   opens: string
   payMinutes: string
+  maxItemsPerProduct: string
+  /** `inclusive`, `exclusive`, or '' if Stripe Tax is off. */
+  stripeTax: string
 }
 
 type Field = keyof StoreFormValues
@@ -32,6 +39,9 @@ export const storeFieldLabels: Readonly<Record<Field, string>> = {
   hasVAT: t('Prices have VAT in them'),
   payMinutes: t('Minutes to pay'),
   currency: t('Currency, such as EUR'),
+  maxItemsPerProduct: t('Most items per product in a cart'),
+  promotionCodes: t('Accept discount codes'),
+  stripeTax: t('Tax'),
 }
 
 const pollIntervalMs = 10_000
@@ -54,19 +64,23 @@ async function loadStoreSettings(): Promise<StoreSettingsResponse> {
   return data
 }
 
-function toFormValues({ delivery, opens, payMinutes, ...otherFields }: StoreSettingsResponse): StoreFormValues {
+function toFormValues(store: StoreSettingsResponse): StoreFormValues {
+  const { delivery, opens, payMinutes, maxItemsPerProduct, stripeTax, ...otherFields } = store
   const opensAt = new Date(opens ?? 0)
   const localOpensAt = new Date(opensAt.getTime() - opensAt.getTimezoneOffset() * 60_000)
   return {
     ...otherFields,
-    delivery: delivery.map(({ title, text = '', countries, price }) => ({
+    delivery: delivery.map(({ title, text = '', countries, price, extraItemPrice }) => ({
       title,
       text,
       countries: formatCountries(countries),
       price: formatPlainAmount(price),
+      extraItemPrice: extraItemPrice ? formatPlainAmount(extraItemPrice) : '',
     })),
     opens: opensAt.getTime() > Date.now() ? localOpensAt.toISOString().slice(0, 16) : '',
     payMinutes: String(payMinutes),
+    maxItemsPerProduct: String(maxItemsPerProduct),
+    stripeTax: stripeTax ?? '',
   }
 }
 
@@ -84,7 +98,7 @@ export function setStoreDraft<Name extends Field>(name: Name, value: StoreFormVa
 /** Converts each field's input to the value that the API expects. Invalid input throws an `ApiRequestError`. */
 const fieldParsers: { [Name in Field]?: (input: StoreFormValues[Name]) => unknown } = {
   delivery: methods =>
-    methods.filter(isRowFilled).map(({ title, text, countries, price }) => {
+    methods.filter(isRowFilled).map(({ title, text, countries, price, extraItemPrice }) => {
       const { codes, unknown } = parseCountries(countries)
       if (unknown !== undefined) throw invalidInputError(t('“{unknown}” is no country that Stripe knows', { unknown }))
       if (title.trim() === '') throw invalidInputError(t('each way of delivery needs a name'))
@@ -94,12 +108,16 @@ const fieldParsers: { [Name in Field]?: (input: StoreFormValues[Name]) => unknow
         text: text.trim() || undefined,
         countries: codes,
         price: requireValidNumber(parsePriceInput(price || '0')),
+        extraItemPrice: extraItemPrice ? requireValidNumber(parsePriceInput(extraItemPrice)) : undefined,
       }
     }),
   pages: pages => pages.filter(isRowFilled),
   opens: opens => (opens === '' ? null : new Date(opens).toISOString()),
   payMinutes: minutes => requireValidNumber(parseQuantityInput(minutes)),
+  maxItemsPerProduct: count => requireValidNumber(parseQuantityInput(count)),
+  stripeTax: mode => mode || null,
   hasVAT: Boolean,
+  promotionCodes: Boolean,
 }
 
 const invalidInputError = (message: string) => new ApiRequestError('INVALID', message)
@@ -142,18 +160,22 @@ export async function saveStoreDrafts(): Promise<void> {
 
 /**
  * Saves store settings. This bypasses the outbox, which would write a secret key to browser storage.
- * `explainRejection` turns an error message from another service, such as Stripe, into a sentence for the owner.
+ * `explainRejection` turns a rejection by Stripe or the mail server into a sentence for the owner.
  */
-export async function saveStoreSettings(body: object, explainRejection?: (message: string) => string): Promise<void> {
+export async function saveStoreSettings(
+  body: StoreChange,
+  explainRejection?: (message: string) => string,
+): Promise<void> {
   try {
     const { data } = await requestWithRetry<{ data: StoreSettingsResponse }>('PUT', '/store', { body })
     storeSettings.value = data
   } catch (error) {
     if (!(error instanceof ApiRequestError && error.reason === 'INVALID' && explainRejection)) throw error
 
-    const serviceMessage = error.message.replace(/^.*?: (Stripe says: )?/, '')
-    throw invalidInputError(explainRejection(serviceMessage))
+    throw invalidInputError(explainRejection(error.message))
   }
 
+  // Voiding test orders also changes the reports of past days.
+  if (body.key !== undefined || body.voidTestOrders) clearSalesReports()
   await loadShopInfo()
 }
