@@ -28,7 +28,7 @@ export interface Session extends StripeObject {
   payment_intent: string | null
 }
 
-export interface Price extends StripeObject {
+interface Price extends StripeObject {
   currency: string
   unit_amount: number
   tax_behavior: string
@@ -60,7 +60,7 @@ export interface Cart {
   intentMetadata: Metadata
 }
 
-export interface PaymentIntent extends StripeObject {
+interface PaymentIntent extends StripeObject {
   latest_charge: string | null
 }
 
