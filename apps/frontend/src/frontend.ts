@@ -152,7 +152,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       await accessSync.load()
       await onlineStore?.store.load()
     }
-    await shared.run(index, loadFeatures, signal)
+    await Promise.all([shared.run(index, loadFeatures, signal), webhooks.share(signal)])
   }
 
   const serveOrders = async (signal: AbortSignal) => {

@@ -294,5 +294,5 @@ t.test("a client without the cluster key gets no data and can't lock out a node"
   const latest = connect(a.port, '127.0.0.1').resume()
   await once(latest, 'close')
   t.equal(closed.length, idle.length, 'idle clients are disconnected')
-  t.notMatch(b.notices.slice(noticeCount).join(), /machine a/, 'but an idle link stays')
+  t.notMatch(b.notices.slice(noticeCount).join(), /\ba /, 'but an idle link stays')
 })
