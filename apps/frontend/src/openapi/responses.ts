@@ -84,7 +84,13 @@ const Cluster = Type.Object({
   term: Count,
   replicas: Type.Array(Type.Union([Replica, Down])),
   catalogs: Type.Array(Type.Union([CatalogState, Down])),
-  frontend: Type.Object({ name: Text, leader: NullableText, cache: CacheState, rssMiB: Count }),
+  frontend: Type.Object({
+    name: Text,
+    leader: NullableText,
+    cache: CacheState,
+    isPaused: Type.Optional(Type.Boolean()),
+    rssMiB: Count,
+  }),
 })
 
 /** The payload of the `product` server-sent event. Price and quantity are omitted if the product is inactive. */

@@ -292,7 +292,10 @@ type ShopHealth = { label: string; outage?: { title: string; advice: string } }
 
 export const shopHealth = computed<ShopHealth>(() => {
   if (cluster.value === null) return { label: t('Connecting…') }
-  if (isConnected.value) return describeClusterHealth(cluster.value)
+  if (isConnected.value) {
+    const health = describeClusterHealth(cluster.value)
+    return shopInfo.value?.isPaused && health.outage === undefined ? { label: t('Shop paused') } : health
+  }
 
   const advice = t('Look whether this computer is online. What you type is kept here, and sent later.')
   return { label: t('Not connected'), outage: { title: t('This page does not reach the shop.'), advice } }
