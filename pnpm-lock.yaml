@@ -59,9 +59,6 @@ importers:
       ipaddr.js:
         specifier: 2.5.0
         version: 2.5.0
-      lowdb:
-        specifier: 7.0.1
-        version: 7.0.1
       lru-cache:
         specifier: 11.5.3
         version: 11.5.3
