@@ -260,21 +260,24 @@ async function click(name: string): Promise<void> {
 const openAdmin = (hash: string) => page.goto(`${cluster.url}/shop#${hash}`)
 const reconcile = () => request('POST', '/store/reconcile')
 
-t.test('discount codes, tax, and the cart limit are saved, and shipping keeps its rate for additional items', async t => {
-  await page.getByLabel('Accept discount codes').check()
-  await page.getByRole('combobox', { name: 'Tax' }).selectOption('Added at checkout')
-  await page.getByLabel('Most items per product in a cart').fill('4')
-  await page.getByLabel('Takes').first().fill('3 days')
-  await click('Save')
-  await page.getByText('Saved.').waitFor()
+t.test(
+  'discount codes, tax, and the cart limit are saved, and shipping keeps its rate for additional items',
+  async t => {
+    await page.getByLabel('Accept discount codes').check()
+    await page.getByRole('combobox', { name: 'Tax' }).selectOption('Added at checkout')
+    await page.getByLabel('Most items per product in a cart').fill('4')
+    await page.getByLabel('Takes').first().fill('3 days')
+    await click('Save')
+    await page.getByText('Saved.').waitFor()
 
-  t.match(await read('/store'), {
-    promotionCodes: true,
-    stripeTax: 'exclusive',
-    maxItemsPerProduct: 4,
-    delivery: [{ text: '3 days', extraItemPrice: 1.5 }],
-  })
-})
+    t.match(await read('/store'), {
+      promotionCodes: true,
+      stripeTax: 'exclusive',
+      maxItemsPerProduct: 4,
+      delivery: [{ text: '3 days', extraItemPrice: 1.5 }],
+    })
+  },
+)
 
 t.test('an order follows Stripe through a discounted return, a failed refund, and a lost dispute', async t => {
   // Two records cost 68.00 - 8.00 + 6.00 in tax. Shipping costs 6.40 + 0.64 in tax.
