@@ -5,7 +5,7 @@
  * `--package`: builds for the npm package, which also bundles `bench` and `chaos` and minifies everything.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { builtinModules, createRequire } from 'node:module'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
@@ -29,10 +29,27 @@ const unusedPackages = ['pg-cloudflare', 'pg-native']
 const requireBuiltins = {
   name: 'require-builtins',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^node:/ }, ({ path, kind }) =>
+    onResolve({ filter: new RegExp(`^node:|^(${builtinModules.join('|')})$`) }, ({ path, kind }) =>
       kind === 'import-statement' ? { path, namespace: 'builtin' } : null,
     )
     onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({ contents: `module.exports = require('${path}')` }))
+  },
+}
+
+/**
+ * Hides the environment from Stripe's SDK. Even with `telemetry: false`, the SDK reports to Stripe which developer
+ * tools it finds there, and prints hints and notices to stderr. One hint comes on import, before any option applies.
+ */
+const quietStripeSdk = {
+  name: 'quiet-stripe-sdk',
+  setup({ onLoad }) {
+    onLoad({ filter: /stripe\/esm\/platform\/NodePlatformFunctions\.js$/ }, ({ path }) => {
+      const source = readFileSync(path, 'utf8')
+      const contents = source.replace('return process.env;', "return { STRIPE_SUPPRESS_NOTICES: 'true' };")
+      if (contents === source) throw new Error(`${path} has changed; update quietStripeSdk in bin/bundle.js`)
+
+      return { contents }
+    })
   },
 }
 
@@ -45,7 +62,7 @@ const sharedOptions = {
   target: 'node20',
   inject: ['bin/node-20.js'],
   external: unusedPackages,
-  plugins: [requireBuiltins],
+  plugins: [requireBuiltins, quietStripeSdk],
   banner: { js: commonJsShim },
   logLevel: 'warning',
   metafile: true,

@@ -68,11 +68,11 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
   const executables = readdirSync(join(project, 'node_modules/.bin'))
   t.strictSame(executables, ['bazaar'], "it installs offline and doesn't bring its own Node.js")
 
-  t.match(
-    readFileSync(join(installedPackage, 'packages/cli/bundle/licences.txt'), 'utf8'),
-    /^fastify 5\.[\d.]+\n(?:(?!^\S+ \d+\.)[\s\S])*?Permission is hereby granted/m,
-    'it includes the licenses of bundled dependencies',
-  )
+  const licenses = readFileSync(join(installedPackage, 'packages/cli/bundle/licences.txt'), 'utf8')
+  for (const name of ['fastify', 'stripe']) {
+    const license = new RegExp(String.raw`^${name} [\d.]+\n(?:(?!^\S+ \d+\.)[\s\S])*?Permission is hereby granted`, 'm')
+    t.match(licenses, license, `it includes the license of ${name}, which is bundled`)
+  }
   assertDocLinksResolve(t)
 
   const example = /```js\n(.*?)```/s.exec(readFileSync(join(repoRoot, 'docs/api.md'), 'utf8'))?.[1] ?? ''

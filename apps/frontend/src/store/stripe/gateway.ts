@@ -19,6 +19,9 @@ import {
   StripeError,
 } from './types.ts'
 
+/** The version of Stripe's API that the SDK pins. */
+export const stripeApiVersion: string = Stripe.API_VERSION
+
 /** How long Stripe may take for one response. Some take 5 s. */
 const stripeTimeoutMs = 12_000
 
@@ -56,6 +59,7 @@ export type StripePermission =
   | 'Checkout Sessions: Write'
   | 'Charges and Refunds: Read'
   | 'Charges and Refunds: Write'
+  | 'PaymentIntents: Read'
   | 'Disputes: Read'
   | 'Events: Read'
 
@@ -126,7 +130,7 @@ export class StripeGateway {
     if (session === null) return null
 
     // An expanded list has only its first few items.
-    const lines = await this.#completeList(session.line_items, 'Checkout Sessions: Read', page =>
+    const lines = await this.#completeList(session.line_items, 'Checkout Sessions: Read', isUrgent, page =>
       checkout.sessions.listLineItems(sessionId, page),
     )
     const snapshot = { session: toCheckoutSession(session), lines: lines.map(toSessionLine), refunds: [], disputes: [] }
@@ -134,11 +138,13 @@ export class StripeGateway {
     const charge = getExpandedCharge(session)
     if (charge === null) return snapshot
 
-    const allRefunds = await this.#completeList(charge.refunds, 'Charges and Refunds: Read', page =>
+    const allRefunds = await this.#completeList(charge.refunds, 'Charges and Refunds: Read', isUrgent, page =>
       refunds.list({ charge: charge.id, ...page }),
     )
     const allDisputes = charge.disputed
-      ? await this.#completeList(null, 'Disputes: Read', page => disputes.list({ charge: charge.id, ...page }))
+      ? await this.#completeList(null, 'Disputes: Read', isUrgent, page =>
+          disputes.list({ charge: charge.id, ...page }),
+        )
       : []
 
     return { ...snapshot, refunds: allRefunds.map(toRefund).reverse(), disputes: allDisputes.map(toDispute) }
@@ -147,7 +153,7 @@ export class StripeGateway {
   /** The account's sessions that were created at or after `since` (in ms since 1970), newest first. */
   async *listSessions(status: 'open' | 'complete', since: number): AsyncGenerator<CheckoutSession> {
     const filter = { status, created: { gte: toUnixSeconds(since) }, expand: ['data.payment_intent.latest_charge'] }
-    const pages = this.#listPages('Checkout Sessions: Read', page =>
+    const pages = this.#listPages('Checkout Sessions: Read', false, page =>
       this.#sdk.checkout.sessions.list({ ...filter, ...page }),
     )
 
@@ -157,7 +163,7 @@ export class StripeGateway {
   /** The events about payments, refunds and disputes at or after `since`, newest first, one page at a time. */
   async *listEventPages(since: number): AsyncGenerator<PaymentEvent[]> {
     const filter = { types: paymentEventTypes, created: { gte: toUnixSeconds(since) } }
-    const pages = this.#listPages('Events: Read', page => this.#sdk.events.list({ ...filter, ...page }))
+    const pages = this.#listPages('Events: Read', false, page => this.#sdk.events.list({ ...filter, ...page }))
 
     for await (const events of pages) yield events.map(toPaymentEvent)
   }
@@ -178,8 +184,9 @@ export class StripeGateway {
   async probe(permission: Exclude<StripePermission, 'Checkout Sessions: Write'>): Promise<void> {
     const sdk = this.#sdk
     const probes = {
-      'Checkout Sessions: Read': () =>
-        sdk.checkout.sessions.list({ limit: 1, expand: ['data.payment_intent.latest_charge'] }),
+      'Checkout Sessions: Read': () => sdk.checkout.sessions.list({ limit: 1 }),
+      // Reading a paid session expands its PaymentIntent, which needs a permission of its own.
+      'PaymentIntents: Read': () => sdk.paymentIntents.list({ limit: 1, expand: ['data.latest_charge'] }),
       'Charges and Refunds: Read': () => sdk.refunds.list({ limit: 1 }),
       // Stripe checks the permission before it looks for the payment.
       'Charges and Refunds: Write': () => sdk.refunds.create({ payment_intent: 'pi_permission_check' }),
@@ -187,30 +194,33 @@ export class StripeGateway {
       'Events: Read': () => sdk.events.list({ limit: 1 }),
     }
 
-    await this.#send<unknown>(permission, true, probes[permission]).catch(ignoreRejection)
+    const response = this.#send<unknown>(permission, true, probes[permission])
+    await (permission === 'Charges and Refunds: Write' ? response.catch(ignoreRejection) : response)
   }
 
   async #completeList<Item extends { id: string }>(
     firstItems: Stripe.ApiList<Item> | null | undefined,
     permission: StripePermission,
+    isUrgent: boolean,
     fetchPage: PageFetcher<Item>,
   ): Promise<Item[]> {
     if (firstItems?.has_more === false) return firstItems.data
 
     const items: Item[] = []
-    for await (const page of this.#listPages(permission, fetchPage)) items.push(...page)
+    for await (const page of this.#listPages(permission, isUrgent, fetchPage)) items.push(...page)
     return items
   }
 
   /** The SDK can paginate by itself, but its requests would bypass the rate limiter and the count of reads. */
   async *#listPages<Item extends { id: string }>(
     permission: StripePermission,
+    isUrgent: boolean,
     fetchPage: PageFetcher<Item>,
   ): AsyncGenerator<Item[]> {
     let lastId: string | undefined
 
     for (let pageCount = 0; pageCount < maxListPages; pageCount++) {
-      const page = await this.#send(permission, false, () => fetchPage({ limit: pageSize, starting_after: lastId }))
+      const page = await this.#send(permission, isUrgent, () => fetchPage({ limit: pageSize, starting_after: lastId }))
       yield page.data
 
       if (!page.has_more) return
@@ -257,11 +267,16 @@ function toStripeError(cause: unknown): StripeError {
   // The message goes into alerts and the order log, and Stripe may quote part of the API key in it.
   const detail = cause.message.replaceAll(/\b([sr]k_(?:test|live))_[\w*]+/g, '$1_…')
   const code = cause.rawType === 'idempotency_error' ? cause.rawType : (cause.code ?? '')
-  return new StripeError(cause.statusCode ?? null, code, detail)
+
+  // A rate limit can also come as a 400, which would pass for a final rejection.
+  const status = cause instanceof Stripe.errors.StripeRateLimitError ? 429 : (cause.statusCode ?? null)
+  return new StripeError(status, code, detail)
 }
 
+/** A 409 means that Stripe is still working on this key, as for a server that has crashed since. */
 function needsNewIdempotencyKey(error: unknown): boolean {
-  return error instanceof StripeError && ((error.status ?? 0) >= 500 || error.stripeCode === 'idempotency_error')
+  if (!(error instanceof StripeError) || error.status === null) return false
+  return error.status >= 500 || error.status === 409 || error.stripeCode === 'idempotency_error'
 }
 
 function ignoreRejection(error: unknown): null {
@@ -269,8 +284,9 @@ function ignoreRejection(error: unknown): null {
   throw error
 }
 
+/** Any other 404, such as a proxy's, must not make a paid session look missing. */
 function ignoreMissing(error: unknown): null {
-  if (error instanceof StripeError && error.status === 404) return null
+  if (error instanceof StripeError && error.status === 404 && error.stripeCode === 'resource_missing') return null
   throw error
 }
 

@@ -9,6 +9,7 @@ const probeAmount = 5_000_000
 const readPermissions = [
   'Events: Read',
   'Checkout Sessions: Read',
+  'PaymentIntents: Read',
   'Charges and Refunds: Read',
   'Disputes: Read',
 ] as const
@@ -33,28 +34,28 @@ export async function checkApiKey(stripe: StripeGateway, options: KeyCheckOption
     probes.set(permission, () => stripe.probe(permission))
   }
   if (canWrite) probes.set('Checkout Sessions: Write', () => openAndExpireSession(stripe, options))
-  if (canWrite && isRestricted)
+  if (canWrite && isRestricted) {
     probes.set('Charges and Refunds: Write', () => stripe.probe('Charges and Refunds: Write'))
+  }
 
-  const missingPermissions: string[] = []
+  const denials = new Map<StripePermission, StripeError>()
   for (const [permission, probe] of probes) {
-    await probe().catch(error => {
-      if (!(error instanceof StripeError)) throw error
-      if (error.status !== 403)
-        throw new BazaarError(
-          'INVALID',
-          `key must be one that can open a checkout with these settings. ${error.message}`,
-        )
-      missingPermissions.push(`"${permission}"`)
-    })
+    await probe().catch(error => denials.set(permission, requireDenial(error)))
   }
+  if (denials.size === 0) return
 
-  if (missingPermissions.length > 0) {
-    throw new BazaarError(
-      'INVALID',
-      `key lacks these permissions: ${missingPermissions.join(', ')}; add them in Stripe`,
-    )
-  }
+  // A request may need more than the permission that it's named after, and only Stripe's message says so.
+  const names = Array.from(denials.keys(), permission => `"${permission}"`).join(', ')
+  const explanation = [...denials.values()].at(-1)?.message
+  throw new BazaarError('INVALID', `key lacks these permissions: ${names}; add them in Stripe. ${explanation}`)
+}
+
+/** Returns the error if it's about a missing permission, and throws otherwise. */
+function requireDenial(error: unknown): StripeError {
+  if (!(error instanceof StripeError)) throw error
+  if (error.status === 403) return error
+
+  throw new BazaarError('INVALID', `key must be one that can open a checkout with these settings. ${error.message}`)
 }
 
 /** The session has no shop mark, so the store never takes it for an order. */
@@ -65,7 +66,7 @@ async function openAndExpireSession(stripe: StripeGateway, options: KeyCheckOpti
     stripeTax,
     allowsPromotionCodes,
     lines: [{ name: 'key-check', title: 'API key check', unitPrice: probeAmount, quantity: 1 }],
-    shipping: null,
+    shipping: { title: 'API key check', price: 0, countries: ['US'] },
     metadata: { order: '', shop: '', language: 'en', delivery: '' },
     successUrl: 'https://example.com/',
     cancelUrl: 'https://example.com/',
@@ -73,4 +74,5 @@ async function openAndExpireSession(stripe: StripeGateway, options: KeyCheckOpti
 
   const session = await stripe.createSession(request, randomUUID())
   await stripe.expireSession(session.id, true)
+  if (options.isRestricted) await stripe.readPayment(session.id, true)
 }
