@@ -5,6 +5,7 @@ import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
 import { isSoak } from '../support/soak.ts'
+import { runFailoverRefunds } from '../support/store/failover-refunds.ts'
 import { runFailoverSale, storefrontOrigin } from '../support/store/failover-sale.ts'
 import { type Checkout, findPaymentMismatches, listOrders } from '../support/store/payment-audit.ts'
 import { findPlainText, readFilesBelow } from '../support/store/plain-text.ts'
@@ -28,6 +29,7 @@ const { buyerCount, unitCount, imageCount } = isSoak
   : { buyerCount: 60, unitCount: 24, imageCount: 6 }
 
 const productName = 'LP'
+const interruptedRefundCount = 12
 const imageBytes = 150_000
 const mailPassword = 'the-password-of-the-mail-account'
 
@@ -64,6 +66,9 @@ async function testStore(t: Test, startTopology: typeof startThreeNodes): Promis
   await t.test('a flash sale survives the loss of the job runner and its disk', t => testSale(t, shop, checkouts))
   await t.test('every server has the whole store', t => testEveryServer(t, shop))
   await t.test('a refund is made once, whichever server is asked', t => testRefunds(t, shop, checkouts))
+  if (shop.servers.length === 3) {
+    await t.test('refunds survive the loss of the job runner', t => testInterruptedRefunds(t, shop, checkouts))
+  }
   await t.test('a removed token is rejected everywhere', t => testTokenRemoval(t, shop))
   await t.test('a deleted image is erased, also from a server that was down', t => testErasure(t, shop))
   await t.test('no secret is stored in plain text', t => testSecrets(t, shop))
@@ -140,6 +145,32 @@ async function testRefunds(t: Test, shop: Shop, checkouts: Checkout[]): Promise<
   await Promise.all([...shop.servers, ...shop.servers].map(server => requestRefund(server, 15)))
   t.strictSame(listRefundedCents(), [500, 1000], 'simultaneous requests on all servers make one more refund')
   t.match(await runner.request('GET', `/checkout/${page}`), { data: { refunded: 15 } })
+}
+
+async function testInterruptedRefunds(t: Test, shop: Shop, checkouts: Checkout[]): Promise<void> {
+  const { stripe, servers } = shop
+  const refunded = checkouts.slice(1, 1 + interruptedRefundCount)
+  const numbers = refunded.map(({ number }) => number)
+  await runFailoverRefunds({ topology: shop, stripe, numbers, total: 10 })
+
+  // Nobody has repeated a request, so the new job runner has to finish them by itself.
+  for (const [index, number] of numbers.entries()) {
+    await waitFor(`the refund of order ${number}`, async () => {
+      const { data } = await (servers[index % servers.length] as ShopServer).request('GET', `/orders/${number}`)
+      return data?.refunded === 10
+    })
+  }
+
+  const repeats = servers.flatMap(server =>
+    numbers.map(number => server.requestOrThrow('POST', `/orders/${number}/refund`, { body: { total: 10 } })),
+  )
+  await Promise.all(repeats)
+
+  const refundedCents = refunded.map(({ page }) => {
+    const refunds = stripe.all('refund').filter(refund => refund.payment_intent === stripe.get(page).payment_intent)
+    return refunds.map(({ amount }) => amount)
+  })
+  t.strictSame(refundedCents, Array(interruptedRefundCount).fill([1000]), 'each buyer got exactly one refund')
 }
 
 async function testTokenRemoval(t: Test, shop: Shop): Promise<void> {

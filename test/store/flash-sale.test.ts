@@ -1,79 +1,70 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { BazaarClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
-import { startMockStripe } from '../support/mocks/stripe.ts'
-import { auditFlashSale, type FlashSale, runFlashSale } from '../support/scenarios/flash-sale.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { FlashSale } from '../support/scenarios/flash-sale.ts'
+import { isSoak } from '../support/soak.ts'
+import { waitFor } from '../support/wait.ts'
 
-/** With `--soak` as many as want the shirts of a known band. */
-const isSoak = process.env.BAZAAR_SOAK === '1'
-const [customers, pieces] = isSoak ? [2000, 200] : [200, 20]
-const name = 'LP-01'
-
-const stripe = await startMockStripe({
-  shouldFail: count => count % 20 === 19,
-  getDelayMs: count => (count % 50 === 7 ? 5000 : 20),
-})
-
-t.teardown(() => stripe.stop())
-process.env.BAZAAR_STRIPE_URL = stripe.url
-const folder = mkdtempSync(join(tmpdir(), 'bazaar-drop-'))
-t.teardown(() => rmSync(folder, { recursive: true }))
-const options = { data: join(folder, 'data'), currency: 'EUR', port: 0 }
-let cluster = await startCluster(options)
-t.teardown(() => cluster.stop())
+const size = isSoak
+  ? { buyerCount: 2000, unitCount: 200, arrivalWindowMs: 5000 }
+  : { buyerCount: 200, unitCount: 20, arrivalWindowMs: 3000 }
+const { buyerCount, unitCount } = size
 
 t.setTimeout(300_000)
 
-t.test(`${customers} customers for ${pieces} pieces, with kills: each gets the goods or the money, once`, async t => {
-  const { port } = new URL(cluster.url)
-  const owner = { authorization: `Bearer ${cluster.adminToken}` }
-  const shop = new BazaarClient(cluster.url, { token: cluster.adminToken, timeoutMs: 60_000 })
+const stripe = await StripeServer.start()
+t.teardown(() => stripe.stop())
+process.env.BAZAAR_STRIPE_URL = stripe.url
+
+const directory = mkdtempSync(join(tmpdir(), 'bazaar-sale-'))
+t.teardown(() => rmSync(directory, { recursive: true }))
+
+const clusterOptions = { data: join(directory, 'data'), currency: 'EUR', port: 0 }
+let cluster = await startCluster(clusterOptions)
+t.teardown(() => cluster.stop())
+
+t.test(`${buyerCount} buyers compete for ${unitCount} units while processes are killed`, async t => {
+  const { url, adminToken: ownerToken } = cluster
+  const shop = new BazaarClient(url, { token: ownerToken, timeoutMs: 60_000 })
   t.teardown(() => shop.close())
-  await shop.putProduct(name, { price: 34, quantity: pieces })
 
-  const settings = { name: 'Night Trains', payMinutes: 0.2, delivery: [], key: 'sk_test_drop' }
-  const opened = await fetch(`${cluster.url}/store`, { method: 'PUT', headers: owner, body: JSON.stringify(settings) })
-  t.equal(opened.status, 200, await opened.text())
+  const sale = new FlashSale({ url, ownerToken, shop, stripe, ...size })
+  await sale.openStore()
+  await Promise.all([sale.run(), injectFaults()])
+  const audit = await sale.audit()
+  t.comment({ ...audit, soldOut: sale.soldOutWaitsMs.length, unknownIdStatuses: sale.unknownIdStatuses })
 
-  const withinMs = isSoak ? 5000 : 3000
-  let memory = 0
+  t.strictSame(audit.paymentsWithoutOrder, [], 'every buyer who paid gets the item or a refund')
+  t.strictSame(audit.ordersWithoutPayment, [], 'every paid order has its own payment')
+  t.equal(audit.soldUnits + audit.unitsInStock, unitCount, 'each unit is either sold once or in stock')
+  t.ok(audit.soldUnits > 0, 'units were sold')
+  t.ok(sale.soldOutWaitsMs.length > 0, 'the product sold out')
 
-  const faults = async () => {
-    await sleep(1000)
-    await cluster.kill(String((await cluster.status()).leader))
-    await sleep(1000)
-    await cluster.kill('frontend-1')
-    await sleep(withinMs - 1000)
-    memory = (await cluster.status()).processes.find(({ name }) => name === 'frontend-1')?.rssMiB ?? 0
-    await cluster.stop()
-    cluster = await startCluster({ ...options, port: Number(port) })
-  }
-
-  const drop: FlashSale = {
-    shop,
-    url: cluster.url,
-    stripe,
-    name,
-    customers,
-    units: pieces,
-    arrivalWindowMs: withinMs,
-    injectFaults: faults,
-  }
-  const { waits, ...counts } = await runFlashSale(drop)
-  const books = await auditFlashSale(drop)
-  waits.sort((one, other) => one - other)
-  t.comment({
-    ...counts,
-    p99: waits[Math.floor(waits.length * 0.99)],
-    memory,
-    refusedByStripe: stripe.requests.refused,
-    ...books,
-  })
-  t.match(books, { keptWithoutGoods: 0, goodsWithoutCharge: 0 })
-  t.equal(books.sold + books.left, pieces, 'each piece is sold once or on the shelf')
-  t.ok(books.sold > 0)
+  t.ok(sale.unknownIdStatuses.has(404), 'unknown session ids were rejected')
+  t.equal(audit.unknownIdsSentToStripe, 0, 'no unknown session id reached Stripe')
 })
+
+t.test('the bundled SDK sends no telemetry', async t => {
+  const headers = stripe.requests.flatMap(({ headers }) => Object.entries(headers).map(header => header.join(': ')))
+  t.notMatch([...new Set(headers)].join('\n'), /telemetry|platform|ai_?agent/i)
+})
+
+/** Kills the leader and the frontend while checkouts are being opened, and then restarts the whole shop. */
+async function injectFaults(): Promise<void> {
+  const waitForSessions = (count: number): Promise<unknown> =>
+    waitFor(`${count} Checkout Sessions`, () => stripe.all('checkout.session').length >= count)
+
+  await waitForSessions(unitCount / 4)
+  await cluster.kill(String((await cluster.status()).leader))
+
+  await waitForSessions(unitCount / 2)
+  await cluster.kill('frontend-1')
+
+  await waitForSessions(unitCount * 0.9)
+  await cluster.stop()
+  cluster = await startCluster({ ...clusterOptions, port: Number(new URL(cluster.url).port) })
+}

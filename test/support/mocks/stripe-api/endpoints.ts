@@ -1,9 +1,11 @@
+import { closeDispute } from './disputes.ts'
 import { ApiError } from './errors.ts'
 import { expand } from './expand.ts'
 import { listEvents, listLineItems, listObjects } from './lists.ts'
 import type { ObjectStore } from './object-store.ts'
 import { createRefund } from './refunds.ts'
 import { createSession, expireSession } from './sessions.ts'
+import { confirmTestPayment, submitTestEvidence } from './test-cards.ts'
 import type { ApiRequest, ApiResponse, ObjectType } from './types.ts'
 
 /** The type of each collection's objects, and the members by which its list can be filtered. */
@@ -42,6 +44,12 @@ function route(store: ObjectStore, { method, path, params }: ApiRequest, origin:
       return expireSession(store, store.get('checkout.session', id))
     case 'POST refunds':
       return createRefund(store, params)
+    case 'POST payment_intents':
+      return confirmTestPayment(store, params)
+    case 'POST disputes :id':
+      return submitTestEvidence(store, store.get('dispute', id), params)
+    case 'POST disputes :id close':
+      return closeDispute(store, store.get('dispute', id), 'lost')
   }
 
   const collection = collections.get(name)

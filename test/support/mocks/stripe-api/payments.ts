@@ -1,7 +1,7 @@
 import { check } from './errors.ts'
 import type { ObjectStore } from './object-store.ts'
 import { type PriceOptions, priceSession } from './pricing.ts'
-import type { Charge, Session } from './types.ts'
+import type { Charge, Params, Session } from './types.ts'
 
 const exampleAddress = { line1: '1 Example Street', line2: null, postal_code: '10115', city: 'Berlin', state: null }
 
@@ -33,8 +33,10 @@ export function paySession(store: ObjectStore, session: Session, options: Paymen
   if (session.amount_total === 0) {
     session.payment_status = 'no_payment_required'
   } else {
-    const charge = createCharge(store, session)
-    if (!delayed) finishCharge(store, session, charge, true)
+    const metadata = store.getCart(session.id).intentMetadata
+    const charge = createCharge(store, { amount: session.amount_total, currency: session.currency, metadata })
+    session.payment_intent = charge.payment_intent
+    if (!delayed) finishSessionCharge(store, session, charge, true)
   }
 
   store.emit('checkout.session.completed', session)
@@ -45,7 +47,7 @@ export function finishDebit(store: ObjectStore, session: Session, isPaid: boolea
   const charge = findCharge(store, session.id)
   check(charge.status === 'pending', 'This session has no pending payment.')
 
-  finishCharge(store, session, charge, isPaid)
+  finishSessionCharge(store, session, charge, isPaid)
   store.emit(`checkout.session.async_payment_${charge.status}`, session)
 
   return session
@@ -71,10 +73,8 @@ function collectBuyerDetails(session: Session, options: PaymentOptions): object 
   }
 }
 
-function createCharge(store: ObjectStore, session: Session): Charge {
-  const metadata = store.getCart(session.id).intentMetadata
-  const shared = { amount: session.amount_total, currency: session.currency, metadata }
-
+/** Creates a payment intent and its pending charge, which both get the members in `shared`. */
+export function createCharge(store: ObjectStore, shared: Pick<Charge, 'amount' | 'currency'> & Params): Charge {
   const intent = store.add('pi', 'payment_intent', { ...shared, status: 'processing', amount_received: 0 })
   const charge = store.add('ch', 'charge', {
     ...shared,
@@ -89,18 +89,20 @@ function createCharge(store: ObjectStore, session: Session): Charge {
   })
 
   intent.latest_charge = charge.id
-  session.payment_intent = intent.id
-
   return charge
 }
 
-function finishCharge(store: ObjectStore, session: Session, charge: Charge, isPaid: boolean): void {
+function finishSessionCharge(store: ObjectStore, session: Session, charge: Charge, isPaid: boolean): void {
+  finishCharge(store, charge, isPaid)
+  if (isPaid) session.payment_status = 'paid'
+}
+
+export function finishCharge(store: ObjectStore, charge: Charge, isPaid: boolean): void {
   const intent = store.get('payment_intent', charge.payment_intent)
   const received = isPaid ? charge.amount : 0
 
   Object.assign(charge, { paid: isPaid, status: isPaid ? 'succeeded' : 'failed', amount_captured: received })
   Object.assign(intent, { status: isPaid ? 'succeeded' : 'requires_payment_method', amount_received: received })
-  if (isPaid) session.payment_status = 'paid'
 
   store.emit(`charge.${charge.status}`, charge)
   store.emit(isPaid ? 'payment_intent.succeeded' : 'payment_intent.payment_failed', intent)

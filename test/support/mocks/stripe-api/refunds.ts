@@ -5,7 +5,16 @@ import { findCharge } from './payments.ts'
 import { sum } from './pricing.ts'
 import type { Params, Refund, RefundStatus } from './types.ts'
 
-export function createRefund(store: ObjectStore, params: Params, status = store.settings.refundStatus): Refund {
+/** Stripe's test cards whose refunds change their status later. */
+const lateRefundCards = new Map<unknown, { first: RefundStatus; last: RefundStatus }>([
+  ['pm_card_refundFail', { first: 'succeeded', last: 'failed' }],
+  ['pm_card_pendingRefund', { first: 'pending', last: 'succeeded' }],
+])
+
+/** Assumed: integrators report about two minutes. */
+const lateRefundSeconds = 120
+
+export function createRefund(store: ObjectStore, params: Params, forcedStatus?: RefundStatus): Refund {
   check(params.payment_intent ?? params.charge, 'Send payment_intent or charge.', { code: 'parameter_missing' })
   const type = params.charge ? 'charge' : 'payment_intent'
   const charge = findCharge(store, store.get(type, params[type]).id)
@@ -27,6 +36,7 @@ export function createRefund(store: ObjectStore, params: Params, status = store.
     reason: params.reason ?? null,
     metadata: parseMetadata(params.metadata),
   })
+  const status = forcedStatus ?? lateRefundCards.get(charge.payment_method)?.first ?? store.settings.refundStatus
   setStatus(store, refund, status)
 
   store.emit('refund.created', refund)
@@ -43,6 +53,14 @@ export function updateRefund(store: ObjectStore, refund: Refund, status: RefundS
   if (status === 'failed') store.emit('refund.failed', refund)
 
   return refund
+}
+
+/** Gives a refund to one of the test cards its last status, once it's old enough. */
+export function advanceRefund(store: ObjectStore, refund: Refund): void {
+  const card = lateRefundCards.get(store.get('charge', refund.charge).payment_method)
+  if (card === undefined || refund.status !== card.first || store.now < refund.created + lateRefundSeconds) return
+
+  updateRefund(store, refund, card.last, 'expired_or_canceled_card')
 }
 
 /** Assumed: `amount_refunded` includes pending refunds, and falls again when a refund fails. */

@@ -5,7 +5,7 @@ import { IdempotencyKeys } from './idempotency.ts'
 import { createId, ObjectStore, secondsPerDay } from './object-store.ts'
 import { decodeForm } from './params.ts'
 import { findCharge, finishDebit, type PaymentOptions, paySession } from './payments.ts'
-import { createRefund, updateRefund } from './refunds.ts'
+import { advanceRefund, createRefund, updateRefund } from './refunds.ts'
 import { expireSession } from './sessions.ts'
 import type {
   ApiRequest,
@@ -202,6 +202,7 @@ function expireOldObjects(store: ObjectStore): void {
 
   for (const { id, object, created, status } of store.objects.values()) {
     if (object === 'event' && created < now - eventRetentionSeconds) store.objects.delete(id)
+    if (object === 'refund') advanceRefund(store, store.get(object, id))
     if (object !== 'checkout.session' || status !== 'open') continue
 
     const session = store.get(object, id)
