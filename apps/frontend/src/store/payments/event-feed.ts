@@ -51,6 +51,7 @@ export interface EventFeedDeps {
   readonly settler: Settler
   readonly rebuilder: OrderRebuilder
   readonly records: ValueRecords
+  readonly isRecovering: () => boolean
   readonly now: () => number
   readonly warn: (message: string) => void
 }
@@ -141,9 +142,12 @@ export class StripeEventFeed {
   }
 
   async #settle({ stripeId, isSession }: Subject): Promise<void> {
-    const { orders, settler, rebuilder } = this.#deps
+    const { orders, settler, rebuilder, isRecovering } = this.#deps
     const order = await orders.findByStripeId(stripeId)
-    if (order === null) return rebuilder.handleUnknownId(stripeId, isSession)
+
+    // After a restore, reconciliation rebuilds the lost orders last. Otherwise they could take the stock of an order
+    // that the backup has as unpaid, which would then be refunded although it may have shipped.
+    if (order === null) return isRecovering() ? undefined : rebuilder.handleUnknownId(stripeId, isSession)
 
     // A session's own events only say that it was paid, which the returning buyer may have told the shop already.
     const isKnown = isSession && order.payment.status === 'paid'

@@ -4,7 +4,7 @@ import type { StoreOrder } from './settlement-types.ts'
 
 /** The alerts follow from the order itself, so each goes away with its cause. */
 export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
-  const { number, payment, updated } = order
+  const { number, payment, updated, refunded = 0 } = order
   const { dispute, failedRefund, refundAttempt, mismatch } = payment
   const alerts: Alert[] = []
 
@@ -17,7 +17,8 @@ export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
     add('dispute', dispute.since, `The buyer disputed the payment for order ${number} (${dispute.reason}). ${advice}`)
   }
 
-  if (failedRefund !== undefined) {
+  // Staff may have paid the buyer another way, and recorded that in `refunded`.
+  if (failedRefund !== undefined && refunded < failedRefund.total) {
     const advice = 'Refund it again, or pay the buyer another way.'
     add('refund-failed', failedRefund.since, `A refund for order ${number} failed (${failedRefund.reason}). ${advice}`)
   }

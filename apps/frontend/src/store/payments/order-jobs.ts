@@ -2,6 +2,7 @@ import { backoffDelayMs, getOrderETag, type LoggedOrder } from '@bazaar/contract
 import { type StoreOrders, withPayment } from '../store-orders.ts'
 import { forEachConcurrently } from './concurrency.ts'
 import { type PaymentAccount, requireStripe } from './payment-account.ts'
+import type { ReadAllowance } from './read-allowance.ts'
 import { isRefundAttemptStale } from './refund-settlement.ts'
 import { isSessionOverdue } from './settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
@@ -14,7 +15,11 @@ const maxOpeningMs = 5 * 60_000
 /** The pauses before an order is tried again while its work is unfinished. Each try costs a read. */
 const retryBackoff = { initialMs: 2000, maxMs: 10 * 60_000 }
 
+/** The pauses once reads are scarce, so that orders that can never be finished don't use up the allowance. */
+const sparingRetryBackoff = { ...retryBackoff, maxMs: 6 * 60 * 60_000 }
+
 export interface OrderJobsDeps {
+  readonly allowance: Pick<ReadAllowance, 'hasSpareReads'>
   readonly account: PaymentAccount
   readonly orders: StoreOrders
   readonly settler: Settler
@@ -86,7 +91,8 @@ export class OrderJobs {
     const count = previous?.index === index ? previous.count : 0
 
     const elapsedMs = Math.abs(now - (previous?.triedAt ?? 0))
-    if (count > 0 && elapsedMs < backoffDelayMs(count, retryBackoff)) return false
+    const backoff = count > 0 && !this.#deps.allowance.hasSpareReads ? sparingRetryBackoff : retryBackoff
+    if (count > 0 && elapsedMs < backoffDelayMs(count, backoff)) return false
 
     this.#attempts.set(number, { index, count: count + 1, triedAt: now })
     return true

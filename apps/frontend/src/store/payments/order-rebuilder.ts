@@ -4,7 +4,7 @@ import { SharedValue, type ValueRecords } from '../shared-value.ts'
 import { isRejection, type RebuiltOrder, type StoreOrders } from '../store-orders.ts'
 import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
 import { type PaymentAccount, requireStripe } from './payment-account.ts'
-import { bookAdjustments, getLineTotals } from './settlement.ts'
+import { bookAdjustments, describeCharge, getLineTotals } from './settlement.ts'
 import type { Settler } from './settler.ts'
 
 /** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
@@ -75,9 +75,8 @@ export class OrderRebuilder {
       return false
     }
 
-    const { session } = snapshot
     const order = toRebuiltOrder(snapshot, account.currency, now())
-    if (order === null) return this.#giveUp(session, "Stripe doesn't have its product names. Ship it by hand")
+    if (order === null) return this.#giveUp(snapshot, "Stripe doesn't have its product names. Ship it by hand")
 
     try {
       const { number } = await orders.rebuild(order)
@@ -86,18 +85,24 @@ export class OrderRebuilder {
       return true
     } catch (error) {
       if (!isRejection(error)) throw error
-      return this.#giveUp(session, `${error.message}. Restock and reconcile again`)
+      return this.#giveUp(snapshot, `${error.message}. Restock and reconcile again`)
     }
   }
 
+  /** Even a refunded payment needs its order, because it belongs in the reports, and its refund can still fail. */
   async #isOrderMissing(session: CheckoutSession): Promise<boolean> {
-    const isFullyRefunded = session.total > 0 && session.refunded >= session.total
-    if (session.status !== 'paid' || isFullyRefunded || !this.expectsOrder(session)) return false
+    if (session.status !== 'paid' || !this.expectsOrder(session)) return false
 
     return (await this.#deps.orders.findByStripeId(session.id)) === null
   }
 
-  async #giveUp({ id, intentId, total, metadata }: CheckoutSession, reason: string): Promise<false> {
+  async #giveUp(snapshot: PaymentSnapshot, reason: string): Promise<false> {
+    const { id, intentId, total, metadata } = snapshot.session
+    if (hasBuyerMoneyBack(snapshot)) {
+      await this.#setLostPayment(id, null)
+      return false
+    }
+
     const { currency } = this.#deps.account
     const payment = `${fromMinorUnits(total, currency)} ${currency} (${intentId ?? id})`
     const message = `A buyer paid ${payment} for order ${metadata.order}, which was lost and can't be rebuilt: ${reason}, or refund the payment in Stripe.`
@@ -115,6 +120,11 @@ export class OrderRebuilder {
       return payment ? payments.with(index, { ...payment, since: earlier.since }) : payments.toSpliced(index, 1)
     })
   }
+}
+
+function hasBuyerMoneyBack({ session, disputes }: PaymentSnapshot): boolean {
+  const chargedBack = disputes.reduce((sum, { status, amount }) => (status === 'lost' ? sum + amount : sum), 0)
+  return session.total > 0 && session.refunded + chargedBack >= session.total
 }
 
 /** Uses the prices that the buyer paid. Null if the session doesn't name its products. */
@@ -137,11 +147,8 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
     extras: bookAdjustments({ lines, extras: shipping }, snapshot, currency).extras,
     payment: {
       sessionId: session.id,
-      status: 'paid',
       isTest: session.isTest,
-      intentId: session.intentId ?? undefined,
-      amount: fromMinorUnits(session.total, currency),
-      tax: session.tax > 0 ? fromMinorUnits(session.tax, currency) : undefined,
+      ...describeCharge(session, currency),
       lineTotals: getLineTotals({ lines }, snapshot, currency),
       mismatch: { message, since: now },
     },

@@ -72,7 +72,8 @@ export class PaymentSystem {
         if (isJobRunner()) this.emails.confirmOrder(order, session, isNewSale)
       },
     })
-    const parts = { ...deps, orders, settler, sessions, limits }
+    const isRecovering = () => this.reconciler.isRecovering
+    const parts = { ...deps, orders, settler, sessions, limits, isRecovering }
 
     this.#deps = deps
     this.orders = orders
@@ -84,7 +85,7 @@ export class PaymentSystem {
     this.#rebuilder = new OrderRebuilder(parts)
     this.#feed = new StripeEventFeed({ ...parts, rebuilder: this.#rebuilder })
     this.reconciler = new Reconciler({ ...parts, feed: this.#feed, rebuilder: this.#rebuilder })
-    this.checkout = new Checkout({ ...parts, isRecovering: () => this.reconciler.isRecovering })
+    this.checkout = new Checkout(parts)
     this.buyerOrders = new BuyerOrders({ ...parts, emails: this.emails })
     this.#orderJobs = new OrderJobs({
       ...parts,
@@ -120,7 +121,7 @@ export class PaymentSystem {
    */
   get tasks(): (() => Promise<void>)[] {
     const onJobRunner = (task: () => Promise<void>) => async () => {
-      if (this.#deps.isJobRunner()) await task()
+      if (this.#deps.isJobRunner() && !this.#deps.account.isPaused) await task()
     }
 
     return [

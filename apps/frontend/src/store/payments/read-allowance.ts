@@ -35,10 +35,16 @@ export class ReadAllowance {
 
   /** Whether the store can afford reads that only make it notice a payment sooner. */
   get hasSpareReads(): boolean {
-    const days = Object.values(this.#dropOldDays(this.#usageByDay.get()))
-    const { reads, sales } = days.reduce(addUsage, this.#unsaved)
+    const newestFirst = Object.values(this.#dropOldDays(this.#usageByDay.get())).reverse()
 
-    return reads < optionalShare * Math.max(allowance.minReads, sales * allowance.readsPerSale)
+    // A sale pays only for the reads up to its own day, because it leaves the 30 days before any later read does.
+    let usage = this.#unsaved
+    for (const day of newestFirst) {
+      usage = addUsage(usage, day)
+      if (!isWithinOptionalShare(usage)) return false
+    }
+
+    return isWithinOptionalShare(usage)
   }
 
   observeResponse(permission: StripePermission, error: StripeError | null): void {
@@ -68,6 +74,10 @@ export class ReadAllowance {
     const isRecent = (day: number) => day > today - allowance.windowDays && day <= today + 1
     return Object.fromEntries(Object.entries(days).filter(([day]) => isRecent(Number(day))))
   }
+}
+
+function isWithinOptionalShare({ reads, sales }: Usage): boolean {
+  return reads < optionalShare * Math.max(allowance.minReads, sales * allowance.readsPerSale)
 }
 
 function addUsage(a: Usage, b: Usage): Usage {

@@ -129,8 +129,7 @@ export class Reconciler {
     for await (const session of stripe.listSessions('complete', since)) {
       const order = await orders.findByStripeId(session.id)
       if (order === null) {
-        const isLost = session.status === 'paid' && session.refunded < Math.max(session.total, 1)
-        if (isLost && rebuilder.expectsOrder(session)) lostIds.add(session.id)
+        if (session.status === 'paid' && rebuilder.expectsOrder(session)) lostIds.add(session.id)
         continue
       }
 

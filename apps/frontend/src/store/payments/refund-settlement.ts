@@ -20,7 +20,7 @@ export function syncRefunds(
   const toAmount = (minorUnits: number) => (minorUnits === 0 ? undefined : fromMinorUnits(minorUnits, currency))
   const succeeded = sumByStatus(refunds, 'succeeded')
   const pending = sumByStatus(refunds, 'pending')
-  const chargedBack = Math.min(sumByStatus(disputes, 'lost'), session.total - succeeded)
+  const chargedBack = sumByStatus(disputes, 'lost')
   const openDispute = disputes.find(({ status }) => status === 'open')
 
   const { refundAttempt } = order.payment
@@ -70,7 +70,7 @@ function getOrderRefunded({ refunded = 0, payment }: StoreOrder, refunds: readon
 
 /** Its `total` is what the refunds would have added up to if the last failed one had succeeded. */
 function findNewFailure(
-  { failedRefundCount = 0, refunded, pendingRefunds }: OrderPayment,
+  { failedRefund, failedRefundCount = 0, refunded, pendingRefunds }: OrderPayment,
   refunds: readonly Refund[],
   currency: string,
   now: number,
@@ -82,7 +82,8 @@ function findNewFailure(
   // A later refund may be the replacement for this one, unless the shop had counted both.
   const earlier = refunds.slice(0, refunds.indexOf(failure))
   const totalWithFailure = sumByStatus(earlier, 'succeeded') + sumByStatus(earlier, 'pending') + failure.amount
-  const intendedTotal = Math.max(totalWithFailure, sumMinorUnits([refunded, pendingRefunds], currency))
+  const countedTotal = sumMinorUnits([refunded, pendingRefunds], currency)
+  const intendedTotal = Math.max(totalWithFailure, countedTotal, toMinorUnits(failedRefund?.total ?? 0, currency))
 
   return { total: fromMinorUnits(intendedTotal, currency), reason: failure.failureReason ?? 'unknown', since: now }
 }

@@ -8,7 +8,7 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import { fromMinorUnits, getOrderAmount, toMinorUnits } from '../amounts.ts'
-import type { PaymentSnapshot } from '../stripe/types.ts'
+import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
@@ -84,13 +84,7 @@ function settlePaid(order: StoreOrder, snapshot: PaymentSnapshot, context: Settl
 function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: SettlementContext): PaymentUpdate {
   const { session } = snapshot
   const amount = fromMinorUnits(session.total, context.currency)
-  const payment: OrderPayment = {
-    ...order.payment,
-    status: 'paid',
-    intentId: session.intentId ?? undefined,
-    amount,
-    tax: session.tax > 0 ? fromMinorUnits(session.tax, context.currency) : undefined,
-  }
+  const payment: OrderPayment = { ...order.payment, ...describeCharge(session, context.currency) }
 
   if (wasPaid(order)) return { payment: { ...payment, mismatch: findMismatchInPaidOrder(order, amount, context) } }
   if (order.state !== 'cancelled' && !context.isOutOfStock) return placeOrder(order, payment, snapshot, context)
@@ -99,6 +93,22 @@ function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: Se
   const refundRequest = amount > 0 ? { total: amount } : undefined
   const change = order.state === 'cancelled' ? undefined : { state: 'cancelled' as const }
   return { payment: { ...payment, refundRequest }, change }
+}
+
+/** The members of a payment that a paid session determines. */
+export function describeCharge(
+  { intentId, total, tax }: CheckoutSession,
+  currency: string,
+): Pick<OrderPayment, 'status' | 'intentId' | 'amount' | 'currency' | 'decimals' | 'tax'> {
+  return {
+    status: 'paid',
+    intentId: intentId ?? undefined,
+    amount: fromMinorUnits(total, currency),
+    currency,
+    // Stripe refunds whole hundredths even in currencies with three decimals.
+    decimals: toMinorUnits(1, currency) === 1 ? 0 : 2,
+    tax: tax > 0 ? fromMinorUnits(tax, currency) : undefined,
+  }
 }
 
 function findMismatchInPaidOrder(
