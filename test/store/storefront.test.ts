@@ -28,7 +28,6 @@ const products = [
   ...sizes,
   { name: 'LP-01', title: 'Night Trains, vinyl', price: 34, quantity: 300 },
   { name: 'PO-01', title: 'Poster, signed', price: 15, quantity: 1 },
-  { name: 'ST-01', title: 'Sticker', price: 0.2, quantity: 100 },
 ]
 
 const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
@@ -201,6 +200,7 @@ t.test('the cart explains Stripe’s minimum, the quantity limit, shipping, tax,
     { title: 'To Germany', countries: ['DE'], price: 4.9, extraItemPrice: 1.5 },
   ]
   await setStore({ delivery, promotionCodes: true, stripeTax: 'exclusive', maxItemsPerProduct: 3 })
+  await shop.putProduct('ST-01', { title: 'Sticker', price: 0.2, quantity: 100 })
 
   const page = await open(t)
   await page.getByText('Tax and shipping are added at checkout.').waitFor()

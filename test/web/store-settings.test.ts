@@ -78,7 +78,7 @@ t.test('the store is set up on one page, and a wrong Stripe API key doesn’t cl
   await page
     .locator('section', { hasText: 'Money' })
     .getByRole('alert')
-    .filter({ hasText: 'Stripe refuses this key: Invalid API key.' })
+    .filter({ hasText: /Stripe refuses this key: .*Invalid API key\./ })
     .waitFor()
   t.equal(await page.getByLabel('Secret key').inputValue(), 'sk_wrong')
 

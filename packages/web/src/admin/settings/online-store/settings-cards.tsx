@@ -53,7 +53,7 @@ export function PaymentsCard({ store }: CardProps) {
 
     await saveStoreDrafts()
     await saveStoreSettings({ key: getField('key') }, message =>
-      t('Stripe refuses this key: {why}', { why: message.replace(/^.*?Stripe says: /, '') }),
+      t('Stripe refuses this key: {why}', { why: message.replace(/^key must .*?Stripe says: /, '') }),
     )
   }
 
