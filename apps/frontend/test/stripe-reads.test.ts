@@ -1,0 +1,85 @@
+import t from 'tap'
+import { getPollIntervalMs } from '../src/store/payments/event-feed.ts'
+import { ReadAllowance } from '../src/store/payments/read-allowance.ts'
+import { StripeError } from '../src/store/stripe/types.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
+
+const minuteMs = 60_000
+const dayMs = 24 * 60 * minuteMs
+
+t.test('the poll interval', async t => {
+  const rows: [title: string, agesMs: number[], conditions: object, expectedMs: number][] = [
+    ['without open sessions', [], {}, 15 * minuteMs],
+    ['while a buyer is paying', [9 * minuteMs, 5 * minuteMs - 1], {}, 5000],
+    ['with older open sessions', [5 * minuteMs], {}, 30_000],
+    ['during an outage', [], { isUnreachable: true }, 30_000],
+    ['without spare reads', [0], { hasSpareReads: false, isUnreachable: true }, 15 * minuteMs],
+  ]
+
+  for (const [title, agesMs, conditions, expectedMs] of rows) {
+    const orders = agesMs.map(ageMs => ({ created: dayMs - ageMs }))
+    t.equal(
+      getPollIntervalMs(orders, { now: dayMs, hasSpareReads: true, isUnreachable: false, ...conditions }),
+      expectedMs,
+      title,
+    )
+  }
+})
+
+t.test('spare reads, as another server sees them', async t => {
+  const rows: [title: string, usage: [daysAgo: number, reads: number, sales: number][], hasSpareReads: boolean][] = [
+    ['below half of the minimum', [[0, 4999, 0]], true],
+    [
+      'at half of the minimum',
+      [
+        [29, 2500, 0],
+        [0, 2500, 0],
+      ],
+      false,
+    ],
+    ['after 30 days', [[30, 9000, 0]], true],
+    ['below half of 500 per sale', [[0, 9999, 40]], true],
+    ['at half of 500 per sale', [[0, 10_000, 40]], false],
+    [
+      'with sales after the reads',
+      [
+        [9, 6000, 0],
+        [0, 0, 40],
+      ],
+      true,
+    ],
+    [
+      'with sales that expire before the reads',
+      [
+        [29, 0, 300],
+        [0, 5000, 0],
+      ],
+      false,
+    ],
+  ]
+
+  for (const [title, usage, expected] of rows) {
+    const records = new FakeRecords()
+    for (const [daysAgo, reads, sales] of usage) {
+      const allowance = new ReadAllowance(records, () => (100 - daysAgo) * dayMs)
+      for (let read = 0; read < reads; read++) allowance.observeResponse('Events: Read', null)
+      for (let sale = 0; sale < sales; sale++) allowance.countSale()
+      await allowance.saveIfDue()
+    }
+
+    t.equal(new ReadAllowance(records, () => 100 * dayMs).hasSpareReads, expected, title)
+  }
+})
+
+t.test('only reads that reach the account count, even before they are saved', async t => {
+  const allowance = new ReadAllowance(new FakeRecords(), () => 0)
+  for (let read = 1; read < 5000; read++) allowance.observeResponse('Events: Read', null)
+
+  allowance.observeResponse('Checkout Sessions: Write', null)
+  allowance.observeResponse('Events: Read', new StripeError(null, '', 'timeout'))
+  allowance.observeResponse('Events: Read', new StripeError(401, '', 'wrong key'))
+  t.ok(allowance.hasSpareReads)
+
+  allowance.observeResponse('Checkout Sessions: Read', new StripeError(404, 'resource_missing', 'no such session'))
+  t.notOk(allowance.hasSpareReads)
+})
