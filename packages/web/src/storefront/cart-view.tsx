@@ -54,7 +54,7 @@ export function CartView() {
             {t('You have not paid anything.')}
           </p>
         )}
-        {checkoutError.value && <p class="tell">{checkoutError.value}</p>}
+        {shortages.length === 0 && checkoutError.value && <p class="tell">{checkoutError.value}</p>}
       </div>
       <ul class="pieces">
         {lines.map(({ product, quantity }) => (

@@ -25,7 +25,7 @@ export function PaymentNotices({ order, payment }: PaymentProps) {
       {status === 'paidOutside' && <p class="note">{t('Paid outside Stripe.')}</p>}
       {dispute && (
         <Banner
-          title={t('The customer disputed this payment: {reason}.', { reason: dispute.reason })}
+          title={t('The customer disputed this payment: {reason}.', { reason: formatReason(dispute.reason) })}
           detail={t('Respond in Stripe. You can’t ship or refund the order until the dispute is closed.')}
         />
       )}
@@ -62,7 +62,7 @@ function RefundNotices({ order, payment }: PaymentProps) {
     <>
       {failedRefund && (
         <Banner
-          title={t('A refund failed: {reason}.', { reason: failedRefund.reason.replace(/\.$/, '') })}
+          title={t('A refund failed: {reason}.', { reason: formatReason(failedRefund.reason) })}
           detail={t('Refund the order again, or pay the customer another way.')}
         />
       )}
@@ -98,3 +98,7 @@ function StaleRefundNotice({ order, amount }: { order: OrderDetails; amount: num
     </>
   )
 }
+
+/** Stripe's reason is a code such as `product_not_received`, or a sentence. */
+const formatReason = (reason: string): string =>
+  /^\w+$/.test(reason) ? reason.replaceAll('_', ' ') : reason.replace(/\.$/, '')
