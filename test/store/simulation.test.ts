@@ -1,0 +1,40 @@
+import t from 'tap'
+import { simulateIdleStore, simulateTrade } from '../support/payment-simulation/runs.ts'
+import { isSoak } from '../support/soak.ts'
+
+// Runs the real payment code and order domain against the Stripe mock, on a fake clock and without sockets.
+// BAZAAR_SEED replays a run, and BAZAAR_SEED_COUNT runs that many seeds from there on.
+
+const firstSeed = Number(process.env.BAZAAR_SEED ?? Date.now() % 1_000_000)
+const seedCount = Number(process.env.BAZAAR_SEED_COUNT ?? (isSoak ? 20 : 1))
+
+/** Ends a run that hangs. */
+const timeout = 300_000
+
+t.setTimeout(timeout * (seedCount + 1))
+
+for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
+  t.test(`90 days of trade with BAZAAR_SEED=${seed}`, { timeout }, async t => {
+    const { counts, shopAmounts, stripeAmounts, problems, warnings, worstUsage } = await simulateTrade(seed, 90)
+    const { reads, allowance } = worstUsage
+    t.comment(JSON.stringify({ ...counts, ...stripeAmounts }))
+
+    t.ok(stripeAmounts.charged > 0 && counts.restores === 1, 'the shop has sold something, and was restored')
+    t.strictSame(shopAmounts, stripeAmounts, "the sales report has Stripe's amounts, to the cent")
+    t.strictSame(problems, [], 'nothing is oversold, no refund is too high or lost, and every alert has a cause')
+    t.strictSame(
+      warnings.filter(warning => !warning.includes('Stripe')),
+      [],
+      'the shop warns only about Stripe',
+    )
+    t.ok(reads <= allowance, `the worst 30 days took ${reads} of ${allowance} reads`)
+  })
+}
+
+t.test('an idle store needs less than a third of its reads', { timeout }, async t => {
+  const { problems, warnings, worstUsage } = await simulateIdleStore(30)
+  const { reads, allowance } = worstUsage
+
+  t.ok(reads >= 2880 && reads < allowance / 3, `30 idle days took ${reads} of ${allowance} reads`)
+  t.strictSame([...problems, ...warnings], [])
+})

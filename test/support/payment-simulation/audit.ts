@@ -1,0 +1,154 @@
+import { type Alert, isRefundDue, wasPaid } from '@bazaar/contract'
+import type { Session } from '../mocks/stripe-api/types.ts'
+import { dayMs, hourMs } from './durations.ts'
+import { productNames } from './shop-state.ts'
+import { startTime, type World } from './world.ts'
+
+/** In cents. `tax` is what remains after refunds. */
+export type GrossAmounts = Record<'charged' | 'refunded' | 'chargedBack' | 'tax', number>
+
+export interface ReadUsage {
+  readonly reads: number
+  readonly allowance: number
+}
+
+export function toCents(amount = 0): number {
+  return Math.round(amount * 100)
+}
+
+export async function readShopAmounts({ shop }: World): Promise<GrossAmounts> {
+  const amounts = { charged: 0, refunded: 0, chargedBack: 0, tax: 0 }
+
+  let after: string | undefined
+  do {
+    const page = await shop.query({ soldFrom: '2026-12-01', soldTo: '2027-12-31', after })
+    amounts.charged += sum(page.sales, ({ sold, price }) => sold * toCents(price))
+    amounts.charged += sum(page.extras ?? [], ({ total }) => toCents(total))
+    for (const account of ['refunded', 'chargedBack', 'tax'] as const) amounts[account] += toCents(page[account])
+    after = page.next ?? undefined
+  } while (after !== undefined)
+
+  return amounts
+}
+
+export function readStripeAmounts(world: World): GrossAmounts {
+  const { stripe } = world
+  const sessions = listPaidSessions(world)
+  const getRefunded = (session: Session) => stripe.sumRefunds(session.payment_intent, 'succeeded')
+  const getRemainingTax = (session: Session) => {
+    const tax = session.total_details.amount_tax
+    return tax === 0 ? 0 : tax - Math.round((tax * getRefunded(session)) / session.amount_total)
+  }
+
+  return {
+    charged: sum(sessions, session => session.amount_total),
+    refunded: sum(sessions, getRefunded),
+    chargedBack: sum(stripe.mock.all('dispute'), ({ status, amount }) => (status === 'lost' ? amount : 0)),
+    tax: sum(sessions, getRemainingTax),
+  }
+}
+
+/** Every delivered unit is either in stock or in exactly one order. */
+export function checkStock(world: World): void {
+  const { shop } = world
+  const orders = shop.listOrders('all').filter(({ state }) => state === 'placed' || state === 'held')
+  const lines = orders.flatMap(order => order.lines)
+
+  for (const name of productNames) {
+    const sold = sum(lines, line => (line.name === name ? line.quantity - line.returned : 0))
+    const delivered = shop.deliveredUnits.get(name) ?? 0
+    const stock = shop.getStock(name)
+    if (stock < 0 || sold + stock !== delivered) world.report(`${name}: ${sold} sold, ${stock} left of ${delivered}`)
+  }
+}
+
+export async function checkAlerts(world: World): Promise<Alert[]> {
+  const response = await world.request(payments => payments.listAlerts())
+  const alerts = Array.isArray(response) ? response : []
+
+  for (const alert of alerts) {
+    if (!hasCause(world, alert)) world.report(`this alert has no cause: ${alert.message}`)
+  }
+
+  return alerts
+}
+
+/** The shop may not have heard yet that a cause has ended, so this accepts past causes. */
+function hasCause(world: World, { kind, order: number }: Alert): boolean {
+  const { stripe, shop } = world
+  const order = number === undefined ? null : shop.ledger.record(number)
+  const intentId = order?.payment?.intentId ?? ''
+  const wasDisputed = stripe.mock.all('dispute').some(({ payment_intent }) => payment_intent === intentId)
+
+  switch (kind) {
+    case 'dispute':
+      return wasDisputed
+    case 'refund-failed':
+      return wasDisputed || stripe.troubledIntentIds.has(intentId) || stripe.sumRefunds(intentId, 'failed') > 0
+    case 'payment-mismatch':
+      return world.counts.restores === 1 && (order === null || order.reference !== undefined)
+    case 'stripe-unreachable':
+      return world.isPaused || world.now() - stripe.lastFailureAt < hourMs
+    default:
+      return false
+  }
+}
+
+/** Call this after some quiet days, when the shop must have caught up with every payment. */
+export async function checkSettled(world: World): Promise<void> {
+  const { stripe, shop } = world
+  const alerts = await checkAlerts(world)
+  const disputes = stripe.mock.all('dispute')
+
+  for (const { id, payment_intent: intentId, metadata } of listPaidSessions(world)) {
+    const order = shop.ledger.findOrderByStripeId(id)
+    if (order?.payment?.status !== 'paid') {
+      world.report(`the payment for order ${metadata.order} isn't recorded`)
+      continue
+    }
+
+    const { number, payment } = order
+    const hasAlert = (kind: Alert['kind']) => alerts.some(alert => alert.kind === kind && alert.order === number)
+    const isDisputed = disputes.some(item => item.payment_intent === intentId && item.status.endsWith('needs_response'))
+    const hasUnsentRefund = (payment.refundRequest ?? payment.refundAttempt) !== undefined
+    const owesLatePayment = !wasPaid(order) && isRefundDue(order)
+
+    if (hasAlert('dispute') !== isDisputed) world.report(`order ${number} has the wrong dispute alert`)
+    if ((hasUnsentRefund || owesLatePayment) && !hasAlert('refund-failed'))
+      world.report(`order ${number} lost a refund`)
+    if (toCents(payment.pendingRefunds) !== stripe.sumRefunds(intentId, 'pending')) {
+      world.report(`order ${number} has the wrong pending refunds`)
+    }
+  }
+
+  for (const { number, state, payment } of shop.listOrders('all')) {
+    const isDebitPending = payment?.intentId === undefined && payment?.status === 'processing'
+    if (state === 'held' && !isDebitPending) world.report(`order ${number} still reserves its items`)
+  }
+  if (stripe.mock.all('checkout.session').some(({ status }) => status === 'open'))
+    world.report('a session is still open')
+}
+
+/** The 30 days that came closest to Stripe's allowance, checked in steps of six hours. */
+export function findWorstReadUsage(world: World): ReadUsage {
+  const charges = world.stripe.mock.all('charge').filter(({ paid }) => paid)
+  const saleTimes = charges.map(({ created }) => created * 1000)
+  let worst = { reads: 0, allowance: 1 }
+
+  for (let start = startTime; start === startTime || start + 30 * dayMs <= world.now(); start += 6 * hourMs) {
+    const count = (times: readonly number[]) => sum(times, time => Number(time >= start && time < start + 30 * dayMs))
+    const usage = { reads: count(world.stripe.readTimes), allowance: Math.max(10_000, 500 * count(saleTimes)) }
+    if (usage.reads / usage.allowance > worst.reads / worst.allowance) worst = usage
+  }
+
+  return worst
+}
+
+function listPaidSessions({ stripe }: World): Session[] {
+  const sessions = stripe.mock.all('checkout.session')
+  return sessions.filter(session => session.status === 'complete' && session.payment_status !== 'unpaid')
+}
+
+function sum<Item>(items: readonly Item[], getValue: (item: Item) => number): number {
+  return items.reduce((total, item) => total + getValue(item), 0)
+}

@@ -1,0 +1,149 @@
+import { BazaarError, type Clock } from '@bazaar/contract'
+import { PaymentSystem, type PaymentSystemDeps } from '../../../apps/frontend/src/store/payments/payment-system.ts'
+import { ReadAllowance } from '../../../apps/frontend/src/store/payments/read-allowance.ts'
+import { StripeHealth } from '../../../apps/frontend/src/store/payments/stripe-health.ts'
+import type { ValueRecords } from '../../../apps/frontend/src/store/shared-value.ts'
+import { StripeGateway } from '../../../apps/frontend/src/store/stripe/gateway.ts'
+import type { World } from './world.ts'
+
+const shopMark = 'simulated-shop'
+
+/** One frontend's payment system, which can be killed before or after any command, query, write or Stripe request. */
+export class Server {
+  readonly payments: PaymentSystem
+  readonly #world: World
+  readonly #death = Promise.withResolvers<null>()
+  readonly #tasks: { run: () => Promise<void>; isRunning: boolean }[]
+  #stepsToLive = Number.POSITIVE_INFINITY
+  isAlive = true
+
+  constructor(world: World) {
+    this.#world = world
+    this.payments = new PaymentSystem(this.#createDeps())
+    this.#tasks = this.payments.tasks.map(run => ({ run, isRunning: false }))
+  }
+
+  /** Starts each periodic task that isn't still running. */
+  async tick(): Promise<void> {
+    for (const [index, task] of this.#tasks.entries()) {
+      if (task.isRunning) continue
+
+      task.isRunning = true
+      const running = task
+        .run()
+        .catch(error => this.#world.noteError(error))
+        .finally(() => {
+          task.isRunning = false
+        })
+
+      // Ticks are far apart here, so the other tasks must not work with the orders from the previous one.
+      if (index === 0 && this.#stepsToLive === Number.POSITIVE_INFINITY) await running
+    }
+  }
+
+  /** Resolves with the error if the shop rejects the request, and with null if the server dies first. */
+  request<Result>(send: (payments: PaymentSystem) => Promise<Result>): Promise<Result | BazaarError | null> {
+    const response = send(this.payments).catch(error => {
+      this.#world.noteError(error)
+      return error instanceof BazaarError ? error : null
+    })
+
+    return Promise.race([response, this.#death.promise])
+  }
+
+  killAfter(steps: number): void {
+    this.#stepsToLive = steps
+  }
+
+  kill(): void {
+    this.isAlive = false
+    this.#death.resolve(null)
+  }
+
+  #survivesStep(): boolean {
+    if (this.isAlive && --this.#stepsToLive < 0) {
+      this.#world.count('kills')
+      this.kill()
+    }
+
+    return this.isAlive
+  }
+
+  /** A dead server's operations never finish. */
+  async #guard<Result>(operation: () => Promise<Result>): Promise<Result> {
+    const halt = () => new Promise<never>(() => {})
+    if (!this.#survivesStep()) return halt()
+
+    return operation().finally(() => (this.#survivesStep() ? undefined : halt()))
+  }
+
+  /** Fails instead of hanging once the server is dead, which would leave the SDK's real timeout running. */
+  readonly #fetch: typeof fetch = async (input, init) => {
+    const response = this.#survivesStep() ? await this.#world.stripe.mock.fetch(input, init) : null
+    if (response === null || !this.#survivesStep()) throw new TypeError('the server is dead')
+    return response
+  }
+
+  #createDeps(): PaymentSystemDeps {
+    const world = this.#world
+    const { shop, now } = world
+
+    const clock: Clock = {
+      now: () => world.clock.now(),
+      setTimer: (callback, delayMs) => world.clock.setTimer(() => this.isAlive && callback(), delayMs),
+      clearTimer: timer => world.clock.clearTimer(timer),
+    }
+    const records: ValueRecords = {
+      get: path => shop.records.get(path),
+      write: writes => this.#guard(() => shop.writeRecords(writes)),
+      refresh: () => shop.records.refresh(),
+    }
+
+    const health = new StripeHealth(records, now)
+    const allowance = new ReadAllowance(records, now)
+    const stripe = new StripeGateway({
+      key: 'sk_live_simulation',
+      url: 'http://127.0.0.1',
+      clock,
+      fetch: this.#fetch,
+      onResponse: (permission, error) => {
+        allowance.observeResponse(permission, error)
+        health.observeResponse(permission, error)
+      },
+    })
+
+    return {
+      account: createAccount(world, stripe),
+      health,
+      allowance,
+      records,
+      clock,
+      now,
+      commands: { submit: command => this.#guard(() => shop.submit(command)) },
+      queries: { execute: query => this.#guard(() => shop.query(query)) },
+      cache: { getProduct: async name => shop.ledger.product(name) ?? null },
+      isJobRunner: () => world.jobRunner === this,
+      getArchiveDate: () => undefined,
+      warn: message => this.isAlive && world.warnings.push(message),
+    }
+  }
+}
+
+function createAccount(world: World, stripe: StripeGateway): PaymentSystemDeps['account'] {
+  return {
+    stripe,
+    currency: 'EUR',
+    paymentWindowMs: 15 * 60_000,
+    sendsEmail: false,
+    mailAccount: null,
+    mark: shopMark,
+    settings: world.settings,
+    get isPaused() {
+      return world.isPaused
+    },
+    isOwnMark: mark => mark === shopMark,
+    assertOpen() {
+      if (world.isPaused) throw new BazaarError('STORE_CLOSED', 'this store is closed')
+    },
+  }
+}

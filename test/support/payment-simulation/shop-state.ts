@@ -1,0 +1,126 @@
+import {
+  BazaarError,
+  type Command,
+  type CommandSuccess,
+  type LoggedOrder,
+  type OrderQuery,
+  type OrderQueryResult,
+  paymentLogFormat,
+  type RecordWrite,
+} from '@bazaar/contract'
+import { FakeRecords } from '../../../apps/frontend/test/fixtures/fake-records.ts'
+import type { InternalCommand } from '../../../apps/order/src/domain/command-processor.ts'
+import { Ledger } from '../../../apps/order/src/domain/ledger.ts'
+import { listStoreOrders } from '../../../apps/order/src/domain/order-list.ts'
+import { OrderReader } from '../../../apps/order/src/order-reader.ts'
+import { Sequencer } from '../../../apps/order/src/sequencer.ts'
+import { MemoryLog } from '../../../apps/order/test/memory-log.ts'
+
+/** The products' prices. The free one makes free orders possible without a code. */
+export const prices = { mug: 12.99, print: 33.33, vase: 80, sticker: 0 }
+
+export const productNames = Object.keys(prices)
+
+export interface Backup {
+  readonly payloads: readonly string[]
+  readonly recordWrites: readonly RecordWrite[]
+  readonly deliveredUnits: ReadonlyMap<string, number>
+}
+
+class RecordingLog extends MemoryLog {
+  readonly payloads: string[] = []
+
+  override propose(payloads: readonly string[]): Promise<number> {
+    this.payloads.push(...payloads)
+    return super.propose(payloads)
+  }
+}
+
+/** Everything that a shop has on its disks: the real order domain on a log in memory, and the records. */
+export class ShopState {
+  readonly records = new FakeRecords()
+  /** How many units the seller has added to the stock, by product name. */
+  deliveredUnits = new Map<string, number>()
+  readonly #log = new RecordingLog()
+  readonly ledger = new Ledger(index => this.#log.readLines(index, index), 3)
+  readonly #recordWrites = new Map<string, RecordWrite>()
+  readonly #sequencer: Sequencer
+  readonly #reader: OrderReader
+  readonly #now: () => number
+
+  constructor(now: () => number) {
+    const formatPolicy = { canUpgradeTo: () => true, zone: 'Europe/Berlin' }
+    this.#now = now
+    this.#sequencer = new Sequencer({
+      log: this.#log,
+      ledger: this.ledger,
+      onApplied: () => {},
+      wallClock: now,
+      formatPolicy,
+    })
+    this.#reader = new OrderReader(this.#log, this.ledger, formatPolicy)
+    this.#log.becomeLeader()
+  }
+
+  async seed(): Promise<void> {
+    await this.submit({ type: 'format', version: paymentLogFormat })
+    for (const [name, price] of Object.entries(prices)) {
+      await this.submit({ type: 'product', key: `seed:${name}`, name, price, quantity: 0 })
+    }
+  }
+
+  async submit(command: Command | InternalCommand): Promise<CommandSuccess> {
+    // As on the network, members that are undefined get lost.
+    const [result] = await this.#sequencer.execute([JSON.parse(JSON.stringify(command))])
+    if (result === undefined) throw new Error('the sequencer returned no result')
+    if ('error' in result) throw new BazaarError(result.error.reason, result.error.message)
+    return result
+  }
+
+  query<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>> {
+    return this.#reader.read(query) as Promise<OrderQueryResult<Query>>
+  }
+
+  async writeRecords(writes: readonly RecordWrite[]): Promise<number> {
+    const isOutdated = writes.some(({ path, ifVersion }) => ifVersion !== (this.records.get(path)?.version ?? 0))
+    if (isOutdated) throw new BazaarError('CHANGED', 'the record has changed')
+
+    for (const write of writes) this.#recordWrites.set(write.path, write)
+    return this.records.write(writes)
+  }
+
+  listOrders(storeOrders: 'active' | 'all'): readonly LoggedOrder[] {
+    return listStoreOrders(this.ledger, { storeOrders, since: 0, after: 0, count: 500 }).orders
+  }
+
+  getStock(name: string): number {
+    return this.ledger.product(name)?.quantity ?? 0
+  }
+
+  async deliver(name: string, quantity: number): Promise<void> {
+    const total = (this.deliveredUnits.get(name) ?? 0) + quantity
+    await this.submit({ type: 'stock', key: `delivery:${name}:${total}`, name, quantity })
+    this.deliveredUnits.set(name, total)
+  }
+
+  /** Stands in for the leader's background job. */
+  async expireReservations(): Promise<void> {
+    for (const { state, until, number } of this.listOrders('active')) {
+      if (state === 'held' && until <= this.#now()) await this.submit({ type: 'expire', number })
+    }
+  }
+
+  backUp(): Backup {
+    return {
+      payloads: [...this.#log.payloads],
+      recordWrites: [...this.#recordWrites.values()],
+      deliveredUnits: new Map(this.deliveredUnits),
+    }
+  }
+
+  async restore({ payloads, recordWrites, deliveredUnits }: Backup): Promise<void> {
+    await this.#log.propose(payloads)
+    await this.writeRecords(recordWrites.map(write => ({ ...write, ifVersion: 0 })))
+    this.deliveredUnits = new Map(deliveredUnits)
+  }
+}
