@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { repoRoot } from './exec.ts'
+import { getStripeUrl } from './stripe-url.ts'
 
 /** The built clone under test. Set `TESTED_CLONE` to another clone to check that a test fails on an older release. */
 export const repoUnderTest = process.env.TESTED_CLONE ?? repoRoot
@@ -63,6 +64,7 @@ export class TestShop {
       NODE_OPTIONS: '',
       ADMIN_TOKEN: '',
       BAZAAR_DATA: this.dataDirectory,
+      BAZAAR_STRIPE_URL: getStripeUrl(),
       ...this.environment,
     }
 

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { repoRoot } from '../exec.ts'
+import { getStripeUrl } from '../stripe-url.ts'
 
 export const ownerToken = 'the-owner-token-that-all-servers-share'
 
@@ -54,6 +55,7 @@ export class ShopServer {
     this.#args = args
     this.#env = {
       ...process.env,
+      BAZAAR_STRIPE_URL: getStripeUrl(),
       NODE_OPTIONS: '',
       ADMIN_TOKEN: ownerToken,
       BAZAAR_DATA: this.dataDirectory,

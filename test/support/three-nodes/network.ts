@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Requester } from '@bazaar/client'
 import { isSoak } from '../soak.ts'
+import { getStripeUrl } from '../stripe-url.ts'
 import { waitFor } from '../wait.ts'
 
 // Sets up three nodes, each in its own network namespace, with this process as their router. Importing this file
@@ -131,7 +132,13 @@ export class ClusterNode {
   }
 
   get #env(): NodeJS.ProcessEnv {
-    return { ...process.env, NODE_OPTIONS: '', ADMIN_TOKEN: '', BAZAAR_DATA: this.dataDirectory }
+    return {
+      ...process.env,
+      NODE_OPTIONS: '',
+      ADMIN_TOKEN: '',
+      BAZAAR_DATA: this.dataDirectory,
+      BAZAAR_STRIPE_URL: getStripeUrl(),
+    }
   }
 }
 

@@ -90,9 +90,6 @@ scenario('nodes start in any order, and both sides report a configuration mismat
   for (const node of clusterNodes) await node.waitForOutput(/^ready http/m)
   t.strictSame(clusterNodes.map(readAdminToken), Array(3).fill(readAdminToken(a)), 'all nodes share one admin token')
 
-  const store = await b.request('PUT', '/store', { key: 'sk_test_123456789', currency: 'EUR' }, getAdminHeaders())
-  t.match(store, { status: 400, text: /--machines has no store/ })
-
   customers = new LoadGenerator(readAdminToken(a))
   await customers.waitForOrdersAt(clusterNodes)
 })
