@@ -10,7 +10,12 @@ export const CheckoutSessionId = Type.String({
 })
 
 export const CheckoutBody = strictObject({
-  lines: Type.Array(LineRequest, { minItems: 1, maxItems: linesMax }),
+  // A Checkout Session takes 100 lines, just like an order.
+  lines: Type.Array(LineRequest, {
+    minItems: 1,
+    maxItems: linesMax,
+    description: `a cart with 1 to ${linesMax} different products`,
+  }),
   delivery: Type.Optional(Type.String({ title: 'The title of a shipping method. Defaults to the first one.' })),
   home: Type.Optional(
     Type.String({

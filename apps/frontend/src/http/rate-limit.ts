@@ -78,11 +78,15 @@ function isInNetworks(address = '', networks: readonly string[]): boolean {
 export function getClientKey(address = ''): string {
   if (isIPv4(address)) return address
 
-  // Strip the port, which some proxies append to the address.
+  const parsed = parseClientAddress(address)
+  if (parsed === null) return ''
+
+  return parsed.kind() === 'ipv4' ? parsed.toString() : parsed.toByteArray().slice(0, 8).join('.')
+}
+
+/** Ignores the port, which some proxies append to the address. Returns null if the text is no IP address. */
+export function parseClientAddress(address = ''): ipaddr.IPv4 | ipaddr.IPv6 | null {
   const [, ipv6, ipv4] = /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address) ?? []
   const bareAddress = ipv6 ?? ipv4 ?? address
-  if (!ipaddr.isValid(bareAddress)) return ''
-
-  const parsed = ipaddr.process(bareAddress)
-  return parsed.kind() === 'ipv4' ? parsed.toString() : parsed.toByteArray().slice(0, 8).join('.')
+  return ipaddr.isValid(bareAddress) ? ipaddr.process(bareAddress) : null
 }

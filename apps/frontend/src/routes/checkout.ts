@@ -10,11 +10,10 @@ import {
 } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
-import ipaddr from 'ipaddr.js'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
-import { getClientKey, RateLimiter } from '../http/rate-limit.ts'
+import { getClientKey, parseClientAddress, RateLimiter } from '../http/rate-limit.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import type { StoreOrder } from '../store/payments/settlement-types.ts'
@@ -22,6 +21,9 @@ import type { StoreServices } from '../store/services.ts'
 
 /** Someone could withdraw from another buyer's order by guessing its number and email address. */
 const maxWithdrawalsPerSecond = 1
+
+/** The kinds of address that a proxy in front of the shop has. */
+const privateRanges = new Set(['loopback', 'private', 'uniqueLocal', 'linkLocal', 'carrierGradeNat', 'unspecified'])
 
 /** Adds the routes that buyers use. */
 export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'http'>, services: StoreServices): void {
@@ -49,7 +51,7 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
         ...request.body,
         key: parseIdempotencyKey(request.headers['idempotency-key']) ?? randomUUID(),
         home: resolveReturnUrl(request, request.body.home, http.cors ?? []),
-        clientAddress: request.ip,
+        clientAddress: parseClientAddress(request.ip)?.toString() ?? '',
         network: getPublicNetwork(request),
         language: /^\s*de\b/i.test(request.headers['accept-language'] ?? '') ? 'de' : 'en',
       })
@@ -108,6 +110,7 @@ function toBuyerOrder(order: StoreOrder): BuyerOrder {
 
 function getBuyerState(order: StoreOrder): BuyerOrder['state'] {
   const { state, packed, refunded = 0, payment } = order
+  if (payment.isVoid) return 'ended'
   if (state === 'held') return 'unpaid'
   if (state !== 'placed') return payment.status === 'paid' ? 'refunded' : 'ended'
   if (refunded > 0 && refunded >= calculateOrderTotal(order)) return 'refunded'
@@ -135,6 +138,6 @@ function resolveReturnUrl(
 
 /** Returns '' for a private address, which may be a proxy that many buyers share. */
 function getPublicNetwork({ ip }: FastifyRequest): string {
-  const isPublic = ipaddr.isValid(ip) && ipaddr.process(ip).range() === 'unicast'
-  return isPublic ? getClientKey(ip) : ''
+  const address = parseClientAddress(ip)
+  return address === null || privateRanges.has(address.range()) ? '' : getClientKey(ip)
 }

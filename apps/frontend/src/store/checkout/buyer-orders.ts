@@ -38,7 +38,11 @@ export class BuyerOrders {
   async find(sessionId: string): Promise<StoreOrder> {
     const { orders, settler } = this.#deps
     const order = await orders.findByStripeId(sessionId)
-    if (order === null) throw new BazaarError('ORDER_NOT_FOUND', 'this shop has no order with this Checkout Session')
+
+    // Only the session's id is the buyer's secret. That of the PaymentIntent is also on receipts.
+    if (order?.payment.sessionId !== sessionId) {
+      throw new BazaarError('ORDER_NOT_FOUND', 'this shop has no order with this Checkout Session')
+    }
     if (!this.#beginRead(order)) return order
 
     // If Stripe is down, the buyer still sees their order as the shop knows it.

@@ -10,6 +10,7 @@ import {
   type LoggedOrder,
   type ShippingMethod,
   sleep,
+  storeKeyPrefix,
   wasPaid,
 } from '@bazaar/contract'
 import type { ProductCache } from '../../products/cache.ts'
@@ -28,9 +29,6 @@ const maxCheckoutWaitMs = 25_000
 
 /** The most checkouts that are being opened at the same time. */
 const maxOpeningCheckouts = 5000
-
-/** The most lines in a Checkout Session. */
-const maxSessionLines = 100
 
 /** A shorter idempotency key, such as `cart-7`, could be anybody's, so it counts only for the client's address. */
 const minGlobalKeyLength = 16
@@ -100,8 +98,8 @@ export class Checkout {
     const id = JSON.stringify([key, request.lines, request.delivery])
     let opening = this.#openings.get(id)
     if (opening === undefined) {
-      this.#assertCanOpen(request)
-      opening = this.#open({ ...request, key }).finally(() => this.#openings.delete(id))
+      this.#assertCanOpen()
+      opening = this.#open(id, { ...request, key }).finally(() => this.#openings.delete(id))
       this.#openings.set(id, opening)
     }
 
@@ -117,42 +115,36 @@ export class Checkout {
   #scopeKey({ key, clientAddress }: CheckoutRequest): string {
     if (key.length >= minGlobalKeyLength) return key
 
-    const scope = hash('sha256', `${this.#deps.account.mark} ${clientAddress}`, 'base64url').slice(
-      0,
-      minGlobalKeyLength,
-    )
-    return `${scope} ${key}`
+    const scope = hash('sha256', `${this.#deps.account.mark} ${clientAddress}`, 'base64url')
+    return `${scope.slice(0, minGlobalKeyLength)} ${key}`
   }
 
-  #assertCanOpen({ lines }: CheckoutRequest): void {
+  #assertCanOpen(): void {
     const { account, health } = this.#deps
     account.assertOpen()
 
     if (health.isDown) throw createPaymentDownError()
-    if (lines.length > maxSessionLines) {
-      const rule = `a cart can have at most ${maxSessionLines} different products`
-      throw new BazaarError('INVALID', `${rule}, got ${lines.length}; split it into several orders`)
-    }
     if (this.#openings.size >= maxOpeningCheckouts) {
       throw new BazaarError('OVERLOADED', `${maxOpeningCheckouts} buyers are already waiting; try again in a minute`)
     }
   }
 
-  async #open(request: CheckoutRequest): Promise<CheckoutResponse> {
+  async #open(id: string, request: CheckoutRequest): Promise<CheckoutResponse> {
     const { account, limits, cache } = this.#deps
     const { key, network, lines } = request
     const shipping = findShipping(account.settings.delivery, request)
     await this.#waitForRecovery()
 
-    const previous = await this.#findReplaceable(request.instead)
+    const previous = await this.#findReplaceable(request)
     const products = await Promise.all(lines.map(({ name }) => cache.getProduct(name)))
 
     // A product can be named in several ways, which must all count as one.
     const ticket = limits.admit({
-      key,
+      id,
       network,
       lines: lines.map(({ name, quantity }, index) => ({ name: products[index]?.name ?? name, quantity })),
       maxItemsPerProduct: account.settings.maxItemsPerProduct,
+      paymentWindowMs: account.paymentWindowMs,
       replaces: previous?.number ?? null,
     })
 
@@ -179,11 +171,15 @@ export class Checkout {
   }
 
   /** Returns the unpaid order that a new cart replaces. Null if the id is unknown or its time is up. */
-  async #findReplaceable(sessionId: string | undefined): Promise<StoreOrder | null> {
+  async #findReplaceable({ instead: sessionId, key }: CheckoutRequest): Promise<StoreOrder | null> {
     const { orders, account, now } = this.#deps
     const order = sessionId === undefined ? null : await orders.findByStripeId(sessionId)
-    if (order === null || order.payment.isVoid || order.payment.isTest !== requireStripe(account).isTest) return null
+    if (order === null || order.payment.sessionId !== sessionId) return null
+    if (order.payment.isVoid || order.payment.isTest !== requireStripe(account).isTest) return null
     if (wasPaid(order)) throw createEndedError(order)
+
+    // A retry that names its own session must not cancel it.
+    if (order.key === storeKeyPrefix + key) return null
 
     const { status, deadline = Number.POSITIVE_INFINITY } = order.payment
     return order.state === 'held' && status === 'open' && deadline > now() ? order : null

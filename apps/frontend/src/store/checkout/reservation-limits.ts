@@ -8,12 +8,14 @@ const maxWaitingPeriods = 10_000
 
 /** One unpaid cart, from the moment its request is admitted. */
 export interface CartTicket {
-  readonly key: string
+  readonly id: string
   readonly network: string
   /** By normalized product name. */
   readonly quantities: ReadonlyMap<string, number>
   /** When the network began to hold these items, in ms since 1970. A replacement inherits it. */
   readonly heldSince: number
+  /** When the time to pay is over. A replacement inherits it too. */
+  readonly deadline: number
   /** The cart that this one replaces. It is released once this cart's order exists. */
   replaces: CartTicket | undefined
   /** Null until the order exists. */
@@ -23,12 +25,13 @@ export interface CartTicket {
 }
 
 export interface CartAdmission {
-  /** The idempotency key. A retry gets the ticket of the first request. */
-  readonly key: string
+  /** The same for a retry, which gets the ticket of the first request, and different for any other cart. */
+  readonly id: string
   /** '' if the client's address is unknown, as behind a proxy that isn't trusted. Then only the cart is limited. */
   readonly network: string
   readonly lines: readonly LineRequest[]
   readonly maxItemsPerProduct: number
+  readonly paymentWindowMs: number
   /** The number of the unpaid order that this cart replaces. */
   readonly replaces: number | null
 }
@@ -53,7 +56,7 @@ export class ReservationLimits {
    *
    * @throws BazaarError `INVALID` if the cart itself is too large, and `TOO_MANY_REQUESTS` if the network has too much
    */
-  admit({ key, network, lines, maxItemsPerProduct, replaces }: CartAdmission): CartTicket | null {
+  admit({ id, network, lines, maxItemsPerProduct, paymentWindowMs, replaces }: CartAdmission): CartTicket | null {
     const quantities = sumQuantities(lines)
     for (const [name, quantity] of quantities) {
       if (quantity <= maxItemsPerProduct) continue
@@ -66,7 +69,7 @@ export class ReservationLimits {
     if (network === '') return null
 
     const tickets = this.#ticketsByNetwork.get(network) ?? new Set()
-    const retried = [...tickets].find(ticket => ticket.key === key)
+    const retried = [...tickets].find(ticket => ticket.id === id)
     if (retried !== undefined) return retried
 
     const replaced = [...tickets].find(({ orderNumber }) => replaces !== null && orderNumber === replaces)
@@ -82,15 +85,16 @@ export class ReservationLimits {
         const message = `your network already has ${reserved} of ${product} in unpaid carts; pay for them, or wait`
         throw new BazaarError('TOO_MANY_REQUESTS', message)
       }
-      this.#assertNotWaiting(network, name, product)
+      this.#assertNotWaiting(network, others, name, product)
     }
 
-    const heldSince = replaced?.heldSince ?? this.#now()
+    const now = this.#now()
     const ticket: CartTicket = {
-      key,
+      id,
       network,
       quantities,
-      heldSince,
+      heldSince: replaced?.heldSince ?? now,
+      deadline: replaced?.deadline ?? now + paymentWindowMs,
       replaces: replaced,
       orderNumber: null,
       soldOutProducts: new Set(),
@@ -137,8 +141,12 @@ export class ReservationLimits {
     }
   }
 
-  #assertNotWaiting(network: string, name: string, product: string): void {
-    const waitMs = (this.#waitingUntil.get(`${network} ${name}`) ?? 0) - this.#now()
+  #assertNotWaiting(network: string, tickets: readonly CartTicket[], name: string, product: string): void {
+    const now = this.#now()
+
+    // An overdue cart's items are on sale again a moment before this server learns that the cart was abandoned.
+    const overdue = tickets.find(({ deadline, soldOutProducts }) => deadline <= now && soldOutProducts.has(name))
+    const waitMs = overdue ? now - overdue.heldSince : (this.#waitingUntil.get(`${network} ${name}`) ?? 0) - now
     if (waitMs <= 0) return
 
     const minutes = Math.ceil(waitMs / 60_000)

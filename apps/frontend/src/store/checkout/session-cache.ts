@@ -1,6 +1,7 @@
 import { LRUCache } from 'lru-cache'
 import { type PaymentAccount, requireStripe } from '../payments/payment-account.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
+import type { StripeGateway } from '../stripe/gateway.ts'
 import type { CheckoutSession } from '../stripe/types.ts'
 
 /** How many sessions stay in memory. Each takes about 2 KB. */
@@ -10,6 +11,8 @@ const maxCachedSessions = 2000
 export class SessionCache {
   readonly #account: PaymentAccount
   readonly #sessions = new LRUCache<string, CheckoutSession>({ max: maxCachedSessions })
+  /** The sessions that Stripe doesn't have, each with the connection that asked, since another key may find it. */
+  readonly #missing = new LRUCache<string, StripeGateway>({ max: maxCachedSessions })
 
   constructor(account: PaymentAccount) {
     this.#account = account
@@ -25,8 +28,13 @@ export class SessionCache {
     const hasEnded = cached?.status !== 'open' && cached?.status !== 'processing'
     if (cached !== undefined && (hasEnded || cached.status === payment.status)) return cached
 
-    const snapshot = await requireStripe(this.#account).readPayment(payment.sessionId, true)
-    if (snapshot !== null) this.remember(snapshot.session)
+    const stripe = requireStripe(this.#account)
+    if (payment.isTest !== stripe.isTest || this.#missing.get(payment.sessionId) === stripe) return null
+
+    const snapshot = await stripe.readPayment(payment.sessionId, true)
+    if (snapshot === null) this.#missing.set(payment.sessionId, stripe)
+    else this.remember(snapshot.session)
+
     return snapshot?.session ?? null
   }
 }

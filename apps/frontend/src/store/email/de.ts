@@ -9,6 +9,11 @@ const taxNotes = {
 }
 
 export const germanTemplates: EmailTemplates = {
+  adjustmentTitles: new Map([
+    ['Discount', 'Rabatt'],
+    ['Tax', 'Steuer'],
+    ['Payment difference', 'Zahlungsdifferenz'],
+  ]),
   confirmation: ({ number, storeName, lines, total, tax, link, footer }) => ({
     subject: `Ihre Bestellung ${number} bei ${storeName}`,
     text: `Vielen Dank! Ihre Bestellung ${number} ist bezahlt.

@@ -125,15 +125,21 @@ export class OrderEmails {
     const items = order.lines.map(({ name, title = name, quantity, price }) => {
       return `${quantity} × ${title}: ${format(quantity * price)}`
     })
-    const adjustments = (order.extras ?? []).map(({ title, price }) => `${title}: ${format(price)}`)
-    const taxInPrices = settings.hasVAT ? 'included' : 'none'
+    const { extras = [] } = order
+    const { adjustmentTitles } = getTemplates(session)
+    const adjustments = extras.map(({ title, price }) => `${adjustmentTitles?.get(title) ?? title}: ${format(price)}`)
+
+    // What Stripe charged counts before the settings, which may have changed since.
+    const isTaxAdded =
+      session.tax > 0 ? extras.some(({ title }) => title === 'Tax') : settings.stripeTax === 'exclusive'
+    const taxInPrices = settings.hasVAT || session.tax > 0 ? 'included' : 'none'
 
     return {
       number: order.number,
       storeName: settings.name,
       lines: [...items, ...adjustments],
       total: format(fromMinorUnits(session.total, currency)),
-      tax: settings.stripeTax === 'exclusive' ? 'listed' : taxInPrices,
+      tax: isTaxAdded ? 'listed' : taxInPrices,
       link: session.successUrl?.replace('{CHECKOUT_SESSION_ID}', session.id) ?? '',
       footer: settings.pages.map(({ title, text }) => `${title}\n\n${text}`).join('\n\n'),
     }

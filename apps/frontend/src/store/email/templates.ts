@@ -25,6 +25,8 @@ export interface EmailContent {
 
 /** The store's emails in one language. */
 export interface EmailTemplates {
+  /** Translations of the adjustments that the store adds itself, by their title in the order. */
+  readonly adjustmentTitles?: ReadonlyMap<string, string>
   confirmation(order: OrderSummary): EmailContent
   withdrawalReceipt(order: OrderSummary, withdrawal: Withdrawal): EmailContent
 }
