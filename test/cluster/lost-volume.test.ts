@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { recordsLogFormat } from '@bazaar/contract'
 import t from 'tap'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
-import { startMockStripe } from '../support/mocks/stripe.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -12,7 +12,7 @@ const store = { name: 'Night Trains', delivery: [{ title: 'Pick up', countries: 
 const lines = [{ name: 'Tux', quantity: 1 }]
 
 t.test('a shop on PostgreSQL keeps its store when it loses its volume', { skip: postgresSkipReason }, async t => {
-  const [database, stripe] = await Promise.all([PostgresServer.create(), startMockStripe()])
+  const [database, stripe] = await Promise.all([PostgresServer.create(), StripeServer.start()])
   t.teardown(async () => {
     database.destroy()
     await stripe.stop()

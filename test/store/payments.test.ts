@@ -1,318 +1,234 @@
-import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { BazaarClient, type OrderDetails } from '@bazaar/client'
-import { type Cluster, startCluster } from '@bazaar/cluster'
 import t from 'tap'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
-import { startMockStripe } from '../support/mocks/stripe.ts'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { getRefundedCents, liveKey, startStripe, storeSettings, TestStore } from '../support/test-store.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** The money of the store, on real processes, with a stand-in for Stripe. Each story has a product of its own. */
-let tells = true
-const stripe = await startMockStripe({ maxRequestsPerSecond: 1000, shouldEmitEvent: () => tells })
-t.teardown(() => stripe.stop())
-process.env.BAZAAR_STRIPE_URL = stripe.url
-const folder = mkdtempSync(join(tmpdir(), 'bazaar-store-'))
-t.teardown(() => rmSync(folder, { recursive: true }))
-const root = fileURLToPath(new URL('../..', import.meta.url))
-const secretKey = 'sk_test_51TheKeyThatNobodyReads'
+t.setTimeout(300_000)
 
-interface Reply {
-  status: number
-  // biome-ignore lint/suspicious/noExplicitAny: each request has an answer of its own
-  body: { data: any; error: { reason: string; short: object[]; message: string } }
-}
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start()
 
-/** A shop with a store, and ways to ask it as a customer and as the owner. */
-async function open(name: string, currency = 'EUR') {
-  const cluster = await startCluster({ data: join(folder, name), currency, products: [], port: 0 })
-  t.teardown(() => cluster.stop())
-  return { cluster, ...asking(cluster) }
-}
+// New accounts have this default, and reject a session that doesn't turn it off.
+stripe.managedPaymentsByDefault = true
 
-function asking(cluster: Cluster) {
-  const ask = async (method: string, path: string, body?: object, headers = {}): Promise<Reply> => {
-    const options = { method, headers, body: body === undefined ? null : JSON.stringify(body) }
-    return waitFor(`${method} ${path}`, async () => {
-      const answer = await fetch(cluster.url + path, options).catch(() => null)
-      return (
-        answer !== null &&
-        answer.status !== 503 && { status: answer.status, body: (await answer.json()) as Reply['body'] }
-      )
-    })
+t.afterEach(() => {
+  stripe.rule = null
+})
+
+t.test('an API key opens the store, and ends ordering without a token', async t => {
+  const { name } = await store.addProduct({ quantity: 2 })
+  const orderAsBuyer = async () => (await store.requestAsBuyer('POST', '/orders', { name, quantity: 1 })).status
+  t.equal((await store.requestAsBuyer('GET', '/store')).data.state, 'none')
+
+  stripe.rule = () => refusal(401, 'Invalid API Key provided.')
+  t.match((await store.request('PUT', '/store', { ...storeSettings, key: liveKey })).error.message, 'Invalid API Key')
+  t.equal(await orderAsBuyer(), 200)
+
+  stripe.rule = null
+  t.equal((await store.requestAsBuyer('PUT', '/store', storeSettings)).status, 401)
+  await store.open()
+  t.equal(await orderAsBuyer(), 401)
+  t.match((await store.requestAsBuyer('GET', '/store')).data, { name: 'Night Trains', state: 'open', isTest: false })
+})
+
+t.test('a buyer reserves the last item and pays for it', async t => {
+  const { name, cart } = await store.addProduct()
+  const headers = { 'idempotency-key': 'twice' }
+  const checkout = await store.checkOut(cart, headers)
+  const { page, number } = checkout
+  t.equal(checkout.total, 33.9)
+  t.match(stripe.get(page), { amount_total: 3390, managed_payments: { enabled: false } })
+  t.ok(stripe.requests.every(request => request.headers['stripe-version'] !== undefined))
+
+  t.strictSame(await store.checkOut(cart, headers), checkout, 'a retry gets the same session')
+  t.strictSame(await store.checkOut({ ...cart, instead: page }, headers), checkout, 'even if it names that session')
+  t.match((await store.tryCheckout(cart)).error, { reason: 'OUT_OF_STOCK', short: [{ name, stock: 0 }] })
+
+  const { payment_intent: intentId } = stripe.pay(page, { name: 'Mara Example', email: 'mara@example.org' })
+  t.match(await store.getBuyerOrder(page), { state: 'paid', number, total: 33.9 })
+  t.equal((await store.requestAsBuyer('GET', `/checkout/${intentId}`)).status, 404)
+  t.equal((await store.tryCheckout({ ...cart, instead: page })).error.reason, 'ALREADY_PAID')
+
+  const addressPath = `/orders/${number}/address`
+  t.match(await store.requestOrThrow('GET', addressPath), { name: 'Mara Example', email: 'mara@example.org' })
+  t.equal((await store.requestAsBuyer('GET', addressPath)).status, 401)
+})
+
+t.test("the seller sees Stripe's reason for rejecting checkouts, until one works again", async t => {
+  const { name, cart } = await store.addProduct()
+  stripe.rule = ({ method }) => (method === 'POST' ? refusal(400, 'Your account is not activated.') : undefined)
+
+  const { error } = await store.tryCheckout(cart)
+  t.equal(error.reason, 'PAYMENT_DOWN')
+  t.notMatch(error.message, 'activated')
+  t.match(await store.listAlerts(), [{ kind: 'checkout-rejected', message: 'not activated' }])
+  t.equal(await store.getStock(name), 1)
+
+  stripe.rule = null
+  await store.buy(cart)
+  t.strictSame(await store.listAlerts(), [])
+})
+
+t.test('a cart that is too cheap or too long gets a message that says so', async t => {
+  const { name, cart } = await store.addProduct({ price: 0.2 })
+  t.match((await store.tryCheckout({ ...cart, delivery: 'Pickup' })).error, { reason: 'INVALID', message: 'minimum' })
+  t.equal(await store.getStock(name), 1)
+  t.strictSame(await store.listAlerts(), [])
+
+  const lines = Array.from({ length: 101 }, (_, index) => ({ name: `CD-${index}`, quantity: 1 }))
+  t.match((await store.tryCheckout({ lines })).error, { reason: 'INVALID', message: '100 different products' })
+})
+
+t.test('a free order needs no payment', async t => {
+  const { cart } = await store.addProduct({ price: 0 })
+  const { number } = await store.buy({ ...cart, delivery: 'Pickup' })
+  t.match(await store.getOrder(number), { state: 'placed', total: 0, payment: { status: 'paid', amount: 0 } })
+})
+
+t.test('when the time to pay is over', async t => {
+  const [abandoned, unnoticed] = [await store.addProduct(), await store.addProduct()]
+  await store.requestOrThrow('PUT', '/store', { payMinutes: 0.03 })
+  t.teardown(() => store.requestOrThrow('PUT', '/store', { payMinutes: 15 }))
+
+  // The buyer pays just before the shop expires the session, and no event says so.
+  let lastSecondSessionId = ''
+  stripe.rule = ({ path }) => {
+    if (path === `/v1/checkout/sessions/${lastSecondSessionId}/expire`) stripe.pay(lastSecondSessionId)
+    return path === '/v1/events' ? { status: 200, body: { object: 'list', data: [], has_more: false } } : undefined
   }
 
-  const owner = { authorization: `Bearer ${cluster.adminToken}` }
-  const shop = new BazaarClient(cluster.url, { token: cluster.adminToken, timeoutMs: 15_000 })
-  t.teardown(() => shop.close())
-  let keys = 0
+  const unpaid = await store.checkOut(abandoned.cart)
+  const paid = await store.checkOut(unnoticed.cart)
+  lastSecondSessionId = paid.page
 
-  return {
-    ask,
-    shop,
-    own: (method: string, path: string, body?: object) => ask(method, path, body, owner),
-    /** A customer asks for a payment page. */
-    begin: (lines: object[], more = {}, key = `key-${keys++}`) =>
-      ask('POST', '/checkout', { lines, ...more }, { 'idempotency-key': key }),
-    until: (number: number, what: string, is: (order: OrderDetails) => boolean) =>
-      waitFor(`order ${number} ${what}`, async () => {
-        const order = await shop.findOrder(number)
-        return order !== null && is(order) && order
-      }),
-  }
-}
+  await store.waitForState(unpaid.number, 'cancelled')
+  t.equal(stripe.get(unpaid.page).status, 'expired', 'an unpaid session expires')
+  t.equal(await store.getStock(abandoned.name), 1)
+  t.equal((await store.getBuyerOrder(unpaid.page)).state, 'ended')
 
-const one = (name: string) => [{ name, quantity: 1 }]
-
-const settings = {
-  name: 'Night Trains',
-  delivery: [
-    { title: 'To Germany', countries: ['DE'], price: 4.9 },
-    { title: 'Pick up', countries: [], price: 0 },
-  ],
-  pages: [{ title: 'Imprint', text: 'Example Band' }],
-  payMinutes: 0.05,
-}
-
-const main = await open('main')
-const { ask, own, begin, shop, until } = main
-
-await Promise.all(
-  ['A', 'B', 'C', 'D', 'E', 'F', 'G', 'H', 'I'].map(name => shop.putProduct(name, { price: 29, quantity: 1 })),
-)
-
-t.setTimeout(120_000)
-
-t.test('A store opens with a key of Stripe, and closes the orders of strangers', async t => {
-  t.equal((await ask('GET', '/store')).body.data.state, 'none')
-  t.match((await own('PUT', '/store', { ...settings, key: 'sk_test_wrong' })).body.error.message, /Invalid API Key/)
-  t.equal((await ask('POST', '/orders', { name: 'I', quantity: 1 })).status, 200, 'before, anybody orders')
-  t.equal((await ask('PUT', '/store', settings)).status, 401)
-  t.match((await own('PUT', '/store', { ...settings, key: secretKey })).body.data, { state: 'open', isTest: true })
-  t.equal((await ask('POST', '/orders', { name: 'A', quantity: 1 })).status, 401)
-  t.match((await ask('GET', '/store')).body.data, { name: 'Night Trains', state: 'open' })
+  t.match(await store.waitForState(paid.number, 'placed'), { payment: { status: 'paid' } }, 'a paid one is found')
 })
 
-t.test('A customer pays, and the owner gives the money back', async t => {
-  const delivery = 'To Germany'
-  const { data } = (await begin(one('A'), { delivery }, 'twice')).body
-  t.match(data, { total: 33.9 })
-  t.same((await begin(one('A'), { delivery }, 'twice')).body.data, data, 'the same key gives the same page')
-  t.match((await begin(one('A'))).body.error, { reason: 'OUT_OF_STOCK', short: [{ name: 'A', stock: 0 }] })
-
-  stripe.pay(data.page, { email: 'mara@example.org' })
-  t.match((await ask('GET', `/checkout/${data.page}`)).body.data, { state: 'paid', number: data.number, total: 33.9 })
-  t.match((await begin(one('A'), { instead: data.page })).body.error, { reason: 'ALREADY_PAID' })
-  t.match((await own('GET', `/orders/${data.number}/address`)).body.data, {
-    name: 'Mara Example',
-    email: 'mara@example.org',
-  })
-  t.equal((await ask('GET', `/orders/${data.number}/address`)).status, 401)
-
-  const twice = await Promise.all([1, 2].map(() => own('POST', `/orders/${data.number}/refund`, { total: 10 })))
-  t.match(twice, [{ body: { data: { refunded: 10 } } }, { body: { data: { refunded: 10 } } }])
-  const [charge] = stripe.charges.values()
-  t.equal(charge?.amount_refunded, 1000, 'two owners who press at once give back 10 in all')
-
-  const cancelled = await own('POST', `/orders/${data.number}/refund`, { total: 33.9, cancel: true })
-  t.match(cancelled.body.data, { state: 'cancelled', refunded: 33.9 })
-  t.equal(charge?.refunded, true)
-  t.equal((await shop.product('A')).product?.quantity, 1)
-})
-
-t.test('Whoever does not pay in time loses the units, and cannot pay any more', async t => {
-  const { data } = (await begin(one('B'))).body
-  await until(data.number, 'to end', ({ state }) => state === 'cancelled')
-  t.throws(() => stripe.pay(data.page))
-  t.equal((await shop.product('B')).product?.quantity, 1)
-  t.equal((await ask('GET', `/checkout/${data.page}`)).body.data.state, 'ended')
-})
-
-t.test('A payment that no event tells of is found when the time is up', async () => {
-  tells = false
-  const { data } = (await begin(one('B'))).body
-  stripe.pay(data.page)
-  await until(data.number, 'to be paid', ({ state }) => state === 'placed')
-  tells = true
-})
-
-t.test('Whoever leaves the payment and comes back keeps the units, and pays once', async t => {
-  const first = (await begin(one('C'))).body.data
-  const second = (await begin(one('C'), { instead: first.page, delivery: 'Pick up' })).body.data
+t.test('a buyer who leaves Stripe and comes back keeps the items, and pays once', async t => {
+  const { cart } = await store.addProduct()
+  const first = await store.checkOut(cart)
+  const second = await store.checkOut({ ...cart, instead: first.page, delivery: 'Pickup' })
   t.equal(second.total, 29)
-  t.equal((await shop.findOrder(first.number))?.state, 'cancelled')
-  t.throws(() => stripe.pay(first.page))
+  t.equal(stripe.get(first.page).status, 'expired')
+
+  const replaced = await store.getOrder(first.number)
+  t.equal(replaced.state, 'cancelled')
 
   stripe.pay(second.page)
-  const paid = await until(second.number, 'to be paid', ({ state }) => state === 'placed')
-  t.same(paid.extras, [{ title: 'Pick up', price: 0 }], 'the packer reads how the customer gets the goods')
+  const paid = await store.waitForState(second.number, 'placed')
+  t.equal(paid.payment?.deadline, replaced.payment?.deadline, 'replacing a cart buys no time')
+  t.strictSame(paid.extras, [{ title: 'Pickup', price: 0 }], 'whoever packs the order sees the shipping method')
 })
 
-t.test('The owner cancels an order while its customer pays: the money goes back', async t => {
-  const { data } = (await begin(one('D'))).body
-  await shop.changeOrder(data.number, { state: 'cancelled' })
-  t.equal((await begin(one('D'))).status, 200, 'somebody else gets the units')
+t.test('a payment for an order that the owner has just canceled is refunded', async t => {
+  const { cart } = await store.addProduct()
+  const { page, number } = await store.checkOut(cart)
+  stripe.rule = ({ path }) => void (path === `/v1/checkout/sessions/${page}/expire` && stripe.pay(page))
 
-  stripe.pay(data.page)
-  const refunded = () =>
-    [...stripe.charges.values()].find(({ metadata }) => metadata.order === String(data.number))?.refunded === true
-  await waitFor('the refund', refunded)
-  t.match((await ask('GET', `/checkout/${data.page}`)).body.data, { state: 'refunded' })
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { state: 'cancelled' })
+  await store.buy(cart)
+
+  await store.waitForOrder(number, 'to be refunded', ({ refunded }) => refunded === 33.9)
+  t.equal(getRefundedCents(stripe, page), 3390)
+  t.equal((await store.getBuyerOrder(page)).state, 'refunded')
 })
 
-t.test('A bank debit takes days: the units wait, and go back if it fails', async t => {
-  const [good, bad] = [(await begin(one('E'))).body.data, (await begin(one('F'))).body.data]
-  for (const { page } of [good, bad]) stripe.pay(page, { isSlow: true })
-  t.match((await ask('GET', `/checkout/${good.page}`)).body.data, { state: 'unpaid', isSlow: true })
+t.test('items stay reserved during a bank debit, and are restocked if it fails', async t => {
+  const { name, cart } = await store.addProduct({ quantity: 2 })
+  const [good, bad] = [await store.checkOut(cart), await store.checkOut(cart)]
 
-  await until(
-    bad.number,
-    'to be held for a month',
-    ({ expiresAt }) => Date.parse(expiresAt ?? '') > Date.now() + 20 * 86_400_000,
-  )
-  stripe.settleBankDebit(good.page, true)
-  stripe.settleBankDebit(bad.page, false)
-  await until(good.number, 'to be paid', ({ state }) => state === 'placed')
-  await until(bad.number, 'to end', ({ state }) => state === 'cancelled')
+  for (const { page, number } of [good, bad]) {
+    stripe.pay(page, { delayed: true })
+    t.match(await store.getBuyerOrder(page), { state: 'unpaid', isSlow: true })
+    t.ok(Date.parse((await store.getOrder(number)).expiresAt ?? '') > Date.now() + 20 * 86_400_000)
+  }
+
+  stripe.finishDebit(good.page, true)
+  stripe.finishDebit(bad.page, false)
+  await store.reconcile()
+  t.equal((await store.getOrder(good.number)).state, 'placed')
+  t.equal((await store.getOrder(bad.number)).state, 'cancelled')
+  t.equal(await store.getStock(name), 1)
 })
 
-t.test('What happens at Stripe is noted: a refund, a dispute', async () => {
-  const { data } = (await begin(one('G'))).body
-  stripe.pay(data.page)
-  const { data: noted } = await until(data.number, 'to be paid', ({ state }) => state === 'placed')
-  stripe.dispute(noted?.payment ?? '')
-  await until(data.number, 'to be disputed', ({ data }) => data?.dispute === 'fraudulent')
-  stripe.refund(noted?.payment ?? '')
-  await until(data.number, 'to be over', ({ state, refunded }) => state === 'cancelled' && refunded === 33.9)
+t.test('staff can mark an order as paid, and its buyer then cannot pay again', async t => {
+  const { cart } = await store.addProduct()
+  const { page, number } = await store.checkOut(cart)
+
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { state: 'placed', data: { payment: 'cash' } })
+  t.equal(stripe.get(page).status, 'expired')
+
+  await store.waitForOrder(number, 'to be paid outside Stripe', ({ payment }) => payment?.status === 'paidOutside')
+  t.equal((await store.refund(number, { total: 1 })).error.reason, 'ORDER_NOT_FOUND')
+
+  await store.reconcile()
+  t.strictSame(await store.listAlerts(), [])
 })
 
-t.test('A customer gets a confirmation in his language, withdraws, and gets a receipt', async t => {
+t.test('a buyer gets a confirmation in their language, withdraws, and gets a receipt', async t => {
   const server = await startMockSmtpServer()
   t.teardown(() => server.stop())
+
   const mail = { host: '127.0.0.1', port: server.port, from: 'band@example.org' }
-  t.match((await own('PUT', '/store', { mail: { ...mail, port: 1 } })).body.error.message, /ECONNREFUSED/)
-  t.match((await own('PUT', '/store', { mail, name: 'Night Trains\u2028, "the" tour' })).body.data, { mail })
+  t.match((await store.request('PUT', '/store', { mail: { ...mail, port: 1 } })).error.message, 'ECONNREFUSED')
+  const settings = { mail, name: 'Night Trains\u2028, "the" tour', promotionCodes: true }
+  t.match(await store.requestOrThrow('PUT', '/store', settings), { mail })
 
-  const german = { 'idempotency-key': 'german', 'accept-language': 'de-DE,de;q=0.9' }
-  const { data } = (await ask('POST', '/checkout', { lines: one('H') }, german)).body
-  t.match((await ask('POST', '/withdrawals', { page: data.page })).body.error, { reason: 'WRONG_STATE' })
+  const withdraw = (body: object) =>
+    waitFor('the rate limit to pass', async () => {
+      const response = await store.requestAsBuyer('POST', '/withdrawals', body)
+      return response.status !== 429 && response
+    })
 
-  stripe.pay(data.page, { email: 'Mara@Example.org' })
-  const number = data.number
-  const told = await waitFor('a withdrawal', async () => {
-    const answer = await ask('POST', '/withdrawals', { number, email: 'mara@example.org', name: 'Mara' })
-    return answer.status === 200 && answer.body.data
-  })
-  t.match(told, { number, isMailed: true })
-  t.match((await until(number, 'to be withdrawn', ({ data }) => data?.withdrawn !== undefined)).data, {
-    withdrawn: told.at,
-  })
+  const { cart } = await store.addProduct()
+  const { page, number } = await store.checkOut(cart, { 'accept-language': 'de-DE,de;q=0.9' })
+  t.equal((await withdraw({ page })).error.reason, 'WRONG_STATE')
 
-  await until(number, 'to be confirmed', ({ data }) => data?.mail === 'sent')
-  const texts = server.emails.map(({ to, text }) => `${to} ${text.replaceAll('=\r\n', '')}`).sort()
-  t.match(texts, [/^Mara@example.org .*Vielen Dank! Ihre Bestellung/s, /^Mara@example.org .*Mara hat den Vertrag/s])
+  stripe.pay(page, { email: 'Mara@Example.org', discount: 500 })
+  await store.reconcile()
+  await store.waitForOrder(number, 'to be confirmed', ({ data }) => data?.mail === 'sent')
 
-  const other = await waitFor('an answer', async () => {
-    const answer = await ask('POST', '/withdrawals', { number, email: 'eve@example.org' })
-    return answer.status !== 429 && answer
-  })
-  t.match(other.body.error, { reason: 'ORDER_NOT_FOUND' })
-})
+  const { data: withdrawal } = await withdraw({ number, email: 'mara@example.org', name: 'Mara' })
+  t.match(withdrawal, { number, isMailed: true })
+  t.equal((await store.getOrder(number)).data?.withdrawn, withdrawal.at)
+  t.equal((await withdraw({ number, email: 'eve@example.org' })).error.reason, 'ORDER_NOT_FOUND')
 
-t.test('Two shops on one account leave the money of the other alone', async t => {
-  const other = await open('other')
-  await other.shop.putProduct('A', { price: 29, quantity: 5 })
-  await other.own('PUT', '/store', { ...settings, key: secretKey })
-
-  // Both shops give their orders the same numbers.
-  const theirs = (await other.begin(one('A'))).body.data
-  stripe.pay(theirs.page)
-  await other.until(theirs.number, 'to be paid', ({ state }) => state === 'placed')
-  t.equal((await ask('GET', `/checkout/${theirs.page}`)).body.error.reason, 'ORDER_NOT_FOUND')
-
-  const kept = [...stripe.charges.values()].find(
-    ({ payment_intent }) => payment_intent === stripe.sessions.get(theirs.page)?.payment_intent,
-  )
-  t.equal(kept?.amount_refunded, 0)
-})
-
-t.test('A restored shop neither sells nor refunds until its owner confirms it', async t => {
-  await shop.putProduct('J', { price: 29, quantity: 5 })
-  await own('PUT', '/store', { payMinutes: 10 })
-  await own('PUT', '/products/J/text', { text: 'Numbered' })
-  const held = (await begin(one('J'))).body.data
-  const copy = join(folder, 'shop.copy')
-  const bazaar = (...args: string[]) => spawnSync(join(root, 'bin/bazaar'), args, { encoding: 'utf8' })
-  t.match(bazaar('backup', copy, '--data', main.cluster.data), { status: 0 })
-
-  const restored = join(folder, 'restored')
-  t.match(bazaar('restore', copy, '--data', restored), { status: 0 })
-
-  // Whoever starts the copy may forget the options of the old shop.
-  const other = await open('restored', '')
-  t.match((await other.ask('GET', '/store')).body.data, { name: 'Night Trains', state: 'closed', currency: 'EUR' })
-  t.equal((await other.own('PUT', '/store', { currency: 'USD' })).body.error.message, 'currency must stay EUR, got USD')
-  t.equal((await other.ask('POST', '/orders', { name: 'J', quantity: 1 })).status, 401)
-  t.match((await other.own('PUT', '/store', { key: secretKey })).body.data, { state: 'closed', isCopy: true })
-  t.equal((await other.begin(one('J'))).body.error.reason, 'STORE_CLOSED')
-
-  const listed = (await other.ask('GET', '/store/products')).body.data as { name: string }[]
   t.match(
-    listed.find(({ name }) => name === 'J'),
-    { text: 'Numbered' },
+    server.emails.map(({ to, text }) => `${to} ${text.replaceAll('=\r\n', '')}`),
+    [/^Mara@example.org .*Vielen Dank! Ihre Bestellung.*Rabatt: -5,00/s, /^Mara@example.org .*Mara hat den Vertrag/s],
   )
-
-  // In the copy all pieces are gone when the old shop's customer pays.
-  await other.shop.changeOrder(held.number, { state: 'cancelled' })
-  stripe.pay(held.page)
-  await until(held.number, 'to be paid', ({ state }) => state === 'placed')
-  t.equal((await other.ask('GET', `/checkout/${held.page}`)).status, 200)
-  t.equal((await other.own('POST', `/orders/${held.number}/refund`, { total: 1 })).body.error.reason, 'STORE_CLOSED')
-
-  const charge = [...stripe.charges.values()].find(
-    ({ payment_intent }) => payment_intent === stripe.sessions.get(held.page)?.payment_intent,
-  )
-  t.equal(charge?.amount_refunded, 0)
-  t.match((await other.own('PUT', '/store', { oldIsGone: true })).body.data, { isCopy: false, state: 'open' })
-  await waitFor('the refund by the shop that is left', () => charge?.refunded === true)
 })
 
-t.test(
-  'Two people store a picture of the same product at the same time, and customers see one of them whole',
-  async t => {
-    await shop.putProduct('PHOTO', { price: 1, quantity: 1 })
-    const pictures = [1, 2, 3, 4].map(fill =>
-      Buffer.concat([Buffer.from([0xff, 0xd8, 0xff]), Buffer.alloc(900_000, fill)]),
-    )
-    const headers = { authorization: `Bearer ${main.cluster.adminToken}`, 'content-type': 'image/jpeg' }
-    const url = `${main.cluster.url}/products/PHOTO/picture`
-    const answers = await Promise.all(pictures.map(body => fetch(url, { method: 'PUT', headers, body })))
-    t.strictSame(
-      answers.map(({ status }) => status),
-      [200, 200, 200, 200],
-    )
+t.test('of several images that are saved for a product at once, buyers see one whole', async t => {
+  const { name } = await store.addProduct()
+  const url = `${store.url}/products/${name}/picture`
+  const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/jpeg' }
+  const jpegHeader = Buffer.from([0xff, 0xd8, 0xff])
+  const images = [1, 2, 3, 4].map(fill => Buffer.concat([jpegHeader, Buffer.alloc(900_000, fill)]))
 
-    const shown = Buffer.from(await (await fetch(url)).arrayBuffer())
-    t.ok(pictures.some(picture => picture.equals(shown)))
-  },
-)
+  const responses = await Promise.all(images.map(body => fetch(url, { method: 'PUT', headers, body })))
+  for (const { status } of responses) t.equal(status, 200)
 
-t.test('No file has the Stripe API key in plain text', async t => {
-  t.equal(spawnSync('grep', ['-rl', secretKey, folder], { encoding: 'utf8' }).stdout, '')
+  const shown = Buffer.from(await (await fetch(url)).arrayBuffer())
+  t.ok(images.some(image => image.equals(shown)))
+})
 
-  const found2 = spawnSync('grep', ['-rlE', 'mara@example|Example Street', folder], { encoding: 'utf8' }).stdout
-  t.equal(found2, '', 'and the address of a customer is in no file')
-  t.notMatch(readFileSync('/proc/self/environ', 'utf8'), secretKey)
+t.test("no file or response has the API key, and no file has a buyer's address", async t => {
+  const search = await store.exec('grep', '-rliE', `${liveKey}|mara@example|Example Street`, store.directory)
+  t.match(search, { status: 1, stdout: /^$/ })
 
-  const wrong = [
-    { key: `${secretKey}!` },
-    { key: [secretKey] },
-    { mail: { host: 'a b', from: 'x', password: secretKey } },
-    [secretKey],
+  const invalidBodies = [
+    { key: `${liveKey}!` },
+    { key: [liveKey] },
+    { mail: { host: 'a b', from: 'x', password: liveKey } },
+    [liveKey],
   ]
-
-  for (const body of [{}, ...wrong]) t.notMatch(JSON.stringify(await own('PUT', '/store', body)), secretKey)
+  for (const body of [{}, ...invalidBodies]) t.notMatch((await store.request('PUT', '/store', body)).text, liveKey)
 })

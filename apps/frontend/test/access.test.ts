@@ -73,6 +73,8 @@ const permissionsTable = `
   POST   /withdrawals                   -     o s r a
   GET    /orders/1/address                    o     a
   POST   /orders/1/refund                     o     a
+  POST   /store/reconcile                           a
+  GET    /alerts                              o     a
 `
   .trim()
   .split('\n')

@@ -1,15 +1,14 @@
 import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { BazaarError, type LoggedOrder, recordPaths, systemClock } from '@bazaar/contract'
+import { recordPaths } from '@bazaar/contract'
 import { saveLocation } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
-import { startMockStripe } from '../../../../test/support/mocks/stripe.ts'
+import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-server.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { RefundRequests } from '../../src/store/refund-requests.ts'
 import { createDataDirectory, FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
 
-const stripe = await startMockStripe({ maxRequestsPerSecond: 1000 })
+const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
 
 const key = 'sk_test_51TheKeyThatNobodyReads'
@@ -154,31 +153,4 @@ t.test("a standby server with copied files leaves the import to the leader's ser
   await waitForImport(copy)
   await standby.store.waitUntilLoaded()
   t.strictSame([standby.store.state, standby.store.settings.name], ['open', 'Old'])
-})
-
-t.test('a refund that is requested on another server is made by the job runner', async t => {
-  const log = new FakeRecordLog()
-  const refundedBy: number[] = []
-  const order = { number: 7 } as LoggedOrder
-
-  const startRefunds = async (number: number) => {
-    const { shared, payments } = await start(t, log, { number })
-    payments.giveBack = async (_orderNumber, total) => {
-      if (total > 10) throw new BazaarError('INVALID', 'total must be at most 10')
-      refundedBy.push(number)
-      return order
-    }
-
-    const orders = { find: async () => order }
-    return new RefundRequests({ shared, payments, orders, clock: systemClock, warn: message => t.fail(message) })
-  }
-
-  const [, follower] = await Promise.all([startRefunds(1), startRefunds(2)])
-  t.equal(await follower.refund(7, 10, false), order)
-  await t.rejects(follower.refund(7, 11, false), { reason: 'INVALID', message: 'total must be at most 10' })
-  t.strictSame(refundedBy, [1])
-
-  await waitFor('the requests to be deleted', () =>
-    [...log.records.keys()].every(path => !path.startsWith(recordPaths.refundRequests)),
-  )
 })

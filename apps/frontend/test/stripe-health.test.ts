@@ -1,0 +1,73 @@
+import type { StoredRecord } from '@bazaar/contract'
+import t from 'tap'
+import { StripeHealth } from '../src/store/payments/stripe-health.ts'
+import type { ValueRecords } from '../src/store/shared-value.ts'
+import { StripeError } from '../src/store/stripe/types.ts'
+
+/** Two servers that share their records and their clock. */
+function setUp() {
+  const clock = { now: 0 }
+  const stored = new Map<string, StoredRecord>()
+  const records = {
+    get: (path: string) => stored.get(path),
+    refresh: async () => {},
+    write: async (writes: { path: string; value: string }[]) => {
+      for (const { path, value } of writes) stored.set(path, { path, value, version: 1 })
+    },
+  } as unknown as ValueRecords
+
+  const createHealth = () => new StripeHealth(records, () => clock.now)
+  return { clock, health: createHealth(), otherServer: createHealth() }
+}
+
+t.test('an outage turns buyers away briefly, and has an alert until Stripe responds', async t => {
+  const { clock, health } = setUp()
+  health.observeResponse('Events: Read', new StripeError(null, '', 'timeout'))
+  t.equal(health.isDown, true)
+
+  clock.now = 10_000
+  t.equal(health.isDown, false)
+  t.match(health.alerts, [{ kind: 'stripe-unreachable', message: 'timeout' }])
+
+  health.observeResponse('Checkout Sessions: Read', new StripeError(404, 'resource_missing', 'No such session.'))
+  t.strictSame(health.alerts, [])
+})
+
+t.test('a 500 has an alert, but turns nobody away', async t => {
+  const { health } = setUp()
+  health.observeResponse('Events: Read', new StripeError(500, '', 'Oops.'))
+  t.strictSame([health.isDown, health.isUnreachable], [false, true])
+})
+
+t.test('a missing permission has an alert until the same kind of request works', async t => {
+  const { health } = setUp()
+  health.observeResponse('Disputes: Read', new StripeError(403, '', 'Forbidden.'))
+  health.observeResponse('Events: Read', null)
+  t.match(health.alerts, [{ message: '"Disputes: Read"' }])
+
+  health.observeResponse('Disputes: Read', null)
+  t.strictSame(health.alerts, [])
+})
+
+t.test('all servers show a rejected checkout since it first happened, and any of them can end it', async t => {
+  const { clock, health, otherServer } = setUp()
+  for (const now of [1000, 2000]) {
+    clock.now = now
+    health.observeCheckout(new StripeError(400, '', 'Not activated.'))
+    await health.save()
+  }
+  t.match(otherServer.alerts, [{ kind: 'checkout-rejected', since: '00:00:01', message: 'Not activated.' }])
+
+  otherServer.observeCheckout(null)
+  await otherServer.save()
+  t.strictSame(health.alerts, [])
+})
+
+t.test('a new API key ends all problems', async t => {
+  const { health, otherServer } = setUp()
+  health.observeResponse('Events: Read', new StripeError(401, '', 'Invalid API key.'))
+  await health.save()
+
+  await health.reset()
+  t.strictSame([health.isDown, otherServer.alerts], [false, []])
+})

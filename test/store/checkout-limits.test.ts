@@ -1,0 +1,82 @@
+import t from 'tap'
+import { startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start('--trust-proxy', '127.0.0.0/8')
+await store.open()
+
+/** The test plays the proxy. These addresses are only ever header values. */
+const from = (address: string) => ({ 'x-forwarded-for': address })
+
+t.test('unknown session ids never reach Stripe', async t => {
+  const { cart } = await store.addProduct()
+  const ids = Array.from({ length: 50 }, (_, index) => `cs_live_unknown${index}`)
+
+  const responses = await Promise.all(ids.map(id => store.requestAsBuyer('GET', `/checkout/${id}`)))
+  t.ok(responses.every(({ error }) => error.reason === 'ORDER_NOT_FOUND'))
+  t.equal((await store.requestAsBuyer('POST', '/withdrawals', { page: ids[0] })).error.reason, 'ORDER_NOT_FOUND')
+  t.equal((await store.tryCheckout({ ...cart, instead: 'cs_live_unknown' })).status, 200)
+
+  t.notOk(stripe.requests.some(({ path }) => path.includes('unknown')))
+})
+
+t.test('many requests for one unpaid order cost one read', async t => {
+  const { page } = await store.checkOut((await store.addProduct()).cart)
+
+  await Promise.all(Array.from({ length: 10 }, () => store.getBuyerOrder(page)))
+  t.equal(stripe.requests.filter(({ path }) => path.endsWith(page)).length, 1)
+})
+
+t.test('of 20 simultaneous carts from one address, 12 are accepted', async t => {
+  const products = await Promise.all([1, 2].map(() => store.addProduct({ quantity: 50 })))
+  const carts = products.flatMap(({ cart }) => Array.from({ length: 10 }, () => cart))
+
+  // Some proxies add the client's port, which differs for each connection.
+  const responses = await Promise.all(
+    carts.map((cart, index) => store.tryCheckout(cart, from(`203.0.113.1:${50_000 + index}`))),
+  )
+  t.equal(responses.filter(({ status }) => status === 200).length, 12)
+  t.equal(responses.filter(({ error }) => error?.reason === 'TOO_MANY_REQUESTS').length, 8)
+
+  const { cart } = await store.addProduct()
+  t.equal((await store.tryCheckout(cart, from('203.0.113.2'))).status, 200, 'other buyers are unaffected')
+})
+
+t.test('one address can reserve only so many items of a product', async t => {
+  const { name } = await store.addProduct({ quantity: 50 })
+  const reserve = (quantity: number) => store.tryCheckout({ lines: [{ name, quantity }] }, from('203.0.113.3'))
+
+  t.match((await reserve(11)).error, { reason: 'INVALID', message: 'at most 10' })
+  t.equal((await reserve(10)).status, 200)
+  t.equal((await reserve(1)).error.reason, 'TOO_MANY_REQUESTS')
+
+  await store.requestOrThrow('PUT', '/store', { maxItemsPerProduct: 11 })
+  t.equal((await reserve(1)).status, 200)
+})
+
+t.test('a short idempotency key counts only for its address, and a long one everywhere', async t => {
+  const { cart } = await store.addProduct({ quantity: 5 })
+  const getSessionId = async (key: string, address: string) =>
+    (await store.checkOut(cart, { 'idempotency-key': key, ...from(address) })).page
+
+  const first = await getSessionId('cart-7', '203.0.113.4')
+  t.equal(await getSessionId('cart-7', '203.0.113.4:50000'), first)
+  t.not(await getSessionId('cart-7', '203.0.113.5'), first)
+
+  const longKey = 'sixteen-letters!'
+  t.equal(await getSessionId(longKey, '203.0.113.4'), await getSessionId(longKey, '203.0.113.5'))
+})
+
+t.test('an address that abandons the last item has to let others have it', async t => {
+  await store.requestOrThrow('PUT', '/store', { payMinutes: 0.1 })
+  const { name, cart } = await store.addProduct()
+  await store.checkOut(cart, from('203.0.113.6'))
+
+  await waitFor('the item to be on sale again', async () => (await store.getStock(name)) === 1)
+  t.match((await store.tryCheckout(cart, from('203.0.113.6'))).error, { code: 429, message: "didn't pay" })
+  t.equal((await store.tryCheckout(cart, from('203.0.113.7'))).status, 200)
+})

@@ -1,0 +1,172 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { getRefundedCents, startStripe, TestStore } from '../support/test-store.ts'
+
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start()
+await store.open({
+  promotionCodes: true,
+  stripeTax: 'exclusive',
+  delivery: [{ title: 'Post', countries: ['DE'], price: 5, extraItemPrice: 1.5 }],
+})
+
+t.afterEach(() => Object.assign(stripe, { rule: null, refundStatus: 'succeeded' }))
+
+/** Buys a new product for 34.00, including shipping. */
+async function buyOne() {
+  const { name, cart } = await store.addProduct()
+  return { name, ...(await store.buy(cart)) }
+}
+
+const getLastRefundId = () => stripe.all('refund')[0]?.id ?? ''
+
+// This comes first, so that the reports have no other sales.
+t.test('a discount, tax and shipping agree with Stripe in the order, a return and the reports', async t => {
+  const { name } = await store.addProduct({ price: 24, quantity: 3 })
+  const { page, number } = await store.buy({ lines: [{ name, quantity: 3 }] }, { discount: 1200, tax: 333 })
+  t.equal(stripe.get(page).amount_total, 7133)
+
+  const order = await store.getOrder(number)
+  t.match(order, { total: 71.33, payment: { amount: 71.33, tax: 3.33, lineTotals: [62.94] } })
+  t.strictSame(order.extras, [
+    { title: 'Post', price: 8 },
+    { title: 'Discount', price: -12 },
+    { title: 'Tax', price: 3.33 },
+  ])
+
+  const returned = await store.requestOrThrow('PATCH', `/orders/${number}`, { lines: [{ name, returned: 1 }] })
+  t.equal(returned.refund, 20.98, 'a third of what the line cost, not the list price')
+
+  await store.refund(number, { total: returned.refund })
+  t.equal(getRefundedCents(stripe, page), 2098)
+  t.strictSame(await store.requestOrThrow('GET', '/orders?owed=true'), [])
+  t.match(await store.getSales(), { charged: 71.33, refunded: 20.98, tax: 2.35 })
+
+  await store.runOrThrow('sales', '--from', '2020-01-01', '--to', '2099-12-31', '--payments', 'payments.csv')
+  const rows = readFileSync(join(store.directory, 'payments.csv'), 'utf8').trim().split(/\r?\n/)
+  t.match(rows, [/,tax$/, /,71\.33,.*,3\.33$/, /,-20\.98,.*,-0\.98$/])
+  t.equal(rows.length, 3)
+})
+
+t.test('tax that is included in the prices is recorded, but not added', async t => {
+  await store.requestOrThrow('PUT', '/store', { stripeTax: 'inclusive' })
+  const { number } = await store.buy((await store.addProduct()).cart, { tax: 543 })
+
+  const order = await store.getOrder(number)
+  t.match(order, { total: 34, payment: { amount: 34, tax: 5.43 } })
+  t.strictSame(order.extras, [{ title: 'Post', price: 5 }])
+})
+
+t.test('two requests for the same total refund it once, and a full refund restocks', async t => {
+  const { name, page, number } = await buyOne()
+
+  const responses = await Promise.all([1, 2].map(() => store.refund(number, { total: 10 })))
+  t.match(responses, [{ data: { refunded: 10 } }, { data: { refunded: 10 } }])
+  t.equal(getRefundedCents(stripe, page), 1000)
+
+  t.match((await store.refund(number, { total: 34, cancel: true })).data, { state: 'cancelled', refunded: 34 })
+  t.equal(getRefundedCents(stripe, page), 3400)
+  t.equal(await store.getStock(name), 1)
+})
+
+t.test('a refund that Stripe carries out despite a 500 is not sent a second time', async t => {
+  const { page, number } = await buyOne()
+  stripe.rule = ({ method, path }, proceed) => {
+    if (method !== 'POST' || path !== '/v1/refunds') return undefined
+    proceed()
+    return refusal(500, 'Something went wrong.')
+  }
+
+  t.match(await store.refund(number, { total: 10 }), { status: 200, data: { refunded: 10 } })
+  t.equal(getRefundedCents(stripe, page), 1000)
+})
+
+t.test('a pending refund counts once it succeeds', async t => {
+  const { page, number } = await buyOne()
+  stripe.refundStatus = 'pending'
+
+  t.match((await store.refund(number, { total: 10 })).data, { refunded: 0, payment: { pendingRefunds: 10 } })
+  await store.refund(number, { total: 10 })
+  t.equal(getRefundedCents(stripe, page), 1000, "it isn't sent again in the meantime")
+
+  stripe.finishRefund(getLastRefundId())
+  await store.reconcile()
+  t.match(await store.getOrder(number), { refunded: 10, payment: { pendingRefunds: undefined } })
+})
+
+t.test('a refund that fails later no longer counts, and has an alert until it is replaced', async t => {
+  const { page, number } = await buyOne()
+  const before = await store.getSales()
+  await store.refund(number, { total: 10 })
+
+  stripe.failRefund(getLastRefundId())
+  await store.reconcile()
+  t.equal((await store.getOrder(number)).refunded, 0)
+  t.equal((await store.getSales()).refunded, before.refunded)
+  t.match(await store.listAlerts(), [{ kind: 'refund-failed', order: number, message: 'expired_or_canceled_card' }])
+
+  t.equal((await store.refund(number, { total: 10 })).data.refunded, 10)
+  t.equal(getRefundedCents(stripe, page), 1000)
+  t.strictSame(await store.listAlerts(), [])
+})
+
+t.test("a full refund in Stripe's Dashboard cancels the order", async t => {
+  const { page, number } = await buyOne()
+  stripe.refund(page)
+
+  await store.reconcile()
+  t.match(await store.getOrder(number), { state: 'cancelled', refunded: 34 })
+})
+
+t.test('a dispute blocks shipping and refunds until it is won', async t => {
+  const { page, number } = await buyOne()
+  const pack = () => store.request('PATCH', `/orders/${number}`, { packed: true })
+
+  const dispute = stripe.openDispute(page)
+  await store.reconcile()
+  t.equal((await store.getOrder(number)).data?.dispute, 'fraudulent')
+  t.match(await store.listAlerts(), [{ kind: 'dispute', order: number }])
+
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { data: { dispute: null } })
+  t.equal((await pack()).error.reason, 'WRONG_STATE', 'even if a client removes it from `data`')
+  t.equal((await store.refund(number, { total: 10 })).error.reason, 'WRONG_STATE')
+
+  stripe.closeDispute(dispute.id, 'won')
+  await store.reconcile()
+  t.strictSame(await store.listAlerts(), [])
+  t.equal((await pack()).status, 200)
+})
+
+t.test('a lost dispute cancels an order that has not shipped, and nothing is owed', async t => {
+  const { name, page, number } = await buyOne()
+  stripe.closeDispute(stripe.openDispute(page).id, 'lost')
+
+  await store.reconcile()
+  t.match(await store.getOrder(number), { state: 'cancelled', refunded: 0, payment: { chargedBack: 34 } })
+  t.equal(await store.getStock(name), 1)
+  t.equal((await store.getSales()).chargedBack, 34)
+  t.strictSame(await store.requestOrThrow('GET', '/orders?owed=true'), [])
+})
+
+t.test("a client can't redirect a refund through `data`, and the history names it", async t => {
+  const [own, other] = [await buyOne(), await buyOne()]
+  const headers = await store.addOrdersToken('support')
+
+  const data = { page: other.page, payment: stripe.get(other.page).payment_intent }
+  t.match((await store.request('PATCH', `/orders/${own.number}`, { data }, headers)).data, { data })
+  t.equal((await store.getBuyerOrder(other.page)).number, other.number)
+
+  await store.refund(own.number, { total: 10 }, headers)
+  t.strictSame([getRefundedCents(stripe, own.page), getRefundedCents(stripe, other.page)], [1000, 0])
+
+  const history: { by?: string; change?: { refunded?: number } }[] = await store.requestOrThrow(
+    'GET',
+    `/page/orders/${own.number}/history`,
+  )
+  t.equal(history.find(({ change }) => change?.refunded === 10)?.by, 'support')
+})

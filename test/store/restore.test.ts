@@ -1,0 +1,94 @@
+import { join } from 'node:path'
+import t from 'tap'
+import { getRefundedCents, liveKey, startStripe, TestStore } from '../support/test-store.ts'
+
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const [original, restored, unrelated] = [new TestStore(t, stripe), new TestStore(t, stripe), new TestStore(t, stripe)]
+await Promise.all([original.start(), unrelated.start()])
+await Promise.all([original.open(), unrelated.open()])
+
+const record = await original.addProduct({ quantity: 5 })
+const poster = await original.addProduct({ quantity: 0 })
+await original.requestOrThrow('PUT', `/products/${record.name}/text`, { text: 'Numbered' })
+const unpaidInBackup = await original.checkOut(record.cart)
+
+const backupPath = join(original.directory, 'shop.backup')
+await original.runOrThrow('backup', backupPath)
+
+// The backup has none of what follows.
+await original.requestOrThrow('PUT', `/products/${record.name}`, { price: 20 })
+await original.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })
+const lost = await original.buy(record.cart)
+const lostWithoutStock = await original.buy(poster.cart)
+const orphaned = await original.checkOut(record.cart)
+
+t.test("two shops on one Stripe account leave each other's payments alone", async t => {
+  const theirs = await unrelated.buy((await unrelated.addProduct()).cart)
+  t.equal(theirs.number, unpaidInBackup.number, 'both shops use the same order numbers')
+
+  t.match(await original.reconcile(), { checked: 2, rebuilt: 0 })
+  t.equal((await original.getOrder(theirs.number)).state, 'held')
+  t.equal((await original.requestAsBuyer('GET', `/checkout/${theirs.page}`)).error.reason, 'ORDER_NOT_FOUND')
+  t.equal(getRefundedCents(stripe, theirs.page), 0)
+})
+
+t.test('a restored shop neither sells nor writes to Stripe until its owner confirms it', async t => {
+  await Promise.all([original.run('down'), unrelated.run('down'), restored.runOrThrow('restore', backupPath)])
+  const requestCount = stripe.requests.length
+
+  // Whoever starts the copy may forget the original's options.
+  await restored.up()
+  const { data: view } = await restored.requestAsBuyer('GET', '/store')
+  t.match(view, { name: 'Night Trains', state: 'closed', currency: 'EUR' })
+  t.match((await restored.request('PUT', '/store', { currency: 'USD' })).error.message, 'currency must stay EUR')
+  t.equal((await restored.requestAsBuyer('POST', '/orders', { name: record.name, quantity: 1 })).status, 401)
+
+  const products: { name: string; text?: string }[] = await restored.requestOrThrow('GET', '/store/products')
+  t.equal(products.find(({ name }) => name === record.name)?.text, 'Numbered')
+
+  t.match(await restored.requestOrThrow('PUT', '/store', { key: liveKey }), { state: 'closed', isCopy: true })
+  t.match(await restored.listAlerts(), [{ kind: 'paused' }])
+  t.equal((await restored.tryCheckout(record.cart)).error.reason, 'STORE_CLOSED')
+  t.equal((await restored.request('POST', '/store/reconcile', {})).error.reason, 'STORE_CLOSED')
+
+  await restored.requestOrThrow('PATCH', `/orders/${unpaidInBackup.number}`, { state: 'cancelled' })
+  stripe.pay(unpaidInBackup.page)
+  t.equal((await restored.getBuyerOrder(unpaidInBackup.page)).state, 'ended')
+  t.equal((await restored.refund(unpaidInBackup.number, { total: 1 })).error.reason, 'STORE_CLOSED')
+
+  t.notOk(stripe.requests.slice(requestCount).some(({ method }) => method === 'POST'))
+})
+
+t.test('once confirmed, it rebuilds the paid orders that it lost, and expires orphaned sessions', async t => {
+  t.match(await restored.requestOrThrow('PUT', '/store', { oldIsGone: true }), { isCopy: false, state: 'open' })
+  await restored.reconcile()
+  t.equal(stripe.get(orphaned.page).status, 'expired')
+
+  const { number } = await restored.getBuyerOrder(lost.page)
+  const expected = { state: 'placed', reference: String(lost.number), lines: [{ price: 20 }], total: 24.9 }
+  t.match(await restored.getOrder(number), expected)
+  t.equal(await restored.getStock(record.name), 4)
+
+  const alert = (await restored.listAlerts()).find(({ order }) => order === number)
+  t.match(alert, { kind: 'payment-mismatch', message: 'may already have shipped' })
+  await restored.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+
+  await restored.waitForOrder(unpaidInBackup.number, 'to be refunded', ({ refunded }) => refunded === 33.9)
+  t.equal(getRefundedCents(stripe, unpaidInBackup.page), 3390, 'a payment for a canceled order goes back')
+})
+
+t.test('a lost order without stock has an alert until the seller restocks, and is never refunded', async t => {
+  const message = new RegExp(`order ${lostWithoutStock.number}, which was lost and can't be rebuilt`)
+  t.match(await restored.listAlerts(), [{ kind: 'payment-mismatch', message }])
+
+  await restored.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })
+  t.equal((await restored.reconcile()).rebuilt, 1)
+  t.equal((await restored.reconcile()).rebuilt, 0)
+  t.equal(getRefundedCents(stripe, lostWithoutStock.page), 0)
+
+  const { number } = await restored.getBuyerOrder(lostWithoutStock.page)
+  await restored.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  t.strictSame(await restored.listAlerts(), [])
+})
