@@ -22,6 +22,7 @@ import { promisify } from 'node:util'
 import type { SupervisorStatus } from '@bazaar/cluster'
 import type { Order } from '@bazaar/contract'
 import t, { type Test } from 'tap'
+import { getStripeUrl } from '../support/stripe-url.ts'
 import { waitFor } from '../support/wait.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -32,7 +33,7 @@ const bazaar = join(directory, 'bazaar')
 symlinkSync(join(root, 'bin/bazaar'), bazaar)
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
-const env = { ...process.env, ADMIN_TOKEN: '', NODE_OPTIONS: '' }
+const env = { ...process.env, ADMIN_TOKEN: '', NODE_OPTIONS: '', BAZAAR_STRIPE_URL: getStripeUrl() }
 const execFileAsync = promisify(execFile)
 
 /** Runs a command that exits on its own, and resolves even if it fails. */

@@ -5,7 +5,7 @@ import { isSoak } from '../support/soak.ts'
 // Runs the real payment code and order domain against the Stripe mock, on a fake clock and without sockets.
 // BAZAAR_SEED replays a run, and BAZAAR_SEED_COUNT runs that many seeds from there on.
 
-const firstSeed = Number(process.env.BAZAAR_SEED ?? Date.now() % 1_000_000)
+const firstSeed = Number(process.env.BAZAAR_SEED ?? (isSoak ? Date.now() % 1_000_000 : 1))
 const seedCount = Number(process.env.BAZAAR_SEED_COUNT ?? (isSoak ? 20 : 1))
 
 /** Ends a run that hangs. */
