@@ -206,7 +206,7 @@ export const isRetryableApiError = ({ reason, status }: ApiRequestError): boolea
 /** Browsers allow only six connections per host, and other tabs need some of them. */
 const maxConcurrentRequests = 4
 
-export async function forEachConcurrently<Item>(
+export async function requestConcurrently<Item>(
   items: readonly Item[],
   action: (item: Item) => Promise<unknown>,
 ): Promise<void> {

@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet, catchApiError, forEachConcurrently } from '../../shared/api.ts'
+import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { Banner } from '../../shared/ui/components.tsx'
 import { formatLongDate, toShopDate } from '../format.ts'
@@ -53,7 +53,7 @@ export function useCustomers(orders: readonly OrderDetails[]) {
 /** Fetches customers by order number, and skips those that fail to load. */
 async function fetchCustomers(orderNumbers: readonly number[]): Promise<Map<number, Customer>> {
   const customers = new Map<number, Customer>()
-  await forEachConcurrently(orderNumbers, number =>
+  await requestConcurrently(orderNumbers, number =>
     catchApiError(async () => {
       const { data } = await apiGet<{ data: Customer }>(`/orders/${number}/address`)
       customers.set(number, data)

@@ -5,8 +5,8 @@ import {
   apiGetAll,
   catchApiError,
   delay,
-  forEachConcurrently,
   type PaginatedResponse,
+  requestConcurrently,
 } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
 import {
@@ -122,7 +122,7 @@ async function refreshList(previous: readonly OrderDetails[], fresh: readonly Or
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))
   const dropped = previous.filter(({ number }) => !freshNumbers.has(number))
-  await forEachConcurrently(dropped, ({ number }) => loadOrder(number))
+  await requestConcurrently(dropped, ({ number }) => loadOrder(number))
 }
 
 export async function loadOrder(number: number): Promise<OrderDetails> {

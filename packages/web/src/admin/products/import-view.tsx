@@ -17,7 +17,7 @@ import {
 } from '@bazaar/products'
 import { signal } from '@preact/signals'
 import { useMemo, useState } from 'preact/hooks'
-import { ApiRequestError, forEachConcurrently } from '../../shared/api.ts'
+import { ApiRequestError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { Banner, Button, Link, PageHeader, SummaryTable } from '../../shared/ui/components.tsx'
@@ -148,7 +148,7 @@ function ImportStart() {
 
 async function removeSamples(namesToKeep: ReadonlySet<string> = new Set()): Promise<void> {
   const samples = remainingSampleProducts.peek().filter(({ name }) => !namesToKeep.has(name))
-  await forEachConcurrently(samples, ({ name }) =>
+  await requestConcurrently(samples, ({ name }) =>
     sendMutation(t('{product} taken off sale', { product: name }), 'DELETE', getProductPath(name)),
   )
 }
@@ -206,7 +206,7 @@ async function importProducts(
   const problems = await sendInBatches(source, changes)
   if (problems.length > 0) return problems
 
-  await forEachConcurrently(stockCorrections, saveStockCount)
+  await requestConcurrently(stockCorrections, saveStockCount)
   if (shouldRemoveSamples) await removeSamples(new Set(changes.map(({ name }) => name)))
   navigate(buildHref('start', 'open'))
   return []
@@ -233,7 +233,7 @@ function ImportPreview({ upload }: { upload: Upload }) {
   const runImport = () =>
     run(async () => {
       savedMappings.value = mergeColumnMappings(savedMappings.value, overrides)
-      if (shouldImportStock) await forEachConcurrently(stockCorrections, saveStockCount)
+      if (shouldImportStock) await requestConcurrently(stockCorrections, saveStockCount)
       setProblems(await importProducts(fileName, changes, shouldRemoveSamples))
     })
 

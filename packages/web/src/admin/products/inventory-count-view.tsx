@@ -1,6 +1,6 @@
 import type { Product, ProductChange } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet, catchApiError, forEachConcurrently, type PaginatedResponse } from '../../shared/api.ts'
+import { apiGet, catchApiError, type PaginatedResponse, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage, setMapEntry } from '../../shared/storage.ts'
@@ -189,7 +189,7 @@ export function DiscrepanciesView() {
 
   const save = async () => {
     const failures: string[] = []
-    await forEachConcurrently(validCounts, async ({ name, seen, since, difference }) => {
+    await requestConcurrently(validCounts, async ({ name, seen, since, difference }) => {
       if (difference === 0) return setDraftCount(name, null)
 
       const error = await catchApiError(async () => {

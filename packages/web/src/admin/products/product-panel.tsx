@@ -1,6 +1,6 @@
 import type { Product, ProductChange } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { ApiRequestError, apiGet, forEachConcurrently, type PaginatedResponse } from '../../shared/api.ts'
+import { ApiRequestError, apiGet, type PaginatedResponse, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { Button, SummaryTable, TextField } from '../../shared/ui/components.tsx'
 import { formatCurrency, formatDateTime, formatInteger, formatSignedInteger } from '../format.ts'
@@ -83,7 +83,7 @@ export function NewProductPanel() {
 
     const stockCorrections = await getStockCorrections([{ name, quantity: fields.quantity }])
     await sendMutation(t('{product} put on sale', { product: title }), 'PUT', getProductPath(name), fields)
-    await forEachConcurrently(stockCorrections, saveStockCount)
+    await requestConcurrently(stockCorrections, saveStockCount)
     openAndFocusPanel(name)
   }
 

@@ -1,6 +1,6 @@
 import type { BasketRequest, OrderDetails, OrderRequest } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { type ApiRequestError, catchApiError, forEachConcurrently } from '../../shared/api.ts'
+import { type ApiRequestError, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
 import { formatCurrency, formatDateTime, formatElapsedTime, formatInteger } from '../format.ts'
@@ -120,7 +120,7 @@ export function dismissReservation({ number }: OrderDetails): void {
 
 /** Refetches this tab's reservations, which may have expired or been paid or canceled elsewhere. */
 export const loadReservations = (): Promise<void> =>
-  forEachConcurrently(reservedOrderNumbers.peek().filter(isUnsettled), loadOrder)
+  requestConcurrently(reservedOrderNumbers.peek().filter(isUnsettled), loadOrder)
 
 const isUnsettled = (number: number): boolean =>
   ['held', 'expired'].includes(cachedOrders.value.get(number)?.state ?? 'held')

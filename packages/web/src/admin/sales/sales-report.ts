@@ -2,7 +2,7 @@ import type { Sales } from '@bazaar/client'
 import { sumAmounts } from '@bazaar/contract/money'
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { apiGet, forEachConcurrently, startPolling } from '../../shared/api.ts'
+import { apiGet, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { setMapEntry } from '../../shared/storage.ts'
 import { cachedOrders } from '../orders/order-cache.ts'
 import { today } from '../shop-state.ts'
@@ -41,7 +41,7 @@ export function useSalesReports(ranges: readonly ReportDateRange[], extraQuery: 
       if (performance.now() - lastRefresh.atMs < intervalMs) return
 
       lastRefresh = { orders: cachedOrders.peek(), atMs: performance.now() }
-      await forEachConcurrently(ranges, range => loadReport(range, extraQuery))
+      await requestConcurrently(ranges, range => loadReport(range, extraQuery))
     })
   }, [ranges.join(' ')])
 }

@@ -1,6 +1,6 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { catchApiError, forEachConcurrently, generateIdempotencyKey } from '../../shared/api.ts'
+import { catchApiError, generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { formatTimeOfDay } from '../format.ts'
@@ -37,7 +37,7 @@ export async function setOrdersShipped(numbers: readonly number[], isShipped: bo
   // Update the cache once, at the end. Re-rendering for each of 500 orders would take half a minute.
   const updated: OrderDetails[] = []
   const conflicts: number[] = []
-  await forEachConcurrently(numbers, async number => {
+  await requestConcurrently(numbers, async number => {
     const order = cachedOrders.peek().get(number)
     if (order === undefined) return
 
@@ -176,7 +176,7 @@ export async function reportMissingProduct(order: OrderDetails, name: string): P
 
 export async function markProductFound(name: string): Promise<void> {
   const affectedOrders = ordersToShip.peek().filter(order => getReportedMissing(order).includes(name))
-  await forEachConcurrently(affectedOrders, order => {
+  await requestConcurrently(affectedOrders, order => {
     const stillMissing = getReportedMissing(order).filter(missingName => missingName !== name)
     return updateOrderIfUnchanged(order, { data: { missing: stillMissing.join('\n') || null } })
   })

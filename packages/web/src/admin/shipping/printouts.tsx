@@ -1,7 +1,7 @@
 /** The documents that a packer prints: packing slips and the pick list. */
 import type { OrderDetails } from '@bazaar/contract'
 import { useEffect } from 'preact/hooks'
-import { forEachConcurrently } from '../../shared/api.ts'
+import { requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { Button, Link, PageHeader, SummaryTable } from '../../shared/ui/components.tsx'
@@ -131,7 +131,7 @@ function PackingSlip({ slip, customer }: { slip: Slip; customer: Customer | unde
 export function OutdatedSlipsNotice() {
   const printedNumbers = [...printedContents.value.keys()]
   const uncachedNumbers = printedNumbers.filter(number => !cachedOrders.peek().has(number))
-  useEffect(() => void forEachConcurrently(uncachedNumbers, loadOrder), [])
+  useEffect(() => void requestConcurrently(uncachedNumbers, loadOrder), [])
 
   const printedOrders = printedNumbers.flatMap(number => cachedOrders.value.get(number) ?? [])
   const outdatedNumbers = printedOrders.filter(isSlipOutdated).map(({ number }) => number)
