@@ -134,7 +134,8 @@ t.test('when two customers want the last unit, one pays and the other continues 
   await getItem(second, 'Poster').getByText('1 is in a basket that is not paid yet.').waitFor()
 
   // A customer who leaves Stripe Checkout keeps the reserved unit for their next order.
-  await first.getByRole('link', { name: 'Back' }).click()
+  const session = stripe.all('checkout.session').find(({ url }) => url === first.url())
+  await first.goto(session?.cancel_url ?? '')
   await first.getByRole('link', { name: 'Check out' }).click()
   await first.getByLabel('Pick up at a concert').check()
   await first.getByRole('button', { name: 'Order and pay €15.00' }).click()

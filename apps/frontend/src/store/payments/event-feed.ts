@@ -9,6 +9,7 @@ import type { OrderRebuilder } from './order-rebuilder.ts'
 import { type PaymentAccount, requireStripe } from './payment-account.ts'
 import type { Settler } from './settler.ts'
 
+/** The unit of the durations below. */
 const minuteMs = 60_000
 
 /** The pause between polls: while a buyer is probably paying, while any session is open, and otherwise. */

@@ -10,6 +10,7 @@ import { type PaymentAccount, requireStripe } from './payment-account.ts'
 import type { StoreOrder } from './settlement-types.ts'
 import type { Settler } from './settler.ts'
 
+/** Reconciliation is due once a day. */
 const dayMs = 24 * 60 * 60 * 1000
 
 /** Each run covers this long before the previous run, because refunds can fail for 30 days. */
