@@ -47,7 +47,7 @@ t.test('a discount, tax and shipping agree with Stripe in the order, a return an
   t.strictSame(await store.requestOrThrow('GET', '/orders?owed=true'), [])
   t.match(await store.getSales(), { charged: 71.33, refunded: 20.98, tax: 2.35 })
 
-  await store.runOrThrow('sales', '--from', '2020-01-01', '--to', '2099-12-31', '--payments', 'payments.csv')
+  await store.runOrThrow('sales', '--from', 'yesterday', '--payments', 'payments.csv')
   const rows = readFileSync(join(store.directory, 'payments.csv'), 'utf8').trim().split(/\r?\n/)
   t.match(rows, [/,tax$/, /,71\.33,.*,3\.33$/, /,-20\.98,.*,-0\.98$/])
   t.equal(rows.length, 3)

@@ -1,0 +1,90 @@
+import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { paymentLogFormat } from '@bazaar/contract'
+import { keepFormatFile } from '@bazaar/data-directory'
+import t from 'tap'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { getRefundedCents, liveKey, startStripe, storeSettings, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+const keepFormatPath = join(store.dataDirectory, keepFormatFile)
+
+/** Sets up the data directory as an upgrade finds it: with the store of an older release, in test mode. */
+function createOlderStore(): void {
+  const directory = join(store.dataDirectory, 'store')
+  mkdirSync(directory, { recursive: true, mode: 0o700 })
+
+  const marks = ['older']
+  const settings = { ...storeSettings, currency: 'EUR', isOpen: true, marks }
+  const folder = statSync(store.dataDirectory).ino
+  const secrets = { key: 'sk_test_older', since: '', account: null, mail: null, marks, folder }
+  writeFileSync(join(directory, 'settings.json'), JSON.stringify(settings))
+  writeFileSync(join(directory, 'secrets.json'), JSON.stringify(secrets))
+}
+
+async function hasPaymentFormat(): Promise<boolean> {
+  const { replicas } = await store.requestOrThrow('GET', '/cluster')
+  return replicas.some(({ format }: { format: number }) => format >= paymentLogFormat)
+}
+
+// A free order with an adjustment moves the log to the format that the older store had.
+await store.start()
+const gift = await store.addProduct({ price: 0 })
+await store.requestOrThrow('POST', '/orders', { ...gift.cart, extras: [{ title: 'Pickup', price: 0 }] })
+await store.runOrThrow('down')
+
+createOlderStore()
+writeFileSync(keepFormatPath, '')
+await store.start()
+
+t.test('buyers can pay while an upgrade holds back the log format, and refunds wait for it', async t => {
+  const { page, number } = await store.buy((await store.addProduct()).cart)
+  t.match(await store.getOrder(number), { state: 'placed', data: { page, payment: /^pi_/ } })
+  t.equal((await store.refund(number, { total: 10 })).error.reason, 'UPGRADING')
+  t.equal(await hasPaymentFormat(), false)
+
+  rmSync(keepFormatPath)
+  await waitFor('the new log format', hasPaymentFormat)
+  t.equal((await store.refund(number, { total: 10 })).data.refunded, 10)
+  t.equal(getRefundedCents(stripe, page), 1000)
+})
+
+t.test('a restricted key is rejected with the permissions that it lacks', async t => {
+  stripe.rule = ({ method, path, livemode }) => {
+    const isForbidden = path === '/v1/disputes' || (method === 'POST' && path === '/v1/refunds')
+    return livemode && isForbidden ? refusal(403, 'This key lacks a permission.') : undefined
+  }
+
+  const { error } = await store.request('PUT', '/store', { key: 'rk_live_restricted' })
+  t.match(error, { reason: 'INVALID', message: /Disputes: Read.*Refunds: Write/ })
+  t.match(await store.requestOrThrow('GET', '/store'), { state: 'open', isTest: true })
+
+  stripe.rule = null
+})
+
+t.test('a live key voids the test orders', async t => {
+  const { name, cart } = await store.addProduct({ quantity: 3 })
+  const [toShip, shipped] = [await store.buy(cart), await store.buy(cart)]
+  await store.requestOrThrow('PATCH', `/orders/${shipped.number}`, { packed: true })
+  const unpaid = await store.checkOut(cart)
+  t.equal((await store.getOrder(toShip.number)).payment?.isTest, true)
+
+  t.match(await store.requestOrThrow('PUT', '/store', { key: liveKey }), { isTest: false, hasTestOrders: false })
+  t.equal(await store.getStock(name), 3)
+  t.equal(stripe.get(unpaid.page).status, 'expired')
+  t.equal((await store.getBuyerOrder(toShip.page)).state, 'ended')
+  t.strictSame(await store.requestOrThrow('GET', '/orders?packed=false'), [])
+  t.strictSame(await store.requestOrThrow('GET', '/orders?owed=true'), [])
+  t.match(await store.getSales(), { charged: 0, refunded: 0 })
+
+  // Browsers remember the last session, whether it was paid or not.
+  for (const { page } of [unpaid, toShip]) await store.buy({ ...cart, instead: page })
+  t.equal((await store.getSales()).charged, 67.8, 'buyers with a cart from the old key can order')
+
+  await store.reconcile()
+  t.strictSame(await store.listAlerts(), [])
+})
