@@ -44,7 +44,7 @@ t.test('a shop on PostgreSQL keeps its store when it loses its volume', { skip: 
   await deploy(token)
   rmSync(join(shop.dataDirectory, 'keep-format'))
   await waitFor('the store is saved', async () => {
-    const { status } = await shop.request('PUT', '/store', { ...store, key: 'sk_test_4eC39HqLyjWDarjtT1zdp7dc' })
+    const { status } = await shop.request('PUT', '/store', { ...store, key: 'sk_test_mock1234' })
     const { data } = await shop.request('GET', '/cluster')
     return status === 200 && data.replicas.some(({ format }: { format: number }) => format === recordsLogFormat)
   })
