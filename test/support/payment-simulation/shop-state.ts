@@ -17,7 +17,7 @@ import { Sequencer } from '../../../apps/order/src/sequencer.ts'
 import { MemoryLog } from '../../../apps/order/test/memory-log.ts'
 
 /** The products' prices. The free one makes free orders possible without a code. */
-export const prices = { mug: 12.99, print: 33.33, vase: 80, sticker: 0 }
+const prices = { mug: 12.99, print: 33.33, vase: 80, sticker: 0 }
 
 export const productNames = Object.keys(prices)
 

@@ -89,8 +89,11 @@ t.test('an import that is interrupted after each write loses nothing, and serves
     await stop()
   }
 
-  t.equal(log.entries.length, 5, 'the location, descriptions, image, encryption key and settings are written once')
-  t.match(log.entries.at(-1), [{ path: recordPaths.storeSettings }])
+  // The first poll and reconciliation save their progress too.
+  const paymentPaths: string[] = [recordPaths.stripeFeed, recordPaths.reconciliation]
+  const imported = log.entries.filter(writes => !writes.some(({ path }) => paymentPaths.includes(path)))
+  t.equal(imported.length, 5, 'the location, descriptions, image, encryption key and settings are written once')
+  t.match(imported.at(-1), [{ path: recordPaths.storeSettings }])
 
   const leftover = createLegacyDirectory({ folder: 1 }, { name: 'Stale' })
   const { store } = await start(t, log, { dataDirectory: leftover })
@@ -120,13 +123,15 @@ t.test('copied files start paused, and a confirmed copy owns the marks of the or
   const copies = [createLegacyDirectory({ folder: 1 }), createLegacyDirectory({ marks: ['copy'] }), withoutSecrets]
 
   for (const dataDirectory of copies) {
-    const { store, editor, refunds } = await start(t, new FakeRecordLog(), { dataDirectory })
+    const { store, editor, payments, shared } = await start(t, new FakeRecordLog(), { dataDirectory })
     await waitForImport(dataDirectory)
-    t.strictSame([store.isPaused, store.isJobRunner, store.state], [true, false, 'closed'])
-    await t.rejects(refunds.refund(1, 1, false), { reason: 'STORE_CLOSED' })
+    t.strictSame([store.isPaused, shared.jobs.isActive, store.state], [true, false, 'closed'])
+
+    const refund = { number: 1, total: 1, cancel: false, release: false, by: undefined }
+    await t.rejects(payments.refunds.request(refund), { reason: 'STORE_CLOSED' })
 
     await editor.change({ oldIsGone: true })
-    t.strictSame([store.isPaused, store.ownsMark('own')], [false, true])
+    t.strictSame([store.isPaused, store.isOwnMark('own')], [false, true])
     t.equal(store.state, dataDirectory === withoutSecrets ? 'closed' : 'open')
     t.not(store.mark, 'own', 'new payments get a new mark')
   }

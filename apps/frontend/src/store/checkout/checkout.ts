@@ -37,7 +37,7 @@ const minGlobalKeyLength = 16
 const recoveryPollMs = 100
 
 /** The store's settings that a checkout depends on. */
-export interface CheckoutSettings {
+interface CheckoutSettings {
   readonly delivery: readonly ShippingMethod[]
   readonly promotionCodes: boolean
   readonly stripeTax: SessionRequest['stripeTax']

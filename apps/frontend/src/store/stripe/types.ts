@@ -25,7 +25,7 @@ export interface CheckoutSession {
 }
 
 /** What the store writes on each session and its payment, to find or rebuild the order. */
-export type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string>
+type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string>
 
 export interface Buyer {
   readonly name: string | null
