@@ -58,7 +58,7 @@ t.test('the key check names each missing permission, and quotes Stripe without t
   stripe.rule = ({ path }) => (/payment_intents|disputes/.test(path) ? denial : undefined)
 
   await t.rejects(checkApiKey(gateway, { ...request, isRestricted: true, canWrite: true }), {
-    message: /"PaymentIntents: Read", "Disputes: Read"; .*'rk_test_…' needs rak_example_read/,
+    message: /"PaymentIntents: Read", "Disputes: Read"; .*says: The key 'rk_test_…' needs rak_example_read/,
   })
   t.match(stripe.all('checkout.session'), [{ status: 'expired' }])
 })

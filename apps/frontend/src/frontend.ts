@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { type CatalogClient, fetchReadIndex, LeaderTracker, type OrderClient } from '@bazaar/client'
 import { type Clock, CoalescedCall, type FrontendStatus, getCurrencyDecimals, recordPaths } from '@bazaar/contract'
 import { readWebhooks } from '@bazaar/data-directory'
@@ -148,7 +149,10 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const metricsSources = new Map<string, MetricsSource>([...localReplicas, ...catalogs, [name, ownMetrics]])
   const metrics = new CoalescedCall(() => collectClusterMetrics(metricsSources, cluster, name))
 
+  // Every background loop listens for the shutdown, and Node.js 20 would warn of a leak at more than ten.
   const shutdown = new AbortController()
+  setMaxListeners(0, shutdown.signal)
+
   const publicApp = buildPublicApp({ ...appDeps, metrics })
   const certificate = deps.http.keyPair ? watchCertificate(publicApp, deps.http.keyPair) : null
   const internalApp = buildInternalApp(appDeps, getStatus, certificate)

@@ -264,8 +264,11 @@ export function isTestKey(key: string): boolean {
 function toStripeError(cause: unknown): StripeError {
   if (!(cause instanceof Stripe.errors.StripeError)) throw cause
 
+  // The SDK adds the request's id, which would make every failure look like a new problem.
+  const message = cause.message.replace(/^\[req_\w+\] /, '')
+
   // The message goes into alerts and the order log, and Stripe may quote part of the API key in it.
-  const detail = cause.message.replaceAll(/\b([sr]k_(?:test|live))_[\w*]+/g, '$1_…')
+  const detail = message.replaceAll(/\b([sr]k_(?:test|live))_[\w*]+/g, '$1_…')
   const code = cause.rawType === 'idempotency_error' ? cause.rawType : (cause.code ?? '')
 
   // A rate limit can also come as a 400, which would pass for a final rejection.
