@@ -41,7 +41,9 @@ t.test('a network has at most 12 carts, which count before their orders exist', 
 
 t.test("a product's items add up over lines, spellings and carts", async t => {
   const { admit } = setUp()
-  t.throws(() => admit({ lines: [...cartOf('Caf\u00e9', 6).lines, ...cartOf('Cafe\u0301', 5).lines] }), { reason: 'INVALID' })
+  t.throws(() => admit({ lines: [...cartOf('Caf\u00e9', 6).lines, ...cartOf('Cafe\u0301', 5).lines] }), {
+    reason: 'INVALID',
+  })
 
   admit(cartOf('constructor', 6))
   t.throws(() => admit(cartOf('constructor', 5)), tooMany)
