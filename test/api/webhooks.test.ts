@@ -492,18 +492,26 @@ await t.test('a webhook of an older release, in a shop that is copied and later 
   const secret = `whsec_${btoa('a secret of twenty-four bytes')}`
   const existing = { url: receiver.url, secret, edition: 'first', mayBeInside: true, after: 0 }
   writeFileSync(join(original.node.data, 'hooks.json'), JSON.stringify([existing]))
+  const waitForSavedPositions = () =>
+    waitFor('the positions to be saved', async () => {
+      const webhooks = await readWebhooks(original.node.data)
+      const position = receiver.accepted.at(-1)?.order.position
+      return webhooks.every(({ after }) => after === position)
+    })
+
+  // Resuming starts from the saved position, and would repeat an event that isn't saved yet.
   await receiver.waitForOrder(await original.order())
+  await waitForSavedPositions()
   await bazaar(['hooks', 'resume', receiver.url], original.node.data)
   await receiver.waitForOrder(await original.order())
+  await waitForSavedPositions()
   t.equal(readRecordPaths(original.node), '', 'an existing webhook does not begin the new log format')
 
   await bazaar(['hooks', 'add', added.url, '--yes'], original.node.data)
   t.match(readRecordPaths(original.node), `${recordPaths.webhooks}first`, 'a new one does, and both are shared')
-  await added.waitForOrder(await original.order())
-  await waitFor('the positions to be saved', async () => {
-    const webhooks = await readWebhooks(original.node.data)
-    return webhooks.every(({ after }) => after === added.accepted[0]?.order.position)
-  })
+  const lastNumber = await original.order()
+  await Promise.all([receiver.waitForOrder(lastNumber), added.waitForOrder(lastNumber)])
+  await waitForSavedPositions()
   await original.stop()
 
   await t.test('a copy calls no webhook until its owner confirms it', async t => {

@@ -135,7 +135,9 @@ export class TestShop {
 function findShellBlock(markdown: string, marker: string): string | undefined {
   const markerIndex = markdown.indexOf(marker)
   if (markerIndex === -1) return undefined
-  return /^[^#]*?```sh\n(.*?)```/s.exec(markdown.slice(markerIndex))?.[1]
+
+  const [section = ''] = markdown.slice(markerIndex).split(/^#{2,} /m)
+  return /```sh\n(.*?)```/s.exec(section)?.[1]
 }
 
 /** Returns the URL from the last "ready" line that `bazaar up` printed. */

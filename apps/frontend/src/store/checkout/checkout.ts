@@ -239,7 +239,10 @@ export class Checkout {
       (await orders.updatePayment(order, { payment }).catch(ignoreRejection)) ??
       (await orders.findWithPayment(order.number))
 
-    return attached?.payment.sessionId === session.id && attached.state === 'held' ? session : null
+    if (attached?.state !== 'held') return null
+
+    // If another server opened the same checkout at the same time, its session may be the one that was logged.
+    return attached.payment.sessionId === session.id ? session : this.#deps.sessions.get(attached)
   }
 
   async #createSession(
