@@ -35,8 +35,10 @@ const rateLimitBackoff = { initialMs: 250, maxMs: 4000 }
 /** How many idempotency keys are tried to create a session. Stripe replays an error for a key that has had one. */
 const maxSessionAttempts = 4
 
-/** The most objects in one of Stripe's pages, and the most pages that one list may have. */
+/** The most objects in one of Stripe's pages. */
 const pageSize = 100
+
+/** The most pages that one list may have, so that a list that never ends can't use up the reads. */
 const maxListPages = 2000
 
 const paymentEventTypes = [
