@@ -120,7 +120,7 @@ async function runInParallel<Task extends keyof Tasks>(task: Task, inputs: reado
 function renderReport(): string {
   const faults = runs.flatMap(run => run.faults)
   const formatTotal = (metric: 'operations' | 'orders') =>
-    formatCount(runs.reduce((formatTotal, run) => formatTotal + run[metric], 0))
+    formatCount(runs.reduce((sum, run) => sum + run[metric], 0))
   const categories = Map.groupBy(Object.entries(faultNames), ([, [category]]) => category)
   const faultLines = Array.from(categories, ([category, kinds]) => {
     const counts = kinds.map(
@@ -167,7 +167,7 @@ With \`replay.ts\`, \`--shrink\` reduces a failing run to the faults it needs, a
 ## Limits
 
 - **Runs are samples,** not a proof.
-- **Not simulated** are PostgreSQL, the store and a disk that lies about fsync.
+- **Not simulated** are PostgreSQL and a disk that lies about fsync. Payments have their own simulation, \`test/store/simulation.test.ts\`.
 - **[What is not promised](design.md#what-is-not-promised)** has the rest.
 `
 }
