@@ -30,7 +30,7 @@ function createSocketDirectory(t: Test): string {
 
 t.test('the catalog drops lookups that the frontend abandoned, and responds to their retries', async t => {
   const lookupCount = 300
-  // If abandoned attempts stayed queued, this many would overflow the catalog's queue.
+  // If abandoned attempts stayed queued, each lookup would be waiting this many times.
   const attempts = 5
   const socket = join(createSocketDirectory(t), 'catalog-1.sock')
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(systemClock), systemClock)
@@ -55,7 +55,9 @@ t.test('the catalog drops lookups that the frontend abandoned, and responds to t
   cache.open(1)
   const results = Promise.all(Array.from({ length: lookupCount }, (_, index) => cache.fetch(`product ${index}`)))
   await Promise.race([results, waitFor('every lookup to be retried', () => receivedCount >= attempts * lookupCount)])
-  t.ok(catalog.waitingLookupCount <= lookupCount, `${catalog.waitingLookupCount} lookups are waiting`)
+
+  // A retry can arrive just before the catalog learns that the previous attempt was abandoned.
+  t.ok(catalog.waitingLookupCount <= 2 * lookupCount, `${catalog.waitingLookupCount} lookups are waiting`)
 
   catalog.apply(Buffer.from(encodeLogLine(1, 1, null)))
   catalog.catchUpTo({ index: 1, term: 1 })

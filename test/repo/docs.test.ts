@@ -206,6 +206,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/release/upgrade.test.ts uses its own'],
   [/BAZAAR_DATABASE=|--database /, 'the URL is on another host; test/cluster/postgres.test.ts has its own database'],
   [/hooks \w+ https:/, 'the URL is on another host; test/api/webhooks.test.ts has its own receiver'],
+  [/hooks resume$/, 'it needs a paused shop, which test/api/webhooks.test.ts has'],
   [/--machines /, 'it needs other hosts; test/cluster/three-nodes.test.ts has three'],
   [/all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts runs them on a shop with old orders'],
   [/bazaar test\b/, 'it runs this test'],

@@ -46,6 +46,7 @@ export class Reconciler {
   readonly #deps: ReconcilerDeps
   readonly #state: SharedValue<ReconciliationState>
   readonly #running = new CoalescedCall(() => this.#reconcile())
+  #waitingCount = 0
 
   constructor(deps: ReconcilerDeps) {
     const initial: ReconciliationState = { reconciledAt: 0, isRecovering: false, unmatched: [] }
@@ -57,8 +58,10 @@ export class Reconciler {
     return this.#state.get().isRecovering
   }
 
-  /** A run in the future means that the clock was set back. */
+  /** False while a run is in progress. A run in the future means that the clock was set back. */
   get isDue(): boolean {
+    if (this.#waitingCount > 0) return false
+
     const { reconciledAt, isRecovering } = this.#state.get()
     return isRecovering || Math.abs(this.#deps.now() - reconciledAt) >= dayMs
   }
@@ -78,8 +81,13 @@ export class Reconciler {
   }
 
   /** Resolves once a run that began after the call is complete. */
-  reconcile(): Promise<ReconciliationResult> {
-    return this.#running.run()
+  async reconcile(): Promise<ReconciliationResult> {
+    this.#waitingCount++
+    try {
+      return await this.#running.run()
+    } finally {
+      this.#waitingCount--
+    }
   }
 
   async #reconcile(): Promise<ReconciliationResult> {
