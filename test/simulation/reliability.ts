@@ -119,8 +119,7 @@ async function runInParallel<Task extends keyof Tasks>(task: Task, inputs: reado
 
 function renderReport(): string {
   const faults = runs.flatMap(run => run.faults)
-  const formatTotal = (metric: 'operations' | 'orders') =>
-    formatCount(runs.reduce((sum, run) => sum + run[metric], 0))
+  const formatTotal = (metric: 'operations' | 'orders') => formatCount(runs.reduce((sum, run) => sum + run[metric], 0))
   const categories = Map.groupBy(Object.entries(faultNames), ([, [category]]) => category)
   const faultLines = Array.from(categories, ([category, kinds]) => {
     const counts = kinds.map(

@@ -287,9 +287,9 @@ t.test('a supervisor that runs out of file descriptors restarts a process once s
      import { Supervisor } from ${toImportSpecifier('supervisor.ts')}
      const files = []
      const takeAll = () => { try { for (;;) files.push(openSync('/dev/null')) } catch {} }
-     const onNotice = ({ type, how }) => {
-       console.log(how ?? type)
-       if (how === 'did not start') for (const file of files.splice(0)) closeSync(file)
+     const onNotice = ({ type, exitReason }) => {
+       console.log(exitReason ?? type)
+       if (exitReason === 'did not start') for (const file of files.splice(0)) closeSync(file)
        else takeAll()
      }
      const specs = [${JSON.stringify(createSpec(dataDir, 'order-1'))}]
