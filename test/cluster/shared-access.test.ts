@@ -59,7 +59,7 @@ t.test('two servers on PostgreSQL share who may do what', { skip: postgresSkipRe
     const tokensPath = join(a.dataDirectory, 'tokens.json')
     const staleCopy = readFileSync(tokensPath, 'utf8')
     const removedAt = performance.now()
-    await b.request('DELETE', '/tokens/checkout')
+    t.equal((await b.request('DELETE', '/tokens/checkout')).status, 200)
     await waitFor('the removal', async () => !(await a.accepts(token)))
     if (isSoak) t.ok(performance.now() - removedAt < removalGoalMs)
 

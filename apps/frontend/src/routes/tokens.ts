@@ -20,7 +20,10 @@ const TokenSummary = Type.Object({
   isPerson: Type.Boolean({ description: 'Whether the token was created by an invitation.' }),
 })
 
-/** Adds the routes that manage API tokens. Each change is in effect before the response. */
+/**
+ * Adds the routes that manage API tokens. Each first catches up with the other servers, which may just have changed the
+ * same token, and each change is in effect before the response.
+ */
 export function registerTokenRoutes(app: Service, { dataDirectory, access }: AppDeps): void {
   app.get(
     '/tokens',
@@ -31,6 +34,7 @@ export function registerTokenRoutes(app: Service, { dataDirectory, access }: App
       response: dataEnvelope(Type.Array(TokenSummary)),
     }),
     async () => {
+      await access.refresh()
       const [tokens, lastUsedDates] = await Promise.all([readTokens(dataDirectory), readTokenUsage(dataDirectory)])
       const data = tokens.map(({ name, may, since, isPerson = false }) => ({
         name,
@@ -55,6 +59,7 @@ export function registerTokenRoutes(app: Service, { dataDirectory, access }: App
       response: dataEnvelope(NewToken),
     }),
     async ({ body: { name, may } }) => {
+      await access.refresh()
       const token = await addToken(dataDirectory, name, may)
       await access.publish()
       return { data: { name, may, token } }
@@ -75,6 +80,7 @@ export function registerTokenRoutes(app: Service, { dataDirectory, access }: App
       errors: ['TOKEN_NOT_FOUND'],
     }),
     async ({ params: { name }, body: { keepOldFor } }) => {
+      await access.refresh()
       const token = await rotateToken(dataDirectory, name, keepOldFor)
       await access.publish()
       return { data: { name, token } }
@@ -93,6 +99,7 @@ export function registerTokenRoutes(app: Service, { dataDirectory, access }: App
       errors: ['TOKEN_NOT_FOUND'],
     }),
     async ({ params: { name } }) => {
+      await access.refresh()
       await removeToken(dataDirectory, name)
       await access.publish()
       return { data: { name } }
