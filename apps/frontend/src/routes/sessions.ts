@@ -62,6 +62,8 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
     }),
     async request => {
       const { name, may, validFor = defaultInvitationSeconds, wall = false } = request.body
+      if (name !== undefined) await access.refresh()
+
       if (may !== undefined) {
         if (name === undefined) {
           throw new BazaarError('INVALID', "may requires a name: a link without one has all of the owner's permissions")
@@ -130,6 +132,7 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
       response: Type.Object({ data: Type.Array(SessionSummary), invitations: Type.Array(Invitation) }),
     }),
     async () => {
+      await access.refresh()
       const file = await sessions.read()
       const activeSessions = file.sessions.filter(({ digest }) => access.isValidTokenHash(digest))
       const pendingInvitations = file.invitations.filter(
@@ -164,6 +167,7 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
       const id = request.params.id === 'this' ? sessionId : request.params.id
       if (id !== sessionId) access.requirePermission('owner', request, reply)
 
+      await access.refresh()
       const revokedCount = await sessions.revoke(session => session.id === id)
       await access.publish()
 
