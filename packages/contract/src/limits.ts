@@ -14,3 +14,6 @@ export const maxTokenNameLength = 32
 
 /** Matches valid token names. Names are compared case-insensitively. */
 export const tokenNamePattern = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${maxTokenNameLength - 1}}$`)
+
+/** How long an unconfirmed refund is retried. After 24 hours, Stripe forgets its key and could pay it twice. */
+export const refundRetryWindowMs = 23 * 60 * 60 * 1000

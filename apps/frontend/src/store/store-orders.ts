@@ -75,12 +75,9 @@ export class StoreOrders {
   async cancelUnopened(order: LoggedOrder, ifMatch: string): Promise<void> {
     const { number } = order
     const change = { state: 'cancelled', ifState: 'held' } as const
+    const key = `${storeKeyPrefix}end ${number}`
 
-    await this.#submit({ type: 'change', key: `${storeKeyPrefix}end ${number}`, number, change, ifMatch }).catch(
-      error => {
-        if (!isRejection(error)) throw error
-      },
-    )
+    await this.#submit({ type: 'change', key, number, change, ifMatch }).catch(ignoreRejection)
   }
 
   /** Creates a paid order again that was lost with a disk. @throws BazaarError OUT_OF_STOCK or PRODUCT_NOT_FOUND */
@@ -139,6 +136,11 @@ export function withPayment(order: LoggedOrder | null): StoreOrder | null {
 /** Whether the shop rejected a change because of the current state of the order, a product or its stock. */
 export function isRejection(error: unknown): error is BazaarError {
   return error instanceof BazaarError && [404, 409, 412].includes(error.code)
+}
+
+export function ignoreRejection(error: unknown): null {
+  if (!isRejection(error)) throw error
+  return null
 }
 
 export function isOrderChanged(error: unknown): boolean {

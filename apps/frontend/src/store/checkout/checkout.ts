@@ -19,7 +19,7 @@ import { type PaymentAccount, requireStripe } from '../payments/payment-account.
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { Settler } from '../payments/settler.ts'
 import type { StripeHealth } from '../payments/stripe-health.ts'
-import { type Cart, isRejection, type StoreOrders, withPayment } from '../store-orders.ts'
+import { type Cart, ignoreRejection, type StoreOrders, withPayment } from '../store-orders.ts'
 import { type CheckoutSession, type SessionRequest, StripeError } from '../stripe/types.ts'
 import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
 import type { SessionCache } from './session-cache.ts'
@@ -329,9 +329,4 @@ function createEndedError(order: LoggedOrder, session: CheckoutSession | null = 
 
 function createPaymentDownError(): BazaarError {
   return new BazaarError('PAYMENT_DOWN', "this store can't take payments right now; try again in a few minutes")
-}
-
-function ignoreRejection(error: unknown): null {
-  if (!isRejection(error)) throw error
-  return null
 }

@@ -1,10 +1,7 @@
-import type { OrderPayment, PaymentUpdate } from '@bazaar/contract'
+import { type OrderPayment, type PaymentUpdate, refundRetryWindowMs } from '@bazaar/contract'
 import { fromMinorUnits, toMinorUnits } from '../amounts.ts'
 import type { PaymentSnapshot, Refund } from '../stripe/types.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
-
-/** Stripe remembers an idempotency key for 24 hours. Sending the refund again after that could double it. */
-const refundRetryWindowMs = 23 * 60 * 60 * 1000
 
 /** Whether Stripe never confirmed the refund, and it is too late to send it again. Only the seller may release it. */
 export function isRefundAttemptStale({ refundAttempt }: OrderPayment, now: number): boolean {

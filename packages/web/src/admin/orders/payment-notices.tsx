@@ -1,4 +1,5 @@
 import type { OrderDetails, PaymentDetails } from '@bazaar/contract'
+import { refundRetryWindowMs } from '@bazaar/contract/limits'
 import { sumAmounts } from '@bazaar/contract/money'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
@@ -8,9 +9,6 @@ import { formatCurrency } from '../format.ts'
 import { ErrorAlert } from '../ui/form.tsx'
 import { getIssuedRefunds } from './order-helpers.ts'
 import { refundViaStripe } from './order-updates.ts'
-
-/** The shop retries an unconfirmed refund for this long. It can be released only afterward. */
-const refundRetryWindowMs = 23 * 60 * 60_000
 
 type PaymentProps = { order: OrderDetails; payment: PaymentDetails }
 
