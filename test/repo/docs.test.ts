@@ -107,7 +107,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/unpaid/, /unpaid carts/, readFrontendConstant('maxUnpaidCartsPerNetwork')],
   [/per product/, /items/, readFrontendConstant('maxItemsPerProduct')],
   [/Stripe/, /requests per second/, readFrontendConstant('requestsPerSecond')],
-  [/refund/, /hours/, readFrontendConstant('refundRetryWindowMs') / hourMs],
+  [/refund/, /hours/, readContractConstant('refundRetryWindowMs') / hourMs],
   [/Minutes to pay/, /minutes/, readFrontendConstant('payMinutes')],
   [/at most/, /shipping methods/, readContractConstant('maxShippingMethods')],
   [/shipping methods/, /policies/, readContractConstant('maxPolicies')],
