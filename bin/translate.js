@@ -1,17 +1,18 @@
 /**
  * Replaces the English strings in `t('…')` calls at build time, so each built page contains only one language.
- * `packages/web/src/languages/` has one file per language that maps English strings to translations. A translation
- * that depends on a count is an object keyed by `Intl.PluralRules` category.
+ * `packages/web/src/languages/` has a directory per language, with one catalog per area that maps English strings to
+ * translations. A translation that depends on a count is an object keyed by `Intl.PluralRules` category.
  */
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, dirname, join, relative, sep } from 'node:path'
 
 const webSourceDirectory = join(import.meta.dirname, '../packages/web/src')
+const languagesDirectory = join(webSourceDirectory, 'languages')
 
 /** The files with translatable strings: the web sources and the compiled products package. */
 const translatableFilePattern = /packages[\\/](web[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
 
-export const languages = readdirSync(join(webSourceDirectory, 'languages')).map(file => file.replace('.json', ''))
+export const languages = readdirSync(languagesDirectory)
 
 /** Matches a `t(` or `phrase(` call, its string literal, and the closing parenthesis if it has no more arguments. */
 const callPattern = /(?<!function |\.)\b(t|phrase)\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
@@ -26,18 +27,36 @@ function hasValidPlaceholders(english, translation, { allowOmissions }) {
   return allowOmissions || expected.every(placeholder => translation.includes(placeholder))
 }
 
+/** Names a source file's catalog after its directory, such as `storefront` or `admin-orders`. */
+function getArea(path) {
+  const [app, section] = relative(webSourceDirectory, dirname(path)).split(sep)
+  if (app === '..') return 'product-files'
+  return app === 'admin' && section !== undefined ? `admin-${section}` : app
+}
+
+/** Returns a language's catalogs by area. */
+function readCatalogs(language) {
+  const directory = join(languagesDirectory, language)
+  const readCatalog = file => [basename(file, '.json'), JSON.parse(readFileSync(join(directory, file), 'utf8'))]
+  return new Map(readdirSync(directory).map(readCatalog))
+}
+
 export function createTranslator(language) {
-  const translations = JSON.parse(readFileSync(join(webSourceDirectory, `languages/${language}.json`), 'utf8'))
-  const unusedKeys = new Set(Object.keys(translations))
+  const catalogs = readCatalogs(language)
+  const describeEntry = (area, english) => `${JSON.stringify(english)} in ${language}/${area}.json`
+  const unusedEntries = new Set(
+    [...catalogs].flatMap(([area, catalog]) => Object.keys(catalog).map(english => describeEntry(area, english))),
+  )
 
   /** Returns a string's plural forms, or only `other` if it has none. */
-  const getPluralForms = english => {
-    unusedKeys.delete(english)
+  const getPluralForms = (area, english) => {
+    const entry = describeEntry(area, english)
+    unusedEntries.delete(entry)
 
-    // For English, the key itself is the `other` form, so `en.json` lists only the remaining forms.
+    // For English, the key itself is the `other` form, so its catalogs list only the remaining forms.
     const isEnglish = language === 'en'
-    const translation = translations[english] ?? (isEnglish ? {} : undefined)
-    if (translation === undefined) throw new Error(`${language}.json does not have ${JSON.stringify(english)}`)
+    const translation = catalogs.get(area)?.[english] ?? (isEnglish ? {} : undefined)
+    if (translation === undefined) throw new Error(`a translation is missing: ${entry}`)
 
     const isPlural = typeof translation !== 'string'
     const defaultForms = isEnglish ? { other: english } : {}
@@ -45,19 +64,17 @@ export function createTranslator(language) {
 
     const isValid = form => hasValidPlaceholders(english, form, { allowOmissions: isPlural })
     if (forms.other === undefined || !Object.values(forms).every(isValid)) {
-      throw new Error(
-        `${language}.json: the placeholders in ${JSON.stringify(translation)} don't match ${JSON.stringify(english)}`,
-      )
+      throw new Error(`the placeholders in ${JSON.stringify(translation)} don't match ${entry}`)
     }
 
     return forms
   }
 
   /** Returns the source code that replaces a match of `callPattern`. */
-  const translateCall = (functionName, english, closingParenthesis) => {
+  const translateCall = (area, functionName, english, closingParenthesis) => {
     if (english === undefined) throw new Error(`${functionName}() needs a string literal without backslashes`)
 
-    const { other, ...otherForms } = getPluralForms(english)
+    const { other, ...otherForms } = getPluralForms(area, english)
     const isPlural = Object.keys(otherForms).length > 0
     const literal = JSON.stringify(isPlural ? { other, ...otherForms } : other)
 
@@ -70,7 +87,7 @@ export function createTranslator(language) {
     const errors = []
     const replaceCall = (_call, functionName, singleQuoted, doubleQuoted, closingParenthesis = '') => {
       try {
-        return translateCall(functionName, singleQuoted ?? doubleQuoted, closingParenthesis)
+        return translateCall(getArea(path), functionName, singleQuoted ?? doubleQuoted, closingParenthesis)
       } catch ({ message }) {
         errors.push({ text: message, location: { file: path } })
         return ''
@@ -82,16 +99,14 @@ export function createTranslator(language) {
   }
 
   return {
-    sentence: english => getPluralForms(english).other,
+    sentence: english => getPluralForms('shared', english).other,
     plugin: {
       name: `translate-${language}`,
       setup: ({ onLoad }) => onLoad({ filter: translatableFilePattern }, translateFile),
     },
     /** Throws if any translation is unused. Call this after building all pages for the language. */
     finish() {
-      if (unusedKeys.size > 0) {
-        throw new Error(`${language}.json has sentences that no page uses: ${[...unusedKeys].join(' · ')}`)
-      }
+      if (unusedEntries.size > 0) throw new Error(`no page uses these translations:\n${[...unusedEntries].join('\n')}`)
     },
   }
 }

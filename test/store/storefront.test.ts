@@ -274,8 +274,8 @@ t.test('bookmarked admin URLs redirect to the admin', async t => {
 
 t.test('a missing or unused translation fails the build', async t => {
   const { sentence, finish } = createTranslator('de')
-  t.throws(() => sentence('Nobody has translated this.'), /de\.json does not have "Nobody has translated this\."/)
-  t.throws(finish, /de\.json has sentences that no page uses/)
+  t.throws(() => sentence('Nobody has translated this.'), /missing: "Nobody has translated this\." in de\/shared\.json/)
+  t.throws(finish, /no page uses these translations/)
 })
 
 t.test('the storefront is smaller than 30 KB, excluding images', async t => {

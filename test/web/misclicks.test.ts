@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,6 +8,7 @@ import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
+import { createGermanLookup } from '../support/translations.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests that slips such as double clicks, stray scans, and reloads never cause a change that nobody intended.
@@ -474,12 +475,7 @@ t.test('after switching to German, an exported file can be imported and import e
   t.equal(await owner.getByLabel('Farbe').locator(':checked').textContent(), 'Nicht verwendet')
 })
 
-/** The German translations, keyed by their English text. */
-const german: Record<string, string> = JSON.parse(
-  readFileSync(join(import.meta.dirname, '../../packages/web/src/languages/de.json'), 'utf8'),
-)
-
-const toGerman = (english: string): string => german[english] ?? english
+const toGerman = createGermanLookup('admin')
 
 /** Scans and packs each order that the phone shows until none are left. Returns their numbers. */
 async function packAll(page: Page, isDone: () => boolean): Promise<number[]> {
