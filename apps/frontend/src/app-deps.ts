@@ -1,6 +1,7 @@
 import type { CoalescedCall, frontendSettings, SettingValues } from '@bazaar/contract'
 import type { KeyPairFiles } from '@bazaar/data-directory'
 import type { RequestDurationMetrics } from '@bazaar/service'
+import type { AlertCenter } from './alerts/alert-center.ts'
 import type { AccessControl } from './auth/access-control.ts'
 import type { ClusterMonitor } from './cluster/monitor.ts'
 import type { EventBroadcaster } from './events/broadcaster.ts'
@@ -35,6 +36,7 @@ export interface AppDeps extends FrontendSettings {
   /** The online store, where customers order and pay. Null in a classroom demo and in some tests. */
   onlineStore: StoreServices | null
   shared: SharedState
+  alerts: AlertCenter
   /** The ISO 4217 currency code, or '' if the shop hasn't set one. Opening the online store can set it at any time. */
   getCurrency: () => string
   getPriceDecimals: () => number

@@ -3,6 +3,7 @@ import { type CatalogClient, fetchReadIndex, LeaderTracker, type OrderClient } f
 import { type Clock, CoalescedCall, type FrontendStatus, getCurrencyDecimals, recordPaths } from '@bazaar/contract'
 import { readWebhooks } from '@bazaar/data-directory'
 import { getRssMiB, RequestDurationMetrics, type Service } from '@bazaar/service'
+import { AlertCenter } from './alerts/alert-center.ts'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-deps.ts'
 import { AccessSync } from './auth/access-sync.ts'
@@ -101,6 +102,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     warn,
   })
 
+  const alerts = new AlertCenter({ clock, warn })
   const accessSync = new AccessSync({ shared, access: deps.access, dataDirectory: deps.dataDirectory, warn })
   const onlineStore = deps.store
     ? createStoreServices({
@@ -130,6 +132,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const appDeps = {
     ...deps,
     shared,
+    alerts,
     onlineStore,
     getCurrency,
     getPriceDecimals: createDecimalsGetter(getCurrency),

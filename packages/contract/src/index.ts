@@ -1,5 +1,6 @@
 /** The types, schemas and pure rules that all clients and services share. */
 
+export * from './alerts.ts'
 export * from './api.ts'
 export * from './classroom.ts'
 export * from './clock.ts'

@@ -76,23 +76,6 @@ export const RefundBody = strictObject({
 
 export type RefundBody = Static<typeof RefundBody>
 
-/** Something that needs the seller's attention. It goes away when its cause does. */
-export const Alert = Type.Object({
-  kind: Type.Union([
-    Type.Literal('checkout-rejected'),
-    Type.Literal('stripe-unreachable'),
-    Type.Literal('refund-failed'),
-    Type.Literal('dispute'),
-    Type.Literal('payment-mismatch'),
-    Type.Literal('paused'),
-  ]),
-  order: Type.Optional(Type.Integer()),
-  since: Type.String({ description: 'In ISO 8601.' }),
-  message: Type.String(),
-})
-
-export type Alert = Static<typeof Alert>
-
 export const ReconciliationResult = Type.Object({
   checked: Type.Integer({ description: "How many of Stripe's completed sessions were compared with their orders." }),
   updated: Type.Integer({ description: 'How many orders were behind Stripe.' }),

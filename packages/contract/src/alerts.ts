@@ -1,0 +1,40 @@
+import Type, { type Static } from 'typebox'
+
+/** Every kind of alert, most urgent first. Money and legal deadlines come before the state of the servers. */
+export const alertKinds = [
+  'withdrawal',
+  'refund-failed',
+  'dispute',
+  'payment-mismatch',
+  'paused',
+  'checkout-rejected',
+  'stripe-unreachable',
+  'open-ordering',
+  'disk-low',
+  'replica-down',
+  'email-failed',
+  'webhook-stuck',
+  'backup-missing',
+] as const
+
+export type AlertKind = (typeof alertKinds)[number]
+
+/** Something that needs the seller's attention. It goes away when its cause does, and holds no personal data. */
+export const Alert = Type.Object({
+  kind: Type.Enum(alertKinds),
+  order: Type.Optional(Type.Integer()),
+  since: Type.String({ description: 'In ISO 8601.' }),
+  message: Type.String({ description: 'The problem and its fix, in English.' }),
+  deadline: Type.Optional(Type.String({ description: 'When you must have acted, in ISO 8601.' })),
+  amount: Type.Optional(Type.Number({ description: "The money at stake, in the shop's currency." })),
+  cause: Type.Optional(
+    Type.String({ description: 'Tells alerts of one kind apart, such as `key-rejected`. New values may be added.' }),
+  ),
+  subject: Type.Optional(
+    Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),
+  ),
+  detail: Type.Optional(Type.String({ description: 'The reason that Stripe or another service gave.' })),
+  count: Type.Optional(Type.Integer({ description: 'How many things the alert stands for, if there are several.' })),
+})
+
+export type Alert = Static<typeof Alert>
