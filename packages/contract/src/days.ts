@@ -26,7 +26,7 @@ export const getTimeZoneName = (zone: ShopTimeZone): string => (isChosenTimeZone
  * The zone in which to display a time. If switching zones would turn the date back to yesterday, the old zone stays in
  * use until midnight in the new zone.
  */
-function getDisplayZone(ms: number, zone: ShopTimeZone): string {
+export function getDisplayZone(ms: number, zone: ShopTimeZone): string {
   if (!isChosenTimeZone(zone)) return zone
 
   const hasSwitched = ms >= zone.since && toLocalDate(ms, zone.name) === toLocalDate(ms, zone)

@@ -79,6 +79,34 @@ export function calculateRefundedTax({ refunded = 0, payment }: Pick<RefundableO
   return prorate(payment.tax, Math.min(Math.round(refunded * scale), charged), charged, scale)
 }
 
+/**
+ * How much of each adjustment an order's refunds and chargebacks have paid back. A refund is only an amount, so it
+ * counts toward the items first, along with their share of any discount, and toward fees such as shipping last.
+ */
+export function calculateReversedAdjustments(order: Omit<RefundableOrder, 'state'>): Extra[] {
+  const { extras = [], refunded = 0, payment } = order
+  const scale = extras.map(({ price }) => price).reduce(refineScale, getPaymentScale(payment ?? {}))
+  const toMinorUnits = (amount: number) => Math.round(amount * scale)
+
+  const isStripeTax = ({ title, price }: Extra) => title === 'Tax' && price === payment?.tax
+  const isFee = (extra: Extra) => extra.price > 0 && !isStripeTax(extra)
+  const fees = toMinorUnits(sumAmounts(extras.filter(isFee).map(({ price }) => price)))
+  const total = toMinorUnits(calculateOrderTotal(order))
+  const paidBack = Math.min(total, toMinorUnits(refunded) + toMinorUnits(payment?.chargedBack ?? 0))
+
+  // A discount can exceed the items' price, and then pays for part of the fees.
+  const itemsTotal = Math.max(0, total - fees)
+  const getShare = (extra: Extra): number => {
+    if (isStripeTax(extra)) return calculateRefundedTax(order)
+    if (isFee(extra) || itemsTotal === 0) {
+      return prorate(extra.price, Math.max(0, paidBack - itemsTotal), total - itemsTotal, scale)
+    }
+    return prorate(extra.price, Math.min(paidBack, itemsTotal), itemsTotal, scale)
+  }
+
+  return extras.map(extra => ({ title: extra.title, price: getShare(extra) }))
+}
+
 /** The share `part / whole` of an amount, rounded to whole minor units. `part` and `whole` are integers. */
 function prorate(amount: number, part: number, whole: number, scale: number): number {
   return part === 0 ? 0 : Math.round((Math.round(amount * scale) * part) / whole) / scale

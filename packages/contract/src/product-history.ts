@@ -61,9 +61,18 @@ export const Payment = Type.Object({
   at: Type.String(),
   order: Type.Integer({ minimum: 1 }),
   reference: Type.Optional(Type.String()),
-  payment: Type.Optional(Type.String({ title: "The `payment` field of the order's `data`, such as `cash`." })),
-  lines: Type.Array(Type.Object({ name: Name, quantity: Type.Integer({ minimum: 0 }) })),
+  payment: Type.Optional(
+    Type.String({
+      title:
+        "The `payment` field of the order's `data`, such as `cash`, or Stripe's payment id. Only tokens with the `orders` permission see Stripe's ids.",
+    }),
+  ),
+  isOnline: Type.Optional(Type.Literal(true, { title: 'The order was placed in the online store.' })),
+  lines: Type.Array(Type.Object({ name: Name, title: Type.Optional(Name), quantity: Type.Integer({ minimum: 0 }) })),
   extras: Type.Array(Extra),
+  reversedExtras: Type.Optional(
+    Type.Array(Extra, { title: 'The part of `amount` that reverses each adjustment, such as refunded shipping.' }),
+  ),
   amount: Type.Number(),
   kind: Type.Optional(
     Type.Union(
@@ -77,6 +86,7 @@ export const Payment = Type.Object({
     ),
   ),
   tax: Type.Optional(Type.Number({ title: 'The tax in `amount`, if Stripe calculated any.' })),
+  country: Type.Optional(Type.String({ title: "The buyer's country. Only for tokens with the `orders` permission." })),
   /** The order's current custom fields. Only for tokens with the `orders` permission. */
   data: Type.Optional(StoredOrderData),
 })

@@ -1,6 +1,4 @@
-import type { Payment } from '@bazaar/contract'
-import { createTimeFormatter, type ShopTimeZone } from '@bazaar/contract/days'
-import { formatAmount, sumAmounts } from '@bazaar/contract/money'
+import { formatAmount } from '@bazaar/contract/money'
 import type { DecimalSeparator } from './amount.ts'
 import { escapeHtmlEntities, escapeSpreadsheetText, formatCsv } from './csv.ts'
 import type { ShopProduct } from './import-plan.ts'
@@ -98,86 +96,4 @@ function buildWooCommerceColumns(): Column[] {
     ['Stock', getAvailable],
     ['Regular price', ({ price }) => formatAmount(price)],
   ]
-}
-
-/** Returns a function that formats a time in the shop's time zone, such as `2026-12-24 18:30:00`. */
-export function createLocalTimeFormatter(zone: ShopTimeZone): (time: string) => string {
-  // The Swedish locale writes dates as ISO 8601 does.
-  const format = createTimeFormatter(zone, 'sv-SE', { dateStyle: 'short', timeStyle: 'medium' })
-  return time => format(Date.parse(time))
-}
-
-/** Limits the payments CSV's adjustment columns. Each distinct discount title gets one, and there may be thousands. */
-const maxAddedColumns = 100
-
-/**
- * A CSV file for accounting, with a row per payment or refund (negative). Each custom order field and each adjustment,
- * such as shipping, gets a column. The columns `kind` and `tax` come last, if any row has a value for them.
- */
-export function exportPaymentsCsv(
-  payments: readonly Payment[],
-  zone: ShopTimeZone,
-  decimalSeparator?: DecimalSeparator,
-): string {
-  const formatTime = createLocalTimeFormatter(zone)
-  const adjustmentTitles = pickMostFrequent(payments.flatMap(({ extras }) => extras.map(({ title }) => title)))
-  const dataKeys = pickMostFrequent(payments.flatMap(({ data = {} }) => Object.keys(data))).filter(
-    key => key !== 'payment',
-  )
-
-  const lastColumns = (['kind', 'tax'] as const).filter(name => payments.some(payment => payment[name] !== undefined))
-
-  const rows = payments.map(payment => {
-    const { at, order, reference = '', lines, extras, amount, data = {} } = payment
-    const products = lines.map(({ name, quantity }) => `${quantity} ${name}`).join(', ')
-    const adjustments = extras.map(({ title, price }) => `${title} ${formatAmount(price)}`).join(', ')
-    const method = payment.payment ?? data.payment ?? ''
-
-    return [
-      formatTime(at),
-      order,
-      escapeSpreadsheetText(reference),
-      escapeSpreadsheetText(products),
-      escapeSpreadsheetText(adjustments),
-      amount,
-      escapeSpreadsheetText(method),
-      ...dataKeys.map(key => (Object.hasOwn(data, key) ? escapeSpreadsheetText(data[key] ?? '') : '')),
-      ...adjustmentTitles.map(title => getAdjustmentCell(payment, title)),
-      ...lastColumns.map(name => payment[name] ?? ''),
-    ]
-  })
-
-  return formatCsv([buildPaymentHeaders(dataKeys, adjustmentTitles, lastColumns), ...rows], decimalSeparator)
-}
-
-/** Only payments fill the adjustment columns, so that a column's sum doesn't count a charge twice. */
-function getAdjustmentCell({ extras, amount, kind }: Payment, title: string): number | '' {
-  if (amount < 0 || kind !== undefined) return ''
-
-  const prices = extras.filter(adjustment => adjustment.title === title).map(({ price }) => price)
-  return prices.length === 0 ? '' : sumAmounts(prices)
-}
-
-/** An added column gets a prefix if its header is already taken. */
-function buildPaymentHeaders(
-  dataKeys: readonly string[],
-  adjustmentTitles: readonly string[],
-  lastColumns: readonly string[],
-): string[] {
-  const headers = ['time', 'order', 'reference', 'products', 'extras', 'amount', 'payment']
-  for (const key of dataKeys) headers.push(headers.includes(key) ? `data: ${key}` : escapeSpreadsheetText(key))
-  for (const title of adjustmentTitles) {
-    const header = escapeSpreadsheetText(title)
-    headers.push(headers.includes(header) ? `extra: ${title}` : header)
-  }
-  for (const name of lastColumns) headers.push(headers.includes(name) ? `payment: ${name}` : name)
-
-  return headers
-}
-
-/** The most frequent values, up to `maxAddedColumns` of them, in alphabetical order. */
-function pickMostFrequent(values: readonly string[]): string[] {
-  const byFrequency = [...Map.groupBy(values, value => value)].sort(([, a], [, b]) => b.length - a.length)
-  const mostFrequent = byFrequency.slice(0, maxAddedColumns).map(([value]) => value)
-  return mostFrequent.sort()
 }

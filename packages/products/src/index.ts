@@ -3,14 +3,13 @@ export type { ColumnOverrides, ColumnRole, FileColumn, SavedColumnMappings } fro
 export { columnRoles, getFieldLabel, mergeColumnMappings, ProductFileError } from './columns.ts'
 export { escapeSpreadsheetText, formatCsv } from './csv.ts'
 export {
-  createLocalTimeFormatter,
   type ExportTarget,
-  exportPaymentsCsv,
   exportProductsCsv,
   exportTargets,
 } from './csv-export.ts'
 export { type ImportOptions, type ImportPlan, planImport, type ShopProduct } from './import-plan.ts'
 export { type OpenedFile, openProductFile } from './open-file.ts'
+export { createLocalTimeFormatter, exportPaymentsCsv } from './payments-csv.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './product-file.ts'
 export { estimateDaysOfStock, salesLookbackDays } from './stock-forecast.ts'
 export { formatTruncatedList, type ImportedProduct, quoteValue } from './validation.ts'

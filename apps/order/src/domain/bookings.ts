@@ -1,6 +1,7 @@
 import {
   calculateOrderTotal,
   calculateRefundedTax,
+  calculateReversedAdjustments,
   type Extra,
   isSaleEvent,
   type OrderLogEvent,
@@ -13,7 +14,7 @@ import {
 const latePaymentTitle = 'Late payment'
 
 /** A movement of money. `amount` and `tax` are negative if the money goes back to the customer. */
-export interface Booking extends Pick<Payment, 'amount' | 'kind' | 'tax'> {
+export interface Booking extends Pick<Payment, 'amount' | 'kind' | 'tax' | 'reversedExtras'> {
   /** The total of the sales report that it counts toward. */
   readonly account: 'charged' | 'refunded' | 'chargedBack'
   readonly extras: readonly Extra[]
@@ -46,15 +47,41 @@ function bookRefund(entry: OrderLogEvent, previous: OrderAmounts): Booking | nul
   const tax = subtract(calculateRefundedTax(previous), calculateRefundedTax(entry)) || undefined
   if (amount === 0 && tax === undefined) return null
 
-  const booking = { account: 'refunded', amount, extras: entry.extras ?? [], tax } as const
+  // If this entry also has a chargeback, that gets its own booking.
+  const afterRefund = { refunded: entry.refunded, payment: previous.payment }
+  const reversedExtras = reverseAdjustments(entry, amount, previous, afterRefund)
+  const booking = { account: 'refunded', amount, extras: entry.extras ?? [], reversedExtras, tax } as const
   return amount < 0 ? booking : { ...booking, kind: amount > 0 ? 'failed refund' : 'tax correction' }
 }
 
-function bookChargeback({ payment, extras = [] }: OrderLogEvent, previous: OrderAmounts): Booking | null {
+function bookChargeback(entry: OrderLogEvent, previous: OrderAmounts): Booking | null {
+  const { payment, refunded, extras = [] } = entry
   const amount = subtract(previous.payment?.chargedBack, payment?.chargedBack)
   if (amount === 0) return null
 
-  return { account: 'chargedBack', kind: amount < 0 ? 'chargeback' : 'reversed chargeback', amount, extras }
+  const kind = amount < 0 ? 'chargeback' : 'reversed chargeback'
+  const reversedExtras = reverseAdjustments(entry, amount, { refunded, payment: previous.payment }, entry)
+  return { account: 'chargedBack', kind, amount, extras, reversedExtras }
+}
+
+/** The part of `amount` that reverses each of the order's adjustments. Undefined if it reverses none. */
+function reverseAdjustments(
+  entry: OrderLogEvent,
+  amount: number,
+  before: OrderAmounts,
+  after: OrderAmounts,
+): Extra[] | undefined {
+  if (amount === 0) return undefined
+  if (!wasPaid(entry)) return [{ title: latePaymentTitle, price: amount }]
+
+  const [reversedBefore = [], reversedAfter = []] = [before, after].map(({ refunded, payment }) =>
+    calculateReversedAdjustments({ ...entry, refunded, payment }),
+  )
+  const changes = reversedAfter
+    .map(({ title, price }, index) => ({ title, price: subtract(reversedBefore[index]?.price, price) }))
+    .filter(({ price }) => price !== 0)
+
+  return changes.length > 0 ? changes : undefined
 }
 
 function subtract(minuend = 0, subtrahend = 0): number {

@@ -4,6 +4,7 @@ import {
   decodeLogLine,
   type ExtraSales,
   isSaleEvent,
+  isStoreOrder,
   LineCursor,
   type LogEntry,
   type Order,
@@ -128,7 +129,19 @@ class SalesReportBuilder {
 
   #addPayment(payment: Omit<Payment, 'at'>, timestamp: number): void {
     const at = new Date(timestamp).toISOString()
-    this.#payments.push({ at, ...payment, data: this.#ledger.record(payment.order)?.data })
+    const order = this.#ledger.record(payment.order)
+    const lines = payment.lines.map(line => {
+      const title = this.#ledger.product(line.name)?.title ?? null
+      return title === null ? line : { ...line, title }
+    })
+
+    this.#payments.push({
+      at,
+      ...payment,
+      lines,
+      data: order?.data,
+      ...(order && isStoreOrder(order) && { isOnline: true }),
+    })
   }
 
   /** Adds a sale to the total for the same product at the same price. */
@@ -189,7 +202,8 @@ function toSimplePayment({ number, name, price, quantity }: Omit<Order, 'type'>)
   return { order: number, lines: [{ name, quantity }], extras: [], amount }
 }
 
-function toPayment(entry: OrderLogEvent, { amount, extras, kind, tax }: Booking): Omit<Payment, 'at'> {
+function toPayment(entry: OrderLogEvent, booking: Booking): Omit<Payment, 'at'> {
+  const { amount, extras, reversedExtras, kind, tax } = booking
   return {
     order: entry.number,
     reference: entry.reference,
@@ -197,6 +211,7 @@ function toPayment(entry: OrderLogEvent, { amount, extras, kind, tax }: Booking)
     lines: entry.lines.map(({ name, quantity }) => ({ name, quantity })),
     extras: [...extras],
     amount,
+    ...(reversedExtras !== undefined && { reversedExtras }),
     ...(kind !== undefined && { kind }),
     ...(tax !== undefined && { tax }),
   }

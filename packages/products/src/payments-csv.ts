@@ -1,0 +1,93 @@
+import type { Payment } from '@bazaar/contract'
+import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/days'
+import { formatAmount, sumAmounts } from '@bazaar/contract/money'
+import type { DecimalSeparator } from './amount.ts'
+import { escapeSpreadsheetText, formatCsv } from './csv.ts'
+
+/** Returns a function that formats a time in the shop's time zone, such as `2026-12-24 18:30:00`. */
+export function createLocalTimeFormatter(zone: ShopTimeZone): (time: string) => string {
+  // The Swedish locale writes dates as ISO 8601 does.
+  const format = createTimeFormatter(zone, 'sv-SE', { dateStyle: 'short', timeStyle: 'medium' })
+  return time => format(Date.parse(time))
+}
+
+/** Limits the payments CSV's adjustment columns. Each distinct discount title gets one, and there may be thousands. */
+const maxAddedColumns = 100
+
+/** These follow the custom fields and adjustments, so that spreadsheets built on older files keep their columns. */
+const lastColumns = ['kind', 'tax', 'titles', 'country', 'time zone', 'utc time']
+
+/**
+ * A CSV file for accounting, with a row per payment or refund (negative). Each custom order field and each adjustment,
+ * such as shipping, gets a column.
+ */
+export function exportPaymentsCsv(
+  payments: readonly Payment[],
+  zone: ShopTimeZone,
+  decimalSeparator?: DecimalSeparator,
+): string {
+  const formatTime = createLocalTimeFormatter(zone)
+  const adjustmentTitles = pickMostFrequent(
+    payments.flatMap(({ extras, reversedExtras = [] }) => [...extras, ...reversedExtras].map(({ title }) => title)),
+  )
+  const dataKeys = pickMostFrequent(payments.flatMap(({ data = {} }) => Object.keys(data))).filter(
+    key => key !== 'payment',
+  )
+
+  const rows = payments.map(payment => {
+    const { at, order, reference = '', lines, extras, amount, data = {} } = payment
+    const products = lines.map(({ name, quantity }) => `${quantity} ${name}`).join(', ')
+    const titles = lines.map(({ name, title = name, quantity }) => `${quantity} × ${title}`).join(', ')
+    const adjustments = extras.map(({ title, price }) => `${title} ${formatAmount(price)}`).join(', ')
+    const method = payment.payment ?? data.payment ?? ''
+
+    return [
+      formatTime(at),
+      order,
+      escapeSpreadsheetText(reference),
+      escapeSpreadsheetText(products),
+      escapeSpreadsheetText(adjustments),
+      amount,
+      escapeSpreadsheetText(method),
+      ...dataKeys.map(key => (Object.hasOwn(data, key) ? escapeSpreadsheetText(data[key] ?? '') : '')),
+      ...adjustmentTitles.map(title => getAdjustmentCell(payment, title)),
+      payment.kind ?? '',
+      payment.tax ?? '',
+      escapeSpreadsheetText(titles),
+      escapeSpreadsheetText(payment.country ?? ''),
+      getDisplayZone(Date.parse(at), zone),
+      at,
+    ]
+  })
+
+  return formatCsv([buildPaymentHeaders(dataKeys, adjustmentTitles), ...rows], decimalSeparator)
+}
+
+/** A payment adds to an adjustment's column and a refund subtracts from it, so its sum is what the seller kept. */
+function getAdjustmentCell({ extras, reversedExtras = [], amount, kind }: Payment, title: string): number | '' {
+  const isCharge = amount >= 0 && kind === undefined
+  const prices = (isCharge ? extras : reversedExtras)
+    .filter(adjustment => adjustment.title === title)
+    .map(({ price }) => price)
+  return prices.length === 0 ? '' : sumAmounts(prices)
+}
+
+/** An added column gets a prefix if its header is already taken. */
+function buildPaymentHeaders(dataKeys: readonly string[], adjustmentTitles: readonly string[]): string[] {
+  const headers = ['time', 'order', 'reference', 'products', 'extras', 'amount', 'payment']
+  for (const key of dataKeys) headers.push(headers.includes(key) ? `data: ${key}` : escapeSpreadsheetText(key))
+  for (const title of adjustmentTitles) {
+    const header = escapeSpreadsheetText(title)
+    headers.push(headers.includes(header) ? `extra: ${title}` : header)
+  }
+  for (const name of lastColumns) headers.push(headers.includes(name) ? `payment: ${name}` : name)
+
+  return headers
+}
+
+/** The most frequent values, up to `maxAddedColumns` of them, in alphabetical order. */
+function pickMostFrequent(values: readonly string[]): string[] {
+  const byFrequency = [...Map.groupBy(values, value => value)].sort(([, a], [, b]) => b.length - a.length)
+  const mostFrequent = byFrequency.slice(0, maxAddedColumns).map(([value]) => value)
+  return mostFrequent.sort()
+}
