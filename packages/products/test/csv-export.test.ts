@@ -1,12 +1,5 @@
 import t from 'tap'
-import {
-  type ExportTarget,
-  exportPaymentsCsv,
-  exportProductsCsv,
-  openProductFile,
-  planImport,
-  readProducts,
-} from '../src/index.ts'
+import { type ExportTarget, exportProductsCsv, openProductFile, planImport, readProducts } from '../src/index.ts'
 
 const shop = [
   { name: 'TEA-07', title: 'Green tea; 100 g', price: 5.5, quantity: 38, onShelf: 40, perCustomer: 2 },
@@ -109,22 +102,4 @@ t.test('another platform sells only available units, not reserved or paid ones',
       reader,
     )
   }
-})
-
-t.test('the payments file ends with the kind and the tax, and counts an adjustment once', async t => {
-  const order = { at: '2026-01-01T12:00:00Z', order: 1, lines: [], extras: [{ title: 'Shipping', price: 5 }] }
-  const payments = [
-    { ...order, amount: 11.9, tax: 1.9 },
-    { ...order, amount: 11.9, kind: 'reversed chargeback' as const },
-  ]
-
-  const rows = parseStrictCsv(exportPaymentsCsv(payments, 'UTC'))
-  t.strictSame(Object.keys(rows[0] ?? {}).slice(-3), ['Shipping', 'kind', 'tax'])
-  t.strictSame(
-    rows.map(({ Shipping, kind, tax }) => [Shipping, kind, tax]),
-    [
-      ['5', '', '1.9'],
-      ['', 'reversed chargeback', ''],
-    ],
-  )
 })

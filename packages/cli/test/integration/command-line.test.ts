@@ -11,7 +11,6 @@ import { rootCertificates } from 'node:tls'
 import { fileURLToPath } from 'node:url'
 import { buildTopology, defaultClusterSettings, getOrCreateAdminToken, type SupervisorNotice } from '@bazaar/cluster'
 import { shopSettings, splitPostgresUrl, toFlagName } from '@bazaar/contract'
-import { exportPaymentsCsv } from '@bazaar/products'
 import t, { type Test } from 'tap'
 import { deployCheckCommand } from '../../src/commands/deploy.ts'
 import { deployUnitsCommand } from '../../src/commands/deploy-units.ts'
@@ -691,51 +690,6 @@ t.test('the orders CSV has a row per line item and adjustment', async t => {
 412,2026-12-21 00:30:00,placed,extra,10 % off,1,-5.2,-5.2,0,"cart;=1+41;x",'=A1,false,\r
 `,
   )
-})
-
-t.test("the payments CSV uses the shop's time zone", async t => {
-  const payment = { at: '2026-12-20T23:30:00.000Z', order: 412, reference: 'cart-7', amount: -20.79 }
-  const details = {
-    lines: [{ name: 'Tux', quantity: 2 }],
-    extras: [{ title: 'Shipping', price: 4.9 }],
-    payment: 'cash',
-  }
-  const csv = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin')
-  t.equal(
-    csv,
-    '\ufefftime,order,reference,products,extras,amount,payment,Shipping\r\n2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,\r\n',
-  )
-
-  const german = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin', ',')
-  t.match(german, '00:30:00;412;cart-7;2 Tux;Shipping 4.90;-20,79;cash', 'as a German spreadsheet expects it')
-})
-
-t.test('the payments CSV has a column for each order data field and adjustment', async t => {
-  const sale = { at: '2026-12-20T10:00:00.000Z', lines: [], amount: 9 }
-  const extras = [
-    { title: 'Shipping', price: 0.1 },
-    { title: 'Shipping', price: 0.2 },
-    { title: 'tax', price: 1.125 },
-  ]
-  const csv = exportPaymentsCsv(
-    [
-      { ...sale, order: 1, extras, data: { payment: 'cash', tax: 'A19', amount: '=1+1' } },
-      { ...sale, order: 2, extras: [{ title: '=off', price: -2 }], data: { constructor: 'x' } },
-    ],
-    'UTC',
-  )
-
-  const [headings, ...rows] = csv.split('\r\n')
-  t.match(headings, /,amount,payment,data: amount,constructor,tax,'=off,Shipping,extra: tax$/)
-  t.match(rows, [/,9,cash,'=1\+1,,A19,,0\.3,1\.125$/, /,9,,,x,,-2,,$/])
-
-  const coupons = Array.from({ length: 500 }, (_, order) => ({
-    ...sale,
-    order,
-    extras: [...extras, { title: `${order} off`, price: -1 }],
-  }))
-  const [header = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
-  t.match([header.split(',').length, header], [107, /,Shipping,tax$/], 'with too many titles, keeps the most common')
 })
 
 t.test('each --column option maps one heading to a field', async t => {

@@ -1,0 +1,61 @@
+import { calculateOrderTotal, type OrderLogEvent, sumAmounts } from '@bazaar/contract'
+import fc from 'fast-check'
+import t from 'tap'
+import { listBookings } from '../src/domain/bookings.ts'
+
+const shipping = { title: 'Shipping', price: 5.9 }
+
+function createOrder(extras: { title: string; price: number }[], payment?: object) {
+  const lines = [{ name: 'LP', quantity: 2, price: 24, returned: 0 }]
+  return { type: 'order', number: 1, state: 'placed', paid: 1, before: 1, lines, extras, payment } as OrderLogEvent
+}
+
+/** What each refund reverses, given the order's refunded total after each one. */
+function reverse(order: OrderLogEvent, totals: number[]) {
+  return totals.map((refunded, index) => {
+    const previous = { ...order, refunded: totals[index - 1] ?? 0 }
+    return listBookings({ ...order, refunded, change: { refunded } }, previous)[0]?.reversedExtras ?? []
+  })
+}
+
+t.test('a refund counts toward the items first and shipping last', async t => {
+  t.strictSame(reverse(createOrder([shipping]), [24, 50, 53.9]), [
+    [],
+    [{ title: 'Shipping', price: -2 }],
+    [{ title: 'Shipping', price: -3.9 }],
+  ])
+})
+
+t.test('a refund that fails charges the shipping again', async t => {
+  t.strictSame(reverse(createOrder([shipping]), [53.9, 0])[1], [shipping])
+})
+
+t.test("a refund takes its share of the discount and of Stripe's tax", async t => {
+  const extras = [
+    { title: 'Discount', price: -8 },
+    { title: 'Tax', price: 4 },
+  ]
+  t.strictSame(reverse(createOrder(extras, { status: 'paid', amount: 44, tax: 4 }), [22]), [
+    [
+      { title: 'Discount', price: 4 },
+      { title: 'Tax', price: -2 },
+    ],
+  ])
+})
+
+t.test('any series of refunds that ends with the whole amount reverses each adjustment exactly', async t => {
+  const cents = (max: number) => fc.integer({ min: 1, max }).map(value => value / 100)
+
+  const property = fc.property(cents(5000), fc.array(cents(6000)), (discount, partialTotals) => {
+    const order = createOrder([shipping, { title: 'Coupon', price: -discount }])
+    const total = calculateOrderTotal(order)
+    const reversed = reverse(order, [...partialTotals.filter(amount => amount < total), total]).flat()
+
+    return order.extras?.every(({ title, price }) => {
+      const prices = reversed.filter(extra => extra.title === title).map(extra => extra.price)
+      return sumAmounts(prices) === -price
+    })
+  })
+
+  t.equal(fc.check(property).counterexample, null)
+})

@@ -1,0 +1,79 @@
+import t from 'tap'
+import { exportPaymentsCsv } from '../src/index.ts'
+
+t.test("the payments CSV uses the shop's time zone", async t => {
+  const payment = { at: '2026-12-20T23:30:00.000Z', order: 412, reference: 'cart-7', amount: -20.79 }
+  const details = {
+    lines: [{ name: 'Tux', quantity: 2 }],
+    extras: [{ title: 'Shipping', price: 4.9 }],
+    payment: 'cash',
+  }
+  const csv = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin')
+  t.equal(
+    csv,
+    '\ufefftime,order,reference,products,extras,amount,payment,Shipping,kind,tax,titles,country,time zone,utc time\r\n' +
+      '2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,,,,2 × Tux,,Europe/Berlin,2026-12-20T23:30:00.000Z\r\n',
+  )
+
+  const german = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin', ',')
+  t.match(german, '00:30:00;412;cart-7;2 Tux;Shipping 4.90;-20,79;cash', 'as a German spreadsheet expects it')
+})
+
+t.test('the payments CSV has a column for each order data field and adjustment', async t => {
+  const sale = { at: '2026-12-20T10:00:00.000Z', lines: [], amount: 9 }
+  const extras = [
+    { title: 'Shipping', price: 0.1 },
+    { title: 'Shipping', price: 0.2 },
+    { title: 'tax', price: 1.125 },
+  ]
+  const csv = exportPaymentsCsv(
+    [
+      { ...sale, order: 1, extras, data: { payment: 'cash', tax: 'A19', amount: '=1+1' } },
+      { ...sale, order: 2, extras: [{ title: '=off', price: -2 }], data: { constructor: 'x' } },
+    ],
+    'UTC',
+  )
+
+  const [headings, ...rows] = csv.split('\r\n')
+  t.match(headings, /,amount,payment,data: amount,constructor,tax,'=off,Shipping,extra: tax,kind,payment: tax,/)
+  t.match(rows, [/,9,cash,'=1\+1,,A19,,0\.3,1\.125,/, /,9,,,x,,-2,,,/])
+
+  const coupons = Array.from({ length: 500 }, (_, order) => ({
+    ...sale,
+    order,
+    extras: [...extras, { title: `${order} off`, price: -1 }],
+  }))
+  const [header = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
+  t.match(
+    [header.split(',').length, header],
+    [113, /,Shipping,tax,kind,/],
+    'with too many titles, keeps the most common',
+  )
+})
+
+t.test('a refund row reverses shipping, and every row has the tax, titles and country', async t => {
+  const lines = [{ name: 'LP', title: '=Night Trains', quantity: 1 }]
+  const order = {
+    at: '2026-01-01T12:00:00Z',
+    order: 1,
+    lines,
+    extras: [{ title: 'Shipping', price: 5 }],
+    country: 'DE',
+  }
+  const payments = [
+    { ...order, amount: 11.9, tax: 1.9 },
+    { ...order, amount: -1, tax: -0.16 },
+    { ...order, amount: -10.9, kind: 'chargeback' as const, reversedExtras: [{ title: 'Shipping', price: -5 }] },
+  ]
+
+  const rows = exportPaymentsCsv(payments, 'UTC').trim().split('\r\n')
+  t.strictSame(
+    rows.map(row => row.split(',').slice(7, 12)),
+    [
+      ['Shipping', 'kind', 'tax', 'titles', 'country'],
+      ['5', '', '1.9', '1 × =Night Trains', 'DE'],
+      ['', '', '-0.16', '1 × =Night Trains', 'DE'],
+      ['-5', 'chargeback', '', '1 × =Night Trains', 'DE'],
+    ],
+  )
+})
