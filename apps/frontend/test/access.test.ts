@@ -63,6 +63,9 @@ const permissionsTable = `
   GET    /store                         -     o s r a
   PUT    /store                                     a
   GET    /store/products                -     o s r a
+  GET    /store/logo                    -     o s r a
+  PUT    /store/logo                                a
+  DELETE /store/logo                                a
   GET    /store/picture                 -     o s r a
   GET    /products/Tux/picture          -     o s r a
   PUT    /products/Tux/picture                  s   a

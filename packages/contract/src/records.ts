@@ -43,6 +43,8 @@ export const recordPaths = {
   descriptions: 'store/description/',
   /** Bodies: product images. */
   images: 'store/image/',
+  /** Bodies: the store's own images, such as its logo. */
+  brandImages: 'store/brand-image/',
   /** Value: how far Stripe's events have been handled. */
   stripeFeed: 'store/stripe-feed',
   /** Value: how many reads were sent to Stripe on each recent day. */

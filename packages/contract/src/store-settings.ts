@@ -8,6 +8,9 @@ const maxPolicyLength = 50_000
 const maxPolicies = 10
 const maxShippingMethods = 20
 
+/** Ten years, which is the longest that tax law commonly asks a seller to keep records. */
+const maxEraseAfterMonths = 120
+
 /** ISO 3166 has 249 countries. */
 const maxCountries = 250
 
@@ -18,6 +21,11 @@ export const multilineText = (maxLength: number): Type.TString =>
   Type.String({ maxLength, pattern: '^\\P{Cs}*$', description: 'text' })
 
 const Country = Type.String({ pattern: '^[A-Z]{2}$', description: 'an ISO 3166 country code, such as DE' })
+
+const EmailAddress = Type.String({
+  pattern: '^[^\\s\\p{C}@<>",;]{1,64}@[^\\s\\p{C}@<>",;]{1,255}$',
+  description: 'an email address',
+})
 
 export const ShippingMethod = strictObject({
   title: Type.String({ pattern: '^[^\\p{Cc}\\p{Cs}]{1,100}$', description: '1–100 characters' }),
@@ -37,6 +45,8 @@ const Policy = strictObject({ title: singleLineText(100), text: multilineText(ma
 const publicSettings = {
   name: singleLineText(100),
   text: multilineText(500),
+  /** Buyers' replies and the seller's notifications go here. Null means the address that sends the emails. */
+  contactEmail: Type.Union([EmailAddress, Type.Null()], { description: 'an email address or null' }),
   delivery: Type.Array(ShippingMethod, { maxItems: maxShippingMethods }),
   pages: Type.Array(Policy, { maxItems: maxPolicies }),
   /** The launch time in ISO 8601, or null if customers can order right away. */
@@ -65,6 +75,10 @@ export const StoreResponse = Type.Object({
   state: Type.String({ description: "`none`, `closed`, `soon`, `open`, or `down` (the store can't accept payments)." }),
   now: Type.Integer(),
   isTest: Type.Boolean(),
+  logo: Type.Union([Type.String(), Type.Null()], {
+    description: "The logo's URL, relative to the shop's. It changes whenever the logo does.",
+  }),
+  eraseAfterMonths: OwnerOnly,
   isOpen: OwnerOnly,
   isCopy: OwnerOnly,
   stripe: OwnerOnly,
@@ -95,6 +109,11 @@ export const StoreChange = Type.Object(
   {
     ...Type.Partial(Type.Object(publicSettings)).properties,
     isOpen: Type.Optional(Type.Boolean()),
+    eraseAfterMonths: Type.Optional(
+      Type.Union([Type.Integer({ minimum: 1, maximum: maxEraseAfterMonths }), Type.Null()], {
+        description: `1–${maxEraseAfterMonths} or null: how many months after shipping a buyer's data is erased`,
+      }),
+    ),
     key: Type.Optional(StripeApiKey),
     mail: Type.Optional(Type.Union([MailAccount, Type.Null()], { writeOnly: true })),
     oldIsGone: Type.Optional(Type.Literal(true)),

@@ -6,6 +6,7 @@ import { validatePriceDecimals } from '../http/validation.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import type { OnlineStore } from '../store/online-store.ts'
 import type { StoreServices } from '../store/services.ts'
+import { registerBrandImageRoutes } from './brand-images.ts'
 
 /** The body limit of `PUT /store`. It leaves room for several long policies. */
 const maxSettingsBytes = 512 * 1024
@@ -21,6 +22,7 @@ const lockedSecretsMessage =
 /** Adds the routes for the online store's settings. */
 export function registerStoreRoutes(app: Service, deps: AppDeps, services: StoreServices): void {
   const { store, editor } = services
+  registerBrandImageRoutes(app, services)
 
   app.get(
     '/store',
@@ -32,7 +34,7 @@ export function registerStoreRoutes(app: Service, deps: AppDeps, services: Store
     }),
     async request => {
       await store.waitUntilLoaded()
-      return { data: deps.access.hasPermission('owner', request) ? toOwnerView(services) : toPublicView(store) }
+      return { data: deps.access.hasPermission('owner', request) ? toOwnerView(services) : toPublicView(services) }
     },
   )
 
@@ -70,16 +72,20 @@ export function registerStoreRoutes(app: Service, deps: AppDeps, services: Store
   )
 }
 
-function toPublicView({ settings, currency, state, isTest }: OnlineStore) {
-  const { isOpen: _isOpen, marks: _marks, ...publicSettings } = settings
-  return { ...publicSettings, currency, state, now: Date.now(), isTest }
+function toPublicView({ store, brandImages }: StoreServices) {
+  const { settings, currency, state, isTest } = store
+  const { isOpen: _isOpen, marks: _marks, eraseAfterMonths: _eraseAfterMonths, ...publicSettings } = settings
+
+  return { ...publicSettings, currency, state, now: Date.now(), isTest, logo: brandImages.getUrl('logo') }
 }
 
-function toOwnerView({ store, payments, health }: StoreServices) {
+function toOwnerView(services: StoreServices) {
+  const { store, payments, health } = services
   const account = store.secrets?.mail
 
   return {
-    ...toPublicView(store),
+    ...toPublicView(services),
+    eraseAfterMonths: store.settings.eraseAfterMonths,
     isOpen: store.settings.isOpen,
     isCopy: store.isPaused,
     stripe: describeStripeConnection(store, health),
@@ -92,7 +98,7 @@ function describeStripeConnection({ snapshot, secrets, isTest }: OnlineStore, he
   if (snapshot.isLocked) return { account: null, since: null, isTest, isLocked: true, trouble: lockedSecretsMessage }
 
   const trouble = health.alerts.map(({ message }) => message).join(' ') || null
-  return secrets && { account: secrets.account, since: secrets.since, isTest, trouble }
+  return secrets?.key ? { account: secrets.account, since: secrets.since, isTest, trouble } : null
 }
 
 function validateShippingMethods(methods: StoreChange['delivery'], priceDecimals: number): void {

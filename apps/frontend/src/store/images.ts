@@ -14,7 +14,7 @@ const maxCacheBytes = 16 * 1024 * 1024
 const maxPendingReads = 1000
 
 /** How much of a body's hash makes up an image's version. */
-const versionLength = 16
+export const versionLength = 16
 
 /** The accepted image types, each with the magic bytes at the start of its files, in hex. */
 const signatures = { 'image/jpeg': /^ffd8ff/, 'image/png': /^89504e470d0a1a0a/, 'image/webp': /^52494646.{8}57454250/ }
@@ -66,9 +66,7 @@ export class ProductImages {
 
   /** @throws BazaarError `UNSUPPORTED_MEDIA_TYPE` unless `bytes` is a JPEG, PNG or WebP image */
   async write(productName: string, bytes: Buffer): Promise<void> {
-    if (detectContentType(bytes) === null) {
-      throw new BazaarError('UNSUPPORTED_MEDIA_TYPE', 'body must be a JPEG, PNG or WebP image')
-    }
+    validateImage(bytes)
 
     await this.#legacy.requireFinished()
     await this.#records.write([{ path: recordPaths.images + hashProductName(productName), body: bytes }])
@@ -101,7 +99,7 @@ export class ProductImages {
     if (version === undefined) return null
 
     const bytes = this.#cache.get(version) ?? (await this.#readOnce(productHash, version))
-    return bytes && { contentType: detectContentType(bytes) ?? 'application/octet-stream', bytes }
+    return bytes && toStoredImage(bytes)
   }
 
   /** All requests for an uncached image share one read. */
@@ -126,6 +124,16 @@ export class ProductImages {
     if (bytes !== null) this.#cache.set(version, bytes)
     return bytes
   }
+}
+
+/** @throws BazaarError `UNSUPPORTED_MEDIA_TYPE` unless `bytes` is a JPEG, PNG or WebP image */
+export function validateImage(bytes: Buffer): void {
+  if (detectContentType(bytes) !== null) return
+  throw new BazaarError('UNSUPPORTED_MEDIA_TYPE', 'body must be a JPEG, PNG or WebP image')
+}
+
+export function toStoredImage(bytes: Buffer): StoredImage {
+  return { contentType: detectContentType(bytes) ?? 'application/octet-stream', bytes }
 }
 
 function detectContentType(bytes: Buffer): string | null {

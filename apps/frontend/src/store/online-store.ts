@@ -167,7 +167,7 @@ export class OnlineStore {
     const secrets = isDeepStrictEqual(snapshot.secrets, previous) ? previous : snapshot.secrets
     this.#snapshot = { ...snapshot, secrets }
 
-    if (secrets?.key !== previous?.key) this.stripe = secrets && this.#connect(secrets.key)
+    if (secrets?.key !== previous?.key) this.stripe = secrets?.key ? this.#connect(secrets.key) : null
   }
 
   #connect(key: string): StripeGateway {

@@ -1,5 +1,6 @@
 import { type Clock, sleep } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
+import { BrandImages } from './brand-images.ts'
 import { ProductDescriptions } from './descriptions.ts'
 import { ProductImages } from './images.ts'
 import type { LegacyStoreFiles } from './legacy-files.ts'
@@ -33,6 +34,7 @@ export interface StoreServices {
   readonly store: OnlineStore
   readonly editor: SettingsEditor
   readonly images: ProductImages
+  readonly brandImages: BrandImages
   readonly descriptions: ProductDescriptions
   readonly payments: PaymentSystem
   readonly health: StripeHealth
@@ -56,6 +58,7 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
     store,
     editor: new SettingsEditor({ store, shared, legacy, payments, health, clock, stripeUrl }),
     images: new ProductImages(records, legacy),
+    brandImages: new BrandImages(records, legacy),
     descriptions: new ProductDescriptions(records, legacy),
     payments,
     health,

@@ -14,7 +14,7 @@ import type { OnlineStore } from './online-store.ts'
 import type { PaymentSystem } from './payments/payment-system.ts'
 import type { StripeHealth } from './payments/stripe-health.ts'
 import type { StoreSecrets, StoreSettings } from './settings.ts'
-import { createSnapshotWrites } from './store-records.ts'
+import { createSnapshotWrites, type StoreSnapshot } from './store-records.ts'
 import { isTestKey, StripeGateway } from './stripe/gateway.ts'
 import { checkApiKey } from './stripe/key-check.ts'
 
@@ -31,7 +31,7 @@ export interface SettingsEditorDeps {
   readonly stripeUrl: string
 }
 
-type StripeCredentials = Omit<StoreSecrets, 'mail'>
+type StripeCredentials = Omit<StoreSecrets, 'mail'> & { readonly key: string }
 
 /** A change whose credentials Stripe and the mail server have accepted. */
 interface VerifiedChange {
@@ -97,8 +97,7 @@ export class SettingsEditor {
     await store.waitUntilLoaded()
     const currency = this.#resolveCurrency(settings.currency, key !== undefined)
 
-    // The admin never gets the saved password, so a change without one keeps it.
-    const account = mail && { password: store.secrets?.mail?.password, ...mail }
+    const account = mail && addSavedPassword(mail, store.mailAccount)
     if (account) await verifyMailAccount(account)
 
     const newSettings = { ...store.settings, ...settings, currency }
@@ -109,7 +108,7 @@ export class SettingsEditor {
 
     // Stripe rejects every checkout with tax until the account has its tax settings, so that is better found out now.
     const turnsOnTax = Boolean(settings.stripeTax) && store.settings.stripeTax === null
-    if (turnsOnTax && store.secrets !== null) await this.#verifyKey(store.secrets.key, newSettings)
+    if (turnsOnTax && store.secrets?.key) await this.#verifyKey(store.secrets.key, newSettings)
 
     return { settings, mail: account }
   }
@@ -164,14 +163,14 @@ export class SettingsEditor {
     const { store, shared } = this.#deps
     await store.waitUntilLoaded()
 
-    const { settings, secrets, versions } = store.snapshot
+    const { settings, versions } = store.snapshot
     const hasNewKey = change.credentials !== undefined
     const currency = this.#resolveCurrency(change.settings.currency, hasNewKey)
     const needsNewMark = change.needsNewMark || (hasNewKey && settings.marks.length === 0)
     const marks = needsNewMark ? [randomBytes(9).toString('base64url'), ...settings.marks] : settings.marks
 
     const newSettings = { ...settings, ...change.settings, currency, marks }
-    const writes = await createSnapshotWrites(shared, versions, newSettings, mergeSecrets(secrets, change))
+    const writes = await createSnapshotWrites(shared, versions, newSettings, mergeSecrets(store.snapshot, change))
     await shared.records.write([...writes, ...shared.pause.createLocationWrites()])
   }
 
@@ -190,12 +189,30 @@ export class SettingsEditor {
   }
 }
 
+/**
+ * Responses never include the saved password, so a change without one keeps it. That holds only for the same host,
+ * because a typo in the host name would otherwise send the password to a stranger.
+ */
+function addSavedPassword(account: MailAccount, saved: MailAccount | null): MailAccount {
+  if (account.password !== undefined || !saved?.password) return account
+  if (account.host.toLowerCase() === saved.host.toLowerCase()) return { ...account, password: saved.password }
+  if (!account.user) return account
+
+  throw new BazaarError('INVALID', `mail.password is missing: the saved one is only sent to ${saved.host}`)
+}
+
 /** Returns null if the change leaves the secrets as they are. */
-function mergeSecrets(current: StoreSecrets | null, { credentials, mail }: VerifiedChange): StoreSecrets | null {
+function mergeSecrets(
+  { secrets, isLocked }: StoreSnapshot,
+  { credentials, mail }: VerifiedChange,
+): StoreSecrets | null {
   if (credentials === undefined && mail === undefined) return null
 
-  const stripe = credentials ?? current
-  if (stripe === null) throw new BazaarError('INVALID', 'key is missing: enter your Stripe API key first')
+  // Saving only the email account would replace a key that the right owner's token can still unlock.
+  if (isLocked && credentials === undefined) {
+    throw new BazaarError('INVALID', 'key is missing: enter your Stripe API key first')
+  }
 
-  return { ...stripe, mail: mail === undefined ? (current?.mail ?? null) : mail }
+  const stripe = credentials ?? secrets ?? { key: null, since: null, account: null }
+  return { ...stripe, mail: mail === undefined ? (secrets?.mail ?? null) : mail }
 }

@@ -3,6 +3,8 @@ import type { MailAccount, PublicStoreSettings } from '@bazaar/contract'
 /** The settings are stored unencrypted, so anything confidential belongs in `StoreSecrets`. */
 export interface StoreSettings extends PublicStoreSettings {
   isOpen: boolean
+  /** How many months after shipping a buyer's data is erased. Null keeps it until the seller erases it. */
+  eraseAfterMonths: number | null
   /**
    * Random ids that tag this shop's payments, because several shops may share a Stripe account. New payments get the
    * first; the others come from the shops that this one replaced. Empty until the first Stripe API key is entered.
@@ -12,9 +14,10 @@ export interface StoreSettings extends PublicStoreSettings {
 
 /** The Stripe API key and the email password must never appear in a response or a log. */
 export interface StoreSecrets {
-  readonly key: string
+  /** Null if only the email account has been entered so far. */
+  readonly key: string | null
   /** When the key was entered, in ISO 8601. */
-  readonly since: string
+  readonly since: string | null
   /** The name of the Stripe account, or null if the key isn't allowed to read it. */
   readonly account: string | null
   readonly mail: MailAccount | null
@@ -23,6 +26,7 @@ export interface StoreSecrets {
 export const defaultSettings: StoreSettings = {
   name: '',
   text: '',
+  contactEmail: null,
   delivery: [],
   pages: [],
   opens: null,
@@ -33,5 +37,6 @@ export const defaultSettings: StoreSettings = {
   promotionCodes: false,
   stripeTax: null,
   maxItemsPerProduct: 10,
+  eraseAfterMonths: null,
   marks: [],
 }
