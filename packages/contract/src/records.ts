@@ -57,6 +57,14 @@ export const recordPaths = {
   lostPayments: 'store/lost-payments',
   /** Value: whether test orders have to be voided. */
   testOrders: 'store/test-orders',
+  /** Bodies: the queued, sent and failed emails of 100 orders each. Values: whether any are queued or have failed. */
+  emailOutbox: 'store/email/outbox/',
+  /** Value: the position of the last order event whose emails are in the outbox. */
+  emailPosition: 'store/email/position',
+  /** Body: what the seller has been emailed about, and when. */
+  emailNotices: 'store/email/notices',
+  /** Value: what is currently wrong with sending email. */
+  emailProblems: 'store/email/problems',
 } as const
 
 /** The value of a record under `recordPaths.secretKeys`, as JSON. */
