@@ -2,6 +2,8 @@
 
 export * from './alerts.ts'
 export * from './api.ts'
+export * from './buyer.ts'
+export * from './buyer-page.ts'
 export * from './classroom.ts'
 export * from './clock.ts'
 export * from './commands.ts'

@@ -35,6 +35,10 @@ export const recordPaths = {
   webhooks: 'secret/webhook/',
   /** Values: how far each webhook has been delivered. */
   webhookProgress: 'webhook-progress/',
+  /** Bodies: the buyers and staff notes of a hundred orders each. */
+  buyers: 'buyers/',
+  /** Value: how far the buyers of earlier orders have been filled in from Stripe. */
+  buyerBackfill: 'store/buyer-backfill',
   /** Encrypted body: the Stripe API key and the email account. */
   storeSecrets: 'secret/store',
   /** Body: the online store's settings. The shop has an online store if this record exists. */

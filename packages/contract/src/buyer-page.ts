@@ -1,0 +1,38 @@
+import type { Buyer, BuyerHistoryEntry } from './buyer.ts'
+import { recordPaths } from './records.ts'
+
+/** How many consecutive orders share one record body. A body for each order would take 16 times the disk space. */
+export const ordersPerBuyerPage = 100
+
+/** What is stored about one order's buyer. An erased entry is a tombstone, which keeps only `country` and `history`. */
+export interface BuyerEntry {
+  /** Until `hasCheckout` is set, this has only the members that staff have entered. */
+  readonly buyer?: Partial<Buyer>
+  readonly note?: string
+  /** Set once the details from Stripe Checkout have been added, so that they never undo a correction. */
+  readonly hasCheckout?: true
+  /** The country for the tax report, if `buyer` has no address. */
+  readonly country?: string
+  readonly language?: string
+  readonly orderUrl?: string
+  readonly withdrawalName?: string
+  readonly isErased?: true
+  readonly history?: readonly BuyerHistoryEntry[]
+}
+
+/** The entries of one record body, by order number. */
+export type BuyerPage = ReadonlyMap<number, BuyerEntry>
+
+/** The path of the record that has this order's buyer. */
+export function getBuyerPagePath(orderNumber: number): string {
+  return recordPaths.buyers + Math.floor(orderNumber / ordersPerBuyerPage)
+}
+
+export function encodeBuyerPage(page: BuyerPage): Buffer {
+  return Buffer.from(JSON.stringify(Object.fromEntries(page)))
+}
+
+export function decodeBuyerPage(bytes: Buffer): BuyerPage {
+  const entries: Record<string, BuyerEntry> = JSON.parse(bytes.toString())
+  return new Map(Object.entries(entries).map(([number, entry]) => [Number(number), entry]))
+}

@@ -1,0 +1,118 @@
+import Type, { type Static } from 'typebox'
+import { OrderDetails, type OrderState, strictObject } from './api.ts'
+
+// The order log can't be erased, so nothing in this file may appear in it, or in the events that are made from it.
+
+/** The longest name, email address or line of an address. It fits every valid email address. */
+export const maxBuyerFieldLength = 320
+
+/** The longest staff note. A hundred of them share one record body. */
+export const maxNoteLength = 2000
+
+/** The longest search text. It fits a name together with an email address. */
+export const maxSearchLength = 400
+
+const Text = Type.Union([Type.String(), Type.Null()])
+
+export const Address = Type.Object({
+  line1: Text,
+  line2: Text,
+  postal_code: Text,
+  city: Text,
+  state: Text,
+  country: Text,
+})
+
+export type Address = Static<typeof Address>
+
+/** Who placed an order. `address` is null if nothing is shipped, as with pickup. */
+export const Buyer = Type.Object({ name: Text, email: Text, phone: Text, address: Type.Union([Address, Type.Null()]) })
+
+export type Buyer = Static<typeof Buyer>
+
+const editableText = (pattern: string, description: string) =>
+  Type.Optional(Type.Union([Type.String({ pattern, description }), Type.Null()], { description }))
+
+const Line = editableText(
+  `^[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]{0,${maxBuyerFieldLength}}$`,
+  `one line of at most ${maxBuyerFieldLength} characters, or null`,
+)
+
+/** These characters would make one email address into several, or start another header. */
+const emailPart = '[^\\s\\p{Cc}\\p{Cs}@<>,;"]+'
+
+/** The body of `PUT /orders/:number/address`. An omitted member stays as it is, and null or '' clears it. */
+export const BuyerChange = Type.Object(
+  {
+    name: Line,
+    email: editableText(
+      `^(?=.{0,${maxBuyerFieldLength}}$) *(${emailPart}@${emailPart} *)?$`,
+      'one email address, such as name@example.com, or null',
+    ),
+    phone: Line,
+    address: Type.Optional(
+      Type.Union([
+        strictObject({
+          line1: Line,
+          line2: Line,
+          postal_code: Line,
+          city: Line,
+          state: Line,
+          country: editableText('^([A-Za-z]{2})?$', 'a two-letter country code, such as DE, or null'),
+        }),
+        Type.Null(),
+      ]),
+    ),
+  },
+  {
+    additionalProperties: false,
+    minProperties: 1,
+    description: 'an object with at least one of name, email, phone and address',
+  },
+)
+
+export type BuyerChange = Static<typeof BuyerChange>
+
+/** The body of `PUT /orders/:number/note`. An empty text removes the note. */
+export const OrderNote = strictObject({
+  text: Type.String({
+    pattern: `^([^\\p{Cc}\\p{Cs}]|[\\n\\r\\t]){0,${maxNoteLength}}$`,
+    description: `text of at most ${maxNoteLength} characters`,
+  }),
+})
+
+export type OrderNote = Static<typeof OrderNote>
+
+/** An order as a caller with the `orders` permission reads it. */
+export const OrderWithBuyer = Type.Object({
+  ...OrderDetails.properties,
+  buyer: Type.Optional(Buyer),
+  note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
+  isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
+})
+
+export type OrderWithBuyer = Static<typeof OrderWithBuyer>
+
+/** A correction or erasure. `by` is the name of the token, or null for the owner and for the shop itself. */
+export interface BuyerHistoryEntry {
+  readonly type: 'address' | 'erased'
+  /** In ISO 8601. */
+  readonly at: string
+  readonly by: string | null
+  /** Set if the shop erased the buyer by itself. */
+  readonly isAutomatic?: true
+}
+
+interface ErasableOrder {
+  readonly state: OrderState
+  readonly packed?: boolean | undefined
+  readonly lines: readonly { readonly quantity: number; readonly returned: number }[]
+}
+
+/** A buyer's data is needed while their order is reserved, or has items to ship. */
+export function canEraseBuyer({ state, packed, lines }: ErasableOrder): boolean {
+  if (state === 'held') return false
+
+  const hasItemsToShip = state === 'placed' && packed === false && lines.some(line => line.returned < line.quantity)
+  return !hasItemsToShip
+}
