@@ -1,6 +1,7 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
 import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
 import { PaymentDetails } from './order-payment.ts'
+import { maxCarrierLength, maxTrackingNumberLength, trackingNumberPattern } from './shipping.ts'
 
 /** The maximum length of an idempotency key. Keys are limited because the order log stores them forever. */
 export const keyLengthMax = 255
@@ -99,6 +100,26 @@ const Extras = Type.Array(Extra, { maxItems: extrasMax })
 /** Whether an order has shipped. Paid orders with `false` appear in the list of orders to ship. */
 const Packed = Type.Boolean()
 
+const TrackingRequest = strictObject({
+  carrier: Type.String({
+    pattern: `^[^\\p{Cc}\\p{Cs}]{0,${maxCarrierLength}}$`,
+    description: `a name of up to ${maxCarrierLength} characters, such as DHL, or "" if you don't know the carrier`,
+  }),
+  number: Type.String({
+    pattern: trackingNumberPattern,
+    description: `a tracking number of 1–${maxTrackingNumberLength} letters and digits`,
+  }),
+})
+
+/** An order's tracking number. `url` is null for a carrier that the shop doesn't know. */
+export const TrackingDetails = Type.Object({
+  carrier: Type.String(),
+  number: Type.String(),
+  url: Type.Union([Type.String(), Type.Null()]),
+})
+
+export type TrackingDetails = Static<typeof TrackingDetails>
+
 /** Optional fields that the owner attaches to an order. The order log can't erase them, so avoid personal data. */
 const orderMetadata = {
   reference: Type.Optional(Code),
@@ -164,6 +185,8 @@ export const OrderChange = strictObject({
   extras: Type.Optional(Extras),
   refunded: Type.Optional(Price),
   packed: Type.Optional(Packed),
+  /** Only a shipped order can have tracking. Null removes it, and so does `"packed": false`. */
+  tracking: Type.Optional(Type.Union([TrackingRequest, Type.Null()])),
   data: Type.Optional(DataChange),
   /** A precondition: the change is rejected if the order is in another state, unless it was already applied. */
   ifState: Type.Optional(OrderState),
@@ -187,7 +210,8 @@ type AllowedChange =
   | ChangeWith<'hold'>
   | ChangeWith<'extras'>
   | ChangeWith<'refunded'>
-  | ChangeWith<'packed'>
+  | ChangeWith<'packed', 'tracking'>
+  | ChangeWith<'tracking'>
   | ChangeWith<'data'>
 
 /**
@@ -219,8 +243,8 @@ export const OrderLine = strictObject({
 export type OrderLine = Static<typeof OrderLine>
 
 /**
- * An order as clients see it. Only authenticated clients get `version`, `key`, `reference`, `customer`, `data`, and
- * `payment`.
+ * An order as clients see it. Only authenticated clients get `version`, `key`, `reference`, `customer`, `data`,
+ * `payment`, and `tracking`.
  */
 export const OrderDetails = Type.Object({
   number: Type.Integer({ minimum: 1 }),
@@ -248,6 +272,8 @@ export const OrderDetails = Type.Object({
   refund: Type.Number({ minimum: 0 }),
   refunded: Type.Optional(Type.Number({ minimum: 0 })),
   packed: Type.Optional(Packed),
+  shippedAt: Type.Optional(Type.String({ description: 'When the order was shipped, or became ready for pickup.' })),
+  tracking: Type.Optional(TrackingDetails),
   currency: Type.Union([Type.String(), Type.Null()]),
   /** This field and the next three are present only if the order was placed for a single product. */
   name: Type.Optional(Name),
@@ -257,6 +283,17 @@ export const OrderDetails = Type.Object({
 })
 
 export type OrderDetails = Static<typeof OrderDetails>
+
+/** How many orders each of the admin's lists has. */
+export const OrderCounts = Type.Object({
+  toShip: Type.Integer({ description: 'Paid orders that are ready to ship or hand over.' }),
+  onHold: Type.Integer({ description: 'Paid, unshipped orders that are on hold, such as withdrawn ones.' }),
+  unpaid: Type.Integer({ description: "Reserved orders, without the online store's open carts." }),
+  owed: Type.Integer({ description: 'Orders with a refund due.' }),
+  abandoned: Type.Integer({ description: 'Carts of the online store that were never paid.' }),
+})
+
+export type OrderCounts = Static<typeof OrderCounts>
 
 /** How many units of a product each customer may buy; null for no limit. */
 export const PerCustomer = Type.Union([Quantity, Type.Null()])

@@ -6,6 +6,7 @@ import {
   NamedProductRequest,
   type Order,
   OrderChange,
+  type OrderCounts,
   OrderState,
   ordersPerPageMax,
   PerCustomer,
@@ -175,6 +176,7 @@ export const OrderQuery = Type.Union([
     after: Type.Integer({ minimum: 0 }),
     count: Type.Integer({ minimum: 1, maximum: ordersPerPageMax }),
   }),
+  strictObject({ orderCounts: Type.Literal(true) }),
   // An order's history.
   strictObject({ historyOf: OrderNumber }),
   // The titles of these products.
@@ -204,6 +206,8 @@ export const OrderQuery = Type.Union([
     product: Type.Optional(Name),
     packed: Type.Optional(Type.Literal(false)),
     owed: Type.Optional(Type.Literal(true)),
+    refunded: Type.Optional(Type.Literal(true)),
+    abandoned: Type.Optional(Type.Boolean()),
     from: Type.Optional(Type.String()),
     to: Type.Optional(Type.String()),
   }),
@@ -237,6 +241,7 @@ interface QueryResults {
   key: LoggedOrder | null
   stripeId: LoggedOrder | null
   storeOrders: OrderPage
+  orderCounts: OrderCounts
   historyOf: OrderHistoryEntry[]
   titlesOf: (string | null)[]
   changesOf: ProductHistoryPage | null

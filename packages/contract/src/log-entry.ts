@@ -2,6 +2,10 @@ import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from
 import { calculateRefundDue } from './money.ts'
 import { type OrderPayment, paymentLogFormat } from './order-payment.ts'
 import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
+import type { Tracking } from './shipping.ts'
+
+/** The first log format whose order entries have the fields `tracking` and `shipped`. */
+export const shippingLogFormat = 6
 
 /**
  * One entry of the order log, stored as a line of JSON in `log.jsonl`. The log format is versioned, and each version
@@ -30,7 +34,7 @@ import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
  * ahead.
  *
  * Version 6 adds the type `records`, which holds the shop's other state, such as settings and tokens, and the
- * field `payment` in `order`.
+ * fields `payment`, `tracking` and `shipped` in `order`.
  *
  * An entry of the type `format` marks where a new version begins. All type and field names are fixed by the log format.
  */
@@ -100,7 +104,7 @@ export interface OrderLogEvent {
   /** For a new order: how many seconds the client asked to reserve the units. */
   hold?: number
   /** Omitted for a new order and an expiry. Empty if the entry only changes `payment`. */
-  change?: OrderChange
+  change?: LoggedChange
   /** The shop owner's own order number and customer number, by which the order can be found. */
   reference?: string
   customer?: string
@@ -113,6 +117,9 @@ export interface OrderLogEvent {
   refunded?: number
   /** Whether the order has shipped; omitted if the shop doesn't track shipping. */
   packed?: boolean
+  /** When the order was shipped. Before format 6, only the `at` of the entry that shipped it tells. */
+  shipped?: number
+  tracking?: LoggedTracking
   /** For each line item, the change in the number of units waiting to ship: shipping 2 units gives -2. */
   toPack?: readonly number[]
   /** When the order was paid. Set only in entries after the payment; the payment's own entry has the time in `at`. */
@@ -121,6 +128,31 @@ export interface OrderLogEvent {
   broken?: readonly number[]
   /** For orders of the online store. Null records that the order has no session, whatever its `data` says. */
   payment?: OrderPayment | null
+}
+
+/** The SQL views take a member called `number` for the order number, so the log calls the tracking number `code`. */
+export interface LoggedTracking {
+  readonly carrier: string
+  readonly code: string
+}
+
+/** A client's change as the log stores it. */
+export type LoggedChange = Omit<OrderChange, 'tracking'> & { tracking?: LoggedTracking | null }
+
+export function toLoggedTracking({ carrier, number }: Tracking): LoggedTracking {
+  return { carrier, code: number }
+}
+
+export function fromLoggedTracking({ carrier, code }: LoggedTracking): Tracking {
+  return { carrier, number: code }
+}
+
+export function toLoggedChange({ tracking, ...change }: OrderChange): LoggedChange {
+  return tracking === undefined ? change : { ...change, tracking: tracking && toLoggedTracking(tracking) }
+}
+
+export function fromLoggedChange({ tracking, ...change }: LoggedChange): OrderChange {
+  return tracking === undefined ? change : { ...change, tracking: tracking && fromLoggedTracking(tracking) }
 }
 
 /**
@@ -156,6 +188,7 @@ export function getMinFormatVersion(event: LogEvent): number {
   switch (event.type) {
     case 'order':
       if (event.payment !== undefined) return paymentLogFormat
+      if (hasShippingFields(event)) return shippingLogFormat
       if (needsFormat4(event)) return 4
       return needsFormat3(event) ? 3 : 2
     case 'product':
@@ -190,6 +223,10 @@ function needsFormat3({ reference, customer, data, dataAt, paid, change }: Order
   const editsDataOrQuantity =
     change?.data !== undefined || change?.lines?.some(({ quantity }) => quantity !== undefined)
   return hasMetadata || paid !== undefined || editsDataOrQuantity === true
+}
+
+function hasShippingFields({ shipped, tracking, change }: OrderLogEvent): boolean {
+  return shipped !== undefined || tracking !== undefined || change?.tracking !== undefined
 }
 
 function needsFormat4({ extras, refunded, packed, change = {} }: OrderLogEvent): boolean {
@@ -258,6 +295,9 @@ export interface LoggedOrder extends OrderRecord {
   dataAt?: number
   /** Set for orders of the online store, from log format 6 on. Read it with `getOrderPayment`. */
   payment?: OrderPayment | null
+  /** When the order was shipped. Like `paid`, it may be missing in an order that was built from a single old entry. */
+  shipped?: number
+  tracking?: LoggedTracking
 }
 
 export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
@@ -267,9 +307,12 @@ export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
   const { index } = entry
   if (entry.type !== 'order') return { ...record, index, updated: record.created, paid: record.created }
 
-  const { at, data, dataAt, payment } = entry
+  const { at, data, dataAt, payment, tracking } = entry
   const order: LoggedOrder = { ...record, index, updated: at, paid: getPaymentTime(entry), data, dataAt }
+  const shipped = getShippingTime(entry)
   if (payment !== undefined) order.payment = payment
+  if (shipped !== undefined) order.shipped = shipped
+  if (tracking !== undefined) order.tracking = tracking
   return order
 }
 
@@ -282,6 +325,16 @@ function getPaymentTime(event: OrderLogEvent): number | undefined {
   if (event.paid !== undefined) return event.paid
   if (event.state === 'held' || event.state === 'expired') return 0
   return isSaleEvent(event) ? event.at : undefined
+}
+
+/** Undefined if the order hasn't shipped, or if only one of its earlier entries knows the time. */
+function getShippingTime(event: OrderLogEvent): number | undefined {
+  const { shipped, packed, change, toPack, at } = event
+  if (shipped !== undefined || packed !== true) return shipped
+
+  // An order that was created as packed, such as a sale at the register, is handed over when it's paid.
+  const isShippedNow = isSaleEvent(event) || (change?.packed === true && toPack !== undefined)
+  return isShippedNow ? at : undefined
 }
 
 export function toOrderRecord(event: LogEvent): OrderRecord | null {

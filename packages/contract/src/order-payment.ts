@@ -1,7 +1,5 @@
 import Type, { type Static } from 'typebox'
-
-/** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
-export const storeKeyPrefix = 'store '
+import { hasOpenWithdrawal, type StatusOrder, storeKeyPrefix } from './order-status.ts'
 
 /** The first log format whose order entries have the field `payment`. */
 export const paymentLogFormat = 6
@@ -34,6 +32,8 @@ export const OrderPayment = Type.Object(
     isTest: Type.Boolean(),
     isVoid: Type.Optional(Type.Literal(true, { description: 'A test order that no longer counts anywhere.' })),
     deadline: Type.Optional(Time),
+    /** The shipping method that the buyer chose. Orders from older releases lack it. */
+    delivery: Type.Optional(Type.Object({ title: Type.String(), isPickup: Type.Boolean() }, strict)),
     intentId: Type.Optional(Type.String({ description: "The id of Stripe's PaymentIntent. A free order has none." })),
     amount: Type.Optional(Type.Number({ minimum: 0, description: 'What Stripe charged.' })),
     currency: Type.Optional(Type.String({ description: 'The currency of `amount`, such as EUR.' })),
@@ -62,6 +62,8 @@ export const OrderPayment = Type.Object(
     /** Something for the seller to check before shipping. */
     mismatch: Type.Optional(Type.Object({ message: Type.String(), since: Time }, strict)),
     withdrawnAt: Type.Optional(Type.String({ description: 'When the buyer withdrew, in ISO 8601.' })),
+    /** The refunds that preceded the withdrawal, and therefore don't settle it. */
+    paidBackBeforeWithdrawal: Type.Optional(Amount),
     emailStatus: Type.Optional(
       Type.String({ description: 'The confirmation email: `pending`, `sent`, or `not sent:` and the reason.' }),
     ),
@@ -128,7 +130,7 @@ function getLegacyUnpaidStatus({ state }: OrderWithPayment): OrderPayment['statu
 }
 
 /** Whether the store still has work to do for this order, or has an alert about it. */
-export function isPaymentActive(order: OrderWithPayment): boolean {
+export function isPaymentActive(order: OrderWithPayment & StatusOrder): boolean {
   if (!isStoreOrder(order)) return false
 
   const payment = getOrderPayment(order)
@@ -138,7 +140,9 @@ export function isPaymentActive(order: OrderWithPayment): boolean {
   const { status, dispute, refundRequest, refundAttempt, failedRefund, emailStatus } = payment
   const isUnsettled = status === 'open' || status === 'processing'
   const hasOpenItem = [dispute, refundRequest, refundAttempt, failedRefund].some(item => item !== undefined)
-  return isUnsettled || hasOpenItem || emailStatus === 'pending' || hasOpenMismatch(order)
+  if (isUnsettled || hasOpenItem || emailStatus === 'pending') return true
+
+  return hasOpenMismatch(order) || hasOpenWithdrawal({ ...order, payment })
 }
 
 /** A mismatch matters until the seller has shipped or canceled the order. */

@@ -110,11 +110,16 @@ export class ShopTimeline {
     const correct = (ms: number): number => this.correctTimestamp(entry.index, ms)
     if (entry.type !== 'order') return { ...entry, at: correct(entry.at) }
 
-    const { at, created, paid, state, until } = entry
+    const { at, created, paid, shipped, state, until } = entry
     const times = { at: correct(at), created: correct(created), paid: paid && correct(paid) }
 
     // An open reservation expires in the future even with a correct clock, so its expiry is left unchanged.
-    return { ...entry, ...times, until: state === 'held' ? until : correct(until) }
+    return {
+      ...entry,
+      ...times,
+      ...(shipped && { shipped: correct(shipped) }),
+      until: state === 'held' ? until : correct(until),
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { LineRequest, linesMax, Price, strictObject } from './api.ts'
+import { LineRequest, linesMax, Price, strictObject, TrackingDetails } from './api.ts'
 
 // The requests and responses of the online store. Their member names are public.
 
@@ -24,6 +24,13 @@ export const CheckoutBody = strictObject({
     }),
   ),
   instead: Type.Optional(CheckoutSessionId),
+  language: Type.Optional(
+    Type.String({
+      pattern: '^[A-Za-z]{2,3}(-[A-Za-z0-9]{1,8}){0,4}$',
+      description: 'a language tag, such as de',
+      title: 'The language of Stripe Checkout and of the emails. Defaults to the first one in `Accept-Language`.',
+    }),
+  ),
 })
 
 export const CheckoutResponse = Type.Object({
@@ -52,6 +59,12 @@ export const BuyerOrder = Type.Object({
   extras: Type.Array(Type.Unknown()),
   withdrawnAt: Type.Union([Type.String(), Type.Null()]),
   createdAt: Type.String(),
+  delivery: Type.Union([Type.Object({ title: Type.String(), isPickup: Type.Boolean() }), Type.Null()]),
+  shippedAt: Type.Union([Type.String(), Type.Null()]),
+  tracking: Type.Union([TrackingDetails, Type.Null()]),
+  shippingAddress: Type.Union([Type.Array(Type.String()), Type.Null()], {
+    description: "The recipient's name and address, line by line. Null for pickup, and after they were erased.",
+  }),
 })
 
 export type BuyerOrder = Static<typeof BuyerOrder>

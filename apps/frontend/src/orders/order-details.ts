@@ -1,13 +1,17 @@
 import {
   calculateOrderTotal,
   calculateReturnedValue,
+  fromLoggedTracking,
   getOrderETag,
   getOrderPayment,
+  getTrackingUrl,
   type LoggedOrder,
+  type LoggedTracking,
   type OrderDetails,
   type PaymentDetails,
   parseScopedKey,
   type SimpleOrder,
+  type TrackingDetails,
 } from '@bazaar/contract'
 
 // Each field has its own formatter, because a formatter only caches its last result.
@@ -26,7 +30,7 @@ export function toOrderDetails(
   if (isSimpleOrder) return toOrderDetails(expandSimpleOrder(order), false, currency)
 
   const { number, state, until, created, updated, paid, key, lines, plain, reference, customer, data } = order
-  const { extras, refunded = 0, packed } = order
+  const { extras, refunded = 0, packed, shipped, tracking } = order
   // A plain order has a single product, which the API also shows in top-level fields.
   const [line] = plain === undefined ? [] : lines
   const privateFields = includePrivateFields
@@ -36,6 +40,7 @@ export function toOrderDetails(
         reference,
         customer,
         data,
+        tracking: tracking && toTrackingDetails(tracking),
         ...describePayment(order),
       }
     : {}
@@ -58,8 +63,14 @@ export function toOrderDetails(
     refund: calculateReturnedValue(order),
     refunded,
     packed,
+    shippedAt: shipped ? new Date(shipped).toISOString() : undefined,
     currency: currency || null,
   }
+}
+
+export function toTrackingDetails(logged: LoggedTracking): TrackingDetails {
+  const tracking = fromLoggedTracking(logged)
+  return { ...tracking, url: getTrackingUrl(tracking) }
 }
 
 function describePayment(order: LoggedOrder): { payment?: PaymentDetails } {

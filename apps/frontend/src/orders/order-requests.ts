@@ -12,7 +12,8 @@ const combinableFields = {
   hold: [],
   extras: [],
   refunded: [],
-  packed: [],
+  packed: ['tracking'],
+  tracking: [],
   data: [],
 } satisfies Partial<Record<keyof OrderChange, readonly (keyof OrderChange)[]>>
 
@@ -42,6 +43,10 @@ export function validateOrderChange(change: OrderChange): void {
   const conflictingField = otherFields.find(field => !allowedFields.includes(field))
   if (conflictingField !== undefined) {
     throw new BazaarError('INVALID', `${mainField} and ${conflictingField} must be sent in separate requests`)
+  }
+
+  if (change.packed === false && change.tracking) {
+    throw new BazaarError('INVALID', 'tracking must be omitted if packed is false')
   }
 }
 

@@ -16,6 +16,7 @@ import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-k
 import { getClientKey, parseClientAddress, RateLimiter } from '../http/rate-limit.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
+import { toTrackingDetails } from '../orders/order-details.ts'
 import type { StoreOrder } from '../store/payments/settlement-types.ts'
 import type { StoreServices } from '../store/services.ts'
 
@@ -105,6 +106,10 @@ function toBuyerOrder(order: StoreOrder): BuyerOrder {
     refunded,
     withdrawnAt: payment.withdrawnAt ?? null,
     createdAt: new Date(created).toISOString(),
+    delivery: payment.delivery ?? null,
+    shippedAt: order.shipped ? new Date(order.shipped).toISOString() : null,
+    tracking: order.tracking ? toTrackingDetails(order.tracking) : null,
+    shippingAddress: null,
   }
 }
 

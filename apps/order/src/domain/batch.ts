@@ -127,6 +127,8 @@ export class Batch {
   setOrder(event: OrderLogEvent, previous: LoggedOrder | null): LoggedOrder {
     const logged = toLoggedOrder({ index: this.#lastIndex, term: 0, ...event }) as LoggedOrder
     const order = { ...logged, data: logged.data ?? previous?.data, paid: logged.paid ?? previous?.paid }
+    if (order.packed === true) order.shipped ??= previous?.shipped ?? (event.state === 'placed' ? event.at : undefined)
+
     this.#orders.set(event.number, order)
     return order
   }

@@ -12,6 +12,8 @@ import {
   type OrderLine,
   type OrderLogEvent,
   type SimpleOrder,
+  shippingLogFormat,
+  toLoggedChange,
 } from '@bazaar/contract'
 import { Batch, type Decision, type LogFormatPolicy, noUpgradePolicy, timestampsFormat } from './batch.ts'
 import { processClockCommand } from './clock-commands.ts'
@@ -282,7 +284,7 @@ export class CommandProcessor {
 
     // A log entry is a full snapshot of the order, so fields that this change does not set are copied from the old
     // order.
-    const { data, extras = [], refunded, packed, payment } = { ...order, ...transition }
+    const { data, extras = [], refunded, packed, tracking, payment } = { ...order, ...transition }
     const toPack = computeUnitsToShipDeltas(order, { ...transition, packed })
 
     const event: OrderLogEvent = {
@@ -294,19 +296,23 @@ export class CommandProcessor {
       created,
       orderKey: order.key,
       before: order.index,
-      change,
+      change: change && toLoggedChange(change),
       plain,
       reference,
       customer,
       data,
       refunded,
       packed,
+      tracking,
       toPack: toPack.some(units => units !== 0) ? toPack : undefined,
       extras: extras.length > 0 ? extras : undefined,
       payment,
     }
 
-    if (Math.max(this.#batch.format, getMinFormatVersion(event)) >= paidFieldFormat) {
+    // These fields are only added if the log has their format anyway, so that they never cause an upgrade.
+    const format = Math.max(this.#batch.format, getMinFormatVersion(event))
+    if (format >= shippingLogFormat) event.shipped = getShippingTime(order, event)
+    if (format >= paidFieldFormat) {
       if (paid !== 0 || order.state === 'placed' || transition.state === 'cancelled') event.paid = paid
       if (change?.restock === false) event.broken = countDamagedUnits(order, transition)
     }
@@ -391,9 +397,15 @@ function assertInStock(updates: readonly StockUpdate[]): void {
  * quantity to 2, which it already is, and then client B sets it to 3. Without the key, a late retry by A would undo B's
  * change. A repeated change of state ("pay" twice) is not logged, because older releases would count a second sale.
  */
-function mustLogNoop({ state }: LoggedOrder, { lines, extras, packed, data }: OrderChange): boolean {
-  if (data !== undefined) return true
+function mustLogNoop({ state }: LoggedOrder, { lines, extras, packed, tracking, data }: OrderChange): boolean {
+  if (data !== undefined || tracking !== undefined) return true
   return state !== 'cancelled' && (lines !== undefined || extras !== undefined || packed !== undefined)
+}
+
+/** When an order was shipped, as of the entry that changes it. Undefined if it hasn't shipped. */
+function getShippingTime(previous: LoggedOrder, { packed, state, at }: OrderLogEvent): number | undefined {
+  if (packed !== true) return undefined
+  return previous.shipped ?? (state === 'placed' ? at : undefined)
 }
 
 /** For each order line, how many units the customer returns damaged. These units are not restocked. */

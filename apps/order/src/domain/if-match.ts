@@ -1,4 +1,4 @@
-import { getOrderETag, type LoggedOrder, toLoggedOrder } from '@bazaar/contract'
+import { getHoldReason, getOrderETag, getOrderPayment, type LoggedOrder, toLoggedOrder } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
 
 /** How many earlier versions of an order `satisfiesIfMatch` looks through for one with the same content. */
@@ -25,6 +25,11 @@ export function satisfiesIfMatch(ifMatch: string, order: LoggedOrder, ledger: Le
   return false
 }
 
-function serializeContent({ state, until, lines, extras, refunded, packed, data }: LoggedOrder): string {
-  return JSON.stringify([state, until, lines, extras, refunded, packed, data])
+/** Includes the hold, so that a client can't ship an order that went on hold after the client had read it. */
+function serializeContent(order: LoggedOrder): string {
+  const { state, until, lines, extras, refunded, packed, tracking, data } = order
+  const payment = getOrderPayment(order)
+  const hold = [getHoldReason({ ...order, payment }), payment?.withdrawnAt]
+
+  return JSON.stringify([state, until, lines, extras, refunded, packed, tracking, data, hold])
 }

@@ -14,6 +14,8 @@ import {
   type OrderLine,
   type OrderLogEvent,
   type OrderState,
+  type Tracking,
+  toLoggedTracking,
   wasPaid,
 } from '@bazaar/contract'
 import { priceChangedError } from './errors.ts'
@@ -23,7 +25,18 @@ import { mergeOrderLines } from './requests.ts'
 /** The result of a change to an order: its new fields, and the effect on reserved, expired and returned units. */
 export type OrderTransition = Pick<
   OrderLogEvent,
-  'state' | 'until' | 'held' | 'expired' | 'returned' | 'lines' | 'data' | 'extras' | 'refunded' | 'packed' | 'payment'
+  | 'state'
+  | 'until'
+  | 'held'
+  | 'expired'
+  | 'returned'
+  | 'lines'
+  | 'data'
+  | 'extras'
+  | 'refunded'
+  | 'packed'
+  | 'tracking'
+  | 'payment'
 >
 
 /** Looks up the name and the current price of a product that a client adds to an existing order. */
@@ -61,7 +74,8 @@ function dispatchChange(
   if (change.state === 'cancelled') return cancel(order, restock)
   if (change.hold !== undefined) return reserve(order, now + change.hold * 1000)
   if (change.refunded !== undefined) return refund(order, change.refunded)
-  if (change.packed !== undefined) return setPacked(order, change.packed)
+  if (change.packed !== undefined) return setPacked(order, change.packed, change.tracking)
+  if (change.tracking !== undefined) return setTracking(order, change.tracking)
 
   const quantities = lines.flatMap(({ quantity, ...line }) => (quantity === undefined ? [] : { ...line, quantity }))
   const returns = lines.flatMap(({ name, returned }) => (returned === undefined ? [] : { name, returned }))
@@ -248,17 +262,29 @@ function refund(order: LoggedOrder, refunded: number): OrderTransition | null {
   return { ...noopTransition(order), refunded }
 }
 
-function setPacked(order: LoggedOrder, packed: boolean): OrderTransition | null {
+function setPacked(order: LoggedOrder, packed: boolean, tracking: OrderChange['tracking']): OrderTransition | null {
   if (order.state !== 'placed' || order.plain === 'sell')
     throw wrongStateError(order, packed ? 'packed' : 'marked as unpacked')
-  if (packed === order.packed) return null
+  if (packed === order.packed) return tracking === undefined ? null : setTracking(order, tracking)
 
   if (packed && order.payment?.dispute !== undefined) {
     const message = `the payment for order ${order.number} is disputed; don't ship it until the dispute is closed`
     throw new BazaarError('WRONG_STATE', message, undefined, { state: order.state })
   }
 
-  return { ...noopTransition(order), packed }
+  return { ...noopTransition(order), packed, tracking: packed && tracking ? toLoggedTracking(tracking) : undefined }
+}
+
+function setTracking(order: LoggedOrder, requested: Tracking | null): OrderTransition | null {
+  const tracking = requested === null ? undefined : toLoggedTracking(requested)
+  if (isDeepStrictEqual(tracking, order.tracking)) return null
+
+  if (order.packed !== true || !wasPaid(order)) {
+    const message = `order ${order.number} hasn't shipped; send tracking together with "packed": true`
+    throw new BazaarError('WRONG_STATE', message, undefined, { state: order.state })
+  }
+
+  return { ...noopTransition(order), tracking }
 }
 
 function mergeOrderData(order: LoggedOrder, change: NonNullable<OrderChange['data']>): OrderData {

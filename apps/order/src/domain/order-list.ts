@@ -1,15 +1,14 @@
 import {
   extractReferenceNumber,
-  isAwaitingShipment,
   type LoggedOrder,
   normalizeForSearch,
   type OrderPage,
   type OrderQuery,
   parseDateRange,
   type ShopTimeZone,
-  wasCharged,
 } from '@bazaar/contract'
 import type { Ledger } from './ledger.ts'
+import type { OrderFlag } from './order-flags.ts'
 
 /**
  * The most orders scanned in memory for one page of results, so that a search with few hits does not delay other
@@ -80,16 +79,17 @@ function readPage(ledger: Ledger, candidates: Iterable<number>, filter: OrderFil
 
 /** The numbers of the orders that may match the query, in the order in which they are listed. */
 function* listCandidates(ledger: Ledger, query: OrderListQuery): Iterable<number> {
-  const { after = 0, before, reference, customer, packed } = query
+  const { after = 0, before, reference, customer } = query
   const isAscending = before === undefined
   const searchText = reference ?? customer
+  const [flags] = getRequiredFlags(query)
 
   if (searchText !== undefined) {
     const newestFirst = ledger.searchIndex.find(reference === undefined ? 'customer' : 'reference', searchText)
     const remaining = newestFirst.filter(number => (isAscending ? number > after : number < before))
     yield* isAscending ? remaining.reverse() : remaining
-  } else if (isAscending && packed === false) {
-    yield* ledger.listOrdersToShip(after)
+  } else if (flags !== undefined) {
+    yield* ledger.listFlagged(flags, before ?? after, isAscending ? 1 : -1)
   } else if (isAscending) {
     for (let number = after + 1; number <= ledger.lastOrderNumber; number++) yield number
   } else {
@@ -97,8 +97,21 @@ function* listCandidates(ledger: Ledger, query: OrderListQuery): Iterable<number
   }
 }
 
+/** A matching order has at least one flag of each group. The group that is usually the smallest comes first. */
+function getRequiredFlags({ state, packed, owed, refunded, abandoned }: OrderListQuery): OrderFlag[][] {
+  const groups: OrderFlag[][] = []
+  if (owed) groups.push(['owed'])
+  if (state === 'held') groups.push([abandoned === false ? 'unpaid' : 'held'])
+  if (packed === false) groups.push(['toShip', 'onHold'])
+  if (refunded) groups.push(['refunded'])
+  if (abandoned) groups.push(['abandoned'])
+
+  return groups
+}
+
 function createFilter(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone): OrderFilter {
-  const { state, reference, customer, product, packed, owed } = query
+  const { state, reference, customer, product, abandoned } = query
+  const requiredFlags = getRequiredFlags(query)
   const isFuzzy = query.alike === true
   const [start, end] = parseDateRange(query.from, query.to, zone)
   const productName = product === undefined ? undefined : ledger.stock.resolveName(product)
@@ -116,7 +129,8 @@ function createFilter(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone)
   function mayMatch(number: number): boolean {
     const currentState = ledger.getOrderState(number)
     if (currentState === null || (state !== undefined && currentState !== state)) return false
-    if (owed && !ledger.mayOweRefund(number)) return false
+    if (abandoned === false && ledger.hasFlag('abandoned', number)) return false
+    if (!requiredFlags.every(flags => flags.some(flag => ledger.hasFlag(flag, number)))) return false
 
     // The creation time in memory is rounded down to the second.
     const createdAt = ledger.getCreatedAt(number)
@@ -126,15 +140,8 @@ function createFilter(ledger: Ledger, query: OrderListQuery, zone: ShopTimeZone)
   function matches(order: LoggedOrder): boolean {
     if (order.created < start || order.created >= end) return false
     if (!matchesReference(order) || !matchesText(order.customer, customer)) return false
-    if (owed !== undefined && !wasCharged(order)) return false
-    if (packed !== undefined && !hasUnitsToShip(order)) return false
     return productName === undefined || order.lines.some(line => line.name === productName)
   }
 
   return { mayMatch, matches }
-}
-
-/** An order whose units have all been returned doesn't need to be shipped. */
-function hasUnitsToShip(order: LoggedOrder): boolean {
-  return isAwaitingShipment(order) && order.lines.some(line => line.returned < line.quantity)
 }

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import {
   decodeLogLine,
+  fromLoggedChange,
   getOrderPayment,
-  isAwaitingShipment,
   isBookkeepingEvent,
-  isRefundDue,
   type LogEntry,
   type LoggedOrder,
   type OrderHistoryEntry,
@@ -14,8 +13,10 @@ import {
   ShopTimeline,
   type SimpleOrder,
   toLoggedOrder,
+  wasPaid,
 } from '@bazaar/contract'
 import { BitPackedColumn, binarySearch, Uint32Column } from '../columns.ts'
+import { type OrderFlag, OrderFlags } from './order-flags.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
 import { ReservationQueue } from './reservation-queue.ts'
 import { StoreOrderIndex } from './store-order-index.ts'
@@ -46,9 +47,8 @@ export class OrderStore {
   readonly #createdAtSeconds = new Uint32Column()
   /** For each order, its state as an index into `orderStates`. */
   readonly #states = new BitPackedColumn(2)
-  readonly #awaitingShipmentFlags = new BitPackedColumn(1)
-  readonly #refundDueFlags = new BitPackedColumn(1)
   readonly #gaps: Gap[] = []
+  readonly flags = new OrderFlags()
   readonly searchIndex: OrderSearchIndex
   readonly storeOrders: StoreOrderIndex
   readonly reservations = new ReservationQueue(number => this.getOrderState(number) === 'held')
@@ -97,10 +97,10 @@ export class OrderStore {
     if (entry.type !== 'order') return
 
     if (previousState === null) this.searchIndex.addOrder(entry)
-    else this.#refundDueFlags.set(row, isRefundDue(entry) ? 1 : 0)
-
     this.storeOrders.apply(entry, previousState === null)
-    this.#awaitingShipmentFlags.set(row, isAwaitingShipment(entry) ? 1 : 0)
+
+    // Log format 2 doesn't repeat `paid`. It also can't change a canceled order, so the previous state tells.
+    this.flags.apply(row, entry, previousState === 'placed')
     if (state === 'held') this.reservations.add(number, entry.until)
 
     this.units.held += entry.held
@@ -198,8 +198,8 @@ export class OrderStore {
   }
 
   /**
-   * Fills in the payment time and the client's custom `data` from the order's earlier log entries, because older
-   * releases did not repeat these fields in every entry.
+   * Fills in the times of payment and shipping and the client's custom `data` from the order's earlier log entries,
+   * because older releases did not repeat these fields in every entry.
    */
   #fillLegacyFields(order: LoggedOrder, lastEntry: LogEntry): void {
     let entry = lastEntry
@@ -209,6 +209,24 @@ export class OrderStore {
     }
 
     if (order.dataAt !== undefined) order.data = toLoggedOrder(this.readEntry(order.dataAt))?.data
+    if (order.packed === true && order.shipped === undefined && wasPaid(order)) {
+      order.shipped = this.#findShippingTime(lastEntry as OrderLogEvent)
+    }
+  }
+
+  /** Walks back to the entry that shipped the order, or to a later one that repeats the time. */
+  #findShippingTime(lastEntry: OrderLogEvent): number {
+    let entry = lastEntry
+    while (entry.before !== undefined) {
+      const previous = this.readEntry(entry.before)
+      if (previous.type !== 'order' || previous.packed !== true) break
+
+      const shipped = toLoggedOrder(previous)?.shipped
+      if (shipped !== undefined) return shipped
+      entry = previous
+    }
+
+    return entry.at
   }
 
   /** Recomputes the expiry time of a reservation that began while the shop's clock was wrong. */
@@ -234,7 +252,8 @@ export class OrderStore {
       if (entry.type !== 'order') return [...history, { index: entry.index, at: entry.at ?? 0, state: 'placed', by }]
 
       const { index, at, state, hold, change, before } = entry
-      if (!isBookkeepingEvent(entry)) history.push({ index, at, state, by, hold, change })
+      if (!isBookkeepingEvent(entry))
+        history.push({ index, at, state, by, hold, change: change && fromLoggedChange(change) })
       entry = before === undefined ? null : this.readEntry(before)
     }
 
@@ -251,30 +270,16 @@ export class OrderStore {
     return 1000 * this.#createdAtSeconds.at(this.#getRow(number))
   }
 
-  /**
-   * Whether the shop may owe a refund. It can't be sure, because old log formats don't record if a canceled order was
-   * paid.
-   */
-  mayOweRefund(number: number): boolean {
-    return this.#refundDueFlags.at(this.#getRow(number)) === 1
+  hasFlag(flag: OrderFlag, number: number): boolean {
+    return this.flags.has(flag, this.#getRow(number))
   }
 
-  /**
-   * Yields the numbers above `after` of orders waiting to be shipped, oldest first. Scans a bitmap, 32 orders at a
-   * time.
-   */
-  *listOrdersToShip(after: number): Iterable<number> {
-    const { words } = this.#awaitingShipmentFlags
-    for (let wordIndex = 0; wordIndex < words.length; wordIndex++) {
-      // `bits &= bits - 1` clears the lowest set bit.
-      for (let bits = words.at(wordIndex); bits !== 0; bits &= bits - 1) {
-        const number = this.#getOrderNumber(32 * wordIndex + findLowestSetBit(bits))
-        if (number > after) yield number
-      }
-    }
-  }
-}
+  /** Yields the orders with any of the flags: those above `cursor` if `step` is 1, or else those below it. */
+  *listFlagged(flags: readonly OrderFlag[], cursor: number, step: 1 | -1): Iterable<number> {
+    const lastBelow = step === 1 ? cursor : cursor - 1
+    const countBelow = binarySearch(this.orderCount, row => this.#getOrderNumber(row) > lastBelow)
+    const start = step === 1 ? countBelow : countBelow - 1
 
-function findLowestSetBit(bits: number): number {
-  return 31 - Math.clz32(bits & -bits)
+    for (const row of this.flags.listRows(flags, start, step)) yield this.#getOrderNumber(row)
+  }
 }

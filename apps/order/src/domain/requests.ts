@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   BazaarError,
   type Command,
+  fromLoggedChange,
   type LineRequest,
   type LogEntry,
   type OrderChange,
@@ -96,7 +97,7 @@ export function reconstructRequest(entry: Exclude<LogEntry, { type: 'noop' }>, r
     if (retry.type === 'payment' && change !== undefined) return { type: 'payment', number }
     if (retry.type === 'rebuild' && change === undefined) return { type: 'rebuild' }
 
-    return change === undefined ? normalizeOrder(entry) : { type: 'change', number, change }
+    return change === undefined ? normalizeOrder(entry) : { type: 'change', number, change: fromLoggedChange(change) }
   }
   if (!('name' in entry)) return { type: entry.type }
 

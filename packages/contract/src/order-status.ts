@@ -1,0 +1,92 @@
+import type { Extra, OrderLine, OrderState } from './api.ts'
+import { calculateOrderTotal, calculateRefundDue, sumAmounts } from './money.ts'
+import type { OrderPayment, PaymentDetails } from './order-payment.ts'
+
+/** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
+export const storeKeyPrefix = 'store '
+
+/**
+ * What an order's status depends on. An order from the API fits. So does one from the log, but its `payment` must come
+ * from `getOrderPayment`.
+ */
+export interface StatusOrder {
+  readonly state: OrderState
+  readonly lines: readonly OrderLine[]
+  readonly extras?: readonly Extra[]
+  readonly key?: string | undefined
+  readonly packed?: boolean | undefined
+  readonly refunded?: number
+  readonly paid?: number | undefined
+  readonly paidAt?: string | null | undefined
+  readonly payment?: (OrderPayment & Pick<PaymentDetails, 'requestedRefundTotal' | 'unconfirmedRefund'>) | null
+}
+
+/**
+ * `refunding`: all of the money is on its way back. `mismatch`: the seller has to check the payment first (see
+ * `payment.mismatch`).
+ */
+export type HoldReason = 'withdrawn' | 'disputed' | 'unpaid' | 'refunding' | 'mismatch'
+
+/** Why an order must stay out of packing slips, label exports and bulk shipping. Null once it's shipped or closed. */
+export function getHoldReason(order: StatusOrder): HoldReason | null {
+  const { state, packed, payment } = order
+  if (state === 'held') return 'unpaid'
+  if (state !== 'placed' || packed === true || !payment) return null
+
+  if (payment.dispute !== undefined) return 'disputed'
+  if (payment.withdrawnAt !== undefined) return 'withdrawn'
+  if (isBeingFullyRefunded(order)) return 'refunding'
+  return payment.mismatch === undefined ? null : 'mismatch'
+}
+
+/** Whether a paid order has items left to ship or hand over. It may be on hold. */
+export function hasItemsToShip({ state, packed, lines }: StatusOrder): boolean {
+  return state === 'placed' && packed === false && lines.some(line => line.returned < line.quantity)
+}
+
+/** A cart of the online store that was never paid, including one that is still open. A pending bank debit isn't. */
+export function isAbandonedCart({ key, state, paid, paidAt, payment }: StatusOrder): boolean {
+  const isFromStore = Boolean(payment) || key?.startsWith(storeKeyPrefix) === true
+  if (!isFromStore || state === 'placed' || paid || paidAt) return false
+
+  return !payment || payment.status === 'open' || payment.status === 'unpaid'
+}
+
+/** Whether the buyer collects the order. False for orders that don't record their shipping method. */
+export function isPickup({ payment }: Pick<StatusOrder, 'payment'>): boolean {
+  return payment?.delivery?.isPickup === true
+}
+
+/**
+ * Whether the buyer has withdrawn and is still waiting for their money. A buyer may keep part of the order, so it's
+ * also enough to record the returned items and refund those.
+ */
+export function hasOpenWithdrawal(order: StatusOrder): boolean {
+  const { payment, lines } = order
+  if (payment?.withdrawnAt === undefined || payment.isVoid) return false
+
+  const paidBack = sumPaidBack(order)
+  if (paidBack >= getChargedAmount(order)) return false
+
+  const isRefundedSince = paidBack > (payment.paidBackBeforeWithdrawal ?? 0)
+  const hasReturns = lines.some(line => line.returned > 0)
+  return !(isRefundedSince && hasReturns && calculateRefundDue(order) === 0)
+}
+
+/** What the buyer got back or is about to: refunds, pending refunds and lost disputes. */
+export function sumPaidBack({ refunded = 0, payment }: Pick<StatusOrder, 'refunded' | 'payment'>): number {
+  return sumAmounts([refunded, payment?.pendingRefunds ?? 0, payment?.chargedBack ?? 0])
+}
+
+function isBeingFullyRefunded(order: StatusOrder): boolean {
+  const { refundRequest, requestedRefundTotal, refundAttempt, unconfirmedRefund } = order.payment ?? {}
+  const requested = refundRequest?.total ?? requestedRefundTotal ?? 0
+  const unconfirmed = (refundAttempt ?? unconfirmedRefund)?.amount ?? 0
+  const expected = Math.max(requested, sumAmounts([sumPaidBack(order), unconfirmed]))
+
+  return expected > 0 && expected >= getChargedAmount(order)
+}
+
+function getChargedAmount(order: StatusOrder): number {
+  return order.payment?.amount ?? calculateOrderTotal(order)
+}

@@ -1,0 +1,147 @@
+/** A parcel's tracking number. `carrier` is any name, or '' if it's unknown. */
+export interface Tracking {
+  readonly carrier: string
+  readonly number: string
+}
+
+export interface Carrier {
+  readonly name: string
+  /** The carrier's tracking page, to which the number is appended. */
+  readonly urlPrefix: string
+  /** Other names that label services use for the carrier. */
+  readonly aliases?: readonly string[]
+  /** Matches only numbers that no other common carrier issues. */
+  readonly pattern?: RegExp
+}
+
+/** The longest carrier name. The order log repeats it in every later entry of the order. */
+export const maxCarrierLength = 60
+
+/** The longest tracking number. The barcode on a USPS or FedEx label has up to 34 digits. */
+export const maxTrackingNumberLength = 64
+
+/** Letters and digits, with the separators that carriers print between them. */
+export const trackingNumberPattern: string = `^[A-Za-z0-9][A-Za-z0-9 ./_-]{0,${maxTrackingNumberLength - 1}}$`
+
+/** Postal services share one format (UPU S10), which ends with the country that issued the number. */
+const postalPattern = (country: string) => new RegExp(`^[A-Z]{2}\\d{9}${country}$`)
+
+/** The carriers that get a tracking link. */
+export const carriers: readonly Carrier[] = [
+  {
+    name: 'DHL',
+    urlPrefix: 'https://www.dhl.de/de/privatkunden/pakete-empfangen/verfolgen.html?piececode=',
+    aliases: ['Deutsche Post DHL'],
+    pattern: /^(?:0034\d{16}|JJD\d{16,24}|C[A-Z]\d{9}DE)$/,
+  },
+  {
+    name: 'DHL Express',
+    urlPrefix: 'https://www.dhl.com/global-en/home/tracking.html?submit=1&tracking-id=',
+    aliases: ['DHL eCommerce'],
+  },
+  {
+    name: 'Deutsche Post',
+    urlPrefix: 'https://www.deutschepost.de/de/s/sendungsverfolgung.html?piececode=',
+    pattern: postalPattern('DE'),
+  },
+  { name: 'DPD', urlPrefix: 'https://tracking.dpd.de/status/en_US/parcel/' },
+  { name: 'DPD UK', urlPrefix: 'https://track.dpd.co.uk/search?reference=', aliases: ['DPD Local'] },
+  { name: 'GLS', urlPrefix: 'https://gls-group.eu/EU/en/parcel-tracking?match=' },
+  {
+    name: 'Hermes',
+    urlPrefix: 'https://www.myhermes.de/empfangen/sendungsverfolgung/sendungsinformation#',
+    pattern: /^H\d{19}$/,
+  },
+  { name: 'Evri', urlPrefix: 'https://www.evri.com/track/parcel/', aliases: ['Hermes UK'] },
+  { name: 'UPS', urlPrefix: 'https://www.ups.com/track?tracknum=', pattern: /^1Z[A-Z\d]{16}$/ },
+  {
+    name: 'USPS',
+    urlPrefix: 'https://tools.usps.com/go/TrackConfirmAction?tLabels=',
+    aliases: ['United States Postal Service', 'US Postal Service'],
+    pattern: /^(?:9[1-5]\d{20}(?:\d{4})?|[A-Z]{2}\d{9}US)$/,
+  },
+  { name: 'FedEx', urlPrefix: 'https://www.fedex.com/fedextrack/?trknbr=', aliases: ['Federal Express'] },
+  {
+    name: 'Royal Mail',
+    urlPrefix: 'https://www.royalmail.com/track-your-item#/tracking-results/',
+    pattern: postalPattern('GB'),
+  },
+  {
+    name: 'PostNL',
+    urlPrefix: 'https://jouw.postnl.nl/track-and-trace/',
+    pattern: /^(?:3S[A-Z]{1,4}\d{6,11}|[A-Z]{2}\d{9}NL)$/,
+  },
+  {
+    name: 'Canada Post',
+    urlPrefix: 'https://www.canadapost-postescanada.ca/track-reperage/en#/search?searchFor=',
+    aliases: ['Postes Canada'],
+    pattern: postalPattern('CA'),
+  },
+  {
+    name: 'Australia Post',
+    urlPrefix: 'https://auspost.com.au/mypost/track/details/',
+    aliases: ['AusPost'],
+    pattern: postalPattern('AU'),
+  },
+  {
+    name: 'Austrian Post',
+    urlPrefix: 'https://www.post.at/s/sendungsdetails?snr=',
+    aliases: ['Österreichische Post', 'Post AT'],
+    pattern: postalPattern('AT'),
+  },
+  {
+    name: 'Swiss Post',
+    urlPrefix: 'https://service.post.ch/ekp-web/ui/entry/search/',
+    aliases: ['Schweizerische Post', 'Post CH'],
+    pattern: postalPattern('CH'),
+  },
+  {
+    name: 'La Poste',
+    urlPrefix: 'https://www.laposte.fr/outils/suivre-vos-envois?code=',
+    aliases: ['Colissimo'],
+    pattern: postalPattern('FR'),
+  },
+]
+
+/** The name of the carrier that issued a number. Null unless the format is unmistakable, since a wrong link is worse. */
+export function guessCarrier(number: string): string | null {
+  const normalized = normalizeTrackingNumber(number)
+  return carriers.find(({ pattern }) => pattern?.test(normalized))?.name ?? null
+}
+
+/** The carrier's page for a parcel. Null for a carrier that isn't in `carriers`. */
+export function getTrackingUrl({ carrier, number }: Tracking): string | null {
+  const known = findCarrier(carrier.trim() || (guessCarrier(number) ?? ''))
+  return known && known.urlPrefix + encodeURIComponent(normalizeTrackingNumber(number))
+}
+
+/** Finds a carrier by its name, which may be followed by that of a service, as in "UPS Ground" or "dhl_paket". */
+export function findCarrier(name: string): Carrier | null {
+  const words = name.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? []
+  const toKey = (text: string) => text.toLowerCase().replaceAll(' ', '')
+
+  // The longest match wins, so that "DHL Express" isn't taken for "DHL".
+  for (let count = words.length; count > 0; count--) {
+    const key = words.slice(0, count).join('')
+    const match = carriers.find(({ name, aliases = [] }) => [name, ...aliases].some(text => toKey(text) === key))
+    if (match !== undefined) return match
+  }
+
+  return null
+}
+
+/** Cleans up a typed or scanned number. A scanner reads more from a label than the number that is printed on it. */
+export function normalizeTrackingNumber(input: string): string {
+  const compact = input
+    .replace(/^\s*\][A-Za-z]\d/, '')
+    .replaceAll(/[\s\p{Cc}\p{Cf}()]/gu, '')
+    .toUpperCase()
+
+  // The barcode on a USPS label starts with 420 and the ZIP code.
+  const usps = /^420\d{5}(?:\d{4})?(9[1-5]\d{20})$|^420\d{5}(9[1-5]\d{24})$/.exec(compact)
+  return usps?.[1] ?? usps?.[2] ?? compact
+}
+
+export function isValidTrackingNumber(number: string): boolean {
+  return new RegExp(trackingNumberPattern).test(number)
+}
