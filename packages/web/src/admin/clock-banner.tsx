@@ -2,10 +2,12 @@ import { getSystemTimeZone, getTimeZoneName, toLocalDate } from '@bazaar/contrac
 import { computed, signal } from '@preact/signals'
 import { serverNow } from '../shared/clock.ts'
 import { t } from '../shared/i18n.ts'
-import { Button, TextField } from '../shared/ui/components.tsx'
 import { formatLongDate, formatTimeOfDay } from './format.ts'
 import { sendMutation } from './outbox.ts'
 import { latestFutureTimestampMs, loadClusterStatus, shopTimeZone } from './shop-state.ts'
+import { Button } from './ui/button.tsx'
+import { Dialog, DialogActions } from './ui/dialog.tsx'
+import { TextField } from './ui/fields.tsx'
 import { Form } from './ui/form.tsx'
 
 const maxClockSkewMs = 15 * 60_000
@@ -48,7 +50,18 @@ export function ClockBanner() {
   const shopZone = getTimeZoneName(shopTimeZone.value)
   const deviceZone = getSystemTimeZone()
   const shouldSuggestZone = typeof shopTimeZone.value === 'string' && shopZone !== deviceZone
-  if (!isTimeZoneFormOpen.value && !shouldSuggestZone) return null
+  if (isTimeZoneFormOpen.value) {
+    const close = () => {
+      isTimeZoneFormOpen.value = false
+    }
+    return (
+      <Dialog title={shopZone} onClose={close}>
+        <TimeZoneForm shopZone={shopZone} deviceZone={deviceZone} />
+        <DialogActions onCancel={close} />
+      </Dialog>
+    )
+  }
+  if (!shouldSuggestZone) return null
 
   return <TimeZoneForm shopZone={shopZone} deviceZone={deviceZone} />
 }
@@ -73,7 +86,7 @@ function FutureDatesForm({ latestMs }: { latestMs: number }) {
         <b>{t('The shop’s clock was ahead: new sales count for {time}.', { time })}</b>{' '}
         {t('If the clock is right now, these sales and all holds can be moved back. This cannot be undone.')}
       </p>
-      <Button type="submit" class="main" label={t('Set the dates right')} />
+      <Button type="submit" variant="primary" label={t('Set the dates right')} />
     </Form>
   )
 }
@@ -99,7 +112,7 @@ function TimeZoneForm({ shopZone, deviceZone }: { shopZone: string; deviceZone: 
         ))}
       </datalist>
       <div class="row">
-        <Button type="submit" class="main" label={t('Use this time zone')} />
+        <Button type="submit" variant="primary" label={t('Use this time zone')} />
         <Button onClick={() => saveTimeZone(shopZone)} label={t('Keep {zone}', { zone: shopZone })} />
       </div>
     </Form>

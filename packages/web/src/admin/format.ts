@@ -49,6 +49,12 @@ export function formatPlainAmount(amount: number): string {
   return withMinusSign(numericParts.map(({ value }) => value).join(''))
 }
 
+/** Returns the symbol of the shop's currency, such as `€`, or an empty string if the shop has none. */
+export function getCurrencySymbol(): string {
+  const parts = getShopCurrencyFormatter().formatToParts(0)
+  return parts.find(({ type }) => type === 'currency')?.value ?? ''
+}
+
 export const getShopDecimals = (): number => getShopCurrencyFormatter().resolvedOptions().maximumFractionDigits ?? 2
 
 export const decimalSeparator = getCurrencyFormatter('').format(0.5).at(1) as '.' | ','

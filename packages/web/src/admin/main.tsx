@@ -7,6 +7,7 @@ import { resumeOutbox } from './outbox.ts'
 import { handleFileDrop } from './products/import-view.tsx'
 import { startRouter } from './router.ts'
 import { subscribeToShop } from './shop-state.ts'
+import { watchStoreInfo } from './store-info.ts'
 import { restoreSavedLanguage } from './ui/language-select.tsx'
 import { handleKeyboardShortcut } from './ui/split-view.tsx'
 
@@ -23,6 +24,7 @@ startRouter()
 installFocusRecovery()
 installClickGuard()
 subscribeToShop()
+watchStoreInfo()
 resumeOutbox()
 
 render(<App />, document.body)

@@ -1,33 +1,53 @@
-import { signal } from '@preact/signals'
+import { computed, signal } from '@preact/signals'
 import { consumeUrlCredentials } from './shop-state.ts'
 
-/** Bookmarks rely on these fragments: `shop` is Register, `pack` is Ship, `day` is Sales, `start` is Home. */
-export const adminViews = ['shop', 'pack', 'orders', 'day', 'products', 'online', 'access', 'cluster', 'start'] as const
+const adminViews = ['home', 'orders', 'ship', 'products', 'import', 'register', 'sales', 'settings', 'more'] as const
 export type AdminView = (typeof adminViews)[number]
 
-const defaultView: AdminView = 'shop'
-
-/** Former view names, which bookmarks may still use. */
-const viewAliases = new Map<string, AdminView>([
-  ['people', 'access'],
-  ['state', 'cluster'],
-])
+/** The first segments that earlier releases used, and what they stand for now. Bookmarks still rely on them. */
+const releasedFragments = {
+  shop: ['register'],
+  pack: ['ship'],
+  day: ['sales'],
+  start: ['import'],
+  online: ['settings', 'store'],
+  access: ['settings', 'staff'],
+  people: ['settings', 'staff'],
+  cluster: ['settings', 'system'],
+  state: ['settings', 'system'],
+} as const
 
 interface Route {
   view: AdminView
-  /** The item that is open in the view, such as an order number, or null if only the list is shown. */
+  /** The item or tab that is open in the view, such as an order number, or null if there is none. */
   itemId: string | null
-  /** The third segment of the hash, such as `cancel` in `#orders/7/cancel`, or null if there is none. */
+  /** The third segment of the hash, such as `refund` in `#orders/7/refund`, or null if there is none. */
   action: string | null
+  /** Every segment after the view's name. */
+  segments: readonly string[]
 }
 
+/** The view that opens when the URL names none. The frame sets it once it knows the shop and the user. */
+export const defaultView = signal<AdminView>('register')
+
+const hashSegments = signal<readonly string[]>([])
+
 /** The current route, parsed from the URL's hash: `#orders/7` opens order 7. */
-export const route = signal<Route>({ view: defaultView, itemId: null, action: null })
+export const route = computed<Route>(() => {
+  const [name, ...segments] = hashSegments.value
+  const view = adminViews.find(view => view === name)
+  if (view === undefined) return { view: defaultView.value, itemId: null, action: null, segments: [] }
+
+  return { view, itemId: segments[0] || null, action: segments[1] || null, segments }
+})
 
 /** The item ID that opens the "New product" panel. It can't clash with a SKU, because SKUs have no line breaks. */
 export const newProductId = '\n'
 
-export function buildHref(view: AdminView, ...segments: readonly (string | number)[]): string {
+export function buildHref(
+  view: AdminView | keyof typeof releasedFragments,
+  ...segments: readonly (string | number)[]
+): string {
   return `#${[view, ...segments].map(encodeURIComponent).join('/')}`
 }
 
@@ -61,6 +81,12 @@ export function navigate(href: string): void {
   syncRouteFromUrl()
 }
 
+/** Navigates without adding a history entry, such as to close a dialog that has a URL of its own. */
+export function replaceRoute(href: string): void {
+  history.replaceState(history.state, '', href)
+  syncRouteFromUrl()
+}
+
 export function startRouter(): void {
   addEventListener('popstate', syncRouteFromUrl)
   syncRouteFromUrl()
@@ -69,9 +95,9 @@ export function startRouter(): void {
 function syncRouteFromUrl(): void {
   consumeUrlCredentials()
 
-  const [viewName = '', itemId, action] = location.hash.slice(1).split('/').map(safeDecode)
-  const view = adminViews.find(name => name === viewName) ?? viewAliases.get(viewName) ?? defaultView
-  route.value = { view, itemId: itemId || null, action: action || null }
+  const [name = '', ...rest] = location.hash.slice(1).split('/').map(safeDecode)
+  const prefix = Object.entries(releasedFragments).find(([released]) => released === name)?.[1] ?? [name]
+  hashSegments.value = [...prefix, ...rest]
 }
 
 function safeDecode(text: string): string {

@@ -1,6 +1,5 @@
 import { ApiRequestError, sessionRevokedAt } from '../shared/api.ts'
 import { t } from '../shared/i18n.ts'
-import { Button, TextField } from '../shared/ui/components.tsx'
 import { formatDateTime } from './format.ts'
 import {
   acceptInvitation,
@@ -10,6 +9,8 @@ import {
   signIn,
   signOut,
 } from './shop-state.ts'
+import { Button } from './ui/button.tsx'
+import { TextField } from './ui/fields.tsx'
 import { Form, type GetFormField } from './ui/form.tsx'
 
 export function SignInForm({ title }: { title: string }) {
@@ -31,7 +32,7 @@ export function SignInForm({ title }: { title: string }) {
       <p class="note">{t('Ask the owner for a link. The owner’s own is what <code>bazaar up</code> prints.')}</p>
       <TextField label={t('Or type a token')} name="token" type="password" required />
       <div class="row">
-        <Button class="main" type="submit" label={t('Sign in')} />
+        <Button variant="primary" type="submit" label={t('Sign in')} />
         {isSignedOut.value && <Button onClick={signOut} label={t('Go on without')} />}
       </div>
     </Form>
@@ -49,7 +50,7 @@ export function AcceptInvitationForm({ invitation }: { invitation: PendingInvita
       <h2>{t('Welcome to this shop.')}</h2>
       <p class="note">{t('This link signs you in once, on this device.')}</p>
       <div class="row">
-        <Button class="main" type="submit" label={t('Sign in')} />
+        <Button variant="primary" type="submit" label={t('Sign in')} />
         <Button onClick={dismiss} label={t('Go on without')} />
       </div>
     </Form>

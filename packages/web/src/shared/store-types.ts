@@ -5,6 +5,8 @@ import type { Product, PublicStoreSettings } from '@bazaar/contract'
 export interface StoreSettingsResponse extends PublicStoreSettings {
   state: 'none' | 'closed' | 'soon' | 'open' | 'down'
   isTest: boolean
+  /** The URL of the shop's logo, relative to the page. */
+  logo: string | null
   /** True if the store is live, and its owner has yet to decide whether to void its test orders. */
   hasTestOrders: boolean
   /** The Stripe connection. Here and in `mail`, `trouble` is the current error message, or null if there is none. */

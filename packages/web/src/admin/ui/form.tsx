@@ -25,7 +25,7 @@ type CheckboxProps = Pick<ComponentProps<'input'>, 'name' | 'checked' | 'default
 }
 
 export const Checkbox = ({ label, ...inputProps }: CheckboxProps) => (
-  <label class="choice">
+  <label class="row">
     <input {...inputProps} type="checkbox" /> {label}
   </label>
 )
@@ -85,7 +85,7 @@ export function ErrorAlert({ error }: { error: ApiRequestError | null }) {
   const unchangedNote = error.reason === 'CHANGED' ? t('You have changed nothing yet.') : t('Nothing has changed.')
   const outcome = shortages || priceChanges ? t('Nothing was taken from stock.') : unchangedNote
   return (
-    <div class="callout" role="alert">
+    <div class="alert" role="alert">
       {getErrorMessages(error).map(message => (
         <b key={message}>{message}</b>
       ))}

@@ -1,13 +1,14 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { Button, type Slots } from '../../shared/ui/components.tsx'
+import type { Slots } from '../../shared/ui/components.tsx'
 import { buildHref, closePanel, openPanel, route } from '../router.ts'
+import { Button } from './button.tsx'
 
 /** Whether the next panel to open takes the focus: yes after a click or Enter, no while browsing with arrow keys. */
 let shouldFocusPanel = false
 
-/** A list with a side panel. The panel shows the selected row's details or, if no row is selected, an optional hint. */
+/** A list with a side panel. The panel shows the selected row's details, and `hint` goes below the list. */
 export function SplitView({ label, hint, panel, children }: { label: string } & Slots<'hint' | 'panel' | 'children'>) {
   const containerRef = useRef<HTMLDivElement>(null)
   const { itemId } = route.value
@@ -22,11 +23,14 @@ export function SplitView({ label, hint, panel, children }: { label: string } & 
   }, [itemId])
 
   return (
-    <div class={panel || hint ? 'split work' : 'work'} ref={containerRef}>
-      <div>{children}</div>
-      {(panel || hint) && (
-        <aside aria-label={label} class={panel ? 'panel' : ''}>
-          {panel || <div class="hint quiet">{hint}</div>}
+    <div class={panel ? 'split' : undefined} ref={containerRef}>
+      <div>
+        {children}
+        {hint && <div class="foot">{hint}</div>}
+      </div>
+      {panel && (
+        <aside aria-label={label} class="panel">
+          {panel}
         </aside>
       )}
     </div>
@@ -34,7 +38,12 @@ export function SplitView({ label, hint, panel, children }: { label: string } & 
 }
 
 /** The details of the selected row. The heading takes the focus, so Tab leads to the panel's buttons. */
-export function DetailPanel({ title, state, children }: { title: string } & Slots<'state' | 'children'>) {
+export function DetailPanel({
+  title,
+  state,
+  header,
+  children,
+}: { title: string } & Slots<'state' | 'header' | 'children'>) {
   const headingRef = useRef<HTMLHeadingElement>(null)
   useEffect(() => {
     if (shouldFocusPanel) headingRef.current?.focus({ preventScroll: true })
@@ -42,18 +51,19 @@ export function DetailPanel({ title, state, children }: { title: string } & Slot
   }, [title])
 
   return (
-    <section class="card">
-      <div class="row between head">
-        <h2 ref={headingRef} tabIndex={-1}>
-          {title}
-        </h2>
-        <span>
+    <>
+      <header class="stack">
+        <div class="row">
+          <h2 ref={headingRef} tabIndex={-1}>
+            {title}
+          </h2>
           {state}
-          <Button class="bare" onClick={closePanel} label={t('Close')} />
-        </span>
-      </div>
+          <Button class="close" icon="close" aria-label={t('Close')} onClick={closePanel} />
+        </div>
+        {header}
+      </header>
       {children}
-    </section>
+    </>
   )
 }
 
@@ -90,10 +100,12 @@ export function openAndFocusPanel(itemId: string): void {
 }
 
 /** Matches the one element in each row that the arrow keys move between. */
-const rowFocusSelector = ':is(tbody a[data-at], .goods .act button, .parcels .tick)'
+const rowFocusSelector = ':is(a[data-at], [data-row])'
 
 /** Handles `/` (search), Escape (close the panel), and the up and down arrows (move between rows). */
 export function handleKeyboardShortcut(event: KeyboardEvent): void {
+  if (document.querySelector('dialog[open]') !== null) return
+
   const { key } = event
   const target = event.target as HTMLElement
   const isTyping = target.matches('input:not([type=checkbox]), textarea, select')
@@ -129,7 +141,7 @@ function moveRowFocus(event: KeyboardEvent, searchInput: HTMLInputElement | null
 
 /** Escape must not close the panel while the focused field holds unsaved input. */
 const hasUnsavedInput = (target: HTMLElement): boolean =>
-  target instanceof HTMLInputElement &&
+  (target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement) &&
   target.type !== 'search' &&
   target.dataset.field === undefined &&
   target.value !== target.defaultValue

@@ -46,7 +46,7 @@ export function installClickGuard(): void {
 }
 
 function findButtonAt({ x, y }: { x: number; y: number }): ButtonSnapshot {
-  const button = document.elementFromPoint(x, y)?.closest('button, .link') ?? null
+  const button = document.elementFromPoint(x, y)?.closest('button, .button, .link') ?? null
   const label = button?.ariaLabel ?? button?.textContent ?? ''
 
   // A count or a price that changes within the label doesn't make it a different button.
