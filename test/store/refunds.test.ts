@@ -153,6 +153,16 @@ t.test('a lost dispute cancels an order that has not shipped, and nothing is owe
   t.strictSame(await store.requestOrThrow('GET', '/orders?owed=true'), [])
 })
 
+t.test('a refund after a lost dispute is rejected, even if the shop has yet to hear of the dispute', async t => {
+  const { page, number } = await buyOne()
+  stripe.closeDispute(stripe.openDispute(page).id, 'lost')
+  const rejection = { reason: 'WRONG_STATE', message: /returned 34 after a lost dispute/ }
+
+  t.match((await store.refund(number, { total: 34 })).error, rejection)
+  t.match((await store.refund(number, { total: 10 })).error, rejection)
+  t.equal(getRefundedCents(stripe, page), 0)
+})
+
 t.test("a client can't redirect a refund through `data`, and the history names it", async t => {
   const [own, other] = [await buyOne(), await buyOne()]
   const headers = await store.addOrdersToken('support')

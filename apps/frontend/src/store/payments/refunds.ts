@@ -1,4 +1,4 @@
-import { BazaarError, type Clock, type PaymentUpdate, rethrowUnexpected, sleep } from '@bazaar/contract'
+import { BazaarError, type Clock, type PaymentUpdate, rethrowUnexpected, sleep, sumAmounts } from '@bazaar/contract'
 import { fromMinorUnits, getOrderAmount, toMinorUnits } from '../amounts.ts'
 import type { StoreOrders } from '../store-orders.ts'
 import { type PaymentAccount, requireStripe } from './payment-account.ts'
@@ -52,6 +52,9 @@ export class Refunds {
     const { failedRefund } = finished.payment
     if (failedRefund !== undefined) throw new BazaarError('INVALID', `the refund failed: ${failedRefund.reason}`)
 
+    // The shop may have learned of a lost dispute only just now, when it read the payment from Stripe.
+    this.#assertNotChargedBack(finished, request.total)
+
     return finished
   }
 
@@ -99,6 +102,18 @@ export class Refunds {
     if (isRefundAttemptStale(payment, now()) && !release) {
       reject(`Stripe never confirmed an earlier refund; if its Dashboard doesn't show one, add "release": true`)
     }
+
+    this.#assertNotChargedBack(order, total)
+  }
+
+  /** What the buyer's bank has taken back can't be refunded too, so the refunds could never reach `total`. */
+  #assertNotChargedBack({ number, state, payment }: StoreOrder, total: number): void {
+    const { amount = 0, chargedBack = 0, refunded = 0, pendingRefunds = 0 } = payment
+    const limit = Math.max(sumAmounts([amount, -chargedBack]), sumAmounts([refunded, pendingRefunds]))
+    if (chargedBack === 0 || total <= limit) return
+
+    const reason = `the buyer's bank returned ${chargedBack} after a lost dispute, so total must be at most ${limit}`
+    throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, undefined, { state })
   }
 
   async #waitUntilFinished(requested: StoreOrder): Promise<StoreOrder> {
