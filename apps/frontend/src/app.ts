@@ -16,6 +16,7 @@ import { registerClassroomRoutes } from './routes/classroom.ts'
 import { registerClusterRoutes } from './routes/cluster.ts'
 import { registerDocsRoutes } from './routes/docs.ts'
 import { registerEventRoutes } from './routes/events.ts'
+import { registerOrderCountsRoute } from './routes/order-counts.ts'
 import { registerOrderRoutes } from './routes/orders.ts'
 import { registerPaymentRoutes } from './routes/payments.ts'
 import { registerProcessRoutes } from './routes/processes.ts'
@@ -86,6 +87,7 @@ function registerWebRoutes(app: Service, deps: AppDeps): void {
   const { supervisorSocket, getClassroomUrl } = deps
 
   registerAdminRoutes(app, deps)
+  registerOrderCountsRoute(app, deps)
 
   // A classroom demo serves its own page at `/`.
   if (getClassroomUrl === null) serveHomePage(app, deps)

@@ -62,6 +62,10 @@ export interface OrderListQuery {
   packed?: false | undefined
   /** True lists only orders whose customers are still owed a refund. */
   owed?: true | undefined
+  /** True lists only orders with a refund. */
+  refunded?: true | undefined
+  /** False leaves out the online store's carts that were never paid. True lists only those. */
+  abandoned?: boolean | undefined
   key?: string | undefined
 }
 

@@ -36,6 +36,9 @@ const IdempotencyKey = Type.String({
 /** The `If-Match` header: one or more order versions (see `getOrderETag`), or `*`. */
 const IfMatch = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
 
+/** The most order numbers in one list query. The leader reads at most this many orders for a page anyway. */
+export const maxNumbersPerQuery = 2000
+
 /** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
 export const maxChangesPerPage = 1000
 
@@ -208,6 +211,8 @@ export const OrderQuery = Type.Union([
     owed: Type.Optional(Type.Literal(true)),
     refunded: Type.Optional(Type.Literal(true)),
     abandoned: Type.Optional(Type.Boolean()),
+    /** Lists only these orders, in this sequence. `after` and `before` are then ignored. */
+    numbers: Type.Optional(Type.Array(OrderNumber, { maxItems: maxNumbersPerQuery })),
     from: Type.Optional(Type.String()),
     to: Type.Optional(Type.String()),
   }),

@@ -11,5 +11,12 @@ export { type ImportOptions, type ImportPlan, planImport, type ShopProduct } fro
 export { type OpenedFile, openProductFile } from './open-file.ts'
 export { createLocalTimeFormatter, exportPaymentsCsv } from './payments-csv.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './product-file.ts'
+export { formatLabelsCsv, selectLabelOrders, splitLabelFiles } from './shipping/labels.ts'
+export {
+  parseTrackingFile,
+  type TrackingFile,
+  type TrackingProblem,
+  type TrackingRow,
+} from './shipping/tracking-file.ts'
 export { estimateDaysOfStock, salesLookbackDays } from './stock-forecast.ts'
 export { formatTruncatedList, type ImportedProduct, quoteValue } from './validation.ts'

@@ -93,7 +93,8 @@ function createMissingColumnError(
   return new ProductFileError(message, { columns })
 }
 
-function readTopRows(sheet: Sheet): string[][] {
+/** The rows in which a header row is looked for. */
+export function readTopRows(sheet: Sheet): string[][] {
   const rows: string[][] = []
   for (const row of sheet.rows()) {
     rows.push(row)

@@ -84,7 +84,9 @@ function* listCandidates(ledger: Ledger, query: OrderListQuery): Iterable<number
   const searchText = reference ?? customer
   const [flags] = getRequiredFlags(query)
 
-  if (searchText !== undefined) {
+  if (query.numbers !== undefined) {
+    yield* query.numbers
+  } else if (searchText !== undefined) {
     const newestFirst = ledger.searchIndex.find(reference === undefined ? 'customer' : 'reference', searchText)
     const remaining = newestFirst.filter(number => (isAscending ? number > after : number < before))
     yield* isAscending ? remaining.reverse() : remaining

@@ -1,0 +1,198 @@
+import {
+  findCarrier,
+  guessCarrier,
+  isValidTrackingNumber,
+  maxCarrierLength,
+  normalizeTrackingNumber,
+} from '@bazaar/contract/shipping'
+import type { Sheet } from '../csv.ts'
+import { openProductFile } from '../open-file.ts'
+import { phrase } from '../phrase.ts'
+import { readTopRows } from '../table.ts'
+import { quoteValue } from '../validation.ts'
+import { mapTrackingColumns, type TrackingColumns } from './tracking-columns.ts'
+
+/** The most rows in a tracking file. Each row becomes a request, and nobody ships this many parcels at once. */
+const maxTrackingRows = 20_000
+
+export interface TrackingRow {
+  /** The number of the row in a spreadsheet. */
+  readonly row: number
+  readonly order: number
+  /** '' if neither the file nor the tracking number tells. */
+  readonly carrier: string
+  readonly number: string
+}
+
+/** A row that was left out, and why. */
+export interface TrackingProblem {
+  readonly row: number
+  readonly message: string
+}
+
+export interface TrackingFile {
+  /** At most one for each order. */
+  readonly rows: TrackingRow[]
+  readonly problems: TrackingProblem[]
+}
+
+interface TrackingTable {
+  readonly sheet: Sheet
+  readonly headerIndex: number
+  readonly columnCount: number
+  readonly columns: TrackingColumns
+}
+
+type RowValues = Record<keyof TrackingColumns, string>
+
+const voidedStatusPattern = /^(?:label )?(?:void|cancel|refund|storn|erstattet)/i
+
+/** `1054`, `#1054` or `Order 1054`, also with the separators and decimals that a spreadsheet adds. */
+const orderNumberPattern = /^(?:order|bestellung)?\s*#?\s*(\d{1,15}|\d{1,3}(?:[.,'’\s]\d{3}){1,4})(?:[.,]00?)?$/i
+
+/** What spreadsheets make of long numbers: 3.4E+19, thousands separators, or zeros after the 15th digit. */
+const mangledNumberPatterns = [
+  /^\d(?:[.,]\d+)?E\+\d+$|^\d[.,]\d+E\d+$/i,
+  /^\d{1,3}(?:[.,]\d{3})+$/,
+  /^[1-9]\d{14}0{3,}$/,
+]
+
+/** Reads the CSV or Excel file that a carrier or label service exports. Throws if it has no table of tracking numbers. */
+export async function parseTrackingFile(bytes: Uint8Array): Promise<TrackingFile> {
+  const { sheets } = await openProductFile(bytes, '')
+  const table = findTrackingTable(sheets)
+
+  const rows: TrackingRow[] = []
+  const problems: TrackingProblem[] = []
+  for (const { row, cells } of iterateDataRows(table)) {
+    if (rows.length + problems.length === maxTrackingRows) {
+      throw new Error(phrase('The file has more than {max} rows. Export a shorter period.', { max: maxTrackingRows }))
+    }
+
+    const result = parseRow(table, cells)
+    if (typeof result === 'string') problems.push({ row, message: result })
+    else rows.push({ row, ...result })
+  }
+
+  return resolveDuplicates({ rows, problems })
+}
+
+function findTrackingTable(sheets: readonly Sheet[]): TrackingTable {
+  let firstError: unknown = null
+  let hasTrackingColumn = false
+
+  for (const sheet of sheets) {
+    try {
+      for (const [headerIndex, cells] of readTopRows(sheet).entries()) {
+        const columns = mapTrackingColumns(cells)
+        if (columns.number >= 0 && columns.order >= 0) return { sheet, headerIndex, columnCount: cells.length, columns }
+        hasTrackingColumn ||= columns.number >= 0
+      }
+    } catch (error) {
+      firstError ??= error
+    }
+  }
+
+  if (hasTrackingColumn) throw new Error(phrase('The file has no order numbers. Name their column "Order Number".'))
+  throw firstError ?? new Error(phrase('The file has no tracking numbers. Name their column "Tracking Number".'))
+}
+
+/** Skips empty rows, and the headings that recur where several exports were pasted together. */
+function* iterateDataRows({ sheet, headerIndex }: TrackingTable): Generator<{ row: number; cells: string[] }> {
+  let row = 0
+  let header: readonly string[] = []
+
+  for (const cells of sheet.rows()) {
+    row++
+    if (row === headerIndex + 1) header = cells
+    if (row <= headerIndex + 1 || cells.every((cell, column) => cell === '' || cell === header[column])) continue
+
+    yield { row, cells }
+  }
+}
+
+/** Returns the problem if the row can't be used. */
+function parseRow(
+  { columns, columnCount }: TrackingTable,
+  cells: readonly string[],
+): Omit<TrackingRow, 'row'> | string {
+  // An unquoted separator shifts the values after it, so a postal code could pass for a tracking number.
+  if (cells.slice(columnCount).some(cell => cell !== '')) {
+    return phrase('This row has more values than the file has columns.')
+  }
+
+  const values = readValues(columns, cells)
+  if (values.order === '') return phrase('The order number is missing.')
+
+  const order = Number(orderNumberPattern.exec(values.order)?.[1]?.replaceAll(/\D/g, '') ?? 0)
+  if (order === 0) return phrase("{value} isn't an order number.", { value: quoteValue(values.order) })
+  if (voidedStatusPattern.test(values.status)) return phrase('The label for order {order} was canceled.', { order })
+  if (values.number === '') return phrase('Order {order} has no tracking number.', { order })
+
+  const number = normalizeTrackingNumber(values.number).replace(/^(\d+)[.,]00?$/, '$1')
+  const carrier = chooseCarrier(values, number)
+  const value = quoteValue(values.number)
+
+  if (isMangled(number, carrier)) {
+    return phrase(
+      'A spreadsheet changed the tracking number of order {order} to {value}. Download the file again, and import it without opening it first.',
+      { order, value },
+    )
+  }
+
+  if (!isValidTrackingNumber(number) || !/\d/.test(number)) return phrase("{value} isn't a tracking number.", { value })
+  return { order, carrier, number }
+}
+
+/** Exports protect long numbers from spreadsheets as `="0034…"` or `'0034…`. */
+function readValues({ order, number, carrier, service, status }: TrackingColumns, cells: readonly string[]): RowValues {
+  const read = (column: number) =>
+    (cells[column] ?? '')
+      .replace(/^="(.*)"$/, '$1')
+      .replace(/^'/, '')
+      .trim()
+  return {
+    order: read(order),
+    number: read(number),
+    carrier: read(carrier),
+    service: read(service),
+    status: read(status),
+  }
+}
+
+function chooseCarrier({ carrier, service }: RowValues, number: string): string {
+  if (carrier === '') return findCarrier(service)?.name ?? guessCarrier(number) ?? ''
+
+  const characters = [...carrier.replaceAll(/[\s\p{Cc}\p{Cs}]+/gu, ' ')]
+  return findCarrier(carrier)?.name ?? characters.slice(0, maxCarrierLength).join('')
+}
+
+function isMangled(number: string, carrier: string): boolean {
+  // DHL's numbers have 20 digits and begin with 0034. DPD's have 14, and often begin with 0.
+  const lostLeadingZeros = /^34\d{16}$/.test(number) || (carrier === 'DPD' && /^\d{13}$/.test(number))
+  return lostLeadingZeros || mangledNumberPatterns.some(pattern => pattern.test(number))
+}
+
+/** An order with two tracking numbers is left out, because one of them may belong to a label that was never used. */
+function resolveDuplicates({ rows, problems }: TrackingFile): TrackingFile {
+  const rowsByOrder = new Map<number, TrackingRow>()
+  const conflicts = new Map<number, TrackingProblem>()
+
+  for (const current of rows) {
+    const { row, order, number } = current
+    const first = rowsByOrder.get(order) ?? current
+    rowsByOrder.set(order, first)
+    if (first.number === number) continue
+
+    const message = phrase('Order {order} has another tracking number in row {row}. Enter the right one by hand.', {
+      order,
+      row: first.row,
+    })
+    conflicts.set(order, { row, message })
+  }
+
+  return {
+    rows: [...rowsByOrder.values()].filter(({ order }) => !conflicts.has(order)),
+    problems: [...problems, ...conflicts.values()].sort((a, b) => a.row - b.row),
+  }
+}
