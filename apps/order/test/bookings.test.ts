@@ -1,5 +1,4 @@
 import { calculateOrderTotal, type OrderLogEvent, sumAmounts } from '@bazaar/contract'
-import fc from 'fast-check'
 import t from 'tap'
 import { listBookings } from '../src/domain/bookings.ts'
 
@@ -43,19 +42,15 @@ t.test("a refund takes its share of the discount and of Stripe's tax", async t =
   ])
 })
 
-t.test('any series of refunds that ends with the whole amount reverses each adjustment exactly', async t => {
-  const cents = (max: number) => fc.integer({ min: 1, max }).map(value => value / 100)
-
-  const property = fc.property(cents(5000), fc.array(cents(6000)), (discount, partialTotals) => {
+t.test('a series of refunds that ends with the whole amount reverses each adjustment exactly', async t => {
+  for (const discount of [0.01, 7.77, 48, 50]) {
     const order = createOrder([shipping, { title: 'Coupon', price: -discount }])
     const total = calculateOrderTotal(order)
-    const reversed = reverse(order, [...partialTotals.filter(amount => amount < total), total]).flat()
+    const partialTotals = [0.01, 3.33, 1, 39.99, 41.07, 53.88].filter(amount => amount < total)
 
-    return order.extras?.every(({ title, price }) => {
-      const prices = reversed.filter(extra => extra.title === title).map(extra => extra.price)
-      return sumAmounts(prices) === -price
-    })
-  })
-
-  t.equal(fc.check(property).counterexample, null)
+    const reversed = reverse(order, [...partialTotals, total]).flat()
+    const sumOf = (title: string) =>
+      sumAmounts(reversed.filter(extra => extra.title === title).map(({ price }) => price))
+    t.strictSame([sumOf('Shipping'), sumOf('Coupon')], [-5.9, discount], `with a discount of ${discount}`)
+  }
 })

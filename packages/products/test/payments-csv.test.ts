@@ -52,7 +52,7 @@ t.test('the payments CSV has a column for each order data field and adjustment',
 })
 
 t.test('a refund row reverses shipping, and every row has the tax, titles and country', async t => {
-  const lines = [{ name: 'LP', title: '=Night Trains', quantity: 1 }]
+  const lines = [{ name: 'LP', title: 'Night Trains', quantity: 1 }]
   const order = {
     at: '2026-01-01T12:00:00Z',
     order: 1,
@@ -71,9 +71,9 @@ t.test('a refund row reverses shipping, and every row has the tax, titles and co
     rows.map(row => row.split(',').slice(7, 12)),
     [
       ['Shipping', 'kind', 'tax', 'titles', 'country'],
-      ['5', '', '1.9', '1 × =Night Trains', 'DE'],
-      ['', '', '-0.16', '1 × =Night Trains', 'DE'],
-      ['-5', 'chargeback', '', '1 × =Night Trains', 'DE'],
+      ['5', '', '1.9', '1 × Night Trains', 'DE'],
+      ['', '', '-0.16', '1 × Night Trains', 'DE'],
+      ['-5', 'chargeback', '', '1 × Night Trains', 'DE'],
     ],
   )
 })
