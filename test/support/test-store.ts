@@ -116,8 +116,10 @@ export class TestStore extends TestShop {
     return this.request('GET', '/sales?from=2020-01-01&to=2099-12-31')
   }
 
-  listAlerts(): Promise<Alert[]> {
-    return this.requestOrThrow('GET', '/alerts')
+  /** Leaves out the missing backup, which every store has once it has an order. */
+  async listAlerts(): Promise<Alert[]> {
+    const alerts: Alert[] = await this.requestOrThrow('GET', '/alerts')
+    return alerts.filter(({ kind }) => kind !== 'backup-missing')
   }
 
   refund(number: number, body: { total: number; cancel?: boolean }, headers: Record<string, string> = {}) {

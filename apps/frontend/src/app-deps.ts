@@ -2,6 +2,7 @@ import type { CoalescedCall, frontendSettings, SettingValues } from '@bazaar/con
 import type { KeyPairFiles } from '@bazaar/data-directory'
 import type { RequestDurationMetrics } from '@bazaar/service'
 import type { AlertCenter } from './alerts/alert-center.ts'
+import type { BackupTracker } from './alerts/backup-tracker.ts'
 import type { AccessControl } from './auth/access-control.ts'
 import type { ClusterMonitor } from './cluster/monitor.ts'
 import type { EventBroadcaster } from './events/broadcaster.ts'
@@ -37,6 +38,7 @@ export interface AppDeps extends FrontendSettings {
   onlineStore: StoreServices | null
   shared: SharedState
   alerts: AlertCenter
+  backups: BackupTracker
   /** The ISO 4217 currency code, or '' if the shop hasn't set one. Opening the online store can set it at any time. */
   getCurrency: () => string
   getPriceDecimals: () => number

@@ -1,4 +1,4 @@
-import { type FrontendStatus, rethrowUnexpected } from '@bazaar/contract'
+import { alertKinds, type FrontendStatus, rethrowUnexpected } from '@bazaar/contract'
 import { buildService, registerHealthRoute, registerMetricsRoute, type Service } from '@bazaar/service'
 import type { AppDeps } from './app-deps.ts'
 import { registerMaintenanceMetrics } from './cluster/metrics.ts'
@@ -10,6 +10,7 @@ import { servePage } from './http/pages.ts'
 import { registerQueryParser } from './http/query-string.ts'
 import { limitConnections, registerRateLimit } from './http/rate-limit.ts'
 import { registerAdminRoutes } from './routes/admin.ts'
+import { registerAlertRoutes } from './routes/alerts.ts'
 import { registerBulkProductRoutes } from './routes/bulk-products.ts'
 import { registerCheckoutRoutes } from './routes/checkout.ts'
 import { registerClassroomRoutes } from './routes/classroom.ts'
@@ -70,6 +71,7 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
   registerProductHistoryRoute(app, deps)
   registerSalesRoute(app, deps)
   registerClusterRoutes(app, deps)
+  registerAlertRoutes(app, deps)
   registerEventRoutes(app, deps)
   registerTokenRoutes(app, deps)
   registerSessionRoutes(app, deps)
@@ -118,7 +120,7 @@ function serveHomePage(app: Service, { onlineStore, shared }: AppDeps): void {
 
 /** Builds the server on the internal socket, where other local processes read this frontend's status and metrics. */
 export function buildInternalApp(
-  { name, cache, commands, events, webhooks, requestDurations }: Omit<AppDeps, 'metrics'>,
+  { name, alerts, cache, commands, events, webhooks, requestDurations }: Omit<AppDeps, 'metrics'>,
   getStatus: () => FrontendStatus,
   certificate: CertificateState | null,
 ): Service {
@@ -136,6 +138,10 @@ export function buildInternalApp(
   gauge('bazaar_orders_pending', 'Orders waiting for a response.', () => commands.pendingCount)
   gauge('bazaar_event_subscribers', 'Clients subscribed to the event stream.', () => events.subscriberCount)
   gauge('bazaar_hooks_stuck', 'Webhooks whose deliveries are failing.', () => webhooks.failingCount)
+  gauge('bazaar_alerts', 'Things that need attention, as GET /alerts lists them.', () => {
+    const { latest } = alerts
+    return alertKinds.map(kind => ({ labels: { kind }, value: latest.filter(alert => alert.kind === kind).length }))
+  })
   histogram('http_server_request_duration_seconds', 'Request durations.', () => requestDurations.values)
 
   return app

@@ -4,6 +4,7 @@ import { type Clock, CoalescedCall, type FrontendStatus, getCurrencyDecimals, re
 import { readWebhooks } from '@bazaar/data-directory'
 import { getRssMiB, RequestDurationMetrics, type Service } from '@bazaar/service'
 import { AlertCenter } from './alerts/alert-center.ts'
+import { ShopWatch } from './alerts/shop-watch.ts'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-deps.ts'
 import { AccessSync } from './auth/access-sync.ts'
@@ -129,10 +130,14 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     warn,
   })
 
+  const getListenAddress = () => publicApp.server.address()
+  const watch: ShopWatch = new ShopWatch({ ...deps, alerts, shared, cluster, cache, onlineStore, getListenAddress })
+
   const appDeps = {
     ...deps,
     shared,
     alerts,
+    backups: watch.backups,
     onlineStore,
     getCurrency,
     getPriceDecimals: createDecimalsGetter(getCurrency),
@@ -199,7 +204,13 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       const { signal } = shutdown
       if (nodeNumber !== undefined) void watchForPartition(deps, leader, signal)
 
-      await Promise.all([followRecords(signal), accessSync.run(signal), onlineStore?.run(signal), serveOrders(signal)])
+      await Promise.all([
+        followRecords(signal),
+        watch.run(signal),
+        accessSync.run(signal),
+        onlineStore?.run(signal),
+        serveOrders(signal),
+      ])
     },
     async stop() {
       shutdown.abort()

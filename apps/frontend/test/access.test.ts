@@ -78,7 +78,10 @@ const permissionsTable = `
   GET    /orders/1/address                    o     a
   POST   /orders/1/refund                     o     a
   POST   /store/reconcile                           a
-  GET    /alerts                              o     a
+  GET    /alerts                              o s r a
+  PUT    /orders/1/withdrawal                 o     a
+  POST   /backups                                   a
+  GET    /page/backup                               a
 `
   .trim()
   .split('\n')

@@ -1,13 +1,15 @@
-import { statfsSync } from 'node:fs'
+import { statfsSync, statSync } from 'node:fs'
 import {
   BazaarError,
   Command,
   commandEndpoint,
+  type DiskStatus,
   maxCommandsPerRequest,
   OrderQuery,
   type OrderStatus,
   queryEndpoint,
 } from '@bazaar/contract'
+import { lastBackupFile } from '@bazaar/data-directory'
 import {
   buildService,
   CallServer,
@@ -82,6 +84,10 @@ function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica
   app.get('/status', async (): Promise<OrderStatus> => {
     const status = await getConfirmedStatus()
     return bodies.missingCount > 0 ? { ...status, missingBodies: bodies.missingCount } : status
+  })
+  app.get('/disk', (): DiskStatus => {
+    const backup = statSync(lastBackupFile, { throwIfNoEntry: false })
+    return { ...getDiskSpace(), lastBackupAt: backup === undefined ? null : Math.floor(backup.mtimeMs) }
   })
   app.get('/votes', () => log.voteHistory?.votes ?? [])
   app.get('/ready', (_request, reply) => {

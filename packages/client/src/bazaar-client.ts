@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import {
+  type Alert,
   type BasketRequest,
   BazaarError,
   type CatalogStatus,
@@ -302,6 +303,21 @@ export class BazaarClient {
   /** Yields products as they change, with their latest price and stock. */
   stockEvents(options: EventsOptions = {}): AsyncGenerator<StockEvent> {
     return streamShopEvents(this.#requester, { type: 'product', path: '/events' }, options)
+  }
+
+  /** `GET /alerts`: what needs attention, most urgent first, as far as the token may see it. */
+  alerts(options?: CallOptions): Promise<Alert[]> {
+    return this.#requestData('GET', '/alerts', undefined, options)
+  }
+
+  /** `PUT /orders/:number/withdrawal`: ends the alert for a withdrawal that was settled without a full refund. */
+  resolveWithdrawal(number: number, isResolved = true, options?: CallOptions): Promise<OrderDetails> {
+    return this.#requestData('PUT', `/orders/${number}/withdrawal`, { isResolved }, options)
+  }
+
+  /** `POST /backups`: records a backup that was made without `bazaar backup`, such as a disk snapshot. */
+  recordBackup(options?: CallOptions): Promise<{ lastAt: string }> {
+    return this.#requestData('POST', '/backups', undefined, options)
   }
 
   cluster(options?: CallOptions): Promise<ClusterStatus> {

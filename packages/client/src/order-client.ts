@@ -1,4 +1,12 @@
-import type { Command, CommandResult, OrderQuery, OrderQueryResult, OrderStatus, VoteRecord } from '@bazaar/contract'
+import type {
+  Command,
+  CommandResult,
+  DiskStatus,
+  OrderQuery,
+  OrderQueryResult,
+  OrderStatus,
+  VoteRecord,
+} from '@bazaar/contract'
 import { commandEndpoint, maxRoundTripMs, queryEndpoint } from '@bazaar/contract'
 import { CallChannel } from './call-channel.ts'
 import { RecordsClient } from './records-client.ts'
@@ -58,6 +66,11 @@ export class OrderClient {
   /** `GET /votes`: how the replica voted in recent elections. Empty with PostgreSQL, where replicas don't vote. */
   votes(options?: RequestOptions): Promise<VoteRecord[]> {
     return this.#requester.get('/votes', options)
+  }
+
+  /** `GET /disk`: the free space and the last backup on the replica's server. */
+  disk(options?: RequestOptions): Promise<DiskStatus> {
+    return this.#requester.get('/disk', { ...options, timeoutMs: this.#getTimeoutMs(options) })
   }
 
   status(options?: RequestOptions): Promise<OrderStatus> {

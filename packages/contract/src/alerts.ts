@@ -34,7 +34,12 @@ export const Alert = Type.Object({
     Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),
   ),
   detail: Type.Optional(Type.String({ description: 'The reason that Stripe or another service gave.' })),
-  count: Type.Optional(Type.Integer({ description: 'How many things the alert stands for, if there are several.' })),
+  count: Type.Optional(
+    Type.Integer({ description: 'How many emails failed, or how many days old the last backup is.' }),
+  ),
 })
 
 export type Alert = Static<typeof Alert>
+
+/** The body of `PUT /orders/:number/withdrawal`. */
+export const WithdrawalChange = Type.Object({ isResolved: Type.Boolean() }, { additionalProperties: false })

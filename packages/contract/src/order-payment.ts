@@ -48,7 +48,12 @@ export const OrderPayment = Type.Object(
     pendingRefunds: Type.Optional(Amount),
     chargedBack: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the lost disputes.' })),
     /** Set while a dispute is open, which blocks shipping and refunds. */
-    dispute: Type.Optional(Type.Object({ reason: Type.String(), since: Time }, strict)),
+    dispute: Type.Optional(
+      Type.Object(
+        { reason: Type.String(), since: Time, amount: Type.Optional(Amount), respondBy: Type.Optional(Time) },
+        strict,
+      ),
+    ),
     /** A refund up to this total, which the job runner has yet to start. `by` is the name of the token. */
     refundRequest: Type.Optional(Type.Object({ total: Amount, by: OptionalText }, strict)),
     /** A refund that may have been sent to Stripe. `id` is its idempotency key. */
@@ -64,6 +69,9 @@ export const OrderPayment = Type.Object(
     withdrawnAt: Type.Optional(Type.String({ description: 'When the buyer withdrew, in ISO 8601.' })),
     /** The refunds that preceded the withdrawal, and therefore don't settle it. */
     paidBackBeforeWithdrawal: Type.Optional(Amount),
+    withdrawalResolvedAt: Type.Optional(
+      Type.String({ description: 'When staff marked the withdrawal as resolved, in ISO 8601.' }),
+    ),
     emailStatus: Type.Optional(
       Type.String({ description: 'The confirmation email: `pending`, `sent`, or `not sent:` and the reason.' }),
     ),

@@ -64,6 +64,7 @@ export function isPickup({ payment }: Pick<StatusOrder, 'payment'>): boolean {
 export function hasOpenWithdrawal(order: StatusOrder): boolean {
   const { payment, lines } = order
   if (payment?.withdrawnAt === undefined || payment.isVoid) return false
+  if (payment.withdrawalResolvedAt !== undefined) return false
 
   const paidBack = sumPaidBack(order)
   if (paidBack >= getChargedAmount(order)) return false
@@ -71,6 +72,11 @@ export function hasOpenWithdrawal(order: StatusOrder): boolean {
   const isRefundedSince = paidBack > (payment.paidBackBeforeWithdrawal ?? 0)
   const hasReturns = lines.some(line => line.returned > 0)
   return !(isRefundedSince && hasReturns && calculateRefundDue(order) === 0)
+}
+
+/** What a full refund would still pay the buyer. */
+export function calculateUnrefundedAmount(order: StatusOrder): number {
+  return Math.max(0, sumAmounts([getChargedAmount(order), -sumPaidBack(order)]))
 }
 
 /** What the buyer got back or is about to: refunds, pending refunds and lost disputes. */

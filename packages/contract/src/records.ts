@@ -23,6 +23,8 @@ export const recordPollMs = 500
 export const recordPaths = {
   /** Value: where the real shop runs. A shop that finds itself anywhere else is a copy, and is paused. */
   location: 'location',
+  /** Value: when the shop was last backed up, in ms since 1970. */
+  lastBackup: 'last-backup',
   /** Value: who may order. */
   orderAccess: 'order-access',
   /** Values: the digests and permissions of API tokens. */

@@ -41,6 +41,14 @@ export interface OrderStatus {
   rssMiB: number
 }
 
+/** An order replica's response to `GET /disk`, about the data directory on its server. */
+export interface DiskStatus {
+  freeBytes: number
+  totalBytes: number
+  /** When `bazaar backup` last completed there, in ms since 1970. */
+  lastBackupAt: number | null
+}
+
 /** A replica's response to a vote request, as the admin shows it. The field names are fixed by the wire format. */
 export interface VoteRecord {
   /** When the replica responded to the candidate, in ms since 1970. */

@@ -63,7 +63,10 @@ export function checkStock(world: World): void {
 }
 
 export async function checkAlerts(world: World): Promise<Alert[]> {
-  const response = await world.request(payments => payments.listAlerts())
+  const response = await world.request(async payments => [
+    ...(await payments.listOrderAlerts()),
+    ...payments.accountAlerts,
+  ])
   const alerts = Array.isArray(response) ? response : []
 
   for (const alert of alerts) {
@@ -81,6 +84,8 @@ function hasCause(world: World, { kind, order: number }: Alert): boolean {
   const wasDisputed = stripe.mock.all('dispute').some(({ payment_intent }) => payment_intent === intentId)
 
   switch (kind) {
+    case 'withdrawal':
+      return order?.payment?.withdrawnAt !== undefined
     case 'dispute':
       return wasDisputed
     case 'refund-failed':

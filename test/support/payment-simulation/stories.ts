@@ -181,7 +181,7 @@ async function dispute(world: World, { id, payment_intent: intentId }: Session):
 /** The seller repeats failed refunds, and releases those that Stripe never confirmed. */
 export async function retryRefunds(world: World): Promise<void> {
   const { shop } = world
-  const alerts = await world.request(payments => payments.listAlerts())
+  const alerts = await world.request(payments => payments.listOrderAlerts())
 
   for (const { kind, order: number } of Array.isArray(alerts) ? alerts : []) {
     const order = kind === 'refund-failed' && shop === world.shop ? shop.ledger.record(number ?? 0) : null

@@ -1,15 +1,12 @@
-import { Alert, OrderDetails, ReconciliationResult, RefundBody } from '@bazaar/contract'
+import { OrderDetails, ReconciliationResult, RefundBody } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
-import Type, { type Static } from 'typebox'
+import type { Static } from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { parseOrderNumberParam } from '../http/validation.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import { toOrderDetails } from '../orders/order-details.ts'
 import type { StoreServices } from '../store/services.ts'
-
-const pausedMessage =
-  'This shop was restored or copied, so checkout, refunds, email and webhooks are paused. If it is the real one, confirm it in the admin, or send PUT /store {"oldIsGone":true}.'
 
 type OrderRoute = { Params: { number: string } }
 
@@ -20,9 +17,6 @@ export function registerPaymentRoutes(
   services: StoreServices,
 ): void {
   const { store, payments } = services
-
-  // A shop is paused from the moment it starts.
-  const startedAt = new Date().toISOString()
 
   app.get<OrderRoute>('/orders/:number/address', routeOptions({ requires: 'orders' }), async ({ params }) => {
     await store.waitUntilLoaded()
@@ -70,23 +64,6 @@ export function registerPaymentRoutes(
 
       await store.waitUntilLoaded()
       return { data: await payments.reconciler.reconcile() }
-    },
-  )
-
-  app.get(
-    '/alerts',
-    routeOptions({
-      requires: 'orders',
-      id: 'listAlerts',
-      summary: 'List what needs attention',
-      description: 'An alert goes away when its cause does.',
-      response: dataEnvelope(Type.Array(Alert)),
-    }),
-    async () => {
-      await store.waitUntilLoaded()
-
-      const paused: Alert[] = store.isPaused ? [{ kind: 'paused', since: startedAt, message: pausedMessage }] : []
-      return { data: [...paused, ...(store.exists ? await payments.listAlerts() : [])] }
     },
   )
 }

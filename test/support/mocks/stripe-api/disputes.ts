@@ -3,6 +3,8 @@ import type { ObjectStore } from './object-store.ts'
 import type { Charge, Dispute } from './types.ts'
 
 export interface DisputeOptions {
+  /** When the seller's response is due, in seconds since 1970. */
+  dueBy?: number
   amount?: number
   reason?: string
   /** A status that starts with `warning_` opens an inquiry, which withdraws no funds. */
@@ -24,6 +26,7 @@ export function openDispute(store: ObjectStore, charge: Charge, options: Dispute
     charge: charge.id,
     payment_intent: charge.payment_intent,
     is_charge_refundable: isInquiry,
+    evidence_details: { due_by: options.dueBy ?? null },
     metadata: {},
   })
 

@@ -1,6 +1,9 @@
-import { type Alert, hasOpenMismatch } from '@bazaar/contract'
+import { type Alert, calculateUnrefundedAmount, hasOpenMismatch, hasOpenWithdrawal, sumAmounts } from '@bazaar/contract'
 import { isRefundAttemptStale } from './refund-settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
+
+/** How long the seller has to refund a buyer who withdrew (Directive 2011/83/EU, Article 13). */
+const withdrawalRefundMs = 14 * 24 * 60 * 60 * 1000
 
 /** The alerts follow from the order itself, so each goes away with its cause. */
 export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
@@ -9,28 +12,68 @@ export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
   const alerts: Alert[] = []
 
   // Older releases didn't record when a dispute began.
-  const add = (kind: Alert['kind'], since: number, message: string) =>
-    alerts.push({ kind, order: number, since: new Date(since || updated).toISOString(), message })
+  const add = (kind: Alert['kind'], since: number, details: Omit<Alert, 'kind' | 'since'>) =>
+    alerts.push({ kind, order: number, since: toIso(since || updated), ...details })
 
-  if (dispute !== undefined) {
-    const advice = "Don't ship the order, and respond in Stripe."
-    add('dispute', dispute.since, `The buyer disputed the payment for order ${number} (${dispute.reason}). ${advice}`)
+  // A pending bank debit can't be refunded yet.
+  const isPaid = payment.status === 'paid' || payment.status === 'paidOutside'
+  if (isPaid && hasOpenWithdrawal(order)) {
+    // Clients of older releases could write any text here.
+    const withdrawnAt = Date.parse(payment.withdrawnAt ?? '') || updated
+    add('withdrawal', withdrawnAt, describeWithdrawal(order, withdrawnAt))
   }
+
+  if (dispute !== undefined) add('dispute', dispute.since, describeDispute(order, dispute))
 
   // Staff may have paid the buyer another way, and recorded that in `refunded`.
   if (failedRefund !== undefined && refunded < failedRefund.total) {
-    const advice = 'Refund it again, or pay the buyer another way.'
-    add('refund-failed', failedRefund.since, `A refund for order ${number} failed (${failedRefund.reason}). ${advice}`)
+    add('refund-failed', failedRefund.since, {
+      cause: 'failed',
+      amount: sumAmounts([failedRefund.total, -refunded]),
+      detail: failedRefund.reason,
+      message: `A refund for order ${number} failed (${failedRefund.reason}). Refund it again, or pay the buyer another way.`,
+    })
   }
 
   if (refundAttempt !== undefined && isRefundAttemptStale(payment, now)) {
-    const advice = "If Stripe's Dashboard doesn't show it, release it and refund the order again."
-    add('refund-failed', refundAttempt.since, `Stripe never confirmed a refund for order ${number}. ${advice}`)
+    const fix = "If Stripe's Dashboard doesn't show it, release it and refund the order again."
+    add('refund-failed', refundAttempt.since, {
+      cause: 'unconfirmed',
+      amount: refundAttempt.amount,
+      message: `Stripe never confirmed a refund for order ${number}. ${fix}`,
+    })
   }
 
   if (mismatch !== undefined && hasOpenMismatch(order)) {
-    add('payment-mismatch', mismatch.since, `Order ${number}: ${mismatch.message}`)
+    add('payment-mismatch', mismatch.since, { cause: 'check-order', message: `Order ${number}: ${mismatch.message}` })
   }
 
   return alerts
+}
+
+function describeWithdrawal(order: StoreOrder, withdrawnAt: number): Omit<Alert, 'kind' | 'since'> {
+  const { number, packed } = order
+  const problem = `The buyer withdrew from order ${number}${packed ? ', which has shipped' : ''}.`
+  const cause = packed ? 'shipped' : 'unshipped'
+
+  const amount = calculateUnrefundedAmount(order)
+  const deadline = toIso(withdrawnAt + withdrawalRefundMs)
+  const fix = `Refund it by ${deadline.slice(0, 10)}, or mark the withdrawal as resolved.`
+  return { cause, amount, deadline, message: `${problem} ${fix}` }
+}
+
+function describeDispute(
+  { number, packed, payment }: StoreOrder,
+  { reason, amount = payment.amount, respondBy }: NonNullable<StoreOrder['payment']['dispute']>,
+): Omit<Alert, 'kind' | 'since'> {
+  const deadline = respondBy === undefined ? undefined : toIso(respondBy)
+  const respond = deadline === undefined ? 'Follow it up in Stripe' : `Respond in Stripe by ${deadline.slice(0, 10)}`
+  const fix = packed ? `${respond}.` : `${respond}, and don't ship the order.`
+
+  const message = `The buyer disputed the payment for order ${number} (${reason}). ${fix}`
+  return { amount, deadline, detail: reason, message }
+}
+
+function toIso(timeMs: number): string {
+  return new Date(timeMs).toISOString()
 }

@@ -16,6 +16,7 @@ interface LostPayment {
   readonly intentId: string | null
   readonly since: number
   readonly message: string
+  readonly amount?: number
 }
 
 export interface OrderRebuilderDeps {
@@ -39,9 +40,14 @@ export class OrderRebuilder {
   }
 
   get alerts(): Alert[] {
-    return this.#lostPayments
-      .get()
-      .map(({ since, message }) => ({ kind: 'payment-mismatch', since: new Date(since).toISOString(), message }))
+    return this.#lostPayments.get().map(({ since, message, amount, intentId }) => ({
+      kind: 'payment-mismatch',
+      cause: 'order-missing',
+      since: new Date(since).toISOString(),
+      amount,
+      subject: intentId ?? undefined,
+      message,
+    }))
   }
 
   get lostSessionIds(): string[] {
@@ -104,10 +110,11 @@ export class OrderRebuilder {
     }
 
     const { currency } = this.#deps.account
-    const payment = `${fromMinorUnits(total, currency)} ${currency} (${intentId ?? id})`
+    const amount = fromMinorUnits(total, currency)
+    const payment = `${amount} ${currency} (${intentId ?? id})`
     const message = `A buyer paid ${payment} for order ${metadata.order}, which was lost and can't be rebuilt: ${reason}, or refund the payment in Stripe.`
 
-    await this.#setLostPayment(id, { sessionId: id, intentId, message, since: this.#deps.now() })
+    await this.#setLostPayment(id, { sessionId: id, intentId, message, amount, since: this.#deps.now() })
     return false
   }
 

@@ -94,13 +94,32 @@ export class PaymentSystem {
     })
   }
 
-  async listAlerts(): Promise<Alert[]> {
-    const { health, now } = this.#deps
-    await this.activeOrders.refresh()
+  /** The alerts that follow from the orders. A standby server, which can't read orders, has none. */
+  async listOrderAlerts(): Promise<Alert[]> {
+    try {
+      await this.activeOrders.refresh()
+    } catch (error) {
+      if (error instanceof BazaarError && error.reason === 'STANDBY') return []
+      throw error
+    }
 
-    const orderAlerts = this.activeOrders.withSessions.flatMap(order => getOrderAlerts(order, now()))
-    const sources = [health, this.reconciler, this.#rebuilder, this.testOrders]
-    return [...sources.flatMap(({ alerts }) => alerts), ...orderAlerts]
+    return this.activeOrders.withSessions.flatMap(order => getOrderAlerts(order, this.#deps.now()))
+  }
+
+  /** The alerts about the Stripe account, which are known without a quorum. */
+  get accountAlerts(): Alert[] {
+    return [this.#deps.health, this.reconciler, this.#rebuilder, this.testOrders].flatMap(({ alerts }) => alerts)
+  }
+
+  /** Tests the API key if there are reads to spare. The outcome shows in the alerts, even if it comes too late. */
+  async checkConnection(timeoutMs: number): Promise<void> {
+    const { account, allowance, clock } = this.#deps
+    if (account.stripe === null || account.isPaused || !allowance.hasSpareReads) return
+
+    const finished = new AbortController()
+    const finish = () => finished.abort()
+    account.stripe.probe('Events: Read').then(finish, finish)
+    await sleep(clock, timeoutMs, finished.signal)
   }
 
   /**

@@ -69,6 +69,7 @@ export class Reconciler {
   get alerts(): Alert[] {
     return this.#state.get().unmatched.map(({ order, since }) => ({
       kind: 'payment-mismatch',
+      cause: 'payment-missing',
       order,
       since: new Date(since).toISOString(),
       message: `Order ${order} is paid, but Stripe has no payment for it. Check that the API key is for the right account.`,

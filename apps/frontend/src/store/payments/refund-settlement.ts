@@ -31,7 +31,13 @@ export function syncRefunds(
     refunded: fromMinorUnits(succeeded, currency),
     pendingRefunds: toAmount(pending),
     chargedBack: toAmount(chargedBack),
-    dispute: openDispute && { reason: openDispute.reason, since: openDispute.createdAt },
+    dispute: openDispute && {
+      reason: openDispute.reason,
+      since: openDispute.createdAt,
+      // The whole payment is the usual case.
+      amount: openDispute.amount === session.total ? undefined : toAmount(openDispute.amount),
+      respondBy: openDispute.respondBy,
+    },
     refundAttempt: isAttemptAnswered ? undefined : refundAttempt,
     failedRefund: isFailureResolved ? undefined : failedRefund,
     failedRefundCount: refunds.filter(({ status }) => status === 'failed').length || undefined,

@@ -9,14 +9,16 @@ const downAfterFailureMs = 10_000
 /** `connection` covers the network and the API key. A missing permission affects only its own kind of request. */
 type ProblemName = 'connection' | 'checkout' | StripePermission
 
-type Problems = Partial<Record<ProblemName, { readonly message: string; readonly since: number }>>
+type Problem = Pick<Alert, 'message' | 'cause' | 'subject' | 'detail'>
+
+type Problems = Partial<Record<ProblemName, Problem & { readonly since: number }>>
 
 /** Tracks what is wrong with Stripe, for the seller's alerts. A problem ends when the same request works again. */
 export class StripeHealth {
   readonly #now: () => number
   readonly #problems: SharedValue<Problems>
   /** What this server has seen since it last saved. Null marks a problem that has ended. */
-  readonly #unsaved = new Map<ProblemName, string | null>()
+  readonly #unsaved = new Map<ProblemName, Problem | null>()
   #failedAt = Number.NEGATIVE_INFINITY
 
   constructor(records: ValueRecords, now: () => number) {
@@ -35,30 +37,30 @@ export class StripeHealth {
   }
 
   get alerts(): Alert[] {
-    return Object.entries(this.#applyUnsaved(this.#problems.get())).map(([name, { message, since }]) => ({
+    return Object.entries(this.#applyUnsaved(this.#problems.get())).map(([name, { since, ...problem }]) => ({
       kind: name === 'checkout' ? 'checkout-rejected' : 'stripe-unreachable',
       since: new Date(since).toISOString(),
-      message,
+      ...problem,
     }))
   }
 
   observeResponse(permission: StripePermission, error: StripeError | null): void {
     if (error?.status === 403) {
-      this.#unsaved.set(permission, `The Stripe API key needs the permission "${permission}". ${error.message}`)
+      this.#unsaved.set(permission, describeMissingPermission(permission, error))
     } else if (error === null || error.isRejection) {
       this.#unsaved.set('connection', null).set(permission, null)
       this.#failedAt = Number.NEGATIVE_INFINITY
     } else if (error.status === null || error.status === 401) {
-      this.#unsaved.set('connection', error.message)
+      this.#unsaved.set('connection', describeFailure(error))
       this.#failedAt = this.#now()
     } else if (error.isOutcomeUnknown) {
-      this.#unsaved.set('connection', error.message)
+      this.#unsaved.set('connection', describeFailure(error))
     }
   }
 
   /** `error` is Stripe's reason for not opening a checkout, or null if it opened one. */
   observeCheckout(error: StripeError | null): void {
-    this.#unsaved.set('checkout', error && `Buyers can't check out. ${error.message}`)
+    this.#unsaved.set('checkout', error && describeRejectedCheckout(error))
   }
 
   /** Forgets all problems, after the owner has entered an API key that works. */
@@ -73,18 +75,42 @@ export class StripeHealth {
     const saving = new Map(this.#unsaved)
     await this.#problems.update(problems => this.#applyUnsaved(problems))
 
-    for (const [name, message] of saving) {
-      if (this.#unsaved.get(name) === message) this.#unsaved.delete(name)
+    for (const [name, problem] of saving) {
+      if (this.#unsaved.get(name) === problem) this.#unsaved.delete(name)
     }
   }
 
   #applyUnsaved(saved: Problems): Problems {
     const problems = { ...saved }
-    for (const [name, message] of this.#unsaved) {
-      if (message === null) delete problems[name]
-      else problems[name] = { message, since: saved[name]?.since ?? this.#now() }
+    for (const [name, problem] of this.#unsaved) {
+      if (problem === null) delete problems[name]
+      else problems[name] = { ...problem, since: saved[name]?.since ?? this.#now() }
     }
 
     return problems
   }
+}
+
+function describeFailure({ status, message: detail }: StripeError): Problem {
+  if (status === 401) {
+    const fix = "Create a new key in Stripe's Dashboard, and enter it in Settings."
+    return {
+      cause: 'key-rejected',
+      detail,
+      message: `Stripe rejects your API key, so buyers can't pay (${detail}). ${fix}`,
+    }
+  }
+
+  const fix = "Check the server's internet connection and Stripe's status page."
+  return { cause: 'outage', detail, message: `Stripe isn't responding (${detail}). ${fix}` }
+}
+
+function describeMissingPermission(permission: StripePermission, { message: detail }: StripeError): Problem {
+  const fix = "Add it to the key in Stripe's Dashboard."
+  const message = `The Stripe API key needs the permission "${permission}" (${detail}). ${fix}`
+  return { cause: 'permission', subject: permission, detail, message }
+}
+
+function describeRejectedCheckout({ message: detail }: StripeError): Problem {
+  return { detail, message: `Buyers can't check out (${detail}). Fix that in Stripe's Dashboard or in Settings.` }
 }

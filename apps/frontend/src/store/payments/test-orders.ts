@@ -46,7 +46,14 @@ export class TestOrders {
 
     const message =
       'Test orders still count in your stock and sales. To void and restock them, send PUT /store {"voidTestOrders":true}; to keep them, send false.'
-    return [{ kind: 'payment-mismatch', since: new Date(this.#state.get().since).toISOString(), message }]
+    return [
+      {
+        kind: 'payment-mismatch',
+        cause: 'test-orders',
+        since: new Date(this.#state.get().since).toISOString(),
+        message,
+      },
+    ]
   }
 
   /** Call this whenever the store uses a test key. */

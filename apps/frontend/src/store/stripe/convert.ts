@@ -120,9 +120,17 @@ export function toRefund(refund: Stripe.Refund): Refund {
   }
 }
 
-export function toDispute({ status, amount, reason, created }: Stripe.Dispute): Dispute {
+export function toDispute({ status, amount, reason, created, evidence_details }: Stripe.Dispute): Dispute {
   const unlostStatus = wonDisputeStatuses.includes(status) ? 'won' : 'open'
-  return { status: status === 'lost' ? 'lost' : unlostStatus, amount, reason, createdAt: created * 1000 }
+  const dueBy = status.endsWith('needs_response') ? evidence_details?.due_by : null
+
+  return {
+    status: status === 'lost' ? 'lost' : unlostStatus,
+    amount,
+    reason,
+    createdAt: created * 1000,
+    ...(dueBy && { respondBy: dueBy * 1000 }),
+  }
 }
 
 /** An event has the API version of the seller's account, not ours, so this reads only fields that every version has. */

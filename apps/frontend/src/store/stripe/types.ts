@@ -60,6 +60,8 @@ export interface Dispute {
   readonly amount: number
   readonly reason: string
   readonly createdAt: number
+  /** When the seller's response is due. Omitted once they have responded, or if the bank allows none. */
+  readonly respondBy?: number | undefined
 }
 
 /** Everything that Stripe knows about one checkout. Refunds are oldest first. */

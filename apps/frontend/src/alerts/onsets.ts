@@ -1,0 +1,15 @@
+/** Remembers when each ongoing problem was first seen by this server. */
+export class Onsets {
+  #times = new Map<string, number>()
+
+  /** Returns when each of the current problems began, in ms since 1970, and forgets those that have ended. */
+  observe(problems: readonly string[], now: number): ReadonlyMap<string, number> {
+    // A clock that was set back must not postpone an alert.
+    this.#times = new Map(problems.map(problem => [problem, Math.min(this.#times.get(problem) ?? now, now)]))
+    return this.#times
+  }
+
+  has(problem: string): boolean {
+    return this.#times.has(problem)
+  }
+}

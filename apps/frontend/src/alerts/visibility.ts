@@ -1,0 +1,25 @@
+import type { Alert, AlertKind } from '@bazaar/contract'
+import type { Caller } from '../auth/access-control.ts'
+
+/** The permission that each kind needs. Every token has `read`. */
+const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
+  withdrawal: 'orders',
+  'refund-failed': 'orders',
+  dispute: 'orders',
+  'payment-mismatch': 'orders',
+  'email-failed': 'orders',
+  'checkout-rejected': 'orders',
+  'stripe-unreachable': 'orders',
+  paused: 'read',
+  'open-ordering': 'owner',
+  'disk-low': 'owner',
+  'replica-down': 'owner',
+  'webhook-stuck': 'owner',
+  'backup-missing': 'owner',
+}
+
+export function canSeeAlert({ permissions }: Pick<Caller, 'permissions'>, { kind, order }: Alert): boolean {
+  // Without an order, these kinds are about the Stripe or email account, which only the owner can fix.
+  const isAboutAccount = order === undefined && (kind === 'email-failed' || kind === 'payment-mismatch')
+  return permissions.includes(isAboutAccount ? 'owner' : permissionByKind[kind])
+}

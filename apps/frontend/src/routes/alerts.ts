@@ -1,0 +1,109 @@
+import { Alert, BazaarError, OrderDetails, rethrowUnexpected, WithdrawalChange } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import Type, { type Static } from 'typebox'
+import { StripeCheckSchedule } from '../alerts/stripe-check.ts'
+import { canSeeAlert } from '../alerts/visibility.ts'
+import type { AppDeps } from '../app-deps.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { parseOrderNumberParam } from '../http/validation.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
+import { toOrderDetails } from '../orders/order-details.ts'
+import type { StoreServices } from '../store/services.ts'
+
+/** How long the list waits for the records after a start, and for a test of the Stripe API key. */
+const preparationTimeoutMs = 700
+
+/** Adds the list of what needs attention. */
+export function registerAlertRoutes(app: Service, deps: AppDeps): void {
+  const { access, alerts, shared, onlineStore } = deps
+  const stripeChecks = new StripeCheckSchedule()
+
+  app.get(
+    '/alerts',
+    routeOptions({
+      requires: 'read',
+      id: 'listAlerts',
+      summary: 'List what needs attention',
+      description:
+        'Lists deadlines and money first, and only what the token may see. An alert goes away when its cause does. During an outage, the list has what this server last knew.',
+      response: dataEnvelope(Type.Array(Alert)),
+    }),
+    async request => {
+      const caller = access.getCaller(request)
+      const canSeeStripe = onlineStore?.store.exists === true && caller.permissions.includes('orders')
+
+      if (!shared.isLoaded) await shared.waitUntilLoaded(preparationTimeoutMs).catch(rethrowUnexpected)
+      else if (canSeeStripe && stripeChecks.observeRequest(Date.now())) {
+        await onlineStore.payments.checkConnection(preparationTimeoutMs)
+      }
+
+      return { data: (await alerts.list()).filter(alert => canSeeAlert(caller, alert)) }
+    },
+  )
+
+  registerBackupRoutes(app, deps)
+  if (onlineStore !== null) registerWithdrawalRoute(app, deps, onlineStore)
+}
+
+function registerBackupRoutes(app: Service, { backups }: AppDeps): void {
+  const describeLastBackup = async () => {
+    const time = await backups.getLastBackupTime(Date.now())
+    return { data: { lastAt: time === null ? null : new Date(time).toISOString() } }
+  }
+
+  app.get('/page/backup', routeOptions({ requires: 'owner' }), describeLastBackup)
+
+  app.post(
+    '/backups',
+    routeOptions({
+      requires: 'owner',
+      id: 'recordBackup',
+      summary: 'Record a backup that was made another way',
+      description:
+        'Call this after a disk snapshot or a database dump, to end the `backup-missing` alert. It makes no backup. `bazaar backup` records its own.',
+      response: dataEnvelope(Type.Object({ lastAt: Type.String({ description: 'In ISO 8601.' }) })),
+    }),
+    async () => {
+      await backups.record()
+      return describeLastBackup()
+    },
+  )
+}
+
+function registerWithdrawalRoute(app: Service, { access }: AppDeps, { store, payments }: StoreServices): void {
+  app.put<{ Params: { number: string }; Body: Static<typeof WithdrawalChange> }>(
+    '/orders/:number/withdrawal',
+    routeOptions({
+      schema: { body: WithdrawalChange },
+      requires: 'orders',
+      id: 'putWithdrawal',
+      summary: "Mark a buyer's withdrawal as resolved",
+      description:
+        'Ends the alert for a withdrawal that was settled by a partial refund or outside Stripe. A full refund ends it by itself. No money moves.',
+      requestExamples: { resolve: { isResolved: true }, undo: { isResolved: false } },
+      response: dataEnvelope(OrderDetails),
+      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE'],
+    }),
+    async request => {
+      const { isResolved } = request.body
+      const number = parseOrderNumberParam(request.params.number)
+      await store.waitUntilLoaded()
+
+      const order = await payments.settler.update(
+        number,
+        ({ payment }) => {
+          if (payment.withdrawnAt === undefined) {
+            throw new BazaarError('WRONG_STATE', `the buyer hasn't withdrawn from order ${number}`)
+          }
+          if (isResolved === (payment.withdrawalResolvedAt !== undefined)) return null
+
+          return { payment: { ...payment, withdrawalResolvedAt: isResolved ? new Date().toISOString() : undefined } }
+        },
+        access.getCaller(request).tokenName,
+      )
+
+      if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `the online store has no order ${number}`)
+      return { data: toOrderDetails(order, true, store.currency) }
+    },
+  )
+}
