@@ -4,6 +4,8 @@ import type { RequestDurationMetrics } from '@bazaar/service'
 import type { AlertCenter } from './alerts/alert-center.ts'
 import type { BackupTracker } from './alerts/backup-tracker.ts'
 import type { AccessControl } from './auth/access-control.ts'
+import type { BuyerDirectory } from './buyers/buyer-directory.ts'
+import type { OrderSearch } from './buyers/order-search.ts'
 import type { ClusterMonitor } from './cluster/monitor.ts'
 import type { EventBroadcaster } from './events/broadcaster.ts'
 import type { OrderEventReader } from './events/order-event-reader.ts'
@@ -45,6 +47,8 @@ export interface AppDeps extends FrontendSettings {
   cache: ProductCache
   commands: CommandSender
   queries: OrderQueries
+  buyers: BuyerDirectory
+  orderSearch: OrderSearch
   cluster: ClusterMonitor
   events: EventBroadcaster
   orderEvents: OrderEventReader

@@ -12,6 +12,7 @@ import { limitConnections, registerRateLimit } from './http/rate-limit.ts'
 import { registerAdminRoutes } from './routes/admin.ts'
 import { registerAlertRoutes } from './routes/alerts.ts'
 import { registerBulkProductRoutes } from './routes/bulk-products.ts'
+import { registerBuyerRoutes } from './routes/buyers.ts'
 import { registerCheckoutRoutes } from './routes/checkout.ts'
 import { registerClassroomRoutes } from './routes/classroom.ts'
 import { registerClusterRoutes } from './routes/cluster.ts'
@@ -68,6 +69,7 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
   registerProductRoutes(app, deps)
   registerBulkProductRoutes(app, deps)
   registerOrderRoutes(app, deps)
+  registerBuyerRoutes(app, deps)
   registerProductHistoryRoute(app, deps)
   registerSalesRoute(app, deps)
   registerClusterRoutes(app, deps)

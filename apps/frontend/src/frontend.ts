@@ -8,6 +8,9 @@ import { ShopWatch } from './alerts/shop-watch.ts'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-deps.ts'
 import { AccessSync } from './auth/access-sync.ts'
+import { AutomaticErasure } from './buyers/automatic-erasure.ts'
+import { BuyerDirectory } from './buyers/buyer-directory.ts'
+import { OrderSearch } from './buyers/order-search.ts'
 import { collectClusterMetrics, type MetricsSource } from './cluster/metrics.ts'
 import { ClusterMonitor } from './cluster/monitor.ts'
 import { watchForPartition } from './cluster/partition.ts'
@@ -103,6 +106,12 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     warn,
   })
 
+  const { records } = shared
+  const buyers = new BuyerDirectory({ records, clock, now: Date.now })
+  const orderSearch = new OrderSearch({ pages: buyers.pages, records, log: orderEvents, queries, clock })
+  const getMonths = (): number | null => onlineStore?.store.settings.eraseAfterMonths ?? null
+  const erasure = new AutomaticErasure({ buyers, records, queries, getMonths, clock, now: Date.now })
+
   const alerts = new AlertCenter({ clock, warn })
   const accessSync = new AccessSync({ shared, access: deps.access, dataDirectory: deps.dataDirectory, warn })
   const onlineStore = deps.store
@@ -111,6 +120,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
         shared,
         commands,
         queries,
+        buyers,
         cache,
         currency,
         getArchiveDate: () => positions.since,
@@ -145,6 +155,8 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     cache,
     commands,
     queries,
+    buyers,
+    orderSearch,
     cluster,
     events,
     orderEvents,
@@ -209,6 +221,8 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
         watch.run(signal),
         accessSync.run(signal),
         onlineStore?.run(signal),
+        orderSearch.run(signal),
+        shared.jobs.run(jobSignal => erasure.run(jobSignal), signal),
         serveOrders(signal),
       ])
     },

@@ -76,6 +76,10 @@ const permissionsTable = `
   GET    /checkout/cs_1                 -     o s r a
   POST   /withdrawals                   -     o s r a
   GET    /orders/1/address                    o     a
+  PUT    /orders/1/address                    o     a
+  DELETE /orders/1/address                    o     a
+  PUT    /orders/1/note                       o     a
+  GET    /page/orders/1/buyer-history         o     a
   POST   /orders/1/refund                     o     a
   POST   /store/reconcile                           a
   GET    /alerts                              o s r a

@@ -1,8 +1,9 @@
 import { BazaarError, type Clock } from '@bazaar/contract'
+import { BuyerDirectory } from '../../../apps/frontend/src/buyers/buyer-directory.ts'
+import type { BuyerRecords } from '../../../apps/frontend/src/buyers/buyer-pages.ts'
 import { PaymentSystem, type PaymentSystemDeps } from '../../../apps/frontend/src/store/payments/payment-system.ts'
 import { ReadAllowance } from '../../../apps/frontend/src/store/payments/read-allowance.ts'
 import { StripeHealth } from '../../../apps/frontend/src/store/payments/stripe-health.ts'
-import type { ValueRecords } from '../../../apps/frontend/src/store/shared-value.ts'
 import { StripeGateway } from '../../../apps/frontend/src/store/stripe/gateway.ts'
 import type { World } from './world.ts'
 
@@ -93,8 +94,11 @@ export class Server {
       setTimer: (callback, delayMs) => world.clock.setTimer(() => this.isAlive && callback(), delayMs),
       clearTimer: timer => world.clock.clearTimer(timer),
     }
-    const records: ValueRecords = {
+    const records: BuyerRecords = {
       get: path => shop.records.get(path),
+      list: prefix => shop.records.list(prefix),
+      subscribe: (prefix, listener) => shop.records.subscribe(prefix, listener),
+      readBody: path => shop.records.readBody(path),
       write: writes => this.#guard(() => shop.writeRecords(writes)),
       refresh: () => shop.records.refresh(),
     }
@@ -117,6 +121,7 @@ export class Server {
       health,
       allowance,
       records,
+      buyers: new BuyerDirectory({ records, clock, now }),
       clock,
       now,
       commands: { submit: command => this.#guard(() => shop.submit(command)) },

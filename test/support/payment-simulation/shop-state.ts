@@ -82,7 +82,9 @@ export class ShopState {
   }
 
   async writeRecords(writes: readonly RecordWrite[]): Promise<number> {
-    const isOutdated = writes.some(({ path, ifVersion }) => ifVersion !== (this.records.get(path)?.version ?? 0))
+    const isOutdated = writes.some(
+      ({ path, ifVersion }) => ifVersion !== undefined && ifVersion !== (this.records.get(path)?.version ?? 0),
+    )
     if (isOutdated) throw new BazaarError('CHANGED', 'the record has changed')
 
     for (const write of writes) this.#recordWrites.set(write.path, write)

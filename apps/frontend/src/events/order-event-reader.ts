@@ -41,7 +41,23 @@ export class OrderEventReader {
   }
 
   /** Yields batches of the order changes after this log index, until aborted. An idle log yields empty batches. */
-  async *readAfter(index: number, signal: AbortSignal): AsyncGenerator<OrderEventBatch> {
+  readAfter(index: number, signal: AbortSignal): AsyncGenerator<OrderEventBatch> {
+    return this.#readChunks(index, signal, async (entries, lastIndex, replica) => ({
+      changes: await this.#toOrderChanges(entries, replica),
+      lastIndex,
+    }))
+  }
+
+  /** Like `readAfter`, but yields the log's entries of all types as they are. */
+  readEntriesAfter(index: number, signal: AbortSignal): AsyncGenerator<LogEntry[]> {
+    return this.#readChunks(index, signal, async entries => entries)
+  }
+
+  async *#readChunks<Batch>(
+    index: number,
+    signal: AbortSignal,
+    toBatch: (entries: LogEntry[], lastIndex: number, replica: LogSource) => Promise<Batch>,
+  ): AsyncGenerator<Batch> {
     let lastIndex = index
     for (let failures = 0; !signal.aborted; failures++) {
       if (failures > 0) await sleep(this.#deps.clock, backoffDelayMs(failures, upstreamBackoff), signal)
@@ -50,10 +66,11 @@ export class OrderEventReader {
         const replica = this.#pickReplica(failures)
         for await (const lines of await replica.log(lastIndex, { idleMs: idleTimeoutMs, signal })) {
           const entries = splitLines(lines).flatMap(line => (line === '' ? [] : decodeLogLine(line)))
-          const changes = await this.#toOrderChanges(entries, replica)
-          lastIndex = entries.at(-1)?.index ?? lastIndex
+          const chunkEnd = entries.at(-1)?.index ?? lastIndex
+          const batch = await toBatch(entries, chunkEnd, replica)
+          lastIndex = chunkEnd
           failures = 0
-          yield { changes, lastIndex }
+          yield batch
         }
       } catch (error) {
         if (!signal.aborted) rethrowUnexpected(error)

@@ -5,10 +5,12 @@ import {
   type Extra,
   getOrderETag,
   type LoggedOrder,
+  maxSearchLength,
   OrderChange,
   OrderDetails,
   OrderRequest,
   OrderState,
+  OrderWithBuyer,
   ordersPerPageMax,
   toScopedKey,
 } from '@bazaar/contract'
@@ -16,6 +18,7 @@ import type { Service } from '@bazaar/service'
 import type { FastifyReply } from 'fastify'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
+import type { BuyerDirectory } from '../buyers/buyer-directory.ts'
 import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { parseDateRangeQuery, parseOrderNumberParam, validatePriceDecimals } from '../http/validation.ts'
@@ -37,6 +40,13 @@ const ListQuery = Type.Object(
     limit: Type.Optional(
       Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${defaultPageSize}).` }),
     ),
+    search: Type.Optional(
+      Type.String({
+        maxLength: maxSearchLength,
+        title:
+          "Only orders that match all of these words, newest first. Looks at the buyer's name, email address, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` matches only the order number.",
+      }),
+    ),
     state: Type.Optional(OrderState),
     reference: Type.Optional(Code),
     customer: Type.Optional(Code),
@@ -57,6 +67,12 @@ const ListQuery = Type.Object(
     owed: Type.Optional(
       Type.Literal('true', { title: "Only paid orders with a cancellation or return that hasn't been refunded." }),
     ),
+    refunded: Type.Optional(Type.Literal('true', { title: 'Only orders with a refund.' })),
+    abandoned: Type.Optional(
+      Type.Union([Type.Literal('true'), Type.Literal('false')], {
+        title: "`false` leaves out the online store's carts that were never paid, and `true` lists only those.",
+      }),
+    ),
     key: Type.Optional(
       Type.String({
         title:
@@ -68,7 +84,7 @@ const ListQuery = Type.Object(
 )
 
 const OrderPage = Type.Object({
-  data: Type.Array(OrderDetails),
+  data: Type.Array(OrderWithBuyer),
   next: Type.Union([Type.Integer({ minimum: 0 }), Type.Null()], {
     description: 'The `after` or `before` value for the next page, or null on the last page.',
   }),
@@ -141,7 +157,15 @@ function registerPlaceOrderRoute(app: Service, deps: AppDeps): void {
   )
 }
 
-function registerListOrdersRoute(app: Service, { queries, access, getCurrency }: AppDeps): void {
+function registerListOrdersRoute(app: Service, deps: AppDeps): void {
+  const { queries, buyers, orderSearch, access, getCurrency } = deps
+
+  const describe = (orders: readonly LoggedOrder[]) =>
+    addBuyers(
+      buyers,
+      orders.map(order => toOrderDetails(order, true, getCurrency())),
+    )
+
   app.get(
     '/orders',
     routeOptions({
@@ -152,7 +176,7 @@ function registerListOrdersRoute(app: Service, { queries, access, getCurrency }:
       response: OrderPage,
     }),
     async request => {
-      const { key, packed, alike, owed, ...filters } = request.query
+      const { key, search = '', packed, alike, owed, refunded, abandoned, ...filters } = request.query
       if (key !== undefined) {
         if (Object.keys(request.query).length > 1) {
           throw new BazaarError('INVALID', 'key must be the only parameter and appear only once')
@@ -160,28 +184,31 @@ function registerListOrdersRoute(app: Service, { queries, access, getCurrency }:
 
         const scopedKey = toScopedKey(access.getCaller(request).tokenName, parseIdempotencyKey(key) as string)
         const order = await queries.execute({ key: scopedKey })
-        return { data: order === null ? [] : [toOrderDetails(order, true, getCurrency())], next: null }
+        return { data: await describe(order === null ? [] : [order]), next: null }
       }
 
       if (filters.after !== undefined && filters.before !== undefined) {
         throw new BazaarError('INVALID', 'after and before must not be combined: paginate in one direction')
       }
 
-      const { orders, next } = await queries.execute({
+      const query = {
         limit: defaultPageSize,
         ...filters,
         ...parseDateRangeQuery(filters),
         packed: packed === undefined ? undefined : false,
         owed: owed === undefined ? undefined : true,
+        refunded: refunded === undefined ? undefined : true,
+        abandoned: abandoned === undefined ? undefined : abandoned === 'true',
         alike: alike === undefined ? undefined : true,
-      })
+      } as const
 
-      return { data: orders.map(order => toOrderDetails(order, true, getCurrency())), next }
+      const { orders, next } = await (search.trim() === '' ? queries.execute(query) : orderSearch.find(search, query))
+      return { data: await describe(orders), next }
     },
   )
 }
 
-function registerGetOrderRoute(app: Service, { queries, events, access, getCurrency }: AppDeps): void {
+function registerGetOrderRoute(app: Service, { queries, buyers, events, access, getCurrency }: AppDeps): void {
   app.get<OrderNumberRoute>(
     '/orders/:number',
     routeOptions({
@@ -189,8 +216,8 @@ function registerGetOrderRoute(app: Service, { queries, events, access, getCurre
       id: 'getOrder',
       summary: 'Get an order',
       description:
-        'Without a token, you can only get orders that were placed with just `name`, `quantity`, `type`, and `price`. The response then omits `key`, `version`, `reference`, `customer`, and `data`.',
-      response: dataEnvelope(OrderDetails),
+        'Without a token, you can only get orders that were placed with just `name`, `quantity`, `type`, and `price`. The response then omits `key`, `version`, `reference`, `customer`, `data`, `buyer`, and `note`.',
+      response: dataEnvelope(OrderWithBuyer),
       errors: ['ORDER_NOT_FOUND'],
     }),
     async (request, reply) => {
@@ -207,8 +234,12 @@ function registerGetOrderRoute(app: Service, { queries, events, access, getCurre
       const isLoggedOrder = 'state' in order
       if (isLoggedOrder && order.plain === undefined) access.requirePermission('orders', request, reply)
 
-      if (isLoggedOrder && withKey) return respondWithETag(reply, order, getCurrency())
-      return { data: toOrderDetails(order, withKey, getCurrency()) }
+      const details = toOrderDetails(order, withKey, getCurrency())
+      if (!withKey) return { data: details }
+
+      const [data] = await addBuyers(buyers, [details])
+      if (isLoggedOrder) reply.header('etag', getOrderETag(order))
+      return { data }
     },
   )
 }
@@ -268,6 +299,19 @@ function registerChangeOrderRoute(app: Service, deps: AppDeps): void {
       return { data: toOrderDetails(order, true, getCurrency()) }
     },
   )
+}
+
+/** Call this after reading the orders. A buyer is saved before the payment, so no paid order then lacks its buyer. */
+async function addBuyers(buyers: BuyerDirectory, orders: readonly OrderDetails[]): Promise<OrderWithBuyer[]> {
+  const records = await buyers.getMany(orders.map(({ number }) => number))
+
+  return orders.map(order => {
+    const record = records.get(order.number)
+    if (record === undefined) return order
+
+    const { buyer, note, isErased } = record
+    return { ...order, buyer: buyer ?? undefined, note: note ?? undefined, isErased: isErased || undefined }
+  })
 }
 
 /** Sets the order's `ETag`, which a client can send back in `If-Match`, and returns the response body. */

@@ -18,11 +18,6 @@ export function registerPaymentRoutes(
 ): void {
   const { store, payments } = services
 
-  app.get<OrderRoute>('/orders/:number/address', routeOptions({ requires: 'orders' }), async ({ params }) => {
-    await store.waitUntilLoaded()
-    return { data: await payments.buyerOrders.getBuyer(parseOrderNumberParam(params.number)) }
-  })
-
   app.post<OrderRoute & { Body: Static<typeof RefundBody> }>(
     '/orders/:number/refund',
     routeOptions({

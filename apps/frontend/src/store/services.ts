@@ -22,7 +22,7 @@ export interface StoreOptions {
 
 export interface StoreServicesDeps
   extends StoreOptions,
-    Pick<PaymentSystemDeps, 'commands' | 'queries' | 'cache' | 'getArchiveDate'> {
+    Pick<PaymentSystemDeps, 'commands' | 'queries' | 'buyers' | 'cache' | 'getArchiveDate'> {
   readonly shared: SharedState
   /** The `--currency` option, or '' if it wasn't given. */
   readonly currency: string

@@ -1,13 +1,12 @@
 import { BazaarError, rethrowUnexpected, type WithdrawalRequest, wasPaid } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
-import type { OrderEmails } from '../email/order-emails.ts'
+import type { BuyerDirectory, BuyerRecord } from '../../buyers/buyer-directory.ts'
+import type { CheckoutImport } from '../../buyers/checkout-import.ts'
 import type { PaymentAccount } from '../payments/payment-account.ts'
 import type { ReadAllowance } from '../payments/read-allowance.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { Settler } from '../payments/settler.ts'
 import type { StoreOrders } from '../store-orders.ts'
-import type { Buyer } from '../stripe/types.ts'
-import type { SessionCache } from './session-cache.ts'
 
 /** The shortest pause between two reads for one buyer whose session is open. */
 const minReadIntervalMs = 5000
@@ -19,9 +18,9 @@ export interface BuyerOrdersDeps {
   readonly account: PaymentAccount
   readonly orders: StoreOrders
   readonly settler: Settler
-  readonly sessions: SessionCache
+  readonly buyers: BuyerDirectory
+  readonly checkoutImport: CheckoutImport
   readonly allowance: ReadAllowance
-  readonly emails: Pick<OrderEmails, 'sendWithdrawalReceipt'>
   readonly now: () => number
 }
 
@@ -49,42 +48,54 @@ export class BuyerOrders {
     return (await settler.settle(order.number, true).catch(rethrowUnexpected)) ?? order
   }
 
-  /** Only Stripe has a buyer's details, because the order log can't be erased. Null for an order from elsewhere. */
-  async getBuyer(number: number): Promise<Buyer | null> {
-    const { orders, sessions } = this.#deps
-    const order = await orders.findWithPayment(number)
-    return (order && (await sessions.get(order)))?.buyer ?? null
-  }
-
-  /** Records that a buyer withdraws from a purchase, and emails a receipt. A second call returns the first time. */
+  /**
+   * Records that a buyer withdraws from a purchase. A second call returns the first time. `isMailed` says whether the
+   * buyer gets a receipt, which the outbox sends.
+   */
   async withdraw(request: WithdrawalRequest): Promise<{ number: number; at: string; isMailed: boolean }> {
-    const { settler, sessions, emails, now } = this.#deps
+    const { account, settler, buyers, checkoutImport, now } = this.#deps
     const order = await this.#findWithdrawable(request)
     const { number } = order
     if (!wasPaid(order)) throw new BazaarError('WRONG_STATE', `order ${number} wasn't paid, so there is no contract`)
 
+    // The receipt needs the buyer and the name. A withdrawal has a deadline, so it counts even if they can't be saved.
     const withdrawnAt = new Date(now()).toISOString()
+    const record = await checkoutImport.getOrFetch(number).catch(rethrowUnexpected)
+    const name = request.name?.trim()
+    if (name && order.payment.withdrawnAt === undefined) {
+      await buyers.setWithdrawalName(number, name).catch(rethrowUnexpected)
+    }
+
     const updated = await settler.update(number, ({ payment }) =>
       payment.withdrawnAt === undefined ? { payment: { ...payment, withdrawnAt } } : null,
     )
 
-    const at = updated?.payment.withdrawnAt ?? withdrawnAt
-    const session = await sessions.get(order).catch(rethrowUnexpected)
-    const isMailed = session
-      ? await emails.sendWithdrawalReceipt(order, session, { name: request.name ?? '', at })
-      : false
-    return { number, at, isMailed }
+    const isMailed = account.sendsEmail && Boolean(record?.buyer?.email)
+    return { number, at: updated?.payment.withdrawnAt ?? withdrawnAt, isMailed }
   }
 
+  /** Without the right email address, the response is the same whether the order is paid, unpaid or missing. */
   async #findWithdrawable({ page: sessionId, number, email }: WithdrawalRequest): Promise<StoreOrder> {
-    const { orders, sessions } = this.#deps
     if (sessionId !== undefined) return this.find(sessionId)
 
-    const order = number === undefined || email === undefined ? null : await orders.findWithPayment(number)
-    const buyerEmail = order?.payment.status === 'paid' ? (await sessions.get(order))?.buyer.email : null
-    if (order !== null && buyerEmail && buyerEmail.toLowerCase() === email?.trim().toLowerCase()) return order
+    const enteredEmail = email?.trim().toLowerCase()
+    if (number !== undefined && enteredEmail) {
+      const record = await this.#findBuyer(number)
+      const isBuyer = record?.buyer?.email?.toLowerCase() === enteredEmail
+      const order = isBuyer ? await this.#deps.orders.findWithPayment(number) : null
+      if (order !== null) return order
+    }
 
     throw new BazaarError('ORDER_NOT_FOUND', 'no order has this number and this email address')
+  }
+
+  /** Asks Stripe only until the backfill is done. Its errors are hidden, because only a paid order could cause one. */
+  async #findBuyer(number: number): Promise<BuyerRecord | null> {
+    const { buyers, checkoutImport, allowance } = this.#deps
+    const saved = await buyers.get(number)
+    if (checkoutImport.isBackfilled || !allowance.hasSpareReads) return saved
+
+    return (await checkoutImport.getOrFetch(number).catch(rethrowUnexpected)) ?? saved
   }
 
   /** The first read for a session is always allowed. Further ones are spaced out, and need spare reads. */

@@ -18,8 +18,9 @@ export class SessionCache {
     this.#account = account
   }
 
+  /** Leaves out the buyer, because an erasure wouldn't reach this cache. */
   remember(session: CheckoutSession): void {
-    this.#sessions.set(session.id, session)
+    this.#sessions.set(session.id, { ...session, buyer: { name: null, email: null, phone: null, address: null } })
   }
 
   /** Reads the session from Stripe only if the order says that it has changed. Null if Stripe doesn't have it. */

@@ -1,4 +1,6 @@
 import { type Alert, BazaarError, type Clock, rethrowUnexpected, sleep } from '@bazaar/contract'
+import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
+import { CheckoutImport } from '../../buyers/checkout-import.ts'
 import type { ProductCache } from '../../products/cache.ts'
 import { BuyerOrders } from '../checkout/buyer-orders.ts'
 import { Checkout, type CheckoutAccount } from '../checkout/checkout.ts'
@@ -30,6 +32,7 @@ export interface PaymentSystemDeps extends StoreOrdersDeps {
   readonly health: StripeHealth
   readonly allowance: ReadAllowance
   readonly records: ValueRecords
+  readonly buyers: BuyerDirectory
   readonly cache: Pick<ProductCache, 'getProduct'>
   readonly isJobRunner: () => boolean
   readonly getArchiveDate: () => string | undefined
@@ -46,6 +49,7 @@ export class PaymentSystem {
   readonly settler: Settler
   readonly checkout: Checkout
   readonly buyerOrders: BuyerOrders
+  readonly checkoutImport: CheckoutImport
   readonly refunds: Refunds
   readonly reconciler: Reconciler
   readonly testOrders: TestOrders
@@ -62,10 +66,12 @@ export class PaymentSystem {
     const orders = new StoreOrders(deps)
     const limits = new ReservationLimits(now)
     const sessions = new SessionCache(account)
+    const checkoutImport = new CheckoutImport({ ...deps, orders })
 
     const settler = new Settler({
       ...deps,
       orders,
+      checkoutImport,
       onSettled: (order, session, isNewSale) => {
         sessions.remember(session)
         if (isNewSale && session.total > 0) allowance.countSale()
@@ -73,11 +79,12 @@ export class PaymentSystem {
       },
     })
     const isRecovering = () => this.reconciler.isRecovering
-    const parts = { ...deps, orders, settler, sessions, limits, isRecovering }
+    const parts = { ...deps, orders, settler, sessions, limits, checkoutImport, isRecovering }
 
     this.#deps = deps
     this.orders = orders
     this.settler = settler
+    this.checkoutImport = checkoutImport
     this.emails = new OrderEmails(parts)
     this.refunds = new Refunds(parts)
     this.testOrders = new TestOrders(parts)
@@ -86,7 +93,7 @@ export class PaymentSystem {
     this.#feed = new StripeEventFeed({ ...parts, rebuilder: this.#rebuilder })
     this.reconciler = new Reconciler({ ...parts, feed: this.#feed, rebuilder: this.#rebuilder })
     this.checkout = new Checkout(parts)
-    this.buyerOrders = new BuyerOrders({ ...parts, emails: this.emails })
+    this.buyerOrders = new BuyerOrders(parts)
     this.#orderJobs = new OrderJobs({
       ...parts,
       testOrders: this.testOrders,
@@ -149,6 +156,8 @@ export class PaymentSystem {
       onJobRunner(() => this.#pollIfDue()),
       onJobRunner(() => this.testOrders.voidIfDue()),
       onJobRunner(() => this.#reconcileIfDue()),
+      onJobRunner(() => this.checkoutImport.backfillIfDue()),
+      () => this.checkoutImport.retryUnsavedIfDue(),
     ]
   }
 

@@ -1,4 +1,5 @@
 import { type Alert, CoalescedCall, type ReconciliationResult, recordPaths } from '@bazaar/contract'
+import type { CheckoutImport } from '../../buyers/checkout-import.ts'
 import { toMinorUnits } from '../amounts.ts'
 import { SharedValue, type ValueRecords } from '../shared-value.ts'
 import { type StoreOrders, withPayment } from '../store-orders.ts'
@@ -22,6 +23,9 @@ const minOrphanAgeMs = 5 * 60_000
 /** The most orders without a payment that are listed. */
 const maxUnmatchedOrders = 200
 
+/** How many sessions' buyers are saved together, if they are missing. */
+const buyerBatchSize = 100
+
 interface ReconciliationState {
   /** When the last complete run began, in ms since 1970; 0 before the first. */
   readonly reconciledAt: number
@@ -35,6 +39,7 @@ export interface ReconcilerDeps {
   readonly account: PaymentAccount
   readonly orders: StoreOrders
   readonly settler: Settler
+  readonly checkoutImport: Pick<CheckoutImport, 'save'>
   readonly feed: StripeEventFeed
   readonly rebuilder: OrderRebuilder
   readonly records: ValueRecords
@@ -131,10 +136,14 @@ export class Reconciler {
 
   /** From Stripe to the shop. Returns the ids of the paid sessions that have an order. */
   async #checkSessions(stripe: StripeGateway, since: number) {
-    const { orders, settler, rebuilder, account } = this.#deps
+    const { orders, settler, rebuilder, account, checkoutImport } = this.#deps
     const sessionIds = new Set<string>()
     const lostIds = new Set(rebuilder.lostSessionIds)
     const result = { checked: 0, updated: 0, rebuilt: 0 }
+
+    // A server may have failed to save a buyer, and died before it could try again.
+    const checked: [StoreOrder, CheckoutSession][] = []
+    const saveBuyers = () => Promise.all(checked.splice(0).map(pair => checkoutImport.save(...pair)))
 
     for await (const session of stripe.listSessions('complete', since)) {
       const order = await orders.findByStripeId(session.id)
@@ -143,6 +152,9 @@ export class Reconciler {
         continue
       }
 
+      checked.push([order, session])
+      if (checked.length === buyerBatchSize) await saveBuyers()
+
       result.checked++
       if (session.status === 'paid') sessionIds.add(session.id)
       if (matchesSession(order, session, account.currency)) continue
@@ -150,6 +162,8 @@ export class Reconciler {
       const settled = await settler.settle(order.number)
       if (settled?.index !== order.index) result.updated++
     }
+
+    await saveBuyers()
 
     // Stripe lists the newest first, and the earliest buyers should get the remaining stock.
     for (const id of [...lostIds].reverse()) {

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { BazaarError, type PaymentUpdate, wasPaid } from '@bazaar/contract'
+import type { CheckoutImport } from '../../buyers/checkout-import.ts'
 import { isOrderChanged, isRejection, type StoreOrders } from '../store-orders.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import { type CheckoutSession, type PaymentSnapshot, type RefundAttempt, StripeError } from '../stripe/types.ts'
@@ -20,6 +21,7 @@ const maxReasonLength = 300
 export interface SettlerDeps {
   readonly account: PaymentAccount
   readonly orders: StoreOrders
+  readonly checkoutImport: Pick<CheckoutImport, 'save'>
   /** In ms since 1970. */
   readonly now: () => number
   readonly isJobRunner: () => boolean
@@ -121,7 +123,7 @@ export class Settler {
     return this.#readOwnPayment(stripe, order, isUrgent)
   }
 
-  /** Treats a session of another shop or another order as missing. */
+  /** Treats a session of another shop or another order as missing. Saves the buyer of a completed session. */
   async #readOwnPayment(stripe: StripeGateway, order: StoreOrder, isUrgent: boolean): Promise<PaymentSnapshot | null> {
     const snapshot = await stripe.readPayment(order.payment.sessionId, isUrgent)
     const { shop, order: number } = snapshot?.session.metadata ?? {}
@@ -129,7 +131,11 @@ export class Settler {
     // A rebuilt order has its old number as its reference.
     const isThisOrder = number === String(order.number) || number === order.reference
     const isThisShop = shop === undefined || this.#deps.account.isOwnMark(shop)
-    return isThisOrder && isThisShop ? snapshot : null
+    if (snapshot === null || !isThisOrder || !isThisShop) return null
+
+    // The buyer is saved before the payment is logged, so that a crash can't leave a paid order without one.
+    await this.#deps.checkoutImport.save(order, snapshot.session)
+    return snapshot
   }
 
   /** Returns false if there is nothing more to do for now. */

@@ -1,4 +1,5 @@
 import { type Alert, recordPaths } from '@bazaar/contract'
+import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
 import { SharedValue, type ValueRecords } from '../shared-value.ts'
 import { type StoreOrders, withPayment } from '../store-orders.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
@@ -23,6 +24,7 @@ export interface TestOrdersDeps {
   readonly account: PaymentAccount
   readonly orders: StoreOrders
   readonly settler: Settler
+  readonly buyers: BuyerDirectory
   readonly records: ValueRecords
   readonly now: () => number
 }
@@ -97,7 +99,11 @@ export class TestOrders {
   }
 
   async voidOrder(number: number): Promise<void> {
-    await this.#deps.settler.update(number, order => (order.payment.isVoid ? null : createVoidUpdate(order)))
+    const { buyers, settler } = this.#deps
+
+    // The buyer goes first, because an order that is already void isn't looked at again after a crash.
+    if ((await buyers.get(number)) !== null) await buyers.eraseAutomatically(number)
+    await settler.update(number, order => (order.payment.isVoid ? null : createVoidUpdate(order)))
   }
 
   async #findTestOrders(): Promise<StoreOrder[]> {

@@ -80,6 +80,7 @@ export function toCheckoutSession(session: Stripe.Checkout.Session): CheckoutSes
       phone: customer?.phone ?? null,
       address: recipient?.address ?? null,
     },
+    billingCountry: customer?.address?.country ?? undefined,
   }
 }
 

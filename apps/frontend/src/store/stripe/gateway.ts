@@ -152,9 +152,10 @@ export class StripeGateway {
     return { ...snapshot, refunds: allRefunds.map(toRefund).reverse(), disputes: allDisputes.map(toDispute) }
   }
 
-  /** The account's sessions that were created at or after `since` (in ms since 1970), newest first. */
-  async *listSessions(status: 'open' | 'complete', since: number): AsyncGenerator<CheckoutSession> {
-    const filter = { status, created: { gte: toUnixSeconds(since) }, expand: ['data.payment_intent.latest_charge'] }
+  /** The account's sessions that were created from `since` through `until` (in ms since 1970), newest first. */
+  async *listSessions(status: 'open' | 'complete', since: number, until?: number): AsyncGenerator<CheckoutSession> {
+    const created = { gte: toUnixSeconds(since), ...(until !== undefined && { lte: toUnixSeconds(until) }) }
+    const filter = { status, created, expand: ['data.payment_intent.latest_charge'] }
     const pages = this.#listPages('Checkout Sessions: Read', false, page =>
       this.#sdk.checkout.sessions.list({ ...filter, ...page }),
     )

@@ -1,4 +1,4 @@
-import { BazaarError } from '@bazaar/contract'
+import { BazaarError, type Buyer } from '@bazaar/contract'
 
 // What the store needs to know about Stripe's objects. Amounts are in minor units, and times in ms since 1970.
 
@@ -22,17 +22,11 @@ export interface CheckoutSession {
   readonly refunded: number
   readonly isDisputed: boolean
   readonly buyer: Buyer
+  readonly billingCountry?: string | undefined
 }
 
 /** What the store writes on each session and its payment, to find or rebuild the order. */
 type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string>
-
-export interface Buyer {
-  readonly name: string | null
-  readonly email: string | null
-  readonly phone: string | null
-  readonly address: Record<'line1' | 'line2' | 'postal_code' | 'city' | 'state' | 'country', string | null> | null
-}
 
 export interface SessionLine {
   /** The product's name in the shop. Null in sessions from releases that didn't send it. */

@@ -1,0 +1,143 @@
+import {
+  type Address,
+  BazaarError,
+  type Buyer,
+  type BuyerChange,
+  type BuyerEntry,
+  type BuyerHistoryEntry,
+  maxBuyerFieldLength,
+} from '@bazaar/contract'
+
+/** How many corrections of one order are remembered, so that its record can't grow forever. */
+const maxHistoryEntries = 20
+
+/** The longest link to a buyer's order page. It fits the longest `home` of a checkout with a session's id. */
+const maxOrderUrlLength = 2300
+
+const noBuyer: Buyer = { name: null, email: null, phone: null, address: null }
+const noAddress: Address = { line1: null, line2: null, postal_code: null, city: null, state: null, country: null }
+
+/** What the shop knows about an order's buyer. After an erasure, only `country` and `history` are left. */
+export interface BuyerRecord {
+  readonly buyer: Buyer | null
+  readonly note: string | null
+  readonly isErased: boolean
+  /** The country of the shipping address, or else that of the billing address. */
+  readonly country: string | null
+  /** The language in which the buyer used the storefront. */
+  readonly language: string | null
+  /** The link to the buyer's order page. Anyone who has it can see the order. */
+  readonly orderUrl: string | null
+  /** The name that was entered in the withdrawal form. */
+  readonly withdrawalName: string | null
+  /** Whether Stripe has nothing to add, because its details have been saved or erased. */
+  readonly isComplete: boolean
+  readonly history: readonly BuyerHistoryEntry[]
+}
+
+/** What a completed Checkout Session says about its buyer. */
+export interface CheckoutDetails {
+  readonly buyer: Buyer
+  readonly country: string | null
+  readonly language: string | null
+  readonly orderUrl: string | null
+}
+
+/** When a change is made, and by whom. */
+export type Author = Omit<BuyerHistoryEntry, 'type'>
+
+export function toBuyerRecord(entry: BuyerEntry): BuyerRecord {
+  return {
+    buyer: entry.buyer === undefined ? null : { ...noBuyer, ...entry.buyer },
+    note: entry.note ?? null,
+    isErased: entry.isErased === true,
+    country: getCountry(entry) ?? null,
+    language: entry.language ?? null,
+    orderUrl: entry.orderUrl ?? null,
+    withdrawalName: entry.withdrawalName ?? null,
+    isComplete: isComplete(entry),
+    history: entry.history ?? [],
+  }
+}
+
+export function isComplete(entry: BuyerEntry | undefined): boolean {
+  return entry?.hasCheckout === true || entry?.isErased === true
+}
+
+/** Adds Stripe's details once. They never replace what staff have entered, and never undo an erasure. */
+export function addCheckout(entry: BuyerEntry, { buyer, country, language, orderUrl }: CheckoutDetails): BuyerEntry {
+  if (isComplete(entry)) return entry
+
+  return {
+    ...entry,
+    buyer: { ...mergeBuyer({}, buyer), ...entry.buyer },
+    hasCheckout: true,
+    country: country ?? undefined,
+    language: language ?? undefined,
+    orderUrl: orderUrl?.slice(0, maxOrderUrlLength),
+  }
+}
+
+/** @throws BazaarError `WRONG_STATE` if the buyer has been erased */
+export function correctBuyer(entry: BuyerEntry, change: BuyerChange, author: Author): BuyerEntry {
+  assertNotErased(entry)
+
+  const buyer = mergeBuyer(entry.buyer ?? {}, change)
+  if (JSON.stringify(buyer) === JSON.stringify(entry.buyer)) return entry
+
+  // Entering a name for the first time, as the Register does, corrects nothing.
+  const history = entry.buyer === undefined ? entry.history : appendHistory(entry, { type: 'address', ...author })
+  return { ...entry, buyer, history }
+}
+
+/** @throws BazaarError `WRONG_STATE` if the buyer has been erased */
+export function setNote(entry: BuyerEntry, text: string): BuyerEntry {
+  assertNotErased(entry)
+
+  const note = text.trim() || undefined
+  return note === entry.note ? entry : { ...entry, note }
+}
+
+/** The first name stays, like the time of the first withdrawal. */
+export function setWithdrawalName(entry: BuyerEntry, name: string): BuyerEntry {
+  return entry.isErased || entry.withdrawalName !== undefined ? entry : { ...entry, withdrawalName: name }
+}
+
+/** Returns a tombstone. It keeps the country, which the tax report needs. */
+export function eraseBuyer(entry: BuyerEntry, author: Author): BuyerEntry {
+  if (entry.isErased) return entry
+
+  return { isErased: true, country: getCountry(entry), history: appendHistory(entry, { type: 'erased', ...author }) }
+}
+
+function getCountry({ buyer, country }: BuyerEntry): string | undefined {
+  return buyer?.address?.country ?? country
+}
+
+function assertNotErased({ isErased }: BuyerEntry): void {
+  if (isErased) throw new BazaarError('WRONG_STATE', "this order's buyer data was erased, and can't be entered again")
+}
+
+function appendHistory({ history = [] }: BuyerEntry, added: BuyerHistoryEntry): BuyerHistoryEntry[] {
+  return [...history, added].slice(-maxHistoryEntries)
+}
+
+function mergeBuyer(current: Partial<Buyer>, { address, ...contact }: BuyerChange): Partial<Buyer> {
+  const buyer = { ...current, ...cleanFields(contact) }
+  if (address === undefined) return buyer
+  if (address === null) return { ...buyer, address: null }
+
+  const merged = { ...noAddress, ...current.address, ...cleanFields(address) }
+  const isEmpty = Object.values(merged).every(value => value === null)
+  return { ...buyer, address: isEmpty ? null : { ...merged, country: merged.country?.toUpperCase() ?? null } }
+}
+
+/** Stripe accepts text that a correction couldn't send back, and that would break a label or an email header. */
+function cleanFields<Fields extends Record<string, string | null | undefined>>(fields: Fields): Fields {
+  const entries = Object.entries(fields).map(([name, value]) => {
+    const line = (value ?? '').slice(0, maxBuyerFieldLength).replaceAll(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+/gu, ' ')
+    return [name, line.trim() || null]
+  })
+
+  return Object.fromEntries(entries)
+}

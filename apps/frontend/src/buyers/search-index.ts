@@ -1,0 +1,152 @@
+import {
+  type BuyerEntry,
+  type BuyerPage,
+  type LogEntry,
+  type OrderLogEvent,
+  ordersPerBuyerPage,
+  type ProductLogEvent,
+  storeKeyPrefix,
+} from '@bazaar/contract'
+import { type SearchWord, toSearchText } from './search-text.ts'
+
+/** How many of the newest orders can be found by text. They take up to 80 MiB. Older ones are found by number. */
+export const maxSearchableOrders = 250_000
+
+interface IndexedProduct {
+  title: string | null
+  sku: string | null
+  text: string
+}
+
+interface IndexedOrder {
+  readonly products: readonly IndexedProduct[]
+  /** The reference, the customer number and the tracking number. */
+  readonly text: string
+  /** `data.note`, where older releases kept staff notes. */
+  readonly note: string
+}
+
+/** The orders of one page of buyers. The arrays are indexed by the order's position in the page. */
+interface Block {
+  readonly orders: (IndexedOrder | undefined)[]
+  buyerTexts: (string | undefined)[]
+  /** The version of the record that `buyerTexts` was made from, or 0. */
+  buyerVersion: number
+}
+
+/** The searchable text of every order, in memory. A search compares them all, which is fast enough at this size. */
+export class SearchIndex {
+  readonly #products = new Map<string, IndexedProduct>()
+  /** By page number. */
+  readonly #blocks = new Map<number, Block>()
+
+  /** Takes each entry of the order log once, in sequence. */
+  apply(entry: LogEntry): void {
+    if (entry.type === 'product') this.#updateProduct(entry)
+    if (entry.type === 'order') this.#setOrder(entry.number, this.#describeOrder(entry))
+    if (entry.type === 'buy' || entry.type === 'sell') {
+      this.#setOrder(entry.number, { products: [this.#getProduct(entry.name)], text: '', note: '' })
+    }
+  }
+
+  /** Null if the index has no order of this page. */
+  getBuyerVersion(pageNumber: number): number | null {
+    return this.#blocks.get(pageNumber)?.buyerVersion ?? null
+  }
+
+  setBuyers(pageNumber: number, version: number, page: BuyerPage): void {
+    const block = this.#blocks.get(pageNumber)
+    if (block === undefined) return
+
+    block.buyerVersion = version
+    block.buyerTexts = []
+    for (const [number, entry] of page) block.buyerTexts[number % ordersPerBuyerPage] = describeBuyer(entry)
+  }
+
+  /** The numbers of the orders that match all words, lowest first. */
+  find(words: readonly SearchWord[]): number[] {
+    const products = [...this.#products.values()]
+    const matchers = words.map(word => createMatcher(word, new Set(products.filter(({ text }) => word.isIn(text)))))
+    const numbers: number[] = []
+
+    for (const [pageNumber, { orders, buyerTexts }] of this.#blocks) {
+      for (let position = 0; position < orders.length; position++) {
+        const order = orders[position]
+        const number = pageNumber * ordersPerBuyerPage + position
+        const buyerText = buyerTexts[position] ?? ''
+        if (order !== undefined && matchers.every(matches => matches(number, order, buyerText))) numbers.push(number)
+      }
+    }
+
+    const loneNumber = words.length === 1 ? words[0]?.orderNumber : null
+    if (loneNumber && this.#isTooOld(getPageNumber(loneNumber))) numbers.push(loneNumber)
+
+    return numbers.sort((a, b) => a - b)
+  }
+
+  #describeOrder({ number, lines, reference, customer, tracking, data, dataAt }: OrderLogEvent): IndexedOrder {
+    const products = lines.filter(({ quantity }) => quantity > 0).map(({ name }) => this.#getProduct(name))
+
+    // The online store makes up a customer number for each order, which nobody sees.
+    const ownCustomer = customer?.startsWith(storeKeyPrefix) ? undefined : customer
+    const text = toSearchText([reference, ownCustomer, tracking?.code])
+
+    const hasEarlierData = data === undefined && dataAt !== undefined
+    const earlier = this.#blocks.get(getPageNumber(number))?.orders[number % ordersPerBuyerPage]
+    return { products, text, note: hasEarlierData ? (earlier?.note ?? '') : toSearchText([data?.note]) }
+  }
+
+  #setOrder(number: number, order: IndexedOrder): void {
+    const pageNumber = getPageNumber(number)
+    if (this.#isTooOld(pageNumber)) return
+
+    const block = this.#blocks.get(pageNumber) ?? this.#addBlock(pageNumber)
+    block.orders[number % ordersPerBuyerPage] = order
+  }
+
+  #addBlock(pageNumber: number): Block {
+    // Order numbers only rise, so the map starts with the oldest block.
+    for (const oldest of this.#blocks.keys()) {
+      if (this.#blocks.size * ordersPerBuyerPage <= maxSearchableOrders) break
+      this.#blocks.delete(oldest)
+    }
+
+    const block: Block = { orders: [], buyerTexts: [], buyerVersion: 0 }
+    this.#blocks.set(pageNumber, block)
+    return block
+  }
+
+  #isTooOld(pageNumber: number): boolean {
+    const [oldest = 0] = this.#blocks.keys()
+    return pageNumber < oldest
+  }
+
+  #updateProduct({ name, title, sku }: ProductLogEvent): void {
+    const product = this.#getProduct(name)
+    if (title !== undefined) product.title = title
+    if (sku !== undefined) product.sku = sku
+    product.text = toSearchText([name, product.title, product.sku])
+  }
+
+  #getProduct(name: string): IndexedProduct {
+    const product = this.#products.get(name) ?? { title: null, sku: null, text: toSearchText([name]) }
+    this.#products.set(name, product)
+    return product
+  }
+}
+
+function createMatcher({ orderNumber, isIn }: SearchWord, products: ReadonlySet<IndexedProduct>) {
+  return (number: number, order: IndexedOrder, buyerText: string): boolean => {
+    if (number === orderNumber || isIn(buyerText) || isIn(order.text) || isIn(order.note)) return true
+    return products.size > 0 && order.products.some(product => products.has(product))
+  }
+}
+
+/** The street is left out, because house numbers would drown out order numbers. */
+function describeBuyer({ buyer = {}, note }: BuyerEntry): string {
+  return toSearchText([buyer.name, buyer.email, buyer.address?.city, buyer.address?.postal_code, note])
+}
+
+function getPageNumber(orderNumber: number): number {
+  return Math.floor(orderNumber / ordersPerBuyerPage)
+}

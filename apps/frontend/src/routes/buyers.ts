@@ -1,0 +1,142 @@
+import { BazaarError, Buyer, BuyerChange, canEraseBuyer, OrderNote, rethrowUnexpected } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import Type from 'typebox'
+import type { AppDeps } from '../app-deps.ts'
+import type { BuyerRecord } from '../buyers/buyer-directory.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { parseOrderNumberParam } from '../http/validation.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
+
+type OrderRoute = { Params: { number: string } }
+
+/** Adds the routes that read, correct and erase an order's personal data. */
+export function registerBuyerRoutes(app: Service, deps: AppDeps): void {
+  registerReadRoutes(app, deps)
+  registerEditRoutes(app, deps)
+  registerEraseRoute(app, deps)
+}
+
+function registerReadRoutes(app: Service, deps: AppDeps): void {
+  app.get<OrderRoute>(
+    '/orders/:number/address',
+    routeOptions({
+      requires: 'orders',
+      id: 'getBuyer',
+      summary: "Get the name, email address, phone number and shipping address of an order's buyer",
+      description: '`data` is null if the order has no buyer, or the buyer has been erased.',
+      response: dataEnvelope(Type.Union([Buyer, Type.Null()])),
+      errors: ['ORDER_NOT_FOUND', 'PAYMENT_DOWN'],
+    }),
+    async ({ params }) => {
+      const record = await findBuyer(deps, parseOrderNumberParam(params.number))
+      return { data: record?.buyer ?? null }
+    },
+  )
+
+  app.get<OrderRoute>(
+    '/page/orders/:number/buyer-history',
+    routeOptions({ requires: 'orders' }),
+    async ({ params }) => {
+      const record = await deps.buyers.get(parseOrderNumberParam(params.number))
+      return { data: record?.history ?? [] }
+    },
+  )
+}
+
+function registerEditRoutes(app: Service, deps: AppDeps): void {
+  const { buyers, access } = deps
+
+  app.put<OrderRoute & { Body: BuyerChange }>(
+    '/orders/:number/address',
+    routeOptions({
+      schema: { body: BuyerChange },
+      requires: 'orders',
+      id: 'updateBuyer',
+      summary: "Enter or correct an order's buyer",
+      description:
+        "An omitted member stays as it is, also inside `address`, and null clears it. The change isn't sent to Stripe, and causes no order event.",
+      requestExamples: {
+        'a new street': { address: { line1: '2 Example Street', line2: null } },
+        'a new email address': { email: 'buyer@example.com' },
+      },
+      response: dataEnvelope(Buyer),
+      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING'],
+    }),
+    async request => {
+      const { number } = await requireOrder(deps, request.params.number)
+
+      // A partial address needs the rest from Stripe, if the backfill hasn't reached this order.
+      await findBuyer(deps, number).catch(rethrowUnexpected)
+
+      const { buyer } = await buyers.correct(number, request.body, access.getCaller(request).tokenName)
+      return { data: buyer }
+    },
+  )
+
+  app.put<OrderRoute & { Body: OrderNote }>(
+    '/orders/:number/note',
+    routeOptions({
+      schema: { body: OrderNote },
+      requires: 'orders',
+      id: 'setOrderNote',
+      summary: "Set an order's staff note",
+      description: "Unlike the order's `data`, the note is erased together with the buyer. An empty `text` removes it.",
+      requestExamples: { 'a note': { text: 'Please sign the record.' } },
+      response: dataEnvelope(OrderNote),
+      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING'],
+    }),
+    async request => {
+      const { number } = await requireOrder(deps, request.params.number)
+      const { note } = await buyers.setNote(number, request.body.text)
+      return { data: { text: note ?? '' } }
+    },
+  )
+}
+
+function registerEraseRoute(app: Service, deps: AppDeps): void {
+  const { buyers, access } = deps
+
+  app.delete<OrderRoute>(
+    '/orders/:number/address',
+    routeOptions({
+      requires: 'orders',
+      id: 'eraseBuyer',
+      summary: "Erase an order's buyer and staff note for good",
+      description:
+        "The order must not be reserved or have items to ship. Its amounts and the buyer's country stay. Stripe and earlier backups keep their own copies.",
+      response: dataEnvelope(Type.Null()),
+      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING'],
+    }),
+    async request => {
+      const order = await requireOrder(deps, request.params.number)
+      const { number } = order
+
+      // This also saves the country for the tax report, if the backfill hasn't reached this order.
+      const record = await findBuyer(deps, number).catch(rethrowUnexpected)
+      if (record?.isErased) return { data: null }
+
+      if ('state' in order && !canEraseBuyer(order)) {
+        const message = `order ${number} is still open; ship or cancel it before you erase its buyer`
+        throw new BazaarError('WRONG_STATE', message, undefined, { state: order.state })
+      }
+
+      await buyers.erase(number, access.getCaller(request).tokenName)
+      return { data: null }
+    },
+  )
+}
+
+async function requireOrder({ queries }: AppDeps, numberParam: string) {
+  const number = parseOrderNumberParam(numberParam)
+  const order = await queries.execute({ number, withKey: true })
+  if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order`)
+
+  return order
+}
+
+async function findBuyer({ onlineStore, buyers }: AppDeps, number: number): Promise<BuyerRecord | null> {
+  if (onlineStore === null) return buyers.get(number)
+
+  await onlineStore.store.waitUntilLoaded()
+  return onlineStore.payments.checkoutImport.getOrFetch(number)
+}
