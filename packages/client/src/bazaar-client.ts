@@ -13,6 +13,7 @@ import {
   type OrderRequest,
   type OrderState,
   type OrderStatus,
+  type OrderWithBuyer,
   type Payment,
   type Product,
   type ProductChange,
@@ -56,6 +57,8 @@ export interface OrderListQuery {
   /** True to ignore case and accents when comparing `reference` and `customer`. */
   alike?: true | undefined
   product?: string | undefined
+  /** Finds orders by the buyer's name, email address or city, by number, or by product. Lists the newest first. */
+  search?: string | undefined
   /** The period to list. `from` and `to` are each a date (`2026-12-20`) or an ISO timestamp with an offset. */
   from?: string | undefined
   to?: string | undefined
@@ -71,7 +74,7 @@ export interface OrderListQuery {
 }
 
 export interface OrderList {
-  data: OrderDetails[]
+  data: OrderWithBuyer[]
   /** The number to pass as `after` or `before` to get the next page. Null on the last page. */
   next: number | null
 }
@@ -170,8 +173,8 @@ export class BazaarClient {
   }
 
   /** `GET /orders/:number`; null if there is none. Unlike `getOrder`, this also handles orders of several products. */
-  findOrder(number: number, options?: CallOptions): Promise<OrderDetails | null> {
-    return this.#requestData<OrderDetails>('GET', `/orders/${number}`, undefined, options).catch(
+  findOrder(number: number, options?: CallOptions): Promise<OrderWithBuyer | null> {
+    return this.#requestData<OrderWithBuyer>('GET', `/orders/${number}`, undefined, options).catch(
       returnNullOn('ORDER_NOT_FOUND'),
     )
   }
@@ -184,7 +187,7 @@ export class BazaarClient {
     return this.#requestData<OrderDetails>('POST', '/orders', request, tokenOrOptions, { key }, options)
   }
 
-  /** `PATCH /orders/:number`: pays, cancels or edits an order, or records a return. Resolves to the updated order. */
+  /** `PATCH /orders/:number`: pays, ships, cancels or edits an order, or records a return. Returns the result. */
   changeOrder<Change extends OrderChange>(
     number: number,
     change: Change & FittingChange<Change>,

@@ -3,14 +3,18 @@ import {
   BazaarError,
   formatAmount,
   getTimeZoneName,
+  isPickup,
   type OrderDetails,
+  type OrderWithBuyer,
   ordersPerPageMax,
   type ShopTimeZone,
   sumLineItems,
 } from '@bazaar/contract'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
+import { describeHold, writeLabelFiles } from '../orders/labels.ts'
+import { importTracking, readTrackingFile } from '../orders/tracking-import.ts'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
-import { booleanOption, defineCommand, stringOption } from '../terminal/command.ts'
+import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
   dataOption,
@@ -28,45 +32,62 @@ const orderStates = ['held', 'placed', 'expired', 'cancelled'] as const
 export const ordersCommand = defineCommand({
   meta: {
     name: 'orders',
-    description: 'List the newest orders, or those waiting to ship.\nWith --csv, export all orders for a spreadsheet.',
+    description:
+      'List the newest orders, or those waiting to ship.\nWith --csv, export all orders for a spreadsheet.\nWith --to-pack --labels, export addresses for a label service, and with --tracking, import its tracking numbers.',
   },
   args: {
     ...dataOption,
     after: stringOption('NUMBER', 'only orders after this number, oldest first'),
     before: stringOption('NUMBER', 'only the newest orders before this number'),
-    limit: stringOption('N', `maximum number of orders (default: ${defaultLimit}, or all with --csv)`),
+    limit: stringOption('N', `maximum number of orders (default: ${defaultLimit}, or all with --csv and --labels)`),
     state: stringOption('STATE', `only orders in this state: ${orderStates.join(', ')}`),
-    toPack: booleanOption('only paid orders waiting to ship, oldest first, with the "note" field of their data'),
+    toPack: booleanOption('only paid orders waiting to ship, oldest first, with their holds and notes'),
+    search: stringOption('TEXT', 'only orders with this buyer name, email address, city, order number or product'),
     key: stringOption(
       'KEY',
       'find the order that the owner or an unauthenticated client placed with this idempotency key',
     ),
     json: booleanOption('output JSON'),
     csv: stringOption('FILE', 'write a CSV file with one row per line item or adjustment'),
+    labels: stringOption('FILE', 'with --to-pack: write a CSV file of shipping addresses, without orders on hold'),
+    tracking: stringOption('FILE', "mark the orders in a carrier's CSV or Excel file as shipped, with tracking"),
+    dryRun: booleanOption('with --tracking: only show what would change'),
   },
   async run({ args }) {
-    const { toPack, key } = args
+    const { toPack, key, search } = args
     const csvFile = resolveOutputPath('csv', args.csv)
+    const labelsFile = resolveOutputPath('labels', args.labels)
+    const filters = ['after', 'before', 'state', 'limit', 'toPack', 'search'] as const
     rejectConflictingOptions('csv', ['json'], args)
-    rejectConflictingOptions('after', ['before'], args)
-    rejectConflictingOptions('key', ['after', 'before', 'state', 'limit', 'toPack'], args)
+    rejectConflictingOptions('labels', ['json', 'csv'], args)
+    rejectConflictingOptions('after', ['before', 'search'], args)
+    rejectConflictingOptions('key', filters, args)
+    rejectConflictingOptions('tracking', [...filters, 'key', 'json', 'csv', 'labels'], args)
+    if (labelsFile !== null && !toPack) throw new CommandLineError('--labels needs --to-pack')
+    if (args.dryRun && args.tracking === undefined) throw new CommandLineError('--dry-run needs --tracking')
+
+    if (args.tracking !== undefined) {
+      const file = await readTrackingFile(args.tracking)
+      return withShopConnection(args.data, ({ client }) => importTracking(client, file, args.dryRun))
+    }
 
     const after = parseOptionalInteger('after', args.after, 0)
     const before = parseOptionalInteger('before', args.before, 1)
-    const limit =
-      parseOptionalInteger('limit', args.limit, 1) ?? (csvFile === null ? defaultLimit : Number.POSITIVE_INFINITY)
+    const isExport = csvFile !== null || labelsFile !== null
+    const limit = parseOptionalInteger('limit', args.limit, 1) ?? (isExport ? Number.POSITIVE_INFINITY : defaultLimit)
     const state = args.state === undefined ? undefined : parseChoiceOption('state', args.state, orderStates)
 
-    // A plain listing pages backward from the newest order. Exports and the shipping queue start with the oldest.
+    // Listings and searches page backward from the newest order. Exports and the shipping queue start with the oldest.
     const startsAtOldest = after !== undefined || csvFile !== null || toPack
-    const pagesBackward = before !== undefined || !startsAtOldest
+    const pagesBackward = before !== undefined || search !== undefined || !startsAtOldest
     const cursor = pagesBackward ? { before: before ?? maxOrderNumber } : { after }
-    const query: OrderListQuery = { ...cursor, state, packed: toPack ? false : undefined }
+    const query: OrderListQuery = { ...cursor, state, search, packed: toPack ? false : undefined }
 
     await withShopConnection(args.data, async shop => {
       const orders = key === undefined ? await fetchOrders(shop, query, limit) : await fetchOrdersByKey(shop, key)
       if (pagesBackward) orders.reverse()
       if (args.json) return console.log(JSON.stringify(orders))
+      if (labelsFile !== null) return writeLabelFiles(labelsFile, orders)
 
       const zone = await fetchShopTimeZone(shop)
       if (csvFile === null) console.log(formatOrdersTable(orders, zone, toPack))
@@ -79,8 +100,12 @@ function parseOptionalInteger(option: string, text: string | undefined, min: num
   return text === undefined ? undefined : parseIntegerOption(option, text, min, maxOrderNumber)
 }
 
-async function fetchOrders({ client }: ShopConnection, query: OrderListQuery, limit: number): Promise<OrderDetails[]> {
-  const orders: OrderDetails[] = []
+async function fetchOrders(
+  { client }: ShopConnection,
+  query: OrderListQuery,
+  limit: number,
+): Promise<OrderWithBuyer[]> {
+  const orders: OrderWithBuyer[] = []
   const direction = query.before === undefined ? 'after' : 'before'
   let cursor: number | null = query[direction] ?? 0
 
@@ -94,30 +119,40 @@ async function fetchOrders({ client }: ShopConnection, query: OrderListQuery, li
   return orders
 }
 
-async function fetchOrdersByKey({ client }: ShopConnection, key: string): Promise<OrderDetails[]> {
+async function fetchOrdersByKey({ client }: ShopConnection, key: string): Promise<OrderWithBuyer[]> {
   const { data: orders } = await client.orders({ key })
   if (orders.length > 0) return orders
   throw new BazaarError('ORDER_NOT_FOUND', `no order found with idempotency key ${key}; keys expire after a day`)
 }
 
-function formatOrdersTable(orders: readonly OrderDetails[], zone: ShopTimeZone, isShippingQueue: boolean): string {
+function formatOrdersTable(orders: readonly OrderWithBuyer[], zone: ShopTimeZone, isShippingQueue: boolean): string {
   if (orders.length === 0) return isShippingQueue ? 'nothing to ship' : 'no orders'
 
   const formatTime = createLocalTimeFormatter(zone)
-  const rows = orders.map(({ number, createdAt, state, lines, total, data }) => {
+  const hasBuyers = orders.some(({ buyer }) => buyer?.name)
+  const rows = orders.map(order => {
+    const { number, createdAt, state, lines, total, buyer } = order
     const time = createdAt === null ? '–' : formatTime(createdAt)
-    const noteOrState = isShippingQueue ? (data?.note ?? '') : state
-    return [String(number), time, noteOrState, formatAmount(total), lines.map(formatLineItem).join(', ')]
+    const noteOrState = isShippingQueue ? formatShippingNote(order) : state
+    const buyerCells = hasBuyers ? [buyer?.name ?? ''] : []
+    return [String(number), time, ...buyerCells, noteOrState, formatAmount(total), lines.map(formatLineItem).join(', ')]
   })
 
   const headings = [
     'number',
     alignLeft(`time (${getTimeZoneName(zone)})`),
+    ...(hasBuyers ? [alignLeft('buyer')] : []),
     isShippingQueue ? alignLeft('note') : alignLeft('state'),
     'total',
     alignLeft('products'),
   ]
   return formatTextTable(headings, rows)
+}
+
+/** Older releases kept an order's note in its `data`. */
+function formatShippingNote(order: OrderWithBuyer): string {
+  const parts = [describeHold(order), isPickup(order) && 'pickup', order.note ?? order.data?.note]
+  return parts.filter(Boolean).join('; ')
 }
 
 function formatLineItem({ name, quantity, returned }: OrderDetails['lines'][number]): string {

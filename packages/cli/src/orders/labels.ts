@@ -1,0 +1,63 @@
+import { format, parse } from 'node:path'
+import { getHoldReason, type HoldReason, isPickup, type OrderWithBuyer } from '@bazaar/contract'
+import { formatLabelsCsv, formatTruncatedList, selectLabelOrders, splitLabelFiles } from '@bazaar/products'
+import { writeOutputAtomically } from '../terminal/atomic-output.ts'
+import { pluralize } from '../terminal/format.ts'
+
+const holdLabels: Readonly<Record<HoldReason, string>> = {
+  withdrawn: 'withdrawn',
+  disputed: 'disputed',
+  unpaid: 'unpaid',
+  refunding: 'being refunded',
+  mismatch: 'check the payment',
+}
+
+/** Such as `on hold: withdrawn`. Null if the order isn't on hold. */
+export function describeHold(order: OrderWithBuyer): string | null {
+  const reason = getHoldReason(order)
+  return reason && `on hold: ${holdLabels[reason]}`
+}
+
+/**
+ * Writes the orders' addresses to `file`, or to stdout if it's `-`. Orders that don't fit in `labels.csv` continue in
+ * `labels-2.csv`. The summary goes to stderr, so that it never ends up in the CSV.
+ */
+export async function writeLabelFiles(file: string, orders: readonly OrderWithBuyer[]): Promise<void> {
+  const selected = selectLabelOrders(orders)
+  const isSingleFile = file === '-' || file.startsWith('/dev/') || selected.length === 0
+  const groups = isSingleFile ? [selected] : splitLabelFiles(selected)
+
+  for (const [index, group] of groups.entries()) {
+    const path = getPartPath(file, index)
+    await writeOutputAtomically(path, write => write(formatLabelsCsv(group)))
+    if (file !== '-') console.error(`exported ${pluralize(group.length, 'order')} to ${path}`)
+  }
+
+  for (const [reason, numbers] of groupOmittedOrders(orders, new Set(selected))) {
+    console.error(`left out ${pluralize(numbers.length, 'order')} (${reason}): ${formatTruncatedList(numbers)}`)
+  }
+}
+
+function getPartPath(file: string, index: number): string {
+  if (index === 0) return file
+
+  const { dir, name, ext } = parse(file)
+  return format({ dir, name: `${name}-${index + 1}`, ext })
+}
+
+function groupOmittedOrders(
+  orders: readonly OrderWithBuyer[],
+  selected: ReadonlySet<OrderWithBuyer>,
+): Map<string, string[]> {
+  const numbersByReason = new Map<string, string[]>()
+  for (const order of orders) {
+    if (selected.has(order)) continue
+
+    const reason = describeHold(order) ?? (isPickup(order) ? 'pickup' : 'no address')
+    const numbers = numbersByReason.get(reason) ?? []
+    numbers.push(String(order.number))
+    numbersByReason.set(reason, numbers)
+  }
+
+  return numbersByReason
+}
