@@ -10,6 +10,7 @@ import {
 } from '@bazaar/contract'
 import { getFailFastError, isTransientUpstreamError, upstreamBackoff } from '../cluster/retry.ts'
 import { BatchWindow, earlySendThreshold } from './batch-window.ts'
+import { createOlderLeaderError, isInvalidRequest, isNewCommand } from './older-leader.ts'
 
 /** The maximum number of line items in one request to the leader. That many take about 1 MiB in the order log. */
 const maxLinesPerRequest = 2048
@@ -164,9 +165,20 @@ export class CommandSender {
       const isOverload = error instanceof BazaarError && error.reason === 'OVERLOADED'
       if (isTransientUpstreamError(error) || (isRetry && isOverload)) return live
 
-      for (const pending of live) this.#reject(pending, error)
+      return this.#rejectRequest(live, error)
+    }
+  }
+
+  /** Returns the commands that an older leader only rejected because they shared a request with a new kind. */
+  #rejectRequest(batch: readonly PendingCommand[], error: unknown): PendingCommand[] {
+    const newCommands = batch.filter(({ command }) => isNewCommand(command))
+    if (!isInvalidRequest(error) || newCommands.length === 0) {
+      for (const pending of batch) this.#reject(pending, error)
       return []
     }
+
+    for (const pending of newCommands) this.#reject(pending, createOlderLeaderError(error))
+    return batch.filter(({ command }) => !isNewCommand(command))
   }
 
   /** Gives the result to the client. Returns false if the command has to be sent again. */

@@ -2,6 +2,13 @@ import type { LeaderTracker, ReplicaClients } from '@bazaar/client'
 import { BazaarError, type Clock, type OrderQuery, type OrderQueryResult } from '@bazaar/contract'
 import { getFailFastError, retryUntilDeadline } from '../cluster/retry.ts'
 import { defaultOrderLimits, type OrderLimits } from './command-sender.ts'
+import {
+  createOlderLeaderError,
+  hasNewFilters,
+  isInvalidRequest,
+  isNewQuery,
+  listWithLocalFilters,
+} from './older-leader.ts'
 
 /** The maximum number of pending order queries. More are rejected with OVERLOADED. */
 export const maxPendingOrderQueries = 4096
@@ -36,6 +43,13 @@ export class OrderQueries {
     this.#pendingCount++
     try {
       return await this.#executeWithRetries(query)
+    } catch (error) {
+      if (!isInvalidRequest(error)) throw error
+      if (isNewQuery(query)) throw createOlderLeaderError(error)
+      if (!hasNewFilters(query)) throw error
+
+      const page = await listWithLocalFilters(query, olderQuery => this.#executeWithRetries(olderQuery))
+      return page as OrderQueryResult<Query>
     } finally {
       this.#pendingCount--
     }

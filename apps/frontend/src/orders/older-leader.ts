@@ -1,0 +1,49 @@
+import {
+  BazaarError,
+  type Command,
+  getOrderPayment,
+  isAbandonedCart,
+  type LoggedOrder,
+  type OrderPage,
+  type OrderQuery,
+} from '@bazaar/contract'
+
+// During a rolling upgrade, the leader may still run the previous release. It rejects a whole request as INVALID if
+// any part of it is new.
+
+type ListQuery = Extract<OrderQuery, { limit: number }>
+
+export function isInvalidRequest(error: unknown): error is BazaarError {
+  return error instanceof BazaarError && error.reason === 'INVALID'
+}
+
+export function isNewCommand(command: Command): boolean {
+  if (command.type === 'change') return command.change.tracking !== undefined
+  return command.type === 'payment' || command.type === 'rebuild'
+}
+
+export function isNewQuery(query: OrderQuery): boolean {
+  return 'orderCounts' in query || ('limit' in query && query.numbers !== undefined)
+}
+
+export function createOlderLeaderError({ message }: BazaarError): BazaarError {
+  return new BazaarError('UPGRADING', `the leader runs an older release; try again after the upgrade (${message})`)
+}
+
+export function hasNewFilters(query: OrderQuery): query is ListQuery {
+  return 'limit' in query && (query.abandoned !== undefined || query.refunded !== undefined)
+}
+
+/** Applies the filters that an older leader lacks in the frontend, so that staff can go on working. */
+export async function listWithLocalFilters(
+  { abandoned, refunded, ...olderQuery }: ListQuery,
+  execute: (query: ListQuery) => Promise<OrderPage>,
+): Promise<OrderPage> {
+  const matches = (order: LoggedOrder): boolean => {
+    if (refunded && !order.refunded) return false
+    return abandoned === undefined || abandoned === isAbandonedCart({ ...order, payment: getOrderPayment(order) })
+  }
+
+  const { orders, next } = await execute(olderQuery)
+  return { orders: orders.filter(matches), next }
+}
