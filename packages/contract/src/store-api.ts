@@ -1,5 +1,6 @@
 import Type, { type Static } from 'typebox'
 import { LineRequest, linesMax, Price, strictObject, TrackingDetails } from './api.ts'
+import { Address, Buyer } from './buyer.ts'
 
 // The requests and responses of the online store. Their member names are public.
 
@@ -62,8 +63,8 @@ export const BuyerOrder = Type.Object({
   delivery: Type.Union([Type.Object({ title: Type.String(), isPickup: Type.Boolean() }), Type.Null()]),
   shippedAt: Type.Union([Type.String(), Type.Null()]),
   tracking: Type.Union([TrackingDetails, Type.Null()]),
-  shippingAddress: Type.Union([Type.Array(Type.String()), Type.Null()], {
-    description: "The recipient's name and address, line by line. Null for pickup, and after they were erased.",
+  shippingAddress: Type.Union([Type.Object({ name: Buyer.properties.name, ...Address.properties }), Type.Null()], {
+    description: "Null for pickup, and after the buyer's data was erased.",
   }),
 })
 

@@ -54,7 +54,7 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
         home: resolveReturnUrl(request, request.body.home, http.cors ?? []),
         clientAddress: parseClientAddress(request.ip)?.toString() ?? '',
         network: getPublicNetwork(request),
-        language: /^\s*de\b/i.test(request.headers['accept-language'] ?? '') ? 'de' : 'en',
+        language: chooseLanguage(request.body.language ?? request.headers['accept-language']),
       })
       return { data }
     },
@@ -121,6 +121,11 @@ function getBuyerState(order: StoreOrder): BuyerOrder['state'] {
   if (refunded > 0 && refunded >= calculateOrderTotal(order)) return 'refunded'
 
   return packed ? 'packed' : 'paid'
+}
+
+/** Picks the language of Stripe Checkout and of the buyer's emails. Any that the shop lacks becomes English. */
+function chooseLanguage(requested = ''): 'de' | 'en' {
+  return /^\s*de\b/i.test(requested) ? 'de' : 'en'
 }
 
 /** The URL to which buyers return after paying. Rejects other sites, which would be an open redirect. */

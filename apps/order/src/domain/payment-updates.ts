@@ -12,6 +12,7 @@ import {
   type PaymentUpdate,
   paymentLogFormat,
   storeKeyPrefix,
+  sumPaidBack,
   wasPaid,
 } from '@bazaar/contract'
 import type { Batch } from './batch.ts'
@@ -36,7 +37,8 @@ export function applyPaymentUpdate(
 ): PaymentEffect | null {
   const canStorePayment = batch.canUseFormat(paymentLogFormat)
   const update = canStorePayment ? requested : toLegacyUpdate(order, requested)
-  const { payment, refunded = order.refunded ?? 0 } = update
+  const { refunded = order.refunded ?? 0 } = update
+  const payment = recordEarlierRefunds(order, update.payment)
 
   const moved = computeTransition(update.change ?? {})
   const transition = { ...(moved ?? noopTransition(order)), ...(canStorePayment && { payment }) }
@@ -57,6 +59,15 @@ export function applyPaymentUpdate(
 
   const isPaymentChanged = canStorePayment && !isSamePayment(payment, getOrderPayment(order))
   return isPaymentChanged || Object.keys(change).length > 0 ? { transition, change } : null
+}
+
+/** Notes what was already paid back when a buyer withdraws, so that an earlier refund doesn't hide the withdrawal. */
+function recordEarlierRefunds(order: LoggedOrder, payment: OrderPayment): OrderPayment {
+  const previous = getOrderPayment(order)
+  const isNewWithdrawal = payment.withdrawnAt !== undefined && previous?.withdrawnAt === undefined
+  const paidBack = isNewWithdrawal ? sumPaidBack({ ...order, payment: previous }) : 0
+
+  return paidBack === 0 ? payment : { ...payment, paidBackBeforeWithdrawal: paidBack }
 }
 
 /** Reduces an update to what older releases can read, so that buyers can go on paying during an upgrade. */

@@ -2,7 +2,7 @@ import type { CheckoutResponse, ShippingMethod } from '@bazaar/contract'
 import { calculateShippingPrice } from '@bazaar/contract/money'
 import { computed, signal } from '@preact/signals'
 import { ApiRequestError, delay, generateIdempotencyKey, isRetryableApiError, requestOnce } from '../shared/api.ts'
-import { t } from '../shared/i18n.ts'
+import { language, t } from '../shared/i18n.ts'
 import { getStorageKey, persistedSignal, safeLocalStorage } from '../shared/storage.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
 import { loadStorefrontProducts, loadStoreInfo, storefrontProducts, storeInfo } from './catalog.ts'
@@ -158,7 +158,8 @@ function getCheckoutRequest(): NonNullable<StoredCart['sent']> {
   if (stored.sent !== undefined && Date.now() - stored.sent.at < keyReuseWindowMs) return stored.sent
 
   const lines = cartLines.value.map(({ product: { name, price }, quantity }) => ({ name, quantity, price }))
-  const body = { lines, delivery: selectedShippingMethod.value?.title, home: getStorefrontUrl(), instead: stored.page }
+  const delivery = selectedShippingMethod.value?.title
+  const body = { lines, delivery, language, home: getStorefrontUrl(), instead: stored.page }
   return { key: generateIdempotencyKey('store'), body, at: Date.now() }
 }
 

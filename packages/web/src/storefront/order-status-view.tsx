@@ -7,6 +7,7 @@ import { Link } from '../shared/ui/components.tsx'
 import { cart, clearCheckoutSession, getStorefrontUrl } from './cart.ts'
 import { formatStorePrice, getAnonymously, storefrontProducts } from './catalog.ts'
 import { LineItemRow, SummaryRow } from './components.tsx'
+import { DeliveryDetails } from './delivery-details.tsx'
 
 /** How often an order is polled while its payment is being confirmed, and afterward. */
 const pollIntervalsMs = { confirming: 2_000, settled: 60_000 }
@@ -79,6 +80,7 @@ export function OrderStatusView() {
           {t('You have withdrawn from the contract on {date}.', { date: formatLongDateTime(withdrawnAt) })}
         </p>
       )}
+      {state !== 'ended' && <DeliveryDetails order={order} />}
       <ul class="pieces">
         {lines.map(({ name, title = name, quantity, price }) => (
           <LineItemRow
@@ -95,10 +97,10 @@ export function OrderStatusView() {
         <SummaryRow key={title} label={translateAdjustmentTitle(title)} amount={price} />
       ))}
       <SummaryRow label={state === 'unpaid' || state === 'ended' ? t('Total') : t('Paid')} amount={total} isTotal />
-      {refunded > 0 && <SummaryRow label={t('Given back')} amount={refunded} />}
+      {refunded > 0 && <SummaryRow label={t('Refunded')} amount={refunded} />}
       <Link
         to="#all"
-        label={state === 'refunded' || state === 'ended' ? t('Look what is left') : t('Back to the shop')}
+        label={state === 'refunded' || state === 'ended' ? t('Continue shopping') : t('Back to the shop')}
       />
     </section>
   )
@@ -107,13 +109,14 @@ export function OrderStatusView() {
 export const formatLongDateTime = (timestamp: string): string =>
   new Intl.DateTimeFormat(dateLocale, { dateStyle: 'long', timeStyle: 'medium' }).format(new Date(timestamp))
 
-function describeOrderStatus({
-  number,
-  state,
-  isSlow,
-  total,
-  refunded,
-}: CheckoutOrder): readonly [title: string, detail: string] {
+type StatusText = readonly [title: string, detail: string]
+
+function describeOrderStatus(order: CheckoutOrder): StatusText {
+  const { number, state, isSlow, total, refunded, delivery, withdrawnAt } = order
+  if (withdrawnAt !== null && (state === 'paid' || state === 'packed')) {
+    return [t('We received your withdrawal.'), t('Order {number}.', { number })]
+  }
+
   const sum = formatStorePrice(refunded || total)
   const lateNote = wasPaidTooLate.value ? t('Your payment came too late, and others have bought the pieces.') : ''
   const refundNote = t('{sum} are on their way back to you. Banks need up to ten days.', { sum })
@@ -126,12 +129,27 @@ function describeOrderStatus({
     ],
     paid: [
       t('Thank you, order {number} is yours.', { number }),
-      t('Keep this link. It shows when your order is packed.'),
+      delivery?.isPickup
+        ? t('Keep this link. It shows when your order is ready for pickup.')
+        : t('Keep this link. It shows when your order has shipped.'),
     ],
-    packed: [t('Order {number} is packed.', { number }), t('It is on its way, or ready for you.')],
+    packed: describeShipment(order),
     refunded: [t('You get your money back.'), `${lateNote} ${refundNote}`],
     ended: [t('Order {number} has ended.', { number }), t('You have not paid anything.')],
   } as const
 
   return messages[isSlow && state === 'unpaid' ? 'slow' : state]
+}
+
+function describeShipment({ number, delivery, shippingAddress, tracking, shippedAt }: CheckoutOrder): StatusText {
+  if (delivery?.isPickup) {
+    return [t('Order {number} is ready for pickup.', { number }), t('Please bring your order number.')]
+  }
+
+  // An order from an older release doesn't record its shipping method, but an address shows that it's shipped.
+  const isShipped = delivery !== null || shippingAddress !== null || tracking !== null
+  if (!isShipped) return [t('Order {number} is packed.', { number }), t('It is on its way, or ready for you.')]
+
+  const date = shippedAt && new Intl.DateTimeFormat(dateLocale, { dateStyle: 'long' }).format(new Date(shippedAt))
+  return [t('Order {number} is on its way.', { number }), date ? t('We shipped it on {date}.', { date }) : '']
 }

@@ -234,7 +234,9 @@ export class Checkout {
 
     // The session is logged before the buyer gets its URL, so that every payment can be found after a crash.
     const deadline = inheritedDeadline ?? now() + account.paymentWindowMs
-    const payment = { sessionId: session.id, status: 'open' as const, isTest: session.isTest, deadline }
+    const delivery =
+      shipping === null ? undefined : { title: shipping.title, isPickup: shipping.countries.length === 0 }
+    const payment = { sessionId: session.id, status: 'open' as const, isTest: session.isTest, deadline, delivery }
     const attached =
       (await orders.updatePayment(order, { payment }).catch(ignoreRejection)) ??
       (await orders.findWithPayment(order.number))

@@ -155,6 +155,7 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
     payment: {
       sessionId: session.id,
       isTest: session.isTest,
+      delivery: delivery ? { title: delivery, isPickup: session.buyer.address === null } : undefined,
       ...describeCharge(session, currency),
       lineTotals: getLineTotals({ lines }, snapshot, currency),
       mismatch: { message, since: now },
