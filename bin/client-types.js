@@ -11,7 +11,7 @@ const bundleDirectory = join(packagesDirectory, 'client/bundle')
 const typesDirectory = join(bundleDirectory, 'types')
 
 /** The contract modules whose types are derived from schemas. */
-const schemaModules = ['api', 'product-history']
+const schemaModules = ['api', 'buyer', 'product-history']
 
 /** The contract modules that the client may import. The others depend on third-party libraries. */
 const contractModules = [...schemaModules, 'errors', 'status']

@@ -105,7 +105,7 @@ t.test('archiving keeps the live records, and drops replaced and deleted ones', 
 
   const archived = new BackupLog()
   let text = ''
-  for await (const lines of archiveOrdersBefore(file, '2020-01-01', (await readParts()).records)) {
+  for await (const lines of archiveOrdersBefore(file, '2020-01-01', (await readParts()).records, async () => {})) {
     text += archived.consume(lines)
   }
 

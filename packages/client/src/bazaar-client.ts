@@ -3,6 +3,8 @@ import {
   type Alert,
   type BasketRequest,
   BazaarError,
+  type Buyer,
+  type BuyerChange,
   type CatalogStatus,
   type ExtraSales,
   type FittingChange,
@@ -255,6 +257,26 @@ export class BazaarClient {
   /** `GET /orders`: lists the orders that match `query`. A long list is paginated: see `next` in the result. */
   orders(query: OrderListQuery = {}, token?: string | CallOptions, options?: CallOptions): Promise<OrderList> {
     return this.#getBody('/orders', query, token, options)
+  }
+
+  /** `GET /orders/:number/address`: an order's buyer; null if it has none, or the buyer has been erased. */
+  buyer(number: number, options?: CallOptions): Promise<Buyer | null> {
+    return this.#requestData('GET', `/orders/${number}/address`, undefined, options)
+  }
+
+  /** `PUT /orders/:number/address`: enters or corrects an order's buyer. Omitted members stay as they are. */
+  updateBuyer(number: number, change: BuyerChange, options?: CallOptions): Promise<Buyer> {
+    return this.#requestData('PUT', `/orders/${number}/address`, change, options)
+  }
+
+  /** `DELETE /orders/:number/address`: erases the buyer and the note of a finished order for good. */
+  async eraseBuyer(number: number, options?: CallOptions): Promise<void> {
+    await this.#call('DELETE', `/orders/${number}/address`, undefined, options)
+  }
+
+  /** `PUT /orders/:number/note`: sets an order's staff note, or removes it if `text` is empty. */
+  async setNote(number: number, text: string, options?: CallOptions): Promise<void> {
+    await this.#call('PUT', `/orders/${number}/note`, { text }, options)
   }
 
   /** `PUT /products/:name`: creates or updates a product. A number as `product` is short for `{ price }`. */

@@ -1,5 +1,6 @@
 import Type, { type Static } from 'typebox'
-import { OrderDetails, type OrderState, strictObject } from './api.ts'
+import { OrderDetails, strictObject } from './api.ts'
+import { hasItemsToShip, type StatusOrder } from './order-status.ts'
 
 // The order log can't be erased, so nothing in this file may appear in it, or in the events that are made from it.
 
@@ -103,16 +104,7 @@ export interface BuyerHistoryEntry {
   readonly isAutomatic?: true
 }
 
-interface ErasableOrder {
-  readonly state: OrderState
-  readonly packed?: boolean | undefined
-  readonly lines: readonly { readonly quantity: number; readonly returned: number }[]
-}
-
 /** A buyer's data is needed while their order is reserved, or has items to ship. */
-export function canEraseBuyer({ state, packed, lines }: ErasableOrder): boolean {
-  if (state === 'held') return false
-
-  const hasItemsToShip = state === 'placed' && packed === false && lines.some(line => line.returned < line.quantity)
-  return !hasItemsToShip
+export function canEraseBuyer(order: StatusOrder): boolean {
+  return order.state !== 'held' && !hasItemsToShip(order)
 }

@@ -25,7 +25,9 @@ export function handleRequestError(
   const apiError = toBazaarError(error, request)
   const requestId = getRequestId(request.headers)
   if (apiError.reason === 'INTERNAL') {
-    request.log.error({ err: error, requestId, method: request.method, url: request.url })
+    // A search may be a buyer's name, and an erasure doesn't reach the logs.
+    const url = request.url.replaceAll(/([?&]search=)[^&]*/g, '$1…')
+    request.log.error({ err: error, requestId, method: request.method, url })
   }
 
   const isRetryable = apiError.code === 503 || apiError.code === 429

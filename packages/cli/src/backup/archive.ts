@@ -17,7 +17,8 @@ import {
   startOfDay,
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
-import { isLogLine } from './backup-file.ts'
+import { copyBodiesWithoutArchivedBuyers, withReplacedBody } from './archived-buyers.ts'
+import { type BackupSink, isLogLine } from './backup-file.ts'
 import type { LiveRecords } from './live-records.ts'
 
 /** Orders younger than this stay in the log, because a client may still retry them with the same idempotency key. */
@@ -38,9 +39,15 @@ interface ArchivePlan {
 
 /**
  * Yields a backup's log without the orders that were finished before `day`. Entries from `day` on keep their event IDs,
- * so that event stream subscribers can resume. `records` are the backup's live records, which all stay.
+ * so that event stream subscribers can resume. `records` are the backup's live records. They all stay, except for the
+ * buyers of the archived orders, and their bodies go to `writeBody` before the log begins.
  */
-export async function* archiveOrdersBefore(file: string, day: string, records: LiveRecords): AsyncIterable<Buffer> {
+export async function* archiveOrdersBefore(
+  file: string,
+  day: string,
+  records: LiveRecords,
+  writeBody: BackupSink['writeBody'],
+): AsyncIterable<Buffer> {
   // First pass: find the shop's time zone and any clock corrections.
   const timeline = new ShopTimeline()
   for await (const entry of readEntries(file)) timeline.apply(entry)
@@ -52,9 +59,15 @@ export async function* archiveOrdersBefore(file: string, day: string, records: L
   const cutoffMs = Math.min(dayStartMs, Date.now() - idempotencyWindowMs)
   const plan = await planArchive(readEntries(file, timeline), cutoffMs)
 
-  // Third pass: write the compacted log.
+  // Third pass: copy the bodies.
+  const isArchived = (number: number) => number <= plan.cutoff.lastOrder && !plan.retainedOrders.has(number)
+  const replacedBodies = await copyBodiesWithoutArchivedBuyers(file, records, isArchived, writeBody)
+
+  // Fourth pass: write the compacted log.
   const log = new CompactedLog(day, plan.cutoff)
   for await (const entry of readEntries(file, timeline)) {
+    if (entry.type === 'records') entry.changes = entry.changes.map(change => withReplacedBody(change, replacedBodies))
+
     if (shouldDrop(entry, plan)) log.drop(entry)
     else if (entry.type === 'records' && entry.index <= plan.cutoff.lastIndex) log.keepLiveRecords(entry, records)
     else log.keep(entry)

@@ -182,10 +182,10 @@ async function streamBackup(
   const { file, since } = request
   const store = new StagedStore(localFilePath(dataDirectory, 'restoreStaging'))
 
-  // When archiving, this first read only validates the log.
+  // When archiving, this first read only validates the backup.
   const fullLog = new BackupLog()
   const trailer = await readBackup(file, fullLog, {
-    writeBody: target.writeBody,
+    writeBody: since === undefined ? target.writeBody : async () => {},
     writeLog: since === undefined ? target.writeLog : async () => {},
     appendToStoreFile: (name, bytes) => store.append(name, bytes),
   })
@@ -224,7 +224,9 @@ async function writeArchivedLog(
   target: RestoreTarget,
 ): Promise<BackupLog> {
   const log = new BackupLog()
-  for await (const lines of archiveOrdersBefore(file, since, fullLog.records)) await target.writeLog(log.consume(lines))
+  const archivedLog = archiveOrdersBefore(file, since, fullLog.records, target.writeBody)
+  for await (const lines of archivedLog) await target.writeLog(log.consume(lines))
+
   return log
 }
 
