@@ -17,6 +17,7 @@ import { registerCheckoutRoutes } from './routes/checkout.ts'
 import { registerClassroomRoutes } from './routes/classroom.ts'
 import { registerClusterRoutes } from './routes/cluster.ts'
 import { registerDocsRoutes } from './routes/docs.ts'
+import { registerEmailRoutes } from './routes/emails.ts'
 import { registerEventRoutes } from './routes/events.ts'
 import { registerOrderCountsRoute } from './routes/order-counts.ts'
 import { registerOrderRoutes } from './routes/orders.ts'
@@ -81,6 +82,7 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
   if (deps.onlineStore !== null) {
     registerStoreRoutes(app, deps, deps.onlineStore)
     registerStoreProductRoutes(app, deps, deps.onlineStore)
+    registerEmailRoutes(app, deps, deps.onlineStore.emails)
     registerCheckoutRoutes(app, deps, deps.onlineStore)
     registerPaymentRoutes(app, deps, deps.onlineStore)
   }

@@ -123,12 +123,19 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
         buyers,
         cache,
         currency,
+        orderEvents,
+        positions,
         getArchiveDate: () => positions.since,
+        getTimeZone: () => cluster.getTimeZone(),
+        listAlerts: () => alerts.list(),
         clock,
         warn,
       })
     : null
-  if (onlineStore !== null) deps.access.hasOnlineStore = () => onlineStore.store.exists
+  if (onlineStore !== null) {
+    deps.access.hasOnlineStore = () => onlineStore.store.exists
+    alerts.addSource(() => onlineStore.emails.listAlerts())
+  }
 
   const webhooks = new WebhookDispatcher({
     dataDirectory: deps.dataDirectory,
@@ -206,7 +213,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       isPartitioned: () => leader.partitionError !== null,
     })
 
-    await Promise.all([changeFeed, positions.watchForDataLoss(signal)])
+    await Promise.all([changeFeed, positions.watchForDataLoss(signal), onlineStore?.emails.job.run(readIndex, signal)])
   }
 
   return {
@@ -228,7 +235,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     },
     async stop() {
       shutdown.abort()
-      onlineStore?.payments.emails.close()
+      await onlineStore?.emails.job.stop()
       await Promise.all([...replicas.values(), ...catalogs.values()].map(client => client.close()))
     },
   }

@@ -81,6 +81,12 @@ const permissionsTable = `
   PUT    /orders/1/note                       o     a
   GET    /page/orders/1/buyer-history         o     a
   POST   /orders/1/refund                     o     a
+  GET    /orders/1/emails                     o     a
+  GET    /orders/1/emails/shipped             o     a
+  POST   /orders/1/emails/resend              o     a
+  POST   /store/test-email                          a
+  POST   /store/emails/resend                       a
+  GET    /store/emails/shipped                      a
   POST   /store/reconcile                           a
   GET    /alerts                              o s r a
   PUT    /orders/1/withdrawal                 o     a

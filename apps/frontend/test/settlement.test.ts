@@ -14,7 +14,6 @@ const context: SettlementContext = {
   currency: 'EUR',
   isOutOfStock: false,
   canRefund: true,
-  sendsEmail: false,
   newAttemptId: 'new',
 }
 
@@ -154,7 +153,6 @@ testRows('a payment', [
   ['places a reserved order', held, paid, update(charged, place())],
   ['places an order after its deadline', held, paid, update(charged, place()), { now: now + hourMs }],
   ['places an expired order', createOrder('expired', processing), paid, update(charged, place())],
-  ['queues the email', held, paid, update({ ...charged, emailStatus: 'pending' }, place()), { sendsEmail: true }],
   [
     'is refunded if the stock is gone',
     createOrder('expired', open),

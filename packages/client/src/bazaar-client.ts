@@ -6,12 +6,15 @@ import {
   type Buyer,
   type BuyerChange,
   type CatalogStatus,
+  type EmailKind,
+  type EmailPreview,
   type ExtraSales,
   type FittingChange,
   type FrontendStatus,
   type Order,
   type OrderChange,
   type OrderDetails,
+  type OrderEmail,
   type OrderRequest,
   type OrderState,
   type OrderStatus,
@@ -343,6 +346,31 @@ export class BazaarClient {
   /** `POST /backups`: records a backup that was made without `bazaar backup`, such as a disk snapshot. */
   recordBackup(options?: CallOptions): Promise<{ lastAt: string }> {
     return this.#requestData('POST', '/backups', undefined, options)
+  }
+
+  /** `GET /orders/:number/emails`: the emails to an order's buyer, and what became of them. */
+  listOrderEmails(number: number, options?: CallOptions): Promise<OrderEmail[]> {
+    return this.#requestData('GET', `/orders/${number}/emails`, undefined, options)
+  }
+
+  /** `GET /orders/:number/emails/:kind`: an email as it would read now. */
+  previewOrderEmail(number: number, kind: EmailKind, options?: CallOptions): Promise<EmailPreview> {
+    return this.#requestData('GET', `/orders/${number}/emails/${kind}`, undefined, options)
+  }
+
+  /** `POST /orders/:number/emails/resend`: queues an order's failed emails again, to the buyer's current address. */
+  resendOrderEmails(number: number, options?: CallOptions): Promise<OrderEmail[]> {
+    return this.#requestData('POST', `/orders/${number}/emails/resend`, undefined, options)
+  }
+
+  /** `POST /store/emails/resend`: queues all failed emails again. */
+  resendFailedEmails(options?: CallOptions): Promise<{ orders: number }> {
+    return this.#requestData('POST', '/store/emails/resend', undefined, options)
+  }
+
+  /** `POST /store/test-email`: emails the contact address. Rejects with the mail server's problem. */
+  sendTestEmail(options?: CallOptions): Promise<{ to: string }> {
+    return this.#requestData('POST', '/store/test-email', undefined, options)
   }
 
   cluster(options?: CallOptions): Promise<ClusterStatus> {

@@ -140,7 +140,6 @@ function createAccount(world: World, stripe: StripeGateway): PaymentSystemDeps['
     currency: 'EUR',
     paymentWindowMs: 15 * 60_000,
     sendsEmail: false,
-    mailAccount: null,
     mark: shopMark,
     settings: world.settings,
     get isPaused() {

@@ -28,6 +28,9 @@ export interface ClusterMonitorDeps {
   leader: LeaderTracker
 }
 
+/** How long the shop's time zone is remembered, so that a rush of emails doesn't ask every process for each. */
+const timeZoneCacheMs = 60_000
+
 /** Whether the orders are stored in PostgreSQL. Only then does a replica's status have the field `confirmed`. */
 export const isPostgresBacked = (running: readonly Pick<OrderStatus, 'confirmed'>[]): boolean =>
   running.some(({ confirmed }) => confirmed !== undefined)
@@ -36,6 +39,7 @@ export const isPostgresBacked = (running: readonly Pick<OrderStatus, 'confirmed'
 export class ClusterMonitor {
   readonly #deps: ClusterMonitorDeps
   #pendingStatus: Promise<ClusterStatus> | null = null
+  #timeZone: { name: string; readAt: number } | null = null
 
   constructor(deps: ClusterMonitorDeps) {
     this.#deps = deps
@@ -51,6 +55,20 @@ export class ClusterMonitor {
       this.#pendingStatus = null
     })
     return this.#pendingStatus
+  }
+
+  /** The shop's time zone, as of at most `timeZoneCacheMs` ago. */
+  async getTimeZone(): Promise<string> {
+    if (this.#timeZone === null || Math.abs(Date.now() - this.#timeZone.readAt) > timeZoneCacheMs) {
+      const { replicas, leader } = await this.status()
+      const replica = replicas.find(({ name }) => name === leader)
+      if (replica === undefined || !('zone' in replica) || !replica.zone)
+        return this.#timeZone?.name ?? getSystemTimeZone()
+
+      this.#timeZone = { name: replica.zone, readAt: Date.now() }
+    }
+
+    return this.#timeZone.name
   }
 
   async #fetchStatus(): Promise<ClusterStatus> {

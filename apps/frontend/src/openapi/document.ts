@@ -1,6 +1,7 @@
 import {
   BasketRequest,
   BazaarError,
+  emailKinds,
   httpStatusByReason,
   LineRequest,
   Name,
@@ -36,6 +37,7 @@ const namedSchemas: Readonly<Record<string, TSchema>> = {
 
 const pathParameters: Readonly<Record<string, TSchema>> = {
   name: Name,
+  kind: Type.Enum(emailKinds),
   number: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }),
 }
 

@@ -89,7 +89,7 @@ function toOwnerView(services: StoreServices) {
     isOpen: store.settings.isOpen,
     isCopy: store.isPaused,
     stripe: describeStripeConnection(store, health),
-    mail: account ? { ...account, password: undefined, trouble: payments.emails.lastError } : null,
+    mail: account ? { ...account, password: undefined, trouble: services.emails.problem } : null,
     hasTestOrders: payments.testOrders.needsConfirmation,
   }
 }

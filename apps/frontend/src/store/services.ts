@@ -1,7 +1,9 @@
 import { type Clock, sleep } from '@bazaar/contract'
+import type { BuyerDirectory } from '../buyers/buyer-directory.ts'
 import type { SharedState } from '../records/shared-state.ts'
 import { BrandImages } from './brand-images.ts'
 import { ProductDescriptions } from './descriptions.ts'
+import { EmailSystem, type EmailSystemDeps } from './email/email-system.ts'
 import { ProductImages } from './images.ts'
 import type { LegacyStoreFiles } from './legacy-files.ts'
 import { LegacyImport } from './legacy-import.ts'
@@ -22,8 +24,10 @@ export interface StoreOptions {
 
 export interface StoreServicesDeps
   extends StoreOptions,
-    Pick<PaymentSystemDeps, 'commands' | 'queries' | 'buyers' | 'cache' | 'getArchiveDate'> {
+    Pick<EmailSystemDeps, 'orderEvents' | 'positions' | 'getTimeZone' | 'listAlerts'>,
+    Pick<PaymentSystemDeps, 'commands' | 'queries' | 'cache' | 'getArchiveDate'> {
   readonly shared: SharedState
+  readonly buyers: BuyerDirectory
   /** The `--currency` option, or '' if it wasn't given. */
   readonly currency: string
   readonly clock: Clock
@@ -37,6 +41,7 @@ export interface StoreServices {
   readonly brandImages: BrandImages
   readonly descriptions: ProductDescriptions
   readonly payments: PaymentSystem
+  readonly emails: EmailSystem
   readonly health: StripeHealth
   /** Does the store's background work until `signal` aborts. */
   run(signal: AbortSignal): Promise<void>
@@ -54,13 +59,19 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
   const isJobRunner = () => jobs.isActive
   const payments = new PaymentSystem({ ...deps, account: store, health, allowance, records, isJobRunner, now })
 
+  const { orders, settler } = payments
+  const images = new ProductImages(records, legacy)
+  const brandImages = new BrandImages(records, legacy)
+  const emails = new EmailSystem({ ...deps, account: store, orders, settler, images, brandImages, now })
+
   return {
     store,
     editor: new SettingsEditor({ store, shared, legacy, payments, health, clock, stripeUrl }),
-    images: new ProductImages(records, legacy),
-    brandImages: new BrandImages(records, legacy),
+    images,
+    brandImages,
     descriptions: new ProductDescriptions(records, legacy),
     payments,
+    emails,
     health,
     async run(signal) {
       while (!shared.isLoaded && !signal.aborted) await sleep(clock, loadCheckIntervalMs, signal)

@@ -1,41 +1,70 @@
-import type { EmailTemplates } from './templates.ts'
+import type { Wording } from './wording.ts'
 
-const dateFormat = new Intl.DateTimeFormat('de', { dateStyle: 'long', timeStyle: 'long' })
-
-const taxNotes = {
-  included: 'Alle Preise enthalten die Mehrwertsteuer.\n',
-  none: 'Es wird keine Umsatzsteuer berechnet.\n',
-  listed: '',
-}
-
-export const germanTemplates: EmailTemplates = {
+// After the greeting's comma, a German letter goes on in lowercase.
+export const germanWording: Wording = {
+  emails: {
+    received: {
+      heading: 'Ihre Bestellung ist eingegangen',
+      intro: ({ number, orderDate }) =>
+        `wir haben Ihre Bestellung Nr. ${number} am ${orderDate} erhalten. Ihre Bank bearbeitet die Zahlung noch; das kann einige Werktage dauern. Sobald sie eingeht, erhalten Sie eine E-Mail.`,
+    },
+    confirmation: {
+      heading: 'Ihre Bestellung ist bestätigt',
+      intro: ({ number, orderDate }) =>
+        `vielen Dank! Wir haben Ihre Zahlung für die Bestellung Nr. ${number} vom ${orderDate} erhalten.`,
+    },
+    shipped: {
+      heading: 'Ihre Bestellung wurde versandt',
+      intro: ({ number }) => `Ihre Bestellung Nr. ${number} ist auf dem Weg zu Ihnen.`,
+    },
+    pickup: {
+      heading: 'Ihre Bestellung ist abholbereit',
+      intro: ({ number }) =>
+        `Ihre Bestellung Nr. ${number} liegt zur Abholung bereit. Bitte bringen Sie die Bestellnummer mit.`,
+    },
+    refunded: {
+      heading: 'Ihre Erstattung ist unterwegs',
+      intro: ({ number, refundAmount }) =>
+        `wir haben Ihnen ${refundAmount} für die Bestellung Nr. ${number} auf Ihr ursprüngliches Zahlungsmittel erstattet. Die Gutschrift kann bis zu 10 Werktage dauern.`,
+    },
+    withdrawal: {
+      heading: 'Ihr Widerruf ist eingegangen',
+      intro: ({ number, storeName, withdrawalTime }) =>
+        `Sie haben den Vertrag über die Bestellung Nr. ${number} bei ${storeName} widerrufen. Ihre Erklärung ist am ${withdrawalTime} bei uns eingegangen.`,
+    },
+  },
+  subject: (heading, number) => `${heading} (Nr. ${number})`,
+  greeting: name => (name === '' ? 'Guten Tag,' : `Guten Tag ${name},`),
+  quantity: count => `Menge: ${count}`,
+  refundedSoFar: amount => `Insgesamt haben wir für diese Bestellung ${amount} erstattet.`,
+  testPrefix: '[Test]',
+  testNotice: 'Dies ist eine Testbestellung. Es wurde nichts abgebucht, und es wird nichts versandt.',
+  orderCanceled: 'Die Bestellung ist storniert.',
+  withdrawalNextSteps: 'Wir melden uns bei Ihnen wegen der Erstattung und der Rücksendung bereits versandter Artikel.',
+  withdrawalRight:
+    'Wenn Ihnen ein Widerrufsrecht zusteht (Verbrauchern in der EU für 14 Tage ab Erhalt der Ware), nutzen Sie unten „Vertrag widerrufen“ oder antworten Sie auf diese E-Mail. Einen Grund müssen Sie nicht angeben.',
+  questions: 'Sie haben Fragen? Antworten Sie einfach auf diese E-Mail.',
+  taxNotes: {
+    included: 'Alle Preise enthalten die Mehrwertsteuer.',
+    none: 'Es wird keine Umsatzsteuer berechnet.',
+    added: 'Zuzüglich der beim Bezahlen angezeigten Steuer.',
+  },
   adjustmentTitles: new Map([
     ['Discount', 'Rabatt'],
     ['Tax', 'Steuer'],
     ['Payment difference', 'Zahlungsdifferenz'],
   ]),
-  confirmation: ({ number, storeName, lines, total, tax, link, footer }) => ({
-    subject: `Ihre Bestellung ${number} bei ${storeName}`,
-    text: `Vielen Dank! Ihre Bestellung ${number} ist bezahlt.
-
-${lines.join('\n')}
-Gesamtbetrag: ${total}
-${taxNotes[tax]}
-Über diesen Link können Sie den Bestellstatus abrufen oder den Vertrag widerrufen:
-${link}
-
-${footer}
-`,
-  }),
-  withdrawalReceipt: ({ number, storeName, lines, total, footer }, { name, at }) => ({
-    subject: `Wir haben Ihren Widerruf zur Bestellung ${number} erhalten`,
-    text: `${name === '' ? 'Sie haben' : `${name} hat`} den Vertrag über die Bestellung ${number} bei ${storeName} widerrufen.
-Die Erklärung ist am ${dateFormat.format(new Date(at))} bei uns eingegangen.
-
-${lines.join('\n')}
-Gesamtbetrag: ${total}
-
-${footer}
-`,
-  }),
+  labels: {
+    viewOrder: 'Bestellung ansehen',
+    trackPackage: 'Sendung verfolgen',
+    trackingNumber: 'Sendungsnummer',
+    withdraw: 'Vertrag widerrufen',
+    orderSummary: 'Bestellübersicht',
+    inThisPackage: 'In diesem Paket',
+    total: 'Gesamtbetrag',
+    shippingTo: 'Lieferadresse',
+    shippingMethod: 'Versandart',
+    pickup: 'Abholung',
+    rightOfWithdrawal: 'Widerrufsrecht',
+  },
 }

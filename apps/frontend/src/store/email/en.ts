@@ -1,32 +1,64 @@
-import type { EmailTemplates } from './templates.ts'
+import type { Wording } from './wording.ts'
 
-const dateFormat = new Intl.DateTimeFormat('en', { dateStyle: 'long', timeStyle: 'long' })
-
-const taxNotes = { included: 'The prices include VAT.\n', none: 'No VAT is charged.\n', listed: '' }
-
-export const englishTemplates: EmailTemplates = {
-  confirmation: ({ number, storeName, lines, total, tax, link, footer }) => ({
-    subject: `Your order ${number} at ${storeName}`,
-    text: `Thank you. Your order ${number} is paid.
-
-${lines.join('\n')}
-Total: ${total}
-${taxNotes[tax]}
-Follow your order, or withdraw from the contract, here:
-${link}
-
-${footer}
-`,
-  }),
-  withdrawalReceipt: ({ number, storeName, lines, total, footer }, { name, at }) => ({
-    subject: `We have received your withdrawal from order ${number}`,
-    text: `${name === '' ? 'You have' : `${name} has`} withdrawn from the contract for order ${number} at ${storeName}.
-We received this on ${dateFormat.format(new Date(at))}.
-
-${lines.join('\n')}
-Total: ${total}
-
-${footer}
-`,
-  }),
+export const englishWording: Wording = {
+  emails: {
+    received: {
+      heading: 'We received your order',
+      intro: ({ number, orderDate }) =>
+        `We received order #${number} on ${orderDate}. Your bank is still processing the payment, which can take several business days. We’ll email you when it arrives.`,
+    },
+    confirmation: {
+      heading: 'Your order is confirmed',
+      intro: ({ number, orderDate }) =>
+        `Thank you! We received your payment for order #${number}, placed on ${orderDate}.`,
+    },
+    shipped: {
+      heading: 'Your order has shipped',
+      intro: ({ number }) => `Order #${number} is on its way.`,
+    },
+    pickup: {
+      heading: 'Your order is ready for pickup',
+      intro: ({ number }) => `Order #${number} is ready for pickup. Please have the order number with you.`,
+    },
+    refunded: {
+      heading: 'Your refund is on its way',
+      intro: ({ number, refundAmount }) =>
+        `We refunded ${refundAmount} for order #${number} to your original payment method. It can take up to 10 business days to appear.`,
+    },
+    withdrawal: {
+      heading: 'We received your withdrawal',
+      intro: ({ number, storeName, withdrawalTime }) =>
+        `You have withdrawn from the contract for order #${number} at ${storeName}. We received your withdrawal on ${withdrawalTime}.`,
+    },
+  },
+  subject: (heading, number) => `${heading} (#${number})`,
+  greeting: name => (name === '' ? 'Hello,' : `Hi ${name},`),
+  quantity: count => `Qty ${count}`,
+  refundedSoFar: amount => `In total, we refunded ${amount} for this order.`,
+  testPrefix: '[Test]',
+  testNotice: 'This is a test order. No money was charged, and nothing will be shipped.',
+  orderCanceled: 'The order is canceled.',
+  withdrawalNextSteps: 'We’ll be in touch about your refund, and about returning anything that has already shipped.',
+  withdrawalRight:
+    'If you have a right of withdrawal, as consumers in the EU do for 14 days after delivery, use “Withdraw from contract” below or reply to this email. You don’t need to give a reason.',
+  questions: 'Questions? Just reply to this email.',
+  taxNotes: {
+    included: 'Prices include VAT.',
+    none: 'No VAT is charged.',
+    added: 'Plus the tax that was shown at checkout.',
+  },
+  adjustmentTitles: new Map(),
+  labels: {
+    viewOrder: 'View order',
+    trackPackage: 'Track package',
+    trackingNumber: 'Tracking number',
+    withdraw: 'Withdraw from contract',
+    orderSummary: 'Order summary',
+    inThisPackage: 'In this package',
+    total: 'Total',
+    shippingTo: 'Shipping to',
+    shippingMethod: 'Shipping method',
+    pickup: 'Pickup',
+    rightOfWithdrawal: 'Right of withdrawal',
+  },
 }

@@ -2,14 +2,26 @@ import { isLocalMachineAddress } from '@bazaar/client'
 import { BazaarError, type MailAccount } from '@bazaar/contract'
 import { createTransport, type Transporter } from 'nodemailer'
 
-/** The timeout for the mail server. A server that hangs would otherwise block all later emails. */
-const smtpTimeoutMs = 15_000
+/** How many emails are sent at the same time. Some providers refuse more connections than this. */
+export const maxSmtpConnections = 3
+
+/** How long a mail server has to accept a connection and greet. Nothing was sent yet, so giving up is safe. */
+const connectTimeoutMs = 15_000
+
+/** How long it has to acknowledge an email (RFC 5321, 4.5.3.2.6). Giving up sooner would send the email twice. */
+const backgroundReplyTimeoutMs = 10 * 60_000
+
+/** How long it has to reply while the owner is waiting for the result. */
+export const interactiveReplyTimeoutMs = 45_000
 
 const implicitTlsPort = 465
 const defaultPort = 587
 
 /** Creates an SMTP client for the owner's mail server. It requires TLS unless the server is on this machine. */
-export function createSmtpTransport({ host, port = defaultPort, user = '', password = '' }: MailAccount): Transporter {
+export function createSmtpTransport(
+  { host, port = defaultPort, user = '', password = '' }: MailAccount,
+  replyTimeoutMs = backgroundReplyTimeoutMs,
+): Transporter {
   return createTransport({
     host,
     port,
@@ -17,17 +29,20 @@ export function createSmtpTransport({ host, port = defaultPort, user = '', passw
     requireTLS: !isLocalMachineAddress(host),
     ...(user !== '' && { auth: { user, pass: password } }),
     pool: true,
-    maxConnections: 2,
-    connectionTimeout: smtpTimeoutMs,
-    greetingTimeout: smtpTimeoutMs,
-    socketTimeout: smtpTimeoutMs,
+    maxConnections: maxSmtpConnections,
+    // The outbox decides when to try again.
+    maxRequeues: 0,
+    dnsTimeout: connectTimeoutMs,
+    connectionTimeout: connectTimeoutMs,
+    greetingTimeout: connectTimeoutMs,
+    socketTimeout: replyTimeoutMs,
     disableFileAccess: true,
     disableUrlAccess: true,
   })
 }
 
 export async function verifyMailAccount(account: MailAccount): Promise<void> {
-  const transporter = createSmtpTransport(account)
+  const transporter = createSmtpTransport(account, connectTimeoutMs)
   try {
     await transporter.verify()
   } catch (error) {

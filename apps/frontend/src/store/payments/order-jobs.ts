@@ -24,8 +24,6 @@ export interface OrderJobsDeps {
   readonly orders: StoreOrders
   readonly settler: Settler
   readonly testOrders: TestOrders
-  /** Whether this server is already sending the order's confirmation email. */
-  readonly isSendingEmail: (number: number) => boolean
   readonly now: () => number
   readonly warn: (message: string) => void
 }
@@ -71,17 +69,16 @@ export class OrderJobs {
   }
 
   #needsSettling(order: StoreOrder): boolean {
-    const { account, isSendingEmail, now } = this.#deps
-    const { status, refundRequest, refundAttempt, emailStatus, dispute, amount } = order.payment
+    const { account, now } = this.#deps
+    const { status, refundRequest, refundAttempt, dispute, amount } = order.payment
     if (status === 'open') return isSessionOverdue(withDeadline(order, account.paymentWindowMs), now())
 
     const hasRefundToSend =
       (refundRequest ?? refundAttempt) !== undefined && !isRefundAttemptStale(order.payment, now())
-    const hasEmailToSend = emailStatus === 'pending' && !isSendingEmail(order.number)
 
     // Older releases never closed a dispute.
     const hasLegacyDispute = dispute !== undefined && amount === undefined
-    return hasRefundToSend || hasEmailToSend || hasLegacyDispute
+    return hasRefundToSend || hasLegacyDispute
   }
 
   /** Returns false while the order has to wait after an earlier try. */

@@ -6,7 +6,6 @@ import { BuyerOrders } from '../checkout/buyer-orders.ts'
 import { Checkout, type CheckoutAccount } from '../checkout/checkout.ts'
 import { ReservationLimits } from '../checkout/reservation-limits.ts'
 import { SessionCache } from '../checkout/session-cache.ts'
-import { OrderEmails, type OrderEmailsDeps } from '../email/order-emails.ts'
 import type { ValueRecords } from '../shared-value.ts'
 import { StoreOrders, type StoreOrdersDeps } from '../store-orders.ts'
 import { ActiveOrders } from './active-orders.ts'
@@ -28,7 +27,7 @@ const tickMs = 1000
 const reconcileRetryMs = { recovering: 10_000, routine: 60 * 60 * 1000 }
 
 export interface PaymentSystemDeps extends StoreOrdersDeps {
-  readonly account: CheckoutAccount & OrderEmailsDeps['account']
+  readonly account: CheckoutAccount
   readonly health: StripeHealth
   readonly allowance: ReadAllowance
   readonly records: ValueRecords
@@ -54,7 +53,6 @@ export class PaymentSystem {
   readonly reconciler: Reconciler
   readonly testOrders: TestOrders
   readonly activeOrders: ActiveOrders
-  readonly emails: OrderEmails
   readonly #deps: PaymentSystemDeps
   readonly #feed: StripeEventFeed
   readonly #rebuilder: OrderRebuilder
@@ -62,7 +60,7 @@ export class PaymentSystem {
   #reconcileFailedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: PaymentSystemDeps) {
-    const { account, allowance, now, isJobRunner } = deps
+    const { account, allowance, now } = deps
     const orders = new StoreOrders(deps)
     const limits = new ReservationLimits(now)
     const sessions = new SessionCache(account)
@@ -72,10 +70,9 @@ export class PaymentSystem {
       ...deps,
       orders,
       checkoutImport,
-      onSettled: (order, session, isNewSale) => {
+      onSettled: (_order, session, isNewSale) => {
         sessions.remember(session)
         if (isNewSale && session.total > 0) allowance.countSale()
-        if (isJobRunner()) this.emails.confirmOrder(order, session, isNewSale)
       },
     })
     const isRecovering = () => this.reconciler.isRecovering
@@ -85,7 +82,6 @@ export class PaymentSystem {
     this.orders = orders
     this.settler = settler
     this.checkoutImport = checkoutImport
-    this.emails = new OrderEmails(parts)
     this.refunds = new Refunds(parts)
     this.testOrders = new TestOrders(parts)
     this.activeOrders = new ActiveOrders(parts)
@@ -97,7 +93,6 @@ export class PaymentSystem {
     this.#orderJobs = new OrderJobs({
       ...parts,
       testOrders: this.testOrders,
-      isSendingEmail: number => this.emails.isSending(number),
     })
   }
 

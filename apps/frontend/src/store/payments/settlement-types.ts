@@ -12,7 +12,6 @@ export interface SettlementContext {
   readonly isOutOfStock: boolean
   /** True only on the job runner, so that no two servers refund the same order. */
   readonly canRefund: boolean
-  readonly sendsEmail: boolean
   /** A fresh random id, in case a refund is started. */
   readonly newAttemptId: string
 }

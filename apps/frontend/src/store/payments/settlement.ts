@@ -131,7 +131,7 @@ function placeOrder(
   snapshot: PaymentSnapshot,
   context: SettlementContext,
 ): PaymentUpdate {
-  const { currency, now, sendsEmail } = context
+  const { currency, now } = context
   const { extras, difference } = bookAdjustments(order, snapshot, currency)
   const message = `Stripe charged ${payment.amount} ${currency}, which differs from the order by ${difference} ${currency}.`
 
@@ -141,7 +141,6 @@ function placeOrder(
       ...payment,
       lineTotals: getLineTotals(order, snapshot, currency),
       mismatch: difference === 0 ? undefined : { message, since: now },
-      emailStatus: sendsEmail ? 'pending' : undefined,
     },
   }
 }

@@ -190,7 +190,6 @@ export class Settler {
       currency: account.currency,
       isOutOfStock,
       canRefund: isJobRunner(),
-      sendsEmail: account.sendsEmail,
       newAttemptId: randomUUID(),
     }
   }

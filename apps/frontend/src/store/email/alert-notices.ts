@@ -1,0 +1,49 @@
+import type { Alert } from '@bazaar/contract'
+
+/** The shortest time between two emails about new orders, or about alerts of one kind. */
+export const digestIntervalMs = 15 * 60_000
+
+/** How long an alert must be gone to count as new again. Alerts flicker while a server starts or takes over. */
+const forgetAfterMs = 60 * 60_000
+
+/** Which alerts the seller knows of. Times are in ms since 1970. */
+export interface AlertNotices {
+  /** For each alert that was emailed: null while it lasts, and then the time at which it went away. */
+  readonly known: Readonly<Record<string, number | null>>
+  /** When each kind was last emailed. */
+  readonly sentAt: Readonly<Record<string, number>>
+}
+
+/** Notes which known alerts have gone away or come back, and forgets those that have been gone for long. */
+export function observeAlerts(notices: AlertNotices, alerts: readonly Alert[], now: number): AlertNotices {
+  const currentKeys = new Set(alerts.map(getAlertKey))
+  const known: Record<string, number | null> = {}
+
+  for (const [key, goneAt] of Object.entries(notices.known)) {
+    const isForgotten = goneAt !== null && Math.abs(now - goneAt) >= forgetAfterMs
+    if (!isForgotten) known[key] = currentKeys.has(key) ? null : (goneAt ?? now)
+  }
+
+  return { ...notices, known }
+}
+
+/** Returns the new alerts of each kind that hasn't been emailed lately. */
+export function findDueAlerts({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): Alert[] {
+  return alerts.filter(alert => !(getAlertKey(alert) in known) && isDigestDue(sentAt[alert.kind], now))
+}
+
+export function markAlertsSent({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): AlertNotices {
+  return {
+    known: { ...known, ...Object.fromEntries(alerts.map(alert => [getAlertKey(alert), null])) },
+    sentAt: { ...sentAt, ...Object.fromEntries(alerts.map(({ kind }) => [kind, now])) },
+  }
+}
+
+export function isDigestDue(lastSentAt: number | undefined, now: number): boolean {
+  return lastSentAt === undefined || Math.abs(now - lastSentAt) >= digestIntervalMs
+}
+
+/** It leaves out the message and `since`, which can differ between servers. */
+export function getAlertKey({ kind, order, cause, subject }: Alert): string {
+  return [kind, order, cause, subject].join(' ')
+}

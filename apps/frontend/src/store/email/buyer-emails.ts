@@ -1,0 +1,239 @@
+import { type Address, calculateOrderTotal, type EmailKind, fromLoggedTracking, getTrackingUrl } from '@bazaar/contract'
+import { isPickup } from '@bazaar/contract/order-status'
+import type { BuyerRecord } from '../../buyers/buyer-directory.ts'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+import type { StoreSettings } from '../settings.ts'
+import { germanWording } from './de.ts'
+import { englishWording } from './en.ts'
+import type { Block, EmailDocument, Link } from './layout.ts'
+import type { OutboxEmail } from './outbox.ts'
+import type { Wording } from './wording.ts'
+
+export type EmailBuyer = Pick<BuyerRecord, 'buyer' | 'language' | 'orderUrl' | 'withdrawalName'>
+
+export interface BuyerEmailInput {
+  readonly kind: EmailKind
+  readonly refund?: OutboxEmail['refund']
+  readonly order: StoreOrder
+  readonly record: EmailBuyer
+  readonly settings: Pick<StoreSettings, 'name' | 'pages' | 'delivery' | 'hasVAT' | 'stripeTax'>
+  readonly currency: string
+  readonly timeZone: string
+  /** Returns the path of a product's image, relative to the storefront. */
+  readonly getImagePath: (productName: string) => string | undefined
+}
+
+interface Context extends BuyerEmailInput {
+  readonly language: string
+  readonly wording: Wording
+  readonly formatMoney: (amount: number) => string
+}
+
+/** What each kind of email shows below its first paragraph. */
+const bodies: Record<EmailKind, (context: Context) => Block[]> = {
+  received: describePurchase,
+  confirmation: describePurchase,
+  shipped: context => [
+    ...describeTracking(context),
+    listItems(context, context.wording.labels.inThisPackage, false),
+    ...describeDelivery(context),
+  ],
+  pickup: context => [
+    ...linkToOrder(context),
+    listItems(context, context.wording.labels.orderSummary, false),
+    ...describeDelivery(context),
+  ],
+  refunded: context => [...describeRefund(context), ...linkToOrder(context)],
+  withdrawal: context => [
+    { type: 'paragraph', text: context.wording.withdrawalNextSteps },
+    ...linkToOrder(context),
+    ...summarizeOrder(context),
+  ],
+}
+
+/** Writes an email to a buyer, in the language that they chose in the storefront. */
+export function createBuyerEmail(input: BuyerEmailInput): EmailDocument {
+  const { kind, order, record, settings } = input
+  const language = record.language === 'de' ? 'de' : 'en'
+  const wording = language === 'de' ? germanWording : englishWording
+  const money = new Intl.NumberFormat(language, { style: 'currency', currency: input.currency })
+  const context: Context = { ...input, language, wording, formatMoney: amount => money.format(amount) }
+
+  const { heading } = wording.emails[kind]
+  const subject = wording.subject(heading, order.number)
+  const { isTest } = order.payment
+  const testNotice: Block[] = isTest ? [{ type: 'notice', text: wording.testNotice }] : []
+  const isContractual = kind === 'received' || kind === 'confirmation' || kind === 'withdrawal'
+
+  return {
+    language,
+    subject: isTest ? `${wording.testPrefix} ${subject}` : subject,
+    heading,
+    blocks: [
+      ...testNotice,
+      ...introduce(context),
+      ...bodies[kind](context),
+      { type: 'paragraph', text: wording.questions },
+    ],
+    footerLinks: createFooterLinks(context),
+    policies: isContractual ? settings.pages : [],
+  }
+}
+
+function introduce({
+  kind,
+  order,
+  record,
+  refund,
+  settings,
+  timeZone,
+  language,
+  wording,
+  formatMoney,
+}: Context): Block[] {
+  const { number, created, updated, payment } = order
+  const withdrawnAt = new Date(payment.withdrawnAt ?? updated)
+  const name = (kind === 'withdrawal' && record.withdrawalName) || record.buyer?.name || ''
+
+  const intro = wording.emails[kind].intro({
+    number,
+    storeName: settings.name,
+    orderDate: new Date(created).toLocaleDateString(language, { dateStyle: 'long', timeZone }),
+    refundAmount: formatMoney(refund?.amount ?? payment.refunded ?? 0),
+    withdrawalTime: withdrawnAt.toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone }),
+  })
+
+  return [{ type: 'paragraph', text: `${wording.greeting(name)}\n${intro}` }]
+}
+
+function describePurchase(context: Context): Block[] {
+  const { labels, withdrawalRight } = context.wording
+
+  return [
+    ...linkToOrder(context),
+    ...summarizeOrder(context),
+    ...describeDelivery(context),
+    { type: 'section', title: labels.rightOfWithdrawal, text: withdrawalRight },
+  ]
+}
+
+function linkToOrder({ record, wording }: Context, mainLinks: readonly Link[] = []): Block[] {
+  const orderLinks = record.orderUrl ? [{ label: wording.labels.viewOrder, url: record.orderUrl }] : []
+  const links = [...mainLinks, ...orderLinks]
+  return links.length === 0 ? [] : [{ type: 'links', links }]
+}
+
+function describeTracking(context: Context): Block[] {
+  const { order, wording } = context
+  if (order.tracking === undefined) return linkToOrder(context)
+
+  const tracking = fromLoggedTracking(order.tracking)
+  const url = getTrackingUrl(tracking)
+  const text = `${wording.labels.trackingNumber}: ${`${tracking.carrier} ${tracking.number}`.trim()}`
+
+  return [...linkToOrder(context, url ? [{ label: wording.labels.trackPackage, url }] : []), { type: 'note', text }]
+}
+
+/** With prices, it lists what was bought. Without, it lists what the buyer gets, which leaves out refunded items. */
+function listItems(
+  { order, record, wording, formatMoney, getImagePath }: Context,
+  title: string,
+  hasPrices: boolean,
+): Block {
+  const items = order.lines.flatMap(({ name, title = name, quantity, returned, price }) => {
+    const count = hasPrices ? quantity : quantity - returned
+    if (count === 0) return []
+
+    const imagePath = getImagePath(name)
+    return {
+      title,
+      detail: wording.quantity(count),
+      amount: hasPrices ? formatMoney(count * price) : undefined,
+      imageUrl: imagePath && resolveUrl(imagePath, record),
+    }
+  })
+
+  return { type: 'items', title, items }
+}
+
+function summarizeOrder(context: Context): Block[] {
+  const { order, settings, wording, formatMoney } = context
+  const { extras = [], payment } = order
+
+  const rows = extras.map(({ title, price }) => ({
+    label: wording.adjustmentTitles.get(title) ?? title,
+    amount: formatMoney(price),
+  }))
+  const total = formatMoney(payment.amount ?? calculateOrderTotal(order))
+  const blocks: Block[] = [
+    listItems(context, wording.labels.orderSummary, true),
+    { type: 'totals', rows: [...rows, { label: wording.labels.total, amount: total, isTotal: true }] },
+  ]
+
+  // What Stripe charged counts before the settings, which may have changed since.
+  const hasTax = payment.tax !== undefined
+  const isTaxAdded = hasTax ? extras.some(({ title }) => title === 'Tax') : settings.stripeTax === 'exclusive'
+  if (!isTaxAdded)
+    return [...blocks, { type: 'note', text: wording.taxNotes[settings.hasVAT || hasTax ? 'included' : 'none'] }]
+
+  // Until a bank debit has arrived, the order doesn't know the tax that Stripe added.
+  return payment.amount === undefined ? [...blocks, { type: 'note', text: wording.taxNotes.added }] : blocks
+}
+
+/** A shipping method's text is where the seller states the delivery time, or where to pick up. */
+function describeDelivery({ order, record, settings, language, wording }: Context): Block[] {
+  const { labels } = wording
+  const { name = null, address = null } = record.buyer ?? {}
+  const blocks: Block[] = []
+
+  if (address !== null && !isPickup(order)) {
+    blocks.push({ type: 'section', title: labels.shippingTo, text: formatAddress(name, address, language) })
+  }
+
+  // In orders from older releases, only the adjustment names the method.
+  const methodTitle = order.payment.delivery?.title ?? order.extras?.[0]?.title
+  const method = settings.delivery.find(({ title }) => title === methodTitle)
+  if (method !== undefined) {
+    const title = isPickup(order) ? labels.pickup : labels.shippingMethod
+    const lines = [method.title, method.text].filter(line => line && line !== title)
+    if (lines.length > 0) blocks.push({ type: 'section', title, text: lines.join('\n') })
+  }
+
+  return blocks
+}
+
+function formatAddress(name: string | null, address: Address, language: string): string {
+  const { line1, line2, postal_code: postalCode, city, state, country } = address
+  const isPostalCodeLast = ['US', 'CA', 'AU', 'NZ', 'GB', 'IE'].includes(country ?? '')
+  const place = isPostalCodeLast ? [city, state, postalCode] : [postalCode, city, state]
+
+  const isCountryCode = country !== null && /^[A-Z]{2}$/.test(country)
+  const countryName = isCountryCode ? new Intl.DisplayNames(language, { type: 'region' }).of(country) : country
+
+  return [name, line1, line2, place.filter(Boolean).join(' '), countryName].filter(Boolean).join('\n')
+}
+
+function describeRefund({ order, refund, wording, formatMoney }: Context): Block[] {
+  const sentences = [
+    refund !== undefined && refund.total > refund.amount && wording.refundedSoFar(formatMoney(refund.total)),
+    order.state === 'cancelled' && wording.orderCanceled,
+  ].filter(Boolean)
+
+  return sentences.length === 0 ? [] : [{ type: 'paragraph', text: sentences.join(' ') }]
+}
+
+function createFooterLinks({ kind, order, record, settings, wording }: Context): Link[] {
+  const { orderUrl } = record
+  if (!orderUrl) return []
+
+  const links = settings.pages.map(({ title }) => ({
+    label: title,
+    url: `${orderUrl}#page/${encodeURIComponent(title)}`,
+  }))
+  const canWithdraw = kind !== 'withdrawal' && order.state !== 'cancelled'
+  return canWithdraw ? [...links, { label: wording.labels.withdraw, url: `${orderUrl}#withdraw` }] : links
+}
+
+function resolveUrl(path: string, { orderUrl }: EmailBuyer): string | undefined {
+  return orderUrl && URL.canParse(orderUrl) ? new URL(path, orderUrl).href : undefined
+}

@@ -1,0 +1,185 @@
+import { backoffDelayMs, type Clock } from '@bazaar/contract'
+import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
+import type { Settler } from '../payments/settler.ts'
+import type { StoreOrders } from '../store-orders.ts'
+import type { EmailComposer } from './composer.ts'
+import { isOutdated, isWaitingForUndo } from './email-rules.ts'
+import { type Mailer, retryBackoff } from './mailer.ts'
+import { type EmailFailure, isQueuedForBuyer, type Outbox, type OutboxEmail } from './outbox.ts'
+import { maxSmtpConnections } from './smtp.ts'
+import { describeFailure, isPermanentFailure } from './smtp-errors.ts'
+
+/** An email that is still queued after this long fails, so that the seller decides whether it's still worth sending. */
+const maxQueuedMs = 7 * 24 * 60 * 60_000
+
+/** The pauses while an order's buyer isn't saved yet. That usually takes less than a second. */
+const buyerBackoff = { initialMs: 200, maxMs: 60_000 }
+
+export interface BuyerSenderDeps {
+  readonly outbox: Outbox
+  readonly mailer: Mailer
+  readonly composer: EmailComposer
+  readonly buyers: Pick<BuyerDirectory, 'get'>
+  readonly orders: Pick<StoreOrders, 'findWithPayment'>
+  readonly settler: Pick<Settler, 'update'>
+  readonly isJobRunner: () => boolean
+  /** Called when an email is done, and another can start. */
+  readonly onIdle: () => void
+  readonly clock: Clock
+  /** In ms since 1970. */
+  readonly now: () => number
+  readonly warn: (message: string) => void
+}
+
+type Outcome =
+  | { readonly type: 'sent' | 'dropped' }
+  | { readonly type: 'failed'; readonly failure: EmailFailure }
+  | { readonly type: 'postponed'; readonly backoff: typeof retryBackoff }
+
+interface QueuedEmail {
+  readonly number: number
+  readonly email: OutboxEmail
+}
+
+/** Sends the outbox's emails to buyers: several orders side by side, and each order's emails in sequence. */
+export class BuyerSender {
+  readonly #deps: BuyerSenderDeps
+  /** By order number. */
+  readonly #inFlight = new Map<number, Promise<void>>()
+  readonly #retries = new Map<number, { count: number; dueAt: number }>()
+  /** Emails that went out while the outbox couldn't be written. Their next attempt only records that. */
+  readonly #unrecorded = new Set<string>()
+
+  constructor(deps: BuyerSenderDeps) {
+    this.#deps = deps
+  }
+
+  /** Starts as many due emails as there is room for, without waiting for them. */
+  async startDueEmails(): Promise<void> {
+    const { mailer, onIdle } = this.#deps
+    const count = Math.min(mailer.capacity, maxSmtpConnections - this.#inFlight.size)
+    if (count <= 0) return
+
+    for (const queued of await this.#findDueEmails(count)) {
+      const sending = this.#process(queued).finally(() => {
+        this.#inFlight.delete(queued.number)
+        onIdle()
+      })
+      this.#inFlight.set(queued.number, sending)
+    }
+  }
+
+  endBackoff(): void {
+    this.#retries.clear()
+  }
+
+  async waitUntilIdle(): Promise<void> {
+    await Promise.all(this.#inFlight.values())
+  }
+
+  /** Emails that haven't failed yet go first, so that a bad one can't hold up the others. */
+  async #findDueEmails(count: number): Promise<QueuedEmail[]> {
+    const { outbox, clock, now } = this.#deps
+    const fresh: QueuedEmail[] = []
+    const retries: QueuedEmail[] = []
+
+    for await (const { number, emails } of outbox.scan(({ hasBuyerEmails }) => hasBuyerEmails)) {
+      const email = emails.find(email => isQueuedForBuyer(email) && !isWaitingForUndo(email, now()))
+      if (email === undefined || this.#inFlight.has(number)) continue
+
+      const retry = this.#retries.get(number)
+      if (retry === undefined) fresh.push({ number, email })
+      else if (retry.dueAt <= clock.now()) retries.push({ number, email })
+      if (fresh.length === count) break
+    }
+
+    const getDueAt = ({ number }: QueuedEmail) => this.#retries.get(number)?.dueAt ?? 0
+    return [...fresh, ...retries.sort((a, b) => getDueAt(a) - getDueAt(b))].slice(0, count)
+  }
+
+  async #process(queued: QueuedEmail): Promise<void> {
+    const { outbox, warn } = this.#deps
+    const { number, email } = queued
+    const key = `${number} ${email.id}`
+
+    try {
+      // The scan may have begun before this email's last attempt ended.
+      const isStillQueued = (await outbox.list(number)).some(other => isSameQueuedEmail(other, email))
+      if (!isStillQueued) return
+
+      const outcome: Outcome = this.#unrecorded.has(key) ? { type: 'sent' } : await this.#send(queued)
+      if (outcome.type === 'postponed') return this.#postpone(number, outcome.backoff)
+
+      if (outcome.type === 'sent') this.#unrecorded.add(key)
+      await this.#record(queued, outcome)
+      this.#unrecorded.delete(key)
+      this.#retries.delete(number)
+    } catch (error) {
+      warn(`couldn't handle an email for order ${number}: ${(error as Error).message}`)
+      this.#postpone(number, retryBackoff)
+    }
+  }
+
+  async #send({ number, email }: QueuedEmail): Promise<Outcome> {
+    const { orders, buyers, composer, mailer, isJobRunner, now } = this.#deps
+    const order = await orders.findWithPayment(number)
+    const record = await buyers.get(number)
+    if (order === null || isOutdated(email, order) || record?.isErased) return { type: 'dropped' }
+
+    // Stripe knows no buyer for an order that staff marked as paid.
+    const address = record?.buyer?.email
+    if (!address && order.payment.status === 'paidOutside') return { type: 'dropped' }
+
+    const hasExpired = now() - email.at > maxQueuedMs
+    if (hasExpired) return { type: 'failed', failure: { reason: address ? 'expired' : 'no-address' } }
+    if (record === null || (!address && !record.isComplete)) return { type: 'postponed', backoff: buyerBackoff }
+    if (!address) return { type: 'failed', failure: { reason: 'no-address' } }
+
+    const content = await composer.composeForBuyer(email, order, record)
+    if (!isJobRunner()) return { type: 'postponed', backoff: retryBackoff }
+
+    const to = { name: record.buyer?.name ?? '', address }
+    const failure = await mailer.send({ id: `${email.id} ${order.payment.sessionId} ${address}`, to, content })
+    if (failure === null) return { type: 'sent' }
+    return isPermanentFailure(failure) ? { type: 'failed', failure } : { type: 'postponed', backoff: retryBackoff }
+  }
+
+  async #record({ number, email }: QueuedEmail, outcome: Outcome): Promise<void> {
+    const { outbox, now } = this.#deps
+    const failure = outcome.type === 'failed' ? outcome.failure : undefined
+    const finished: OutboxEmail = { ...email, status: failure ? 'failed' : 'sent', at: now(), failure }
+
+    const edit = (emails: readonly OutboxEmail[]) => {
+      if (outcome.type === 'dropped') return emails.filter(other => !isSameQueuedEmail(other, email))
+
+      // Undo may have removed the email while it was on its way.
+      const index = emails.findIndex(({ id }) => id === email.id)
+      if (index === -1) return failure ? emails : [...emails, finished]
+      return emails[index]?.status === 'sent' ? emails : emails.with(index, finished)
+    }
+
+    await outbox.update([{ number, edit }])
+    if (email.kind === 'confirmation') await this.#recordInOrder(number, outcome)
+  }
+
+  /** Released programs read a confirmation's outcome from the order. */
+  async #recordInOrder(number: number, outcome: Outcome): Promise<void> {
+    const reason = outcome.type === 'failed' ? describeFailure(outcome.failure) : 'It was no longer needed.'
+    const emailStatus = outcome.type === 'sent' ? 'sent' : `not sent: ${reason}`
+
+    await this.#deps.settler.update(number, ({ payment }) => {
+      const isNews =
+        outcome.type === 'dropped' ? payment.emailStatus === 'pending' : payment.emailStatus !== emailStatus
+      return isNews ? { payment: { ...payment, emailStatus } } : null
+    })
+  }
+
+  #postpone(number: number, backoff: typeof retryBackoff): void {
+    const count = (this.#retries.get(number)?.count ?? 0) + 1
+    this.#retries.set(number, { count, dueAt: this.#deps.clock.now() + backoffDelayMs(count, backoff) })
+  }
+}
+
+function isSameQueuedEmail(candidate: OutboxEmail, { id, at }: OutboxEmail): boolean {
+  return candidate.id === id && candidate.at === at && candidate.status === 'queued'
+}

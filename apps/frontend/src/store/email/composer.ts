@@ -1,0 +1,81 @@
+import type { Alert, EmailKind } from '@bazaar/contract'
+import type { BrandImages } from '../brand-images.ts'
+import type { ProductImages } from '../images.ts'
+import type { OnlineStore } from '../online-store.ts'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+import type { StoreOrders } from '../store-orders.ts'
+import { createBuyerEmail, type EmailBuyer } from './buyer-emails.ts'
+import { type EmailDocument, type RenderedEmail, renderEmail } from './layout.ts'
+import type { OutboxEmail } from './outbox.ts'
+import { createAlertsEmail, createNewOrdersEmail, createTestEmail, maxDigestRows } from './seller-emails.ts'
+
+export interface EmailComposerDeps {
+  readonly account: Pick<OnlineStore, 'settings' | 'currency'>
+  readonly orders: Pick<StoreOrders, 'findWithPayment'>
+  readonly brandImages: Pick<BrandImages, 'read'>
+  readonly images: Pick<ProductImages, 'getVersion'>
+  readonly getTimeZone: () => Promise<string>
+}
+
+/** Gathers what an email shows, as it is at that moment, and renders it. */
+export class EmailComposer {
+  readonly #deps: EmailComposerDeps
+
+  constructor(deps: EmailComposerDeps) {
+    this.#deps = deps
+  }
+
+  async composeForBuyer(
+    { kind, refund }: Pick<OutboxEmail, 'kind' | 'refund'>,
+    order: StoreOrder,
+    record: EmailBuyer,
+  ): Promise<RenderedEmail> {
+    const { account, images, getTimeZone } = this.#deps
+
+    const getImagePath = (name: string) => {
+      const version = images.getVersion(name)
+      return version && `products/${encodeURIComponent(name)}/picture?v=${version}`
+    }
+
+    const document = createBuyerEmail({
+      kind: kind as EmailKind,
+      refund,
+      order,
+      record,
+      settings: account.settings,
+      currency: order.payment.currency ?? account.currency,
+      timeZone: await getTimeZone(),
+      getImagePath,
+    })
+    return this.#render(document)
+  }
+
+  /** Returns null if all of the orders have been archived, or voided as test orders. */
+  async composeNewOrders(numbers: readonly number[]): Promise<RenderedEmail | null> {
+    const { account, orders } = this.#deps
+    const listed: StoreOrder[] = []
+    let count = numbers.length
+
+    for (const number of numbers) {
+      const order = await orders.findWithPayment(number)
+      if (order === null || order.payment.isVoid) count--
+      else listed.push(order)
+      if (listed.length === maxDigestRows) break
+    }
+
+    return count === 0 ? null : this.#render(createNewOrdersEmail(listed, count, account.currency))
+  }
+
+  composeAlerts(alerts: readonly Alert[]): Promise<RenderedEmail> {
+    return this.#render(createAlertsEmail(alerts))
+  }
+
+  composeTest(): Promise<RenderedEmail> {
+    return this.#render(createTestEmail())
+  }
+
+  async #render(document: EmailDocument): Promise<RenderedEmail> {
+    const { account, brandImages } = this.#deps
+    return renderEmail(document, { name: account.settings.name, logo: await brandImages.read('logo') })
+  }
+}

@@ -1,0 +1,82 @@
+import type { Alert, EmailKind } from '@bazaar/contract'
+import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
+import type { EmailProblems } from './mailer.ts'
+import type { EmailFailure, Outbox, OutboxEmail } from './outbox.ts'
+import { describeFailure } from './smtp-errors.ts'
+
+/** How long a failed email needs attention. Some buyers can't be reached, and their alerts must end by themselves. */
+const alertLifetimeMs = 14 * 24 * 60 * 60_000
+
+/** The most orders that get an alert at a time. Others move up as these are resolved. */
+const maxOrderAlerts = 200
+
+const emailNames: Record<EmailKind, string> = {
+  received: 'order receipt',
+  confirmation: 'order confirmation',
+  shipped: 'shipping email',
+  pickup: 'pickup email',
+  refunded: 'refund email',
+  withdrawal: 'withdrawal receipt',
+}
+
+/** A failing account comes first, and hides the problem with the contact address. */
+export function getProblemAlerts({ account, contact }: EmailProblems): Alert[] {
+  const kind = 'email-failed'
+  const alerts: Alert[] = []
+
+  if (account !== undefined) {
+    const detail = describeFailure(account)
+    const message = `Emails aren't going out. ${detail} They stay queued until that is fixed; check Settings > Email.`
+    alerts.push({ kind, since: new Date(account.since).toISOString(), cause: account.reason, detail, message })
+  } else if (contact !== undefined) {
+    const detail = describeFailure(contact)
+    const message = `Emails to you aren't delivered. ${detail} Check the contact email in Settings.`
+    alerts.push({ kind, since: new Date(contact.since).toISOString(), cause: 'contact-rejected', detail, message })
+  }
+
+  return alerts
+}
+
+/** One alert for each order with failed emails, unless its buyer has been erased. */
+export async function listFailureAlerts(
+  outbox: Outbox,
+  buyers: Pick<BuyerDirectory, 'getMany'>,
+  now: number,
+): Promise<Alert[]> {
+  const failures = await findRecentFailures(outbox, now)
+  const records = await buyers.getMany([...failures.keys()])
+
+  return [...failures]
+    .filter(([number]) => !records.get(number)?.isErased)
+    .slice(0, maxOrderAlerts)
+    .map(([number, email]) => toFailureAlert(number, email))
+}
+
+/** Returns each order's latest failed email, by order number. */
+export async function findRecentFailures(outbox: Outbox, now: number): Promise<Map<number, OutboxEmail>> {
+  const isRecent = (time: number | undefined) => time !== undefined && now - time < alertLifetimeMs
+  const failures = new Map<number, OutboxEmail>()
+
+  for await (const { number, emails } of outbox.scan(({ lastFailedAt }) => isRecent(lastFailedAt))) {
+    const failed = emails.findLast(({ status, at }) => status === 'failed' && isRecent(at))
+    if (failed !== undefined) failures.set(number, failed)
+  }
+
+  return failures
+}
+
+function toFailureAlert(number: number, email: OutboxEmail): Alert {
+  const failure = email.failure as EmailFailure
+  const detail = describeFailure(failure)
+  const name = emailNames[email.kind as EmailKind]
+
+  return {
+    kind: 'email-failed',
+    order: number,
+    since: new Date(email.at).toISOString(),
+    cause: failure.reason,
+    subject: email.kind,
+    detail,
+    message: `The ${name} for order ${number} wasn't delivered. ${detail} Check the buyer's address and resend it.`,
+  }
+}

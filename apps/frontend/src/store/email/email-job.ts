@@ -1,0 +1,141 @@
+import { BazaarError, CoalescedCall, recordPaths, sleep } from '@bazaar/contract'
+import type { SharedState } from '../../records/shared-state.ts'
+import type { OnlineStore } from '../online-store.ts'
+import { BuyerSender, type BuyerSenderDeps } from './buyer-sender.ts'
+import { EventFollower, type EventFollowerDeps } from './event-follower.ts'
+import { SellerNotifier, type SellerNotifierDeps } from './seller-notifier.ts'
+
+/** How often the job looks for emails whose wait is over, and for changed settings. New emails don't wait for it. */
+const tickMs = 500
+
+/** How long a server waits after taking over, so that the previous job runner can record the emails in flight. */
+const takeoverDelayMs = 3000
+
+/** How long a stopping server waits for the mail server to acknowledge the emails in flight. */
+const shutdownGraceMs = 2000
+
+export type EmailJobDeps = EventFollowerDeps &
+  Omit<BuyerSenderDeps & SellerNotifierDeps, 'onIdle' | 'isJobRunner'> & {
+    readonly account: OnlineStore
+    readonly shared: SharedState
+  }
+
+/** The job runner's part of email: it fills the outbox from the order events, and sends what is in it. */
+export class EmailJob {
+  readonly #deps: EmailJobDeps
+  readonly #follower: EventFollower
+  readonly #sender: BuyerSender
+  readonly #notifier: SellerNotifier
+  readonly #buyerRound = new CoalescedCall(() => this.#runRound(() => this.#sender.startDueEmails()))
+  readonly #sellerRound = new CoalescedCall(() => this.#runRound(() => this.#notifier.sendDueEmails()))
+  #isSending = false
+  #hasSeenEmailOff = false
+  #lastProblem = ''
+
+  constructor(deps: EmailJobDeps) {
+    const isJobRunner = () => deps.shared.jobs.isActive
+
+    this.#deps = deps
+    this.#follower = new EventFollower(deps)
+    this.#sender = new BuyerSender({ ...deps, isJobRunner, onIdle: () => void this.#buyerRound.run() })
+    this.#notifier = new SellerNotifier({ ...deps, isJobRunner })
+  }
+
+  /** `startIndex` is where the log ended when this server started. Call this once the event positions are loaded. */
+  async run(startIndex: number, signal: AbortSignal): Promise<void> {
+    const { shared, clock } = this.#deps
+    const job = shared.jobs.run(jobSignal => this.#runWhileJobRunner(startIndex, jobSignal), signal)
+
+    for (; !signal.aborted; await sleep(clock, tickMs, signal)) {
+      if (shared.isLoaded && this.#isEmailOff) this.#hasSeenEmailOff = true
+    }
+
+    await job
+  }
+
+  /** Lets the emails in flight finish, so that a restart doesn't send them again. */
+  async stop(): Promise<void> {
+    const { mailer, clock } = this.#deps
+    const finished = new AbortController()
+    this.#isSending = false
+
+    void Promise.all([this.#sender.waitUntilIdle(), this.#sellerRound.run()]).then(() => finished.abort())
+    await sleep(clock, shutdownGraceMs, finished.signal)
+    mailer.close()
+  }
+
+  /** An account that this server can't read right now isn't off. Its emails have to wait. */
+  get #isEmailOff(): boolean {
+    const { account, shared } = this.#deps
+    const { isLocked, versions } = account.snapshot
+    const isCurrent = (versions[recordPaths.storeSecrets] ?? 0) === this.#secretsVersion
+
+    return shared.isLoaded && account.mailAccount === null && !isLocked && isCurrent
+  }
+
+  get #secretsVersion(): number {
+    return this.#deps.shared.records.get(recordPaths.storeSecrets)?.version ?? 0
+  }
+
+  async #runWhileJobRunner(startIndex: number, signal: AbortSignal): Promise<void> {
+    const { account, outbox, shared, clock } = this.#deps
+    if (shared.records.isMultiServer) await sleep(clock, takeoverDelayMs, signal)
+
+    for (; !signal.aborted; await sleep(clock, tickMs, signal)) {
+      if (this.#isEmailOff && outbox.position !== null) await outbox.forgetPosition()
+      if (account.mailAccount === null) continue
+
+      // Email begins when its account was saved, or else with this release.
+      const firstIndex = Math.max(startIndex, this.#hasSeenEmailOff ? this.#secretsVersion : 0)
+      await this.#runWhileEmailIsOn(firstIndex, signal)
+    }
+  }
+
+  async #runWhileEmailIsOn(firstIndex: number, jobSignal: AbortSignal): Promise<void> {
+    const { shared } = this.#deps
+    await shared.records.refresh()
+
+    const ended = new AbortController()
+    const signal = AbortSignal.any([jobSignal, ended.signal])
+    const unsubscribe = shared.records.subscribe(recordPaths.emailOutbox, () => void this.#buyerRound.run())
+    this.#isSending = true
+
+    const tasks = [this.#follower.run(firstIndex, signal), this.#tickWhileEmailIsOn(signal)]
+    try {
+      await Promise.race(tasks)
+    } finally {
+      this.#isSending = false
+      unsubscribe()
+      ended.abort()
+      await Promise.allSettled(tasks)
+    }
+  }
+
+  async #tickWhileEmailIsOn(signal: AbortSignal): Promise<void> {
+    const { account, mailer, clock } = this.#deps
+
+    for (; !signal.aborted && account.mailAccount !== null; await sleep(clock, tickMs, signal)) {
+      if (await mailer.resumeIfFixed()) {
+        this.#sender.endBackoff()
+        this.#notifier.endBackoff()
+      }
+
+      // Each side has its own rounds, so that a slow email to the seller holds up no buyer's.
+      await this.#buyerRound.run()
+      void this.#sellerRound.run()
+    }
+  }
+
+  /** Never rejects, because the next round tries again. */
+  async #runRound(round: () => Promise<void>): Promise<void> {
+    if (!this.#isSending) return
+
+    try {
+      await round()
+    } catch (error) {
+      const { message, stack = message } = error as Error
+      if (message !== this.#lastProblem) this.#deps.warn(`email: ${error instanceof BazaarError ? message : stack}`)
+      this.#lastProblem = message
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import { getOrderPayment, isSaleEvent, type OrderLogEvent, type OrderPayment } from '@bazaar/contract'
+import { isPickup } from '@bazaar/contract/order-status'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+import type { OutboxEmail } from './outbox.ts'
+
+/** How long the email about a shipment waits, so that Undo can still cancel it. */
+export const undoWindowMs = 60_000
+
+/** One change of a store order. */
+export interface OrderTransition {
+  readonly entry: OrderLogEvent
+  readonly order: StoreOrder
+  /** The order's entry before this one. It's only needed if `needsPreviousEntry` says so. */
+  readonly previous: OrderLogEvent | null
+}
+
+/** A pending debit, a withdrawal and a refund show in every later entry too, so only a comparison finds the first. */
+export function needsPreviousEntry({ status, withdrawnAt, refunded = 0 }: OrderPayment): boolean {
+  return status === 'processing' || withdrawnAt !== undefined || refunded > 0
+}
+
+/** Returns the emails that a change calls for. What an order went through before it is never mailed. */
+export function findNewEmails({ entry, order, previous }: OrderTransition): OutboxEmail[] {
+  const { payment } = order
+  const queue = (kind: OutboxEmail['kind'], id: string = kind) => createQueuedEmail(kind, entry.at, id)
+  const emails: OutboxEmail[] = []
+
+  // An order that is paid in its first entry was rebuilt after a restore. The lost shop has already confirmed it.
+  if (entry.before === undefined || payment.isVoid) return emails
+
+  if (isSaleEvent(entry)) {
+    if (needsConfirmation(payment)) emails.push(queue('confirmation'))
+    emails.push(queue('new-order'))
+  }
+
+  const hasJustShipped = entry.change?.packed === true && entry.toPack?.some(units => units < 0)
+  if (hasJustShipped) emails.push(queue(isPickup(order) ? 'pickup' : 'shipped'))
+
+  const before = previous && getOrderPayment({ ...previous, key: order.key })
+  if (previous === null || before === null) return emails
+
+  if (payment.status === 'processing' && before.status !== 'processing') emails.push(queue('received'))
+  if (payment.withdrawnAt !== undefined && before.withdrawnAt === undefined) emails.push(queue('withdrawal'))
+
+  // Older releases kept the sum only in the order. A rebuilt order learns of its old refunds in its second entry.
+  const { refunded: total = 0, failedRefundCount = 0 } = payment
+  const totalBefore = before.refunded ?? (previous.before === undefined ? total : (previous.refunded ?? 0))
+  if (total > totalBefore) {
+    // A refund can still fail after it has succeeded, and its replacement then reaches the same total.
+    const id = `refunded-${total}-${failedRefundCount}`
+    emails.push({ ...queue('refunded', id), refund: { amount: Number((total - totalBefore).toFixed(3)), total } })
+  }
+
+  return emails
+}
+
+export function createQueuedEmail(kind: OutboxEmail['kind'], at: number, id: string = kind): OutboxEmail {
+  return { id, kind, status: 'queued', at }
+}
+
+/** Leaves out the emails that the order already has, which makes handling an event twice harmless. */
+export function addEmails(emails: readonly OutboxEmail[], added: readonly OutboxEmail[]): OutboxEmail[] {
+  return [...emails, ...added.filter(({ id }) => !emails.some(email => email.id === id))]
+}
+
+export function cancelShippingEmail(emails: readonly OutboxEmail[]): OutboxEmail[] {
+  return emails.filter(email => !isShippingEmail(email) || email.status === 'sent')
+}
+
+/** An email from the far future was queued before the clock was set back, and doesn't wait for it. */
+export function isWaitingForUndo(email: OutboxEmail, now: number): boolean {
+  return isShippingEmail(email) && !email.isResend && Math.abs(now - email.at) < undoWindowMs
+}
+
+/** Whether a queued email would now tell the buyer something that is no longer so. */
+export function isOutdated(email: OutboxEmail, { state, packed, payment }: StoreOrder): boolean {
+  if (payment.isVoid) return true
+
+  switch (email.kind) {
+    case 'received':
+      return state === 'cancelled'
+    case 'confirmation':
+      return state !== 'placed'
+    case 'shipped':
+    case 'pickup':
+      return state !== 'placed' || packed !== true
+    case 'refunded':
+      return (payment.refunded ?? 0) < (email.refund?.amount ?? 0)
+    default:
+      return false
+  }
+}
+
+/** False if the order itself says what became of its confirmation, as it does after an older release has sent it. */
+function needsConfirmation({ emailStatus = 'pending' }: OrderPayment): boolean {
+  return emailStatus === 'pending'
+}
+
+function isShippingEmail({ kind }: OutboxEmail): boolean {
+  return kind === 'shipped' || kind === 'pickup'
+}

@@ -1,0 +1,184 @@
+import { randomUUID } from 'node:crypto'
+import {
+  type Alert,
+  BazaarError,
+  type EmailKind,
+  type EmailPreview,
+  type OrderEmail,
+  rethrowUnexpected,
+} from '@bazaar/contract'
+import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
+import type { EmailBuyer } from './buyer-emails.ts'
+import { EmailComposer, type EmailComposerDeps } from './composer.ts'
+import { findRecentFailures, getProblemAlerts, listFailureAlerts } from './email-alerts.ts'
+import { EmailJob, type EmailJobDeps } from './email-job.ts'
+import { getContactAddress, toMailOptions } from './envelope.ts'
+import type { RenderedEmail } from './layout.ts'
+import { Mailer } from './mailer.ts'
+import { Outbox, type OutboxEmail } from './outbox.ts'
+import { OutboxRecords } from './outbox-records.ts'
+import { createSampleBuyer, createSampleOrder } from './sample-order.ts'
+import { createSmtpTransport, interactiveReplyTimeoutMs } from './smtp.ts'
+import { classifySmtpError, describeFailure } from './smtp-errors.ts'
+
+/** Stands in for a buyer that was erased, or hasn't been saved yet. */
+const unknownBuyer: EmailBuyer = { buyer: null, language: null, orderUrl: null, withdrawalName: null }
+
+export type EmailSystemDeps = EmailComposerDeps &
+  Omit<EmailJobDeps, 'outbox' | 'outboxRecords' | 'mailer' | 'composer'> & {
+    readonly buyers: Pick<BuyerDirectory, 'get' | 'getMany'>
+  }
+
+/** The store's email. Any server can show the outbox and queue emails again, but only the job runner sends them. */
+export class EmailSystem {
+  readonly job: EmailJob
+  readonly #deps: EmailSystemDeps
+  readonly #outbox: Outbox
+  readonly #mailer: Mailer
+  readonly #composer: EmailComposer
+
+  constructor(deps: EmailSystemDeps) {
+    const { records } = deps.shared
+    const outboxRecords = new OutboxRecords(records)
+
+    this.#deps = deps
+    this.#outbox = new Outbox(outboxRecords)
+    this.#mailer = new Mailer({ ...deps, records })
+    this.#composer = new EmailComposer(deps)
+    this.job = new EmailJob({
+      ...deps,
+      outboxRecords,
+      outbox: this.#outbox,
+      mailer: this.#mailer,
+      composer: this.#composer,
+    })
+  }
+
+  /** What keeps emails from going out, or null if nothing does. */
+  get problem(): string | null {
+    return this.#problemAlerts[0]?.detail ?? null
+  }
+
+  async listAlerts(): Promise<Alert[]> {
+    const { account, buyers, now } = this.#deps
+    if (account.mailAccount === null) return []
+
+    return [...this.#problemAlerts, ...(await listFailureAlerts(this.#outbox, buyers, now()))]
+  }
+
+  /** The emails to an order's buyer, in the order in which they were queued. */
+  async list(number: number): Promise<OrderEmail[]> {
+    await this.#deps.shared.records.refresh()
+
+    return (await this.#outbox.list(number)).flatMap(({ kind, status, at, failure }) => {
+      if (kind === 'new-order') return []
+      return {
+        kind,
+        status,
+        at: new Date(at).toISOString(),
+        error: failure && describeFailure(failure),
+        reason: failure?.reason,
+      }
+    })
+  }
+
+  /** Emails aren't stored, so this shows the order and the buyer as they are now. */
+  async preview(number: number, kind: EmailKind): Promise<EmailPreview> {
+    const { orders, buyers } = this.#deps
+    const order = await orders.findWithPayment(number)
+    if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `the online store has no order ${number}`)
+
+    const email = (await this.#outbox.list(number)).findLast(email => email.kind === kind) ?? { kind }
+    const { subject, text } = await this.#composer.composeForBuyer(
+      email,
+      order,
+      (await buyers.get(number)) ?? unknownBuyer,
+    )
+    return { subject, text }
+  }
+
+  async previewSample(kind: EmailKind, language: 'en' | 'de'): Promise<EmailPreview & { html: string }> {
+    const { account, now } = this.#deps
+    const order = createSampleOrder(kind, account.settings, account.currency || 'EUR', now())
+    const email = await this.#composer.composeForBuyer({ kind }, order, createSampleBuyer(language))
+
+    return { subject: email.subject, text: email.text, html: inlineImages(email) }
+  }
+
+  /** Queues an order's failed emails again. They go to the address that the buyer has by then. */
+  async resend(number: number): Promise<void> {
+    if ((await this.#deps.buyers.get(number))?.isErased) {
+      throw new BazaarError('WRONG_STATE', `the buyer of order ${number} has been erased, so they can't be emailed`)
+    }
+
+    await this.#requeue([number])
+  }
+
+  /** Queues the failed emails of all orders that have an alert again. Returns the number of orders. */
+  async resendAll(): Promise<number> {
+    const { shared, now } = this.#deps
+    await shared.records.refresh()
+
+    const numbers = [...(await findRecentFailures(this.#outbox, now())).keys()]
+    await this.#requeue(numbers)
+    return numbers.length
+  }
+
+  /** Returns the recipient. It bypasses the outbox, so that the owner learns the mail server's response. */
+  async sendTest(): Promise<string> {
+    const { account, now } = this.#deps
+    const mailAccount = this.#requireAccount()
+    if (account.isPaused) throw new BazaarError('STORE_CLOSED', 'This shop is paused, so it sends no email.')
+
+    const to = { name: account.settings.name, address: getContactAddress(mailAccount, account.settings) }
+    const envelope = { id: randomUUID(), to, content: await this.#composer.composeTest() }
+    const transporter = createSmtpTransport(mailAccount, interactiveReplyTimeoutMs)
+
+    try {
+      await transporter.sendMail(toMailOptions(envelope, mailAccount, account.settings))
+    } catch (error) {
+      const problem = describeFailure(classifySmtpError(error))
+      throw new BazaarError('WRONG_STATE', `${problem} Details: ${(error as Error).message}`)
+    } finally {
+      transporter.close()
+    }
+
+    // Whatever was wrong is over, so the queued emails needn't wait for their next attempt.
+    if (this.problem !== null) await this.#mailer.problems.update(() => ({ retriedAt: now() })).catch(rethrowUnexpected)
+    return to.address
+  }
+
+  get #problemAlerts(): Alert[] {
+    return getProblemAlerts(this.#mailer.problems.get())
+  }
+
+  async #requeue(numbers: readonly number[]): Promise<void> {
+    const { shared, now } = this.#deps
+    this.#requireAccount()
+    await shared.records.refresh()
+
+    const edit = (emails: readonly OutboxEmail[]) => emails.map(email => requeueIfFailed(email, now()))
+    await this.#outbox.update(numbers.map(number => ({ number, edit })))
+    await this.#mailer.problems.update(problems => ({ ...problems, retriedAt: now() }))
+  }
+
+  #requireAccount() {
+    const { mailAccount } = this.#deps.account
+    if (mailAccount === null)
+      throw new BazaarError('WRONG_STATE', 'The store has no email account. Add one in Settings.')
+    return mailAccount
+  }
+}
+
+function requeueIfFailed(email: OutboxEmail, now: number): OutboxEmail {
+  return email.status === 'failed' ? { ...email, status: 'queued', at: now, failure: undefined, isResend: true } : email
+}
+
+/** A browser can't resolve references to attachments. */
+function inlineImages({ html, images }: RenderedEmail): string {
+  return images.reduce(
+    (result, { cid, contentType, bytes }) =>
+      result.replace(`src="cid:${cid}"`, `src="data:${contentType};base64,${bytes.toString('base64')}"`),
+    html,
+  )
+}

@@ -1,0 +1,222 @@
+/** The look of all emails. Mail programs ignore most CSS, so it's built from tables and inline styles. */
+
+/** The accent of a store that hasn't chosen one. White text on an accent needs a contrast of 4.5:1. */
+const defaultAccent = '#16191a'
+
+const quietStyle = 'font-size: 14px; color: #59605f'
+const dividerStyle = 'border-top: 1px solid #e3e6e2'
+
+export interface Link {
+  readonly label: string
+  readonly url: string
+}
+
+export interface Item {
+  readonly title: string
+  readonly detail?: string
+  readonly amount?: string | undefined
+  readonly imageUrl?: string | undefined
+}
+
+export interface TotalRow {
+  readonly label: string
+  readonly amount: string
+  readonly isTotal?: boolean
+}
+
+/** Every string is plain text. Only this file makes HTML, and it escapes all of them. */
+export type Block =
+  | { readonly type: 'paragraph' | 'note' | 'notice'; readonly text: string }
+  /** The first link is the button. */
+  | { readonly type: 'links'; readonly links: readonly Link[] }
+  | { readonly type: 'items'; readonly title: string; readonly items: readonly Item[] }
+  | { readonly type: 'totals'; readonly rows: readonly TotalRow[] }
+  | { readonly type: 'section'; readonly title: string; readonly text: string }
+
+export interface EmailDocument {
+  readonly language: string
+  readonly subject: string
+  readonly heading: string
+  readonly blocks: readonly Block[]
+  readonly footerLinks?: readonly Link[]
+  /** Printed in full below the email, because a buyer must be able to keep them. */
+  readonly policies?: readonly { readonly title: string; readonly text: string }[]
+}
+
+interface EmailImage {
+  readonly contentType: string
+  readonly bytes: Buffer
+}
+
+export interface Brand {
+  readonly name: string
+  readonly logo: EmailImage | null
+  /** A CSS color for the button and the links. */
+  readonly accent?: string
+}
+
+export interface RenderedEmail {
+  readonly subject: string
+  readonly text: string
+  readonly html: string
+  /** The attachments that `html` shows. */
+  readonly images: readonly (EmailImage & { readonly cid: string })[]
+}
+
+export function renderEmail(document: EmailDocument, brand: Brand): RenderedEmail {
+  return {
+    subject: document.subject,
+    text: renderText(document, brand),
+    html: renderHtml(document, brand),
+    images: brand.logo === null ? [] : [{ ...brand.logo, cid: 'logo' }],
+  }
+}
+
+function renderText({ heading, blocks, footerLinks = [], policies = [] }: EmailDocument, brand: Brand): string {
+  const footer = [brand.name, ...footerLinks.map(renderTextLink)].join('\n')
+  const parts = [
+    heading,
+    ...blocks.map(renderTextBlock),
+    footer,
+    ...policies.flatMap(({ title, text }) => [title, text]),
+  ]
+
+  return `${parts.filter(part => part !== '').join('\n\n')}\n`
+}
+
+function renderTextBlock(block: Block): string {
+  switch (block.type) {
+    case 'links':
+      return block.links.map(renderTextLink).join('\n')
+    case 'items':
+      return [block.title, ...block.items.map(renderTextItem)].join('\n')
+    case 'totals':
+      return block.rows.map(({ label, amount }) => `${label}: ${amount}`).join('\n')
+    case 'section':
+      return `${block.title}\n${block.text}`
+    default:
+      return block.text
+  }
+}
+
+function renderTextLink({ label, url }: Link): string {
+  return `${label}: ${url}`
+}
+
+function renderTextItem({ title, detail, amount }: Item): string {
+  return `- ${title}${detail ? ` (${detail})` : ''}${amount ? `: ${amount}` : ''}`
+}
+
+function renderHtml(document: EmailDocument, brand: Brand): string {
+  const { language, subject, heading, blocks } = document
+  const accent = escapeHtml(brand.accent ?? defaultAccent)
+
+  // The name stands beside the logo, so nothing is missing when images are blocked.
+  const logo = brand.logo
+    ? '<img src="cid:logo" alt="" height="36" style="max-width: 180px; object-fit: contain; vertical-align: middle; margin-right: 8px"> '
+    : ''
+  const headingStyle = 'margin: 0; font-size: 26px; line-height: 1.2; font-weight: 600; letter-spacing: -0.5px'
+  const rows = [
+    row('', `${logo}<b>${escapeHtml(brand.name)}</b>`),
+    row('padding-top: 28px', `<h1 style="${headingStyle}">${escapeHtml(heading)}</h1>`),
+    ...blocks.map(block => renderHtmlBlock(block, accent)),
+  ]
+
+  const cardStyle = 'max-width: 560px; padding: 28px 24px; background: #fff; border-radius: 12px; text-align: left'
+  const pageStyle =
+    'background: #f1f3f0; color: #16191a; font: 16px/1.5 system-ui, Arial, sans-serif; word-break: break-word'
+  const content = table(cardStyle, rows) + renderHtmlFooter(document, brand, accent)
+
+  return `<!doctype html>
+<html lang="${escapeHtml(language)}">
+<head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escapeHtml(subject)}</title></head>
+<body style="margin: 0; background: #f1f3f0">
+${table(pageStyle, [`<tr><td align="center" style="padding: 32px 12px">${content}</td></tr>`])}
+</body>
+</html>
+`
+}
+
+function renderHtmlFooter({ footerLinks = [], policies = [] }: EmailDocument, brand: Brand, accent: string): string {
+  const links = footerLinks.map(link => renderHtmlLink(link, `color: ${accent}`)).join(' · ')
+  const policyRows = policies.map(({ title, text }) =>
+    row('padding: 20px 24px 0; text-align: left', `<b>${escapeHtml(title)}</b><br>${escapeLines(text)}`),
+  )
+
+  return table('max-width: 560px; font-size: 13px; line-height: 1.6; color: #59605f', [
+    row('padding-top: 20px; text-align: center', `${escapeHtml(brand.name)}<br>${links}`),
+    ...policyRows,
+  ])
+}
+
+function renderHtmlBlock(block: Block, accent: string): string {
+  switch (block.type) {
+    case 'paragraph':
+      return row('padding-top: 14px', escapeLines(block.text))
+    case 'note':
+      return row(`padding-top: 12px; ${quietStyle}`, escapeLines(block.text))
+    case 'notice': {
+      const style = 'padding: 10px 14px; border-radius: 8px; background: #fdf1d6; color: #5c4200'
+      return row('padding-top: 14px', `<div style="${style}">${escapeLines(block.text)}</div>`)
+    }
+    case 'links': {
+      const buttonStyle = `display: inline-block; margin-right: 16px; padding: 13px 24px; border-radius: 8px; background: ${accent}; color: #fff; font-weight: 600; text-decoration: none`
+      const linkStyle = `display: inline-block; padding: 8px 0; color: ${accent}`
+      const links = block.links.map((link, index) => renderHtmlLink(link, index === 0 ? buttonStyle : linkStyle))
+      return row('padding-top: 22px', links.join(' '))
+    }
+    case 'items':
+      return renderSectionTitle(block.title) + row('', table('', block.items.map(renderHtmlItem)))
+    case 'totals':
+      return row('padding-top: 14px', table('', block.rows.map(renderHtmlTotal)))
+    case 'section':
+      return renderSectionTitle(block.title) + row('', escapeLines(block.text))
+  }
+}
+
+function renderSectionTitle(title: string): string {
+  return row('padding-top: 20px', `<div style="padding-top: 18px; ${dividerStyle}"><b>${escapeHtml(title)}</b></div>`)
+}
+
+function renderHtmlItem({ title, detail = '', amount = '', imageUrl }: Item): string {
+  const imageStyle = 'display: block; border-radius: 8px; object-fit: contain; background: #f1f3f0'
+  const image = isWebUrl(imageUrl)
+    ? `<td width="70"><img src="${escapeHtml(imageUrl)}" alt="" width="56" height="56" style="${imageStyle}"></td>`
+    : ''
+  const text = `${escapeHtml(title)}<br><span style="${quietStyle}">${escapeHtml(detail)}</span>`
+
+  return row('padding-top: 12px', table('', [`<tr>${image}<td>${text}</td>${renderAmountCell(amount)}</tr>`]))
+}
+
+function renderHtmlTotal({ label, amount, isTotal }: TotalRow): string {
+  const style = isTotal ? 'font-weight: 600; font-size: 18px' : ''
+  return `<tr style="${style}"><td>${escapeHtml(label)}</td>${renderAmountCell(amount)}</tr>`
+}
+
+function renderAmountCell(amount: string): string {
+  return `<td align="right" valign="top" style="padding-left: 12px; white-space: nowrap">${escapeHtml(amount)}</td>`
+}
+
+function renderHtmlLink({ label, url }: Link, style: string): string {
+  return isWebUrl(url) ? `<a href="${escapeHtml(url)}" style="${style}">${escapeHtml(label)}</a>` : ''
+}
+
+function table(style: string, rows: readonly string[]): string {
+  return `<table role="presentation" width="100%" cellpadding="0" cellspacing="0" style="${style}">\n${rows.join('\n')}\n</table>`
+}
+
+function row(style: string, html: string): string {
+  return `<tr><td style="${style}">${html}</td></tr>`
+}
+
+function isWebUrl(url: string | undefined): url is string {
+  return url !== undefined && /^https?:\/\//.test(url)
+}
+
+function escapeLines(text: string): string {
+  return escapeHtml(text).replaceAll(/\r?\n/g, '<br>\n')
+}
+
+function escapeHtml(text: string): string {
+  return text.replaceAll(/[&<>"']/g, character => `&#${character.charCodeAt(0)};`)
+}

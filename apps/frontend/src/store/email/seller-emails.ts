@@ -1,0 +1,90 @@
+import { type Alert, type AlertKind, calculateOrderTotal } from '@bazaar/contract'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+import { digestIntervalMs } from './alert-notices.ts'
+import type { Block, EmailDocument } from './layout.ts'
+
+/** The most orders or alerts that one email lists. The admin has the rest. */
+export const maxDigestRows = 50
+
+const digestMinutes = digestIntervalMs / 60_000
+
+const alertTitles: Record<AlertKind, string> = {
+  withdrawal: 'Withdrawal',
+  'refund-failed': 'Refund failed',
+  dispute: 'Payment disputed',
+  'payment-mismatch': 'Payment to check',
+  paused: 'Shop paused',
+  'checkout-rejected': 'Checkout isn’t working',
+  'stripe-unreachable': 'Problem with Stripe',
+  'open-ordering': 'Anyone can order without paying',
+  'disk-low': 'Disk almost full',
+  'replica-down': 'Replica down',
+  'email-failed': 'Email not delivered',
+  'webhook-stuck': 'Webhook stuck',
+  'backup-missing': 'No recent backup',
+}
+
+/**
+ * `orders` are the first of `count` new orders. The email names no buyer, because erasing a buyer can't reach the
+ * seller's mailbox. It has no link to the admin, because the shop only knows its URL from buyers' requests.
+ */
+export function createNewOrdersEmail(orders: readonly StoreOrder[], count: number, currency: string): EmailDocument {
+  const money = new Intl.NumberFormat('en', { style: 'currency', currency })
+  const items = orders.map(order => ({
+    title: `#${order.number}${order.payment.isTest ? ' (test order)' : ''}`,
+    detail: order.lines.map(({ name, title = name, quantity }) => `${quantity} × ${title}`).join(', '),
+    amount: money.format(order.payment.amount ?? calculateOrderTotal(order)),
+  }))
+
+  const heading = count === 1 ? `New order #${orders[0]?.number}` : `${count} new orders`
+  const isTest = orders.every(({ payment }) => payment.isTest)
+
+  return {
+    language: 'en',
+    subject: `${isTest ? '[Test] ' : ''}${heading}${count === 1 ? ` (${items[0]?.amount})` : ''}`,
+    heading,
+    blocks: [
+      { type: 'paragraph', text: `Open Ship in your admin to pack ${count === 1 ? 'it' : 'them'}.` },
+      { type: 'items', title: 'Paid', items },
+      ...mentionRest(count - orders.length),
+      { type: 'note', text: `You get at most one email about new orders every ${digestMinutes} minutes.` },
+    ],
+  }
+}
+
+export function createAlertsEmail(alerts: readonly Alert[]): EmailDocument {
+  const listed = alerts.slice(0, maxDigestRows)
+  const kindTitles = [...new Set(alerts.map(({ kind }) => alertTitles[kind]))]
+  const sections = listed.map((alert): Block => ({ type: 'section', title: getAlertTitle(alert), text: alert.message }))
+  const [onlyAlert] = alerts.length === 1 ? alerts : []
+
+  return {
+    language: 'en',
+    subject: `Needs attention: ${onlyAlert ? getAlertTitle(onlyAlert) : kindTitles.join(', ')}`,
+    heading: onlyAlert ? 'Something needs your attention' : `${alerts.length} things need your attention`,
+    blocks: [
+      { type: 'paragraph', text: 'Home in your admin lists everything that is still open.' },
+      ...sections,
+      ...mentionRest(alerts.length - listed.length),
+    ],
+  }
+}
+
+export function createTestEmail(): EmailDocument {
+  const text = 'Your store can send email. New orders, alerts, and buyers’ replies will arrive at this address.'
+
+  return {
+    language: 'en',
+    subject: 'Test email from your store',
+    heading: 'Email is working',
+    blocks: [{ type: 'paragraph', text }],
+  }
+}
+
+function getAlertTitle({ kind, order }: Alert): string {
+  return order === undefined ? alertTitles[kind] : `${alertTitles[kind]} (#${order})`
+}
+
+function mentionRest(count: number): Block[] {
+  return count > 0 ? [{ type: 'paragraph', text: `And ${count} more.` }] : []
+}

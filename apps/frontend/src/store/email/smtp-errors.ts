@@ -1,0 +1,69 @@
+import type { EmailFailureReason } from '@bazaar/contract'
+import type { EmailFailure } from './outbox.ts'
+
+/** The members that Nodemailer adds to its errors. */
+interface SmtpError extends Error {
+  readonly code?: string
+  readonly command?: string
+  readonly responseCode?: number
+  readonly response?: string
+}
+
+/** RFC 5321, 4.2.3, and RFC 4954, 6. */
+const serviceClosingCode = 421
+const loginReplyCodes = [530, 534, 535, 538]
+
+// Providers use 550 for a daily limit and for a wrong sender too, so only the text tells these from a bad recipient.
+const recipientPattern = /\b[45]\.(1\.[1-36]|2\.[123])\b/
+const limitPattern =
+  /\b5\.4\.5\b|\b(daily|hourly|sending|rate|submission)\b.{0,30}(limit|quota)|ratelimit|too many (messages|e?mails)/i
+const loginPattern =
+  /auth\w* (is )?required|not authenticated|relay(ing)? (access )?(denied|not permitted)|unable to relay/i
+const senderPattern = /sender (address )?(is )?(rejected|not|denied|verify)|SendAsDenied|not verified|from address/i
+
+const descriptions: Record<EmailFailureReason, string> = {
+  'recipient-rejected': "The mail server rejected the recipient's address",
+  'message-rejected': 'The mail server rejected the email',
+  'no-address': 'The order has no email address',
+  expired: "The email couldn't be sent for a week",
+  deferred: 'The mail server asked to try again later',
+  'login-failed': "The mail server didn't accept the user name or password",
+  'sender-rejected': "The mail server doesn't let this account send from its address",
+  'limit-reached': 'The email account has reached its sending limit',
+  unreachable: "The mail server can't be reached",
+}
+
+export function classifySmtpError(error: unknown): EmailFailure {
+  return { reason: findReason(error as SmtpError), code: (error as SmtpError).responseCode }
+}
+
+/** Whether the failure would hit every email, so that the queue has to wait. */
+export function isAccountFailure({ reason }: EmailFailure): boolean {
+  return ['login-failed', 'sender-rejected', 'limit-reached', 'unreachable'].includes(reason)
+}
+
+/** Whether sending the same email again would fail again. */
+export function isPermanentFailure(failure: EmailFailure): boolean {
+  return !isAccountFailure(failure) && failure.reason !== 'deferred'
+}
+
+export function describeFailure({ reason, code }: EmailFailure): string {
+  return code === undefined ? `${descriptions[reason]}.` : `${descriptions[reason]} (SMTP ${code}).`
+}
+
+function findReason({ code, command, responseCode, response = '' }: SmtpError): EmailFailureReason {
+  const reply = response.replaceAll(/\S+@\S+/g, '')
+  const isAboutRecipient = recipientPattern.test(reply)
+
+  if (!isAboutRecipient && limitPattern.test(reply)) return 'limit-reached'
+  if (code === 'EAUTH' || loginReplyCodes.includes(responseCode ?? 0)) return 'login-failed'
+  if ((code !== 'EENVELOPE' && code !== 'EMESSAGE') || responseCode === serviceClosingCode) return 'unreachable'
+
+  // Without a reply, Nodemailer itself has refused the address or the size.
+  if (responseCode === undefined) return code === 'EENVELOPE' ? 'recipient-rejected' : 'message-rejected'
+  if (responseCode < 500) return command === 'MAIL FROM' ? 'unreachable' : 'deferred'
+
+  if (!isAboutRecipient && loginPattern.test(reply)) return 'login-failed'
+  if (command === 'MAIL FROM' || (!isAboutRecipient && senderPattern.test(reply))) return 'sender-rejected'
+  return command === 'RCPT TO' ? 'recipient-rejected' : 'message-rejected'
+}

@@ -1,0 +1,44 @@
+import type { EmailKind } from '@bazaar/contract'
+
+/** What the first paragraph of an email can mention. Amounts and dates are formatted. */
+export interface EmailFacts {
+  readonly number: number
+  readonly storeName: string
+  readonly orderDate: string
+  readonly refundAmount: string
+  readonly withdrawalTime: string
+}
+
+/** The emails to buyers in one language. */
+export interface Wording {
+  readonly emails: Readonly<Record<EmailKind, { heading: string; intro(facts: EmailFacts): string }>>
+  subject(heading: string, number: number): string
+  greeting(name: string): string
+  quantity(count: number): string
+  refundedSoFar(amount: string): string
+  readonly testPrefix: string
+  readonly testNotice: string
+  readonly orderCanceled: string
+  readonly withdrawalNextSteps: string
+  readonly withdrawalRight: string
+  readonly questions: string
+  readonly taxNotes: Readonly<Record<'included' | 'none' | 'added', string>>
+  /** The adjustments that the store adds itself, by their title in the order. */
+  readonly adjustmentTitles: ReadonlyMap<string, string>
+  readonly labels: Readonly<
+    Record<
+      | 'viewOrder'
+      | 'trackPackage'
+      | 'trackingNumber'
+      | 'withdraw'
+      | 'orderSummary'
+      | 'inThisPackage'
+      | 'total'
+      | 'shippingTo'
+      | 'shippingMethod'
+      | 'pickup'
+      | 'rightOfWithdrawal',
+      string
+    >
+  >
+}
