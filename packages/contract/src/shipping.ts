@@ -4,6 +4,11 @@ export interface Tracking {
   readonly number: string
 }
 
+interface Destination {
+  readonly country: string | null
+  readonly postal_code: string | null
+}
+
 export interface Carrier {
   readonly name: string
   /** The carrier's tracking page, to which the number is appended. */
@@ -12,6 +17,8 @@ export interface Carrier {
   readonly aliases?: readonly string[]
   /** Matches only numbers that no other common carrier issues. */
   readonly pattern?: RegExp
+  /** Whether the page only finds a parcel together with the country and postal code that it goes to. */
+  readonly needsDestination?: true
 }
 
 /** The longest carrier name. The order log repeats it in every later entry of the order. */
@@ -70,6 +77,7 @@ export const carriers: readonly Carrier[] = [
     name: 'PostNL',
     urlPrefix: 'https://jouw.postnl.nl/track-and-trace/',
     pattern: /^(?:3S[A-Z]{1,4}\d{6,11}|[A-Z]{2}\d{9}NL)$/,
+    needsDestination: true,
   },
   {
     name: 'Canada Post',
@@ -109,10 +117,17 @@ export function guessCarrier(number: string): string | null {
   return carriers.find(({ pattern }) => pattern?.test(normalized))?.name ?? null
 }
 
-/** The carrier's page for a parcel. Null for a carrier that isn't in `carriers`. */
-export function getTrackingUrl({ carrier, number }: Tracking): string | null {
+/**
+ * The carrier's page for a parcel. Null for a carrier that isn't in `carriers`. The URL may contain the postal code of
+ * `destination`, so only pass that for links that go to the buyer.
+ */
+export function getTrackingUrl({ carrier, number }: Tracking, destination?: Destination | null): string | null {
   const known = findCarrier(carrier.trim() || (guessCarrier(number) ?? ''))
-  return known && known.urlPrefix + encodeURIComponent(normalizeTrackingNumber(number))
+  if (known === null) return null
+
+  const { country, postal_code: postalCode } = destination ?? {}
+  const suffix = known.needsDestination && country && postalCode ? `-${country}-${postalCode.replaceAll(' ', '')}` : ''
+  return known.urlPrefix + encodeURIComponent(normalizeTrackingNumber(number) + suffix)
 }
 
 /** Finds a carrier by its name, which may be followed by that of a service, as in "UPS Ground" or "dhl_paket". */

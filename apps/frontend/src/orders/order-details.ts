@@ -1,4 +1,5 @@
 import {
+  type Address,
   calculateOrderTotal,
   calculateReturnedValue,
   fromLoggedTracking,
@@ -68,9 +69,9 @@ export function toOrderDetails(
   }
 }
 
-export function toTrackingDetails(logged: LoggedTracking): TrackingDetails {
+export function toTrackingDetails(logged: LoggedTracking, destination?: Address | null): TrackingDetails {
   const tracking = fromLoggedTracking(logged)
-  return { ...tracking, url: getTrackingUrl(tracking) }
+  return { ...tracking, url: getTrackingUrl(tracking, destination) }
 }
 
 function describePayment(order: LoggedOrder): { payment?: PaymentDetails } {

@@ -1,11 +1,15 @@
 import { randomUUID } from 'node:crypto'
 import {
   BazaarError,
+  type Buyer,
   BuyerOrder,
   CheckoutBody,
   CheckoutResponse,
   CheckoutSessionId,
   calculateOrderTotal,
+  isAbandonedCart,
+  isPickup,
+  rethrowUnexpected,
   WithdrawalRequest,
 } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
@@ -27,7 +31,12 @@ const maxWithdrawalsPerSecond = 1
 const privateRanges = new Set(['loopback', 'private', 'uniqueLocal', 'linkLocal', 'carrierGradeNat', 'unspecified'])
 
 /** Adds the routes that buyers use. */
-export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'http'>, services: StoreServices): void {
+export function registerCheckoutRoutes(
+  app: Service,
+  deps: Pick<AppDeps, 'http' | 'buyers'>,
+  services: StoreServices,
+): void {
+  const { http, buyers } = deps
   const { store } = services
   const { checkout, buyerOrders } = services.payments
 
@@ -74,7 +83,10 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
       await store.waitUntilLoaded()
       if (!store.exists) throw new BazaarError('STORE_CLOSED', 'this shop has no online store')
 
-      return { data: toBuyerOrder(await buyerOrders.find(page)) }
+      // The page is still useful without the address, and an open cart has none.
+      const order = await buyerOrders.find(page)
+      const record = isAbandonedCart(order) ? null : await buyers.get(order.number).catch(rethrowUnexpected)
+      return { data: toBuyerOrder(order, record?.buyer ?? null) }
     },
   )
 
@@ -93,8 +105,9 @@ export function registerCheckoutRoutes(app: Service, { http }: Pick<AppDeps, 'ht
   )
 }
 
-function toBuyerOrder(order: StoreOrder): BuyerOrder {
+function toBuyerOrder(order: StoreOrder, buyer: Buyer | null): BuyerOrder {
   const { number, lines, extras = [], refunded = 0, created, payment } = order
+  const address = isPickup(order) ? null : (buyer?.address ?? null)
 
   return {
     number,
@@ -108,8 +121,8 @@ function toBuyerOrder(order: StoreOrder): BuyerOrder {
     createdAt: new Date(created).toISOString(),
     delivery: payment.delivery ?? null,
     shippedAt: order.shipped ? new Date(order.shipped).toISOString() : null,
-    tracking: order.tracking ? toTrackingDetails(order.tracking) : null,
-    shippingAddress: null,
+    tracking: order.tracking ? toTrackingDetails(order.tracking, address) : null,
+    shippingAddress: address && { name: buyer?.name ?? null, ...address },
   }
 }
 

@@ -59,7 +59,7 @@ const mangledNumberPatterns = [
 
 /** Reads the CSV or Excel file that a carrier or label service exports. Throws if it has no table of tracking numbers. */
 export async function parseTrackingFile(bytes: Uint8Array): Promise<TrackingFile> {
-  const { sheets } = await openProductFile(bytes, '')
+  const sheets = bytes.length === 0 ? [] : (await openProductFile(bytes, '')).sheets
   const table = findTrackingTable(sheets)
 
   const rows: TrackingRow[] = []

@@ -1,0 +1,54 @@
+import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
+import { BazaarError, type Command, type OrderQuery, systemClock } from '@bazaar/contract'
+import t from 'tap'
+import { CommandSender } from '../src/orders/command-sender.ts'
+import { OrderQueries } from '../src/orders/queries.ts'
+
+const storedOrders = [
+  { number: 1, state: 'cancelled', paid: 0, key: 'store cart', data: { page: 'cs_live_1' } },
+  { number: 2, state: 'placed', paid: 1, key: 'sale', refunded: 5 },
+  { number: 3, state: 'placed', paid: 1, key: 'another sale' },
+]
+
+/** A leader of the previous release, which rejects every request that has a member it doesn't know. */
+function createDeps() {
+  const validate = (request: unknown) => {
+    const [unknownMember] = /tracking|abandoned|refunded|orderCounts/.exec(JSON.stringify(request)) ?? []
+    if (unknownMember !== undefined) throw new BazaarError('INVALID', `unknown member ${unknownMember}`)
+  }
+
+  const replica = {
+    status: async () => ({ name: 'order-1', role: 'leader', leader: 'order-1', term: 1 }),
+    execute: async (commands: Command[]) => {
+      validate(commands)
+      return commands.map(() => ({ index: 1 }))
+    },
+    query: async (query: OrderQuery) => {
+      validate(query)
+      return { orders: storedOrders, next: null }
+    },
+  }
+
+  const replicas = new Map([['order-1', replica]]) as unknown as ReplicaClients
+  return { replicas, leader: new LeaderTracker(replicas, systemClock), clock: systemClock }
+}
+
+t.test("a tracking number that the leader can't take doesn't fail the orders in its batch", async t => {
+  const sender = new CommandSender({ ...createDeps(), onResult: () => {} })
+  const buy = (key: string) => sender.submit({ type: 'buy', key, name: 'Tux', quantity: 1 })
+  const change = { packed: true, tracking: { carrier: 'DHL', number: '1' } }
+
+  const requests = [buy('a'), buy('b'), sender.submit({ type: 'change', key: 'c', number: 1, change }), buy('d')]
+  const fulfilled = { status: 'fulfilled' }
+  t.match(await Promise.allSettled(requests), [fulfilled, fulfilled, { reason: { reason: 'UPGRADING' } }, fulfilled])
+})
+
+t.test('the order list keeps its filters, and the counts wait for the upgrade', async t => {
+  const queries = new OrderQueries(createDeps())
+  const list = async (filters: { abandoned?: boolean; refunded?: true }) =>
+    (await queries.execute({ limit: 10, ...filters })).orders.map(({ number }) => number)
+
+  t.strictSame(await list({ abandoned: false }), [2, 3])
+  t.strictSame(await list({ refunded: true }), [2])
+  await t.rejects(queries.execute({ orderCounts: true }), { reason: 'UPGRADING' })
+})
