@@ -12,6 +12,7 @@ import {
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
+import type { BuyerDirectory } from '../buyers/buyer-directory.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { parseDateRangeQuery } from '../http/validation.ts'
 import type { OrderQueries } from '../orders/queries.ts'
@@ -47,7 +48,7 @@ const SalesResponse = Type.Object({
 const getSoldUnits = (sale: Sale): number => sale.sold
 const getReturnedUnits = (sale: Sale): number => sale.returned
 
-export function registerSalesRoute(app: Service, { queries, access, getCurrency }: AppDeps): void {
+export function registerSalesRoute(app: Service, { queries, buyers, access, getCurrency }: AppDeps): void {
   app.get(
     '/sales',
     routeOptions({
@@ -68,9 +69,8 @@ export function registerSalesRoute(app: Service, { queries, access, getCurrency 
       const { sales, amounts, payments, adjustments } = await fetchSales(queries, from, to, includePayments)
       const total = sumLineItems(sales, getSoldUnits)
 
-      // A payment's `data` comes from the order, so it's only shown to callers who can read orders.
       const canReadOrders = access.hasPermission('orders', request)
-      const visiblePayments = canReadOrders ? payments : payments.map(({ data: _, ...payment }) => payment)
+      const visiblePayments = canReadOrders ? await addCountries(payments, buyers) : payments.map(redactPayment)
 
       return {
         data: summarizeByProduct(sales),
@@ -123,6 +123,21 @@ async function fetchSales(queries: OrderQueries, from: string, to: string, inclu
     if (page.next === null) return { sales, amounts, payments, adjustments }
     cursor = page.next
   }
+}
+
+async function addCountries(payments: readonly Payment[], buyers: BuyerDirectory): Promise<Payment[]> {
+  const records = await buyers.getMany(payments.map(({ order }) => order))
+
+  return payments.map(payment => {
+    const country = records.get(payment.order)?.country
+    return country ? { ...payment, country } : payment
+  })
+}
+
+/** An order's custom fields and Stripe's ids are only for callers who can read orders. */
+function redactPayment({ data: _, payment: method, ...payment }: Payment): Payment {
+  const isStripeId = method !== undefined && /^(pi|ch|py|cs)_/.test(method)
+  return method === undefined || isStripeId ? payment : { ...payment, payment: method }
 }
 
 function summarizeByProduct(sales: readonly Sale[]): ProductSales[] {

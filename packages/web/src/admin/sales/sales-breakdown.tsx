@@ -1,0 +1,94 @@
+import type { Payment } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/money'
+import { useState } from 'preact/hooks'
+import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
+import { t } from '../../shared/i18n.ts'
+import { formatCurrency } from '../format.ts'
+import { Button } from '../ui/button.tsx'
+import { Card, SumRow } from '../ui/layout.tsx'
+import { Thumbnail } from '../ui/thumbnail.tsx'
+import { type CachedSalesReport, getNetSales, sumPayments } from './sales-report.ts'
+
+/** How many products are listed until the seller asks for all of them. */
+const topProductCount = 10
+
+const paymentMethodLabels: ReadonlyMap<string, string> = new Map([
+  ['cash', t('Cash')],
+  ['card', t('Card')],
+])
+
+/** Lists what buyers kept: returned items and canceled orders are subtracted. */
+export function TopProducts({ report }: { report: CachedSalesReport }) {
+  const [showsAll, setShowsAll] = useState(false)
+  const products = report.data
+    .map(({ name, title = name, sold, returned, total, refund }) => {
+      return { name, title, units: sold - returned, returned, amount: sumAmounts([total, -refund]) }
+    })
+    .filter(({ units, amount }) => units !== 0 || amount !== 0)
+    .sort((a, b) => b.amount - a.amount)
+  if (products.length === 0) return null
+
+  const isTruncated = !showsAll && products.length > topProductCount
+  const showAllLabel = t('Show all {count}', { count: products.length })
+
+  return (
+    <Card
+      title={t('Top products')}
+      action={isTruncated && <Button variant="link" label={showAllLabel} onClick={() => setShowsAll(true)} />}
+    >
+      <ul class="items">
+        {products.slice(0, isTruncated ? topProductCount : undefined).map(({ name, title, units, amount }) => (
+          <li key={name} class="row">
+            <Thumbnail sku={name} />
+            <span class="grow">
+              {title}
+              <small>
+                {units < 0 ? t('{count} returned', { count: -units }) : t('{count} sold', { count: units })}
+              </small>
+            </span>
+            <span class="money">{formatCurrency(amount)}</span>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  )
+}
+
+/** Shows how the items, adjustments and refunds add up to the net sales. */
+export function SalesSummary({ report }: { report: CachedSalesReport }) {
+  const { total, extras, otherExtras, refunded, chargedBack } = report
+  const rows: [label: string, amount: number][] = [
+    ...extras.map(({ title, total }): [string, number] => [translateAdjustmentTitle(title), total]),
+    [t('Other adjustments'), otherExtras],
+    [t('Refunds'), -refunded],
+    [t('Lost disputes'), -chargedBack],
+  ]
+
+  return (
+    <Card title={t('Summary')}>
+      <div class="sums">
+        <SumRow label={t('Items')} amount={formatCurrency(total)} />
+        {rows.map(([label, amount]) => amount !== 0 && <SumRow label={label} amount={formatCurrency(amount)} />)}
+        <SumRow class="total" label={t('Net sales')} amount={formatCurrency(getNetSales(report))} />
+      </div>
+    </Card>
+  )
+}
+
+/** Shows the net sales by payment method, such as for counting the cash. */
+export function PaymentMethods({ payments }: { payments: readonly Payment[] }) {
+  const getLabel = ({ payment = '', isOnline }: Payment) =>
+    paymentMethodLabels.get(payment) ?? (isOnline ? t('Online store') : t('Other'))
+  const paymentsByMethod = Map.groupBy(payments, getLabel)
+  if (paymentsByMethod.size < 2) return null
+
+  return (
+    <Card title={t('Payment methods')}>
+      <div class="sums">
+        {Array.from(paymentsByMethod, ([label, group]) => (
+          <SumRow key={label} label={label} amount={formatCurrency(sumPayments(group))} />
+        ))}
+      </div>
+    </Card>
+  )
+}
