@@ -1,0 +1,85 @@
+import type { Alert } from '@bazaar/contract'
+import { requestWithRetry } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { refreshAlerts } from '../alerts.ts'
+import { buildHref, replaceRoute } from '../router.ts'
+import { storeInfo } from '../store-info.ts'
+import { Button, ButtonLink } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { showToast } from '../ui/toast.tsx'
+import { describeAlert } from './alert-wording.ts'
+
+const close = () => replaceRoute(buildHref('home'))
+
+/** Explains how to fix a problem that has no screen in the admin. */
+export function AlertHelp({ alert }: { alert: Alert }) {
+  const { title, text } = describeAlert(alert, undefined)
+
+  return (
+    <Dialog title={title} onClose={close}>
+      {text && <p>{text}</p>}
+      {alert.kind === 'open-ordering' && <OpenOrderingHelp />}
+      {alert.kind === 'webhook-stuck' && <WebhookHelp alert={alert} />}
+      {alert.kind === 'disk-low' && <DiskHelp />}
+      {alert.kind === 'payment-mismatch' && <LostPaymentHelp alert={alert} />}
+    </Dialog>
+  )
+}
+
+const OpenOrderingHelp = () => (
+  <>
+    <p>{t('To accept orders only from your staff and integrations, restart the shop with this option:')}</p>
+    <code class="command">bazaar up --orders token</code>
+    <p>{t('Opening an online store also closes ordering. Buyers then have to pay through Stripe.')}</p>
+    <DialogActions onCancel={close}>
+      <ButtonLink variant="primary" href={buildHref('home', 'setup')} label={t('Open an online store')} />
+    </DialogActions>
+  </>
+)
+
+const WebhookHelp = ({ alert }: { alert: Alert }) => (
+  <>
+    <p>
+      {alert.cause === 'stopped'
+        ? t('Fix the receiver, then resume the webhook on the server. It catches up on everything it missed.')
+        : t('Fix the receiver. The shop keeps retrying, and then sends everything it missed.')}
+    </p>
+    <p>{t('This command shows the error, and how to resume or remove the webhook:')}</p>
+    <code class="command">bazaar hooks</code>
+    <DialogActions onCancel={close} />
+  </>
+)
+
+const DiskHelp = () => (
+  <>
+    <p>{t('On the server, delete files that aren’t the shop’s, such as old backups, or enlarge the disk.')}</p>
+    <p>{t('Don’t delete anything in the shop’s data directory. You don’t need to restart the shop afterward.')}</p>
+    <DialogActions onCancel={close} />
+  </>
+)
+
+function LostPaymentHelp({ alert }: { alert: Alert }) {
+  const { run, error, isRunning } = useAction()
+  const mode = storeInfo.value?.isTest ? 'test/' : ''
+  const stripeUrl = `https://dashboard.stripe.com/${mode}payments/${encodeURIComponent(alert.subject ?? '')}`
+
+  const checkAgain = async () => {
+    await requestWithRetry('POST', '/store/reconcile')
+    await refreshAlerts()
+    showToast(t('Payments compared with Stripe'))
+  }
+
+  return (
+    <>
+      <p>{t('Stripe received this payment, but its order was lost, most likely when you restored a backup.')}</p>
+      <p>{t('Restock its products and check again to rebuild the order, or refund the payment in Stripe.')}</p>
+      <ErrorAlert error={error} />
+      <DialogActions onCancel={close}>
+        <ButtonLink href={stripeUrl} isExternal label={t('View in Stripe')} />
+        <Button variant="primary" disabled={isRunning} onClick={() => run(checkAgain)} label={t('Check again')} />
+      </DialogActions>
+    </>
+  )
+}

@@ -1,0 +1,238 @@
+import type { Alert, AlertKind } from '@bazaar/contract'
+import { dayMs, serverNow } from '../../shared/clock.ts'
+import { dateLocale, t } from '../../shared/i18n.ts'
+import { formatCurrency, toShopDate } from '../format.ts'
+import { buildHref } from '../router.ts'
+import { isOwner, today } from '../shop-state.ts'
+import type { IconName } from '../ui/icon.tsx'
+
+/** An alert as the admin shows it, in the user's language. */
+export interface AlertWording {
+  icon: IconName
+  /** True if money or sales are at stake right now. */
+  isUrgent?: boolean
+  title: string
+  /** The deadline, which is highlighted. */
+  due?: string | undefined
+  text?: string | undefined
+  /** Leads to the place to fix it. Omitted if this user can't. */
+  action?: { label: string; href: string } | undefined
+}
+
+/** `buyer` is the name of the order's buyer, if it's known. */
+type Describe = (alert: Alert, buyer: string | undefined) => AlertWording
+
+const dayAndMonth = new Intl.DateTimeFormat(dateLocale, { day: 'numeric', month: 'long', timeZone: 'UTC' })
+
+/** Stripe's most common reasons for a failed refund. */
+const refundFailures: Readonly<Record<string, string>> = {
+  expired_or_canceled_card: t('The card has expired or was canceled.'),
+  lost_or_stolen_card: t('The card was lost or stolen.'),
+  insufficient_funds: t('Your Stripe balance is too low.'),
+  declined: t('The bank declined it.'),
+}
+
+const describers: Record<AlertKind, Describe> = {
+  withdrawal: describeWithdrawal,
+  'refund-failed': describeFailedRefund,
+  dispute: describeDispute,
+  'payment-mismatch': describeMismatch,
+  'email-failed': describeFailedEmail,
+  'stripe-unreachable': describeStripeProblem,
+  'replica-down': describeOutage,
+  'disk-low': describeDisk,
+  'checkout-rejected': ({ detail }) => ({
+    icon: 'register',
+    isUrgent: true,
+    title: t('Buyers can’t check out'),
+    text: detail && t('Stripe says: {reason}', { reason: detail }),
+    action: toSettings(t('Fix payments'), 'payments'),
+  }),
+  paused: () => ({
+    icon: 'alert',
+    isUrgent: true,
+    title: t('The shop is paused'),
+    text: t('It was restored or copied. If it’s the real one, the owner can confirm that at the top of this page.'),
+  }),
+  'open-ordering': alert => ({
+    icon: 'alert',
+    isUrgent: true,
+    title: t('Anyone can order without paying'),
+    text: t('Everyone who can reach this server can place orders for your products.'),
+    action: toHelp(t('Close ordering'), alert),
+  }),
+  'webhook-stuck': alert => ({
+    icon: 'out',
+    title:
+      alert.cause === 'stopped'
+        ? t('The webhook to {host} has stopped', { host: alert.subject ?? '' })
+        : t('The webhook to {host} is failing', { host: alert.subject ?? '' }),
+    text: t('That integration isn’t receiving your orders.'),
+    action: toHelp(t('Fix webhook'), alert),
+  }),
+  'backup-missing': ({ count }) => ({
+    icon: 'backup',
+    title: count === undefined ? t('No backup yet') : t('No backup for {count} days', { count }),
+    text: t('If this server fails, you could lose orders.'),
+    action: toSettings(count === undefined ? t('Set up backups') : t('Fix backups'), 'backups'),
+  }),
+}
+
+export function describeAlert(alert: Alert, buyer: string | undefined): AlertWording {
+  // After an upgrade, an open tab may get a kind that it doesn't know.
+  return describers[alert.kind]?.(alert, buyer) ?? { icon: 'alert', title: alert.message }
+}
+
+/** Identifies an alert in the list, and in the URL of its dialog. */
+export const getAlertKey = ({ kind, order, cause, subject }: Alert): string =>
+  [kind, order, cause, subject].filter(Boolean).join('-')
+
+function describeWithdrawal(alert: Alert, buyer: string | undefined): AlertWording {
+  const { deadline = alert.since, amount = 0, cause } = alert
+
+  return {
+    icon: 'undo',
+    isUrgent: true,
+    title: buyer ? t('Withdrawal by {buyer}', { buyer }) : t('A buyer withdrew'),
+    due: t('Refund by {date} ({remaining})', { date: formatDay(deadline), remaining: formatDaysLeft(deadline) }),
+    text: cause === 'shipped' ? t('Already shipped') : undefined,
+    action: toOrder(t('Refund {amount}', { amount: formatCurrency(amount) }), alert, 'refund'),
+  }
+}
+
+function describeFailedRefund(alert: Alert, buyer: string | undefined): AlertWording {
+  const amount = formatCurrency(alert.amount ?? 0)
+  const common = { icon: 'alert', isUrgent: true, action: toOrder(t('View order'), alert) } as const
+
+  if (alert.cause === 'unconfirmed') {
+    const title = buyer ? t('Refund to {buyer} isn’t confirmed', { buyer }) : t('A refund isn’t confirmed')
+    return { ...common, title, text: t('Check whether Stripe sent {amount}', { amount }) }
+  }
+
+  const title = buyer ? t('Refund to {buyer} failed', { buyer }) : t('A refund failed')
+  const reason = refundFailures[alert.detail ?? ''] ?? ''
+  return { ...common, title, text: `${reason} ${t('You still owe {amount}', { amount })}`.trim() }
+}
+
+function describeDispute(alert: Alert, buyer: string | undefined): AlertWording {
+  const { deadline, amount } = alert
+  const values = { buyer: buyer || t('A buyer'), amount: formatCurrency(amount ?? 0) }
+
+  return {
+    icon: 'flag',
+    isUrgent: true,
+    title: amount === undefined ? t('{buyer} disputed a payment', values) : t('{buyer} disputed {amount}', values),
+    due: deadline && t('Respond by {date}', { date: formatDay(deadline) }),
+    text: deadline === undefined ? t('Follow it up in Stripe') : undefined,
+    action: toOrder(t('View dispute'), alert),
+  }
+}
+
+function describeMismatch(alert: Alert, buyer: string | undefined): AlertWording {
+  const icon = 'register'
+
+  if (alert.cause === 'test-orders') {
+    const text = t('They still count in your stock and sales.')
+    return { icon, title: t('Void or keep your test orders'), text, action: toSettings(t('Decide'), 'payments') }
+  }
+  if (alert.order === undefined) {
+    const text = alert.amount === undefined ? undefined : formatCurrency(alert.amount)
+    return { icon, title: t('Payment without an order'), text, action: toHelp(t('Review payment'), alert) }
+  }
+
+  const title = buyer ? t('Check the payment from {buyer}', { buyer }) : t('Check a payment')
+  const text =
+    alert.cause === 'payment-missing' ? t('Stripe has no payment for this order') : t('Review it before you ship')
+  return { icon, title, text, action: toOrder(t('View order'), alert) }
+}
+
+function describeFailedEmail(alert: Alert, buyer: string | undefined): AlertWording {
+  if (alert.order === undefined) {
+    const { count, detail } = alert
+    return {
+      icon: 'mail',
+      title: count ? t('{count} emails couldn’t be sent', { count }) : t('Emails can’t be sent'),
+      text: detail && t('Your mail server says: {reason}', { reason: detail }),
+      action: toSettings(t('Fix email'), 'email'),
+    }
+  }
+
+  return {
+    icon: 'mail',
+    title: buyer ? t('Email to {buyer} failed', { buyer }) : t('An email to a buyer failed'),
+    text: t('Check the email address'),
+    action: toOrder(t('Fix and resend'), alert, 'resend'),
+  }
+}
+
+function describeStripeProblem({ cause, subject = '' }: Alert): AlertWording {
+  const common = { icon: 'register', isUrgent: true, action: toSettings(t('Update key'), 'payments') } as const
+
+  if (cause === 'key-rejected' || cause === 'key-locked') {
+    const title = cause === 'key-locked' ? t('Your Stripe API key is locked') : t('Stripe rejects your API key')
+    return { ...common, title, text: t('Buyers can’t pay until the owner enters a working key.') }
+  }
+  if (cause === 'permission') {
+    const text = t('Add “{permission}” to the key in Stripe’s Dashboard.', { permission: subject })
+    return { ...common, title: t('Your Stripe API key lacks a permission'), text }
+  }
+
+  return {
+    ...common,
+    title: t('Stripe isn’t responding'),
+    text: t('Buyers may be unable to pay. Check the server’s internet connection.'),
+    action: toSettings(t('View payments'), 'payments'),
+  }
+}
+
+function describeOutage({ cause, subject }: Alert): AlertWording {
+  const isSelling = cause === 'degraded'
+
+  return {
+    icon: 'system',
+    isUrgent: !isSelling,
+    title: subject === undefined ? t('The shop can’t take orders') : t('Replica {name} is down', { name: subject }),
+    text: isSelling
+      ? t('You can still sell. Check that its server is running.')
+      : t('Selling has stopped. Check that your servers are running.'),
+    action: toSettings(t('View system'), 'system'),
+  }
+}
+
+function describeDisk(alert: Alert): AlertWording {
+  const { cause, subject, detail = '' } = alert
+  const isFull = cause === 'full'
+  const text = isFull ? t('New orders can’t be stored on it') : t('{space} left', { space: detail })
+
+  return {
+    icon: 'system',
+    isUrgent: isFull,
+    title: isFull ? t('The server’s disk is full') : t('The server’s disk is almost full'),
+    text: subject === undefined ? text : `${text} · ${subject}`,
+    action: toHelp(t('Free up space'), alert),
+  }
+}
+
+function toOrder(label: string, { order = 0 }: Alert, ...dialog: string[]): AlertWording['action'] {
+  return { label, href: buildHref('orders', order, ...dialog) }
+}
+
+function toSettings(label: string, section: string): AlertWording['action'] {
+  return isOwner.value ? { label, href: buildHref('settings', section) } : undefined
+}
+
+/** For problems that are fixed outside the admin. The link opens `AlertHelp`. */
+function toHelp(label: string, alert: Alert): AlertWording['action'] {
+  return { label, href: buildHref('home', 'alert', getAlertKey(alert)) }
+}
+
+function formatDay(timestamp: string): string {
+  return dayAndMonth.format(new Date(toShopDate(timestamp)))
+}
+
+function formatDaysLeft(deadline: string): string {
+  const days = Math.round((Date.parse(toShopDate(deadline)) - Date.parse(today.value)) / dayMs)
+  if (days > 0) return t('{count} days left', { count: days })
+
+  return Date.parse(deadline) < serverNow.peek() ? t('overdue') : t('today')
+}

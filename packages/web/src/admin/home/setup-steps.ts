@@ -1,0 +1,128 @@
+import type { OrderDetails } from '@bazaar/contract'
+import { apiGet } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import type { StoreSettingsResponse } from '../../shared/store-types.ts'
+import { formatDateTime } from '../format.ts'
+import { buildHref } from '../router.ts'
+import { products, remainingSampleProducts } from '../shop-state.ts'
+
+/** How many of the newest orders are searched for a test order. */
+const recentOrdersLimit = 100
+
+export interface SetupStep {
+  title: string
+  /** What to do, or what was done. */
+  text: string
+  isDone: boolean
+  action: string
+  href: string
+}
+
+/** What the steps need to know beyond the store's settings. */
+export interface SetupProgress {
+  hasTestOrder: boolean
+  lastBackupAt: string | null
+}
+
+export const isLive = ({ state, isTest }: StoreSettingsResponse): boolean => state !== 'none' && !isTest
+
+export async function loadSetupProgress(isTestMode: boolean): Promise<SetupProgress> {
+  const path = `/orders?abandoned=false&limit=${recentOrdersLimit}&before=${Number.MAX_SAFE_INTEGER}`
+  const [backup, orders] = await Promise.all([
+    apiGet<{ data: { lastAt: string | null } }>('/page/backup'),
+    isTestMode ? apiGet<{ data: OrderDetails[] }>(path) : { data: [] },
+  ])
+
+  const hasTestOrder = orders.data.some(({ payment }) => payment?.status === 'paid')
+  return { hasTestOrder, lastBackupAt: backup.data.lastAt }
+}
+
+/** Each step checks itself off, so the list is the same in every browser. */
+export function listSetupSteps(store: StoreSettingsResponse, progress: SetupProgress): SetupStep[] {
+  return [...listContentSteps(store), ...listLaunchSteps(store, progress)]
+}
+
+function listContentSteps({ delivery, pages, mail }: StoreSettingsResponse): SetupStep[] {
+  const productCount = products.value.size - remainingSampleProducts.value.length
+  const policies = pages.filter(({ text }) => text.trim() !== '')
+
+  return [
+    {
+      title: t('Add products'),
+      isDone: productCount > 0,
+      text:
+        productCount > 0
+          ? t('{count} products added', { count: productCount })
+          : t('Enter them one by one, or import a spreadsheet.'),
+      action: t('Add products'),
+      href: buildHref('products'),
+    },
+    {
+      title: t('Set shipping rates'),
+      isDone: delivery.length > 0,
+      text: listTitles(delivery) || t('Choose where you ship and what it costs, or offer pickup.'),
+      action: t('Set rates'),
+      href: buildHref('settings', 'shipping'),
+    },
+    {
+      title: t('Add your legal pages'),
+      isDone: policies.length > 0,
+      text:
+        listTitles(policies) ||
+        t('Terms, privacy, returns, and legal notice. Buyers see them in your store and emails.'),
+      action: t('Add pages'),
+      href: buildHref('settings', 'legal'),
+    },
+    {
+      title: t('Set up email'),
+      isDone: Boolean(mail),
+      text: mail
+        ? t('Sent from {address}', { address: mail.from })
+        : t('Send confirmations and tracking links from your own address.'),
+      action: t('Set up email'),
+      href: buildHref('settings', 'email'),
+    },
+  ]
+}
+
+function listLaunchSteps(store: StoreSettingsResponse, { hasTestOrder, lastBackupAt }: SetupProgress): SetupStep[] {
+  const isConnected = store.state !== 'none'
+  const isTested = hasTestOrder || isLive(store)
+  const isReadyToTest = store.state === 'open' && !isTested
+  const testAdvice = isReadyToTest
+    ? t('Buy something in your store with the test card 4242 4242 4242 4242.')
+    : t('Connect Stripe and buy something with a test card.')
+
+  return [
+    {
+      title: t('Place a test order'),
+      isDone: isTested,
+      text: isTested ? t('Stripe is connected') : testAdvice,
+      action: isReadyToTest ? t('Open store') : isConnected ? t('View payments') : t('Connect Stripe'),
+      href: isReadyToTest ? './' : buildHref('settings', 'payments'),
+    },
+    {
+      title: t('Go live'),
+      isDone: isLive(store),
+      text: isLive(store)
+        ? t('Buyers pay with real money')
+        : t('Switch to real payments. Test orders stay out of your sales.'),
+      action: t('Go live'),
+      href: buildHref('settings', 'payments'),
+    },
+    {
+      title: t('Turn on backups'),
+      isDone: lastBackupAt !== null,
+      text:
+        lastBackupAt === null
+          ? t('Keep a nightly copy somewhere other than this server.')
+          : t('Last backup: {time}', { time: formatDateTime(lastBackupAt) }),
+      action: t('Set up backups'),
+      href: buildHref('settings', 'backups'),
+    },
+  ]
+}
+
+function listTitles(items: readonly { title: string }[]): string {
+  return items.map(({ title }) => title).join(', ')
+}
