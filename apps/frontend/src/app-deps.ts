@@ -2,7 +2,7 @@ import type { CoalescedCall, frontendSettings, SettingValues } from '@bazaar/con
 import type { KeyPairFiles } from '@bazaar/data-directory'
 import type { RequestDurationMetrics } from '@bazaar/service'
 import type { AlertCenter } from './alerts/alert-center.ts'
-import type { BackupTracker } from './alerts/backup-tracker.ts'
+import type { ShopWatch } from './alerts/shop-watch.ts'
 import type { AccessControl } from './auth/access-control.ts'
 import type { BuyerDirectory } from './buyers/buyer-directory.ts'
 import type { OrderSearch } from './buyers/order-search.ts'
@@ -40,7 +40,7 @@ export interface AppDeps extends FrontendSettings {
   onlineStore: StoreServices | null
   shared: SharedState
   alerts: AlertCenter
-  backups: BackupTracker
+  shopWatch: ShopWatch
   /** The ISO 4217 currency code, or '' if the shop hasn't set one. Opening the online store can set it at any time. */
   getCurrency: () => string
   getPriceDecimals: () => number

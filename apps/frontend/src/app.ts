@@ -124,13 +124,14 @@ function serveHomePage(app: Service, { onlineStore, shared }: AppDeps): void {
 
 /** Builds the server on the internal socket, where other local processes read this frontend's status and metrics. */
 export function buildInternalApp(
-  { name, alerts, cache, commands, events, webhooks, requestDurations }: Omit<AppDeps, 'metrics'>,
+  { name, alerts, shopWatch, cache, commands, events, webhooks, requestDurations }: Omit<AppDeps, 'metrics'>,
   getStatus: () => FrontendStatus,
   certificate: CertificateState | null,
 ): Service {
   const app = buildService({ name })
   registerHealthRoute(app)
   app.get('/status', async () => ({ ...getStatus(), trouble: certificate?.reloadError }))
+  app.get('/alerts', () => shopWatch.listForVisitor({ canSeeStripe: true }))
 
   const metrics = registerMetricsRoute(app)
   const { gauge, counter, histogram } = metrics

@@ -148,13 +148,13 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   })
 
   const getListenAddress = () => publicApp.server.address()
-  const watch: ShopWatch = new ShopWatch({ ...deps, alerts, shared, cluster, cache, onlineStore, getListenAddress })
+  const shopWatch: ShopWatch = new ShopWatch({ ...deps, alerts, shared, cluster, cache, onlineStore, getListenAddress })
 
   const appDeps = {
     ...deps,
     shared,
     alerts,
-    backups: watch.backups,
+    shopWatch,
     onlineStore,
     getCurrency,
     getPriceDecimals: createDecimalsGetter(getCurrency),
@@ -225,7 +225,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
 
       await Promise.all([
         followRecords(signal),
-        watch.run(signal),
+        shopWatch.run(signal),
         accessSync.run(signal),
         onlineStore?.run(signal),
         orderSearch.run(signal),

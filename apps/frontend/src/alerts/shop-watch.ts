@@ -3,16 +3,24 @@ import { type AddressInfo, BlockList, isIP } from 'node:net'
 import type { ClusterStatus, ReplicaClients } from '@bazaar/client'
 import { type Alert, type Clock, type Product, rethrowUnexpected, sampleProducts, sleep } from '@bazaar/contract'
 import { localFilePath, readLocalWebhooks } from '@bazaar/data-directory'
-import type { AppDeps } from '../app-deps.ts'
-import { clusterStatusTimeoutMs } from '../cluster/monitor.ts'
+import type { AccessControl } from '../auth/access-control.ts'
+import { type ClusterMonitor, clusterStatusTimeoutMs } from '../cluster/monitor.ts'
+import type { ProductCache } from '../products/cache.ts'
+import type { SharedState } from '../records/shared-state.ts'
+import type { StoreServices } from '../store/services.ts'
+import type { AlertCenter } from './alert-center.ts'
 import { BackupTracker, getBackupAlerts } from './backup-tracker.ts'
 import { DiskAlerts, type ObservedDisk } from './disk-alerts.ts'
 import { Onsets } from './onsets.ts'
 import { ReplicaAlerts } from './replica-alerts.ts'
+import { StripeCheckSchedule } from './stripe-check.ts'
 import { getWebhookAlerts } from './webhook-alerts.ts'
 
 /** How often the alerts are updated while nobody asks for them. The metric is at most this old. */
 const watchIntervalMs = 5000
+
+/** How long a visitor's list waits for the records after a start, or for a test of the Stripe API key. */
+const preparationTimeoutMs = 700
 
 const pausedMessage =
   'This shop was restored or copied, so checkout, refunds, email and webhooks are paused. If it is the real one, confirm it in the admin, or send PUT /store {"oldIsGone":true}.'
@@ -29,10 +37,17 @@ const loopbackAddresses = new BlockList()
 loopbackAddresses.addSubnet('127.0.0.0', 8)
 loopbackAddresses.addAddress('::1', 'ipv6')
 
-type WatchedParts = 'alerts' | 'access' | 'shared' | 'cluster' | 'cache' | 'onlineStore'
-type WatchedSettings = 'dataDirectory' | 'nodeNumber' | 'http' | 'getClassroomUrl'
-
-export interface ShopWatchDeps extends Pick<AppDeps, WatchedParts | WatchedSettings> {
+export interface ShopWatchDeps {
+  readonly alerts: AlertCenter
+  readonly access: Pick<AccessControl, 'ordersRequireToken'>
+  readonly shared: SharedState
+  readonly cluster: ClusterMonitor
+  readonly cache: Pick<ProductCache, 'isOpen' | 'getListJson'>
+  readonly onlineStore: StoreServices | null
+  readonly dataDirectory: string
+  readonly nodeNumber?: number | undefined
+  readonly http: { readonly host?: string; readonly trustProxy?: readonly string[] }
+  readonly getClassroomUrl: (() => string) | null
   readonly replicas: ReplicaClients<'disk'>
   readonly clock: Clock
   /** What the public server listens on. Null until it does. */
@@ -45,6 +60,7 @@ export class ShopWatch {
   readonly #deps: ShopWatchDeps
   readonly #replicaAlerts = new ReplicaAlerts()
   readonly #diskAlerts = new DiskAlerts()
+  readonly #stripeChecks = new StripeCheckSchedule()
   readonly #onsets = { paused: new Onsets(), locked: new Onsets(), open: new Onsets(), worthKeeping: new Onsets() }
   /** A replica that doesn't respond keeps its last measurement. */
   readonly #disks = new Map<string | undefined, ObservedDisk>()
@@ -80,6 +96,19 @@ export class ShopWatch {
       repeat(() => alerts.list()),
       repeat(() => this.backups.share(Date.now()).catch(rethrowUnexpected)),
     ])
+  }
+
+  /** Lists the alerts for someone who has come to look. That is the moment to notice a revoked Stripe API key. */
+  async listForVisitor({ canSeeStripe }: { canSeeStripe: boolean }): Promise<Alert[]> {
+    const { alerts, shared, onlineStore } = this.#deps
+
+    if (!shared.isLoaded) {
+      await shared.waitUntilLoaded(preparationTimeoutMs).catch(rethrowUnexpected)
+    } else if (canSeeStripe && onlineStore?.store.exists && this.#stripeChecks.observeRequest(Date.now())) {
+      await onlineStore.payments.checkConnection(preparationTimeoutMs)
+    }
+
+    return alerts.list()
   }
 
   #listPauses(): Alert[] {

@@ -1,7 +1,6 @@
-import { Alert, BazaarError, OrderDetails, rethrowUnexpected, WithdrawalChange } from '@bazaar/contract'
+import { Alert, BazaarError, OrderDetails, WithdrawalChange } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import Type, { type Static } from 'typebox'
-import { StripeCheckSchedule } from '../alerts/stripe-check.ts'
 import { canSeeAlert } from '../alerts/visibility.ts'
 import type { AppDeps } from '../app-deps.ts'
 import { routeOptions } from '../http/route-options.ts'
@@ -10,13 +9,9 @@ import { dataEnvelope } from '../openapi/responses.ts'
 import { toOrderDetails } from '../orders/order-details.ts'
 import type { StoreServices } from '../store/services.ts'
 
-/** How long the list waits for the records after a start, and for a test of the Stripe API key. */
-const preparationTimeoutMs = 700
-
 /** Adds the list of what needs attention. */
 export function registerAlertRoutes(app: Service, deps: AppDeps): void {
-  const { access, alerts, shared, onlineStore } = deps
-  const stripeChecks = new StripeCheckSchedule()
+  const { access, shopWatch, onlineStore } = deps
 
   app.get(
     '/alerts',
@@ -30,14 +25,9 @@ export function registerAlertRoutes(app: Service, deps: AppDeps): void {
     }),
     async request => {
       const caller = access.getCaller(request)
-      const canSeeStripe = onlineStore?.store.exists === true && caller.permissions.includes('orders')
+      const alerts = await shopWatch.listForVisitor({ canSeeStripe: caller.permissions.includes('orders') })
 
-      if (!shared.isLoaded) await shared.waitUntilLoaded(preparationTimeoutMs).catch(rethrowUnexpected)
-      else if (canSeeStripe && stripeChecks.observeRequest(Date.now())) {
-        await onlineStore.payments.checkConnection(preparationTimeoutMs)
-      }
-
-      return { data: (await alerts.list()).filter(alert => canSeeAlert(caller, alert)) }
+      return { data: alerts.filter(alert => canSeeAlert(caller, alert)) }
     },
   )
 
@@ -45,7 +35,7 @@ export function registerAlertRoutes(app: Service, deps: AppDeps): void {
   if (onlineStore !== null) registerWithdrawalRoute(app, deps, onlineStore)
 }
 
-function registerBackupRoutes(app: Service, { backups }: AppDeps): void {
+function registerBackupRoutes(app: Service, { shopWatch: { backups } }: AppDeps): void {
   const describeLastBackup = async () => {
     const time = await backups.getLastBackupTime(Date.now())
     return { data: { lastAt: time === null ? null : new Date(time).toISOString() } }

@@ -1,5 +1,7 @@
+import { Requester } from '@bazaar/client'
 import { connectCluster, type ProcessStatus, type SupervisorStatus } from '@bazaar/cluster'
-import { remoteLeaderName } from '@bazaar/contract'
+import { type Alert, remoteLeaderName } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
 import { describePause, fetchShopSummary, formatTokenExpression, type ShopSummary } from '../shop-summary.ts'
 import {
   alignLeft,
@@ -13,14 +15,18 @@ import {
 /** How long a busy frontend may take to describe the shop. After that, only the processes are shown. */
 const summaryTimeoutMs = 3000
 
-/** The summary is missing while the frontend doesn't respond. */
-type ShopStatus = SupervisorStatus & Partial<ShopSummary>
+/** The summary and the alerts are missing while the frontend doesn't respond. */
+type ShopStatus = SupervisorStatus & Partial<ShopSummary> & { alerts?: Alert[] | undefined }
 
 export const statusCommand = defineCommand({
-  meta: { name: 'status', description: "Show the shop's processes and which replica is the leader." },
+  meta: {
+    name: 'status',
+    description: "Show what needs attention, the shop's processes, and which replica is the leader.",
+  },
   args: { ...dataOption, json: booleanOption('output JSON') },
   async run({ args }) {
-    const status = await addShopSummary(await connectCluster(enterDataDirectory(args.data)).status())
+    const dataDirectory = enterDataDirectory(args.data)
+    const status = await addShopSummary(await connectCluster(dataDirectory).status(), dataDirectory)
     if (!args.json) return console.log(formatSupervisorStatus(status))
 
     const pauseNotice = status.isPaused && formatPauseNotice(status)
@@ -28,13 +34,27 @@ export const statusCommand = defineCommand({
   },
 })
 
-async function addShopSummary(status: SupervisorStatus): Promise<ShopStatus> {
+async function addShopSummary(status: SupervisorStatus, dataDirectory: string): Promise<ShopStatus> {
   // A frontend that hasn't just reported its memory is down or frozen, and isn't worth waiting for.
-  const isFrontendResponsive = status.processes.some(
+  const frontend = status.processes.find(
     ({ name, machine, rssMiB }) => name.startsWith('frontend') && machine === status.machine && rssMiB !== null,
   )
+  if (frontend === undefined) return status
 
-  return isFrontendResponsive ? { ...status, ...(await fetchShopSummary(status.url, summaryTimeoutMs)) } : status
+  const [summary, alerts] = await Promise.all([
+    fetchShopSummary(status.url, summaryTimeoutMs),
+    fetchAlerts(socketPath(dataDirectory, frontend.name)),
+  ])
+  return { ...status, ...summary, alerts }
+}
+
+/** Asks on the frontend's own socket, which needs no token. A frontend of an older release has no alerts. */
+async function fetchAlerts(socket: string): Promise<Alert[] | undefined> {
+  const requester = new Requester(socket, 1)
+  const alerts = await requester.get<Alert[]>('/alerts', { timeoutMs: summaryTimeoutMs }).catch(() => undefined)
+  await requester.close()
+
+  return alerts
 }
 
 export function formatSupervisorStatus(status: ShopStatus): string {
@@ -62,7 +82,7 @@ export function formatSupervisorStatus(status: ShopStatus): string {
   if (machines.length > 0) headings.unshift(alignLeft('machine'))
   const table = formatTextTable(headings, processes.map(formatProcessRow))
 
-  return [summary, ...describeSales(status), ...problems, '', table].join('\n')
+  return [summary, ...describeSales(status), ...problems, ...describeAlerts(status), '', table].join('\n')
 }
 
 function describeSales({ hasStore, orders }: ShopStatus): string[] {
@@ -70,6 +90,16 @@ function describeSales({ hasStore, orders }: ShopStatus): string[] {
   if (hasStore) return ['has an online store; other orders need a token']
 
   return [`no online store; ${orders === 'open' ? 'anyone can order' : 'orders need a token'}`]
+}
+
+function describeAlerts({ alerts = [], isPaused }: ShopStatus): string[] {
+  // A pause has its own notice, with the command that ends it.
+  const listed = alerts.filter(({ kind }) => kind !== 'paused' || !isPaused)
+  if (listed.length === 0) return []
+
+  // A message may quote another server, whose control characters must not reach the terminal.
+  const lines = listed.map(({ kind, message }) => `  ${kind}: ${message.replaceAll(/\p{Cc}+/gu, ' ')}`)
+  return ['', 'needs attention:', ...lines]
 }
 
 function formatPauseNotice({ url, data: dataDirectory }: SupervisorStatus): string {

@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact'
 import { t } from '../shared/i18n.ts'
+import { HomeView } from './home/home-view.tsx'
 import { OrdersView } from './orders/orders-view.tsx'
 import { ImportView } from './products/import-view.tsx'
 import { ProductsView } from './products/products-view.tsx'
@@ -20,7 +21,7 @@ interface ViewConfig {
 const SettingsSection = () => (route.value.itemId === 'staff' ? <StaffView /> : <OnlineStoreView />)
 
 export const views: Record<AdminView, ViewConfig> = {
-  home: { component: RegisterView, label: t('Home'), permission: 'orders' },
+  home: { component: HomeView, label: t('Home'), permission: 'orders' },
   orders: { component: OrdersView, label: t('Orders'), permission: 'orders' },
   ship: { component: ShipView, label: t('Ship'), permission: 'orders' },
   products: { component: ProductsView, label: t('Products'), permission: 'stock' },

@@ -61,7 +61,7 @@ const DiskHelp = () => (
 )
 
 function LostPaymentHelp({ alert }: { alert: Alert }) {
-  const { run, error, isRunning } = useAction()
+  const { run, error, isBusy } = useAction()
   const mode = storeInfo.value?.isTest ? 'test/' : ''
   const stripeUrl = `https://dashboard.stripe.com/${mode}payments/${encodeURIComponent(alert.subject ?? '')}`
 
@@ -78,7 +78,7 @@ function LostPaymentHelp({ alert }: { alert: Alert }) {
       <ErrorAlert error={error} />
       <DialogActions onCancel={close}>
         <ButtonLink href={stripeUrl} isExternal label={t('View in Stripe')} />
-        <Button variant="primary" disabled={isRunning} onClick={() => run(checkAgain)} label={t('Check again')} />
+        <Button variant="primary" disabled={isBusy} onClick={() => run(checkAgain)} label={t('Check again')} />
       </DialogActions>
     </>
   )

@@ -1,9 +1,9 @@
+import { createTimeFormatter } from '@bazaar/contract/days'
+import { computed } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
-import { createTimeFormatter } from '@bazaar/contract/days'
-import { computed } from '@preact/signals'
 import { alerts } from '../alerts.ts'
 import { capitalize } from '../format.ts'
 import { route } from '../router.ts'
@@ -19,7 +19,12 @@ import { isLive, listSetupSteps, loadSetupProgress, type SetupStep } from './set
 import { TodayFigures } from './today-figures.tsx'
 import { usePolledData } from './use-polled-data.ts'
 
-const longDate = new Intl.DateTimeFormat(dateLocale, { weekday: 'long', day: 'numeric', month: 'long', timeZone: 'UTC' })
+const longDate = new Intl.DateTimeFormat(dateLocale, {
+  weekday: 'long',
+  day: 'numeric',
+  month: 'long',
+  timeZone: 'UTC',
+})
 const formatHour = computed(() => createTimeFormatter(shopTimeZone.value, 'en', { hour: 'numeric', hourCycle: 'h23' }))
 const currentHour = computed(() => Number(formatHour.value(serverNow.value)))
 

@@ -105,7 +105,8 @@ function describeStock(): Figure {
   return {
     label: t('Low stock'),
     value: areProductsLoaded.value ? formatInteger(low) : unknown,
-    hint: soldOut > 0 ? t('{count} sold out', { count: soldOut }) : t('{count} or fewer left', { count: lowStockUnits }),
+    hint:
+      soldOut > 0 ? t('{count} sold out', { count: soldOut }) : t('{count} or fewer left', { count: lowStockUnits }),
     href: userCan('stock') ? buildHref('products') : undefined,
   }
 }
