@@ -1,4 +1,4 @@
-import type { Alert, OrderDetails } from '@bazaar/contract'
+import type { Alert, Buyer } from '@bazaar/contract'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -89,7 +89,7 @@ function useBuyerNames(orderNumbers: readonly number[]): ReadonlyMap<number, str
 
   const loadName = (number: number) =>
     catchApiError(async () => {
-      const { data } = await apiGet<{ data: OrderDetails }>(`/orders/${number}`)
+      const { data } = await apiGet<{ data: { buyer?: Buyer } }>(`/orders/${number}`)
       setNames(known => new Map(known).set(number, data.buyer?.name ?? undefined))
     })
 
