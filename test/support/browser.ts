@@ -59,7 +59,7 @@ export async function openPage(
   })
 
   await page.goto(url)
-  await page.getByRole('navigation').waitFor()
+  await page.getByRole('navigation').first().waitFor()
 
   return page
 }

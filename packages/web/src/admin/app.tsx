@@ -1,100 +1,73 @@
-import { useEffect } from 'preact/hooks'
-import { isServerUnresponsive, startPolling } from '../shared/api.ts'
+import { useEffect, useLayoutEffect } from 'preact/hooks'
 import { t } from '../shared/i18n.ts'
-import { Button, Link } from '../shared/ui/components.tsx'
-import { ClockBanner, TimeZoneButton } from './clock-banner.tsx'
 import { formatInteger } from './format.ts'
-import { loadOrdersToShip, ordersToShip } from './orders/order-cache.ts'
-import { OutboxNotices } from './outbox-notices.tsx'
-import { PauseBanner } from './pause-banner.tsx'
-import { buildHref, route } from './router.ts'
+import { Banners } from './frame/banners.tsx'
+import { getShopName, Navigation, shipCount } from './frame/navigation.tsx'
+import { OutboxNotices } from './frame/outbox-notices.tsx'
+import { canOpen } from './frame/sections.ts'
+import { isRoutePending, route } from './router.ts'
 import { SystemView } from './settings/system/system-view.tsx'
-import { isOwner, isSignedOut, pendingInvitation, shopHealth, shopInfo, signOut, userCan } from './shop-state.ts'
+import { isSignedIn, isSignedOut, pendingInvitation, shopInfo } from './shop-state.ts'
 import { AcceptInvitationForm, SignInForm } from './sign-in.tsx'
-import { Icon } from './ui/icon.tsx'
-import { LanguageSelect } from './ui/language-select.tsx'
+import { PageHeader } from './ui/layout.tsx'
 import { ToastRegion } from './ui/toast.tsx'
 import { views } from './views.tsx'
 
-/** How often the number of orders to ship is polled. Views that list orders update it sooner. */
-const shipCountPollIntervalMs = 60_000
-
-const signInPrompts = {
-  owner: t('Sign in as the owner.'),
-  orders: t('Sign in with a token for orders.'),
-  stock: t('Sign in with a token for stock.'),
-}
-
 export function App() {
-  const { view: currentView } = route.value
-  const { label, outage } = shopHealth.value
-  const canShip = userCan('orders')
-  const shipCount = ordersToShip.value.length
+  const { view } = route.value
+  const countPrefix = shipCount.value > 0 ? `(${formatInteger(shipCount.value)}) ` : ''
+  const title = `${countPrefix}${views[view].label} · ${getShopName()}`
 
   useEffect(() => {
-    const badge = shipCount > 0 ? `(${formatInteger(shipCount)}) ` : ''
-    document.title = `${badge}${views[currentView].label} · Bazaar`
-  }, [currentView, shipCount])
-  useEffect(() => (canShip ? startPolling(shipCountPollIntervalMs, loadOrdersToShip) : undefined), [canShip])
+    document.title = title
+  }, [title])
+  useLayoutEffect(() => scrollTo(0, 0), [view])
 
   return (
     <div class="app">
-      <nav class="side" aria-label={t('Views')}>
-        <span class="brand">{isServerUnresponsive.value && !outage ? t('Waiting for the shop…') : label}</span>
-        {(['home', 'orders', 'ship', 'products', 'register', 'sales', 'settings'] as const).map(view => (
-          <a key={view} href={buildHref(view)} aria-current={view === currentView ? 'page' : undefined}>
-            <Icon name={view} />
-            {views[view].label}
-          </a>
-        ))}
-        <div class="wide outside">{shopInfo.value && <AccountMenu />}</div>
-      </nav>
+      <Navigation />
       <div class="content">
-        {outage && (
-          <p class="row between stop" role="alert">
-            <span>
-              <b class="large">{outage.title}</b> {outage.advice}
-            </span>
-          </p>
-        )}
-        <PauseBanner />
-        {isSignedOut.value && <SignInForm title={t('You are signed out.')} />}
-        {pendingInvitation.value && <AcceptInvitationForm invitation={pendingInvitation.value} />}
-        {isOwner.value && <ClockBanner />}
+        <Banners />
         <OutboxNotices />
-        <main>{shopInfo.value === null ? <h1>{t('Opening the shop…')}</h1> : <CurrentView />}</main>
-        <footer hidden>
-          <a href="docs">{t('API for programs')}</a>
-          <LanguageSelect />
-          {isOwner.value && <TimeZoneButton />}
-        </footer>
+        <main tabIndex={-1}>
+          {isSignedOut.value && <SignInForm title={t('You’ve been signed out')} />}
+          <CurrentView />
+        </main>
       </div>
       <ToastRegion />
     </div>
   )
 }
 
-function AccountMenu() {
-  const permissions = shopInfo.value?.may ?? []
-  if (permissions.length === 0) return <Link class="small" to={buildHref('orders')} label={t('Sign in')} />
-
-  const userName = shopInfo.value?.by ?? t('owner')
-  return (
-    <details class="me small quiet">
-      <summary>{userName}</summary>
-      <div class="card">
-        {t('You are signed in as {name} in this browser.', { name: userName })}
-        <Button onClick={signOut} label={t('Sign out')} />
-      </div>
-    </details>
-  )
-}
-
 function CurrentView() {
   const { view, itemId } = route.value
-  const { component: View, permission } = views[view]
-  if (permission === undefined || (permission === 'owner' ? isOwner.value : userCan(permission))) return <View />
-  if (view === 'settings' && itemId === 'system') return <SystemView />
+  const { component: View, label } = views[view]
 
-  return <SignInForm key={view} title={signInPrompts[permission]} />
+  if (pendingInvitation.value !== null) return <AcceptInvitationForm invitation={pendingInvitation.value} />
+  if (shopInfo.value === null || isRoutePending.value) return <PageHeader title={t('Loading…')} />
+  if (canOpen(view)) return <View />
+
+  // The state of the replicas is public, unlike the other settings.
+  if (view === 'settings' && itemId === 'system') {
+    return (
+      <div class="narrow">
+        <PageHeader title={t('System')} />
+        <div class="stack">
+          <SystemView />
+        </div>
+      </div>
+    )
+  }
+
+  if (!isSignedIn.value) return <SignInForm key={view} isPage title={t('Sign in to {shop}', { shop: getShopName() })} />
+
+  return (
+    <>
+      <PageHeader
+        title={label}
+        subtitle={t('You don’t have permission to open this section. Ask the owner for access.')}
+      />
+      {!isSignedOut.value && <SignInForm key={view} title={t('Sign in as someone else')} />}
+    </>
+  )
 }

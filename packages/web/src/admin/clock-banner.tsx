@@ -13,57 +13,61 @@ import { Form } from './ui/form.tsx'
 const maxClockSkewMs = 15 * 60_000
 
 const isClockSkewed = computed(() => Math.abs(serverNow.value - Date.now()) > maxClockSkewMs)
-const isTimeZoneFormOpen = signal(false)
+const isTimeZoneDialogOpen = signal(false)
+
+function openTimeZoneDialog(): void {
+  isTimeZoneDialogOpen.value = true
+}
+
+function closeTimeZoneDialog(): void {
+  isTimeZoneDialogOpen.value = false
+}
 
 async function saveTimeZone(timeZone: string): Promise<void> {
-  await sendMutation(t('Time zone {zone}', { zone: timeZone }), 'PUT', '/clock', { timeZone })
+  await sendMutation(t('Time zone: {zone}', { zone: timeZone }), 'PUT', '/clock', { timeZone })
   await loadClusterStatus()
-  isTimeZoneFormOpen.value = false
+  closeTimeZoneDialog()
 }
 
 /** Corrects timestamps written while the server's clock was ahead. Sends today's date so the server can check it. */
 async function correctFutureDates(): Promise<void> {
-  await sendMutation(t('Dates set right'), 'PUT', '/clock', { today: toLocalDate(Date.now(), shopTimeZone.value) })
+  await sendMutation(t('Dates corrected'), 'PUT', '/clock', { today: toLocalDate(Date.now(), shopTimeZone.value) })
   location.reload()
 }
 
-export function TimeZoneButton() {
-  const openForm = () => {
-    isTimeZoneFormOpen.value = true
-    scrollTo(0, 0)
-  }
-
-  return (
-    <Button
-      class="bare"
-      onClick={openForm}
-      label={t('Time zone {zone}', { zone: getTimeZoneName(shopTimeZone.value) })}
-    />
-  )
-}
+/** Shows the shop's time zone, and opens the dialog that changes it. */
+export const TimeZoneButton = () => (
+  <Button onClick={openTimeZoneDialog} label={t('Time zone: {zone}', { zone: getTimeZoneName(shopTimeZone.value) })} />
+)
 
 /** Warns the owner if the shop's clock is wrong. Otherwise, suggests this device's time zone if none is chosen yet. */
-export function ClockBanner() {
+export const ClockBanner = () => (
+  <>
+    <ClockNotice />
+    {isTimeZoneDialogOpen.value && <TimeZoneDialog />}
+  </>
+)
+
+function ClockNotice() {
   if (isClockSkewed.value) return <ClockSkewWarning />
   if (latestFutureTimestampMs.value !== undefined) return <FutureDatesForm latestMs={latestFutureTimestampMs.value} />
 
   const shopZone = getTimeZoneName(shopTimeZone.value)
   const deviceZone = getSystemTimeZone()
-  const shouldSuggestZone = typeof shopTimeZone.value === 'string' && shopZone !== deviceZone
-  if (isTimeZoneFormOpen.value) {
-    const close = () => {
-      isTimeZoneFormOpen.value = false
-    }
-    return (
-      <Dialog title={shopZone} onClose={close}>
-        <TimeZoneForm shopZone={shopZone} deviceZone={deviceZone} />
-        <DialogActions onCancel={close} />
-      </Dialog>
-    )
-  }
-  if (!shouldSuggestZone) return null
+  const isZoneChosen = typeof shopTimeZone.value !== 'string'
+  if (isZoneChosen || shopZone === deviceZone) return null
 
-  return <TimeZoneForm shopZone={shopZone} deviceZone={deviceZone} />
+  return (
+    <Form class="alert neutral row wrap" aria-label={t('Time zone')} onSubmit={() => saveTimeZone(deviceZone)}>
+      <p class="grow">
+        <b>{t('Which time zone is your shop in?')}</b>{' '}
+        {t('Sales are currently counted by day in {zone}.', { zone: shopZone })}
+      </p>
+      <Button type="submit" variant="primary" label={t('Use {zone}', { zone: deviceZone })} />
+      <Button onClick={() => saveTimeZone(shopZone)} label={t('Keep {zone}', { zone: shopZone })} />
+      <Button onClick={openTimeZoneDialog} label={t('Choose another')} />
+    </Form>
+  )
 }
 
 const formatDateAndTime = (ms: number): string =>
@@ -72,8 +76,8 @@ const formatDateAndTime = (ms: number): string =>
 function ClockSkewWarning() {
   const time = formatDateAndTime(serverNow.value)
   return (
-    <p class="card" role="status">
-      {t('The clock of the shop or of this device is wrong. The shop’s says: {time}.', { time })}
+    <p class="alert" role="status">
+      {t('The clock on the server or on this device is wrong. The server’s time is {time}.', { time })}
     </p>
   )
 }
@@ -81,29 +85,25 @@ function ClockSkewWarning() {
 function FutureDatesForm({ latestMs }: { latestMs: number }) {
   const time = formatDateAndTime(latestMs)
   return (
-    <Form class="card row between" aria-label={t('Set the dates right')} onSubmit={correctFutureDates}>
-      <p>
-        <b>{t('The shop’s clock was ahead: new sales count for {time}.', { time })}</b>{' '}
-        {t('If the clock is right now, these sales and all holds can be moved back. This cannot be undone.')}
+    <Form class="alert row wrap" aria-label={t('Correct dates')} onSubmit={correctFutureDates}>
+      <p class="grow">
+        <b>{t('The server’s clock was ahead, so new sales are dated {time}.', { time })}</b>{' '}
+        {t('If the clock is correct now, you can move these sales and all reservations back. This can’t be undone.')}
       </p>
-      <Button type="submit" variant="primary" label={t('Set the dates right')} />
+      <Button type="submit" variant="primary" label={t('Correct dates')} />
     </Form>
   )
 }
 
-function TimeZoneForm({ shopZone, deviceZone }: { shopZone: string; deviceZone: string }) {
-  return (
-    <Form
-      class="card"
-      aria-label={t('Time zone {zone}', { zone: shopZone })}
-      onSubmit={getField => saveTimeZone(getField('zone'))}
-    >
-      <b>{t('The days of the shop begin at midnight in {zone}. Where is the shop?', { zone: shopZone })}</b>
+const TimeZoneDialog = () => (
+  <Dialog title={t('Time zone')} onClose={closeTimeZoneDialog}>
+    <Form class="stack" onSubmit={getField => saveTimeZone(getField('zone'))}>
       <TextField
-        label={t('Days that are over stay as they are.')}
+        label={t('Your shop’s time zone')}
+        hint={t('Each day’s sales start at midnight in this zone. Past days don’t change.')}
         name="zone"
         list="zones"
-        defaultValue={deviceZone}
+        defaultValue={getTimeZoneName(shopTimeZone.value)}
         required
       />
       <datalist id="zones">
@@ -111,10 +111,9 @@ function TimeZoneForm({ shopZone, deviceZone }: { shopZone: string; deviceZone: 
           <option key={name} value={name} />
         ))}
       </datalist>
-      <div class="row">
-        <Button type="submit" variant="primary" label={t('Use this time zone')} />
-        <Button onClick={() => saveTimeZone(shopZone)} label={t('Keep {zone}', { zone: shopZone })} />
-      </div>
+      <DialogActions onCancel={closeTimeZoneDialog}>
+        <Button type="submit" variant="primary" label={t('Save')} />
+      </DialogActions>
     </Form>
-  )
-}
+  </Dialog>
+)

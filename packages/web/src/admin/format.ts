@@ -13,11 +13,10 @@ function createTimestampFormatter(options: Intl.DateTimeFormatOptions): (timesta
   return timestampMs => formatter.value(timestampMs)
 }
 
-const formatTimeWithSeconds = createTimestampFormatter({ timeStyle: 'medium' })
 const formatDateAndTime = createTimestampFormatter({
   day: 'numeric',
   month: 'short',
-  hour: '2-digit',
+  hour: 'numeric',
   minute: '2-digit',
 })
 const formatShortTime = createTimestampFormatter({ timeStyle: 'short' })
@@ -68,7 +67,7 @@ export function formatDateTime(timestamp: string | number | null): string {
 
   const timestampMs = new Date(timestamp).getTime()
   const isToday = toLocalDate(timestampMs, shopTimeZone.value) === today.value
-  return isToday ? formatTimeWithSeconds(timestampMs) : formatDateAndTime(timestampMs)
+  return isToday ? formatShortTime(timestampMs) : formatDateAndTime(timestampMs)
 }
 
 export const formatTimeOfDay = (timestamp: string | number | null): string =>
@@ -83,12 +82,12 @@ export const toShopDate = (timestamp: string | null): string =>
 
 export function formatShortDate(date: string): string {
   if (date === today.value) return t('today')
-  return date === unknownDate ? '' : formatAbbreviatedDate(date).replace(',', '')
+  return date === unknownDate ? '' : formatAbbreviatedDate(date)
 }
 
-/** Formats a date such as `Yesterday, 20 December`. Dates in other years include the year. */
+/** Formats a date such as `Yesterday, December 20`. Dates in other years include the year. */
 export function formatLongDate(date: string): string {
-  if (date === unknownDate) return t('Before days were noted')
+  if (date === unknownDate) return t('Date not recorded')
 
   const daysAgo = (Date.parse(today.value) - Date.parse(date)) / dayMs
   const dayName = [t('Today'), t('Yesterday')][daysAgo] ?? formatWeekday(date)

@@ -3,6 +3,7 @@ import { ApiRequestError } from '../shared/api.ts'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
 import { App } from './app.tsx'
+import { watchDefaultView } from './frame/sections.ts'
 import { resumeOutbox } from './outbox.ts'
 import { handleFileDrop } from './products/import-view.tsx'
 import { startRouter } from './router.ts'
@@ -25,6 +26,7 @@ installFocusRecovery()
 installClickGuard()
 subscribeToShop()
 watchStoreInfo()
+watchDefaultView()
 resumeOutbox()
 
 render(<App />, document.body)

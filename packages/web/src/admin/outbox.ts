@@ -31,6 +31,9 @@ const maxBackoffMs = 2000
 /** These errors mean that the server didn't process the attempt, so it can't have changed anything. */
 const unprocessedReasons = ['TOO_MANY_REQUESTS', 'UPGRADING', 'STANDBY']
 
+/** The writes whose idempotency keys the server doesn't store: bulk product updates, and what isn't in the order log. */
+const unkeyedPathPattern = /^\/products$|^\/orders\/\d+\/(address|note|emails)/
+
 /** How many notices about finished requests are kept. Older ones disappear automatically. */
 const maxSettledNotices = 3
 
@@ -51,6 +54,17 @@ export interface OutboxRequest {
   sinceMs: number
   /** True once an attempt has gone unanswered, which leaves it unknown whether the server applied the write. */
   isInDoubt: boolean
+  /** The writes to send once this request has created an order. They're saved with it, so they survive a reload. */
+  followUps?: readonly FollowUp[]
+  /** True if this request is itself a follow-up. No form waits for it, so it's retried longer and reports failures. */
+  isFollowUp?: boolean
+}
+
+/** A `PUT` to `/orders/:number/<resource>`, for data that must stay out of the order log. */
+export interface FollowUp {
+  resource: 'address' | 'note'
+  body: unknown
+  what: string
 }
 
 /** The status of a write request, as shown to the user. The notice is hidden while `state` is `sent`. */
@@ -72,7 +86,10 @@ export const isNoticePending = ({ state }: OutboxNotice): boolean => !['done', '
 /** Returns whether a request to this path, or to a path below it, is still waiting for its outcome. */
 export const hasPendingRequest = (path: string): boolean =>
   outboxNotices.value.some(
-    notice => isNoticePending(notice) && (notice.request.path === path || notice.request.path.startsWith(`${path}/`)),
+    notice =>
+      isNoticePending(notice) &&
+      !notice.request.isFollowUp &&
+      (notice.request.path === path || notice.request.path.startsWith(`${path}/`)),
   )
 
 /**
@@ -86,19 +103,33 @@ export function sendMutation<T>(
   body?: unknown,
   ifMatch?: string,
 ): Promise<T> {
-  return sendWithNotices<T>({
-    method,
-    path,
-    body,
-    ifMatch,
-    what: description,
-    key: generateIdempotencyKey(),
-    token: accessToken.value,
-    by: getCurrentUserName(),
-    sinceMs: Date.now(),
-    isInDoubt: false,
-  })
+  return sendWithNotices<T>({ ...createRequest(description, method, path, body), ifMatch })
 }
+
+/**
+ * Places an order as `sendMutation` would, and then sends its follow-ups.
+ * @throws ApiRequestError
+ */
+export async function sendOrder(
+  description: string,
+  body: unknown,
+  followUps: readonly FollowUp[],
+): Promise<OrderDetails> {
+  const request = { ...createRequest(description, 'POST', '/orders', body), followUps }
+  return (await sendWithNotices<{ data: OrderDetails }>(request)).data
+}
+
+const createRequest = (what: string, method: OutboxRequest['method'], path: string, body: unknown): OutboxRequest => ({
+  method,
+  path,
+  body,
+  what,
+  key: generateIdempotencyKey(),
+  token: accessToken.value,
+  by: getCurrentUserName(),
+  sinceMs: Date.now(),
+  isInDoubt: false,
+})
 
 /** Resends the requests that a reload interrupted, and starts saving pending requests to session storage. */
 export function resumeOutbox(): void {
@@ -125,6 +156,7 @@ async function sendWithNotices<T>(request: OutboxRequest): Promise<T> {
   try {
     const response = await retryUntilSettled<T>(request)
     const orderNumber = (response as { data?: Partial<OrderDetails> } | null)?.data?.number
+    if (orderNumber !== undefined) sendFollowUps(request, orderNumber)
     settle({ request, state: 'done', orderNumber }, response)
     return response
   } catch (error) {
@@ -134,6 +166,26 @@ async function sendWithNotices<T>(request: OutboxRequest): Promise<T> {
     throw error
   } finally {
     clearTimeout(slowTimer)
+  }
+}
+
+function sendFollowUps({ followUps = [], key, token, by }: OutboxRequest, orderNumber: number): void {
+  for (const { resource, body, what } of followUps) {
+    const request: OutboxRequest = {
+      ...createRequest(
+        t('{change} for order #{number}', { change: what, number: orderNumber }),
+        'PUT',
+        `/orders/${orderNumber}/${resource}`,
+        body,
+      ),
+      key: `${key}-${resource}`,
+      token,
+      by,
+      isFollowUp: true,
+    }
+
+    // A failure is reported through the request's notice.
+    void sendWithNotices(request).catch(() => {})
   }
 }
 
@@ -149,7 +201,7 @@ async function retryUntilSettled<T>(request: OutboxRequest): Promise<T> {
     // An authorization error doesn't reveal whether an earlier attempt succeeded, so keep trying.
     const isSignedOut = request.isInDoubt && (result.status === 401 || result.status === 403)
     if (!isRetryable && !isSignedOut) throw result
-    if (!request.isInDoubt && ageMs > retryTimeoutMs) throw result
+    if (!request.isInDoubt && !request.isFollowUp && ageMs > retryTimeoutMs) throw result
 
     if (isSignedOut) {
       // Switch to the current token only if it belongs to the user who made the request.
@@ -165,11 +217,11 @@ async function retryUntilSettled<T>(request: OutboxRequest): Promise<T> {
 
 function resendOrLookUp<T>(request: OutboxRequest, ageMs: number): Promise<T | ApiRequestError> {
   const { method, path, body, key, ifMatch, token } = request
-  const isTooOldToResend = ageMs > resendWindowMs
+  const isTooOldToResend = ageMs > resendWindowMs && !request.isFollowUp
 
   // Give up if the server can't tell whether an earlier attempt succeeded. It forgets idempotency keys after a day,
-  // and stores none for bulk product updates.
-  if (ageMs > idempotencyKeyTtlMs || (isTooOldToResend && path === '/products')) {
+  // and stores none for some paths.
+  if (ageMs > idempotencyKeyTtlMs || (isTooOldToResend && unkeyedPathPattern.test(path))) {
     throw new ApiRequestError('TOO_LATE', '')
   }
 
@@ -191,18 +243,22 @@ async function lookUpOutcome<T>({ path, key, token }: OutboxRequest): Promise<T 
   const result = await requestOnce<T>('POST', probe.path, { body: probe.body, idempotencyKey: key, authToken: token })
   if (!(result instanceof ApiRequestError)) return result
   if (result.reason === 'PRODUCT_NOT_FOUND') {
-    return new ApiRequestError('NOT_THERE', t('The shop never got the request.'))
+    return new ApiRequestError('NOT_THERE', t('The server never received the request.'))
   }
   if (result.reason !== 'KEY_REUSED') return result
 
   const orders = await requestOnce<{ data: unknown[] }>('GET', `/orders?key=${key}`, { authToken: token })
+  if (orders instanceof ApiRequestError && isRetryableApiError(orders)) return orders
+
   return { data: orders instanceof ApiRequestError ? {} : (orders.data[0] ?? {}) } as T
 }
 
 /** Reports a request's outcome to the listeners, and to the user if it was shown as unknown before. */
 function settle(notice: OutboxNotice, response: unknown): void {
   for (const listener of settledListeners) listener(notice.request, response)
-  if (notice.request.isInDoubt) showNotice(notice)
+
+  const { isInDoubt, isFollowUp } = notice.request
+  if (isInDoubt || (isFollowUp && notice.state !== 'done')) showNotice(notice)
   else dismissNotice(notice)
 }
 

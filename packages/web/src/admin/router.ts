@@ -27,8 +27,8 @@ interface Route {
   segments: readonly string[]
 }
 
-/** The view that opens when the URL names none. The frame sets it once it knows the shop and the user. */
-export const defaultView = signal<AdminView>('register')
+/** The view that opens when the URL names none. It's null until the shop and the user are known. */
+export const defaultView = signal<AdminView | null>(null)
 
 const hashSegments = signal<readonly string[]>([])
 
@@ -36,10 +36,15 @@ const hashSegments = signal<readonly string[]>([])
 export const route = computed<Route>(() => {
   const [name, ...segments] = hashSegments.value
   const view = adminViews.find(view => view === name)
-  if (view === undefined) return { view: defaultView.value, itemId: null, action: null, segments: [] }
+  if (view === undefined) return { view: defaultView.value ?? 'home', itemId: null, action: null, segments: [] }
 
   return { view, itemId: segments[0] || null, action: segments[1] || null, segments }
 })
+
+/** True while the URL names no view, and the default one isn't known yet. */
+export const isRoutePending = computed(
+  () => defaultView.value === null && !adminViews.some(view => view === hashSegments.value[0]),
+)
 
 /** The item ID that opens the "New product" panel. It can't clash with a SKU, because SKUs have no line breaks. */
 export const newProductId = '\n'

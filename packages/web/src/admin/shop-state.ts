@@ -49,13 +49,13 @@ export const products = signal<ReadonlyMap<string, Product>>(new Map())
 
 /** Until the products have loaded, an empty list doesn't mean that the shop is empty. */
 export const areProductsLoaded = signal(false)
-const cluster = signal<ClusterStatus | null>(null)
+export const clusterStatus = signal<ClusterStatus | null>(null)
 export const shopInfo = signal<ShopInfo | null>(null)
-const isConnected = signal(false)
+export const isConnected = signal(false)
 
 /** The replica whose status is the most current: the leader, or else any replica that is up. */
 const preferredReplica = computed(() => {
-  const liveReplicas = cluster.value?.replicas.filter(replica => replica.role !== 'down') ?? []
+  const liveReplicas = clusterStatus.value?.replicas.filter(replica => replica.role !== 'down') ?? []
   return liveReplicas.find(({ role }) => role === 'leader') ?? liveReplicas[0]
 })
 
@@ -94,6 +94,14 @@ export const externalUrl = computed(
 export const isOwner = computed(() => shopInfo.value?.isOwner === true)
 export const userCan = (permission: TokenPermission): boolean => shopInfo.value?.may.includes(permission) === true
 
+export const isSignedIn = computed(() => (shopInfo.value?.may.length ?? 0) > 0)
+export const canPlaceOrders = computed(() => userCan('orders') || shopInfo.value?.ordersNeedToken === false)
+
+/** True while the shop is only a demonstration: it sells the sample products, and has no online store. */
+export const isSampleShop = computed(
+  () => hasOnlySampleProducts.value && products.value.size > 0 && shopInfo.value?.hasStore === false,
+)
+
 /** True if this tab's token is no longer valid. Open panels stay until the user signs in or continues as a guest. */
 export const isSignedOut = signal(false)
 
@@ -114,7 +122,7 @@ export function subscribeToShop(): void {
       isConnected.value = true
     },
     onEvent({ event, data }) {
-      if (event === 'cluster') cluster.value = JSON.parse(data)
+      if (event === 'cluster') clusterStatus.value = JSON.parse(data)
       if (event === 'product') queueProductChange(JSON.parse(data))
     },
     onClose() {
@@ -130,7 +138,7 @@ async function loadProducts(): Promise<void> {
 }
 
 export async function loadClusterStatus(): Promise<void> {
-  cluster.value = (await apiGet<{ data: ClusterStatus }>('/cluster')).data
+  clusterStatus.value = (await apiGet<{ data: ClusterStatus }>('/cluster')).data
 }
 
 /** The code from a one-time sign-in link. `key` is an idempotency key, so that retries start only one session. */
@@ -170,7 +178,7 @@ export async function acceptInvitation({ code, key: idempotencyKey }: PendingInv
   // A sign-in link works only once. If a user who is already signed in opens it again, ignore the rejection.
   if (error && (error.reason === 'UNREACHABLE' || accessToken.peek() === null)) {
     throw error.status === 401
-      ? new ApiRequestError('UNREACHABLE', t('This link was used already, or is too old.'))
+      ? new ApiRequestError('UNREACHABLE', t('This link has expired or was already used. Ask the owner for a new one.'))
       : error
   }
 
@@ -197,8 +205,7 @@ export async function signOut(): Promise<void> {
 export async function loadShopInfo(): Promise<void> {
   const { data } = await apiGet<{ data: ShopInfo }>('/page/shop')
   const isTokenRejected = accessToken.value !== null && data.may.length === 0
-  const wasSignedIn = (shopInfo.value?.may.length ?? 0) > 0
-  if (isTokenRejected && wasSignedIn) {
+  if (isTokenRejected && isSignedIn.value) {
     isSignedOut.value = true
     return
   }
@@ -287,52 +294,6 @@ export const pollOnHandStock = (): (() => void) =>
     products.value = indexByName([...products.value.values(), ...data])
   })
 
-/** The shop's status, worded for the owner. If the shop can't sell, `outage` says why and what to do. */
-type ShopHealth = { label: string; outage?: { title: string; advice: string } }
-
-export const shopHealth = computed<ShopHealth>(() => {
-  if (cluster.value === null) return { label: t('Connecting…') }
-  if (isConnected.value) {
-    const health = describeClusterHealth(cluster.value)
-    return shopInfo.value?.isPaused && health.outage === undefined ? { label: t('Shop paused') } : health
-  }
-
-  const advice = t('Look whether this computer is online. What you type is kept here, and sent later.')
-  return { label: t('Not connected'), outage: { title: t('This page does not reach the shop.'), advice } }
-})
-
-function describeClusterHealth({ leader, replicas, catalogs }: ClusterStatus): ShopHealth {
-  const liveReplicas = replicas.filter(replica => replica.role !== 'down')
-  const downCount = replicas.length - liveReplicas.length
-  const leavesNoMajority = (failedCount: number) => failedCount * 2 >= replicas.length
-
-  const problem = liveReplicas.find(replica => replica.trouble !== undefined)?.trouble
-  if (leader === null && problem !== undefined)
-    return describeOutage(problem, t('Selling goes on by itself after that.'))
-
-  const diskFullCount = liveReplicas.filter(replica => replica.diskFull).length
-  if (diskFullCount > 0 && leavesNoMajority(diskFullCount)) {
-    const advice = t('Delete something that you do not need from the shop’s computer. Selling goes on by itself.')
-    return describeOutage(t('the disk is full'), advice)
-  }
-
-  const downSummary = t('{down} of {copies} copies are off', { down: downCount, copies: replicas.length })
-  if (leader === null && leavesNoMajority(downCount)) {
-    return describeOutage(downSummary, t('Start them again. No order is lost.'))
-  }
-  if (leader === null) return { label: t('Orders wait for a moment') }
-  if (catalogs.every(({ role }) => role === 'down')) {
-    return { label: t('Selling. The list of products is starting again') }
-  }
-
-  return { label: downCount > 0 ? t('Selling. {off}', { off: downSummary }) : t('All is well') }
-}
-
-const describeOutage = (cause: string, advice: string): ShopHealth => ({
-  label: t('Cannot sell'),
-  outage: { title: t('The shop cannot sell: {why}.', { why: cause }), advice },
-})
-
 export const isStockLive = computed(
-  () => isConnected.value && cluster.value?.catalogs.some(({ role }) => role !== 'down') === true,
+  () => isConnected.value && clusterStatus.value?.catalogs.some(({ role }) => role !== 'down') === true,
 )

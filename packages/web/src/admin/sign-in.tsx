@@ -13,27 +13,34 @@ import { Button } from './ui/button.tsx'
 import { TextField } from './ui/fields.tsx'
 import { Form, type GetFormField } from './ui/form.tsx'
 
-export function SignInForm({ title }: { title: string }) {
+/** With `isPage`, the form is all that the screen shows, so its title is the main heading. */
+export function SignInForm({ title, isPage = false }: { title: string; isPage?: boolean }) {
+  const Heading = isPage ? 'h1' : 'h2'
+  const revokedAt = sessionRevokedAt.value
+
   const submit = async (getField: GetFormField) => {
     const isValid = await signIn(getField('token'))
-    if (!isValid) throw new ApiRequestError('UNREACHABLE', t('that is not this shop’s token'))
+    if (!isValid) throw new ApiRequestError('UNREACHABLE', t('That token isn’t valid for this shop.'))
   }
 
   return (
-    <Form class="card sign-in" onSubmit={submit}>
-      <h2>{title}</h2>
+    <Form class="card padded stack sign-in" onSubmit={submit}>
+      <Heading>{title}</Heading>
       {isSignedOut.value && (
         <p>
-          {sessionRevokedAt.value !== null &&
-            t('The owner ended your access at {time}.', { time: formatDateTime(sessionRevokedAt.value) })}{' '}
-          {t('What you did before is saved. What you have typed is still here.')}
+          {revokedAt !== null && t('The owner removed your access ({time}).', { time: formatDateTime(revokedAt) })}{' '}
+          {t('Your earlier changes are saved, and anything you’ve typed is still here.')}
         </p>
       )}
-      <p class="note">{t('Ask the owner for a link. The owner’s own is what <code>bazaar up</code> prints.')}</p>
-      <TextField label={t('Or type a token')} name="token" type="password" required />
-      <div class="row">
+      <p class="quiet">
+        {t(
+          'Ask the owner for an invitation link. If you’re the owner, open the link that <code>bazaar up</code> prints.',
+        )}
+      </p>
+      <TextField label={t('Or enter an access token')} name="token" type="password" required />
+      <div class="row wrap">
         <Button variant="primary" type="submit" label={t('Sign in')} />
-        {isSignedOut.value && <Button onClick={signOut} label={t('Go on without')} />}
+        {isSignedOut.value && <Button onClick={signOut} label={t('Continue as guest')} />}
       </div>
     </Form>
   )
@@ -46,12 +53,12 @@ export function AcceptInvitationForm({ invitation }: { invitation: PendingInvita
   }
 
   return (
-    <Form class="card sign-in" onSubmit={() => acceptInvitation(invitation)}>
-      <h2>{t('Welcome to this shop.')}</h2>
-      <p class="note">{t('This link signs you in once, on this device.')}</p>
-      <div class="row">
+    <Form class="card padded stack sign-in" onSubmit={() => acceptInvitation(invitation)}>
+      <h1>{t('Welcome')}</h1>
+      <p class="quiet">{t('This link works once, and signs you in on this device.')}</p>
+      <div class="row wrap">
         <Button variant="primary" type="submit" label={t('Sign in')} />
-        <Button onClick={dismiss} label={t('Go on without')} />
+        <Button onClick={dismiss} label={t('Not now')} />
       </div>
     </Form>
   )

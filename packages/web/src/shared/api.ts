@@ -182,9 +182,14 @@ export async function requestOnce<T>(
       return requestOnce<T>(method, path, { authToken: null })
     }
 
-    return new ApiRequestError(reason, message ?? `the shop answered ${response.status}`, details, response.status)
+    return new ApiRequestError(
+      reason,
+      message ?? `the server responded with ${response.status}`,
+      details,
+      response.status,
+    )
   } catch {
-    return new ApiRequestError('UNREACHABLE', t('The shop does not answer.'))
+    return new ApiRequestError('UNREACHABLE', t('Can’t reach the server.'))
   }
 }
 

@@ -4,8 +4,8 @@ import { type ComponentChildren, h } from 'preact'
 export const language = document.documentElement.lang
 export const supportedLanguages = (document.documentElement.dataset.languages ?? '').split(' ')
 
-/** The locale for dates and times. English uses `en-GB` for its 24-hour clock and day-first dates. */
-export const dateLocale = language === 'en' ? 'en-GB' : language
+/** The locale for dates and times: the browser's regional variant of the page's language, such as `en-GB`, if any. */
+export const dateLocale = navigator.languages.find(tag => new RegExp(`^${language}-[A-Z]{2}$`).test(tag)) ?? language
 
 /** The names that appear between `Open` and `Close` in `Text`, such as `count` in `{count} orders`. */
 type NamesBetween<

@@ -20,16 +20,18 @@ import { useMemo, useState } from 'preact/hooks'
 import { ApiRequestError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
-import { Banner, Button, Link, PageHeader, SummaryTable } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatInteger, formatPlainAmount, formatSignedInteger, getShopDecimals } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
 import { buildHref, navigate, route } from '../router.ts'
 import { hasOnlySampleProducts, products, remainingSampleProducts, today, userCan } from '../shop-state.ts'
+import { Button, ButtonLink } from '../ui/button.tsx'
 import { Checkbox, ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
+import { Notice, PageHeader } from '../ui/layout.tsx'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
 import { getProductPath, getStockCorrections, saveStockCount } from './product-api.ts'
 import { ProductTitle } from './product-search.tsx'
+import { SummaryTable } from './tables.tsx'
 
 /** How many products are sent per request. The server accepts bodies of up to 1 MiB. */
 const batchSize = 300
@@ -50,7 +52,7 @@ async function openUpload(files: FileList | null | undefined): Promise<void> {
   const openFile = async () => openProductFile(new Uint8Array(await file.arrayBuffer()), file.name, getShopDecimals())
   const contents = await openFile().catch(error => error)
   currentUpload.value = { fileName: file.name, contents, overrides: new Map() }
-  navigate(buildHref('start', 'file'))
+  navigate(buildHref('import', 'file'))
 }
 
 /** Parses a product file. Invalid rows are skipped, described in `notes`, and counted in `skippedRowCount`. */
@@ -89,7 +91,13 @@ export function handleFileDrop(event: DragEvent): void {
 }
 
 /** Adds products, either from a file or typed in. */
-export function ImportView() {
+export const ImportView = () => (
+  <div class="products">
+    <ImportStep />
+  </div>
+)
+
+function ImportStep() {
   const { itemId } = route.value
   if (itemId === 'open') return <ImportComplete />
   if (itemId === 'file' && currentUpload.value !== null) return <ImportPreview upload={currentUpload.value} />
@@ -105,8 +113,8 @@ function ImportComplete() {
 
   return (
     <PageHeader title={t('The shop is open.')} subtitle={subtitle}>
-      <Link class="link main" to={buildHref('shop')} label={t('Sell something')} />
-      <Link to={buildHref('access', 'invite')} label={t('Invite somebody')} />
+      <ButtonLink variant="primary" href={buildHref('register')} label={t('Sell something')} />
+      <ButtonLink href={buildHref('settings', 'staff', 'invite')} label={t('Invite somebody')} />
     </PageHeader>
   )
 }
@@ -120,13 +128,14 @@ function ImportStart() {
           'Any list will do: from a spreadsheet, or from the shop that you have now. A product that is here already gets what is new.',
         )}
       />
-      <div class="split work">
-        <label class="drop choice">
+      <div class="import-options">
+        <label class="drop">
           <h2>{t('Drop a file here')}</h2>
           <span class="quiet">{t('CSV, Excel or JSON')}</span>
-          <span class="file">
+          <span class="button">
             {t('Choose a file')}
             <input
+              class="visually-hidden"
               type="file"
               aria-label={t('Choose a file')}
               accept=".csv,.xlsx,.json,.tsv,.txt"
@@ -139,7 +148,7 @@ function ImportStart() {
       {remainingSampleProducts.value.length > 0 && (
         <p class="note">
           {t('The shop has {count} samples to try it with.', { count: remainingSampleProducts.value.length })}{' '}
-          <Button class="bare" onClick={() => removeSamples()} label={t('Remove them')} />
+          <Button variant="link" onClick={() => removeSamples()} label={t('Remove them')} />
         </p>
       )}
     </>
@@ -177,7 +186,7 @@ function QuickAddForm() {
   }
 
   return (
-    <Form class="card" draftKey="three products" onSubmit={submit}>
+    <Form class="card padded stack" draftKey="three products" onSubmit={submit}>
       <h2>{t('Or type three')}</h2>
       <div class="three">
         <small>{t('Title')}</small>
@@ -187,7 +196,11 @@ function QuickAddForm() {
           <input key={inputProps.name} {...inputProps} />
         ))}
       </div>
-      <Button type="submit" class="main" label={hasOnlySampleProducts.value ? t('Open the shop') : t('Put on sale')} />
+      <Button
+        type="submit"
+        variant="primary"
+        label={hasOnlySampleProducts.value ? t('Open the shop') : t('Put on sale')}
+      />
     </Form>
   )
 }
@@ -208,7 +221,7 @@ async function importProducts(
 
   await requestConcurrently(stockCorrections, saveStockCount)
   if (shouldRemoveSamples) await removeSamples(new Set(changes.map(({ name }) => name)))
-  navigate(buildHref('start', 'open'))
+  navigate(buildHref('import', 'open'))
   return []
 }
 
@@ -255,11 +268,11 @@ function ImportPreview({ upload }: { upload: Upload }) {
         subtitle={t('Nothing has changed yet. This is what <b>{file}</b> would do.', { file: fileName })}
       >
         {changeCount > 0 && (
-          <Button class="main" disabled={isBusy} onClick={runImport}>
+          <Button variant="primary" disabled={isBusy} onClick={runImport}>
             {isNewShop ? t('Open the shop') : t('Save {count} changes', { count: changeCount })}
           </Button>
         )}
-        <Link to={buildHref('start')} label={t('Another file')} />
+        <ButtonLink href={buildHref('import')} label={t('Another file')} />
       </PageHeader>
       <ErrorAlert error={error} />
       {skippedRowCount > 0 && (
@@ -268,7 +281,7 @@ function ImportPreview({ upload }: { upload: Upload }) {
         </p>
       )}
       {[...problems, ...notes].map(problem => (
-        <Banner key={problem} detail={problem} />
+        <Notice key={problem}>{problem}</Notice>
       ))}
       <ColumnMapping columns={columns} upload={upload} />
       {changes.length > 0 && <ChangeTable changes={changes} />}

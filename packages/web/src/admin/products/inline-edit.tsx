@@ -3,10 +3,12 @@ import { signal } from '@preact/signals'
 import { ApiRequestError, catchApiError, requestOnce } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, setMapEntry } from '../../shared/storage.ts'
-import { Button, Input, type InputProps, TextField } from '../../shared/ui/components.tsx'
+import { Input, type InputProps } from '../../shared/ui/components.tsx'
 import { formatPlainAmount } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
 import { applyProductChanges, getProductTitle, products } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { TextField } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
@@ -194,14 +196,14 @@ export function SaveStatus({ name, fields, children }: SaveStatusProps) {
       {onUndo && <span class="safe">{t('Saved.')}</span>} {text}{' '}
       {onUndo && (
         <Button
-          class="bare"
+          variant="link"
           aria-label={t('Undo for {product}', { product: name })}
           onClick={onUndo}
           label={t('Undo')}
         />
       )}
       {Object.entries(choices).map(([label, onClick]) => (
-        <Button key={label} class="bare" onClick={onClick} label={label} />
+        <Button key={label} variant="link" onClick={onClick} label={label} />
       ))}
     </span>
   )

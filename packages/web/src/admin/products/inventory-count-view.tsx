@@ -4,28 +4,22 @@ import { apiGet, catchApiError, type PaginatedResponse, requestConcurrently } fr
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage, setMapEntry } from '../../shared/storage.ts'
-import {
-  Banner,
-  Button,
-  DataTable,
-  Input,
-  Link,
-  PageHeader,
-  SearchBar,
-  SummaryTable,
-  useShowMore,
-} from '../../shared/ui/components.tsx'
+import { Input, useShowMore } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatInteger, formatPlainAmount, formatSignedInteger } from '../format.ts'
 import { hasPendingRequest, settledListeners } from '../outbox.ts'
 import { buildHref, navigate } from '../router.ts'
 import { getProductTitle, pollOnHandStock, products } from '../shop-state.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
+import { Button, ButtonLink } from '../ui/button.tsx'
+import { SearchField } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
+import { Notice, PageHeader } from '../ui/layout.tsx'
 import { focusNextRow } from './inline-edit.tsx'
 import { isParseError, parseQuantityInput } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
 import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
+import { DataTable, SummaryTable } from './tables.tsx'
 
 interface StockCount {
   text: string
@@ -96,14 +90,16 @@ export function InventoryCountView() {
           'Everything that lies there counts, also what is sold and not yet packed. The shop goes on selling.',
         )}
       >
-        <Link
-          class="link main"
-          to={buildHref('products', 'differences')}
+        <ButtonLink
+          variant="primary"
+          href={buildHref('products', 'differences')}
           label={t('Finish, {count} counted', { count: draftCounts.value.size })}
         />
-        <Link to={buildHref('products')} label={t('Later')} />
+        <ButtonLink href={buildHref('products')} label={t('Later')} />
       </PageHeader>
-      <SearchBar key={scannedName} {...productSearchProps} defaultValue={query} onValueChange={setQuery} />
+      <div class="filters row">
+        <SearchField key={scannedName} {...productSearchProps} defaultValue={query} onValueChange={setQuery} />
+      </div>
       <DataTable class="typed counting" columns={[[t('Product')], [t('Counted'), 112, 'num'], ['', 280]]}>
         <tbody>
           {visibleProducts.map(product => (
@@ -146,7 +142,7 @@ function CountRow({ product }: { product: Product }) {
       <td>
         <ProductTitle product={product} />
       </td>
-      <td class="num field">
+      <td class="num">
         <Input
           inputMode="numeric"
           aria-label={t('Count of {product}', { product: product.title ?? name })}
@@ -216,15 +212,17 @@ export function DiscrepanciesView() {
         subtitle={t('Nothing has changed yet. What you did not count stays as it is.')}
       >
         <Button
-          class="main"
+          variant="primary"
           disabled={isBusy || hasPendingRequest('/products') || validCounts.length === 0}
           onClick={() => run(save)}
           label={t('Save {count} counts', { count: validCounts.length })}
         />
-        <Link to={buildHref('products', 'count')} label={t('Go on counting')} />
+        <ButtonLink href={buildHref('products', 'count')} label={t('Go on counting')} />
       </PageHeader>
       {problems.map(problem => (
-        <Banner key={problem} isAlert title={t('Not saved.')} detail={problem} />
+        <Notice key={problem} isAlert title={t('Not saved.')}>
+          {problem}
+        </Notice>
       ))}
       {discrepancies.length > 0 && (
         <SummaryTable

@@ -2,17 +2,19 @@ import type { Product, ProductChange } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { ApiRequestError, apiGet, type PaginatedResponse, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { Button, SummaryTable, TextField } from '../../shared/ui/components.tsx'
 import { formatCurrency, formatDateTime, formatInteger, formatSignedInteger } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
 import { buildHref, closePanel } from '../router.ts'
 import { getCommittedUnits, products } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { TextField } from '../ui/fields.tsx'
 import { Form, type GetFormField } from '../ui/form.tsx'
 import { DetailPanel, openAndFocusPanel } from '../ui/split-view.tsx'
 import { InlineEditField, SaveStatus } from './inline-edit.tsx'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
 import { getProductPath, getStockCorrections, saveStockCount } from './product-api.ts'
 import { StoreListingEditor } from './store-listing.tsx'
+import { SummaryTable } from './tables.tsx'
 
 export function ProductPanel({ product }: { product: Product }) {
   const { name, title = name, quantity } = product
@@ -38,17 +40,20 @@ export function ProductPanel({ product }: { product: Product }) {
 
   return (
     <DetailPanel title={title}>
-      <small>
-        {name !== title && `${name}. `}
-        {t('{free} to sell, {held} ordered and still here.', stockValues)}
-      </small>
-      <div class="fields">
-        <InlineEditField product={product} field="title" />
-        <InlineEditField product={product} field="perCustomer" />
-      </div>
-      <p>
-        <SaveStatus name={name} fields={['title', 'perCustomer']} />
-      </p>
+      <section>
+        {' '}
+        <small>
+          {name !== title && `${name}. `}
+          {t('{free} to sell, {held} ordered and still here.', stockValues)}
+        </small>
+        <div class="fields">
+          <InlineEditField product={product} field="title" />
+          <InlineEditField product={product} field="perCustomer" />
+        </div>
+        <p>
+          <SaveStatus name={name} fields={['title', 'perCustomer']} />
+        </p>
+      </section>
       <Form class="fields cut" draftKey={`stock ${name}`} onSubmit={adjustStock} shouldKeepValues={false}>
         <TextField
           label={t('Units that came or went')}
@@ -94,7 +99,7 @@ export function NewProductPanel() {
         <TextField label={t('SKU, if it has one')} class="all" name="name" maxLength={255} />
         <PriceField />
         <TextField label={t('Units')} name="quantity" inputMode="numeric" defaultValue="0" required />
-        <Button type="submit" class="main" label={t('Put on sale')} />
+        <Button type="submit" variant="primary" label={t('Put on sale')} />
       </Form>
     </DetailPanel>
   )
@@ -147,7 +152,7 @@ function ProductHistory({ path, quantity }: { path: string; quantity: number }) 
           formatInteger(entry.quantity),
         ])}
       />
-      {page.next !== null && <Button class="bare" onClick={loadOlder} label={t('Show older changes')} />}
+      {page.next !== null && <Button variant="link" onClick={loadOlder} label={t('Show older changes')} />}
     </section>
   )
 }

@@ -5,23 +5,33 @@ import { useEffect, useState } from 'preact/hooks'
 import { apiGet } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
-import { Button, DataTable, Link, PageHeader, SearchBar, useShowMore } from '../../shared/ui/components.tsx'
+import { useShowMore } from '../../shared/ui/components.tsx'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { decimalSeparator, downloadCsv, formatInteger, formatPlainAmount } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
 import { buildHref, newProductId, route } from '../router.ts'
 import { indexByName, pollOnHandStock, products, shopTimeZone } from '../shop-state.ts'
+import { Button, ButtonLink } from '../ui/button.tsx'
+import { SearchField } from '../ui/fields.tsx'
+import { PageHeader } from '../ui/layout.tsx'
 import { openAndFocusPanel, SplitView } from '../ui/split-view.tsx'
 import { InlineEditField, resetSaveStatuses, SaveStatus } from './inline-edit.tsx'
 import { DiscrepanciesView, InventoryCountView } from './inventory-count-view.tsx'
 import { fetchInactiveProducts, getProductPath } from './product-api.ts'
 import { NewProductPanel, ProductPanel } from './product-panel.tsx'
 import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
+import { DataTable } from './tables.tsx'
 
 /** A product counts as low on stock if it's expected to sell out within this many days. */
 const lowStockDays = 10
 
-export function ProductsView() {
+export const ProductsView = () => (
+  <div class="products">
+    <ProductsScreen />
+  </div>
+)
+
+function ProductsScreen() {
   const { itemId } = route.value
   if (itemId === 'count') return <InventoryCountView />
   if (itemId === 'differences') return <DiscrepanciesView />
@@ -53,68 +63,68 @@ function ProductList({ openItemId }: { openItemId: string | null }) {
   const counts = { count: activeProducts.size, low: formatInteger(lowStockCount) }
 
   return (
-    <>
+    <SplitView
+      hint={t('Type a price or a number in its row. It is saved when you leave the field.')}
+      label={t('Product')}
+      panel={
+        openItemId === newProductId ? (
+          <NewProductPanel />
+        ) : (
+          openProduct && <ProductPanel key={openItemId} product={openProduct} />
+        )
+      }
+    >
       <PageHeader
-        title={
+        title={t('Products')}
+        subtitle={
           lowStockCount === 0
             ? t('{count} products, none nearly sold out.', counts)
             : t('{count} products, {low} nearly sold out.', counts)
         }
-        subtitle={t('Type a price or a number in its row. It is saved when you leave the field.')}
       >
-        <Link to={buildHref('products', 'count')} label={t('Count')} />
-        <Link to={buildHref('start')} label={t('Bring a file')} />
+        <ButtonLink href={buildHref('products', 'count')} label={t('Count')} />
+        <ButtonLink href={buildHref('import')} label={t('Bring a file')} />
         <Button onClick={exportCsv}>
           {matches.length === listedProducts.size
             ? t('Save as a file')
             : t('Save these {count}', { count: matches.length })}
         </Button>
-        <Button onClick={() => openAndFocusPanel(newProductId)} label={t('New product')} />
+        <Button variant="primary" onClick={() => openAndFocusPanel(newProductId)} label={t('New product')} />
       </PageHeader>
-      <SplitView
-        label={t('Product')}
-        panel={
-          openItemId === newProductId ? (
-            <NewProductPanel />
-          ) : (
-            openProduct && <ProductPanel key={openItemId} product={openProduct} />
-          )
-        }
+      <div class="filters row">
+        <SearchField {...productSearchProps} onValueChange={setQuery} />
+        {(inactiveProducts.size > 0 || isShowingInactive) && (
+          <Button
+            variant="link"
+            aria-pressed={isShowingInactive}
+            onClick={() => setShowingInactive(!isShowingInactive)}
+          >
+            {t('Off sale {count}', { count: inactiveProducts.size })}
+          </Button>
+        )}
+      </div>
+      <DataTable
+        class="typed"
+        columns={[
+          [t('Product')],
+          [t('Price'), 128, 'num'],
+          [t('On the shelf'), 112, 'num'],
+          [t('To sell'), 84, 'num'],
+          ['', openItemId === null ? 280 : 150],
+        ]}
       >
-        <SearchBar {...productSearchProps} onValueChange={setQuery}>
-          {(inactiveProducts.size > 0 || isShowingInactive) && (
-            <Button
-              class="bare"
-              aria-pressed={isShowingInactive}
-              onClick={() => setShowingInactive(!isShowingInactive)}
-            >
-              {t('Off sale {count}', { count: inactiveProducts.size })}
-            </Button>
-          )}
-        </SearchBar>
-        <DataTable
-          class="typed"
-          columns={[
-            [t('Product')],
-            [t('Price'), 128, 'num'],
-            [t('On the shelf'), 112, 'num'],
-            [t('To sell'), 84, 'num'],
-            ['', 280],
-          ]}
-        >
-          <tbody>
-            {visibleProducts.map(product => (
-              <ProductRow key={product.name} product={product} daysOfStock={getDaysOfStock(product)} />
-            ))}
-          </tbody>
-        </DataTable>
-        <p class="note" role="status">
-          {matches.length === 0 &&
-            (query === '' ? t('There is none.') : t('No product has all of this: {sought}', { sought: query }))}
-        </p>
-        {showMoreButton}
-      </SplitView>
-    </>
+        <tbody>
+          {visibleProducts.map(product => (
+            <ProductRow key={product.name} product={product} daysOfStock={getDaysOfStock(product)} />
+          ))}
+        </tbody>
+      </DataTable>
+      <p class="note" role="status">
+        {matches.length === 0 &&
+          (query === '' ? t('There is none.') : t('No product has all of this: {sought}', { sought: query }))}
+      </p>
+      {showMoreButton}
+    </SplitView>
   )
 }
 
@@ -131,10 +141,10 @@ function ProductRow({ product, daysOfStock }: { product: Product; daysOfStock: n
       <td>
         <ProductTitle product={product} isLink={!isInactive} />
       </td>
-      <td class="num field" data-of={isInactive ? undefined : t('Price')}>
+      <td class="num" data-of={isInactive ? undefined : t('Price')}>
         {isInactive ? formatPlainAmount(price) : <InlineEditField product={product} field="price" />}
       </td>
-      <td class="num field" data-of={isInactive ? undefined : t('On the shelf')}>
+      <td class="num" data-of={isInactive ? undefined : t('On the shelf')}>
         {isInactive ? onShelf : <InlineEditField product={product} field="onShelf" />}
       </td>
       <td class="num free">{formatInteger(quantity)}</td>

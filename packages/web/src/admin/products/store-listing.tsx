@@ -2,9 +2,11 @@ import type { Product } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { ApiRequestError, apiGet, requestWithRetry, toRelativeUrl } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { setMapEntry } from '../../shared/storage.ts'
 import type { StorefrontProduct } from '../../shared/store-types.ts'
-import { Button } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
+import { productImages } from '../store-info.ts'
+import { Button } from '../ui/button.tsx'
 import { ErrorAlert, Form } from '../ui/form.tsx'
 import { getProductPath } from './product-api.ts'
 
@@ -28,6 +30,7 @@ export function StoreListingEditor({ product: { name, title = name } }: { produc
   const saveField = async (fieldName: 'text' | 'picture', body: unknown, update: Partial<Listing>) => {
     await requestWithRetry(body === undefined ? 'DELETE' : 'PUT', `${getProductPath(name)}/${fieldName}`, { body })
     setListing({ ...listing, ...update })
+    if (fieldName === 'picture') setMapEntry(productImages, name, update.picture ?? null)
   }
 
   // Without a file, this removes the image.
@@ -39,7 +42,7 @@ export function StoreListingEditor({ product: { name, title = name } }: { produc
   return (
     <section class="cut">
       <h2>{t('In the store')}</h2>
-      <label class="picture">
+      <label class="product-image">
         {listing.picture ? (
           <img src={toRelativeUrl(`/${listing.picture}`)} alt={t('Picture of {title}', { title })} />
         ) : (
@@ -61,7 +64,7 @@ export function StoreListingEditor({ product: { name, title = name } }: { produc
         draftKey={`text ${name}`}
         onSubmit={getField => saveField('text', { text: getField('text') }, { text: getField('text') })}
       >
-        <label>
+        <label class="field">
           {t('Text')}
           <textarea name="text" maxLength={2000} defaultValue={listing.text} />
         </label>

@@ -1,116 +1,66 @@
-import type { OrderDetails } from '@bazaar/contract'
 import { sumLineItems } from '@bazaar/contract/money'
 import { useState } from 'preact/hooks'
-import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
-import { Button, QuantityStepper, SummaryTable, TextField } from '../../shared/ui/components.tsx'
-import { formatCountdown, formatCurrency, formatInteger, formatPlainAmount } from '../format.ts'
-import { OrderLineItems } from '../orders/order-panel.tsx'
+import { QuantityStepper } from '../../shared/ui/components.tsx'
+import { formatCurrency, formatInteger, formatPlainAmount } from '../format.ts'
 import { parsePriceInput } from '../products/number-input.ts'
 import { getProductTitle, products, userCan } from '../shop-state.ts'
-import { ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
+import { Button } from '../ui/button.tsx'
+import { MoneyInput } from '../ui/fields.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { SumRow } from '../ui/layout.tsx'
 import {
   buyAsGuest,
-  cancelReservation,
   completeSale,
-  createPayLaterOrder,
-  dismissReservation,
   isRegisterBusy,
-  payReservation,
   reduceCartToAvailable,
   registerCart,
   registerError,
+  registerMessage,
   registerReservationSeconds,
-  registerReservations,
-  renewReservation,
   reserveCart,
   setCartQuantity,
 } from './cart.ts'
+import { PayLaterDialog } from './pay-later-dialog.tsx'
 
-export const CartPanel = () => (
-  <>
-    <div class="holds">
-      {registerReservations.value.map(order => (
-        <ReservationCard key={order.number} order={order} />
-      ))}
-    </div>
-    <Cart />
-  </>
-)
+type CartLine = { name: string; units: number; available: number; price: number; perCustomer: number | undefined }
 
-function ReservationCard({ order }: { order: OrderDetails }) {
-  const remainingMs = Date.parse(order.expiresAt ?? '') - serverNow.value
-  const { number } = order
-  const payLabel = t('Pay {total}', { total: formatCurrency(order.total) })
-  const isExpired = order.state === 'expired' || remainingMs <= 0
-
-  return (
-    <section class="card" aria-label={t('Order {number}', { number })}>
-      <small>
-        {isExpired
-          ? t('Order {number} was not paid in time', { number })
-          : t('Order {number} is held for you', { number })}
-      </small>
-      <p class="clock" role="timer">
-        {formatCountdown(remainingMs)}
-      </p>
-      <OrderLineItems order={order} />
-      {isExpired && <p class="note">{t('Its units went back into stock.')}</p>}
-      <div class="row">
-        {isExpired ? (
-          <>
-            <Button class="main" onClick={() => renewReservation(order)} label={t('Hold again')} />
-            <Button onClick={() => dismissReservation(order)} label={t('Done')} />
-          </>
-        ) : (
-          <>
-            <Button
-              class="main"
-              disabled={isRegisterBusy.value}
-              onClick={() => payReservation(order)}
-              label={payLabel}
-            />
-            <Button disabled={isRegisterBusy.value} onClick={() => cancelReservation(order)} label={t('Release')} />
-          </>
-        )}
-      </div>
-    </section>
-  )
-}
-
-function Cart() {
-  const lines = Array.from(registerCart.value, ([name, units]) => {
-    const { price = 0, quantity: available = 0 } = products.value.get(name) ?? {}
-    return { name, units, available, price }
+export function CartPanel() {
+  const lines = Array.from(registerCart.value, ([name, units]): CartLine => {
+    const { price = 0, quantity: available = 0, perCustomer } = products.value.get(name) ?? {}
+    return { name, units, available, price, perCustomer }
   })
   const total = sumLineItems(lines, ({ units }) => units)
+  const count = lines.reduce((sum, { units }) => sum + units, 0)
+  const message = registerMessage.value
+  const isIdle = lines.length === 0 && message === null && registerError.value === null
 
   return (
-    <section id="basket" class="plain">
-      <h2>{t('Basket')}</h2>
-      {lines.length === 0 && !registerError.value && (
-        <p class="note">
-          {t('Nothing yet. Add a product to begin.')}{' '}
-          {!userCan('orders') && t('Without the shop’s token an order has one product.')}
+    <section class={`card padded stack till ${isIdle ? 'idle' : ''}`} aria-label={t('Current sale')}>
+      <h2>{t('Current sale')}</h2>
+      <div class="outcome" role="status">
+        {message && (
+          <p class={message.isProblem ? 'alert' : 'alert sold'}>
+            <b>{message.title}</b> {message.detail}
+          </p>
+        )}
+      </div>
+      {isIdle && (
+        <p class="quiet">
+          {t('Choose or scan a product to start.')} {!userCan('orders') && t('Guests can buy one product at a time.')}
         </p>
       )}
       {lines.length > 0 && (
-        <SummaryTable
-          rows={lines.map(({ name, units, available, price }) => [
-            [
-              getProductTitle(name),
-              available < units && <small> {t('only {left} left', { left: formatInteger(available) })}</small>,
-            ],
-            <QuantityStepper
-              class="step"
-              productTitle={getProductTitle(name)}
-              quantity={units}
-              onChange={units => setCartQuantity(name, units)}
-            />,
-            formatPlainAmount(price * units),
-          ])}
-          footerRows={[[t('Total'), '', formatCurrency(total)]]}
-        />
+        <>
+          <ul class="items">
+            {lines.map(line => (
+              <CartRow key={line.name} line={line} />
+            ))}
+          </ul>
+          <div class="sums">
+            <SumRow class="total" label={t('Total, {count} items', { count })} amount={formatCurrency(total)} />
+          </div>
+        </>
       )}
       <ErrorAlert error={registerError.value} />
       {lines.length > 0 && <CartActions total={total} />}
@@ -118,111 +68,98 @@ function Cart() {
   )
 }
 
-/** The choices for how long an unpaid order stays reserved. */
-const payLaterDayOptions = [1, 7, 14, 30]
-const defaultPayLaterDays = 7
+function CartRow({ line: { name, units, available, price, perCustomer } }: { line: CartLine }) {
+  const title = getProductTitle(name)
+
+  return (
+    <li class="row">
+      <span class="grow">
+        {title}
+        <small>{formatCurrency(price)}</small>
+        {available < units && <small class="due">{t('Only {units} left', { units: formatInteger(available) })}</small>}
+        {perCustomer !== undefined && (
+          <small class={units > perCustomer ? 'due' : undefined}>
+            {t('Limit {units} per customer', { units: formatInteger(perCustomer) })}
+          </small>
+        )}
+      </span>
+      <QuantityStepper
+        class="stepper"
+        productTitle={title}
+        quantity={units}
+        onChange={quantity => setCartQuantity(name, quantity)}
+      />
+    </li>
+  )
+}
 
 /** The cart's buttons. If there isn't enough stock, they offer to order only the available units. */
 function CartActions({ total }: { total: number }) {
+  const [isPayingLater, setPayingLater] = useState(false)
   const shortages = registerError.value?.details.short ?? []
-  const [firstShortage] = shortages
-  if (firstShortage !== undefined) {
-    const { name, stock } = firstShortage
-    const singleShortageLabel =
-      stock > 0
-        ? t('Take {left} instead', { left: formatInteger(stock) })
-        : t('Go on without {product}', { product: getProductTitle(name) })
+  const isBusy = isRegisterBusy.value
 
-    return (
-      <Button
-        class="main"
-        onClick={reduceCartToAvailable}
-        label={shortages.length === 1 ? singleShortageLabel : t('Take what is there')}
-      />
-    )
+  if (shortages.length > 0) {
+    return <Button variant="primary" onClick={reduceCartToAvailable} label={describeReduction(shortages)} />
   }
-
-  if (!userCan('orders')) {
-    return <Button class="main" disabled={isRegisterBusy.value} onClick={buyAsGuest} label={t('Buy')} />
-  }
+  if (!userCan('orders')) return <Button variant="primary" disabled={isBusy} onClick={buyAsGuest} label={t('Buy')} />
 
   return (
     <>
       <PaymentControls total={total} />
-      <Button
-        disabled={isRegisterBusy.value}
-        onClick={reserveCart}
-        label={t('Hold for {count} minutes', { count: registerReservationSeconds / 60 })}
-      />
-      <PayLaterForm />
+      <div class="row wrap between">
+        <Button
+          variant="link"
+          disabled={isBusy}
+          onClick={reserveCart}
+          label={t('Reserve for {count} minutes', { count: registerReservationSeconds / 60 })}
+        />
+        <Button variant="link" disabled={isBusy} onClick={() => setPayingLater(true)} label={t('Pay later')} />
+      </div>
+      {isPayingLater && <PayLaterDialog onClose={() => setPayingLater(false)} />}
     </>
   )
 }
 
-function PayLaterForm() {
-  const submit = (getField: GetFormField) =>
-    createPayLaterOrder(getField('reference'), getField('note'), Number(getField('days')))
-
-  return (
-    <details class="later">
-      <summary>{t('Pay later')}</summary>
-      <Form draftKey="telephone" shouldKeepValues={false} onSubmit={submit}>
-        <TextField label={t('Name or number, which stays noted for good')} name="reference" maxLength={255} />
-        <TextField label={t('Note to the packer')} name="note" maxLength={255} />
-        <label>
-          {t('Kept for')}
-          <select name="days">
-            {payLaterDayOptions.map(days => (
-              <option key={days} value={days} selected={days === defaultPayLaterDays}>
-                {t('{count} days', { count: days })}
-              </option>
-            ))}
-          </select>
-        </label>
-        <Button type="submit" label={t('Keep the order')} />
-      </Form>
-    </details>
-  )
+function describeReduction([shortage, ...others]: readonly { name: string; stock: number }[]): string {
+  if (shortage === undefined || others.length > 0) return t('Keep what’s in stock')
+  if (shortage.stock > 0) return t('Reduce to {units}', { units: formatInteger(shortage.stock) })
+  return t('Remove {product}', { product: getProductTitle(shortage.name) })
 }
 
 /** Takes an in-person payment, and calculates the change from the amount that the customer hands over. */
 function PaymentControls({ total }: { total: number }) {
   const [input, setInput] = useState('')
-  const tendered = input.trim() === '' ? total : parsePriceInput(input)
+  const hasInput = input.trim() !== ''
+  const tendered = hasInput ? parsePriceInput(input) : total
   const change = typeof tendered === 'number' ? tendered - total : 0
-  const isEnough = typeof tendered === 'number' && tendered >= total
-  const changeMessage =
-    change < 0
-      ? t('{money} are missing', { money: formatCurrency(-change) })
-      : t('Give back {change}.', { change: formatCurrency(change) })
+  const isEnough = typeof tendered === 'number' && change >= 0
+  const isBusy = isRegisterBusy.value
+
+  const changeMessage = isEnough
+    ? t('Change due: {amount}', { amount: formatCurrency(change) })
+    : t('{amount} short', { amount: formatCurrency(-change) })
 
   return (
     <>
-      <TextField
-        label={t('Money given')}
-        inputMode="decimal"
-        data-field="given"
-        value={input}
-        onValueChange={setInput}
-      />
-      {input.trim() !== '' && (
-        <p class="large" role="status">
+      {/* biome-ignore lint/a11y/noLabelWithoutControl: `MoneyInput` renders the control. */}
+      <label class="row tendered">
+        <span class="grow quiet">{t('Cash received')}</span>
+        <MoneyInput data-field="given" placeholder={formatPlainAmount(total)} value={input} onValueChange={setInput} />
+      </label>
+      {hasInput && (
+        <p class={isEnough ? 'change' : 'due'} role="status">
           {typeof tendered === 'number' ? changeMessage : tendered}
         </p>
       )}
-      <div class="row pay">
+      <div class="pair">
         <Button
-          class="main"
-          disabled={isRegisterBusy.value || !isEnough}
+          variant="primary"
+          disabled={isBusy || !isEnough}
           onClick={() => completeSale('cash', change)}
-          label={t('Paid in cash')}
+          label={t('Cash')}
         />
-        <Button
-          class="main"
-          disabled={isRegisterBusy.value}
-          onClick={() => completeSale('card')}
-          label={t('Paid by card')}
-        />
+        <Button variant="primary" disabled={isBusy} onClick={() => completeSale('card')} label={t('Card')} />
       </div>
     </>
   )

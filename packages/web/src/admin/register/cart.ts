@@ -1,16 +1,17 @@
 import type { BasketRequest, OrderDetails, OrderRequest } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
-import { type ApiRequestError, catchApiError, requestConcurrently } from '../../shared/api.ts'
+import { ApiRequestError, catchApiError, generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
 import { formatCurrency, formatDateTime, formatElapsedTime, formatInteger } from '../format.ts'
 import { cachedOrders, cacheOrders, loadOrder } from '../orders/order-cache.ts'
-import { countUnreturnedUnits } from '../orders/order-helpers.ts'
 import { updateOrderIfUnchanged } from '../orders/order-updates.ts'
-import { hasPendingRequest, sendMutation, settledListeners } from '../outbox.ts'
-import { getProductTitle, products, userCan } from '../shop-state.ts'
+import { type FollowUp, hasPendingRequest, sendOrder, settledListeners } from '../outbox.ts'
+import { canPlaceOrders, getProductTitle, products, userCan } from '../shop-state.ts'
+import { discardDraft } from '../ui/form.tsx'
 
 export const registerReservationSeconds = 15 * 60
+export const payLaterDraftKey = 'telephone'
 export const registerCart = persistedSignal<ReadonlyMap<string, number>>('basket', new Map())
 
 /** The numbers of the orders that were reserved in this tab, newest first. */
@@ -24,7 +25,7 @@ export const registerReservations = computed(() =>
   reservedOrderNumbers.value.filter(isUnsettled).flatMap(number => cachedOrders.value.get(number) ?? []),
 )
 
-export const registerMessage = signal<{ title: string; subtitle: string } | null>(null)
+export const registerMessage = signal<{ title: string; detail: string; isProblem?: boolean } | null>(null)
 export const isRegisterBusy = computed(() => hasPendingRequest('/orders'))
 
 /** Sets quantities in the cart. A quantity of 0 removes the product. */
@@ -43,13 +44,20 @@ export function setCartQuantity(name: string, quantity: number): void {
 
 export const getCartQuantity = (name: string): number => registerCart.value.get(name) ?? 0
 
+export function addToCart(name: string): void {
+  if (canPlaceOrders.value) setCartQuantity(name, getCartQuantity(name) + 1)
+}
+
 export function reduceCartToAvailable(): void {
   updateCart((registerError.value?.details.short ?? []).map(({ name, stock }) => [name, stock]))
   registerError.value = null
 }
 
 /** Places an order for the cart. The whole order fails if a product is short on stock or its price has changed. */
-async function placeOrder(options?: Partial<BasketRequest>): Promise<OrderDetails> {
+async function placeOrder(
+  options?: Partial<BasketRequest>,
+  followUps: readonly FollowUp[] = [],
+): Promise<OrderDetails> {
   const cartLines = Array.from(registerCart.value, ([name, quantity]) => ({
     name,
     quantity,
@@ -58,11 +66,20 @@ async function placeOrder(options?: Partial<BasketRequest>): Promise<OrderDetail
 
   // Guests can order only one product at a time. Their "Buy" button passes no `options`.
   const lines = options === undefined ? cartLines.slice(0, 1) : cartLines
-  const body = options === undefined ? lines[0] : { ...options, lines }
-  const description = t('{products} ordered', { products: formatLines(lines) })
+  const limitedLine = lines.find(({ name }) => products.value.get(name)?.perCustomer !== undefined)
+  if (limitedLine !== undefined && options === undefined) {
+    const product = getProductTitle(limitedLine.name)
+    throw new ApiRequestError(
+      'INVALID',
+      t('{product} has a purchase limit, so only staff can sell it here.', { product }),
+    )
+  }
 
-  const { data } = await sendMutation<{ data: OrderDetails }>(description, 'POST', '/orders', body)
-  return data
+  // A purchase limit needs a customer ID. Walk-in customers have none, so each sale counts as a new customer.
+  const customer = limitedLine && generateIdempotencyKey('register')
+  const body = options === undefined ? lines[0] : { ...options, customer, lines }
+
+  return sendOrder(t('Order for {products}', { products: formatLines(lines) }), body, followUps)
 }
 
 export const reserveCart = (): Promise<void> =>
@@ -73,41 +90,51 @@ export const completeSale = (payment: 'cash' | 'card', change = 0): Promise<void
   runRegisterAction(async () => {
     const { number, total } = await placeOrder({ data: { payment } })
     registerMessage.value = {
-      title: t('Order {number} is paid: {total}.', { number, total: formatCurrency(total) }),
-      subtitle: change > 0 ? t('Give back {change}.', { change: formatCurrency(change) }) : '',
+      title: t('Order #{number} is paid: {total}', { number, total: formatCurrency(total) }),
+      detail: change > 0 ? t('Change due: {amount}', { amount: formatCurrency(change) }) : '',
     }
   })
 
 /** Reserves the cart for a customer who pays later, as with a phone order. Once it's paid, it can be shipped. */
-export async function createPayLaterOrder(reference: string, note: string, days: number): Promise<void> {
-  const optionalFields = { ...(reference !== '' && { reference }), ...(note !== '' && { data: { note } }) }
-  const { number, expiresAt } = await placeOrder({ hold: days * 86_400, packed: false, ...optionalFields })
+export async function createPayLaterOrder(details: { name: string; note: string; days: number }): Promise<void> {
+  const name = toSingleLine(details.name)
+  const note = toSingleLine(details.note)
 
+  // The order log can't be erased, so the name and the note aren't part of the order. They're saved separately.
+  const followUps: FollowUp[] = []
+  if (name !== '') followUps.push({ resource: 'address', body: { name }, what: t('Name “{name}”', { name }) })
+  if (note !== '') followUps.push({ resource: 'note', body: { text: note }, what: t('Note “{note}”', { note }) })
+
+  const { number, expiresAt } = await placeOrder({ hold: details.days * 86_400, packed: false }, followUps)
+  registerError.value = null
   registerMessage.value = {
-    title: t('Order {number} is kept until {until}.', { number, until: formatDateTime(expiresAt) }),
-    subtitle: t('You find it among the unpaid orders. Mark it as paid there, and it waits to be packed.'),
+    title: t('Order #{number} is reserved until {time}', { number, time: formatDateTime(expiresAt) }),
+    detail: t('Mark it as paid in Orders, and it moves to Ship.'),
   }
 }
+
+/** Pasted text may have tabs or other control characters, which the server would reject after the order is placed. */
+const toSingleLine = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+/gu, ' ').trim()
 
 export const buyAsGuest = (): Promise<void> =>
   runRegisterAction(async startedAtMs => {
     const { number, total, lines } = await placeOrder()
     const values = { products: formatLines(lines), total: formatCurrency(total), number }
-    showConfirmation(t('{products}, {total}: order {number}.', values), startedAtMs)
+    showConfirmation(t('Order #{number}: {products}, {total}', values), startedAtMs)
   })
 
 export const payReservation = (order: OrderDetails): Promise<void> =>
   runRegisterAction(async startedAtMs => {
     await updateOrderIfUnchanged(order, { state: 'placed' })
-    showConfirmation(t('Order {number} is paid.', { number: order.number }), startedAtMs)
+    showConfirmation(t('Order #{number} is paid', { number: order.number }), startedAtMs)
   })
 
 export const cancelReservation = (order: OrderDetails): Promise<void> =>
   runRegisterAction(async () => {
     await updateOrderIfUnchanged(order, { state: 'cancelled' })
     registerMessage.value = {
-      title: t('Order {number} is released.', { number: order.number }),
-      subtitle: t('{count} units went back into stock.', { count: countUnreturnedUnits(order) }),
+      title: t('Order #{number} is canceled', { number: order.number }),
+      detail: t('The items are back in stock.'),
     }
   })
 
@@ -126,11 +153,13 @@ const isUnsettled = (number: number): boolean =>
   ['held', 'expired'].includes(cachedOrders.value.get(number)?.state ?? 'held')
 
 // Update the cart from the outbox rather than after `await`, so it also works for a request resent after a reload.
-settledListeners.push(({ method, path, body }, response) => {
+settledListeners.push(({ method, path, body, followUps }, response) => {
   const order = (response as { data?: OrderDetails } | null)?.data
-  if (order === undefined || !path.startsWith('/orders')) return
+  if (!order || !path.startsWith('/orders')) return
 
-  if (method === 'POST') {
+  if (method === 'POST' && path === '/orders') {
+    if (followUps?.length) discardDraft(payLaterDraftKey)
+
     const { lines = [body as OrderRequest], hold } = body as Partial<BasketRequest>
     // Remove only the ordered units. Units that were added to the cart during the request stay.
     updateCart(lines.map(({ name, quantity }) => [name, getCartQuantity(name) - quantity]))
@@ -145,14 +174,14 @@ settledListeners.push(({ method, path, body }, response) => {
   if (reservedOrderNumbers.value.includes(order.number)) cacheOrders([order])
 })
 
-const formatLines = (lines: readonly { name: string; quantity: number }[]): string =>
-  lines.map(({ name, quantity }) => `${formatInteger(quantity)} ${getProductTitle(name)}`).join(', ')
+export const formatLines = (lines: readonly { name: string; quantity: number }[]): string =>
+  lines.map(({ name, quantity }) => `${formatInteger(quantity)} × ${getProductTitle(name)}`).join(', ')
 
 function showConfirmation(title: string, startedAtMs: number): void {
   const time = formatElapsedTime(performance.now() - startedAtMs)
   registerMessage.value = {
     title,
-    subtitle: t('Two of three disks have it, so it counts. This took {time}.', { time }),
+    detail: t('Confirmed and saved to disk in {time}.', { time }),
   }
 }
 

@@ -1,114 +1,133 @@
 import type { Product } from '@bazaar/contract'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { Button, Link, PageHeader, SearchBar, useShowMore } from '../../shared/ui/components.tsx'
+import { useShowMore } from '../../shared/ui/components.tsx'
 import { formatCurrency, formatInteger } from '../format.ts'
 import { useProductSearch } from '../products/product-search.tsx'
 import { buildHref } from '../router.ts'
-import { areProductsLoaded, hasOnlySampleProducts, isStockLive, products, shopInfo, userCan } from '../shop-state.ts'
+import {
+  areProductsLoaded,
+  canPlaceOrders,
+  hasOnlySampleProducts,
+  isStockLive,
+  products,
+  today,
+  userCan,
+} from '../shop-state.ts'
 import { SignInForm } from '../sign-in.tsx'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
-import { getCartQuantity, loadReservations, registerCart, registerMessage, setCartQuantity } from './cart.ts'
+import { ButtonLink } from '../ui/button.tsx'
+import { SearchField } from '../ui/fields.tsx'
+import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { Thumbnail } from '../ui/thumbnail.tsx'
+import { addToCart, getCartQuantity, loadReservations, registerMessage } from './cart.ts'
 import { CartPanel } from './cart-panel.tsx'
+import { Reservations } from './reservations.tsx'
 
-/** A product with fewer units than this is shown as low on stock. */
-const lowStockThreshold = 10
-const minProductsForSearch = 20
+/** A product with this many units or fewer is shown as low on stock. */
+const lowStockThreshold = 5
 
 export function RegisterView() {
-  const [query, setQuery] = useState('')
+  const isStaff = userCan('orders')
 
   useEffect(() => {
-    if (userCan('orders')) void loadReservations()
-  }, [userCan('orders')])
+    if (isStaff) void loadReservations()
+  }, [isStaff])
   useBarcodeScanner((name, code) => {
-    if (name !== undefined) return setCartQuantity(name, getCartQuantity(name) + 1)
-    registerMessage.value = { title: t('No product has the code {code}.', { code }), subtitle: '' }
+    if (name !== undefined) return addToCart(name)
+    registerMessage.value = { title: t('No product has the code {code}.', { code }), detail: '', isProblem: true }
   })
 
-  const allProducts = [...products.value.values()]
-  const [visibleProducts, showMoreButton] = useShowMore(useProductSearch(products.value, query))
-  const canBuy = userCan('orders') || shopInfo.value?.ordersNeedToken === false
-  const cartUnits = [...registerCart.value.values()].reduce((sum, quantity) => sum + quantity, 0)
-  const connectionNote = isStockLive.value
-    ? t('Stock is live.')
-    : t('The shop does not answer; this is how it was. The page goes on by itself.')
+  const legalNote = t(
+    'This isn’t a certified cash register. Some countries, such as Germany, Austria, and France, require one.',
+  )
 
   return (
     <>
-      <PageHeader
-        isLiveRegion
-        title={registerMessage.value?.title ?? summarizeStock(allProducts)}
-        subtitle={registerMessage.value?.subtitle ?? connectionNote}
-      >
+      <PageHeader title={t('Register')} subtitle={legalNote}>
         {hasOnlySampleProducts.value && userCan('stock') && (
-          <Link to={buildHref('start')} label={t('Bring your products')} />
+          <ButtonLink href={buildHref('import')} label={t('Import products')} />
         )}
+        {isStaff && <ButtonLink href={buildHref('sales', today.value)} label={t('Close out')} />}
       </PageHeader>
-      <div class="split">
-        <div>
-          {allProducts.length >= minProductsForSearch && (
-            <SearchBar label={t('Find a product')} onValueChange={setQuery} />
-          )}
-          <ul class="goods">
-            {visibleProducts.map(product => (
-              <ProductRow key={product.name} product={product} canBuy={canBuy} />
-            ))}
-          </ul>
-          {showMoreButton}
-          {cartUnits > 0 && (
-            <Button class="bar main" onClick={scrollToCart} label={t('Basket, {count} units', { count: cartUnits })} />
+      <div class="register">
+        <ProductPicker />
+        <div class="checkout">
+          {canPlaceOrders.value ? (
+            <>
+              <Reservations />
+              <CartPanel />
+            </>
+          ) : (
+            <SignInForm title={t('Sign in to sell')} />
           )}
         </div>
-        <aside aria-label={t('Basket')}>
-          {canBuy ? <CartPanel /> : <SignInForm title={t('Orders need the shop’s token.')} />}
-        </aside>
       </div>
     </>
   )
 }
 
-const scrollToCart = (): void => document.querySelector('#basket')?.scrollIntoView()
+function ProductPicker() {
+  const [query, setQuery] = useState('')
+  const matches = useProductSearch(products.value, query)
+  const [visibleProducts, showMoreButton] = useShowMore(matches, query)
 
-function getStockClass(quantity: number): string {
-  if (quantity === 0) return 'out'
-  return quantity < lowStockThreshold ? 'few' : ''
-}
+  // Enter adds the only match, so a sale needs no pointer.
+  const addOnlyMatch = ({ key }: KeyboardEvent) => {
+    const [match] = matches
+    if (key !== 'Enter' || query === '' || match === undefined || matches.length > 1 || match.quantity === 0) return
 
-function ProductRow({ product, canBuy }: { product: Product; canBuy: boolean }) {
-  const { name, title = name, price, quantity } = product
+    addToCart(match.name)
+    setQuery('')
+  }
+
   return (
-    <li class={getStockClass(quantity)}>
-      <h2>
-        {title}{' '}
-        {getCartQuantity(name) > 0 && (
-          <small>{t('{units} in basket', { units: formatInteger(getCartQuantity(name)) })}</small>
-        )}
-      </h2>
-      <span class="num price">{formatCurrency(price)}</span>
-      <span class="num stock">
-        <b>{formatInteger(quantity)}</b> <span>{quantity < lowStockThreshold ? t('left') : t('in stock')}</span>
-      </span>
-      <span class="num act">
-        {canBuy && quantity > 0 && (
-          <Button
-            aria-label={t('Add {product}', { product: title })}
-            onClick={() => setCartQuantity(name, getCartQuantity(name) + 1)}
-            label="+"
-          />
-        )}
-      </span>
-    </li>
+    <div class="stack">
+      <SearchField label={t('Search or scan')} value={query} onValueChange={setQuery} onKeyDown={addOnlyMatch} />
+      {matches.length === 0 && <EmptyState text={describeEmptyList(query)} />}
+      <ul class="keys">
+        {visibleProducts.map(product => (
+          <ProductTile key={product.name} product={product} />
+        ))}
+      </ul>
+      {showMoreButton}
+      {areProductsLoaded.value && !isStockLive.value && (
+        <small role="status">{t('Stock counts may be out of date until the server responds again.')}</small>
+      )}
+    </div>
   )
 }
 
-function summarizeStock(allProducts: readonly Product[]): string {
-  if (!areProductsLoaded.value) return t('Nobody can say yet what is on sale.')
-  if (allProducts.length === 0) return t('Nothing is on sale yet.')
+function describeEmptyList(query: string): string {
+  if (!areProductsLoaded.value) return t('Loading products…')
+  return query === '' ? t('There are no products to sell yet.') : t('No products match your search.')
+}
 
-  const soldOutCount = allProducts.filter(({ quantity }) => quantity === 0).length
-  const counts = { count: allProducts.length, out: formatInteger(soldOutCount) }
-  return soldOutCount === 0
-    ? t('{count} products, all in stock.', counts)
-    : t('{count} products, {out} out of stock.', counts)
+/** A sold-out product keeps its place, so that no other tile moves under the pointer. */
+function ProductTile({ product: { name, title = name, price, quantity } }: { product: Product }) {
+  const detailsId = useId()
+  const cartQuantity = getCartQuantity(name)
+
+  return (
+    <li>
+      <button
+        type="button"
+        data-row
+        aria-label={t('Add {product}', { product: title })}
+        aria-describedby={detailsId}
+        disabled={quantity === 0 || !canPlaceOrders.value}
+        onClick={() => addToCart(name)}
+      >
+        <Thumbnail sku={name} />
+        {cartQuantity > 0 && <span class="in-cart">{formatInteger(cartQuantity)}</span>}
+        <span class="title">{title}</span>
+        <small id={detailsId} class="row wrap between">
+          <span class="money">{formatCurrency(price)}</span>{' '}
+          <span class={quantity <= lowStockThreshold ? 'stock low' : 'stock'}>
+            {quantity === 0 ? t('Sold out') : t('<b>{units}</b> left', { units: formatInteger(quantity) })}
+          </span>
+        </small>
+      </button>
+    </li>
+  )
 }

@@ -5,7 +5,7 @@ import { getCurrencySymbol } from '../format.ts'
 import { Button } from './button.tsx'
 import { Icon, type IconName } from './icon.tsx'
 
-type FieldProps = Slots<'label' | 'hint' | 'error'> & { class?: string | undefined }
+type FieldProps = Slots<'label' | 'hint' | 'error'> & Pick<InputProps, 'class'>
 
 /** Labels the control in `children`. An `error` replaces the hint. */
 export const Field = ({ label, hint, error, class: className = '', children }: FieldProps & Slots<'children'>) => (
@@ -29,7 +29,7 @@ export const TextField = ({
   error,
   class: className,
   ...inputProps
-}: InputProps & Slots<'label' | 'hint' | 'error'> & { class?: string }) => (
+}: InputProps & Slots<'label' | 'hint' | 'error'>) => (
   <Field label={label} hint={hint} error={error} class={className}>
     <Input aria-invalid={error ? true : undefined} {...inputProps} />
   </Field>

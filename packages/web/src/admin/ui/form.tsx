@@ -34,7 +34,7 @@ export const Checkbox = ({ label, ...inputProps }: CheckboxProps) => (
 export function Form({ onSubmit, shouldKeepValues = true, draftKey, children, ...rest }: FormProps) {
   const formRef = useRef<HTMLFormElement>(null)
   const { run, isBusy, error } = useAction()
-  const storageKey = draftKey && getStorageKey(`typed ${draftKey}`)
+  const storageKey = draftKey && getDraftStorageKey(draftKey)
 
   useEffect(() => {
     if (storageKey && formRef.current) restoreDraft(formRef.current, storageKey)
@@ -56,7 +56,7 @@ export function Form({ onSubmit, shouldKeepValues = true, draftKey, children, ..
     if (!succeeded) return
 
     if (!shouldKeepValues) form.reset()
-    if (storageKey) safeSessionStorage.removeItem(storageKey)
+    if (draftKey) discardDraft(draftKey)
   }
 
   return (
@@ -66,6 +66,10 @@ export function Form({ onSubmit, shouldKeepValues = true, draftKey, children, ..
     </form>
   )
 }
+
+const getDraftStorageKey = (draftKey: string): string => getStorageKey(`typed ${draftKey}`)
+
+export const discardDraft = (draftKey: string): void => safeSessionStorage.removeItem(getDraftStorageKey(draftKey))
 
 function restoreDraft(form: HTMLFormElement, storageKey: string): void {
   const entries: [name: string, value: string][] = JSON.parse(safeSessionStorage.getItem(storageKey) || '[]')
@@ -82,29 +86,29 @@ export function ErrorAlert({ error }: { error: ApiRequestError | null }) {
   if (error === null) return null
 
   const { short: shortages, prices: priceChanges } = error.details
-  const unchangedNote = error.reason === 'CHANGED' ? t('You have changed nothing yet.') : t('Nothing has changed.')
-  const outcome = shortages || priceChanges ? t('Nothing was taken from stock.') : unchangedNote
+  const unchangedNote = error.reason === 'CHANGED' ? t('Your change wasn’t saved.') : t('Nothing was changed.')
+  const outcome = shortages || priceChanges ? t('No stock was taken.') : unchangedNote
   return (
     <div class="alert" role="alert">
       {getErrorMessages(error).map(message => (
         <b key={message}>{message}</b>
       ))}
-      {error.reason !== 'UNREACHABLE' && <span class="quiet">{outcome}</span>}
+      {error.reason !== 'UNREACHABLE' && <span>{outcome}</span>}
     </div>
   )
 }
 
 /** User-friendly messages for the API's error codes. */
 const messagesByReason: Readonly<Record<string, string>> = {
-  UNAUTHORIZED: t('You are signed out.'),
-  FORBIDDEN: t('You may not do this. Ask the owner.'),
-  PRODUCT_NOT_FOUND: t('This product is not on sale any more.'),
-  TOKEN_NOT_FOUND: t('This name has been removed.'),
-  ORDER_NOT_FOUND: t('There is no such order.'),
-  WRONG_STATE: t('The order has another state by now. Look at it again.'),
-  CHANGED: t('Somebody has changed this since you opened it. Look at it again.'),
-  BODY_TOO_LARGE: t('This is too much at once.'),
-  TOO_MANY_REQUESTS: t('Too much was asked at once. Try it again in a moment.'),
+  UNAUTHORIZED: t('You’ve been signed out.'),
+  FORBIDDEN: t('You don’t have permission to do this. Ask the owner for access.'),
+  PRODUCT_NOT_FOUND: t('This product is no longer for sale.'),
+  TOKEN_NOT_FOUND: t('This staff member or integration was removed.'),
+  ORDER_NOT_FOUND: t('This order doesn’t exist.'),
+  WRONG_STATE: t('This order’s status has changed. Review it and try again.'),
+  CHANGED: t('Someone else changed this. Review it and try again.'),
+  BODY_TOO_LARGE: t('This is too large to send at once.'),
+  TOO_MANY_REQUESTS: t('The server is busy. Try again in a moment.'),
 }
 
 /** Explains an API error in one or more sentences. */
@@ -116,7 +120,7 @@ export function getErrorMessages(error: ApiRequestError): readonly string[] {
 
   if (remainingLimit !== undefined) {
     const values = { left: formatInteger(remainingLimit), product: getProductTitle(name) }
-    return [t('This customer may have {left} more of {product}.', values)]
+    return [t('{product} has a purchase limit. This customer can buy {left} more.', values)]
   }
 
   return [toSentence(describeError(error))]
@@ -124,12 +128,12 @@ export function getErrorMessages(error: ApiRequestError): readonly string[] {
 
 function describeShortage({ name, stock }: { name: string; stock: number }): string {
   const product = getProductTitle(name)
-  if (stock === 0) return t('{product}: none left.', { product })
+  if (stock === 0) return t('{product} is sold out.', { product })
   return t('{product}: only {left} left.', { product, left: formatInteger(stock) })
 }
 
 const describePriceChange = ({ name, price }: { name: string; price: number }): string =>
-  t('{product} costs {price} now.', { product: getProductTitle(name), price: formatCurrency(price) })
+  t('{product} now costs {price}.', { product: getProductTitle(name), price: formatCurrency(price) })
 
 function describeError({ reason, status, message }: ApiRequestError): string {
   // An error that was created in the browser already has a translated message.
@@ -138,8 +142,8 @@ function describeError({ reason, status, message }: ApiRequestError): string {
 
   const fallback =
     status >= 500
-      ? t('The shop cannot take this at the moment. Try it again.')
-      : t('The shop does not take this: {reason}', { reason: message })
+      ? t('The server can’t do this right now. Try again.')
+      : t('The server rejected this: {reason}', { reason: message })
   return messagesByReason[reason] ?? fallback
 }
 

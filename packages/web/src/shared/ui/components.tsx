@@ -65,7 +65,9 @@ export function useShowMore<Row>(
   useEffect(() => setLimit(pageSize), [search])
 
   const label = t('Show {more} more of {all}', { more: pageSize, all: formatInteger(rows.length) })
-  const showMoreButton = rows.length > limit && <Button onClick={() => setLimit(limit + pageSize)} label={label} />
+  const showMoreButton = rows.length > limit && (
+    <Button class="button" onClick={() => setLimit(limit + pageSize)} label={label} />
+  )
   return [rows.slice(0, limit), showMoreButton]
 }
 

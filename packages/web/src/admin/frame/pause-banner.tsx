@@ -1,10 +1,9 @@
 import { useEffect } from 'preact/hooks'
-import { startPolling } from '../shared/api.ts'
-import { t } from '../shared/i18n.ts'
-import { Button } from '../shared/ui/components.tsx'
-import { saveStoreSettings } from './settings/online-store/store-settings.ts'
-import { isOwner, loadShopInfo, shopInfo } from './shop-state.ts'
-import { Form } from './ui/form.tsx'
+import { requestWithRetry, startPolling } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { isOwner, loadShopInfo, shopInfo } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Form } from '../ui/form.tsx'
 
 /** How often a paused or starting shop is checked, because the owner may confirm it somewhere else. */
 const pausePollIntervalMs = 3000
@@ -17,9 +16,9 @@ export function PauseBanner() {
   if (!isPaused) return null
 
   return (
-    <Form class="card paused" aria-label={t('Paused shop')} onSubmit={() => saveStoreSettings({ oldIsGone: true })}>
-      <div role="status">
-        <b class="large">{t('This shop is paused because it was restored or copied.')}</b>
+    <Form class="alert row wrap" aria-label={t('Paused shop')} onSubmit={confirmRealShop}>
+      <div class="grow" role="status">
+        <b>{t('This shop is paused because it was restored or copied.')}</b>
         <p>{t('Checkout is off, nothing is changed in Stripe, and no emails or webhooks are sent.')}</p>
         <p>
           {isOwner.value
@@ -27,7 +26,12 @@ export function PauseBanner() {
             : t('To resume, the owner has to sign in here and confirm that this is the real shop.')}
         </p>
       </div>
-      {isOwner.value && <Button type="submit" class="main" label={t('Confirm this is the real shop')} />}
+      {isOwner.value && <Button type="submit" variant="primary" label={t('Confirm this is the real shop')} />}
     </Form>
   )
+}
+
+async function confirmRealShop(): Promise<void> {
+  await requestWithRetry('PUT', '/store', { body: { oldIsGone: true } })
+  await loadShopInfo()
 }

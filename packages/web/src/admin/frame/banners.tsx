@@ -1,0 +1,31 @@
+import { t } from '../../shared/i18n.ts'
+import { ClockBanner } from '../clock-banner.tsx'
+import { buildHref } from '../router.ts'
+import { isOwner } from '../shop-state.ts'
+import { isTestMode } from '../store-info.ts'
+import { Notice } from '../ui/layout.tsx'
+import { PauseBanner } from './pause-banner.tsx'
+import { shopHealth } from './shop-health.ts'
+
+/** What applies to the whole shop, and so appears above every screen. */
+export function Banners() {
+  const { outage } = shopHealth.value
+
+  return (
+    <section class="banners" aria-label={t('Shop status')}>
+      {isTestMode.value && (
+        <p class="test-mode">
+          {t('<b>Test mode.</b> No one can pay real money in your online store.')}{' '}
+          {isOwner.value && <a href={buildHref('settings', 'payments')}>{t('Go live')}</a>}
+        </p>
+      )}
+      {outage && (
+        <Notice isAlert title={outage.title}>
+          {outage.advice}
+        </Notice>
+      )}
+      <PauseBanner />
+      {isOwner.value && <ClockBanner />}
+    </section>
+  )
+}

@@ -1,0 +1,133 @@
+import { getHoldReason, isPickup } from '@bazaar/contract/order-status'
+import { computed } from '@preact/signals'
+import { useEffect } from 'preact/hooks'
+import { startPolling } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { formatInteger } from '../format.ts'
+import { loadOrdersToShip, ordersToShip } from '../orders/order-cache.ts'
+import { buildHref } from '../router.ts'
+import { baseUrl, isSampleShop, isSignedIn, shopInfo, userCan } from '../shop-state.ts'
+import { isTestMode, storeInfo } from '../store-info.ts'
+import { Icon } from '../ui/icon.tsx'
+import { AccountButton } from './account.tsx'
+import { currentSectionId, type Section, visibleSections } from './sections.ts'
+import { shopHealth } from './shop-health.ts'
+
+/** How often the number of orders to ship is polled. Views that list orders update it sooner. */
+const shipCountPollIntervalMs = 60_000
+
+export const shipCount = computed(() => {
+  if (!userCan('orders')) return 0
+  return ordersToShip.value.filter(order => getHoldReason(order) === null && !isPickup(order)).length
+})
+
+export const getShopName = (): string => storeInfo.value?.name || 'Bazaar'
+
+/** The sidebar, which becomes a tab bar on phones. */
+export function Navigation() {
+  const canShip = userCan('orders')
+  useEffect(() => (canShip ? startPolling(shipCountPollIntervalMs, loadOrdersToShip) : undefined), [canShip])
+
+  const sections = visibleSections.value
+  const currentId = currentSectionId.value
+  const isMoreCurrent = currentId === 'more' || sections.some(({ id, isUnderMore }) => isUnderMore && id === currentId)
+
+  return (
+    <nav class="side" aria-label={t('Main')}>
+      <button type="button" class="button skip" onClick={() => document.querySelector('main')?.focus()}>
+        {t('Skip to content')}
+      </button>
+      <div class="brand row">
+        <Brand />
+      </div>
+      {sections.map(section => (
+        <SectionLink key={section.id} section={section} isCurrent={section.id === currentId} />
+      ))}
+      <a class="more" href={buildHref('more')} aria-current={isMoreCurrent ? 'page' : undefined}>
+        <Icon name="more" />
+        {t('More')}
+      </a>
+      {shopInfo.value && <SidebarFooter />}
+    </nav>
+  )
+}
+
+export function Brand() {
+  const logo = storeInfo.value?.logo
+  const name = getShopName()
+
+  return (
+    <>
+      {logo ? (
+        <img class="logo" src={logo} alt="" />
+      ) : (
+        <span class="logo initial" aria-hidden="true">
+          {[...name][0]}
+        </span>
+      )}
+      <span class="grow">
+        <b>{name}</b>
+        <small>{describeMode()}</small>
+      </span>
+    </>
+  )
+}
+
+function describeMode(): string {
+  const state = storeInfo.value?.state
+  if (state === undefined) return ''
+  if (shopInfo.value?.isPaused) return t('Paused')
+  if (isSampleShop.value) return t('Sample shop')
+  if (isTestMode.value) return t('Test mode')
+
+  const labels = {
+    none: t('No online store'),
+    closed: t('Store closed'),
+    soon: t('Opening soon'),
+    down: t('Checkout unavailable'),
+    open: t('Live'),
+  }
+  return labels[state]
+}
+
+function SectionLink({ section, isCurrent }: { section: Section; isCurrent: boolean }) {
+  const { id, href, label, isUnderMore } = section
+  const counts: Partial<Record<Section['id'], number>> = { ship: shipCount.value }
+  const count = counts[id] ?? 0
+
+  return (
+    <a href={href} class={isUnderMore ? 'wide' : undefined} aria-current={isCurrent ? 'page' : undefined}>
+      <Icon name={id} />
+      {label}
+      {count > 0 && <span class="count"> {formatInteger(count)}</span>}
+    </a>
+  )
+}
+
+function SidebarFooter() {
+  const { warning } = shopHealth.value
+
+  return (
+    <div class="wide outside">
+      {warning !== undefined && (
+        <a class="health" href={buildHref('settings', 'system')}>
+          <Icon name="alert" />
+          {warning}
+        </a>
+      )}
+      {shopInfo.value?.hasStore && (
+        <a href={baseUrl} target="_blank" rel="noreferrer">
+          <Icon name="out" />
+          {t('View store')}
+        </a>
+      )}
+      {!isSignedIn.value && (
+        <a href={buildHref('home')}>
+          <Icon name="chevron" />
+          {t('Sign in')}
+        </a>
+      )}
+      <AccountButton />
+    </div>
+  )
+}

@@ -1,0 +1,56 @@
+import type { ClusterStatus } from '@bazaar/client'
+import { computed } from '@preact/signals'
+import { isServerUnresponsive } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { clusterStatus, isConnected } from '../shop-state.ts'
+
+/** What is wrong with the connection or the replicas right now. Both members are missing if nothing is. */
+interface ShopHealth {
+  /** A few words for the sidebar. */
+  warning?: string
+  /** Set if the shop can't sell: why, and what to do. */
+  outage?: { title: string; advice: string }
+}
+
+export const shopHealth = computed<ShopHealth>(() => {
+  const health = describeHealth(clusterStatus.value)
+  return isServerUnresponsive.value && health.outage === undefined ? { warning: t('Waiting for the server…') } : health
+})
+
+function describeHealth(status: ClusterStatus | null): ShopHealth {
+  if (status === null) return {}
+  if (isConnected.value) return describeClusterHealth(status)
+
+  const advice = t('Check your connection. Changes you make in this tab are sent when it reconnects.')
+  return { warning: t('Offline'), outage: { title: t('Can’t reach the server'), advice } }
+}
+
+function describeClusterHealth({ leader, replicas, catalogs }: ClusterStatus): ShopHealth {
+  const liveReplicas = replicas.filter(replica => replica.role !== 'down')
+  const downCount = replicas.length - liveReplicas.length
+  const leavesNoMajority = (failedCount: number) => failedCount * 2 >= replicas.length
+
+  const problem = liveReplicas.find(replica => replica.trouble !== undefined)?.trouble
+  if (leader === null && problem !== undefined) {
+    return describeOutage(problem, t('Sales resume automatically once this is fixed.'))
+  }
+
+  const diskFullCount = liveReplicas.filter(replica => replica.diskFull).length
+  if (diskFullCount > 0 && leavesNoMajority(diskFullCount)) {
+    return describeOutage(t('the disk is full'), t('Free up space on the server. Sales resume automatically.'))
+  }
+
+  const downSummary = t('{count} of {total} replicas are down', { count: downCount, total: replicas.length })
+  if (leader === null && leavesNoMajority(downCount)) {
+    return describeOutage(downSummary, t('Restart them. No orders have been lost.'))
+  }
+
+  if (leader === null) return { warning: t('Orders are briefly delayed') }
+  if (catalogs.every(({ role }) => role === 'down')) return { warning: t('The catalog is restarting') }
+  return downCount > 0 ? { warning: downSummary } : {}
+}
+
+const describeOutage = (cause: string, advice: string): ShopHealth => ({
+  warning: t('Can’t take orders'),
+  outage: { title: t('The shop can’t take orders: {cause}', { cause }), advice },
+})

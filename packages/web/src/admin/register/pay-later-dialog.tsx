@@ -1,0 +1,40 @@
+import { maxBuyerFieldLength, maxNoteLength } from '@bazaar/contract/buyer'
+import { t } from '../../shared/i18n.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { Field, TextField } from '../ui/fields.tsx'
+import { Form, type GetFormField } from '../ui/form.tsx'
+import { createPayLaterOrder, isRegisterBusy, payLaterDraftKey } from './cart.ts'
+
+/** The choices for how long an unpaid order stays reserved. */
+const dayOptions = [1, 7, 14, 30]
+const defaultDays = 7
+
+/** Takes an order that is paid and shipped later, such as one by phone. Saved drafts fix the names of the fields. */
+export function PayLaterDialog({ onClose }: { onClose: () => void }) {
+  const submit = async (getField: GetFormField) => {
+    await createPayLaterOrder({ name: getField('reference'), note: getField('note'), days: Number(getField('days')) })
+    onClose()
+  }
+
+  return (
+    <Dialog title={t('Pay later')} onClose={onClose}>
+      <Form class="stack" draftKey={payLaterDraftKey} onSubmit={submit}>
+        <TextField label={t('Customer name')} name="reference" maxLength={maxBuyerFieldLength} autofocus />
+        <TextField label={t('Staff note')} name="note" maxLength={maxNoteLength} />
+        <Field label={t('Reserve for')} hint={t('If it isn’t paid by then, the items go back in stock.')}>
+          <select name="days">
+            {dayOptions.map(days => (
+              <option key={days} value={days} selected={days === defaultDays}>
+                {t('{count} days', { count: days })}
+              </option>
+            ))}
+          </select>
+        </Field>
+        <DialogActions onCancel={onClose}>
+          <Button variant="primary" type="submit" disabled={isRegisterBusy.value} label={t('Create order')} />
+        </DialogActions>
+      </Form>
+    </Dialog>
+  )
+}

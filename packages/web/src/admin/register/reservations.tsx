@@ -1,0 +1,65 @@
+import type { OrderDetails } from '@bazaar/contract'
+import { serverNow } from '../../shared/clock.ts'
+import { t } from '../../shared/i18n.ts'
+import { formatCountdown, formatCurrency } from '../format.ts'
+import { Button } from '../ui/button.tsx'
+import {
+  cancelReservation,
+  dismissReservation,
+  formatLines,
+  isRegisterBusy,
+  payReservation,
+  registerReservations,
+  renewReservation,
+} from './cart.ts'
+
+export const Reservations = () => (
+  <>
+    {registerReservations.value.map(order => (
+      <ReservationCard key={order.number} order={order} />
+    ))}
+  </>
+)
+
+function ReservationCard({ order }: { order: OrderDetails }) {
+  const { number } = order
+  const remainingMs = Date.parse(order.expiresAt ?? '') - serverNow.value
+  const isExpired = order.state === 'expired' || remainingMs <= 0
+  const isBusy = isRegisterBusy.value
+
+  return (
+    <section class="card padded stack reservation" aria-label={t('Order #{number}', { number })}>
+      <div class="row between">
+        <h2>{isExpired ? t('Order #{number} expired', { number }) : t('Order #{number} is reserved', { number })}</h2>
+        <b class="money" role="timer">
+          {formatCountdown(remainingMs)}
+        </b>
+      </div>
+      <p>
+        {formatLines(order.lines)}
+        {isExpired && <small>{t('The items are back in stock.')}</small>}
+      </p>
+      {isExpired ? (
+        <div class="row wrap">
+          <Button
+            variant="primary"
+            disabled={isBusy}
+            onClick={() => renewReservation(order)}
+            label={t('Reserve again')}
+          />
+          <Button onClick={() => dismissReservation(order)} label={t('Dismiss')} />
+        </div>
+      ) : (
+        <div class="row wrap">
+          <Button
+            variant="primary"
+            disabled={isBusy}
+            onClick={() => payReservation(order)}
+            label={t('Mark {total} as paid', { total: formatCurrency(order.total) })}
+          />
+          <Button disabled={isBusy} onClick={() => cancelReservation(order)} label={t('Release')} />
+        </div>
+      )}
+    </section>
+  )
+}
