@@ -101,3 +101,10 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations: { summary: "A receiver takes no changes of orders: bazaar hooks says why." }
+      - alert: BazaarNeedsAttention
+        # The kinds that are left out have rules of their own above.
+        expr: >-
+          max without (process) (bazaar_alerts{kind!~"backup-missing|disk-low|replica-down|webhook-stuck"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Open {{ $labels.kind }} alerts: {{ $value }}. See Home in the admin, or run bazaar status." }

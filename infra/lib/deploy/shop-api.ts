@@ -30,3 +30,16 @@ export async function fetchHasOnlineStore(url: string | null): Promise<boolean |
   if (!response?.ok) return null
   return JSON.parse(await response.text()).data.state !== 'none'
 }
+
+/** Tells the shop that it was backed up, and returns whether that worked. The token is never sent unencrypted. */
+export async function recordBackup(url: string | null, ownerToken: string | undefined): Promise<boolean> {
+  if (!ownerToken || !url?.startsWith('https:')) return false
+
+  const response = await fetch(`${url}/backups`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${ownerToken}` },
+    redirect: 'error',
+    signal: AbortSignal.timeout(responseTimeoutMs),
+  }).catch(() => null)
+  return response?.ok === true
+}

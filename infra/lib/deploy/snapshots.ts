@@ -4,6 +4,7 @@ import type { AwsClient } from './aws-client.ts'
 import { deploy } from './deploy.ts'
 import { type Deployment, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
+import { recordBackup } from './shop-api.ts'
 
 /** How long a snapshot may take. A volume's first snapshot copies everything; later ones copy only the changes. */
 const snapshotTimeoutMs = 3_600_000
@@ -23,6 +24,13 @@ export async function backUpToSnapshot(deployment: Deployment): Promise<number> 
 
 bazaar deploy destroy     # keeps the current volume
 bazaar deploy restore ${snapshot}`)
+
+  if (!(await recordBackup(instance.url, process.env.ADMIN_TOKEN))) {
+    console.log(`
+The shop doesn't know of this snapshot. To end its backup alert, run this on the instance:
+
+sudo -u bazaar touch /var/lib/bazaar/last-copy`)
+  }
 
   return 0
 }

@@ -21,7 +21,7 @@ type ShopStatus = SupervisorStatus & Partial<ShopSummary> & { alerts?: Alert[] |
 export const statusCommand = defineCommand({
   meta: {
     name: 'status',
-    description: "Show what needs attention, the shop's processes, and which replica is the leader.",
+    description: "Show what needs attention, the shop's processes, and the leader.",
   },
   args: { ...dataOption, json: booleanOption('output JSON') },
   async run({ args }) {
