@@ -2,8 +2,6 @@ import type { OrderDetails } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { Banner } from '../../shared/ui/components.tsx'
-import { formatLongDate, toShopDate } from '../format.ts'
 import { formatCountries } from '../settings/online-store/countries.ts'
 import { isPaidThroughStripe } from './order-helpers.ts'
 
@@ -82,42 +80,5 @@ export function ShippingAddress({ customer }: { customer: Customer | undefined }
         <span key={line}>{line}</span>
       ))}
     </address>
-  )
-}
-
-/** Shows an order's customer and any notices about them, such as a withdrawal from the contract. */
-export function CustomerDetails({ order }: { order: OrderDetails }) {
-  const { customers, missingCount } = useCustomers([order])
-  const customer = customers.get(order.number)
-  const { withdrawnAt, emailStatus = 'sent' } = order.payment ?? {}
-  const withdrawalAdvice = order.packed
-    ? t('Pay everything back within 14 days, as soon as the goods are here.')
-    : t('Do not send it. Cancel the order and pay everything back.')
-
-  return (
-    <>
-      {missingCount > 0 && <p class="note">{t('Asking Stripe for the address…')}</p>}
-      {customer && (
-        <>
-          <ShippingAddress customer={customer} />
-          <a href={`mailto:${customer.email}`}>{customer.email}</a> {customer.phone}
-          <p class="note">{t('From Stripe. The shop does not keep it, so that it can be deleted.')}</p>
-        </>
-      )}
-      {withdrawnAt !== undefined && order.state !== 'cancelled' && (
-        <Banner
-          title={t('The customer has withdrawn from the contract: {day}.', {
-            day: formatLongDate(toShopDate(withdrawnAt)),
-          })}
-          detail={withdrawalAdvice}
-        />
-      )}
-      {emailStatus !== 'sent' && emailStatus !== 'pending' && (
-        <Banner
-          title={t('The customer has no confirmation: {why}.', { why: emailStatus })}
-          detail={t('Write to him yourself, and look at the account for e-mails in Online.')}
-        />
-      )}
-    </>
   )
 }

@@ -1,224 +1,115 @@
 import type { OrderChange, OrderDetails } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/money'
-import type { ComponentChildren } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
-import { ApiRequestError, catchApiError } from '../../shared/api.ts'
+import { getHoldReason, hasItemsToShip, isPickup } from '@bazaar/contract/order-status'
+import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { Banner, Button, Link, TextField } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { formatCurrency } from '../format.ts'
 import { hasPendingRequest } from '../outbox.ts'
-import { parsePriceInput, requireValidNumber } from '../products/number-input.ts'
-import { buildHref, route } from '../router.ts'
-import { ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
-import { cachedOrders, loadOrder } from './order-cache.ts'
-import { manualRefundHint, ReturnForm } from './order-components.tsx'
-import {
-  countUnreturnedUnits,
-  describePaymentMethod,
-  getDisplayStatus,
-  getIssuedRefunds,
-  getOutstandingRefund,
-  getRefundableAmount,
-  isPaidThroughStripe,
-} from './order-helpers.ts'
-import { describeOrderConflict, refundViaStripe, updateOrderIfUnchanged } from './order-updates.ts'
+import { buildHref } from '../router.ts'
+import { Button, ButtonLink } from '../ui/button.tsx'
+import { type DialogName, openDialog } from './order-dialog.tsx'
+import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
+import { canRefund, listProblems } from './order-status.ts'
+import { explainingConflicts, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 
-type Step = 'overview' | 'cancel' | 'return' | 'refund'
-
-interface StepProps {
-  order: OrderDetails
-  isBusy: boolean
-  errorAlert: ComponentChildren
-  goToStep: (step: Step) => void
-  /** Resolves to whether the update succeeded. */
-  update: (change: OrderChange) => Promise<boolean>
-  /** Refunds an online order through Stripe. For other orders, it only records that the money was handed back. */
-  refund: (amount: number, options?: { cancel: boolean }) => Promise<boolean>
+export interface OrderControls {
+  readonly isBusy: boolean
+  readonly error: ApiRequestError | null
+  readonly run: (action: () => Promise<unknown>) => Promise<boolean>
 }
 
-/** The buttons in an order's panel, and the cancel, return, and refund steps that they lead to. */
-export function OrderActions({ order }: { order: OrderDetails }) {
-  const [step, setStep] = useState<Step>(route.value.action === 'cancel' ? 'cancel' : 'overview')
+/** Runs the panel's immediate actions on the order as it's drawn. */
+export function useOrderControls(order: OrderDetails): OrderControls {
   const { run, isBusy, error } = useAction()
-
-  // Updates are based on the order as the user saw it when the step began. If it has changed since, they're rejected.
-  const orderAtStepStart = useMemo(() => order, [step])
-  const baseOrder = step === 'overview' ? order : orderAtStepStart
-
-  const submit = (action: () => Promise<void>) =>
-    run(async () => {
-      const failure = await catchApiError(action)
-      if (failure !== null && failure.reason !== 'CHANGED') throw failure
-
-      setStep('overview')
-      if (failure === null) return
-
-      const latest = await loadOrder(order.number)
-      throw new ApiRequestError('CHANGED', describeOrderConflict(baseOrder, latest))
-    })
-
-  const update = (change: OrderChange) => submit(() => updateOrderIfUnchanged(baseOrder, change))
-
-  const refund = (amount: number, { cancel } = { cancel: false }) => {
-    const total = sumAmounts([getIssuedRefunds(order), amount])
-    if (!isPaidThroughStripe(order)) return update({ refunded: total })
-    return submit(() => refundViaStripe(baseOrder, { total, cancel }))
-  }
-
-  const hasConflict = error?.reason === 'CHANGED'
-  const props: StepProps = {
-    order,
+  return {
     isBusy: isBusy || hasPendingRequest(`/orders/${order.number}`),
-    errorAlert: (step === 'overview' || !hasConflict) && <ErrorAlert error={error} />,
-    goToStep: setStep,
-    update,
-    refund,
+    error,
+    run: action => run(() => explainingConflicts(order, action)),
   }
-
-  if (step === 'cancel' && order.state === 'placed') return <CancelStep {...props} />
-  if (step === 'return') return <ReturnStep {...props} />
-  if (step === 'refund') return <RefundStep {...props} />
-  return <OverviewStep {...props} hasConflict={hasConflict} />
 }
 
-function OverviewStep(props: StepProps & { hasConflict: boolean }) {
-  const { order, isBusy, errorAlert, goToStep, update, refund, hasConflict } = props
-  const { number, type, packed, payment } = order
-  const status = getDisplayStatus(order)
-  const isPaidPurchase = order.state === 'placed' && type !== 'sell'
-  const isWithdrawn = payment?.withdrawnAt !== undefined
+/** Which actions make sense for an order in its current state. */
+function getAvailableActions(order: OrderDetails) {
+  const { state, type, packed, payment } = order
+  const problems = listProblems(order)
+  const isUnpaid = state === 'held' || state === 'expired'
+  const isPaidPurchase = state === 'placed' && type !== 'sell'
   const isDisputed = payment?.dispute !== undefined
-  const canShipOrRefund = isPaidPurchase && !isDisputed
-  // A bank debit can't be stopped, so the customer would pay twice.
-  const canMarkPaid = payment?.status !== 'processing'
+  const holdReason = getHoldReason(order)
+  const hasRefundButton = problems.some(problem => ['withdrawn', 'refundFailed', 'refundDue'].includes(problem))
 
-  // `PaymentNotices` explains a dispute, and a refund that Stripe has yet to confirm.
-  const isRefundUnderway = (payment?.unconfirmedRefund ?? payment?.requestedRefundTotal) !== undefined
-  const refundDue = isDisputed || isRefundUnderway ? 0 : getOutstandingRefund(order)
-  const due = formatCurrency(refundDue)
-  const refundLabel = isPaidThroughStripe(order) ? t('Pay back {due}', { due }) : t('I gave back {due}', { due })
+  return {
+    hasProblem: problems.length > 0,
+    // A bank debit can't be stopped, so the customer would pay twice.
+    markPaid: isUnpaid && payment?.status !== 'processing',
+    reserve: isUnpaid && !isOnlineOrder(order),
+    ship: hasItemsToShip(order) && (holdReason === null || holdReason === 'mismatch'),
+    shipAnyway: hasItemsToShip(order) && holdReason === 'withdrawn',
+    addToShip: isPaidPurchase && packed === undefined,
+    unship: isPaidPurchase && packed === true,
+    refund: canRefund(order) && !hasRefundButton,
+    return: isPaidPurchase && countUnreturnedUnits(order) > 0,
+    cancel: state === 'held' || (isPaidPurchase && !isDisputed),
+    print: isPaidPurchase && holdReason === null,
+  }
+}
 
-  const actionButton = (label: string, onClick: () => unknown, className = '') => (
-    <Button key={label} class={className} disabled={isBusy} onClick={onClick} label={label} />
+export function OrderActions({ order, controls }: { order: OrderDetails; controls: OrderControls }) {
+  const can = getAvailableActions(order)
+  const nextStep = can.hasProblem ? undefined : 'primary'
+
+  const button = (label: string, onClick: () => unknown, variant?: 'primary' | 'link') => (
+    <Button key={label} variant={variant} disabled={controls.isBusy} onClick={onClick} label={label} />
   )
-  const updateButton = (label: string, change: OrderChange, className = '') =>
-    actionButton(label, () => update(change), className)
-  const stepButton = (label: string, step: Step, className = '') => (
-    <Button class={className} onClick={() => goToStep(step)} label={label} />
-  )
+  const update = (change: OrderChange) => () => controls.run(() => updateOrderIfUnchanged(order, change))
+  const open = (name: DialogName) => () => openDialog(order, name)
+  const ship = isPickup(order) ? () => controls.run(() => shipOrder(order)) : open('tracking')
+  const shipLabel = isPickup(order) ? t('Mark as ready for pickup') : t('Mark as shipped')
+  const reserveLabel = order.state === 'held' ? t('Extend reservation') : t('Reserve again')
 
   return (
     <>
-      {errorAlert}
-      <RefundDueBanner order={order} amount={refundDue} />
-      <div class="row">
-        {refundDue > 0 && actionButton(refundLabel, () => refund(refundDue))}
-        {status === 'unpaid' && canMarkPaid && updateButton(t('Mark as paid'), { state: 'placed' }, 'main')}
-        {status === 'unpaid' && updateButton(t('Cancel'), { state: 'cancelled' })}
-        {status === 'late' && canMarkPaid && updateButton(t('Paid after all'), { state: 'placed' })}
-        {isPaidPurchase && packed === undefined && updateButton(t('Have it packed'), { packed: false })}
-        {canShipOrRefund && packed === false && updateButton(t('Packed'), { packed: true }, isWithdrawn ? '' : 'main')}
-        {isPaidPurchase && packed && updateButton(t('Not packed yet'), { packed: false })}
-        {isPaidPurchase && stepButton(t('Something came back'), 'return')}
-        {canShipOrRefund &&
-          !isRefundUnderway &&
-          getRefundableAmount(order) > 0 &&
-          stepButton(t('Give money back'), 'refund')}
-        {canShipOrRefund &&
-          stepButton(getCancelLabel(order, hasConflict), 'cancel', isWithdrawn && !packed ? 'main' : '')}
-        {status !== 'cancelled' && status !== 'late' && (
-          <Link to={buildHref('pack', 'sheets', number)} label={t('Print')} />
-        )}
+      {order.packed && order.state === 'placed' && !isPickup(order) && <TrackingLine order={order} />}
+      <div class="row wrap order-actions">
+        {can.markPaid &&
+          button(t('Mark as paid'), update({ state: 'placed' }), isOnlineOrder(order) ? undefined : nextStep)}
+        {can.reserve && button(reserveLabel, open('reserve'))}
+        {can.ship && button(shipLabel, ship, nextStep)}
+        {can.refund && button(t('Refund'), open('refund'))}
+        {can.print && <ButtonLink href={buildHref('ship', 'slips', order.number)} label={t('Packing slip')} />}
+      </div>
+      <div class="row wrap order-actions more-actions">
+        {can.shipAnyway && button(shipLabel, ship, 'link')}
+        {can.addToShip && button(t('Add to orders to ship'), update({ packed: false }), 'link')}
+        {can.unship && button(t('Mark as unfulfilled'), update({ packed: false }), 'link')}
+        {can.return && button(t('Return items'), open('return'), 'link')}
+        {can.cancel && button(t('Cancel order'), open('cancel'), 'link')}
       </div>
     </>
   )
 }
 
-function getCancelLabel(order: OrderDetails, hasConflict: boolean): string {
-  const values = { all: formatCurrency(getRefundableAmount(order)) }
-  if (isPaidThroughStripe(order)) return t('Cancel and pay back {all}', values)
-
-  // The user may have tried to cancel an unpaid order that was paid in the meantime, so point out the refund.
-  return hasConflict ? t('Cancel and give back {all}', values) : t('Cancel')
-}
-
-function CancelStep({ order, isBusy, errorAlert, goToStep, update, refund }: StepProps) {
-  const isOnline = isPaidThroughStripe(order)
-  const refundable = getRefundableAmount(order)
-  const willRestock = !(isOnline && order.packed)
-  const label = isOnline ? t('Cancel and pay back {all}', { all: formatCurrency(refundable) }) : t('Cancel the order')
-  const cancel = () => (isOnline ? refund(refundable, { cancel: true }) : update({ state: 'cancelled' }))
+function TrackingLine({ order }: { order: OrderDetails }) {
+  const { carrier, number, url } = order.tracking ?? {}
+  const trackingNumber = url ? (
+    <a href={url} target="_blank" rel="noreferrer">
+      {number}
+    </a>
+  ) : (
+    number
+  )
 
   return (
-    <div class="cut">
-      <h2>{t('Cancel order {number}?', { number: order.number })}</h2>
-      <RefundDueBanner order={order} amount={refundable} />
-      {errorAlert}
-      <p class="note">
-        {willRestock && t('{count} units are for sale again at once.', { count: countUnreturnedUnits(order) })}{' '}
-        {t('This cannot be undone.')}
+    <div class="row between">
+      <p class="user-text">
+        {carrier ? t('Shipped with {carrier}', { carrier }) : t('Shipped')}
+        {number && <> · {trackingNumber}</>}
       </p>
-      <div class="row">
-        <Button key={label} class="main" disabled={isBusy} onClick={cancel} label={label} />
-        <Button onClick={() => goToStep('overview')} label={t('Keep it')} />
-      </div>
+      <Button
+        variant="link"
+        aria-label={number ? t('Edit tracking') : undefined}
+        onClick={() => openDialog(order, 'tracking')}
+        label={number ? t('Edit') : t('Add tracking')}
+      />
     </div>
   )
-}
-
-const ReturnStep = ({ order, isBusy, errorAlert, goToStep, update }: StepProps) => (
-  <>
-    <ReturnForm order={order} isBusy={isBusy} onSave={update} onBack={() => goToStep('overview')} />
-    {errorAlert}
-  </>
-)
-
-function RefundStep({ order, isBusy, errorAlert, goToStep, refund }: StepProps) {
-  const isOnline = isPaidThroughStripe(order)
-  const refundable = getRefundableAmount(order)
-  const values = { all: formatCurrency(refundable) }
-
-  const submit = async (getField: GetFormField) => {
-    const amount = requireValidNumber(parsePriceInput(getField('sum')))
-    if (amount > refundable) throw new ApiRequestError('INVALID', t('the customer has paid no more than {all}', values))
-
-    const succeeded = await refund(amount)
-    if (!succeeded) return
-
-    const reason = getField('reason')
-    const refundedOrder = cachedOrders.peek().get(order.number)
-    if (refundedOrder && reason !== '') await updateOrderIfUnchanged(refundedOrder, { data: { refund: reason } })
-  }
-
-  return (
-    <Form class="cut" onSubmit={submit}>
-      <h2>{t('Give money back')}</h2>
-      <TextField label={t('Amount, {all} at most', values)} name="sum" inputMode="decimal" required />
-      <TextField label={t('Reason')} name="reason" maxLength={200} />
-      {!isOnline && <p class="note">{manualRefundHint}</p>}
-      {errorAlert}
-      <div class="row">
-        <Button
-          type="submit"
-          class="main"
-          disabled={isBusy}
-          label={isOnline ? t('Pay it back') : t('I gave it back')}
-        />
-        <Button onClick={() => goToStep('overview')} label={t('Back')} />
-      </div>
-    </Form>
-  )
-}
-
-function RefundDueBanner({ order, amount }: { order: OrderDetails; amount: number }) {
-  if (amount <= 0) return null
-
-  const { payment } = order.data ?? {}
-  const paymentNote = payment === undefined ? '' : describePaymentMethod(payment)
-  const detail = isPaidThroughStripe(order)
-    ? t('Stripe pays it to the customer at once.')
-    : `${paymentNote} ${manualRefundHint}`
-
-  return <Banner title={t('Give back {sum}.', { sum: formatCurrency(amount) })} detail={detail} />
 }

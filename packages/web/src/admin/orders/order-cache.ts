@@ -1,87 +1,77 @@
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { hasItemsToShip } from '@bazaar/contract/order-status'
 import { computed, signal } from '@preact/signals'
-import {
-  apiGet,
-  apiGetAll,
-  catchApiError,
-  delay,
-  type PaginatedResponse,
-  requestConcurrently,
-} from '../../shared/api.ts'
+import { apiGet, apiGetAll, type PaginatedResponse, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
-import {
-  countUnreturnedUnits,
-  getDisplayStatus,
-  getOutstandingRefund,
-  getVersionNumber,
-  type OrderDisplayStatus,
-} from './order-helpers.ts'
-import { parseOrderSearch } from './order-search.ts'
+import { getVersionNumber, isRegisterOrder } from './order-helpers.ts'
+import { getOutstandingRefund } from './refund-plan.ts'
 
-/** The API's order state for each display status. */
-const apiStates = { unpaid: 'held', paid: 'placed', packed: 'placed', cancelled: 'cancelled', late: 'expired' } as const
-
-const pageSize = 50
-
-/** How long after the last keystroke a search is sent to the server. */
-const searchDebounceMs = 200
+export type OrderPage = PaginatedResponse<OrderWithBuyer, number>
 
 /** The most orders that the server returns in one response. */
-const maxPageSize = 1000
+export const maxPageSize = 1000
 
 /** Order events are applied in batches, because a busy shop changes a thousand orders per second. */
 const eventFlushIntervalMs = 250
 
-/** A `before` cursor above every order number, which selects the newest orders. */
-const newestCursor = Number.MAX_SAFE_INTEGER
-
 /** Beyond this size, the cache drops the orders that no view shows. */
 const maxCachedOrders = 10_000
 
-export const cachedOrders = signal<ReadonlyMap<number, OrderDetails>>(new Map())
+/** How often the buyers of new orders are fetched, with one request. Events never include personal data. */
+const buyerFetchIntervalMs = 700
 
-const needsShipping = (order: OrderDetails): boolean =>
-  order.state === 'placed' && order.packed === false && countUnreturnedUnits(order) > 0
-const isUnpaid = ({ state }: OrderDetails): boolean => state === 'held'
-const needsRefund = (order: OrderDetails): boolean => getOutstandingRefund(order) > 0
+/** A buyer is saved a moment after their order, so it's fetched up to this many times. */
+const maxBuyerFetches = 4
+
+/** The most orders that one request for buyers covers. */
+const maxOrdersPerBuyerFetch = 200
+
+export const cachedOrders = signal<ReadonlyMap<number, OrderWithBuyer>>(new Map())
+
+/** The numbers of the orders on the Orders screen, newest first, or null until they load. */
+export const listedOrderNumbers = signal<readonly number[] | null>(null)
+
+/** For each order whose buyer is still missing, how many times it has been fetched. */
+const buyerFetchCounts = new Map<number, number>()
+
+const isUnpaid = ({ state }: OrderWithBuyer): boolean => state === 'held'
+const needsRefund = (order: OrderWithBuyer): boolean => getOutstandingRefund(order) > 0
 
 /** Orders that someone still has to act on are always cached and kept up to date. */
-const needsAction = (order: OrderDetails): boolean => needsShipping(order) || isUnpaid(order) || needsRefund(order)
+const needsAction = (order: OrderWithBuyer): boolean => hasItemsToShip(order) || isUnpaid(order) || needsRefund(order)
 
-const selectOrders = (predicate: (order: OrderDetails) => boolean) =>
+const selectOrders = (predicate: (order: OrderWithBuyer) => boolean) =>
   computed(() => [...cachedOrders.value.values()].filter(predicate).sort((a, b) => a.number - b.number))
 
 /** The paid orders that still have to be shipped, oldest first. */
-export const ordersToShip = selectOrders(needsShipping)
+export const ordersToShip = selectOrders(hasItemsToShip)
 export const unpaidOrders = selectOrders(isUnpaid)
 
 /** The orders whose customers are still owed a refund. */
 export const ordersAwaitingRefund = selectOrders(needsRefund)
 
-type OrderQuery = { text: string; state: OrderDisplayStatus | 'all' }
-export const orderSearchQuery = signal<OrderQuery>({ text: '', state: 'all' })
-
-/** The numbers of the listed orders, newest first, or null until they load. See also `newOrderNumbers`. */
-export const orderSearchResults = signal<readonly number[] | null>(null)
-export const isSearchingOrders = signal(false)
-
-/** The cursor for loading older orders: those with a number below this one. Null if there are no older orders. */
-export const nextOrderCursor = signal<number | null>(null)
-
-/** New orders that match the search. They join the list only on a click, so rows don't jump. */
-export const newOrderNumbers = signal<ReadonlySet<number>>(new Set())
-
-/** Keeps the cache current until the returned function is called. `load` runs at once and after each reconnect. */
-export function subscribeToOrders(load = loadAllLists): () => void {
-  const changedOrders: OrderDetails[] = []
+/**
+ * Keeps the cache current until the returned function is called. `load` runs at once and after each reconnect.
+ * `onChange` gets each batch of changed orders.
+ */
+export function subscribeToOrders(
+  load: () => Promise<unknown> = loadOrdersToShip,
+  onChange?: (orders: readonly OrderWithBuyer[]) => void,
+): () => void {
+  const changedOrders: OrderWithBuyer[] = []
   const timer = setInterval(() => {
-    if (changedOrders.length > 0) applyOrderEvents(changedOrders.splice(0))
+    if (changedOrders.length === 0) return
+
+    const batch = changedOrders.splice(0)
+    applyOrderEvents(batch)
+    onChange?.(batch)
   }, eventFlushIntervalMs)
+  const stopFetchingBuyers = startPolling(buyerFetchIntervalMs, fetchMissingBuyers)
 
   // Don't wait for the event stream to connect.
   void load()
   const unsubscribe = subscribeToEvents('/events?orders', {
-    onOpen: load,
+    onOpen: async () => void (await load()),
     onEvent({ event, data }) {
       if (event === 'order') changedOrders.push(JSON.parse(data))
     },
@@ -89,16 +79,13 @@ export function subscribeToOrders(load = loadAllLists): () => void {
 
   return () => {
     clearInterval(timer)
+    stopFetchingBuyers()
     unsubscribe()
   }
 }
 
-async function loadAllLists(): Promise<void> {
-  const limit = Math.min(maxPageSize, Math.max(pageSize, orderSearchResults.value?.length ?? 0))
-  await Promise.all([loadOrderResults(newestCursor, limit), loadOrdersToShip(), loadUnpaidOrders()])
-}
-
-const fetchAllOrders = (filter: string): Promise<OrderDetails[]> => apiGetAll(`/orders?${filter}&limit=${maxPageSize}`)
+const fetchAllOrders = (filter: string): Promise<OrderWithBuyer[]> =>
+  apiGetAll(`/orders?${filter}&limit=${maxPageSize}`)
 
 export async function loadOrdersToShip(): Promise<void> {
   const orders = await fetchAllOrders('packed=false')
@@ -110,136 +97,87 @@ export async function loadOrdersAwaitingRefund(): Promise<void> {
   await refreshList(ordersAwaitingRefund.peek(), orders)
 }
 
-/** Loads the newest unpaid orders, as many as fit in one response. */
-async function loadUnpaidOrders(): Promise<void> {
-  const { data } = await apiGet<OrderPage>(`/orders?state=held&before=${newestCursor}&limit=${maxPageSize}`)
-  await refreshList(unpaidOrders.peek(), data)
-}
-
 /** Caches the fresh version of an order list, and refetches the orders that dropped out to learn their new state. */
-async function refreshList(previous: readonly OrderDetails[], fresh: readonly OrderDetails[]): Promise<void> {
-  cacheOrders(fresh)
+async function refreshList(previous: readonly OrderWithBuyer[], fresh: readonly OrderWithBuyer[]): Promise<void> {
+  cacheFetchedOrders(fresh)
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))
   const dropped = previous.filter(({ number }) => !freshNumbers.has(number))
   await requestConcurrently(dropped, ({ number }) => loadOrder(number))
 }
 
-export async function loadOrder(number: number): Promise<OrderDetails> {
-  const { data } = await apiGet<{ data: OrderDetails }>(`/orders/${number}`)
-  cacheOrders([data])
+export async function loadOrder(number: number): Promise<OrderWithBuyer> {
+  const { data } = await apiGet<{ data: OrderWithBuyer }>(`/orders/${number}`)
+  cacheFetchedOrders([data])
   return data
 }
 
-/** Adds orders to the cache, unless it already has a newer version of them. */
-export function cacheOrders(orders: readonly OrderDetails[]): void {
+/** Caches orders from an event or a write's response. These may lack the buyer and the note, so those are kept. */
+export function cacheOrders(orders: readonly OrderWithBuyer[]): void {
+  mergeIntoCache(orders, (order, cached) => (hasPersonalData(order) ? order : cached))
+}
+
+/** Caches orders from `GET /orders`. If one of them has no buyer or note, it has been erased or never had one. */
+export function cacheFetchedOrders(orders: readonly OrderWithBuyer[]): void {
+  mergeIntoCache(orders, order => order)
+}
+
+const hasPersonalData = ({ buyer, note, isErased }: OrderWithBuyer): boolean =>
+  (buyer ?? note ?? isErased) !== undefined
+
+/** Personal data isn't part of an order's version, so it's chosen separately from the newest version of the rest. */
+function mergeIntoCache(
+  orders: readonly OrderWithBuyer[],
+  choosePersonalData: (order: OrderWithBuyer, cached: OrderWithBuyer) => OrderWithBuyer,
+): void {
   const cache = new Map(cachedOrders.peek())
   for (const order of orders) {
-    const cached = cache.get(order.number)
-    if (cached === undefined || getVersionNumber(order) >= getVersionNumber(cached)) cache.set(order.number, order)
+    const cached = cache.get(order.number) ?? order
+    const newest = getVersionNumber(order) >= getVersionNumber(cached) ? order : cached
+    const { buyer, note, isErased } = choosePersonalData(order, cached)
+    cache.set(order.number, { ...newest, buyer, note, isErased })
   }
 
   if (cache.size > maxCachedOrders) {
-    const listedNumbers = new Set(orderSearchResults.peek())
+    const keptNumbers = new Set([...(listedOrderNumbers.peek() ?? []), ...orders.map(({ number }) => number)])
     for (const [number, order] of cache) {
-      if (!listedNumbers.has(number) && !needsAction(order)) cache.delete(number)
+      if (!keptNumbers.has(number) && !needsAction(order)) cache.delete(number)
     }
   }
 
   cachedOrders.value = cache
 }
 
-function applyOrderEvents(changedOrders: readonly OrderDetails[]): void {
-  const newestListed = orderSearchResults.peek()?.[0] ?? 0
-  const matchesQuery = createQueryMatcher(orderSearchQuery.peek())
-  const newNumbers = changedOrders
-    .filter(order => order.number > newestListed && matchesQuery(order))
-    .map(({ number }) => number)
-  if (newNumbers.length > 0 && orderSearchResults.peek() !== null) {
-    newOrderNumbers.value = new Set([...newOrderNumbers.peek(), ...newNumbers])
+function applyOrderEvents(changedOrders: readonly OrderWithBuyer[]): void {
+  const relevant = changedOrders.filter(order => cachedOrders.peek().has(order.number) || needsAction(order))
+  cacheOrders(relevant)
+
+  for (const { number } of relevant) {
+    if (isBuyerMissing(number)) buyerFetchCounts.set(number, 0)
   }
-
-  cacheOrders(changedOrders.filter(order => cachedOrders.peek().has(order.number) || needsAction(order)))
 }
 
-function createQueryMatcher({ text, state }: OrderQuery): (order: OrderDetails) => boolean {
-  const { matches } = parseOrderSearch(text)
-  return order => hasStatus(order, state) && matches(order)
+function isBuyerMissing(number: number): boolean {
+  const order = cachedOrders.peek().get(number)
+  if (order === undefined || order.buyer !== undefined || order.isErased) return false
+
+  const status = order.payment?.status
+  return status === 'paid' || status === 'processing' || isRegisterOrder(order)
 }
 
-const hasStatus = (order: OrderDetails, status: OrderQuery['state']): boolean =>
-  status === 'all' || getDisplayStatus(order) === status
+async function fetchMissingBuyers(): Promise<void> {
+  const numbers = [...buyerFetchCounts.keys()].sort((a, b) => a - b)
+  const [first] = numbers
+  if (first === undefined) return
 
-/** Searches the cached orders immediately, then queries the server once the user stops typing. */
-export async function updateOrderSearch(change: Partial<OrderQuery>, isTyping = false): Promise<void> {
-  const query = { ...orderSearchQuery.peek(), ...change }
-  orderSearchQuery.value = query
-  isSearchingOrders.value = true
+  const covered = numbers.filter(number => number < first + maxOrdersPerBuyerFetch)
+  const limit = Math.max(...covered) - first + 1
+  const { data } = await apiGet<OrderPage>(`/orders?after=${first - 1}&limit=${limit}`)
+  cacheFetchedOrders(data.filter(({ number }) => buyerFetchCounts.has(number)))
 
-  const cachedMatches = [...cachedOrders.peek().values()].filter(createQueryMatcher(query))
-  orderSearchResults.value = toNumbersNewestFirst(cachedMatches).slice(0, pageSize)
-
-  if (isTyping) await delay(searchDebounceMs)
-  if (query === orderSearchQuery.peek()) await loadOrderResults()
-}
-
-/** Loads the first page of search results or, given an order number as `before`, appends the page of older orders. */
-export async function loadOrderResults(before = newestCursor, limit = pageSize): Promise<void> {
-  const query = orderSearchQuery.peek()
-  let page = await fetchResultPage(query, before, limit)
-
-  // Some filtering happens in the browser, so a page can be empty even though older orders match.
-  while (page.data.length === 0 && page.next !== null && query === orderSearchQuery.peek()) {
-    page = await fetchResultPage(query, page.next, maxPageSize)
+  for (const number of covered) {
+    const count = (buyerFetchCounts.get(number) ?? 0) + 1
+    if (count < maxBuyerFetches && isBuyerMissing(number)) buyerFetchCounts.set(number, count)
+    else buyerFetchCounts.delete(number)
   }
-
-  // Discard the results if the user has started another search.
-  if (query !== orderSearchQuery.peek()) return
-
-  isSearchingOrders.value = false
-  cacheOrders(page.data)
-  const alreadyListed = before === newestCursor ? [] : (orderSearchResults.peek() ?? [])
-  orderSearchResults.value = [...new Set([...alreadyListed, ...toNumbersNewestFirst(page.data)])]
-  nextOrderCursor.value = page.next
-  if (before === newestCursor) newOrderNumbers.value = new Set()
-}
-
-const toNumbersNewestFirst = (orders: readonly OrderDetails[]): readonly number[] =>
-  orders.map(({ number }) => number).sort((a, b) => b - a)
-
-type OrderPage = PaginatedResponse<OrderDetails, number>
-
-const emptyPage: OrderPage = { data: [], next: null }
-
-/** Fetches one page of search results. A search may need several API queries, whose results are merged here. */
-async function fetchResultPage({ text, state }: OrderQuery, before: number, limit: number): Promise<OrderPage> {
-  const { number, filters } = parseOrderSearch(text)
-  const isFirstPage = before === newestCursor
-
-  const fetchFiltered = async (filter: string): Promise<OrderPage> => {
-    // An idempotency key matches at most one order, so there is nothing to paginate.
-    if (filter.startsWith('key=')) return isFirstPage ? apiGet(`/orders?${filter}`) : emptyPage
-
-    const params = [filter, state !== 'all' && `state=${apiStates[state]}`, `before=${before}`, `limit=${limit}`]
-    return apiGet(`/orders?${params.filter(Boolean).join('&')}`)
-  }
-
-  const exactMatch = number !== null && isFirstPage ? fetchByNumber(number) : emptyPage
-  const pages = await Promise.all([exactMatch, ...filters.map(fetchFiltered)])
-
-  // The merged list is only complete down to the highest cursor. Older orders are left for the next page.
-  const cursor = Math.max(0, ...pages.map(page => page.next ?? 0))
-  const orders = pages
-    .flatMap(page => page.data)
-    .filter(order => (order.number >= cursor || order.number === number) && hasStatus(order, state))
-
-  return { data: orders, next: cursor === 0 ? null : cursor }
-}
-
-async function fetchByNumber(number: number): Promise<OrderPage> {
-  const orders: OrderDetails[] = []
-  const error = await catchApiError(async () => orders.push(await loadOrder(number)))
-  if (error !== null && error.reason !== 'ORDER_NOT_FOUND') throw error
-
-  return { data: orders, next: null }
 }

@@ -1,19 +1,12 @@
-import type { OrderDetails } from '@bazaar/contract'
-import { calculateRefundDue, sumAmounts } from '@bazaar/contract/money'
+import type { OrderDetails, OrderLine } from '@bazaar/contract'
+import { storeKeyPrefix } from '@bazaar/contract/order-status'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
+import { products } from '../shop-state.ts'
 
-export const orderStatusLabels = {
-  unpaid: t('Unpaid'),
-  paid: t('Paid'),
-  packed: t('Packed'),
-  cancelled: t('Cancelled'),
-  late: t('Too late'),
-} as const
+export { getOutstandingRefund } from './refund-plan.ts'
 
-export type OrderDisplayStatus = keyof typeof orderStatusLabels
-
-export function getDisplayStatus({ state, packed }: OrderDetails): OrderDisplayStatus {
+export function getDisplayStatus({ state, packed }: OrderDetails) {
   if (state === 'placed') return packed === true ? 'packed' : 'paid'
   if (state === 'held') return 'unpaid'
   return state === 'expired' ? 'late' : 'cancelled'
@@ -22,27 +15,9 @@ export function getDisplayStatus({ state, packed }: OrderDetails): OrderDisplayS
 /** Returns the index of the log entry that last changed the order. A higher number means a newer version. */
 export const getVersionNumber = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
-/** Returns the refund that is still due. */
-export function getOutstandingRefund(order: OrderDetails): number {
-  // Orders of type `buy` are always paid, but those from old releases may lack `paidAt`.
-  const wasPaid = order.state === 'placed' || Boolean(order.paidAt) || order.type === 'buy'
-
-  // Stripe may also have charged for an order that was never placed, because the payment came too late.
-  return wasPaid || order.payment?.amount !== undefined ? calculateRefundDue(order) : 0
-}
-
-/** The refunds that the customer has received or that are on their way. */
-export const getIssuedRefunds = ({ refunded = 0, payment }: OrderDetails): number =>
-  sumAmounts([refunded, payment?.pendingRefunds ?? 0])
-
-export function getRefundableAmount(order: OrderDetails): number {
-  const { amount = order.total, chargedBack = 0 } = order.payment ?? {}
-  return Math.max(0, sumAmounts([amount, -getIssuedRefunds(order), -chargedBack]))
-}
-
 /** The labels of the register's payment methods, keyed by the value of an order's `data.payment`. */
 export const paymentMethodLabels: ReadonlyMap<string, string> = new Map(
-  Object.entries({ cash: t('In cash'), card: t('By card') }),
+  Object.entries({ cash: t('Cash'), card: t('Card') }),
 )
 
 /** Extracts the name from `data.packer`, which holds a name, a browser ID, and a heartbeat: `anna 7f3a 14:05`. */
@@ -73,5 +48,19 @@ export const getUnreturnedLines = ({ lines }: OrderDetails): readonly { name: st
 export const countUnreturnedUnits = (order: OrderDetails): number =>
   getUnreturnedLines(order).reduce((sum, { units }) => sum + units, 0)
 
-export const describePaymentMethod = (payment: string): string =>
-  t('Payment: {payment}.', { payment: paymentMethodLabels.get(payment) ?? payment })
+export const isOnlineOrder = ({ key, payment }: OrderDetails): boolean =>
+  payment !== undefined || key?.startsWith(storeKeyPrefix) === true
+
+/** Orders from the Register are recognized by the prefix of the admin's idempotency keys. */
+export const isRegisterOrder = ({ key }: OrderDetails): boolean => key?.startsWith('page-') === true
+
+/** An order keeps the title of a product that is no longer for sale. */
+export const getLineTitle = ({ name, title }: Pick<OrderLine, 'name' | 'title'>): string =>
+  products.value.get(name)?.title ?? title ?? name
+
+export const summarizeLines = ({ lines }: OrderDetails): string =>
+  lines.map(line => (line.quantity > 1 ? `${line.quantity} × ${getLineTitle(line)}` : getLineTitle(line))).join(', ')
+
+/** The customer number that an integration has set. The online store's own is only there to apply purchase limits. */
+export const getCustomerNumber = (order: OrderDetails): string | undefined =>
+  isOnlineOrder(order) || isRegisterOrder(order) ? undefined : order.customer

@@ -1,96 +1,96 @@
-import type { OrderDetails } from '@bazaar/contract'
-import { useEffect } from 'preact/hooks'
-import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
+import type { OrderWithBuyer } from '@bazaar/contract'
+import type { ComponentType } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { SummaryTable } from '../../shared/ui/components.tsx'
+import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { formatCurrency, formatInteger, formatPlainAmount } from '../format.ts'
-import { getProductTitle } from '../shop-state.ts'
-import { ErrorAlert } from '../ui/form.tsx'
+import { route } from '../router.ts'
+import { Button } from '../ui/button.tsx'
 import { DetailPanel } from '../ui/split-view.tsx'
-import { CustomerDetails } from './customer.tsx'
-import { OrderActions } from './order-actions.tsx'
+import { CustomerDialog, EraseDialog } from './customer-dialogs.tsx'
+import { CustomerSection } from './customer-section.tsx'
+import { CancelDialog, ReservationDialog, TrackingDialog } from './fulfillment-dialogs.tsx'
+import { OrderActions, useOrderControls } from './order-actions.tsx'
 import { cachedOrders, loadOrder } from './order-cache.ts'
-import { OrderStatusBadge, OrderTimeline } from './order-components.tsx'
-import { describePaymentMethod, parsePackerName } from './order-helpers.ts'
-import { PaymentNotices } from './payment-notices.tsx'
+import { ActionError, type DialogName, type DialogState, openDialog, useDialogState } from './order-dialog.tsx'
+import { OrderLineItems } from './order-items.tsx'
+import { StatusBadge, TestBadge } from './order-labels.tsx'
+import { OrderNotices } from './order-notices.tsx'
+import { RefundDialog, RepaidDialog, ReturnDialog } from './refund-dialog.tsx'
+import { TimelineSection, useOrderEmails } from './timeline-section.tsx'
+
+const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
+  refund: RefundDialog,
+  repaid: RepaidDialog,
+  return: ReturnDialog,
+  cancel: CancelDialog,
+  reserve: ReservationDialog,
+  tracking: TrackingDialog,
+  address: CustomerDialog,
+  resend: ({ state }) => <CustomerDialog state={state} resends />,
+  erase: EraseDialog,
+}
+
+const isDialogName = (name: string | null): name is DialogName => name !== null && Object.hasOwn(dialogs, name)
 
 export function OrderPanel({ number }: { number: number }) {
   const { run, error } = useAction()
+  const [isFresh, setFresh] = useState(false)
   const order = cachedOrders.value.get(number)
+  const { action } = route.value
 
-  // Refetch the order, because the list may have an older version of it.
-  useEffect(() => void run(() => loadOrder(number)), [number])
+  // The list may have an older version of the order, and a link from elsewhere mustn't open a dialog on that.
+  useEffect(() => void run(() => loadOrder(number)).then(() => setFresh(true)), [])
 
-  return (
-    <DetailPanel title={t('Order {number}', { number })} state={order && <OrderStatusBadge order={order} />}>
-      <ErrorAlert error={error} />
-      {order && (
-        <>
-          <OrderMetadata order={order} />
-          <OrderLineItems order={order} />
-          <OrderActions order={order} />
-          <OrderTimeline order={order} />
-        </>
-      )}
-    </DetailPanel>
-  )
-}
-
-/** The fields of an online order's `data` that aren't listed, because they're internal or shown elsewhere. */
-const hiddenOnlineFields = ['page', 'payment', 'withdrawn', 'dispute', 'took', 'mail']
-
-function OrderMetadata({ order }: { order: OrderDetails }) {
-  const { customer, reference, key, payment, data: { note, ...data } = {} } = order
-  const isOnlineOrder = payment !== undefined
-  const identifiers = [reference, customer && t('customer {customer}', { customer })].filter(Boolean).join(', ')
-  const visibleFields = Object.entries(data).filter(([name]) => !(isOnlineOrder && hiddenOnlineFields.includes(name)))
-
-  const formatField = (name: string, text: string) => {
-    if (name === 'payment') return describePaymentMethod(text)
-    if (name === 'packer') return t('Packer: {name}', { name: parsePackerName(data) ?? '' })
-    if (name === 'missing') {
-      return t('{product} is missing.', { product: text.split('\n').map(getProductTitle).join(', ') })
-    }
-    return t('<bdi>{name}</bdi>: <bdi>{text}</bdi>', { name: name === 'refund' ? t('Reason') : name, text })
+  if (order === undefined) {
+    const header = error ? <ActionError error={error} /> : <p class="quiet">{t('Loading the order…')}</p>
+    return <DetailPanel title={`#${number}`} header={header} />
   }
 
   return (
     <>
-      {identifiers && <bdi class="known quiet">{identifiers}</bdi>}
-      {note && <p class="tell">{note}</p>}
-      {isOnlineOrder && <CustomerDetails order={order} />}
-      {payment && <PaymentNotices order={order} payment={payment} />}
-      {key && !isOnlineOrder && <small class="known">{t('Key <bdi>{key}</bdi>', { key })}</small>}
-      {visibleFields.map(([name, text]) => (
-        <small class="known" key={name}>
-          {formatField(name, text)}
-        </small>
-      ))}
+      <OrderDetailsPanel order={order} loadError={<ActionError error={error} />} />
+      {isFresh && isDialogName(action) && <OpenDialog key={action} name={action} order={order} />}
     </>
   )
 }
 
-export function OrderLineItems({ order }: { order: OrderDetails }) {
-  const { lines, extras = [], total, refund, refunded = 0, payment } = order
+function OpenDialog({ name, order }: { name: DialogName; order: OrderWithBuyer }) {
+  const Dialog = dialogs[name]
+  return <Dialog state={useDialogState(order)} />
+}
 
-  const productRows = lines.map(({ name, quantity, price, returned }) => [
+function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slots<'loadError'>) {
+  const controls = useOrderControls(order)
+  const emails = useOrderEmails(order)
+
+  const badges = (
     <>
-      {formatInteger(quantity)} {getProductTitle(name)}
-      {getProductTitle(name) !== name && <small>{name}</small>}
-      {returned > 0 && <small>{t('{count} came back', { count: returned })}</small>}
-    </>,
-    formatPlainAmount(price * quantity),
-  ])
-  const adjustmentRows = extras.map(({ title, price }) => [
-    <span class="quiet">{translateAdjustmentTitle(title)}</span>,
-    formatPlainAmount(price),
-  ])
+      <StatusBadge order={order} />
+      <TestBadge order={order} />
+    </>
+  )
+  const header = (
+    <>
+      {loadError}
+      <ActionError error={controls.error} />
+      <OrderNotices order={order} controls={controls} emails={emails} />
+      <OrderActions order={order} controls={controls} />
+    </>
+  )
 
-  const footerRows = [[t('Total'), formatCurrency(total)]]
-  if (refund > 0) footerRows.push([t('Came back'), formatCurrency(-refund)])
-  if (refunded > 0) footerRows.push([t('Given back'), formatCurrency(-refunded)])
-  if (payment?.chargedBack) footerRows.push([t('Chargebacks'), formatCurrency(-payment.chargedBack)])
-
-  return <SummaryTable rows={[...productRows, ...adjustmentRows]} footerRows={footerRows} />
+  return (
+    <DetailPanel title={`#${order.number}`} state={badges} header={header}>
+      <section class="stack">
+        <OrderLineItems order={order} />
+      </section>
+      <CustomerSection order={order} />
+      <TimelineSection order={order} emails={emails} />
+      {(order.buyer ?? order.note) !== undefined && (
+        <div>
+          <Button variant="link" onClick={() => openDialog(order, 'erase')} label={t('Erase personal data')} />
+        </div>
+      )}
+    </DetailPanel>
+  )
 }

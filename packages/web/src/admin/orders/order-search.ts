@@ -1,13 +1,11 @@
-import type { OrderDetails } from '@bazaar/contract'
-import { isDateOrTimestamp, toLocalDate } from '@bazaar/contract/days'
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { isDateOrTimestamp } from '@bazaar/contract/days'
 import { extractReferenceNumber, normalizeForSearch } from '@bazaar/contract/product-name'
 import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'
-import { createSearchMatcher, getSearchText } from '../products/product-search.tsx'
-import { products, shopTimeZone, today } from '../shop-state.ts'
-
-/** Each matching product costs one API query, so a search covers only this many. */
-const maxProductsPerSearch = 6
+import { createSearchMatcher } from '../products/product-search.tsx'
+import { today } from '../shop-state.ts'
+import { getLineTitle } from './order-helpers.ts'
 
 /** An order number with a prefix, such as "#17" or "order 17". It searches for that order and nothing else. */
 const prefixedNumberPattern = /^(?:order|bestellung|no\.?|nr\.?|#)\s*#?([1-9]\d{0,14})$/i
@@ -17,62 +15,50 @@ const idempotencyKeyPattern = /^[\x21-\x7e]{1,255}$/
 interface OrderSearch {
   /** The order number that the text may refer to. */
   number: number | null
+  /** The date that the text names, such as `2026-12-21`. */
+  date: string | null
   /** Query strings for `GET /orders`, whose results must be merged. */
   filters: readonly string[]
-  /** Applies the same search to an order that is already loaded. */
-  matches: (order: OrderDetails) => boolean
+  /** Looks for the same words in an order that is already loaded. */
+  matches: (order: OrderWithBuyer) => boolean
 }
 
-/** Parses the text in an order search field, such as "#17", "yesterday", or "red mug". */
+/** Parses the text in the search field, such as "#17", "Lena", "yesterday", or "red mug". */
 export function parseOrderSearch(text: string): OrderSearch {
   const prefixedNumber = prefixedNumberPattern.exec(text.trim())?.[1]
   if (prefixedNumber !== undefined) {
     const number = Number(prefixedNumber)
-    return { number, filters: [], matches: order => order.number === number }
+    return { number, date: null, filters: [], matches: order => order.number === number }
   }
 
   const { date, keywords } = extractDate(text.trim(), new Date(today.peek()))
-  const dateFilter = date === null ? '' : `from=${date}&to=${date}`
-  const matchesDate = ({ createdAt }: OrderDetails) =>
-    date === null || (createdAt !== null && toLocalDate(Date.parse(createdAt), shopTimeZone.peek()) === date)
-  if (keywords === '') return { number: null, filters: [dateFilter], matches: matchesDate }
+  if (keywords === '') return { number: null, date, filters: [''], matches: () => true }
 
-  const filters = buildKeywordFilters(keywords).map(filter => (date === null ? filter : `${filter}&${dateFilter}`))
-  if (date === null && idempotencyKeyPattern.test(keywords)) filters.push(`key=${encodeURIComponent(keywords)}`)
+  const encoded = encodeURIComponent(keywords)
+  const filters = [`search=${encoded}`, `customer=${encoded}&alike`, `reference=${encoded}&alike`]
+  if (idempotencyKeyPattern.test(keywords)) filters.push(`key=${encoded}`)
 
   const number = orderNumberPattern.test(keywords) ? Number(keywords) : null
   const matchesKeywords = createKeywordMatcher(keywords)
-  return {
-    number,
-    filters,
-    matches: order => order.number === number || (matchesDate(order) && matchesKeywords(order)),
-  }
+  return { number, date, filters, matches: order => order.number === number || matchesKeywords(order) }
 }
 
-function buildKeywordFilters(keywords: string): string[] {
-  const matchesText = createSearchMatcher(keywords)
-  const matchingProducts = [...products.peek().values()].filter(product => matchesText(getSearchText(product)))
-  const encoded = encodeURIComponent(keywords)
-
-  return [
-    `customer=${encoded}&alike`,
-    `reference=${encoded}&alike`,
-    ...matchingProducts.slice(0, maxProductsPerSearch).map(({ name }) => `product=${encodeURIComponent(name)}`),
-  ]
-}
-
-function createKeywordMatcher(keywords: string): (order: OrderDetails) => boolean {
+function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => boolean {
   const normalized = normalizeForSearch(keywords)
   const matchesText = createSearchMatcher(keywords)
   const equalsKeywords = (value: string | undefined) => value !== undefined && normalizeForSearch(value) === normalized
-  const matchesProduct = (name: string) => matchesText(getSearchText(products.peek().get(name) ?? { name }))
 
   return order =>
     order.key === keywords ||
     equalsKeywords(order.customer) ||
     equalsKeywords(order.reference) ||
     extractReferenceNumber(order.reference ?? '') === normalized ||
-    order.lines.some(({ name }) => matchesProduct(name))
+    matchesText(getSearchText(order))
+}
+
+function getSearchText({ buyer, lines }: OrderWithBuyer): string {
+  const products = lines.flatMap(line => [getLineTitle(line), line.name])
+  return [buyer?.name, buyer?.email, buyer?.address?.city, ...products].join(' ')
 }
 
 /** Formats a date in lowercase in each of the given formats, in both English and the page's language. */

@@ -1,10 +1,15 @@
 import type { OrderChange, OrderDetails, RefundBody } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/money'
+import { isPickup } from '@bazaar/contract/order-status'
+import type { Tracking } from '@bazaar/contract/shipping'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
-import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { sendMutation } from '../outbox.ts'
+import { showToast } from '../ui/toast.tsx'
 import { cacheOrders, loadOrder } from './order-cache.ts'
-import { getDisplayStatus, orderStatusLabels } from './order-helpers.ts'
+import { isPaidThroughStripe } from './order-helpers.ts'
+import { getOrderStatus, isRefundUnderway } from './order-status.ts'
+import { getIssuedRefunds, getStripeRefunds } from './refund-plan.ts'
 
 /** Updates an order. If someone else has changed it since the user saw it, the server rejects this with `CHANGED`. */
 export const updateOrderIfUnchanged = async (order: OrderDetails, change: OrderChange): Promise<void> =>
@@ -23,73 +28,87 @@ export async function sendOrderUpdate({ number, version }: OrderDetails, change:
 }
 
 function describeOrderChange({ state, packed, lines, refunded }: OrderChange, number: number): string {
-  if (state) {
-    return state === 'placed' ? t('Order {number} paid', { number }) : t('Order {number} cancelled', { number })
-  }
-  if (packed) return t('Order {number} packed', { number })
-  if (packed === false) return t('Order {number} put on the packing list', { number })
-  if (lines) return t('Order {number} partly taken back', { number })
+  if (state) return state === 'placed' ? t('Order {number} paid', { number }) : t('Order {number} canceled', { number })
+  if (packed) return t('Order {number} shipped', { number })
+  if (packed === false) return t('Order {number} marked as unfulfilled', { number })
+  if (lines) return t('Return recorded for order {number}', { number })
 
-  return refunded ? t('Order {number} noted as refunded', { number }) : t('Order {number} changed', { number })
+  return refunded ? t('Refund recorded for order {number}', { number }) : t('Order {number} changed', { number })
 }
 
-/** Refunds through Stripe. `total` includes all earlier refunds. With `cancel`, the order is also cancelled. */
-export async function refundViaStripe({ number, version }: OrderDetails, body: RefundBody): Promise<void> {
-  const latest = await loadOrder(number)
-  if (latest.version !== version) throw new ApiRequestError('CHANGED', '')
+/** Marks an order as shipped or ready for pickup, and offers Undo. The buyer's email waits long enough for that. */
+export async function shipOrder(order: OrderDetails, tracking?: Tracking): Promise<void> {
+  const { number } = order
+  const shipped = await sendOrderUpdate(order, { packed: true, ...(tracking && { tracking }) })
+  cacheOrders([shipped])
+
+  const message = isPickup(order)
+    ? t('Order #{number} is ready for pickup.', { number })
+    : t('Order #{number} was marked as shipped.', { number })
+  showToast(message, { onUndo: () => updateOrderIfUnchanged(shipped, { packed: false }) })
+}
+
+/** Refunds an amount through Stripe. For other orders, it only records that staff have paid the money back. */
+export async function refundOrder(order: OrderDetails, amount: number, { cancel = false } = {}): Promise<OrderDetails> {
+  const recordedTotal = sumAmounts([getIssuedRefunds(order), amount])
+  if (!isPaidThroughStripe(order)) return recordRefund(order, recordedTotal)
+
+  // What staff paid back in another way must stay out of Stripe's total, or Stripe would pay it again.
+  const stripeTotal = sumAmounts([getStripeRefunds(order), amount])
+  const refunded = await refundViaStripe(order, { total: stripeTotal, cancel })
+  const isAccepted = getStripeRefunds(refunded) >= stripeTotal
+  return isAccepted && recordedTotal > stripeTotal ? recordRefund(refunded, recordedTotal) : refunded
+}
+
+async function recordRefund(order: OrderDetails, total: number): Promise<OrderDetails> {
+  const updated = await sendOrderUpdate(order, { refunded: total })
+  cacheOrders([updated])
+  return updated
+}
+
+/** `total` includes all earlier refunds. Returns the order, which shows whether the refund is unconfirmed or failed. */
+export async function refundViaStripe({ number, version }: OrderDetails, body: RefundBody): Promise<OrderDetails> {
+  const before = await loadOrder(number)
+  if (before.version !== version) throw new ApiRequestError('CHANGED', '')
 
   // This needs no idempotency key: `total` is cumulative, so a retry can't refund twice.
-  const error = await catchApiError(async () => {
-    const { data } = await requestWithRetry<{ data: OrderDetails }>('POST', `/orders/${number}/refund`, { body })
-    cacheOrders([data])
-  })
-  if (error === null) return
+  const error = await catchApiError(() => requestWithRetry('POST', `/orders/${number}/refund`, { body }))
+  const after = await loadOrder(number)
 
-  // Once the shop has logged the request, the order itself shows that the refund is unconfirmed or has failed.
-  const { version: newVersion, payment } = await loadOrder(number)
-  const outcome = payment?.requestedRefundTotal ?? payment?.unconfirmedRefund ?? payment?.failedRefund
-  if (newVersion === version || outcome === undefined) throw error
+  const isLogged = after.version !== version && (isRefundUnderway(after) || after.payment?.failedRefund !== undefined)
+  if (error === null || isLogged || getStripeRefunds(after) >= body.total) return after
+  if (error.reason !== 'WRONG_STATE') throw error
+
+  throw new ApiRequestError('INVALID', explainRefusedRefund(after))
 }
 
-/** For each status, the words that complete "Order 7 was … just now." */
-const transitionLabels = {
-  unpaid: t('held again'),
-  paid: t('paid'),
-  packed: t('packed'),
-  cancelled: t('cancelled'),
-  late: t('given up'),
+function explainRefusedRefund({ payment }: OrderDetails): string {
+  if (payment?.dispute) return t('Nothing was refunded, because the customer has disputed the payment.')
+  if (payment?.chargedBack)
+    return t('Nothing was refunded, because the customer’s bank has already returned the money.')
+  if (payment?.unconfirmedRefund) return t('Nothing was refunded, because an earlier refund is still unconfirmed.')
+  return t('Nothing was refunded, because the order was paid in test mode and your store is live, or the reverse.')
 }
 
-/** Describes what someone else has done to an order since the user saw it. */
-export function describeOrderConflict(before: OrderDetails, after: OrderDetails): string {
-  const oldStatus = getDisplayStatus(before)
-  const newStatus = getDisplayStatus(after)
-  const { number } = after
-  const ago = formatTimeSinceUpdate(after)
-  if (oldStatus === newStatus) return t('Order {number} was changed {ago}. Look at it again.', { number, ago })
+/** Runs an action on the order as the user saw it. If someone else has changed it since, the error says how. */
+export async function explainingConflicts(seen: OrderDetails, action: () => Promise<unknown>): Promise<void> {
+  const failure = await catchApiError(action)
+  if (failure === null) return
+  if (failure.reason !== 'CHANGED') throw failure
 
-  const transition = oldStatus === 'packed' && newStatus === 'paid' ? t('unpacked') : transitionLabels[newStatus]
-  const oldLabel = orderStatusLabels[oldStatus].toLowerCase()
-  return t('Order {number} was {done} {ago}. It was {state} when you opened it.', {
-    number,
-    done: transition,
-    ago,
-    state: oldLabel,
-  })
-}
+  const latest = await loadOrder(seen.number)
+  const before = getOrderStatus(seen).label
+  const after = getOrderStatus(latest).label
+  const message =
+    before === after
+      ? t('This order changed in the meantime. Review it and try again.')
+      : t('This order changed from “{before}” to “{after}” in the meantime. Review it and try again.', {
+          before,
+          after,
+        })
 
-function formatTimeSinceUpdate({ updatedAt }: OrderDetails): string {
-  const seconds = Math.max(0, Math.round((serverNow.value - Date.parse(updatedAt ?? '')) / 1000))
-  if (seconds < 2) return t('just now')
-  if (seconds < 120) return t('{count} seconds ago', { count: seconds })
-  if (seconds < 2 * 60 * 60) return t('{count} minutes ago', { count: Math.round(seconds / 60) })
-  return t('some time ago')
+  throw new ApiRequestError('CHANGED', message)
 }
 
 /** Explains why an order no longer needs to be shipped. */
-export function describeClosedOrder(order: OrderDetails): string {
-  const ago = formatTimeSinceUpdate(order)
-  return getDisplayStatus(order) === 'packed'
-    ? t('Packed {ago}.', { ago })
-    : t('Cancelled {ago}. Do not pack it.', { ago })
-}
+export const describeClosedOrder = (order: OrderDetails): string => getOrderStatus(order).label

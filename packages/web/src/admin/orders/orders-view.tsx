@@ -1,197 +1,152 @@
-import type { OrderDetails } from '@bazaar/contract'
-import { useEffect } from 'preact/hooks'
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { useEffect, useLayoutEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { Button, DataTable, Link, PageHeader, SearchBar } from '../../shared/ui/components.tsx'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { formatCurrency } from '../format.ts'
+import { buildHref, replaceRoute, route } from '../router.ts'
+import { Button } from '../ui/button.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { handleRowClick, SplitView } from '../ui/split-view.tsx'
+import { cachedOrders, listedOrderNumbers } from './order-cache.ts'
+import { exportOrders } from './order-export.ts'
+import { OrderFilters, OrderTabs } from './order-filters.tsx'
+import { summarizeLines } from './order-helpers.ts'
+import { describeUnknownCustomer, formatOrderTime, getCustomerName, StatusBadge, TestBadge } from './order-labels.tsx'
 import {
-  formatCurrency,
-  formatInteger,
-  formatLongDate,
-  formatPlainAmount,
-  formatTimeOfDay,
-  toShopDate,
-} from '../format.ts'
-import { buildHref, route } from '../router.ts'
-import { getCachedSalesReport, getNetSales, type ReportDateRange, useSalesReports } from '../sales/sales-report.ts'
-import { isLoadTestOrder } from '../settings/system/load-test.ts'
-import { getProductTitle, today } from '../shop-state.ts'
-import { handleRowClick, openAndFocusPanel, RowLink, SplitView } from '../ui/split-view.tsx'
-import {
-  cachedOrders,
-  isSearchingOrders,
-  loadOrderResults,
+  isLoadingOrders,
+  loadOrders,
   newOrderNumbers,
   nextOrderCursor,
-  orderSearchQuery,
-  orderSearchResults,
-  ordersToShip,
-  subscribeToOrders,
-  unpaidOrders,
-  updateOrderSearch,
-} from './order-cache.ts'
-import { OrderStatusBadge } from './order-components.tsx'
-import { getDisplayStatus, type OrderDisplayStatus, orderStatusLabels } from './order-helpers.ts'
+  orderCounts,
+  orderListError,
+  orderQuery,
+  subscribeToOrderList,
+  updateOrderQuery,
+} from './order-list.ts'
 import { OrderPanel } from './order-panel.tsx'
-
-const statusFilters = ['all', ...Object.keys(orderStatusLabels)] as (OrderDisplayStatus | 'all')[]
-
-const columns = [
-  [t('No.'), 60],
-  [t('Time'), 72],
-  [t('Reference'), 112],
-  [t('What')],
-  [t('State'), 196],
-  [t('Total'), 96, 'num'],
-] as const
-
-/** How many of an order's products are named in its row. */
-const maxLinesInSummary = 3
+import { isOrderTab } from './order-query.ts'
 
 export function OrdersView() {
-  useEffect(subscribeToOrders, [])
-
-  const orders = (orderSearchResults.value ?? []).flatMap(number => cachedOrders.value.get(number) ?? [])
-  const ordersByDate = Map.groupBy(orders, ({ createdAt }) => toShopDate(createdAt))
-  const dates = [...new Set([today.value, ...ordersByDate.keys()])].filter(date => date !== '')
-  useSalesReports(dates.map((date): ReportDateRange => [date, date]))
-
-  const todayReport = getCachedSalesReport([today.value, today.value])
-  const openCounts = {
-    unpaid: formatInteger(unpaidOrders.value.length),
-    packs: formatInteger(ordersToShip.value.length),
-  }
   const { itemId } = route.value
-  const openOrderNumber = /^[1-9]\d{0,15}$/.test(itemId ?? '') ? Number(itemId) : null
+  const openNumber = /^[1-9]\d{0,14}$/.test(itemId ?? '') ? Number(itemId) : null
+  const exporting = useAction()
+
+  // A link such as `#orders/unpaid` selects a tab. The tab then leaves the URL, where an order's number goes.
+  useLayoutEffect(() => {
+    if (!isOrderTab(itemId)) return
+    void updateOrderQuery({ tab: itemId, text: '' })
+    replaceRoute(buildHref('orders'))
+  }, [itemId])
+
+  useEffect(subscribeToOrderList, [])
+
+  const newCount = newOrderNumbers.value.size
+  return (
+    <SplitView label={t('Order')} panel={openNumber !== null && <OrderPanel key={openNumber} number={openNumber} />}>
+      <PageHeader title={t('Orders')}>
+        {newCount > 0 && (
+          <Button
+            variant="primary"
+            onClick={() => updateOrderQuery({})}
+            label={t('Show {count} new orders', { count: newCount })}
+          />
+        )}
+        <Button
+          disabled={exporting.isBusy}
+          onClick={() => exporting.run(() => exportOrders(orderQuery.peek()))}
+          label={exporting.isBusy ? t('Exporting…') : t('Export')}
+        />
+      </PageHeader>
+      <OrderTabs />
+      <OrderFilters />
+      <ErrorAlert error={orderListError.value ?? exporting.error} />
+      <OrderTable />
+      <AbandonedCartsToggle />
+    </SplitView>
+  )
+}
+
+function OrderTable() {
+  const orders = (listedOrderNumbers.value ?? []).flatMap(number => cachedOrders.value.get(number) ?? [])
+  const cursor = nextOrderCursor.value
 
   return (
     <>
-      <PageHeader
-        title={
-          orderSearchResults.value === null
-            ? t('Reading the orders…')
-            : t('{unpaid} unpaid, {packs} to pack.', openCounts)
-        }
-        subtitle={todayReport !== null && t('{money} today.', { money: formatCurrency(getNetSales(todayReport)) })}
-      >
-        <Link to={buildHref('shop')} label={t('Sell at the counter')} />
-      </PageHeader>
-      <SplitView
-        label={t('Order')}
-        panel={openOrderNumber !== null && <OrderPanel key={openOrderNumber} number={openOrderNumber} />}
-        hint={
-          <>
-            <p>{t('Search for anything that you remember: a number, a reference, a product, a day.')}</p>
-            <p>{t('“mug yesterday” works too.')}</p>
-            <p>{t('<kbd>/</kbd> search, <kbd>↑</kbd> <kbd>↓</kbd> move, <kbd>Esc</kbd> close')}</p>
-          </>
-        }
-      >
-        <SearchBar
-          label={t('Search orders')}
-          placeholder={t('#217, K-1012, mug, yesterday…')}
-          defaultValue={orderSearchQuery.peek().text}
-          onValueChange={text => updateOrderSearch({ text: text.trim() }, true)}
-          onKeyDown={({ key }) => key === 'Enter' && openSingleResult()}
-        >
-          <fieldset class="row" aria-label={t('State')}>
-            {statusFilters.map(state => (
-              <Button
-                key={state}
-                class="bare"
-                aria-pressed={orderSearchQuery.value.state === state}
-                onClick={() => updateOrderSearch({ state })}
-                label={state === 'all' ? t('All') : orderStatusLabels[state]}
-              />
-            ))}
-          </fieldset>
-        </SearchBar>
-        {newOrderNumbers.value.size > 0 && (
-          <Button
-            class="newer"
-            onClick={() => updateOrderSearch({})}
-            label={t('{count} new orders', { count: newOrderNumbers.value.size })}
-          />
-        )}
-        <DataTable class="by-day" columns={columns}>
-          {[...ordersByDate].map(([day, ordersOnDate]) => (
-            <DateGroup key={day} day={day} orders={ordersOnDate} />
-          ))}
-        </DataTable>
-        <p class="note found" role="status">
-          {orderSearchResults.value?.length === 0 && (isSearchingOrders.value ? t('Looking…') : getEmptyMessage())}
-        </p>
-        {nextOrderCursor.value !== null && (
-          <Button onClick={() => loadOrderResults(nextOrderCursor.peek() ?? 0)} label={t('Show older orders')} />
-        )}
-      </SplitView>
+      <div class="table orders">
+        <div class="labels" aria-hidden="true">
+          <span>{t('Order')}</span>
+          <span>{t('Customer')}</span>
+          <span class="what">{t('Items')}</span>
+          <span>{t('Date')}</span>
+          <span>{t('Status')}</span>
+          <span class="money">{t('Total')}</span>
+        </div>
+        {orders.map(order => (
+          <OrderRow key={order.number} order={order} isOpen={String(order.number) === route.value.itemId} />
+        ))}
+      </div>
+      <div role="status">{orders.length === 0 && orderListError.value === null && <EmptyList />}</div>
+      <div class="row older-orders">
+        {orderListError.value !== null && <Button onClick={() => updateOrderQuery({})} label={t('Try again')} />}
+        {cursor !== null && <Button onClick={() => loadOrders(cursor)} label={t('Show older orders')} />}
+      </div>
     </>
   )
 }
 
-/** The orders of one date, with that date's net sales unless a search hides some of them. */
-function DateGroup({ day, orders }: { day: string; orders: readonly OrderDetails[] }) {
-  const report = getCachedSalesReport([day, day])
-  const isUnfiltered = orderSearchQuery.value.text === '' && orderSearchQuery.value.state === 'all' && day !== ''
-  return (
-    <tbody>
-      <tr class="day">
-        <th colSpan={5} scope="rowgroup">
-          {formatLongDate(day)}
-        </th>
-        <td class="num">{isUnfiltered && report && formatCurrency(getNetSales(report))}</td>
-      </tr>
-      {orders.map(order => (
-        <OrderRow key={order.number} order={order} />
-      ))}
-    </tbody>
-  )
-}
-
-function getEmptyMessage(): string {
-  const { text, state } = orderSearchQuery.value
-  if (state === 'all') {
-    return text === '' ? t('Nobody has ordered yet.') : t('No order has all of this: {text}.', { text })
-  }
-
-  const values = { state: orderStatusLabels[state], text }
-  return text === ''
-    ? t('No order is in the state “{state}”.', values)
-    : t('No order in the state “{state}” has all of this: {text}.', values)
-}
-
-function OrderRow({ order }: { order: OrderDetails }) {
-  const { number, createdAt, customer, reference, lines, type, total } = order
+function OrderRow({ order, isOpen }: { order: OrderWithBuyer; isOpen: boolean }) {
+  const { number, createdAt, type, total } = order
   const itemId = String(number)
-  const status = getDisplayStatus(order)
-  const hiddenLineCount = lines.length - maxLinesInSummary
-  const lineLabels = lines
-    .slice(0, maxLinesInSummary)
-    .map(({ quantity, name }) => `${formatInteger(quantity)} ${getProductTitle(name)}`)
-  const summary =
-    lineLabels.join('; ') + (hiddenLineCount > 0 ? ` ${t('and {more} more', { more: hiddenLineCount })}` : '')
+  const name = getCustomerName(order)
 
   return (
-    <tr class={itemId === route.value.itemId ? 'open' : ''} onClick={event => handleRowClick(event, itemId)}>
-      <td class="number">
-        <RowLink itemId={itemId}>{number}</RowLink>
-      </td>
-      <td class="time quiet">{formatTimeOfDay(createdAt)}</td>
-      <td class="customer">
-        {reference ?? customer ?? <span class="quiet">{isLoadTestOrder(order) ? t('demonstration') : ''}</span>}
-      </td>
-      <td class="what">{type === 'sell' ? `${t('Back:')} ${summary}` : summary}</td>
-      <td class="state">
-        <OrderStatusBadge order={order} />
-      </td>
-      <td class={`num total ${status === 'cancelled' || status === 'late' ? 'quiet' : ''}`}>
-        {formatPlainAmount(type === 'sell' ? -total : total)}
-      </td>
-    </tr>
+    <a
+      href={buildHref('orders', number)}
+      data-at={itemId}
+      aria-current={isOpen ? 'true' : undefined}
+      onClick={event => handleRowClick(event, itemId)}
+    >
+      <b class="number">#{number}</b>
+      <span class="name row">
+        <bdi class={name ? 'clip' : 'clip quiet'}>{name ?? describeUnknownCustomer(order)}</bdi>
+        <TestBadge order={order} />
+      </span>
+      <span class="what clip quiet">{summarizeLines(order)}</span>
+      <span class="date quiet">{formatOrderTime(Date.parse(createdAt ?? ''))}</span>
+      <span class="status">
+        <StatusBadge order={order} />
+      </span>
+      <span class="money">{formatCurrency(type === 'sell' ? -total : total)}</span>
+    </a>
   )
 }
 
-async function openSingleResult(): Promise<void> {
-  await updateOrderSearch({})
+function EmptyList() {
+  const { text, tab, period, channel } = orderQuery.value
+  if (isLoadingOrders.value) return <EmptyState text={t('Loading orders…')} />
+  if (nextOrderCursor.value !== null) return <EmptyState text={t('None of the recent orders match.')} />
+  if (text !== '') return <EmptyState text={t('No orders match “{text}”.', { text })} />
+  if (period !== 'any' || channel !== 'all') return <EmptyState text={t('No orders match these filters.')} />
+  if (tab === 'attention') return <EmptyState text={t('No order needs your attention.')} />
+  if (tab !== 'all') return <EmptyState text={t('There are no orders in this tab.')} />
 
-  const results = orderSearchResults.value ?? []
-  if (results.length === 1) openAndFocusPanel(String(results[0]))
+  return <EmptyState title={t('No orders yet')} text={t('Online orders and sales from the Register appear here.')} />
+}
+
+function AbandonedCartsToggle() {
+  const count = orderCounts.value?.abandoned ?? 0
+  const { showsAbandoned, tab } = orderQuery.value
+  if (count === 0 || !['all', 'canceled'].includes(tab)) return null
+
+  return (
+    <p class="foot">
+      {showsAbandoned ? t('Abandoned carts are shown.') : t('{count} abandoned carts are hidden.', { count })}{' '}
+      <Button
+        variant="link"
+        onClick={() => updateOrderQuery({ showsAbandoned: !showsAbandoned })}
+        label={showsAbandoned ? t('Hide') : t('Show')}
+      />
+    </p>
+  )
 }

@@ -1,0 +1,176 @@
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { isAbandonedCart, isPickup } from '@bazaar/contract/order-status'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { isLoadTestOrder } from '../settings/system/load-test.ts'
+import { getProductTitle } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Field } from '../ui/fields.tsx'
+import { getErrorMessages } from '../ui/form.tsx'
+import { showToast } from '../ui/toast.tsx'
+import { BuyerAddress } from './address.tsx'
+import { loadOrder } from './order-cache.ts'
+import { ActionError, openDialog } from './order-dialog.tsx'
+import {
+  getCustomerNumber,
+  isOnlineOrder,
+  isRegisterOrder,
+  parsePackerName,
+  paymentMethodLabels,
+} from './order-helpers.ts'
+import { describeUnknownCustomer } from './order-labels.tsx'
+import { storeDataFields } from './order-timeline.ts'
+
+/** The server's limit for a staff note. */
+const maxNoteLength = 2000
+
+/** How long after the last keystroke a note is saved. */
+const noteSaveDelayMs = 1000
+
+export const buildMailtoHref = (email: string): string => `mailto:${encodeURIComponent(email).replace('%40', '@')}`
+
+export const CustomerSection = ({ order }: { order: OrderWithBuyer }) => (
+  <section class="stack">
+    <CustomerDetails order={order} />
+    {order.data?.note && (
+      <div>
+        <h3>{t('Order note')}</h3>
+        <p class="user-text">{order.data.note}</p>
+      </div>
+    )}
+    {!order.isErased && <StaffNote order={order} />}
+    <AdditionalDetails order={order} />
+  </section>
+)
+
+function CustomerDetails({ order }: { order: OrderWithBuyer }) {
+  const { buyer, isErased } = order
+  const nonPickupHeading = buyer?.address ? t('Ship to') : t('Customer')
+  const isEditable = !isErased && !isAbandonedCart(order)
+
+  return (
+    <div>
+      <div class="row between">
+        <h3>{isPickup(order) ? t('Pickup by') : nonPickupHeading}</h3>
+        {isEditable && (
+          <Button
+            variant="link"
+            aria-label={t('Edit customer details')}
+            onClick={() => openDialog(order, 'address')}
+            label={t('Edit')}
+          />
+        )}
+      </div>
+      {buyer ? <BuyerAddress buyer={buyer} /> : <p class="quiet">{describeUnknownCustomer(order)}</p>}
+      {buyer?.email && (
+        <a class="quiet" href={buildMailtoHref(buyer.email)}>
+          {buyer.email}
+        </a>
+      )}
+      {buyer?.phone && <p class="quiet">{buyer.phone}</p>}
+    </div>
+  )
+}
+
+/** Saves as the user types. It doesn't overwrite what someone else wrote meanwhile without saying so. */
+function StaffNote({ order }: { order: OrderWithBuyer }) {
+  const { number, note = '' } = order
+  const [draft, setDraft] = useState<string | null>(null)
+  const [isSaved, setSaved] = useState(false)
+  const [error, setError] = useState<ApiRequestError | null>(null)
+  const edit = useRef({ unsavedText: null as string | null, baseText: note, saving: Promise.resolve() }).current
+
+  const saveNow = async () => {
+    const text = edit.unsavedText
+    if (text === null) return
+
+    const { note: latestText = '' } = await loadOrder(number)
+    if (latestText !== edit.baseText) {
+      const message = t('Someone else changed this note to “{text}”. Yours isn’t saved.', { text: latestText })
+      throw new ApiRequestError('NOTE_CHANGED', message)
+    }
+
+    await requestWithRetry('PUT', `/orders/${number}/note`, { body: { text } })
+    edit.baseText = (await loadOrder(number)).note ?? ''
+    if (edit.unsavedText === text) edit.unsavedText = null
+    setSaved(edit.unsavedText === null)
+  }
+
+  const save = (onError: (error: ApiRequestError | null) => void = setError) => {
+    edit.saving = edit.saving.then(async () => onError(await catchApiError(saveNow)))
+  }
+
+  useEffect(() => {
+    const timer = setTimeout(save, noteSaveDelayMs)
+    return () => clearTimeout(timer)
+  }, [draft])
+
+  // The panel may close before the note is saved.
+  useEffect(() => () => save(failure => failure && showToast(getErrorMessages(failure).join(' '))), [])
+
+  const type = (text: string) => {
+    if (draft === null) edit.baseText = note
+    edit.unsavedText = text
+    setDraft(text)
+    setSaved(false)
+  }
+
+  const overwrite = () => {
+    edit.baseText = note
+    save()
+  }
+
+  return (
+    <>
+      <Field label={<b>{t('Staff note')}</b>}>
+        <textarea
+          rows={1}
+          maxLength={maxNoteLength}
+          placeholder={t('Customers can’t see this')}
+          value={draft ?? note}
+          onInput={event => type(event.currentTarget.value)}
+          onBlur={() => save()}
+        />
+      </Field>
+      <small class="note-status" role="status">
+        {isSaved && t('Saved')}
+      </small>
+      <ActionError error={error} />
+      {error && <Button onClick={overwrite} label={t('Save my note')} />}
+    </>
+  )
+}
+
+/** What staff or an integration attached to the order. Whatever the shop keeps there for itself stays hidden. */
+function AdditionalDetails({ order }: { order: OrderWithBuyer }) {
+  const { reference, key, data: { note: _, ...data } = {} } = order
+  const isOnline = isOnlineOrder(order)
+  const isOwnKey = isOnline || isRegisterOrder(order) || isLoadTestOrder(order)
+
+  const describeField = ([name, text]: [string, string]): [string, string | undefined] => {
+    if (name === 'payment') return [t('Payment'), paymentMethodLabels.get(text) ?? text]
+    if (name === 'packer') return [t('Packer'), parsePackerName(data)]
+    if (name === 'missing') return [t('Missing'), text.split('\n').map(getProductTitle).join(', ')]
+    return [name === 'refund' ? t('Refund reason') : name, text]
+  }
+
+  const fields = Object.entries(data).filter(([name]) => !(isOnline && storeDataFields.includes(name)))
+  const rows = [
+    [isOnline ? t('Original order number') : t('Reference'), reference],
+    [t('Customer number'), getCustomerNumber(order)],
+    [t('Idempotency key'), isOwnKey ? undefined : key],
+    ...fields.map(describeField),
+  ].filter(([, text]) => text)
+  if (rows.length === 0) return null
+
+  return (
+    <div>
+      {rows.map(([label, text], index) => (
+        <small key={index} class="user-text">
+          <bdi>{label}</bdi>: <bdi>{text}</bdi>
+        </small>
+      ))}
+    </div>
+  )
+}

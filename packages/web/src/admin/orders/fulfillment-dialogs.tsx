@@ -1,0 +1,164 @@
+/** The dialogs that move an order along: shipping it, reserving it for longer, and canceling it. */
+import type { OrderDetails } from '@bazaar/contract'
+import {
+  carriers,
+  guessCarrier,
+  isValidTrackingNumber,
+  maxCarrierLength,
+  normalizeTrackingNumber,
+} from '@bazaar/contract/shipping'
+import { useId, useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { formatCurrency } from '../format.ts'
+import { Field, TextField } from '../ui/fields.tsx'
+import { Checkbox } from '../ui/form.tsx'
+import { Notice } from '../ui/layout.tsx'
+import { cacheOrders } from './order-cache.ts'
+import { type DialogState, OrderDialog } from './order-dialog.tsx'
+import { countUnreturnedUnits, isPaidThroughStripe } from './order-helpers.ts'
+import { listProblems } from './order-status.ts'
+import { formatDuration } from './order-timeline.ts'
+import { refundOrder, sendOrderUpdate, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
+import { getRefundableAmount } from './refund-plan.ts'
+
+/** Ships an order with an optional tracking number, or corrects the tracking of one that has shipped. */
+export function TrackingDialog({ state }: { state: DialogState }) {
+  const { order } = state
+  const [typedNumber, setTypedNumber] = useState(order.tracking?.number ?? '')
+  const [typedCarrier, setTypedCarrier] = useState<string | null>(null)
+  const carrierListId = useId()
+
+  const number = normalizeTrackingNumber(typedNumber)
+  const isValid = number === '' || isValidTrackingNumber(number)
+  const isNumberNew = number !== order.tracking?.number
+  const carrier = typedCarrier ?? (isNumberNew ? guessCarrier(number) : null) ?? order.tracking?.carrier ?? ''
+  const tracking = number === '' ? null : { carrier: carrier.trim(), number }
+
+  const shipAction = {
+    label: tracking === null ? t('Ship without tracking') : t('Mark as shipped'),
+    run: () => shipOrder(order, tracking ?? undefined),
+  }
+  const saveAction = { label: t('Save'), run: () => updateOrderIfUnchanged(order, { tracking }) }
+  const action = { ...(order.packed ? saveAction : shipAction), isDisabled: !isValid || order.state !== 'placed' }
+  const title = order.packed ? t('Edit tracking') : t('Ship order #{number}', { number: order.number })
+
+  return (
+    <OrderDialog state={state} title={title} action={action}>
+      {!order.packed && listProblems(order).includes('withdrawn') && (
+        <Notice title={t('The customer withdrew from the contract')}>
+          {t('Ship it only if they’ve told you that they still want it.')}
+        </Notice>
+      )}
+      <TextField
+        label={t('Tracking number')}
+        autofocus
+        hint={order.packed ? t('Leave it empty to remove the tracking.') : t('Type it, or scan the label.')}
+        error={!isValid && t('A tracking number has up to 64 letters and digits.')}
+        value={typedNumber}
+        onValueChange={setTypedNumber}
+      />
+      <TextField
+        label={t('Carrier')}
+        hint={t('With a carrier from the list, the customer gets a tracking link.')}
+        list={carrierListId}
+        maxLength={maxCarrierLength}
+        value={carrier}
+        onValueChange={setTypedCarrier}
+      />
+      <datalist id={carrierListId}>
+        {carriers.map(({ name }) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+    </OrderDialog>
+  )
+}
+
+const daySeconds = 86_400
+const reservationChoices = [900, 3600, ...[1, 3, 7, 14, 30].map(days => days * daySeconds)]
+
+export function ReservationDialog({ state }: { state: DialogState }) {
+  const { order } = state
+  const [seconds, setSeconds] = useState(7 * daySeconds)
+  const action = { label: t('Reserve items'), run: () => updateOrderIfUnchanged(order, { hold: seconds }) }
+
+  return (
+    <OrderDialog state={state} title={t('Reserve order #{number}', { number: order.number })} action={action}>
+      <Field label={t('Time to pay, from now')} hint={t('If it’s still unpaid by then, the items go back in stock.')}>
+        <select value={seconds} onChange={event => setSeconds(Number(event.currentTarget.value))}>
+          {reservationChoices.map(choice => (
+            <option key={choice} value={choice}>
+              {formatDuration(choice)}
+            </option>
+          ))}
+        </select>
+      </Field>
+    </OrderDialog>
+  )
+}
+
+export function CancelDialog({ state }: { state: DialogState }) {
+  const { order } = state
+  const [chosenRestock, setRestock] = useState<boolean | null>(null)
+  const title = t('Cancel order #{number}?', { number: order.number })
+
+  if (order.state === 'cancelled' || order.payment?.dispute !== undefined) {
+    return (
+      <OrderDialog state={state} title={title}>
+        <p>
+          {order.state === 'cancelled'
+            ? t('This order is already canceled.')
+            : t('You can’t refund this order until the dispute is closed.')}
+        </p>
+      </OrderDialog>
+    )
+  }
+
+  const isPaid = order.state === 'placed'
+  const restock = !isPaid || (chosenRestock ?? order.packed !== true)
+  const refundable = getRefundableAmount(order)
+  const refundsNow = refundable > 0 && isPaidThroughStripe(order)
+  const values = { amount: formatCurrency(refundable) }
+  const count = countUnreturnedUnits(order)
+
+  const action = {
+    label: refundsNow ? t('Cancel and refund {amount}', values) : t('Cancel order'),
+    isDangerous: true,
+    run: () =>
+      refundsNow ? cancelAndRefund(order, restock) : updateOrderIfUnchanged(order, { state: 'cancelled', restock }),
+  }
+
+  return (
+    <OrderDialog state={state} title={title} action={action} dismissLabel={t('Keep order')}>
+      {refundsNow && <p>{t('{amount} goes back to the original payment method.', values)}</p>}
+      {refundable > 0 && !refundsNow && (
+        <Notice title={t('You’ll owe the customer {amount}', values)}>
+          {t('Pay it back the way they paid you, and then record the refund.')}
+        </Notice>
+      )}
+      {order.state === 'held' && <p>{t('The reserved items go back in stock.')}</p>}
+      {order.payment?.status === 'processing' && (
+        <p>{t('If the bank debit still clears, it’s refunded automatically.')}</p>
+      )}
+      {isPaid && count > 0 && (
+        <Checkbox
+          checked={restock}
+          onChange={() => setRestock(!restock)}
+          label={t('Put {count} items back in stock', { count })}
+        />
+      )}
+      <p class="quiet">{t('You can’t undo this.')}</p>
+    </OrderDialog>
+  )
+}
+
+async function cancelAndRefund(order: OrderDetails, restock: boolean): Promise<unknown> {
+  const amount = getRefundableAmount(order)
+
+  // A refund can cancel the order in the same step, but then it restocks exactly if the order hasn't shipped.
+  if (restock === (order.packed !== true)) return refundOrder(order, amount, { cancel: true })
+
+  const canceled = await sendOrderUpdate(order, { state: 'cancelled', restock })
+  cacheOrders([canceled])
+  return refundOrder(canceled, amount)
+}

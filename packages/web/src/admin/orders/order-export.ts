@@ -1,0 +1,58 @@
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { escapeSpreadsheetText, formatCsv } from '@bazaar/products'
+import { t } from '../../shared/i18n.ts'
+import { decimalSeparator, downloadCsv, formatTimeOfDay, toShopDate } from '../format.ts'
+import { today } from '../shop-state.ts'
+import { maxPageSize } from './order-cache.ts'
+import { getCustomerNumber, summarizeLines } from './order-helpers.ts'
+import { fetchOrderPage, newestCursor, type OrderQuery } from './order-query.ts'
+import { getOrderStatus } from './order-status.ts'
+
+type Column = readonly [heading: string, getValue: (order: OrderWithBuyer) => string | number | null | undefined]
+
+const columns: readonly Column[] = [
+  [t('Order'), ({ number }) => number],
+  [t('Date'), ({ createdAt }) => toShopDate(createdAt)],
+  [t('Time'), ({ createdAt }) => formatTimeOfDay(createdAt)],
+  [t('Status'), order => getOrderStatus(order).label],
+  [t('Name'), ({ buyer }) => buyer?.name],
+  [t('Email'), ({ buyer }) => buyer?.email],
+  [t('Phone'), ({ buyer }) => buyer?.phone],
+  [t('Address'), ({ buyer }) => buyer?.address?.line1],
+  [t('Address line 2'), ({ buyer }) => buyer?.address?.line2],
+  [t('Postal code'), ({ buyer }) => buyer?.address?.postal_code],
+  [t('City'), ({ buyer }) => buyer?.address?.city],
+  [t('State or province'), ({ buyer }) => buyer?.address?.state],
+  [t('Country'), ({ buyer }) => buyer?.address?.country],
+  [t('Items'), summarizeLines],
+  [t('Total'), ({ type, total }) => (type === 'sell' ? -total : total)],
+  [t('Refunded'), ({ refunded = 0 }) => refunded],
+  [t('Currency'), ({ currency }) => currency],
+  [t('Carrier'), ({ tracking }) => tracking?.carrier],
+  [t('Tracking number'), ({ tracking }) => tracking?.number],
+  [t('Reference'), ({ reference }) => reference],
+  [t('Customer number'), getCustomerNumber],
+  [t('Test'), ({ payment }) => (payment?.isTest ? t('Test') : '')],
+]
+
+/** Downloads every order that matches the query, including those that the list hasn't loaded. */
+export async function exportOrders(query: OrderQuery): Promise<void> {
+  const rowsByNumber = new Map<number, (string | number)[]>()
+
+  for (let cursor: number | null = newestCursor; cursor !== null; ) {
+    const { data, next } = await fetchOrderPage(query, cursor, maxPageSize)
+    for (const order of data) rowsByNumber.set(order.number, toRow(order))
+    cursor = next
+  }
+
+  const headings = columns.map(([heading]) => heading)
+  downloadCsv(`orders-${today.peek()}.csv`, formatCsv([headings, ...rowsByNumber.values()], decimalSeparator))
+}
+
+function toRow(order: OrderWithBuyer): (string | number)[] {
+  return columns.map(([, getValue]) => {
+    const value = getValue(order) ?? ''
+    const isOwnFormat = typeof value === 'number' || /^\d{4}-\d\d-\d\d$|^\d\d?:\d\d(\s[AP]M)?$/.test(value)
+    return isOwnFormat ? value : escapeSpreadsheetText(value)
+  })
+}

@@ -1,0 +1,122 @@
+import { useEffect, useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { buildHref } from '../router.ts'
+import { SearchField } from '../ui/fields.tsx'
+import { Tabs } from '../ui/layout.tsx'
+import { openAndFocusPanel } from '../ui/split-view.tsx'
+import { listedOrderNumbers, ordersAwaitingRefund } from './order-cache.ts'
+import { orderCounts, orderQuery, updateOrderQuery } from './order-list.ts'
+import { getAlertedOrderNumbers, type OrderQuery, type OrderTab } from './order-query.ts'
+
+/** A search is also looked up as a reference and a customer number, which can't be longer than this. */
+const maxSearchLength = 255
+
+const tabLabels: Record<OrderTab, string> = {
+  all: t('All'),
+  unfulfilled: t('Unfulfilled'),
+  unpaid: t('Unpaid'),
+  attention: t('Needs attention'),
+  fulfilled: t('Fulfilled'),
+  refunded: t('Refunded'),
+  canceled: t('Canceled'),
+}
+
+const periodLabels: Record<OrderQuery['period'], string> = {
+  any: t('Any date'),
+  today: t('Today'),
+  thisMonth: t('This month'),
+  lastMonth: t('Last month'),
+}
+
+const channelLabels: Record<OrderQuery['channel'], string> = {
+  all: t('All channels'),
+  online: t('Online'),
+  register: t('Register'),
+}
+
+export function OrderTabs() {
+  const { toShip = 0, onHold = 0, unpaid = 0 } = orderCounts.value ?? {}
+  const owedNumbers = ordersAwaitingRefund.value.map(({ number }) => number)
+  const attention = new Set([...getAlertedOrderNumbers(), ...owedNumbers]).size
+  const counts: Record<string, number> = { unfulfilled: toShip + onHold, unpaid, attention }
+
+  const { text, tab: selectedTab } = orderQuery.value
+  const currentTab = text === '' ? selectedTab : 'all'
+  const tabs = Object.entries(tabLabels).map(([tab, label]) => ({
+    href: buildHref('orders', tab),
+    label,
+    count: counts[tab],
+    isCurrent: tab === currentTab,
+  }))
+
+  return <Tabs label={t('Order status')} tabs={tabs} />
+}
+
+export function OrderFilters() {
+  const { text, period, channel } = orderQuery.value
+  const [typedText, setTypedText] = useState(text)
+
+  // Choosing a tab ends the search.
+  useEffect(() => {
+    if (text === '') setTypedText('')
+  }, [text])
+
+  const search = (value: string) => {
+    setTypedText(value)
+    void updateOrderQuery({ text: value.replaceAll(/[\s\p{Cc}\p{Cs}]+/gu, ' ').trim() }, true)
+  }
+
+  return (
+    <div class="filters row order-filters">
+      <SearchField
+        label={t('Search name, email, order, or product')}
+        maxLength={maxSearchLength}
+        value={typedText}
+        onValueChange={search}
+        onKeyDown={({ key }) => key === 'Enter' && openSingleResult()}
+      />
+      <Filter
+        label={t('Date')}
+        options={periodLabels}
+        value={period}
+        onChange={period => updateOrderQuery({ period })}
+      />
+      <Filter
+        label={t('Channel')}
+        options={channelLabels}
+        value={channel}
+        onChange={channel => updateOrderQuery({ channel })}
+      />
+    </div>
+  )
+}
+
+interface FilterProps<Value extends string> {
+  label: string
+  /** The first option filters nothing. */
+  options: Record<Value, string>
+  value: Value
+  onChange: (value: Value) => unknown
+}
+
+const Filter = <Value extends string>({ label, options, value, onChange }: FilterProps<Value>) => (
+  <select
+    aria-label={label}
+    class={value === Object.keys(options)[0] ? 'unset' : undefined}
+    value={value}
+    onChange={event => onChange(event.currentTarget.value as Value)}
+  >
+    {Object.entries<string>(options).map(([option, optionLabel]) => (
+      <option key={option} value={option}>
+        {optionLabel}
+      </option>
+    ))}
+  </select>
+)
+
+async function openSingleResult(): Promise<void> {
+  await updateOrderQuery({})
+
+  const results = listedOrderNumbers.value ?? []
+  if (results.length === 1) openAndFocusPanel(String(results[0]))
+}

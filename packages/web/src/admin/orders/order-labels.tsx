@@ -1,0 +1,67 @@
+/** The small parts that the order list and the order panel share. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { createTimeFormatter } from '@bazaar/contract/days'
+import { computed } from '@preact/signals'
+import { serverNow } from '../../shared/clock.ts'
+import { dateLocale, t } from '../../shared/i18n.ts'
+import { formatTimeOfDay, toShopDate } from '../format.ts'
+import { isLoadTestOrder } from '../settings/system/load-test.ts'
+import { shopTimeZone, today } from '../shop-state.ts'
+import { Badge } from '../ui/layout.tsx'
+import { getCustomerNumber, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { getOrderStatus } from './order-status.ts'
+
+export function StatusBadge({ order }: { order: OrderWithBuyer }) {
+  const { id, label, isProblem } = getOrderStatus(order)
+  const openTone = id === 'unfulfilled' || id === 'unpaid' ? 'todo' : undefined
+  return <Badge tone={isProblem ? 'warn' : openTone}>{label}</Badge>
+}
+
+export function TestBadge({ order: { payment } }: { order: OrderWithBuyer }) {
+  if (!payment?.isTest) return null
+  return <Badge tone="test">{payment.isVoid ? t('Voided test') : t('Test')}</Badge>
+}
+
+/** Returns what the seller knows the customer by, or undefined if the order says nothing about them. */
+export function getCustomerName(order: OrderWithBuyer): string | undefined {
+  const reference = isOnlineOrder(order) ? undefined : order.reference
+  return order.buyer?.name || order.buyer?.email || reference || getCustomerNumber(order)
+}
+
+export function describeUnknownCustomer(order: OrderWithBuyer): string {
+  if (order.isErased) return t('Personal data erased')
+  if (isLoadTestOrder(order)) return t('Load test')
+  if (isOnlineOrder(order)) return t('Online customer')
+  return isRegisterOrder(order) ? t('Walk-in customer') : t('No customer')
+}
+
+const createFormatter = (options: Intl.DateTimeFormatOptions) =>
+  computed(() => createTimeFormatter(shopTimeZone.value, dateLocale, options))
+
+const shortDay = createFormatter({ month: 'short', day: 'numeric' })
+const longDay = createFormatter({ month: 'long', day: 'numeric' })
+const dayWithYear = createFormatter({ dateStyle: 'medium' })
+
+export const formatDay = (timestampMs: number): string => longDay.value(timestampMs)
+
+/** Formats a time such as `Today, 2:14 PM` or `Mar 15, 8:31 PM`. In other years, the year replaces the time of day. */
+export function formatOrderTime(timestampMs: number): string {
+  if (!timestampMs) return ''
+
+  const date = toShopDate(new Date(timestampMs).toISOString())
+  if (date.slice(0, 4) !== today.value.slice(0, 4)) return dayWithYear.value(timestampMs)
+
+  const day = date === today.value ? t('Today') : shortDay.value(timestampMs)
+  return `${day}, ${formatTimeOfDay(timestampMs)}`
+}
+
+export function formatTimeLeft(deadlineMs: number): string {
+  const minutes = Math.ceil((deadlineMs - serverNow.value) / 60_000)
+  const hours = Math.round(minutes / 60)
+
+  if (minutes <= 0) return t('overdue')
+  if (minutes < 120) return t('{count} minutes left', { count: minutes })
+  return hours < 48
+    ? t('{count} hours left', { count: hours })
+    : t('{count} days left', { count: Math.round(hours / 24) })
+}

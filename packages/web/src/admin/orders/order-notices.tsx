@@ -1,0 +1,265 @@
+/** Tells the seller what is wrong with an order, and offers the next step. */
+
+import type { OrderWithBuyer } from '@bazaar/contract'
+import type { OrderEmail } from '@bazaar/contract/email'
+import { sumAmounts } from '@bazaar/contract/money'
+import type { ComponentChildren } from 'preact'
+import { dayMs } from '../../shared/clock.ts'
+import { t } from '../../shared/i18n.ts'
+import { alerts } from '../alerts.ts'
+import { formatCurrency } from '../format.ts'
+import { buildHref } from '../router.ts'
+import { isOwner } from '../shop-state.ts'
+import { Button, ButtonLink } from '../ui/button.tsx'
+import { Notice } from '../ui/layout.tsx'
+import { buildMailtoHref } from './customer-section.tsx'
+import type { OrderControls } from './order-actions.tsx'
+import { openDialog } from './order-dialog.tsx'
+import { isOnlineOrder } from './order-helpers.ts'
+import { formatDay, formatOrderTime, formatTimeLeft } from './order-labels.tsx'
+import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
+import { refundViaStripe } from './order-updates.ts'
+import { getFailedRefundAmount, getOutstandingRefund, getRefundableAmount, getStripeRefunds } from './refund-plan.ts'
+import { describeDispute, describeRefundFailure } from './stripe-reasons.ts'
+
+/** EU law gives a seller this long to refund a customer who has withdrawn. */
+const withdrawalRefundMs = 14 * dayMs
+
+type NoticeProps = { order: OrderWithBuyer; controls: OrderControls; emails: readonly OrderEmail[] }
+
+/** Only the most urgent problem's next step gets the accent. */
+type ProblemProps = NoticeProps & { variant: 'primary' | undefined }
+
+interface ProblemNotice {
+  title: string
+  text: string
+  actions: ComponentChildren
+}
+
+const problemNotices: Record<OrderProblem, (props: ProblemProps) => ProblemNotice> = {
+  disputed: describeOpenDispute,
+  refundUnconfirmed: describeUnconfirmedRefund,
+  refundFailed: describeFailedRefund,
+  withdrawn: describeWithdrawal,
+  mismatch: describeMismatch,
+  refundDue: describeDueRefund,
+  emailFailed: describeFailedEmail,
+}
+
+export function OrderNotices(props: NoticeProps) {
+  const notices = listProblems(props.order).map((problem, index) =>
+    problemNotices[problem]({ ...props, variant: index === 0 ? 'primary' : undefined }),
+  )
+
+  return (
+    <>
+      {notices.flatMap(({ title, text, actions }) => [
+        <Notice key={title} title={title}>
+          {text}
+        </Notice>,
+        <div key={`${title} actions`} class="row wrap">
+          {actions}
+        </div>,
+      ])}
+      {listPaymentRemarks(props.order).map(remark => (
+        <Notice key={remark} isNeutral>
+          {remark}
+        </Notice>
+      ))}
+    </>
+  )
+}
+
+function getAlertDeadline({ number }: OrderWithBuyer, kind: 'withdrawal' | 'dispute'): number | null {
+  const deadline = alerts.value.find(alert => alert.kind === kind && alert.order === number)?.deadline
+  return deadline === undefined ? null : Date.parse(deadline)
+}
+
+function StripeLink({
+  order: { payment },
+  variant,
+  label,
+}: Pick<ProblemProps, 'order' | 'variant'> & { label: string }) {
+  const path = `${payment?.isTest ? 'test/' : ''}payments/${encodeURIComponent(payment?.intentId ?? '')}`
+  return <ButtonLink href={`https://dashboard.stripe.com/${path}`} isExternal variant={variant} label={label} />
+}
+
+const RefundButton = ({ order, variant, amount }: Pick<ProblemProps, 'order' | 'variant'> & { amount: number }) => (
+  <Button
+    variant={variant}
+    onClick={() => openDialog(order, 'refund')}
+    label={t('Refund {amount}', { amount: formatCurrency(amount) })}
+  />
+)
+
+function describeWithdrawal({ order, variant }: ProblemProps): ProblemNotice {
+  const withdrawnAt = Date.parse(order.payment?.withdrawnAt ?? '')
+  const deadline = getAlertDeadline(order, 'withdrawal') ?? withdrawnAt + withdrawalRefundMs
+
+  const sentences = [
+    t('The customer withdrew from the contract on {date}.', { date: formatDay(withdrawnAt) }),
+    order.state === 'placed' && order.packed === false && t('The order hasn’t shipped and is on hold.'),
+    order.state === 'placed' &&
+      order.packed &&
+      t('You may wait until the items are back, or they show proof of sending them.'),
+  ]
+
+  return {
+    title: t('Refund by {date} ({timeLeft})', { date: formatDay(deadline), timeLeft: formatTimeLeft(deadline) }),
+    text: sentences.filter(Boolean).join(' '),
+    actions: order.payment?.dispute === undefined && (
+      <RefundButton
+        order={order}
+        variant={variant}
+        amount={getOutstandingRefund(order) || getRefundableAmount(order)}
+      />
+    ),
+  }
+}
+
+function describeOpenDispute({ order, variant }: ProblemProps): ProblemNotice {
+  const deadline = getAlertDeadline(order, 'dispute')
+  const reason = describeDispute(order.payment?.dispute?.reason ?? '')
+
+  return {
+    title:
+      deadline === null
+        ? t('Payment disputed')
+        : t('Payment disputed. Respond by {date}', { date: formatDay(deadline) }),
+    text: `${reason} ${t('You can’t ship or refund the order until the dispute is closed.')}`,
+    actions: <StripeLink order={order} variant={variant} label={t('Respond in Stripe')} />,
+  }
+}
+
+function describeFailedRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
+  const amount = getFailedRefundAmount(order)
+  const reason = describeRefundFailure(order.payment?.failedRefund?.reason ?? '')
+  const email = order.buyer?.email
+
+  return {
+    title: t('The {amount} refund failed', { amount: formatCurrency(amount) }),
+    text: `${reason} ${t('Refund it again, or ask the customer how to return the money.')}`,
+    actions: (
+      <>
+        <Button variant={variant} onClick={() => openDialog(order, 'refund')} label={t('Refund again')} />
+        {email && <ButtonLink href={buildMailtoHref(email)} label={t('Email the customer')} />}
+        <Button
+          disabled={controls.isBusy}
+          onClick={() => openDialog(order, 'repaid')}
+          label={t('Record as paid another way')}
+        />
+      </>
+    ),
+  }
+}
+
+function describeUnconfirmedRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
+  const amount = order.payment?.unconfirmedRefund?.amount ?? 0
+  const release = () => refundViaStripe(order, { total: sumAmounts([getStripeRefunds(order), amount]), release: true })
+
+  return {
+    title: t('Stripe never confirmed a refund of {amount}', { amount: formatCurrency(amount) }),
+    text: t('Look for it in Stripe. If it isn’t there, release it to send it again.'),
+    actions: (
+      <>
+        <StripeLink order={order} variant={variant} label={t('View in Stripe')} />
+        <Button
+          disabled={controls.isBusy}
+          onClick={() => controls.run(release)}
+          label={t('Release and refund again')}
+        />
+      </>
+    ),
+  }
+}
+
+function describeMismatch({ order, variant }: ProblemProps): ProblemNotice {
+  return {
+    title: t('Check this payment before you ship'),
+    text: explainMismatch(order),
+    actions: <StripeLink order={order} variant={variant} label={t('View in Stripe')} />,
+  }
+}
+
+/** The order records a mismatch only as an English sentence, so its cause is worked out again here. */
+function explainMismatch({ payment, data, extras, total, reference }: OrderWithBuyer): string {
+  if (reference !== undefined) {
+    return t('This order was rebuilt from Stripe after a restore. It may already have shipped as order #{number}.', {
+      number: reference,
+    })
+  }
+
+  const difference = extras?.find(({ title }) => title === 'Payment difference')?.price ?? 0
+  const expected = sumAmounts([total, -difference])
+  if (payment?.amount === expected)
+    return t('This order was marked as paid, and the customer also paid through Stripe.')
+
+  const charged = payment?.amount === undefined ? (data?.took ?? '') : formatCurrency(payment.amount)
+  return t('Stripe charged {charged}, but the order comes to {total}.', { charged, total: formatCurrency(expected) })
+}
+
+function describeDueRefund({ order, variant }: ProblemProps): ProblemNotice {
+  const amount = getOutstandingRefund(order)
+
+  return {
+    title: t('You owe the customer {amount}', { amount: formatCurrency(amount) }),
+    text: order.state === 'cancelled' ? t('The order was paid and then canceled.') : t('They have returned items.'),
+    actions: <RefundButton order={order} variant={variant} amount={amount} />,
+  }
+}
+
+function describeFailedEmail({ order, variant, emails }: ProblemProps): ProblemNotice {
+  const reason = emails.findLast(({ status }) => status === 'failed')?.reason
+  const isAddressWrong = reason === 'recipient-rejected' || reason === 'no-address'
+
+  return {
+    title: t('An email to the customer wasn’t delivered'),
+    text: isAddressWrong
+      ? t('The email address is missing or doesn’t work. Correct it and resend.')
+      : t('Your email provider didn’t send it. Check the address and your email settings, and resend.'),
+    actions: (
+      <>
+        <Button variant={variant} onClick={() => openDialog(order, 'resend')} label={t('Fix and resend')} />
+        {!isAddressWrong && isOwner.value && (
+          <ButtonLink href={buildHref('settings', 'email')} label={t('Email settings')} />
+        )}
+      </>
+    ),
+  }
+}
+
+/** What is worth knowing about the payment, but needs no action. */
+function listPaymentRemarks(order: OrderWithBuyer): string[] {
+  const { state, payment, expiresAt } = order
+  if (payment?.isVoid) return [t('This test order was voided. It doesn’t count in your stock or sales.')]
+
+  const { status, pendingRefunds, chargedBack } = payment ?? {}
+  const isWaitingForStripe = isRefundUnderway(order) && !listProblems(order).includes('refundUnconfirmed')
+  const remarks = [
+    status === 'processing' && t('The bank debit hasn’t cleared yet. Don’t ship the order until it has.'),
+    state === 'held' && status !== 'processing' && describeReservation(order, expiresAt),
+    isWaitingForStripe &&
+      t('Stripe hasn’t confirmed the refund yet. The shop keeps trying, so don’t pay the customer another way.'),
+    pendingRefunds !== undefined &&
+      t('A refund of {amount} is pending. Stripe has accepted it, but hasn’t paid it out yet.', {
+        amount: formatCurrency(pendingRefunds),
+      }),
+    chargedBack !== undefined &&
+      t('You lost the dispute, and the customer’s bank returned {amount} to them.', {
+        amount: formatCurrency(chargedBack),
+      }),
+  ]
+  return remarks.filter(remark => remark !== false)
+}
+
+function describeReservation(order: OrderWithBuyer, expiresAt: string | null): string {
+  // An online order stays reserved for much longer than its checkout is open, in case Stripe can't be reached.
+  if (isOnlineOrder(order))
+    return t('The customer hasn’t paid yet. If they don’t, the items go back in stock by themselves.')
+
+  const deadline = Date.parse(expiresAt ?? '')
+  return t('Reserved until: {time} ({timeLeft})', {
+    time: formatOrderTime(deadline),
+    timeLeft: formatTimeLeft(deadline),
+  })
+}

@@ -1,0 +1,138 @@
+/** Turns the tab, the filters, and the search text into requests, and merges their results into one list. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { hasItemsToShip, isAbandonedCart } from '@bazaar/contract/order-status'
+import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
+import { dayMs } from '../../shared/clock.ts'
+import { alerts } from '../alerts.ts'
+import { toShopDate } from '../format.ts'
+import { today } from '../shop-state.ts'
+import { loadOrder, type OrderPage } from './order-cache.ts'
+import { isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { parseOrderSearch } from './order-search.ts'
+import { getOutstandingRefund } from './refund-plan.ts'
+
+/** A `before` cursor above every order number, which selects the newest orders. */
+export const newestCursor = Number.MAX_SAFE_INTEGER
+
+export const getAlertedOrderNumbers = (): ReadonlySet<number> =>
+  new Set(alerts.value.flatMap(({ order }) => order ?? []))
+
+interface Tab {
+  /** Query strings for `GET /orders`, whose results are merged. */
+  readonly filters: readonly string[]
+  readonly matches: (order: OrderWithBuyer) => boolean
+}
+
+const tabs = {
+  all: { filters: [''], matches: () => true },
+  unfulfilled: { filters: ['packed=false'], matches: hasItemsToShip },
+  unpaid: { filters: ['state=held'], matches: ({ state }) => state === 'held' },
+  attention: {
+    filters: ['owed=true'],
+    matches: order => getOutstandingRefund(order) > 0 || getAlertedOrderNumbers().has(order.number),
+  },
+  fulfilled: { filters: ['state=placed'], matches: order => order.state === 'placed' && order.packed !== false },
+  refunded: {
+    filters: ['refunded=true'],
+    matches: ({ refunded = 0, payment }) => refunded > 0 || payment?.pendingRefunds !== undefined,
+  },
+  canceled: {
+    filters: ['state=cancelled', 'state=expired'],
+    matches: ({ state }) => state === 'cancelled' || state === 'expired',
+  },
+} satisfies Record<string, Tab>
+
+export type OrderTab = keyof typeof tabs
+
+export const isOrderTab = (name: string | null): name is OrderTab => name !== null && Object.hasOwn(tabs, name)
+
+const channelMatchers = { all: () => true, online: isOnlineOrder, register: isRegisterOrder }
+
+export interface OrderQuery {
+  /** A search covers all orders, whatever the tab. */
+  readonly text: string
+  readonly tab: OrderTab
+  readonly period: 'any' | 'today' | 'thisMonth' | 'lastMonth'
+  readonly channel: keyof typeof channelMatchers
+  readonly showsAbandoned: boolean
+}
+
+function getDateRange({ text, period }: OrderQuery): readonly [from: string, to: string] | null {
+  const { date } = parseOrderSearch(text)
+  if (date !== null) return [date, date]
+  if (period === 'any') return null
+
+  const getMonthStart = (day: string) => `${day.slice(0, 8)}01`
+  const monthStart = getMonthStart(today.peek())
+  if (period !== 'lastMonth') return [period === 'today' ? today.peek() : monthStart, today.peek()]
+
+  const lastMonthEnd = new Date(Date.parse(monthStart) - dayMs).toISOString().slice(0, 10)
+  return [getMonthStart(lastMonthEnd), lastMonthEnd]
+}
+
+/** Tests everything but the search words, since the server knows best where those match. */
+function createFilterMatcher(query: OrderQuery): (order: OrderWithBuyer) => boolean {
+  const { text, tab, channel, showsAbandoned } = query
+  const { number } = parseOrderSearch(text)
+  const range = getDateRange(query)
+  const isInRange = ({ createdAt }: OrderWithBuyer) =>
+    range === null || (toShopDate(createdAt) >= range[0] && toShopDate(createdAt) <= range[1])
+
+  return order => {
+    if (order.number === number) return true
+    if (!showsAbandoned && isAbandonedCart(order)) return false
+    return (text !== '' || tabs[tab].matches(order)) && channelMatchers[channel](order) && isInRange(order)
+  }
+}
+
+/** Applies a query to orders that are already loaded. */
+export function createQueryMatcher(query: OrderQuery): (order: OrderWithBuyer) => boolean {
+  const matchesFilters = createFilterMatcher(query)
+  const { matches } = parseOrderSearch(query.text)
+  return order => matchesFilters(order) && matches(order)
+}
+
+/** Fetches one page of matching orders, newest first. It may be empty even though older orders match. */
+export async function fetchOrderPage(query: OrderQuery, before: number, limit: number): Promise<OrderPage> {
+  const { text, tab, showsAbandoned } = query
+  const search = parseOrderSearch(text)
+  const range = getDateRange(query)
+  const isFirstPage = before === newestCursor
+
+  const fetchFiltered = async (filter: string): Promise<OrderPage> => {
+    // An idempotency key matches at most one order, so there is nothing to paginate.
+    if (filter.startsWith('key=')) return isFirstPage ? apiGet(`/orders?${filter}`) : { data: [], next: null }
+
+    const params = [
+      filter,
+      range !== null && `from=${range[0]}&to=${range[1]}`,
+      !showsAbandoned && 'abandoned=false',
+      `before=${before}&limit=${limit}`,
+    ]
+    return apiGet(`/orders?${params.filter(Boolean).join('&')}`)
+  }
+
+  const alerted = text === '' && tab === 'attention' ? [...getAlertedOrderNumbers()] : []
+  const numbers = search.number === null ? alerted : [search.number]
+  const filters = text === '' ? tabs[tab].filters : search.filters
+  const pages = await Promise.all([fetchByNumbers(isFirstPage ? numbers : []), ...filters.map(fetchFiltered)])
+
+  // The merged list is only complete down to the highest cursor. Older orders are left for the next page.
+  const cursor = Math.max(0, ...pages.map(page => page.next ?? 0))
+  const ordersByNumber = new Map(pages.flatMap(page => page.data).map(order => [order.number, order]))
+  const orders = [...ordersByNumber.values()]
+    .filter(({ number }) => number >= cursor || numbers.includes(number))
+    .filter(createFilterMatcher(query))
+
+  return { data: orders.sort((a, b) => b.number - a.number), next: cursor === 0 ? null : cursor }
+}
+
+async function fetchByNumbers(numbers: readonly number[]): Promise<OrderPage> {
+  const orders: OrderWithBuyer[] = []
+  await requestConcurrently(numbers, async number => {
+    const error = await catchApiError(async () => orders.push(await loadOrder(number)))
+    if (error !== null && error.reason !== 'ORDER_NOT_FOUND') throw error
+  })
+
+  return { data: orders, next: null }
+}

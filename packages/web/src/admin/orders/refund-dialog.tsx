@@ -1,0 +1,271 @@
+import type { OrderDetails } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/money'
+import { hasOpenWithdrawal } from '@bazaar/contract/order-status'
+import { useState } from 'preact/hooks'
+import { ApiRequestError, catchApiError } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { QuantityStepper } from '../../shared/ui/components.tsx'
+import { formatCurrency, formatPlainAmount } from '../format.ts'
+import { isParseError, parsePriceInput } from '../products/number-input.ts'
+import { Field, MoneyInput, TextField } from '../ui/fields.tsx'
+import { Checkbox, getErrorMessages } from '../ui/form.tsx'
+import { showToast } from '../ui/toast.tsx'
+import { cacheOrders } from './order-cache.ts'
+import { type DialogState, OrderDialog } from './order-dialog.tsx'
+import { getLineTitle, isOnlineOrder, isPaidThroughStripe } from './order-helpers.ts'
+import { ItemRow } from './order-items.tsx'
+import { canRefund, isRefundUnderway } from './order-status.ts'
+import { refundOrder, sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
+import {
+  createReturnChange,
+  getFailedRefundAmount,
+  getIssuedRefunds,
+  getOutstandingRefund,
+  getOwedAmount,
+  getRefundableAmount,
+  getRefundableShipping,
+  isCanceledByRefund,
+  type Quantities,
+  type RefundSelection,
+  selectAllItems,
+  suggestRefundAmount,
+  withReturns,
+} from './refund-plan.ts'
+
+/** The reason is one of the order's custom fields, which share 2 KB. */
+const maxReasonLength = 200
+
+const manualRefundHint = t('This only records the refund. Pay the customer back the way they paid you.')
+
+/** Like `useState`, but starts over when the order has changed, so that no choice refers to an older version. */
+function useChoice<Choice>({ version }: OrderDetails, getDefault: () => Choice): [Choice, (choice: Choice) => void] {
+  const [saved, setSaved] = useState<{ version: string | undefined; choice: Choice } | null>(null)
+  const choice = saved !== null && saved.version === version ? saved.choice : getDefault()
+  return [choice, choice => setSaved({ version, choice })]
+}
+
+/** An order that is owed a refund starts with just that. Any other starts with everything. */
+function getDefaultSelection(order: OrderDetails): RefundSelection & { typedAmount: string | null } {
+  const isEverything = getOwedAmount(order) === 0
+  const isShippingDue = isEverything || (hasOpenWithdrawal(order) && selectAllItems(order).size === 0)
+  const quantities = isEverything ? selectAllItems(order) : new Map()
+  return { quantities, includesShipping: isShippingDue, typedAmount: null }
+}
+
+export function RefundDialog({ state }: { state: DialogState }) {
+  const { order } = state
+  const [selection, setSelection] = useChoice(order, () => getDefaultSelection(order))
+  const [restock, setRestock] = useState(true)
+  const [reason, setReason] = useState('')
+
+  const title = t('Refund order #{number}', { number: order.number })
+  if (!canRefund(order)) {
+    return (
+      <OrderDialog state={state} title={title}>
+        <p>{explainNoRefund(order)}</p>
+      </OrderDialog>
+    )
+  }
+
+  const { quantities, includesShipping, typedAmount } = selection
+  const select = (change: Partial<RefundSelection>) => setSelection({ ...selection, ...change, typedAmount: null })
+  const suggestedAmount = suggestRefundAmount(order, selection)
+  const parsed = typedAmount === null ? suggestedAmount : parseRefundAmount(typedAmount, order)
+  const amount = isParseError(parsed) ? 0 : parsed
+
+  const shipping = getRefundableShipping(order)
+  const shippingValues = { amount: formatCurrency(shipping) }
+  const values = { amount: formatCurrency(amount) }
+  const action = {
+    label: isPaidThroughStripe(order) ? t('Refund {amount}', values) : t('Record {amount} refund', values),
+    isDisabled: amount === 0,
+    run: () => submitRefund(order, { quantities, restock, amount, reason: reason.trim() }),
+  }
+
+  return (
+    <OrderDialog state={state} title={title} action={action}>
+      <ItemPicker order={order} quantities={quantities} onChange={quantities => select({ quantities })} />
+      {shipping > 0 && (
+        <Checkbox
+          checked={includesShipping}
+          onChange={() => select({ includesShipping: !includesShipping })}
+          label={
+            isOnlineOrder(order)
+              ? t('Refund shipping ({amount})', shippingValues)
+              : t('Refund shipping and fees ({amount})', shippingValues)
+          }
+        />
+      )}
+      {(quantities.size > 0 || isCanceledByRefund(order, amount)) && (
+        <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put items back in stock')} />
+      )}
+      <Field
+        label={t('Refund amount')}
+        hint={describeRefundEffects(withReturns(order, quantities), amount)}
+        error={isParseError(parsed) && parsed}
+      >
+        <MoneyInput
+          value={typedAmount ?? formatPlainAmount(suggestedAmount)}
+          onValueChange={text => setSelection({ ...selection, typedAmount: text })}
+        />
+      </Field>
+      <TextField
+        label={t('Reason (optional)')}
+        hint={t('Only staff see this. It can’t be erased, so leave out personal data.')}
+        maxLength={maxReasonLength}
+        value={reason}
+        onValueChange={setReason}
+      />
+    </OrderDialog>
+  )
+}
+
+function parseRefundAmount(text: string, order: OrderDetails): number | string {
+  const amount = text.trim() === '' ? 0 : parsePriceInput(text.trim())
+  const refundable = getRefundableAmount(order)
+  if (isParseError(amount) || amount <= refundable) return amount
+
+  return t('You can refund up to {amount}.', { amount: formatCurrency(refundable) })
+}
+
+function explainNoRefund(order: OrderDetails): string {
+  if (order.payment?.dispute) return t('You can’t refund this order until the dispute is closed.')
+  if (isRefundUnderway(order)) return t('Stripe hasn’t confirmed the last refund yet.')
+  if (order.payment?.chargedBack)
+    return t('The customer’s bank has already returned the money, so there is nothing to refund.')
+  return t('There is nothing left to refund.')
+}
+
+function describeRefundEffects(orderAfterReturns: OrderDetails, amount: number): string {
+  const stillOwed = sumAmounts([getOutstandingRefund(orderAfterReturns), -amount])
+  const sentences = [
+    stillOwed > 0 && t('You’ll still owe {amount} for the returned items.', { amount: formatCurrency(stillOwed) }),
+    isCanceledByRefund(orderAfterReturns, amount) && t('A full refund cancels the order.'),
+    isPaidThroughStripe(orderAfterReturns)
+      ? t('Goes to the original payment method. You can’t undo a refund.')
+      : manualRefundHint,
+  ]
+  return sentences.filter(Boolean).join(' ')
+}
+
+interface RefundInput {
+  readonly quantities: Quantities
+  readonly restock: boolean
+  readonly amount: number
+  readonly reason: string
+}
+
+/** The items come first. If the money then fails, the order shows what is owed, and nobody ships refunded items. */
+async function submitRefund(order: OrderDetails, { quantities, restock, amount, reason }: RefundInput): Promise<void> {
+  const isCanceled = isCanceledByRefund(order, amount)
+  const cancelsWithRefund = isCanceled && restock && isPaidThroughStripe(order)
+  const itemChange = isCanceled
+    ? { state: 'cancelled' as const, restock }
+    : createReturnChange(order, quantities, restock)
+
+  const hasItemStep = itemChange !== null && !cancelsWithRefund
+  const prepared = hasItemStep ? await sendOrderUpdate(order, itemChange) : order
+  cacheOrders([prepared])
+
+  let refunded = prepared
+  const error = await catchApiError(async () => {
+    refunded = await refundOrder(prepared, amount, { cancel: cancelsWithRefund })
+  })
+  if (error !== null && !hasItemStep) throw error
+  if (error !== null) {
+    const cause =
+      error.reason === 'CHANGED'
+        ? t('This order changed in the meantime. Review it and try again.')
+        : getErrorMessages(error).join(' ')
+    throw new ApiRequestError('INVALID', `${t('The items were recorded, but not the refund.')} ${cause}`)
+  }
+
+  // The panel explains a refund that has failed or is unconfirmed.
+  if (getIssuedRefunds(refunded) <= getIssuedRefunds(order)) return
+
+  const values = { amount: formatCurrency(amount) }
+  const reasonError = reason === '' ? null : await catchApiError(() => saveReason(refunded, reason))
+  const confirmation = refunded.payment?.pendingRefunds
+    ? t('A refund of {amount} is pending.', values)
+    : t('{amount} refunded.', values)
+  showToast(reasonError === null ? confirmation : `${confirmation} ${t('The reason couldn’t be saved.')}`)
+}
+
+/** The reason holds whatever else has happened to the order since, so it's saved without a version. */
+const saveReason = (order: OrderDetails, reason: string): Promise<void> =>
+  updateOrderIfUnchanged({ ...order, version: undefined }, { data: { refund: reason } })
+
+/** Settles a failed refund that the seller has paid in another way, such as by bank transfer. */
+export function RepaidDialog({ state }: { state: DialogState }) {
+  const { order } = state
+  const amount = getFailedRefundAmount(order)
+  const values = { amount: formatCurrency(amount) }
+  const action = {
+    label: t('Record {amount} refund', values),
+    isDisabled: amount === 0,
+    run: () => updateOrderIfUnchanged(order, { refunded: sumAmounts([getIssuedRefunds(order), amount]) }),
+  }
+
+  return (
+    <OrderDialog state={state} title={t('Record as paid another way')} action={action}>
+      <p>
+        {t(
+          'Do this once you’ve paid the customer {amount} yourself. Stripe sends nothing, and you can’t undo it.',
+          values,
+        )}
+      </p>
+    </OrderDialog>
+  )
+}
+
+/** Records returned items without moving any money. */
+export function ReturnDialog({ state }: { state: DialogState }) {
+  const { order } = state
+  const [quantities, setQuantities] = useChoice<Quantities>(order, () => new Map())
+  const [restock, setRestock] = useState(true)
+
+  const change = createReturnChange(order, quantities, restock)
+  const owed = formatCurrency(getOutstandingRefund(withReturns(order, quantities)))
+  const action = {
+    label: t('Record return'),
+    isDisabled: change === null,
+    run: async () => change && updateOrderIfUnchanged(order, change),
+  }
+
+  return (
+    <OrderDialog state={state} title={t('Return items from order #{number}', { number: order.number })} action={action}>
+      <ItemPicker order={order} quantities={quantities} onChange={setQuantities} />
+      <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put items back in stock')} />
+      <p class="quiet" role="status">
+        {t('The order will show a refund of {amount} as due. No money moves until you refund it.', { amount: owed })}
+      </p>
+    </OrderDialog>
+  )
+}
+
+type ItemPickerProps = { order: OrderDetails; quantities: Quantities; onChange: (quantities: Quantities) => void }
+
+function ItemPicker({ order, quantities, onChange }: ItemPickerProps) {
+  const available = selectAllItems(order)
+  const lines = order.lines.filter(({ name }) => available.has(name))
+  if (lines.length === 0) return null
+
+  const setQuantity = (name: string, quantity: number) =>
+    onChange(new Map([...new Map(quantities).set(name, quantity)].filter(([, units]) => units > 0)))
+
+  return (
+    <ul class="items">
+      {lines.map(line => (
+        <ItemRow key={line.name} line={line} detail={`${available.get(line.name)} × ${formatCurrency(line.price)}`}>
+          <QuantityStepper
+            class="stepper"
+            productTitle={getLineTitle(line)}
+            quantity={quantities.get(line.name) ?? 0}
+            max={available.get(line.name) ?? 0}
+            onChange={quantity => setQuantity(line.name, quantity)}
+          />
+        </ItemRow>
+      ))}
+    </ul>
+  )
+}

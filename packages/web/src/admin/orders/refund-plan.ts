@@ -1,0 +1,90 @@
+/** Works out what a refund amounts to, and what it does to the order. */
+import type { OrderChange, OrderDetails } from '@bazaar/contract'
+import { calculateRefundDue, calculateReturnedValue, sumAmounts } from '@bazaar/contract/money'
+
+/** The units that the seller has selected, by SKU. */
+export type Quantities = ReadonlyMap<string, number>
+
+export interface RefundSelection {
+  readonly quantities: Quantities
+  readonly includesShipping: boolean
+}
+
+/** Returns the refund that is still due. */
+export function getOutstandingRefund(order: OrderDetails): number {
+  return wasCharged(order) ? calculateRefundDue(order) : 0
+}
+
+export function wasCharged(order: OrderDetails): boolean {
+  // Orders of type `buy` are always paid, but those from old releases may lack `paidAt`.
+  const wasPaid = order.state === 'placed' || Boolean(order.paidAt) || order.type === 'buy'
+
+  // Stripe may also have charged for an order that was never placed, because the payment came too late.
+  return wasPaid || order.payment?.amount !== undefined
+}
+
+/** The refunds that the customer has received or that are on their way. */
+export const getIssuedRefunds = ({ refunded = 0, payment }: OrderDetails): number =>
+  sumAmounts([refunded, payment?.pendingRefunds ?? 0])
+
+/** The part of the issued refunds that went through Stripe. Staff may have paid the rest in another way. */
+export const getStripeRefunds = ({ refunded = 0, payment }: OrderDetails): number =>
+  sumAmounts([payment?.refunded ?? refunded, payment?.pendingRefunds ?? 0])
+
+export function getRefundableAmount(order: OrderDetails): number {
+  if (!wasCharged(order) || order.type === 'sell' || order.payment?.isVoid) return 0
+
+  const { amount = order.total, chargedBack = 0 } = order.payment ?? {}
+  return Math.max(0, sumAmounts([amount, -getIssuedRefunds(order), -chargedBack]))
+}
+
+/** What a failed refund should have paid, less whatever the customer has received since. */
+export function getFailedRefundAmount(order: OrderDetails): number {
+  const missing = sumAmounts([order.payment?.failedRefund?.total ?? 0, -getIssuedRefunds(order)])
+  return Math.min(Math.max(0, missing), getRefundableAmount(order))
+}
+
+/** What the customer should get even if no further item is returned. */
+export const getOwedAmount = (order: OrderDetails): number =>
+  Math.max(getOutstandingRefund(order), getFailedRefundAmount(order))
+
+export function selectAllItems({ state, lines }: OrderDetails): Quantities {
+  const returnable = state === 'placed' ? lines.filter(({ quantity, returned }) => returned < quantity) : []
+  return new Map(returnable.map(({ name, quantity, returned }) => [name, quantity - returned]))
+}
+
+/** The order as it will be once the selected units are returned. */
+export function withReturns(order: OrderDetails, quantities: Quantities): OrderDetails {
+  const lines = order.lines.map(line => ({ ...line, returned: line.returned + (quantities.get(line.name) ?? 0) }))
+  return { ...order, lines }
+}
+
+/** What the customer paid for the selected units. It is a difference of totals, so that no cent is lost to rounding. */
+function getItemsValue(order: OrderDetails, quantities: Quantities): number {
+  return sumAmounts([calculateReturnedValue(withReturns(order, quantities)), -calculateReturnedValue(order)])
+}
+
+/** What can be refunded beyond the items: shipping with its tax, and any other fees. */
+export function getRefundableShipping(order: OrderDetails): number {
+  const itemsValue = getItemsValue(order, selectAllItems(order))
+  return Math.max(0, sumAmounts([getRefundableAmount(order), -getOwedAmount(order), -itemsValue]))
+}
+
+export function suggestRefundAmount(order: OrderDetails, { quantities, includesShipping }: RefundSelection): number {
+  const shipping = includesShipping ? getRefundableShipping(order) : 0
+  const amount = sumAmounts([getOwedAmount(order), getItemsValue(order, quantities), shipping])
+  return Math.min(amount, getRefundableAmount(order))
+}
+
+/** The change that records a return, or null if nothing is selected. It has totals, so a retry can't count twice. */
+export function createReturnChange(order: OrderDetails, quantities: Quantities, restock: boolean): OrderChange | null {
+  const lines = withReturns(order, quantities)
+    .lines.filter(({ name }) => (quantities.get(name) ?? 0) > 0)
+    .map(({ name, returned }) => ({ name, returned }))
+
+  return lines.length === 0 ? null : { lines, restock }
+}
+
+/** An order that is refunded in full before it ships is canceled, so that nobody ships it. */
+export const isCanceledByRefund = (order: OrderDetails, amount: number): boolean =>
+  order.state === 'placed' && order.packed === false && amount > 0 && amount >= getRefundableAmount(order)

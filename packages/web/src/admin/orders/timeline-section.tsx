@@ -1,0 +1,133 @@
+import type { BuyerHistoryEntry, OrderHistoryEntry, OrderWithBuyer } from '@bazaar/contract'
+import type { EmailKind, EmailPreview, OrderEmail } from '@bazaar/contract/email'
+import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { type ApiRequestError, apiGet, catchApiError, startPolling } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { ActionError } from './order-dialog.tsx'
+import { isOnlineOrder } from './order-helpers.ts'
+import { formatOrderTime } from './order-labels.tsx'
+import { describeHistory } from './order-timeline.ts'
+
+/** Emails cause no order events, so an open panel asks for them this often. */
+const emailPollIntervalMs = 5000
+
+const emailNames: Record<EmailKind, string> = {
+  received: t('Order received'),
+  confirmation: t('Order confirmation'),
+  shipped: t('Shipping confirmation'),
+  pickup: t('Ready for pickup'),
+  refunded: t('Refund confirmation'),
+  withdrawal: t('Withdrawal received'),
+}
+
+const fetchData = async <Data,>(path: string): Promise<Data> => (await apiGet<{ data: Data }>(path)).data
+
+export function useOrderEmails(order: OrderWithBuyer): readonly OrderEmail[] {
+  const [emails, setEmails] = useState<readonly OrderEmail[]>([])
+
+  useEffect(() => {
+    if (!isOnlineOrder(order)) return
+    return startPolling(emailPollIntervalMs, async () => setEmails(await fetchData(`/orders/${order.number}/emails`)))
+  }, [order])
+
+  return emails
+}
+
+type History = { orderEntries: OrderHistoryEntry[]; buyerEntries: BuyerHistoryEntry[] }
+
+function useHistory(order: OrderWithBuyer): { history: History | null; error: ApiRequestError | null } {
+  const [history, setHistory] = useState<History | null>(null)
+  const [error, setError] = useState<ApiRequestError | null>(null)
+
+  useEffect(() => {
+    let isLatest = true
+    void catchApiError(async () => {
+      const [orderEntries, buyerEntries] = await Promise.all([
+        fetchData<OrderHistoryEntry[]>(`/page/orders/${order.number}/history`),
+        fetchData<BuyerHistoryEntry[]>(`/page/orders/${order.number}/buyer-history`),
+      ])
+      if (isLatest) setHistory({ orderEntries, buyerEntries })
+    }).then(failure => isLatest && setError(failure))
+
+    return () => {
+      isLatest = false
+    }
+  }, [order.version, order.isErased, JSON.stringify(order.buyer)])
+
+  return { history, error }
+}
+
+/** Merges the order's history, its emails, and the edits of its customer, newest first. */
+export function TimelineSection({ order, emails }: { order: OrderWithBuyer; emails: readonly OrderEmail[] }) {
+  const { history, error } = useHistory(order)
+  const [previewKind, setPreviewKind] = useState<EmailKind | null>(null)
+
+  const describeEmail = ({ kind, status }: OrderEmail): ComponentChildren => {
+    const name = emailNames[kind]
+    const a = (label: ComponentChildren) =>
+      order.isErased ? label : <Button variant="link" onClick={() => setPreviewKind(kind)} children={label} />
+
+    if (status === 'sent') return t('Emailed <a>{name}</a>', { name, a })
+    return status === 'queued'
+      ? t('About to email <a>{name}</a>', { name, a })
+      : t('Couldn’t email <a>{name}</a>', { name, a })
+  }
+
+  const events: { at: number; text: ComponentChildren; by?: string | null | undefined }[] = [
+    ...describeHistory(order, history?.orderEntries ?? []),
+    ...(history?.buyerEntries ?? []).map(entry => ({
+      ...entry,
+      at: Date.parse(entry.at),
+      text: describeBuyerEntry(entry),
+    })),
+    ...emails.map(email => ({ at: Date.parse(email.at), text: describeEmail(email) })),
+  ]
+
+  return (
+    <section class="stack">
+      <h3>{t('Timeline')}</h3>
+      <ActionError error={error} />
+      <ol class="timeline">
+        {events
+          .sort((a, b) => a.at - b.at)
+          .map(({ at, text, by }, index) => (
+            <li key={index}>
+              <span>
+                {text}
+                {by && <span class="quiet"> · {by}</span>}
+              </span>
+              <time>{formatOrderTime(at)}</time>
+            </li>
+          ))
+          .reverse()}
+      </ol>
+      {previewKind && (
+        <EmailPreviewDialog number={order.number} kind={previewKind} onClose={() => setPreviewKind(null)} />
+      )}
+    </section>
+  )
+}
+
+function describeBuyerEntry({ type, isAutomatic }: BuyerHistoryEntry): string {
+  if (type === 'address') return t('Customer details edited')
+  return isAutomatic ? t('Personal data erased automatically') : t('Personal data erased')
+}
+
+function EmailPreviewDialog({ number, kind, onClose }: { number: number; kind: EmailKind; onClose: () => void }) {
+  const [preview, setPreview] = useState<EmailPreview | null>(null)
+  const { run, error } = useAction()
+  useEffect(() => void run(async () => setPreview(await fetchData(`/orders/${number}/emails/${kind}`))), [])
+
+  return (
+    <Dialog title={emailNames[kind]} onClose={onClose} isWide>
+      <ActionError error={error} />
+      {preview && <b>{preview.subject}</b>}
+      {preview && <p class="user-text">{preview.text}</p>}
+      <DialogActions onCancel={onClose} />
+    </Dialog>
+  )
+}
