@@ -1,269 +1,131 @@
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderWithBuyer } from '@bazaar/contract'
 import { useSignalEffect } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
+import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { Banner, Button, Link, UndoBanner } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { formatInteger } from '../format.ts'
-import { cachedOrders, loadOrder, ordersToShip } from '../orders/order-cache.ts'
-import {
-  formatAdjustmentTitles,
-  getDisplayStatus,
-  getDoNotShipWarning,
-  getUnreturnedLines,
-} from '../orders/order-helpers.ts'
-import { describeClosedOrder } from '../orders/order-updates.ts'
+import { cachedOrders, loadOrder } from '../orders/order-cache.ts'
 import { buildHref } from '../router.ts'
-import { getProductTitle } from '../shop-state.ts'
-import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
+import { Button } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
+import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
+import { MissingProductNotices, SkippedOrdersNotice } from './notices.tsx'
+import { hasStartedPacking, PackingChecklist } from './packing-checklist.tsx'
 import {
   activeOrderNumber,
   advanceToNextOrder,
-  checkedUnits,
   claimNextOrder,
-  conflictingOrderNumbers,
-  getMissingProducts,
   getOtherPacker,
-  markProductFound,
   missingProducts,
   packableOrders,
-  postponeOrder,
-  previousPacker,
-  recentlyShipped,
   releaseOrderClaim,
-  renewOrderClaim,
-  reportMissingProduct,
-  setOrdersShipped,
-  toggleInSet,
-} from './packing.ts'
-
-/** Up to this many units of a product get a checkbox each. Beyond that, one checkbox covers them all. */
-const maxCheckboxes = 12
-
-/** Up to this many units of a product are scanned one by one. Beyond that, one scan covers them all. */
-const maxScansPerLine = 100
-
-/** A product to pack. `unitIds` has one entry for each unit that must be checked off. */
-type PackingLine = { name: string; units: number; unitIds: readonly string[] }
-
-const getPackingLines = (order: OrderDetails): PackingLine[] =>
-  getUnreturnedLines(order).map(({ name, units }) => ({
-    name,
-    units,
-    unitIds: Array.from(
-      { length: units > maxScansPerLine ? 1 : units },
-      (_, index) => `${order.number}/${index} ${name}`,
-    ),
-  }))
-
-/** Releases the current order to other packers, unless this packer has already checked off part of it. */
-function releaseIfNotStarted(): void {
-  const order = cachedOrders.peek().get(activeOrderNumber.peek() ?? 0)
-  if (order === undefined) return
-
-  const unitIds = getPackingLines(order).flatMap(line => line.unitIds)
-  const hasStarted = unitIds.some(id => checkedUnits.peek().has(id))
-  if (!hasStarted) void releaseOrderClaim(order)
-}
+} from './packing-claims.ts'
+import { describeObstacle, formatOrderTitle, getShippingMethod, shippableOrders } from './ship-orders.ts'
+import { undoShipping, undoWindowMs } from './shipments.ts'
 
 /** Walks a packer through the orders, one at a time. */
 export function GuidedPacking() {
+  const { run, error } = useAction()
+  const [lastShipped, setLastShipped] = useState<number | null>(null)
   const order = activeOrderNumber.value === null ? undefined : cachedOrders.value.get(activeOrderNumber.value)
-  const lastShipped = recentlyShipped.value.at(-1)
 
   useSignalEffect(() => {
     const number = activeOrderNumber.value
     if (number === null) {
-      if (packableOrders.value.length > 0) void claimNextOrder()
+      if (packableOrders.value.length > 0) void run(claimNextOrder)
     } else if (!cachedOrders.value.has(number)) {
-      // After a reload, an order that has since been shipped or canceled doesn't load with the others.
-      void loadOrder(number)
+      void run(() => loadActiveOrder(number))
     }
   })
   useEffect(() => releaseIfNotStarted, [])
+  useEffect(() => {
+    const timer = setTimeout(() => setLastShipped(null), undoWindowMs)
+    return () => clearTimeout(timer)
+  }, [lastShipped])
 
-  const undo = async () => {
-    await setOrdersShipped(recentlyShipped.value, false)
-    activeOrderNumber.value = lastShipped ?? null
+  const undo = async (number: number) => {
+    setLastShipped(null)
+    await undoShipping([number])
+    activeOrderNumber.value = number
   }
 
   return (
-    <div class="one">
-      <div class="row between quiet">
-        <span>{t('{count} orders to pack', { count: ordersToShip.value.length })}</span>
-        <Link class="close" to={buildHref('pack', 'all')} label={t('All')} />
+    <div class="packing stack">
+      <div class="row between">
+        <a class="back" href={buildHref('ship')}>
+          ‹ {t('Ship')}
+        </a>
+        <small>{t('{count} orders to pack', { count: shippableOrders.value.length })}</small>
       </div>
-      <ShipConflictBanner />
-      {lastShipped !== undefined && (
-        <UndoBanner onUndo={undo}>{t('Order {number} is packed.', { number: lastShipped })}</UndoBanner>
+      {lastShipped !== null && (
+        <p class="alert neutral row between" role="status">
+          {t('Order #{number} is done.', { number: String(lastShipped) })}
+          <Button variant="link" onClick={() => undo(lastShipped)} label={t('Undo')} />
+        </p>
       )}
-      {order && <PackingChecklist key={order.number} order={order} />}
-      {!order && packableOrders.value.length === 0 && (
-        <>
-          <h1>{missingProducts.value.size > 0 ? t('The rest has to wait.') : t('Others pack the rest.')}</h1>
-          <MissingProductBanners />
-        </>
-      )}
+      <SkippedOrdersNotice />
+      <ErrorAlert error={error} />
+      {order ? <ActiveOrder key={order.number} order={order} onShipped={setLastShipped} /> : <NoOrder />}
     </div>
   )
 }
 
-export const MissingProductBanners = () =>
-  [...missingProducts.value].map(name => {
-    const foundButton = <Button class="bare" onClick={() => markProductFound(name)} label={t('It is there again')} />
-    return (
-      <Banner key={name} title={t('{product} is missing.', { product: getProductTitle(name) })} detail={foundButton} />
-    )
-  })
-
-export function PackingWarnings({ order }: { order: OrderDetails }) {
-  const returnedLines = order.lines.filter(({ returned }) => returned > 0)
-  const warnings = [
-    getDoNotShipWarning(order),
-    ...returnedLines.map(({ name, returned }) =>
-      t('Leave out {units} {product}.', { units: formatInteger(returned), product: getProductTitle(name) }),
-    ),
-    ...getMissingProducts(order).map(name => t('{product} is missing.', { product: getProductTitle(name) })),
-  ]
-
-  return warnings.filter(Boolean).map(warning => (
-    <span key={warning} class="tell">
-      {warning}
-    </span>
-  ))
+/** After a reload, an order that has since been shipped or canceled doesn't load with the others. */
+async function loadActiveOrder(number: number): Promise<void> {
+  const error = await catchApiError(() => loadOrder(number))
+  if (error?.status === 404) advanceToNextOrder()
+  else if (error !== null) throw error
 }
 
-export function ShipConflictBanner() {
-  const conflicts = { count: conflictingOrderNumbers.value.length, numbers: conflictingOrderNumbers.value.join(', ') }
-  const title = t('{count} orders were not marked: {numbers}.', conflicts)
-  return conflicts.count > 0 && <Banner isAlert title={title} detail={t('Look at them again.')} />
+/** Releases the current order to other packers, unless this packer has already checked off part of it. */
+function releaseIfNotStarted(): void {
+  const order = cachedOrders.peek().get(activeOrderNumber.peek() ?? 0)
+
+  // If the release fails, the claim times out instead.
+  if (order !== undefined && !hasStartedPacking(order)) void catchApiError(() => releaseOrderClaim(order))
 }
 
-function PackingChecklist({ order }: { order: OrderDetails }) {
-  const { number, reference, data = {} } = order
-  const { run, isBusy, error } = useAction()
-  const [scanError, setScanError] = useState('')
-  const lines = getPackingLines(order)
-  const uncheckedCount = lines.flatMap(line => line.unitIds).filter(id => !checkedUnits.value.has(id)).length
+function ActiveOrder({ order, onShipped }: { order: OrderWithBuyer; onShipped: (number: number) => void }) {
   const otherPacker = getOtherPacker(order)
-  const isUnavailable = getDisplayStatus(order) !== 'paid' || otherPacker !== undefined
+  const takeover = otherPacker && t('{name} has taken over this order.', { name: otherPacker })
+  const obstacle = describeObstacle(order) ?? takeover
+  const subtitle = [order.buyer?.name || order.reference, getShippingMethod(order)].filter(Boolean).join(' · ')
 
-  const setChecked = (unitIds: readonly string[], isChecked: boolean) => {
-    setScanError('')
-    checkedUnits.value = unitIds.reduce((checked, id) => toggleInSet(checked, id, isChecked), checkedUnits.value)
-    void run(() => renewOrderClaim(order))
-  }
-
-  useBarcodeScanner((name, code) => {
-    if (isUnavailable) return
-
-    const line = lines.find(line => line.name === name)
-    const nextUnitId = line?.unitIds.find(id => !checkedUnits.value.has(id))
-    if (nextUnitId !== undefined) return setChecked([nextUnitId], true)
-
-    const product = name === undefined ? code : getProductTitle(name)
-    setScanError(
-      line === undefined
-        ? t('{product} does not belong in order {number}.', { product, number })
-        : t('Enough of {product}: put this one back.', { product }),
-    )
-  })
-
-  const finish = async () => {
-    await setOrdersShipped([number], true)
-    if (conflictingOrderNumbers.peek().length === 0) advanceToNextOrder()
-  }
-
-  const header = (
+  return (
     <>
-      <h1>{t('Order {number}', { number })}</h1>
-      {reference && <p class="quiet">{reference}</p>}
-      <p class="quiet">{formatAdjustmentTitles(order)}</p>
+      <PageHeader title={formatOrderTitle(order.number)} subtitle={subtitle} />
+      {obstacle ? (
+        <>
+          <Notice isAlert title={t('Stop packing this order')}>
+            {obstacle}
+          </Notice>
+          <div class="row packing-actions">
+            <Button variant="primary" onClick={() => advanceToNextOrder()} label={t('Next order')} />
+          </div>
+        </>
+      ) : (
+        <PackingChecklist order={order} onShipped={onShipped} />
+      )}
     </>
   )
-  if (isUnavailable) {
+}
+
+function NoOrder() {
+  if (packableOrders.value.length > 0) return <PageHeader title={t('Finding the next order…')} />
+  if (shippableOrders.value.length === 0) {
     return (
       <>
-        {header}
-        <p class="tell large">
-          {otherPacker === undefined
-            ? describeClosedOrder(order)
-            : t('{name} has gone on with this order.', { name: otherPacker })}
-        </p>
-        <div class="row next">
-          <Button class="main" onClick={advanceToNextOrder} label={t('Next order')} />
-        </div>
+        <PageHeader title={t('Everything is packed')} />
+        <EmptyState text={t('New orders appear here as soon as they’re paid.')} />
       </>
     )
   }
 
+  const isWaiting = missingProducts.value.size > 0
   return (
     <>
-      {header}
-      {previousPacker.value && (
-        <p class="tell">
-          {t('{name} began with this order. Look for what is packed already.', { name: previousPacker.value })}
-        </p>
-      )}
-      {data.note && <p class="tell large">{data.note}</p>}
-      <PackingWarnings order={order} />
-      <ErrorAlert error={error} />
-      {scanError && (
-        <p class="tell large" role="alert">
-          {scanError}
-        </p>
-      )}
-      <ul>
-        {lines.map(({ name, units, unitIds }) => (
-          <li key={name}>
-            <p class="row between">
-              <b class="large">
-                {units > 1 && `${formatInteger(units)} × `}
-                {getProductTitle(name)}
-              </b>
-              <Button
-                class="bare"
-                disabled={isBusy}
-                aria-label={t('{product} is missing', { product: getProductTitle(name) })}
-                onClick={() => run(() => reportMissingProduct(order, name))}
-                label={t('Missing')}
-              />
-            </p>
-            {getProductTitle(name) !== name && <small>{name}</small>}
-            <UnitCheckboxes name={name} unitIds={unitIds} onChange={setChecked} />
-          </li>
-        ))}
-      </ul>
-      <div class="row next">
-        <Button disabled={isBusy} onClick={() => run(() => postponeOrder(order))} label={t('Later')} />
-        <Button class="main" disabled={uncheckedCount > 0 || isBusy} onClick={() => run(finish)}>
-          {uncheckedCount > 0 ? t('{count} units to tick', { count: uncheckedCount }) : t('Packed, next order')}
-        </Button>
-      </div>
+      <PageHeader title={isWaiting ? t('The remaining orders have to wait') : t('Others are packing the rest')} />
+      <MissingProductNotices />
     </>
-  )
-}
-
-interface UnitCheckboxesProps extends Pick<PackingLine, 'name' | 'unitIds'> {
-  onChange: (unitIds: readonly string[], isChecked: boolean) => void
-}
-
-function UnitCheckboxes({ name, unitIds, onChange }: UnitCheckboxesProps) {
-  const product = getProductTitle(name)
-  const groups = unitIds.length > maxCheckboxes ? [unitIds] : unitIds.map(id => [id])
-
-  return (
-    <div class="row ticks">
-      {groups.map((group, index) => (
-        <input
-          key={index}
-          type="checkbox"
-          aria-label={t('{product}, {at} of {all}', { product, at: index + 1, all: groups.length })}
-          checked={group.every(id => checkedUnits.value.has(id))}
-          onChange={event => onChange(group, event.currentTarget.checked)}
-        />
-      ))}
-    </div>
   )
 }

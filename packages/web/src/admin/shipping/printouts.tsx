@@ -1,190 +1,205 @@
-/** The documents that a packer prints: packing slips and the pick list. */
-import type { OrderDetails } from '@bazaar/contract'
-import { useEffect } from 'preact/hooks'
-import { requestConcurrently } from '../../shared/api.ts'
+/** The screens that a packer prints: packing slips and the pick list. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
-import { Button, Link, PageHeader, SummaryTable } from '../../shared/ui/components.tsx'
-import { formatInteger, formatLongDate, formatTimeOfDay, toShopDate } from '../format.ts'
-import { type Customer, ShippingAddress, useCustomers } from '../orders/customer.tsx'
-import { cachedOrders, loadOrder } from '../orders/order-cache.ts'
-import {
-  countUnreturnedUnits,
-  formatAdjustmentTitles,
-  getDisplayStatus,
-  getDoNotShipWarning,
-  getUnreturnedLines,
-} from '../orders/order-helpers.ts'
-import { ProductTitle, useProductSearch } from '../products/product-search.tsx'
+import type { Slots } from '../../shared/ui/components.tsx'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { formatInteger } from '../format.ts'
+import { cachedOrders, loadOrder, loadOrdersToShip } from '../orders/order-cache.ts'
+import { getUnreturnedLines } from '../orders/order-helpers.ts'
+import { useProductSearch } from '../products/product-search.tsx'
 import { buildHref } from '../router.ts'
-import { getProductTitle, indexByName, products } from '../shop-state.ts'
+import { areProductsLoaded, getProductTitle, indexByName, products } from '../shop-state.ts'
+import { storeInfo } from '../store-info.ts'
+import { Button } from '../ui/button.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
+import { Thumbnail } from '../ui/thumbnail.tsx'
+import { MissingAddressNotice } from './notices.tsx'
+import { rememberPrintedSlips } from './outdated-slips.tsx'
+import { PackingSlip } from './packing-slip.tsx'
+import { selectedNumbers, targetOrders } from './selection.ts'
+import {
+  describeObstacle,
+  getNotes,
+  lacksAddress,
+  maxBatchOrders,
+  pickupOrders,
+  shippableOrders,
+} from './ship-orders.ts'
 
-/** How many products fit on a packing slip, even if each title wraps to two rows. */
-const maxLinesPerSlip = 10
-
-/** A packing slip has one checkbox per unit, up to this many. A larger quantity gets a single checkbox. */
-const maxBoxesPerLine = 12
-
-/** The content of each packing slip printed from this browser, by order number. It reveals outdated slips. */
-const printedContents = persistedSignal<ReadonlyMap<number, string>>('printed', new Map(), safeLocalStorage)
-
-const serializeSlipContent = (order: OrderDetails): string =>
-  JSON.stringify([order.data?.note, getUnreturnedLines(order)])
-
-/** One printed page of an order. */
-interface Slip {
-  order: OrderDetails
-  pageNumber: number
-  pageCount: number
-  lines: ReturnType<typeof getUnreturnedLines>
-}
-
-export function splitIntoSlips(order: OrderDetails): Slip[] {
-  const lines = getUnreturnedLines(order)
-  const pageCount = Math.max(1, Math.ceil(lines.length / maxLinesPerSlip))
-
-  return Array.from({ length: pageCount }, (_, index) => ({
-    order,
-    pageNumber: index + 1,
-    pageCount,
-    lines: lines.slice(index * maxLinesPerSlip, (index + 1) * maxLinesPerSlip),
-  }))
-}
-
-export function PackingSlips({ orders, backHref }: { orders: readonly OrderDetails[]; backHref: string }) {
-  const slips = orders.flatMap(splitIntoSlips)
-  const { customers, missingCount, isLoading } = useCustomers(orders)
-  const subtitle =
-    missingCount > 0 ? t('Missing addresses: {missing}', { missing: missingCount }) : t('The oldest order comes first.')
-
-  const printSlips = () => {
-    const paidOrders = orders.filter(order => getDisplayStatus(order) === 'paid')
-    const contents = paidOrders.map(order => [order.number, serializeSlipContent(order)] as const)
-    printedContents.value = new Map([...printedContents.value, ...contents])
-    print()
-  }
+/** The slips of the selected orders, or of the orders for pickup. */
+export function BatchSlips({ isPickup }: { isPickup: boolean }) {
+  const orders = isPickup ? pickupOrders.value : targetOrders.value
+  const backHref = isPickup ? buildHref('ship', 'pickup') : buildHref('ship')
 
   return (
+    <Slips orders={orders.slice(0, maxBatchOrders)} load={loadOrdersToShip} backHref={backHref}>
+      {orders.length > maxBatchOrders && (
+        <Notice isNeutral>
+          {t('These are the oldest {listed} of {all} orders.', { listed: maxBatchOrders, all: orders.length })}
+        </Notice>
+      )}
+    </Slips>
+  )
+}
+
+/** One order's slip. It can be printed again after shipping, but not while the order is on hold or canceled. */
+export function SingleSlip({ number }: { number: number }) {
+  const order = cachedOrders.value.get(number)
+  const isFulfilled = order?.state === 'placed' && order.packed !== false && order.payment?.dispute === undefined
+  const obstacle = order === undefined || isFulfilled ? null : describeObstacle(order)
+
+  return (
+    <Slips
+      orders={order && !obstacle ? [order] : []}
+      load={() => loadOrder(number)}
+      backHref={buildHref('orders', number)}
+    >
+      {obstacle && <Notice title={t('Don’t ship this order')}>{obstacle}</Notice>}
+    </Slips>
+  )
+}
+
+type SlipsProps = Slots<'children'> & Pick<PrintPageProps, 'load' | 'backHref'> & { orders: readonly OrderWithBuyer[] }
+
+function Slips({ orders, children, ...pageProps }: SlipsProps) {
+  // The store collects an address for every parcel. Other orders may have theirs in another system.
+  const isHeldBack = (order: OrderWithBuyer) => order.payment !== undefined && lacksAddress(order)
+  const printable = orders.filter(order => !isHeldBack(order))
+  const unaddressedCount = printable.filter(lacksAddress).length
+
+  // This event also fires for the browser's own Print command.
+  useLayoutEffect(() => {
+    const remember = () => rememberPrintedSlips(printable)
+    addEventListener('beforeprint', remember)
+    return () => removeEventListener('beforeprint', remember)
+  })
+
+  const notices = (
     <>
-      <PageHeader title={t('{count} sheets', { count: slips.length })} subtitle={subtitle}>
-        <Button class="main" disabled={isLoading} onClick={printSlips} label={t('Print')} />
-        <Link to={backHref} label={t('Back')} />
-      </PageHeader>
-      <div class="sheets">
-        {slips.map(slip => (
-          <PackingSlip
-            key={`${slip.order.number} ${slip.pageNumber}`}
-            slip={slip}
-            customer={customers.get(slip.order.number)}
-          />
-        ))}
-      </div>
+      {children}
+      <MissingAddressNotice orders={orders.filter(isHeldBack)} />
+      {unaddressedCount > 0 && (
+        <Notice isNeutral>{t('{count} orders have no shipping address.', { count: unaddressedCount })}</Notice>
+      )}
     </>
   )
-}
-
-function PackingSlip({ slip, customer }: { slip: Slip; customer: Customer | undefined }) {
-  const { order, pageNumber, pageCount, lines } = slip
-  const warning = getDoNotShipWarning(order)
 
   return (
-    <article class="sheet">
-      <header class="row between">
-        <h2>{t('Order {number}', { number: order.number })}</h2>
-        <span>{t('Sheet {at} of {all}', { at: pageNumber, all: pageCount })}</span>
-      </header>
-      <b class="large">{order.reference}</b>
-      <small>
-        {formatLongDate(toShopDate(order.createdAt))}, {formatTimeOfDay(order.createdAt)}
-      </small>
-      <b>{formatAdjustmentTitles(order)}</b>
-      <ShippingAddress customer={customer} />
-      {warning !== '' && <p class="must large">{warning}</p>}
-      {getDisplayStatus(order) === 'unpaid' && <p class="must large">{t('Not paid yet. Do not send it.')}</p>}
-      {order.data?.note && <p class="must large">{order.data.note}</p>}
-      <table>
-        <tbody>
-          {lines.map(({ name, units }) => (
-            <tr key={name}>
-              <td class="boxes">
-                {Array.from({ length: units > maxBoxesPerLine ? 1 : units }, (_, index) => (
-                  <i key={index} />
-                ))}
-              </td>
-              <td>
-                <b>{formatInteger(units)}</b>
-              </td>
-              <td>
-                <b>{getProductTitle(name)}</b>
-                {getProductTitle(name) !== name && <small>{name}</small>}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      <footer class="small">{t('{count} units in this order', { count: countUnreturnedUnits(order) })}</footer>
-    </article>
+    <PrintPage
+      title={t('{count} packing slips', { count: printable.length })}
+      isEmpty={printable.length === 0}
+      notices={notices}
+      {...pageProps}
+    >
+      <div class="slips">
+        {printable.map(order => (
+          <PackingSlip key={order.number} order={order} />
+        ))}
+      </div>
+    </PrintPage>
   )
 }
 
-/** Tells the packer which printed slips to throw away, because their orders have changed since. */
-export function OutdatedSlipsNotice() {
-  const printedNumbers = [...printedContents.value.keys()]
-  const uncachedNumbers = printedNumbers.filter(number => !cachedOrders.peek().has(number))
-  useEffect(() => void requestConcurrently(uncachedNumbers, loadOrder), [])
-
-  const printedOrders = printedNumbers.flatMap(number => cachedOrders.value.get(number) ?? [])
-  const outdatedNumbers = printedOrders.filter(isSlipOutdated).map(({ number }) => number)
-  if (outdatedNumbers.length === 0) return null
-
-  const values = { count: outdatedNumbers.length, numbers: outdatedNumbers.join(', ') }
-  const dismiss = () => {
-    printedContents.value = new Map([...printedContents.value].filter(([number]) => !outdatedNumbers.includes(number)))
-  }
-
-  return (
-    <p class="tell" role="status">
-      {t('Take out {count} printed sheets, they are no longer right: {numbers}.', values)}{' '}
-      <Button onClick={dismiss} label={t('They are out')} />
-    </p>
-  )
-}
-
-function isSlipOutdated(order: OrderDetails): boolean {
-  const status = getDisplayStatus(order)
-  if (status === 'packed') return false
-  return status !== 'paid' || printedContents.value.get(order.number) !== serializeSlipContent(order)
-}
-
-/** Adds up the products of all these orders, so they can be picked in one walk along the shelves. */
-export function PickList({ orders }: { orders: readonly OrderDetails[] }) {
+/** Adds up the products of many orders, so they can be picked in one walk along the shelves. */
+export function PickList() {
+  const orders = selectedNumbers.value.size > 0 ? targetOrders.value : shippableOrders.value
   const allLines = orders.flatMap(order => getUnreturnedLines(order).map(line => ({ ...line, number: order.number })))
   const linesByProduct = Map.groupBy(allLines, ({ name }) => name)
   const neededProducts = [...linesByProduct.keys()].map(name => products.value.get(name) ?? { name })
+  const notes = orders.flatMap(order => getNotes(order).map(note => `#${order.number}: ${note}`))
+
   // An empty search matches everything, so this only sorts.
   const sortedProducts = useProductSearch(indexByName(neededProducts), '')
 
-  const rows = sortedProducts.map(product => {
-    const lines = linesByProduct.get(product.name) ?? []
-    const totalUnits = lines.reduce((sum, { units }) => sum + units, 0)
-    const unitsPerOrder = lines.map(({ number, units }) => `${number} (${formatInteger(units)})`).join(', ')
-    return [
-      <ProductTitle product={product} />,
-      <b>{formatInteger(totalUnits)}</b>,
-      <span class="wrap">{unitsPerOrder}</span>,
-    ]
-  })
+  return (
+    <PrintPage
+      title={t('Pick list')}
+      isEmpty={orders.length === 0}
+      load={loadOrdersToShip}
+      backHref={buildHref('ship')}
+    >
+      <section class="slip pick-list">
+        <h2>{t('Items for {count} orders', { count: orders.length })}</h2>
+        <ul class="list">
+          {sortedProducts.map(({ name }) => (
+            <PickListRow key={name} sku={name} lines={linesByProduct.get(name) ?? []} />
+          ))}
+        </ul>
+        {notes.length > 0 && (
+          <div>
+            <h3>{t('Notes')}</h3>
+            {notes.map(note => (
+              <p key={note}>{note}</p>
+            ))}
+          </div>
+        )}
+      </section>
+    </PrintPage>
+  )
+}
+
+function PickListRow({ sku, lines }: { sku: string; lines: readonly { number: number; units: number }[] }) {
+  const totalUnits = lines.reduce((sum, { units }) => sum + units, 0)
+  const orders = lines.map(({ number, units }) => (units > 1 ? `#${number} (${formatInteger(units)})` : `#${number}`))
 
   return (
-    <>
-      <PageHeader
-        title={t('{count} products for the parcels.', { count: linesByProduct.size })}
-        subtitle={t('In brackets is how many each order needs.')}
-      >
-        <Button class="main" onClick={() => print()} label={t('Print')} />
-        <Link to={buildHref('pack', 'all')} label={t('Back')} />
+    <li class="row">
+      <i class="tick" />
+      <Thumbnail sku={sku} />
+      <span class="grow">
+        <b>{getProductTitle(sku)}</b> {getProductTitle(sku) !== sku && <span class="quiet">{sku}</span>}
+        <small>{orders.join(', ')}</small>
+      </span>
+      <b class="money">{t('Qty {units}', { units: formatInteger(totalUnits) })}</b>
+    </li>
+  )
+}
+
+interface PrintPageProps extends Slots<'notices' | 'children'> {
+  title: string
+  isEmpty: boolean
+  backHref: string
+  /** Rereads the orders. A corrected address causes no order event, so the cached one may be out of date. */
+  load: () => Promise<unknown>
+}
+
+function PrintPage({ title, isEmpty, backHref, load, notices, children }: PrintPageProps) {
+  const { run, isBusy, error } = useAction()
+  const [hasLoaded, setHasLoaded] = useState(false)
+  const [isPrintRequested, setPrintRequested] = useState(false)
+  const isReady = hasLoaded && areProductsLoaded.value && storeInfo.value !== null
+
+  useEffect(() => void run(load).then(setHasLoaded), [])
+
+  // Printing waits for the render that follows the reread.
+  useEffect(() => {
+    if (!isPrintRequested) return
+    setPrintRequested(false)
+    if (!isEmpty) print()
+  }, [isPrintRequested])
+
+  return (
+    <div class="narrow">
+      <a class="back" href={backHref}>
+        ‹ {t('Back')}
+      </a>
+      <PageHeader title={isReady ? title : t('Print')}>
+        <Button
+          variant="primary"
+          disabled={!isReady || isEmpty}
+          aria-busy={isBusy}
+          onClick={() => isBusy || run(load).then(setPrintRequested)}
+          label={t('Print')}
+        />
       </PageHeader>
-      <SummaryTable class="differences" headers={[t('Product'), t('Units'), t('Orders')]} rows={rows} />
-    </>
+      <div class="stack ship-notices">
+        <ErrorAlert error={error} />
+        {isReady && notices}
+      </div>
+      {!isReady && error === null && <EmptyState text={t('Loading orders…')} />}
+      {isReady && (isEmpty ? <EmptyState text={t('There’s nothing to print.')} /> : children)}
+    </div>
   )
 }

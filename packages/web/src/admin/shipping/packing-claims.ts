@@ -1,61 +1,21 @@
+/** Hands out orders to packers, one each. A claim is a conditional update of the order, so only one packer wins it. */
 import type { OrderDetails } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
 import { catchApiError, generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { formatTimeOfDay } from '../format.ts'
-import { cachedOrders, cacheOrders, loadOrder, ordersToShip } from '../orders/order-cache.ts'
+import { loadOrder } from '../orders/order-cache.ts'
 import { getUnreturnedLines, parsePackerName } from '../orders/order-helpers.ts'
-import { sendOrderUpdate, updateOrderIfUnchanged } from '../orders/order-updates.ts'
+import { updateOrderIfUnchanged } from '../orders/order-updates.ts'
 import { shopInfo } from '../shop-state.ts'
+import { shippableOrders } from './ship-orders.ts'
 
 /** If a packer's browser hasn't renewed its claim on an order for this long, others can take the order. */
 const claimTimeoutMs = 10 * 60_000
 
 /** The minimum time between renewals of a claim. Each renewal costs an entry in the order log. */
 const claimRenewalIntervalMs = 3 * 60_000
-
-export const toggleInSet = <Item>(items: ReadonlySet<Item>, item: Item, isIncluded: boolean): ReadonlySet<Item> =>
-  isIncluded ? new Set([...items, item]) : new Set([...items].filter(existing => existing !== item))
-
-export const selectedOrderNumbers = persistedSignal<ReadonlySet<number>>('chosen', new Set())
-
-/** The numbers of the orders that the user just marked as shipped, kept for Undo. */
-export const recentlyShipped = signal<readonly number[]>([])
-
-/**
- * The orders that this user has marked as shipped. They leave the list immediately, whereas orders that others have
- * shipped stay until the list is reopened, so rows don't move unexpectedly.
- */
-export const locallyShippedOrders = new Set<number>()
-
-/** The numbers of the orders that couldn't be marked as shipped, usually because someone else had changed them. */
-export const conflictingOrderNumbers = signal<readonly number[]>([])
-
-/** Marks orders as shipped or not shipped. Skips the orders that someone else has changed. */
-export async function setOrdersShipped(numbers: readonly number[], isShipped: boolean): Promise<void> {
-  // Update the cache once, at the end. Re-rendering for each of 500 orders would take half a minute.
-  const updated: OrderDetails[] = []
-  const conflicts: number[] = []
-  await requestConcurrently(numbers, async number => {
-    const order = cachedOrders.peek().get(number)
-    if (order === undefined) return
-
-    const error = await catchApiError(async () => updated.push(await sendOrderUpdate(order, { packed: isShipped })))
-    if (error === null) {
-      locallyShippedOrders.add(number)
-    } else {
-      conflicts.push(number)
-      await catchApiError(() => loadOrder(number))
-    }
-  })
-
-  cacheOrders(updated)
-  const updatedNumbers = updated.map(({ number }) => number)
-  recentlyShipped.value = isShipped ? updatedNumbers : []
-  conflictingOrderNumbers.value = conflicts
-  selectedOrderNumbers.value = new Set(isShipped ? [] : updatedNumbers)
-}
 
 /** The number of the order being packed in this browser. It stays set even if the order is canceled meanwhile. */
 export const activeOrderNumber = persistedSignal<number | null>('begun', null, safeLocalStorage)
@@ -78,8 +38,11 @@ const isClaimedHere = ({ data }: OrderDetails): boolean => data?.packer?.startsW
 const getMsSinceUpdate = ({ updatedAt }: OrderDetails): number => serverNow.value - Date.parse(updatedAt ?? '')
 
 /** Returns the name of another packer who is working on this order, if any. */
-export const getOtherPacker = (order: OrderDetails): string | undefined =>
-  isClaimedHere(order) || getMsSinceUpdate(order) > claimTimeoutMs ? undefined : parsePackerName(order.data)
+export function getOtherPacker(order: OrderDetails): string | undefined {
+  // Reading the clock renders the caller every second, so only a claimed order does.
+  if (order.data?.packer === undefined || isClaimedHere(order)) return undefined
+  return getMsSinceUpdate(order) > claimTimeoutMs ? undefined : parsePackerName(order.data)
+}
 
 /** Claims the order for this packer. Returns false if another packer was faster. */
 async function claimOrder(order: OrderDetails): Promise<boolean> {
@@ -95,8 +58,13 @@ async function claimOrder(order: OrderDetails): Promise<boolean> {
 }
 
 /** The products that a packer couldn't find, until someone reports them as found. */
-export const missingProducts = computed(() => new Set(ordersToShip.value.flatMap(getReportedMissing)))
-const getReportedMissing = ({ data }: OrderDetails): string[] => data?.missing?.split('\n') ?? []
+export const missingProducts = computed(() => new Set(splitNames(missingProductNames.value)))
+
+/** As text, so that an unrelated order event doesn't make a new set and render every row. */
+const missingProductNames = computed(() => shippableOrders.value.flatMap(getReportedMissing).join('\n'))
+
+const splitNames = (text = ''): string[] => (text === '' ? [] : text.split('\n'))
+const getReportedMissing = ({ data }: OrderDetails): string[] => splitNames(data?.missing)
 export const getMissingProducts = (order: OrderDetails): string[] =>
   getUnreturnedLines(order).flatMap(({ name }) => (missingProducts.value.has(name) ? [name] : []))
 
@@ -109,7 +77,7 @@ function getQueueRank(order: OrderDetails): number {
 
 /** The orders that this packer can take, in the order in which they're offered. */
 export const packableOrders = computed(() =>
-  ordersToShip.value
+  shippableOrders.value
     .filter(order => getOtherPacker(order) === undefined && getMissingProducts(order).length === 0)
     .sort((a, b) => getQueueRank(a) - getQueueRank(b) || a.number - b.number),
 )
@@ -143,11 +111,11 @@ export async function renewOrderClaim(order: OrderDetails): Promise<void> {
   if (getOtherPacker(order) === undefined) await claimOrder(order)
 }
 
-export function advanceToNextOrder(): void {
+/** Leaves the current order. The checked units of `shippedNumber` are kept, because Undo shows them again. */
+export function advanceToNextOrder(shippedNumber?: number): void {
   activeOrderNumber.value = null
 
-  // Keep the checked units of the orders that were just shipped, because Undo shows them again.
-  const numbersToKeep = new Set([...ordersToShip.peek().map(({ number }) => number), ...recentlyShipped.peek()])
+  const numbersToKeep = new Set([...shippableOrders.peek().map(({ number }) => number), shippedNumber])
   checkedUnits.value = new Set(
     [...checkedUnits.peek()].filter(unitId => numbersToKeep.has(Number.parseInt(unitId, 10))),
   )
@@ -175,7 +143,7 @@ export async function reportMissingProduct(order: OrderDetails, name: string): P
 }
 
 export async function markProductFound(name: string): Promise<void> {
-  const affectedOrders = ordersToShip.peek().filter(order => getReportedMissing(order).includes(name))
+  const affectedOrders = shippableOrders.peek().filter(order => getReportedMissing(order).includes(name))
   await requestConcurrently(affectedOrders, order => {
     const stillMissing = getReportedMissing(order).filter(missingName => missingName !== name)
     return updateOrderIfUnchanged(order, { data: { missing: stillMissing.join('\n') || null } })

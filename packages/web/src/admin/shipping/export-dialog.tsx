@@ -1,0 +1,70 @@
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { formatLabelsCsv, splitLabelFiles } from '@bazaar/products'
+import { useEffect } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { downloadCsv } from '../format.ts'
+import { loadOrdersToShip } from '../orders/order-cache.ts'
+import { today } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { showToast } from '../ui/toast.tsx'
+import { MissingAddressNotice } from './notices.tsx'
+import { targetOrders } from './selection.ts'
+import { lacksAddress, parcelOrders } from './ship-orders.ts'
+
+/** Exports addresses for a label service. */
+export function ExportDialog({ onClose }: { onClose: () => void }) {
+  const { run, isBusy, error } = useAction()
+  const orders = targetOrders.value.filter(order => !lacksAddress(order))
+  const files = orders.length === 0 ? [] : splitLabelFiles(orders)
+
+  useEffect(() => void run(loadOrdersToShip), [])
+
+  const download = async (fileOrders: readonly OrderWithBuyer[], index: number) => {
+    const suffix = files.length > 1 ? `-${index + 1}` : ''
+    await exportAddresses(fileOrders, `addresses-${today.peek()}${suffix}.csv`)
+    if (files.length === 1) onClose()
+  }
+
+  return (
+    <Dialog title={t('Export {count} addresses', { count: orders.length })} onClose={onClose}>
+      <p>{t('Upload this file to your carrier to buy labels. Then import the tracking numbers here.')}</p>
+      <small>
+        {t('It’s made for services that let you map columns, such as Pirate Ship, Sendcloud, and Click & Drop.')}
+      </small>
+      {files.length > 1 && <p>{t('Label services limit the size of a file, so there are several.')}</p>}
+      <MissingAddressNotice orders={targetOrders.value.filter(lacksAddress)} />
+      <ErrorAlert error={error} />
+      <DialogActions onCancel={onClose}>
+        {files.length > 0 &&
+          files.map((fileOrders, index) => (
+            <Button
+              key={index}
+              variant="primary"
+              disabled={isBusy}
+              onClick={() => run(() => download(fileOrders, index))}
+              label={files.length > 1 ? t('Download file {index}', { index: index + 1 }) : t('Download CSV')}
+            />
+          ))}
+      </DialogActions>
+    </Dialog>
+  )
+}
+
+async function exportAddresses(shownOrders: readonly OrderWithBuyer[], fileName: string): Promise<void> {
+  // A corrected address causes no order event, and the event for a withdrawal may still be on its way.
+  await loadOrdersToShip()
+
+  const numbers = new Set(shownOrders.map(({ number }) => number))
+  const orders = parcelOrders.peek().filter(order => numbers.has(order.number) && !lacksAddress(order))
+  if (orders.length > 0) downloadCsv(fileName, formatLabelsCsv(orders))
+
+  const counts = { count: orders.length, all: shownOrders.length }
+  showToast(
+    counts.count === counts.all
+      ? t('{count} addresses exported.', counts)
+      : t('{count} of {all} addresses exported. The other orders can no longer be shipped.', counts),
+  )
+}

@@ -1,0 +1,67 @@
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { buildHref } from '../router.ts'
+import { getProductTitle } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { Notice } from '../ui/layout.tsx'
+import { markProductFound, missingProducts } from './packing-claims.ts'
+import { skippedOrderMessages } from './shipments.ts'
+
+/** The most orders that a notice names. Its title still counts all of them. */
+const maxNamedOrders = 10
+
+export function SkippedOrdersNotice() {
+  const messages = skippedOrderMessages.value
+  if (messages.length === 0) return null
+
+  const dismiss = () => {
+    skippedOrderMessages.value = []
+  }
+
+  return (
+    <Notice isAlert title={t('{count} orders weren’t updated', { count: messages.length })}>
+      {messages.slice(0, maxNamedOrders).map(message => (
+        <p key={message}>{message}</p>
+      ))}
+      {messages.length > maxNamedOrders && <p>…</p>}
+      <Button variant="link" onClick={dismiss} label={t('Dismiss')} />
+    </Notice>
+  )
+}
+
+export function MissingProductNotices() {
+  const { run, error } = useAction()
+
+  return (
+    <>
+      {[...missingProducts.value].map(name => (
+        <Notice key={name} title={t('{product} is missing', { product: getProductTitle(name) })}>
+          <p>{t('Packers skip the orders that contain it.')}</p>
+          <Button variant="link" onClick={() => run(() => markProductFound(name))} label={t('Mark as found')} />
+        </Notice>
+      ))}
+      <ErrorAlert error={error} />
+    </>
+  )
+}
+
+/** Names the orders that a printout or an export leaves out, each with a link to its address form. */
+export function MissingAddressNotice({ orders }: { orders: readonly OrderWithBuyer[] }) {
+  if (orders.length === 0) return null
+
+  return (
+    <Notice isAlert title={t('{count} orders are left out because they have no address', { count: orders.length })}>
+      <p class="row wrap">
+        {t('Add an address:')}
+        {orders.slice(0, maxNamedOrders).map(({ number }) => (
+          <a key={number} href={buildHref('orders', number, 'address')}>
+            #{number}
+          </a>
+        ))}
+        {orders.length > maxNamedOrders && '…'}
+      </p>
+    </Notice>
+  )
+}

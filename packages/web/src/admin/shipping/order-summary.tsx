@@ -1,0 +1,80 @@
+/** The parts of an order that every list on the Ship screen shows. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { useComputed } from '@preact/signals'
+import { t } from '../../shared/i18n.ts'
+import { formatInteger } from '../format.ts'
+import { getUnreturnedLines } from '../orders/order-helpers.ts'
+import { buildHref } from '../router.ts'
+import { getProductTitle } from '../shop-state.ts'
+import { Badge } from '../ui/layout.tsx'
+import { Thumbnail } from '../ui/thumbnail.tsx'
+import { getMissingProducts, getOtherPacker } from './packing-claims.ts'
+import {
+  canShip,
+  describeObstacle,
+  getCountryName,
+  getNotes,
+  getRecipient,
+  getShippingMethod,
+  lacksAddress,
+} from './ship-orders.ts'
+
+type OrderProps = { order: OrderWithBuyer }
+
+/** Who gets the order and how, as a link to the order. */
+export function Recipient({ order }: OrderProps) {
+  const facts = [`#${order.number}`, getCountryName(order), getShippingMethod(order)]
+  const isOpen = canShip(order)
+  const otherPacker = isOpen ? getOtherPacker(order) : undefined
+
+  return (
+    <a class="who" href={buildHref('orders', order.number)}>
+      <b>{getRecipient(order)}</b> {order.payment?.isTest && <Badge tone="test">{t('Test')}</Badge>}
+      <small>{facts.filter(Boolean).join(' · ')}</small>
+      {getNotes(order).map(note => (
+        <small key={note}>{t('Note: {note}', { note })}</small>
+      ))}
+      {otherPacker && <small>{t('{name} is packing this order', { name: otherPacker })}</small>}
+      {isOpen ? <PackingWarnings order={order} /> : <small class="due">{describeObstacle(order)}</small>}
+    </a>
+  )
+}
+
+export function PackingWarnings({ order }: OrderProps) {
+  const returnedLines = order.lines.filter(({ returned }) => returned > 0)
+  const warnings = [
+    ...(order.payment !== undefined && lacksAddress(order) ? [t('No shipping address')] : []),
+    ...returnedLines.map(({ name, returned }) =>
+      t('Leave out {units} × {product}', { units: formatInteger(returned), product: getProductTitle(name) }),
+    ),
+    ...getMissingProducts(order).map(name => t('{product} is missing', { product: getProductTitle(name) })),
+  ]
+
+  return warnings.map(warning => (
+    <small key={warning} class="due">
+      {warning}
+    </small>
+  ))
+}
+
+export const ItemList = ({ order }: OrderProps) => (
+  <ul class="items">
+    {getUnreturnedLines(order).map(({ name, units }) => (
+      <Item key={name} sku={name} units={units} />
+    ))}
+  </ul>
+)
+
+function Item({ sku, units }: { sku: string; units: number }) {
+  // Every sale changes `products`. The computed title keeps that from rendering every row.
+  const title = useComputed(() => getProductTitle(sku)).value
+
+  return (
+    <li class="row">
+      <Thumbnail sku={sku} />
+      <span>
+        <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> {title}
+      </span>
+    </li>
+  )
+}

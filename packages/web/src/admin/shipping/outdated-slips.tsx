@@ -1,0 +1,74 @@
+/** Remembers what the packing slips printed from this browser say, to tell when one is no longer right. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { useEffect } from 'preact/hooks'
+import { catchApiError, requestConcurrently } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
+import { cachedOrders, loadOrder } from '../orders/order-cache.ts'
+import { getUnreturnedLines } from '../orders/order-helpers.ts'
+import { Button } from '../ui/button.tsx'
+import { Notice } from '../ui/layout.tsx'
+import { canShip, formatOrderNumbers } from './ship-orders.ts'
+
+const printedContents = persistedSignal<ReadonlyMap<number, string>>('printed', new Map(), safeLocalStorage)
+
+export function rememberPrintedSlips(orders: readonly OrderWithBuyer[]): void {
+  const contents = orders.filter(canShip).map(order => [order.number, serializeContent(order)] as const)
+  printedContents.value = new Map([...printedContents.peek(), ...contents])
+}
+
+/** Tells the packer which printed slips to throw away. */
+export function OutdatedSlipsNotice() {
+  useEffect(() => void forgetShippedOrders(), [])
+
+  const printedOrders = [...printedContents.value.keys()].flatMap(number => cachedOrders.value.get(number) ?? [])
+  const outdated = printedOrders.filter(isOutdated)
+  if (outdated.length === 0) return null
+
+  return (
+    <Notice isAlert title={t('{count} printed packing slips are out of date', { count: outdated.length })}>
+      <p>{t('Throw away {numbers}, and check any labels you bought.', { numbers: formatOrderNumbers(outdated) })}</p>
+      <Button variant="link" onClick={() => forget(outdated.map(({ number }) => number))} label={t('Done')} />
+    </Notice>
+  )
+}
+
+const isShipped = ({ state, packed }: OrderWithBuyer): boolean => state === 'placed' && packed === true
+
+function isOutdated(order: OrderWithBuyer): boolean {
+  if (isShipped(order)) return false
+  return !canShip(order) || printedContents.value.get(order.number) !== serializeContent(order)
+}
+
+/** Loads the printed orders that have left the list, since they may have been canceled instead of shipped. */
+async function forgetShippedOrders(): Promise<void> {
+  const finishedNumbers: number[] = []
+  await requestConcurrently([...printedContents.peek().keys()], async number => {
+    const error = cachedOrders.peek().has(number) ? null : await catchApiError(() => loadOrder(number))
+    const order = cachedOrders.peek().get(number)
+    if (order ? isShipped(order) : error?.status === 404) finishedNumbers.push(number)
+  })
+
+  forget(finishedNumbers)
+}
+
+function forget(numbers: readonly number[]): void {
+  const forgotten = new Set(numbers)
+  printedContents.value = new Map([...printedContents.peek()].filter(([number]) => !forgotten.has(number)))
+}
+
+/** The address is kept only as a checksum, because erasing a buyer can't reach this browser's storage. */
+function serializeContent(order: OrderWithBuyer): string {
+  const { name, address } = order.buyer ?? {}
+  const { line1, line2, postal_code: postalCode, city, state, country } = address ?? {}
+  const addressChecksum = address
+    ? [calculateChecksum([name, line1, line2, postalCode, city, state, country].join())]
+    : []
+
+  return JSON.stringify([order.data?.note, getUnreturnedLines(order), ...addressChecksum])
+}
+
+/** FNV-1a. Browsers offer their own hash functions only over HTTPS. */
+function calculateChecksum(text: string): number {
+  return new TextEncoder().encode(text).reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5)
+}

@@ -1,0 +1,181 @@
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { formatInteger } from '../format.ts'
+import { getUnreturnedLines } from '../orders/order-helpers.ts'
+import { getProductTitle } from '../shop-state.ts'
+import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
+import { Button } from '../ui/button.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { Notice } from '../ui/layout.tsx'
+import { Thumbnail } from '../ui/thumbnail.tsx'
+import { PackingWarnings } from './order-summary.tsx'
+import {
+  advanceToNextOrder,
+  checkedUnits,
+  postponeOrder,
+  previousPacker,
+  renewOrderClaim,
+  reportMissingProduct,
+} from './packing-claims.ts'
+import { toggleInSet } from './selection.ts'
+import { getAddressLines, getNotes, isForPickup, lacksAddress } from './ship-orders.ts'
+import { ship } from './shipments.ts'
+import { parseSlipCode } from './slip-code.tsx'
+import { acceptScannedLabel } from './tracking-drafts.ts'
+import { TrackingField } from './tracking-field.tsx'
+import { prepareShipments } from './untracked-dialog.tsx'
+
+/** Up to this many units of a product get a checkbox each. Beyond that, one checkbox covers them all. */
+const maxCheckboxes = 12
+
+/** Up to this many units of a product are scanned one by one. Beyond that, one scan covers them all. */
+const maxScansPerLine = 100
+
+/** A product to pack. `unitIds` has one entry for each unit that must be checked off. */
+type PackingLine = { name: string; units: number; unitIds: readonly string[] }
+type SetChecked = (unitIds: readonly string[], isChecked: boolean) => void
+
+const getPackingLines = (order: OrderWithBuyer): PackingLine[] =>
+  getUnreturnedLines(order).map(({ name, units }) => ({
+    name,
+    units,
+    unitIds: Array.from(
+      { length: units > maxScansPerLine ? 1 : units },
+      (_, index) => `${order.number}/${index} ${name}`,
+    ),
+  }))
+
+const getUnitIds = (order: OrderWithBuyer): string[] => getPackingLines(order).flatMap(line => line.unitIds)
+const countUnchecked = (order: OrderWithBuyer): number =>
+  getUnitIds(order).filter(id => !checkedUnits.value.has(id)).length
+
+export const hasStartedPacking = (order: OrderWithBuyer): boolean => countUnchecked(order) < getUnitIds(order).length
+
+/** The items of the order that this packer has claimed. The order can be shipped once all are checked off. */
+export function PackingChecklist({ order, onShipped }: { order: OrderWithBuyer; onShipped: (number: number) => void }) {
+  const { run, isBusy, error } = useAction()
+  const [scanProblem, setScanProblem] = useState<string | null>(null)
+  const uncheckedCount = countUnchecked(order)
+  const finishLabel = isForPickup(order) ? t('Ready for pickup') : t('Mark as shipped')
+
+  const setChecked: SetChecked = (unitIds, isChecked) => {
+    setScanProblem(null)
+    checkedUnits.value = toggleInSet(checkedUnits.peek(), unitIds, isChecked)
+    void run(() => renewOrderClaim(order))
+  }
+  useBarcodeScanner((product, code) =>
+    setScanProblem(product === undefined ? scanPaper(order, code) : scanProduct(order, product, setChecked)),
+  )
+
+  const finish = async () => {
+    const shipments = await prepareShipments([order])
+    const [shippedNumber] = shipments === null ? [] : await ship(shipments)
+    if (shippedNumber === undefined) return
+
+    onShipped(shippedNumber)
+    advanceToNextOrder(shippedNumber)
+  }
+
+  return (
+    <>
+      <PackingNotes order={order} />
+      <ErrorAlert error={error} />
+      {scanProblem && <Notice isAlert title={scanProblem} />}
+      <ul class="card list">
+        {getPackingLines(order).map(line => (
+          <ChecklistLine
+            key={line.name}
+            line={line}
+            onChange={setChecked}
+            onMissing={() => isBusy || run(() => reportMissingProduct(order, line.name))}
+          />
+        ))}
+      </ul>
+      {!isForPickup(order) && !lacksAddress(order) && <address>{getAddressLines(order).join(', ')}</address>}
+      {!isForPickup(order) && <TrackingField orderNumber={order.number} />}
+      <div class="row packing-actions">
+        <Button disabled={isBusy} onClick={() => run(() => postponeOrder(order))} label={t('Later')} />
+        <Button variant="primary" disabled={uncheckedCount > 0 || isBusy} onClick={() => run(finish)}>
+          {uncheckedCount > 0 ? t('{count} items to check off', { count: uncheckedCount }) : finishLabel}
+        </Button>
+      </div>
+    </>
+  )
+}
+
+/** Checks off one unit. Returns what's wrong with the scan, or null. */
+function scanProduct(order: OrderWithBuyer, sku: string, setChecked: SetChecked): string | null {
+  const product = getProductTitle(sku)
+  const line = getPackingLines(order).find(({ name }) => name === sku)
+  if (line === undefined) return t('{product} isn’t in this order.', { product })
+
+  const nextUnitId = line.unitIds.find(id => !checkedUnits.peek().has(id))
+  if (nextUnitId === undefined) return t('That’s one {product} too many. Put it back.', { product })
+
+  setChecked([nextUnitId], true)
+  return null
+}
+
+/** Handles the scan of a packing slip or a label. Returns what's wrong with it, or null. */
+function scanPaper(order: OrderWithBuyer, code: string): string | null {
+  const slipNumber = parseSlipCode(code)
+  if (slipNumber === order.number) return null
+  if (slipNumber !== null) return t('That packing slip belongs to order #{number}.', { number: String(slipNumber) })
+
+  // While items are left, an unknown code is more likely the wrong product than the label.
+  const isInTrackingField = document.activeElement?.matches('[data-order]')
+  const expectsLabel = !isForPickup(order) && (isInTrackingField || countUnchecked(order) === 0)
+  return expectsLabel ? acceptScannedLabel(order.number, code) : t('{product} isn’t in this order.', { product: code })
+}
+
+const PackingNotes = ({ order }: { order: OrderWithBuyer }) => (
+  <>
+    {previousPacker.value && (
+      <Notice>{t('{name} started this order. Check what’s already packed.', { name: previousPacker.value })}</Notice>
+    )}
+    {getNotes(order).map(note => (
+      <Notice key={note} isNeutral title={t('Note')}>
+        {note}
+      </Notice>
+    ))}
+    <PackingWarnings order={order} />
+  </>
+)
+
+type ChecklistLineProps = { line: PackingLine; onChange: SetChecked; onMissing: () => unknown }
+
+function ChecklistLine({ line: { name, units, unitIds }, onChange, onMissing }: ChecklistLineProps) {
+  const product = getProductTitle(name)
+  const groups = unitIds.length > maxCheckboxes ? [unitIds] : unitIds.map(id => [id])
+
+  return (
+    <li class="stack">
+      <div class="row">
+        <Thumbnail sku={name} />
+        <span class="grow">
+          <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> <b>{product}</b>
+          {product !== name && <small>{name}</small>}
+        </span>
+        <Button
+          variant="link"
+          aria-label={t('{product} is missing', { product })}
+          onClick={onMissing}
+          label={t('Missing')}
+        />
+      </div>
+      <div class="row wrap unit-boxes">
+        {groups.map((group, index) => (
+          <input
+            key={index}
+            type="checkbox"
+            aria-label={t('{product}, {at} of {all}', { product, at: index + 1, all: groups.length })}
+            checked={group.every(id => checkedUnits.value.has(id))}
+            onChange={event => onChange(group, event.currentTarget.checked)}
+          />
+        ))}
+      </div>
+    </li>
+  )
+}

@@ -1,0 +1,30 @@
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { computed } from '@preact/signals'
+import { persistedSignal } from '../../shared/storage.ts'
+import { parcelOrders } from './ship-orders.ts'
+
+export const selectedNumbers = persistedSignal<ReadonlySet<number>>('chosen', new Set())
+
+/** An order that goes on hold or is shipped elsewhere drops out of the selection. */
+export const selectedOrders = computed(() =>
+  parcelOrders.value.filter(({ number }) => selectedNumbers.value.has(number)),
+)
+
+/** The orders that packing slips, the pick list, and the address export cover: the selected ones, or else all. */
+export const targetOrders = computed<readonly OrderWithBuyer[]>(() =>
+  selectedNumbers.value.size > 0 ? selectedOrders.value : parcelOrders.value,
+)
+
+export function setSelected(numbers: readonly number[], isSelected: boolean): void {
+  selectedNumbers.value = toggleInSet(selectedNumbers.peek(), numbers, isSelected)
+}
+
+export function toggleInSet<Item>(set: ReadonlySet<Item>, items: readonly Item[], isIncluded: boolean): Set<Item> {
+  const updated = new Set(set)
+  for (const item of items) {
+    if (isIncluded) updated.add(item)
+    else updated.delete(item)
+  }
+
+  return updated
+}

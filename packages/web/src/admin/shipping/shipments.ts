@@ -1,0 +1,113 @@
+/** Marks orders as shipped, and undoes it. */
+import type { OrderChange, OrderWithBuyer } from '@bazaar/contract'
+import type { Tracking } from '@bazaar/contract/shipping'
+import { batch, signal } from '@preact/signals'
+import { type ApiRequestError, catchApiError, requestConcurrently } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { cachedOrders, cacheOrders, loadOrder } from '../orders/order-cache.ts'
+import { sendOrderUpdate } from '../orders/order-updates.ts'
+import { getErrorMessages } from '../ui/form.tsx'
+import { showToast } from '../ui/toast.tsx'
+import { setSelected } from './selection.ts'
+import { describeObstacle, formatOrderTitle, isForPickup } from './ship-orders.ts'
+import { trackingDrafts } from './tracking-drafts.ts'
+
+/** How long Undo is offered. It ends before the buyer's email goes out, which is a minute after shipping. */
+export const undoWindowMs = 45_000
+
+export interface Shipment {
+  /** The order as the user saw it. The server rejects the shipment if the order has changed since. */
+  readonly order: OrderWithBuyer
+  readonly tracking?: Tracking | undefined
+}
+
+/** Why the last action skipped some of its orders, one sentence for each. */
+export const skippedOrderMessages = signal<readonly string[]>([])
+
+/** The orders that this user has shipped. They leave the list at once, while those that others ship stay in place. */
+export const locallyShippedNumbers = new Set<number>()
+
+/** Ships the orders, and offers Undo in a toast. */
+export async function shipWithUndo(shipments: readonly Shipment[]): Promise<void> {
+  const numbers = await ship(shipments)
+  if (numbers.length === 0) return
+
+  const count = numbers.length
+  const message = shipments.every(({ order }) => isForPickup(order))
+    ? t('{count} orders marked as ready for pickup.', { count })
+    : t('{count} orders marked as shipped.', { count })
+  showToast(message, { onUndo: () => undoShipping(numbers), durationMs: undoWindowMs })
+}
+
+/** Returns the numbers of the orders that were shipped. `skippedOrderMessages` explains the others. */
+export async function ship(shipments: readonly Shipment[]): Promise<number[]> {
+  const updates = shipments.map(({ order, tracking }) => ({
+    order,
+    change: { packed: true, ...(tracking && { tracking }) },
+  }))
+  const shipped = await sendUpdates(updates)
+  const numbers = shipped.map(({ number }) => number)
+  for (const number of numbers) locallyShippedNumbers.add(number)
+
+  batch(() => {
+    cacheOrders(shipped)
+    setSelected(numbers, false)
+    trackingDrafts.value = new Map([...trackingDrafts.peek()].filter(([number]) => !numbers.includes(number)))
+  })
+
+  return numbers
+}
+
+/** Puts orders back on the list, selected and with their tracking numbers filled in. */
+export async function undoShipping(numbers: readonly number[]): Promise<void> {
+  const orders = numbers.flatMap(number => cachedOrders.peek().get(number) ?? [])
+  const restored = await sendUpdates(orders.map(order => ({ order, change: { packed: false } })))
+  const restoredNumbers = restored.map(({ number }) => number)
+
+  const drafts = new Map(trackingDrafts.peek())
+  for (const { number, tracking } of orders.filter(order => restoredNumbers.includes(order.number))) {
+    locallyShippedNumbers.delete(number)
+    if (tracking) drafts.set(number, { carrier: tracking.carrier, number: tracking.number })
+  }
+
+  batch(() => {
+    cacheOrders(restored)
+    trackingDrafts.value = drafts
+    if (restored.length > 1) setSelected(restoredNumbers, true)
+  })
+
+  // The toast that offers Undo outlives the Ship screen, so a failure must show on any screen.
+  const [failure] = skippedOrderMessages.peek()
+  if (failure !== undefined) showToast(t('Couldn’t undo. {reason}', { reason: failure }))
+}
+
+/** Returns the updated orders without caching them, because rendering after each of 500 orders is too slow. */
+async function sendUpdates(updates: readonly { order: OrderWithBuyer; change: OrderChange }[]) {
+  const updated: OrderWithBuyer[] = []
+  const messages: string[] = []
+  let generalError: ApiRequestError | null = null
+
+  await requestConcurrently(updates, async ({ order, change }) => {
+    const error = generalError ?? (await catchApiError(async () => updated.push(await sendOrderUpdate(order, change))))
+    if (error === null) return
+
+    // The remaining orders would only fail in the same way, each after its own retries.
+    if (affectsEveryOrder(error)) generalError = error
+    messages.push(await explainFailure(order.number, change, error))
+  })
+
+  skippedOrderMessages.value = messages
+  return updated
+}
+
+const affectsEveryOrder = ({ status }: ApiRequestError): boolean => ![400, 404, 409, 412].includes(status)
+
+async function explainFailure(number: number, change: OrderChange, error: ApiRequestError): Promise<string> {
+  const isConflict = error.reason === 'CHANGED' || error.reason === 'WRONG_STATE'
+  if (!isConflict) return `${formatOrderTitle(number)}: ${getErrorMessages(error).join(' ')}`
+
+  await catchApiError(() => loadOrder(number))
+  const current = cachedOrders.peek().get(number)
+  const obstacle = current && change.packed ? describeObstacle(current) : null
+  return obstacle ?? t('Order #{number} has changed. Review it and try again.', { number: String(number) })
+}
