@@ -18,7 +18,11 @@ export function useBarcodeScanner(onScan: (name: string | undefined, code: strin
 
     const handleKeyDown = (event: KeyboardEvent) => {
       const { key, timeStamp, target } = event
-      const input = target instanceof HTMLInputElement ? target : null
+
+      // The Shift before a code's first capital letter would make that letter look like part of an earlier code.
+      if (key === 'Shift') return
+
+      const input = target instanceof HTMLInputElement && target.type !== 'checkbox' ? target : null
       const isFast = timeStamp - lastKeystrokeMs < maxKeystrokeGapMs
       lastKeystrokeMs = timeStamp
 
