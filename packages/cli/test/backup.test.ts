@@ -4,7 +4,10 @@ import { join } from 'node:path'
 import type { OrderClient } from '@bazaar/client'
 import {
   type BodyRef,
+  bodySaltBytes,
+  decodeBuyerPage,
   decodeLogLine,
+  encodeBuyerPage,
   encodeLogEvent,
   encodeLogLine,
   type LogEvent,
@@ -33,16 +36,19 @@ const toLines = (events: LogEvent[]) => events.map((event, index) => encodeLogLi
 
 interface BackupParts {
   readonly bodyIds?: string[]
+  /** By id. Other bodies are random. */
+  readonly bodies?: Record<string, Buffer>
   readonly storeFile?: Buffer
   readonly hasStore?: boolean
 }
 
-async function writeBackup(events: LogEvent[], { bodyIds = [], storeFile, hasStore = false }: BackupParts = {}) {
+async function writeBackup(events: LogEvent[], parts: BackupParts = {}) {
+  const { bodyIds = [], bodies = {}, storeFile, hasStore = false } = parts
   const chunks: Buffer[] = []
   const writer = new BackupWriter(async bytes => void chunks.push(Buffer.from(bytes)))
   const log = new BackupLog()
 
-  for (const id of bodyIds) await writer.writeBody(id, salted)
+  for (const id of bodyIds) await writer.writeBody(id, bodies[id] ?? salted)
   await writer.writeLines(log.consume(Buffer.from(toLines(events).join(''))))
   if (storeFile) await writer.writeStoreFile('pictures/0a', storeFile, { index: log.lastIndex, term: 1 })
   await writer.writeTrailer(log, { access: { isClosed: false, hasStore } })
@@ -112,6 +118,37 @@ t.test('archiving keeps the live records, and drops replaced and deleted ones', 
   t.match(archived.records.list(), [image, { path: 'a', value: 'new' }])
   t.notMatch(text, /"old"|"deleted"/)
   t.equal(archived.orders, 0)
+})
+
+t.test('archiving drops the buyers of archived orders, and keeps the other bodies', async t => {
+  const createPage = (id: string, page: number, numbers: number[]) => {
+    const body = encodeBuyerPage(new Map(numbers.map(number => [number, { note: `note ${number}` }])))
+    const bytes = Buffer.concat([randomBytes(bodySaltBytes), body])
+    return {
+      bytes,
+      change: { path: recordPaths.buyers + page, body: { id, size: body.length, hash: hashBody(bytes) } },
+    }
+  }
+
+  const [old, mixed] = [createPage('1-2', 0, [5]), createPage('1-3', 1, [100, 101])]
+  const oldOrders = Array.from({ length: 100 }, (_, index) => order(index + 1))
+  const events = [setRecords(image, old.change), ...oldOrders, order(101, { at: Date.now() }), setRecords(mixed.change)]
+  await writeBackup(events, { bodyIds: ['1-1', '1-2', '1-3'], bodies: { '1-2': old.bytes, '1-3': mixed.bytes } })
+
+  const archived = new BackupLog()
+  const bodies = new Map<string, Buffer>()
+  const writeBody = async (id: string, bytes: Buffer) => void bodies.set(id, bytes)
+  for await (const lines of archiveOrdersBefore(file, '2020-01-01', (await readParts()).records, writeBody)) {
+    archived.consume(lines)
+  }
+
+  const page = bodies.get('1-3') as Buffer
+  t.same([...bodies.keys()], ['1-1', '1-3'])
+  t.same([...decodeBuyerPage(page.subarray(bodySaltBytes))], [[101, { note: 'note 101' }]])
+  t.same(
+    archived.records.list().map(({ body }) => body?.hash),
+    [image.body.hash, hashBody(page)],
+  )
 })
 
 t.test('the overwrite guard', async t => {

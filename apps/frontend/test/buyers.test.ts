@@ -1,0 +1,261 @@
+import { BazaarError, type Clock, type LoggedOrder, type OrderChange, recordPaths } from '@bazaar/contract'
+import t from 'tap'
+import { StripeMock } from '../../../test/support/mocks/stripe-api/stripe-mock.ts'
+import { productNames, ShopState } from '../../../test/support/payment-simulation/shop-state.ts'
+import { AutomaticErasure, subtractMonths } from '../src/buyers/automatic-erasure.ts'
+import { BuyerDirectory } from '../src/buyers/buyer-directory.ts'
+import { type BuyerRecords, maxPendingEdits } from '../src/buyers/buyer-pages.ts'
+import { CheckoutImport } from '../src/buyers/checkout-import.ts'
+import type { StoreOrder } from '../src/store/payments/settlement-types.ts'
+import { StoreOrders } from '../src/store/store-orders.ts'
+import { StripeGateway } from '../src/store/stripe/gateway.ts'
+
+const dayMs = 24 * 60 * 60 * 1000
+const product = productNames[0] as string
+const address = {
+  line1: '1 Example Street',
+  line2: null,
+  postal_code: '50667',
+  city: 'Köln',
+  state: null,
+  country: 'DE',
+}
+const anna = { name: 'Anna Adler', email: 'anna@example.org', phone: null, address }
+const checkout = { buyer: anna, country: 'DE', language: 'de', orderUrl: 'https://shop.example/?paid=cs_1' }
+
+/** The real order logic and the Stripe mock, in memory. Timers fire at once, and only the test moves the date. */
+class Shop {
+  time = Date.UTC(2027, 0, 15)
+  elapsedMs = 0
+  writeCount = 0
+  writeError: BazaarError | null = null
+  maxReads = Number.POSITIVE_INFINITY
+
+  readonly now = () => this.time
+  readonly state = new ShopState(this.now)
+  readonly mock = new StripeMock({ now: this.now })
+  readonly queries = { execute: this.state.query.bind(this.state) }
+  readonly orders = new StoreOrders({ commands: this.state, queries: this.queries })
+
+  readonly clock = {
+    now: () => this.elapsedMs,
+    setTimer: (callback: () => void, delayMs: number) => {
+      this.elapsedMs += delayMs
+      return setImmediate(callback)
+    },
+    clearTimer: clearImmediate,
+  } as unknown as Clock
+
+  readonly records: BuyerRecords = {
+    get: path => this.state.records.get(path),
+    list: prefix => this.state.records.list(prefix),
+    subscribe: (prefix, listener) => this.state.records.subscribe(prefix, listener),
+    readBody: path => this.state.records.readBody(path),
+    refresh: async () => {},
+    write: async writes => {
+      if (this.writeError !== null) throw this.writeError
+
+      this.writeCount++
+      return this.state.writeRecords(writes)
+    },
+  }
+
+  readonly buyers = new BuyerDirectory(this)
+  readonly stripe = new StripeGateway({
+    key: 'sk_live_1',
+    url: 'http://127.0.0.1',
+    clock: this.clock,
+    fetch: this.mock.fetch,
+  })
+
+  static async open(): Promise<Shop> {
+    const shop = new Shop()
+    await shop.state.seed()
+    await shop.state.deliver(product, 1000)
+    return shop
+  }
+
+  get readCount(): number {
+    return this.mock.requests.filter(({ method }) => method === 'GET').length
+  }
+
+  get storedText(): string {
+    return Buffer.concat([...this.state.records.bodies.values()]).toString()
+  }
+
+  createImport(): CheckoutImport {
+    const shop = this
+    const account = { currency: 'EUR', paymentWindowMs: 0, isPaused: false, sendsEmail: false, isOwnMark: () => true }
+
+    return new CheckoutImport({
+      ...this,
+      account: { ...account, stripe: this.stripe },
+      allowance: {
+        get hasSpareReads() {
+          return shop.readCount < shop.maxReads
+        },
+      },
+      isJobRunner: () => true,
+      warn: () => {},
+    })
+  }
+
+  /** Creates a paid order whose buyer only Stripe knows, as an older release did. */
+  async addEarlierOrder(name: string): Promise<StoreOrder> {
+    const lines = [{ name: product, quantity: 1 }]
+    const order = await this.orders.reserve({ key: name, lines, extras: [], hasLimitedProduct: false })
+    const request = {
+      currency: 'EUR',
+      lines: [{ name: product, title: product, unitPrice: 2900, quantity: 1 }],
+      shipping: null,
+      metadata: { order: String(order.number), shop: 'mark', language: 'de', delivery: '' },
+      successUrl: 'https://shop.example/?paid={CHECKOUT_SESSION_ID}',
+      cancelUrl: 'https://shop.example/',
+      allowsPromotionCodes: false,
+      stripeTax: null,
+    }
+
+    const { id } = await this.stripe.createSession(request, `session-${order.number}`)
+    this.mock.pay(id, { name })
+    const payment = { sessionId: id, status: 'paid', isTest: false } as const
+    return this.orders.updatePayment(order, { payment, change: { state: 'placed' } })
+  }
+
+  async change({ number }: LoggedOrder, change: OrderChange): Promise<void> {
+    await this.state.submit({ type: 'change', key: `${number} ${JSON.stringify(change)}`, number, change })
+  }
+}
+
+t.test('buyers who pay at the same time share a write, and two servers lose none of each other', async t => {
+  const shop = await Shop.open()
+  const numbers = Array.from({ length: 40 }, (_, index) => index + 1)
+
+  await Promise.all(numbers.map(number => shop.buyers.saveCheckout(number, checkout)))
+  t.equal(shop.writeCount, 1)
+
+  const servers = [shop.buyers, new BuyerDirectory(shop), new BuyerDirectory(shop)]
+  await Promise.all(numbers.map(number => servers[number % 3]?.setNote(number, `note ${number}`)))
+  t.ok(shop.writeCount > 4, 'some writes collided')
+
+  const records = await shop.buyers.getMany(numbers)
+  t.same(
+    numbers.map(number => records.get(number)?.note),
+    numbers.map(number => `note ${number}`),
+  )
+})
+
+t.test("Stripe's details undo neither a correction nor an erasure, whichever comes first", async t => {
+  const { buyers, ...shop } = await Shop.open()
+
+  await buyers.correct(1, { email: 'new@example.org' }, 'packer')
+  await buyers.saveCheckout(1, checkout)
+  await buyers.correct(1, { address: { line1: ' 2 New Street ', country: 'at' } }, 'packer')
+  await buyers.saveCheckout(1, checkout)
+  t.match(await buyers.get(1), {
+    buyer: { name: anna.name, email: 'new@example.org', address: { line1: '2 New Street', city: 'Köln' } },
+    country: 'AT',
+    history: [{ type: 'address', by: 'packer' }],
+  })
+
+  await buyers.setNote(1, 'a private note')
+  await buyers.setWithdrawalName(1, 'Someone Else')
+  const outcomes = await Promise.allSettled([
+    buyers.erase(1, undefined),
+    buyers.correct(1, { name: 'Too Late' }, undefined),
+    buyers.erase(2, undefined),
+    buyers.saveCheckout(2, checkout),
+    buyers.setWithdrawalName(2, 'Someone Else'),
+  ])
+
+  t.match(outcomes, [{ status: 'fulfilled' }, { reason: { reason: 'WRONG_STATE' } }, { status: 'fulfilled' }])
+  t.match(await buyers.get(1), { isErased: true, buyer: null, note: null, orderUrl: null, country: 'AT' })
+  t.notMatch(
+    String(shop.state.records.bodies.get(`${recordPaths.buyers}0`)),
+    /Anna|example|Street|private|Someone|Late/,
+  )
+})
+
+t.test('text from Stripe becomes one line, and too many edits are rejected at once', async t => {
+  const { buyers } = await Shop.open()
+
+  await buyers.saveCheckout(1, { ...checkout, buyer: { ...anna, name: 'Anna\r\nBcc: x' } })
+  t.equal((await buyers.get(1))?.buyer?.name, 'Anna Bcc: x')
+
+  const edits = Array.from({ length: maxPendingEdits }, (_, index) => buyers.setNote(1, String(index)))
+  await t.rejects(buyers.setNote(1, 'one more'), { reason: 'OVERLOADED' })
+  await Promise.all(edits)
+})
+
+t.test('the backfill lists sessions, stops when reads are scarce, resumes, and then runs no more', async t => {
+  const shop = await Shop.open()
+  const orders: StoreOrder[] = []
+  for (let number = 1; number <= 220; number++) {
+    shop.time += dayMs
+    orders.push(await shop.addEarlierOrder(`Buyer ${number}`))
+  }
+
+  await shop.buyers.erase(7, undefined)
+  await shop.buyers.correct(8, { name: 'Corrected' }, undefined)
+
+  shop.maxReads = 1
+  await shop.createImport().backfillIfDue()
+  t.equal(shop.readCount, 1)
+  t.equal(await shop.buyers.get(1), null)
+
+  shop.maxReads = Number.POSITIVE_INFINITY
+  await shop.createImport().backfillIfDue()
+  await shop.createImport().backfillIfDue()
+  t.equal(shop.readCount, 3)
+
+  const records = await shop.buyers.getMany(orders.map(({ number }) => number))
+  const orderUrl = `https://shop.example/?paid=${orders[0]?.payment.sessionId}`
+  t.equal([...records.values()].filter(({ buyer }) => buyer?.email).length, 219)
+  t.match(records.get(1), { buyer: { name: 'Buyer 1', address: null }, country: 'DE', language: 'de', orderUrl })
+  t.match(records.get(7), { isErased: true, buyer: null })
+  t.equal(records.get(8)?.buyer?.name, 'Corrected')
+})
+
+t.test("while records can't be written, staff still get the buyer, who is saved afterward", async t => {
+  const shop = await Shop.open()
+  const checkoutImport = shop.createImport()
+  const { number } = await shop.addEarlierOrder('Anna Adler')
+
+  shop.writeError = new BazaarError('UPGRADING', 'not yet')
+  await checkoutImport.backfillIfDue()
+  t.equal(shop.readCount, 0)
+
+  for (let count = 0; count < 2; count++) t.equal((await checkoutImport.getOrFetch(number))?.buyer?.name, 'Anna Adler')
+  t.equal(shop.readCount, 1)
+
+  shop.writeError = null
+  await checkoutImport.retryUnsavedIfDue()
+  t.equal((await shop.buyers.get(number))?.buyer?.name, 'Anna Adler')
+})
+
+t.test('automatic erasure counts from shipping, and spares orders that still need their buyer', async t => {
+  const shop = await Shop.open()
+  const shipped = await shop.addEarlierOrder('Shipped')
+  const shippedLate = await shop.addEarlierOrder('Late')
+  const unshipped = await shop.addEarlierOrder('Unshipped')
+  const owed = await shop.addEarlierOrder('Owed')
+  await shop.createImport().backfillIfDue()
+
+  await shop.change(shipped, { packed: true })
+  await shop.change(owed, { state: 'cancelled' })
+  shop.time += 40 * dayMs
+  await shop.change(shippedLate, { packed: true })
+  await shop.change(shipped, { data: { color: 'red' } })
+  shop.time += 55 * dayMs
+
+  const sweep = async (months: number | null) => {
+    await new AutomaticErasure({ ...shop, getMonths: () => months }).sweep(new AbortController().signal)
+    const records = await shop.buyers.getMany([shipped, shippedLate, unshipped, owed].map(({ number }) => number))
+    return [...records.values()].map(({ buyer }) => buyer?.name ?? null)
+  }
+
+  t.same(await sweep(null), ['Shipped', 'Late', 'Unshipped', 'Owed'])
+  t.same(await sweep(3), [null, 'Late', 'Unshipped', 'Owed'])
+  t.same(await sweep(1), [null, null, 'Unshipped', 'Owed'])
+  t.notMatch(shop.storedText, /Shipped|Late/)
+  t.equal(subtractMonths(Date.UTC(2027, 2, 31), 1), Date.UTC(2027, 1, 28))
+})
