@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '@bazaar/client'
 import { t } from '../../../shared/i18n.ts'
-import { Button } from '../../../shared/ui/components.tsx'
 import { shopInfo } from '../../shop-state.ts'
+import { Button } from '../../ui/button.tsx'
 import { isFrontendReachable, processStates } from './cluster-monitor.ts'
 import { type ProcessControlAction, runProcessAction } from './fault-injection.ts'
 
@@ -10,7 +10,7 @@ const minReportedLag = 50
 
 export function ProcessList({ status: { frontend, leader, replicas, catalogs } }: { status: ClusterStatus }) {
   return (
-    <ul class="processes">
+    <ul class="card list processes">
       <ProcessRow
         name={frontend.name}
         description={describeFrontend(leader)}
@@ -26,7 +26,7 @@ export function ProcessList({ status: { frontend, leader, replicas, catalogs } }
       ))}
       {catalogs.map(({ name, ...catalog }) => {
         const isDown = catalog.role === 'down'
-        const description = isDown ? describeDownProcess(name) : t('Answers look-ups') + formatLagSuffix(catalog.lag)
+        const description = isDown ? describeDownProcess(name) : t('Serves product lookups') + formatLagSuffix(catalog.lag)
         return <ProcessRow key={name} name={name} description={description} class={isDown ? 'down' : ''} />
       })}
     </ul>
@@ -37,7 +37,7 @@ const roleClasses: Readonly<Record<string, string>> = { down: 'down', leader: 'l
 
 function describeFrontend(leader: string | null): string {
   if (!isFrontendReachable.value) return t('Starting')
-  return leader ? t('Sends orders to {leader}', { leader }) : t('Lets clients wait')
+  return leader ? t('Sends orders to {leader}', { leader }) : t('Waiting for a leader')
 }
 
 function describeReplica(replica: ClusterStatus['replicas'][number]): string {
@@ -46,9 +46,9 @@ function describeReplica(replica: ClusterStatus['replicas'][number]): string {
   const { role, term, lag, orders } = replica
   const label = {
     leader: t('Leader, term {term}', { term }),
-    candidate: t('Asks for votes, term {term}', { term }),
+    candidate: t('Candidate, term {term}', { term }),
     follower: t('Follower') + formatLagSuffix(lag),
-    learner: t('Learns, without a vote'),
+    learner: t('Catching up, non-voting'),
   }[role]
 
   return orders === undefined ? label : `${label}, ${t('{count} orders', { count: orders })}`
@@ -101,7 +101,7 @@ function ProcessActions({ name }: { name: string }) {
       {getAvailableActions(name).map(action => (
         <Button
           key={action}
-          class="bare"
+          variant="link"
           aria-label={`${actionLabels[action]} ${name}`}
           onClick={() => runProcessAction(name, action)}
         >

@@ -1,9 +1,11 @@
 import type { ClusterStatus } from '@bazaar/client'
 import { useEffect } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
-import { Banner, Button, PageHeader } from '../../../shared/ui/components.tsx'
+import { TimeZoneButton } from '../../clock-banner.tsx'
 import { formatElapsedTime, formatInteger } from '../../format.ts'
 import { hasOnlySampleProducts, isOwner, shopInfo } from '../../shop-state.ts'
+import { Button, ButtonLink } from '../../ui/button.tsx'
+import { Card, EmptyState, Figures, Notice } from '../../ui/layout.tsx'
 import { clusterStatus, isFrontendReachable, loadTestStats, startClusterMonitor } from './cluster-monitor.ts'
 import { lastFault, type ObservedFault, processActionError } from './fault-injection.ts'
 import { isLoadTestRunning, startLoadTest, stopLoadTest } from './load-test.ts'
@@ -13,34 +15,45 @@ export function SystemView() {
   useEffect(startClusterMonitor, [])
   const hasControl = shopInfo.value?.hasControl === true
   const status = clusterStatus.value
-  if (status === null) return <h1>{t('Looking at the processes…')}</h1>
+  if (status === null) return <EmptyState text={t('Loading…')} />
 
   // The load test's orders stay in the history forever, so it's offered only in a shop without real products.
   const canRunLoadTest = hasControl && hasOnlySampleProducts.value
-  const loadTestButtonProps = isLoadTestRunning.value
-    ? { onClick: stopLoadTest, label: t('Stop the load') }
-    : { onClick: startLoadTest, label: t('Start a load'), class: 'main' }
   const { title, highlight, subtitle } = describeCluster(status, canRunLoadTest)
 
   return (
     <>
-      <PageHeader
-        isLiveRegion
-        title={[title, ' ', highlight && <span class="safe">{highlight}</span>]}
-        subtitle={subtitle}
-      >
-        {canRunLoadTest && <Button {...loadTestButtonProps} />}
-      </PageHeader>
+      <Card class="system-status">
+        <div class="row">
+          <div class="grow" aria-live="polite">
+            <h2>
+              {title} {highlight && <span class="safe">{highlight}</span>}
+            </h2>
+            <p class="quiet">{subtitle}</p>
+          </div>
+          {canRunLoadTest && (
+            <Button
+              variant={isLoadTestRunning.value ? undefined : 'primary'}
+              onClick={isLoadTestRunning.value ? stopLoadTest : startLoadTest}
+              label={isLoadTestRunning.value ? t('Stop load test') : t('Start load test')}
+            />
+          )}
+        </div>
+      </Card>
+      <ProcessList status={status} />
+      {processActionError.value && <Notice isAlert>{processActionError.value}</Notice>}
+      {hasOnlySampleProducts.value && <LoadTestStats />}
       {isOwner.value && !hasControl && (
-        <p class="note">
+        <p class="quiet">
           {t(
-            'Processes can be killed and paused here while <code>bazaar up</code> runs in a terminal. This shop runs in the background: <code>bazaar kill leader</code> does it there.',
+            'You can kill and pause processes here only while <code>bazaar up</code> runs in a terminal. For a shop in the background, use <code>bazaar kill leader</code>.',
           )}
         </p>
       )}
-      {processActionError.value && <Banner isAlert detail={processActionError.value} />}
-      <ProcessList status={status} />
-      {hasOnlySampleProducts.value && <LoadTestStats />}
+      <div class="row wrap">
+        {isOwner.value && <TimeZoneButton />}
+        <ButtonLink href="docs" label={t('API reference')} />
+      </div>
     </>
   )
 }
@@ -48,25 +61,16 @@ export function SystemView() {
 function LoadTestStats() {
   const { perSecond, acknowledged, readBack, lost } = loadTestStats.value
   const unverifiedNote =
-    acknowledged === 0
-      ? t('nothing bought here yet')
-      : t('{orders} to read back', { orders: formatInteger(acknowledged) })
+    acknowledged === 0 ? t('No load test orders yet') : t('{orders} to verify', { orders: formatInteger(acknowledged) })
 
-  return (
-    <section aria-label={t('Figures')} class="figures">
-      <p>
-        <small>{t('Orders a second')}</small>
-        <b class="big">{perSecond === 0 ? '–' : formatInteger(perSecond)}</b>
-      </p>
-      <p>
-        <small>{t('Orders lost')}</small>
-        <b class="big safe">{readBack === 0 ? '–' : formatInteger(lost)}</b>
-        <small>
-          {readBack === 0 ? unverifiedNote : t('of {orders} read back', { orders: formatInteger(readBack) })}
-        </small>
-      </p>
-    </section>
-  )
+  const throughput = { label: t('Orders per second'), value: perSecond === 0 ? '–' : formatInteger(perSecond) }
+  const losses = {
+    label: t('Orders lost'),
+    value: readBack === 0 ? '–' : formatInteger(lost),
+    hint: readBack === 0 ? unverifiedNote : t('of {orders} verified', { orders: formatInteger(readBack) }),
+  }
+
+  return <Figures figures={[throughput, losses]} />
 }
 
 /** How long the header keeps reporting a process that was killed or paused from this view. */
@@ -86,8 +90,8 @@ function describeCluster({ leader, replicas, catalogs }: ClusterStatus, canRunLo
   if (!isFrontendReachable.value) {
     const wasFrontendKilled = fault?.process.startsWith('frontend') === true
     return {
-      title: wasFrontendKilled ? `${describeFault(fault)} ${t('Clients wait.')}` : t('The shop does not answer.'),
-      subtitle: t('What was acknowledged is on disk. The page goes on by itself once there is an answer.'),
+      title: wasFrontendKilled ? `${describeFault(fault)} ${t('Clients are waiting.')}` : t('The shop isn’t responding.'),
+      subtitle: t('Confirmed orders are safe on disk. This page reconnects by itself.'),
     }
   }
 
@@ -95,14 +99,14 @@ function describeCluster({ leader, replicas, catalogs }: ClusterStatus, canRunLo
   const quorum = Math.floor(replicas.length / 2) + 1
   if (leader === null && replicas.length - downNames.length < quorum) {
     return {
-      title: t('{count} replicas are down. Orders wait.', { count: downNames.length }),
+      title: t('{count} replicas are down. Orders are waiting.', { count: downNames.length }),
       subtitle: t(
-        'Those that are left may not decide alone. Start or resume another; what was acknowledged is on disk.',
+        'Orders need a majority of the replicas, so start or resume one. Confirmed orders are safe on disk.',
       ),
     }
   }
   if (leader === null) {
-    return { title: t('Nobody leads. Orders wait.'), subtitle: t('The replicas vote: as a rule that is quick.') }
+    return { title: t('There’s no leader. Orders are waiting.'), subtitle: t('The replicas are electing a leader, which usually takes a moment.') }
   }
   if (fault !== null) return describeRecovery(fault, leader)
 
@@ -110,17 +114,17 @@ function describeCluster({ leader, replicas, catalogs }: ClusterStatus, canRunLo
   if (downNames.length > 0) {
     return {
       title: `${t('{leader} leads.', { leader })} ${t('Down: {names}.', { names: downNames.join(', ') })}`,
-      subtitle: t('{quorum} of {all} are enough for an order. When it is back, it catches up.', counts),
+      subtitle: t('{quorum} of {all} replicas are enough to take orders. A replica catches up when it’s back.', counts),
     }
   }
   if (catalogs.every(({ role }) => role === 'down')) {
-    return { title: t('The catalog is down. Orders do not need it.'), subtitle: t('Look-ups wait until it is back.') }
+    return { title: t('The catalog is down. Orders still work.'), subtitle: t('Product lookups wait until it’s back.') }
   }
 
-  const suggestion = canRunLoadTest ? t('Then any one may die: start a load, kill {leader}, and see.', { leader }) : ''
+  const suggestion = canRunLoadTest ? t('To see a failover, start the load test and kill {leader}.', { leader }) : ''
   return {
     title: t('{leader} leads, {count} follow.', { leader, count: replicas.length - 1 }),
-    subtitle: `${t('An order counts once {quorum} of {all} replicas have written it.', counts)} ${suggestion}`,
+    subtitle: `${t('An order is confirmed once {quorum} of {all} replicas have saved it.', counts)} ${suggestion}`,
   }
 }
 
@@ -135,17 +139,17 @@ function describeRecovery(fault: ObservedFault, leader: string): StatusMessage {
   if (!isRecovered) {
     return {
       title: faultText,
-      subtitle: t('It is watched how long clients wait until all of them are answered again.'),
+      subtitle: t('Measuring how long it takes until every client gets a response again.'),
     }
   }
 
   const leaderText = leader === process ? t('It leads again.') : t('{leader} leads.', { leader })
   const title = wasLeader && leader !== process ? t('{leader} leads now.', { leader }) : `${faultText} ${leaderText}`
-  if (clientImpact === null) return { title, subtitle: `${faultText} ${t('With a load you see what clients notice.')}` }
+  if (clientImpact === null) return { title, subtitle: `${faultText} ${t('Run the load test to see how this affects clients.')}` }
 
   const { lost, longestWaitMs } = clientImpact
-  const waitText = `${faultText} ${t('Clients waited {time} at most.', { time: formatElapsedTime(longestWaitMs) })}`
-  if (lost === null) return { title, subtitle: `${waitText} ${t('Every acknowledged order is being read back.')}` }
+  const waitText = `${faultText} ${t('Clients waited at most {time}.', { time: formatElapsedTime(longestWaitMs) })}`
+  if (lost === null) return { title, subtitle: `${waitText} ${t('Verifying every confirmed order…')}` }
 
   return { title, highlight: t('{lost} orders lost.', { lost }), subtitle: waitText }
 }

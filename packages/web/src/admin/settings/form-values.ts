@@ -1,0 +1,179 @@
+/** Converts between the store's settings and the text in their form fields. */
+import type { ShippingMethod, StoreChange } from '@bazaar/contract'
+import { t } from '../../shared/i18n.ts'
+import { formatPlainAmount } from '../format.ts'
+import { isParseError, parsePriceInput } from '../products/number-input.ts'
+import type { OwnerSettings } from './store-settings.ts'
+
+/** The server's limit for `maxItemsPerProduct`. */
+const maxCartLimit = 100_000
+
+export const emailPattern = /^[^\s@<>",;]{1,64}@[^\s@<>",;]{1,255}$/
+
+export type PolicyDraft = { title: string; text: string }
+
+/** A shipping method as typed into the form. One without countries is a pickup location. */
+export interface MethodDraft {
+  title: string
+  text: string
+  countries: readonly string[]
+  price: string
+  extraItemPrice: string
+}
+
+export interface FormValues {
+  name: string
+  contactEmail: string
+  text: string
+  isOpen: boolean
+  /** When the store opens, such as `2026-12-24T18:00`, in the browser's time zone. Empty means immediately. */
+  opens: string
+  currency: string
+  payMinutes: string
+  maxItemsPerProduct: string
+  delivery: readonly MethodDraft[]
+  /** `inclusive`, `exclusive`, or '' if Stripe Tax is off. */
+  stripeTax: string
+  hasVAT: boolean
+  promotionCodes: boolean
+  pages: readonly PolicyDraft[]
+  eraseAfterMonths: string
+}
+
+export type SettingName = keyof FormValues
+
+/** Error messages by setting, or by a path into one, such as `delivery.0.price`. */
+export type FieldErrors = Record<string, string>
+
+/** Each setting's label, and the section of Settings that shows it. */
+export const settingInfo: Readonly<Record<SettingName, { label: string; section: string }>> = {
+  name: { label: t('Name'), section: 'store' },
+  contactEmail: { label: t('Contact email'), section: 'store' },
+  text: { label: t('Tagline'), section: 'store' },
+  isOpen: { label: t('Store is open'), section: 'store' },
+  opens: { label: t('Launch time'), section: 'store' },
+  currency: { label: t('Currency'), section: 'store' },
+  payMinutes: { label: t('Hold items while a buyer pays'), section: 'payments' },
+  maxItemsPerProduct: { label: t('Cart limit per product'), section: 'payments' },
+  delivery: { label: t('Shipping rates'), section: 'shipping' },
+  stripeTax: { label: t('Tax'), section: 'taxes' },
+  hasVAT: { label: t('Tax'), section: 'taxes' },
+  promotionCodes: { label: t('Accept discount codes'), section: 'taxes' },
+  pages: { label: t('Legal pages'), section: 'legal' },
+  eraseAfterMonths: { label: t('Erase buyers’ personal data'), section: 'legal' },
+}
+
+export function toFormValues(store: OwnerSettings): FormValues {
+  const { name, text, isOpen, currency, hasVAT, promotionCodes, pages } = store
+
+  return {
+    name,
+    contactEmail: store.contactEmail ?? '',
+    text,
+    isOpen,
+    opens: toLaunchTimeInput(store.opens),
+    currency,
+    payMinutes: String(store.payMinutes),
+    maxItemsPerProduct: String(store.maxItemsPerProduct),
+    delivery: store.delivery.map(toMethodDraft),
+    stripeTax: store.stripeTax ?? '',
+    hasVAT,
+    promotionCodes,
+    pages,
+    eraseAfterMonths: String(store.eraseAfterMonths ?? ''),
+  }
+}
+
+/** A launch time in the past no longer matters, so its field is empty. */
+function toLaunchTimeInput(opens: string | null): string {
+  const opensAt = new Date(opens ?? 0)
+  if (opensAt.getTime() <= Date.now()) return ''
+
+  const localTime = new Date(opensAt.getTime() - opensAt.getTimezoneOffset() * 60_000)
+  return localTime.toISOString().slice(0, 16)
+}
+
+export function toMethodDraft({ title, text = '', countries, price, extraItemPrice = 0 }: ShippingMethod): MethodDraft {
+  return { title, text, countries, price: formatPlainAmount(price), extraItemPrice: formatPlainAmount(extraItemPrice) }
+}
+
+/** Converts edited values to the body of `PUT /store`. The body is only valid if there are no errors. */
+export function parseFormValues(values: Partial<FormValues>): { change: StoreChange; errors: FieldErrors } {
+  const errors: FieldErrors = {}
+  const entries = Object.entries(values).map(([name, value]) => {
+    const reportError: ReportError = (message, ...path) => {
+      errors[[name, ...path].join('.')] = message
+    }
+
+    return [name, parsers[name as SettingName](value as never, reportError)]
+  })
+
+  return { change: Object.fromEntries(entries), errors }
+}
+
+type ReportError = (message: string, ...path: (string | number)[]) => void
+
+/** Pasted text may contain tabs and other control characters, which a one-line setting can't hold. */
+const toSingleLine = (text: string): string => text.replace(/\p{Cc}+/gu, ' ').trim()
+
+const parsers: { [Name in SettingName]: (input: FormValues[Name], reportError: ReportError) => unknown } = {
+  name(name, reportError) {
+    if (name.trim() === '') reportError(t('Enter your store’s name.'))
+    return toSingleLine(name)
+  },
+  contactEmail(text, reportError) {
+    const email = text.trim()
+    if (email !== '' && !emailPattern.test(email)) reportError(t('Enter an email address, such as shop@example.org.'))
+    return email || null
+  },
+  text: text => text.trim(),
+  isOpen: Boolean,
+  opens(text, reportError) {
+    if (text === '') return null
+    if (Date.parse(text) > Date.now()) return new Date(text).toISOString()
+    return reportError(t('Choose a time in the future, or leave this empty.'))
+  },
+  currency: String,
+  payMinutes: Number,
+  maxItemsPerProduct(text, reportError) {
+    const count = /^\d+$/.test(text.trim()) ? Number(text) : 0
+    if (count < 1 || count > maxCartLimit) reportError(t('Enter a whole number from 1 to {count}.', { count: maxCartLimit }))
+    return count
+  },
+  delivery: (methods, reportError) =>
+    methods.map((method, index) => parseMethod(method, (message, ...path) => reportError(message, index, ...path))),
+  stripeTax: mode => mode || null,
+  hasVAT: Boolean,
+  promotionCodes: Boolean,
+  pages: (pages, reportError) =>
+    pages.map(({ title, text }, index) => {
+      if (title.trim() === '') reportError(t('Enter a title.'), index, 'title')
+      if (text.trim() === '') reportError(t('Enter the text, or remove this page.'), index, 'text')
+      return { title: toSingleLine(title), text }
+    }),
+  eraseAfterMonths: months => (months === '' ? null : Number(months)),
+}
+
+export function parseMethod(method: MethodDraft, reportError: ReportError): ShippingMethod {
+  const parsePrice = (name: 'price' | 'extraItemPrice'): number => {
+    const price = parseRate(method[name])
+    if (!isParseError(price)) return price
+
+    reportError(price, name)
+    return 0
+  }
+
+  const title = toSingleLine(method.title)
+  if (title === '') reportError(t('Enter a name.'), 'title')
+
+  return {
+    title,
+    text: toSingleLine(method.text) || undefined,
+    countries: [...method.countries],
+    price: parsePrice('price'),
+    extraItemPrice: parsePrice('extraItemPrice') || undefined,
+  }
+}
+
+/** Returns the amount, or an error message. An empty field means free. */
+export const parseRate = (text: string): number | string => parsePriceInput(text.trim() || '0')

@@ -1,0 +1,84 @@
+import type { ComponentType } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import { startPolling } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { buildHref, route } from '../router.ts'
+import { isOwner } from '../shop-state.ts'
+import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { BackupsSection } from './backups-section.tsx'
+import { EmailSection } from './email/email-section.tsx'
+import { LegalSection } from './legal-section.tsx'
+import { PaymentsSection } from './payments/payments-section.tsx'
+import { SettingsSaveBar } from './save-bar.tsx'
+import { ShippingSection } from './shipping/shipping-section.tsx'
+import { StaffSection } from './staff/staff-section.tsx'
+import { StoreSection } from './store/store-section.tsx'
+import { loadStoreSettings, type SectionProps, storeSettings } from './store-settings.ts'
+import { SystemView } from './system/system-view.tsx'
+import { TaxesSection } from './taxes-section.tsx'
+
+/** How soon the screen shows what another owner has changed. */
+const pollIntervalMs = 10_000
+
+interface Section {
+  id: string
+  label: string
+  component: ComponentType
+}
+
+/** Shows a section once the store's settings have loaded. */
+const withStore = (Content: ComponentType<SectionProps>) => () =>
+  storeSettings.value === null ? <EmptyState text={t('Loading settings…')} /> : <Content store={storeSettings.value} />
+
+const systemSection: Section = { id: 'system', label: t('System'), component: SystemView }
+
+const ownerSections: readonly Section[] = [
+  { id: 'store', label: t('Store'), component: withStore(StoreSection) },
+  { id: 'payments', label: t('Payments'), component: withStore(PaymentsSection) },
+  { id: 'shipping', label: t('Shipping'), component: withStore(ShippingSection) },
+  { id: 'taxes', label: t('Taxes and discounts'), component: withStore(TaxesSection) },
+  { id: 'email', label: t('Email'), component: withStore(EmailSection) },
+  { id: 'legal', label: t('Legal'), component: withStore(LegalSection) },
+  { id: 'staff', label: t('Staff'), component: StaffSection },
+  { id: 'backups', label: t('Backups'), component: BackupsSection },
+  systemSection,
+]
+
+/** The owner sees every section, and everyone else only System. */
+export function SettingsView() {
+  const sections = isOwner.value ? ownerSections : [systemSection]
+  const current = sections.find(({ id }) => id === route.value.itemId) ?? sections[0] ?? systemSection
+  useEffect(() => (isOwner.value ? startPolling(pollIntervalMs, loadStoreSettings) : undefined), [isOwner.value])
+
+  return (
+    <>
+      <PageHeader title={t('Settings')} />
+      <div class="settings">
+        <SectionLinks sections={sections} current={current} />
+        <div class="stack">
+          <current.component />
+        </div>
+      </div>
+      {isOwner.value && <SettingsSaveBar />}
+    </>
+  )
+}
+
+function SectionLinks({ sections, current }: { sections: readonly Section[]; current: Section }) {
+  const navRef = useRef<HTMLElement>(null)
+
+  // On a phone, the links scroll sideways, and the current one may be out of sight.
+  useEffect(() => {
+    navRef.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
+  }, [current])
+
+  return (
+    <nav class="sections" aria-label={t('Settings')} ref={navRef}>
+      {sections.map(({ id, label }) => (
+        <a key={id} href={buildHref('settings', id)} aria-current={id === current.id ? 'page' : undefined}>
+          {label}
+        </a>
+      ))}
+    </nav>
+  )
+}

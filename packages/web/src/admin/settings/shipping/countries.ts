@@ -1,0 +1,46 @@
+import { language, t } from '../../../shared/i18n.ts'
+
+/**
+ * The regions for which Stripe doesn't collect shipping addresses.
+ * See https://docs.stripe.com/api/checkout/sessions/create.
+ */
+const unsupportedByStripe = new Set(
+  'AS CC CP CQ CU CX DG EA EU EZ FM HM IC IR KP MH MP NF PW QO SD SY UM UN VI XA XB ZZ'.split(' '),
+)
+
+/** A summary names this many countries, and counts the rest. */
+const maxNamedCountries = 3
+
+export const euCountries = 'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' ')
+
+const regionNames = new Intl.DisplayNames(language, { type: 'region', fallback: 'none' })
+const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ']
+
+export const getCountryName = (code: string): string => regionNames.of(code) ?? code
+
+/** `Intl.Locale` replaces a deprecated code with the current one, such as UK with GB. */
+const isCurrentCode = (code: string): boolean => new Intl.Locale(`und-${code}`).region === code
+
+/** Every country that the store can ship to, sorted by name. */
+export const allCountries = letters
+  .flatMap(first => letters.map(second => first + second))
+  .filter(code => regionNames.of(code) && isCurrentCode(code) && !unsupportedByStripe.has(code))
+  .sort((a, b) => getCountryName(a).localeCompare(getCountryName(b), language))
+
+/** Summarizes countries, such as "Germany, Austria", "26 EU countries" or "Worldwide". */
+export function summarizeCountries(codes: readonly string[]): string {
+  const count = codes.length
+  const missing = allCountries.filter(code => !codes.includes(code))
+  const formatNames = (list: readonly string[]) => list.map(getCountryName).join(', ')
+
+  if (count <= maxNamedCountries) return formatNames(codes)
+  if (missing.length === 0) return t('Worldwide')
+  if (missing.length <= maxNamedCountries) return t('Worldwide except {names}', { names: formatNames(missing) })
+  if (codes.every(code => euCountries.includes(code))) {
+    return count === euCountries.length ? t('European Union') : t('{count} EU countries', { count })
+  }
+  if (missing.length < count) return t('{count} countries', { count })
+
+  const named = codes.slice(0, maxNamedCountries - 1)
+  return t('{names}, and {count} more', { names: formatNames(named), count: count - named.length })
+}
