@@ -76,7 +76,7 @@ async function tryRequest(url: string, request: RequestInit): Promise<boolean> {
 
 /** Compares the admin's status headline with the cluster's status. Describes the mismatch, or returns null. */
 export async function findFalseHeadline(page: Page, cluster: Cluster): Promise<string | null> {
-  const headline = (await page.locator('h1').textContent()) ?? ''
+  const headline = (await page.locator('.system-status h2').textContent()) ?? ''
   const { leader, processes } = await cluster.status()
   const isUp = (prefix: string) =>
     processes.some(({ name, appliedIndex }) => name.startsWith(prefix) && appliedIndex !== null)

@@ -6,18 +6,15 @@ import { OrdersView } from './orders/orders-view.tsx'
 import { ImportView } from './products/import-view.tsx'
 import { ProductsView } from './products/products-view.tsx'
 import { RegisterView } from './register/register-view.tsx'
-import { type AdminView, route } from './router.ts'
+import type { AdminView } from './router.ts'
 import { SalesView } from './sales/sales-view.tsx'
-import { OnlineStoreView } from './settings/online-store/online-store-view.tsx'
-import { StaffView } from './settings/staff/staff-view.tsx'
+import { SettingsView } from './settings/settings-view.tsx'
 import { ShipView } from './shipping/ship-view.tsx'
 
 interface ViewConfig {
   component: ComponentType
   label: string
 }
-
-const SettingsSection = () => (route.value.itemId === 'staff' ? <StaffView /> : <OnlineStoreView />)
 
 export const views: Record<AdminView, ViewConfig> = {
   home: { component: HomeView, label: t('Home') },
@@ -27,6 +24,6 @@ export const views: Record<AdminView, ViewConfig> = {
   import: { component: ImportView, label: t('Import products') },
   register: { component: RegisterView, label: t('Register') },
   sales: { component: SalesView, label: t('Sales') },
-  settings: { component: SettingsSection, label: t('Settings') },
+  settings: { component: SettingsView, label: t('Settings') },
   more: { component: MoreView, label: t('More') },
 }

@@ -2,7 +2,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { formatCountries } from '../settings/online-store/countries.ts'
+import { getCountryName } from '../settings/shipping/countries.ts'
 import { isPaidThroughStripe } from './order-helpers.ts'
 
 /** What Stripe knows about a customer of the online store. `address` is null for a pickup order. */
@@ -70,7 +70,7 @@ export function ShippingAddress({ customer }: { customer: Customer | undefined }
   const { name, address } = customer
   const { line1, line2, postal_code: postalCode, city, state, country } = address ?? {}
   const locality = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
-  const lines = [line1, line2, locality.filter(Boolean).join(' '), country && formatCountries([country])]
+  const lines = [line1, line2, locality.filter(Boolean).join(' '), country && getCountryName(country)]
 
   return (
     <address>

@@ -24,21 +24,37 @@ export function BackupsSection() {
         <ListRow title={t('Last backup')} hint={describeLastBackup(status)} />
       </Card>
       <Card title={t('Make a backup')}>
-        <p>{t('A backup is one file with your orders, products, images, and settings. The shop keeps selling meanwhile.')}</p>
+        <p>
+          {t(
+            'A backup is one file with your orders, products, images, and settings. The shop keeps selling meanwhile.',
+          )}
+        </p>
         <ol class="steps">
           <li>
-            {t('Run this in a terminal on your server. If you start the shop with <code>--data</code>, add that here too.')}
+            {t(
+              'Run this in a terminal on your server. If you start the shop with <code>--data</code>, add that here too.',
+            )}
             <CopyableText text="./bin/bazaar backup shop.backup" />
           </li>
           <li>{t('Copy the file to another computer or drive. It contains buyers’ addresses, so keep it private.')}</li>
           <li>
-            {t('Keep the owner’s token in a safe place too. It’s in the file <code>admin-token</code> in the data directory, and unlocks your Stripe API key and email password after a restore.')}
+            {t(
+              'Keep the owner’s token in a safe place too. It’s in the file <code>admin-token</code> in the data directory, and unlocks your Stripe API key and email password after a restore.',
+            )}
           </li>
         </ol>
-        <p class="quiet">{t('The shop doesn’t make backups by itself. Schedule the command to run every night, for example with cron.')}</p>
+        <p class="quiet">
+          {t(
+            'The shop doesn’t make backups by itself. Schedule the command to run every night, for example with cron.',
+          )}
+        </p>
       </Card>
       <Card title={t('Restore a backup')}>
-        <p>{t('Restoring creates a new shop from the file. It starts paused, until you confirm that the old one is gone.')}</p>
+        <p>
+          {t(
+            'Restoring creates a new shop from the file. It starts paused, until you confirm that the old one is gone.',
+          )}
+        </p>
         <CopyableText text={'./bin/bazaar restore shop.backup --data ./restored\n./bin/bazaar up --data ./restored'} />
       </Card>
     </>

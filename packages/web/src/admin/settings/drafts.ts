@@ -38,7 +38,11 @@ export function getFormValues(store: OwnerSettings): FormValues {
 }
 
 /** `basis` is the value that was edited. Pass it if the saved one may have changed since, as behind a dialog. */
-export function setDraft<Name extends SettingName>(name: Name, value: FormValues[Name], basis?: FormValues[Name]): void {
+export function setDraft<Name extends SettingName>(
+  name: Name,
+  value: FormValues[Name],
+  basis?: FormValues[Name],
+): void {
   const { [name]: existingDraft, ...otherDrafts } = drafts.peek()
   const saved = toFormValues(storeSettings.peek() as OwnerSettings)[name]
   const seen = existingDraft?.seen ?? basis ?? saved

@@ -137,7 +137,8 @@ const parsers: { [Name in SettingName]: (input: FormValues[Name], reportError: R
   payMinutes: Number,
   maxItemsPerProduct(text, reportError) {
     const count = /^\d+$/.test(text.trim()) ? Number(text) : 0
-    if (count < 1 || count > maxCartLimit) reportError(t('Enter a whole number from 1 to {count}.', { count: maxCartLimit }))
+    if (count < 1 || count > maxCartLimit)
+      reportError(t('Enter a whole number from 1 to {count}.', { count: maxCartLimit }))
     return count
   },
   delivery: (methods, reportError) =>

@@ -21,9 +21,17 @@ const eraseMonthChoices = [3, 6, 12, 24, 36]
 
 /** `pattern` recognizes such a page by its title, in English or German. */
 const suggestedPages = [
-  { title: t('Legal notice'), pattern: /legal|imprint|impressum/i, hint: t('Your name, address, and contact details.') },
+  {
+    title: t('Legal notice'),
+    pattern: /legal|imprint|impressum/i,
+    hint: t('Your name, address, and contact details.'),
+  },
   { title: t('Terms'), pattern: /terms|agb|bedingung/i, hint: t('Your terms of sale.') },
-  { title: t('Privacy'), pattern: /privacy|datenschutz/i, hint: t('What you do with buyers’ data, and that Stripe gets it.') },
+  {
+    title: t('Privacy'),
+    pattern: /privacy|datenschutz/i,
+    hint: t('What you do with buyers’ data, and that Stripe gets it.'),
+  },
   {
     title: t('Returns and withdrawal'),
     pattern: /return|refund|withdraw|widerruf|rückgabe/i,
@@ -41,7 +49,9 @@ export const LegalSection = ({ store }: SectionProps) => (
 function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
   const [openIndex, setOpenIndex] = useState<number | null>(null)
   const isFull = pages.length >= maxPages
-  const missingPages = suggestedPages.filter(({ pattern }) => !isFull && !pages.some(({ title }) => pattern.test(title)))
+  const missingPages = suggestedPages.filter(
+    ({ pattern }) => !isFull && !pages.some(({ title }) => pattern.test(title)),
+  )
 
   const add = (title: string) => {
     setDraft('pages', [...pages, { title, text: '' }])
@@ -58,7 +68,12 @@ function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
     if (index !== openIndex && !errors.title && !errors.text) {
       return (
         <ListRow key={index} title={page.title} hint={<span class="preview">{page.text.slice(0, previewLength)}</span>}>
-          <Button variant="link" aria-label={t('Edit {name}', { name: page.title })} onClick={() => setOpenIndex(index)} label={t('Edit')} />
+          <Button
+            variant="link"
+            aria-label={t('Edit {name}', { name: page.title })}
+            onClick={() => setOpenIndex(index)}
+            label={t('Edit')}
+          />
         </ListRow>
       )
     }
@@ -68,15 +83,33 @@ function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
       setOpenIndex(index)
     }
 
-    return <PageEditor key={index} page={page} errors={errors} onChange={change} onRemove={() => remove(index)} onDone={() => setOpenIndex(null)} />
+    return (
+      <PageEditor
+        key={index}
+        page={page}
+        errors={errors}
+        onChange={change}
+        onRemove={() => remove(index)}
+        onDone={() => setOpenIndex(null)}
+      />
+    )
   }
 
   return (
-    <Card isList title={settingInfo.pages.label} action={<Button disabled={isFull} onClick={() => add('')} label={t('Add page')} />}>
+    <Card
+      isList
+      title={settingInfo.pages.label}
+      action={<Button disabled={isFull} onClick={() => add('')} label={t('Add page')} />}
+    >
       {pages.map(renderPage)}
       {missingPages.map(({ title, hint }) => (
         <ListRow key={title} title={title} hint={`${t('Not added yet')} · ${hint}`}>
-          <Button variant="link" aria-label={t('Add {name}', { name: title })} onClick={() => add(title)} label={t('Add')} />
+          <Button
+            variant="link"
+            aria-label={t('Add {name}', { name: title })}
+            onClick={() => add(title)}
+            label={t('Add')}
+          />
         </ListRow>
       ))}
       <p class="quiet">{t('Buyers see these pages in your store and in their order confirmation.')}</p>
@@ -100,7 +133,13 @@ function PageEditor({ page, errors, onChange, onRemove, onDone }: PageEditorProp
 
   return (
     <div class="stack page-editor" ref={editorRef}>
-      <TextField label={t('Title')} maxLength={100} error={errors.title} value={page.title} onValueChange={title => onChange({ ...page, title })} />
+      <TextField
+        label={t('Title')}
+        maxLength={100}
+        error={errors.title}
+        value={page.title}
+        onValueChange={title => onChange({ ...page, title })}
+      />
       <Field label={t('Text')} error={errors.text}>
         <textarea
           maxLength={50_000}
@@ -128,7 +167,9 @@ function ErasureCard({ store }: SectionProps) {
     <Card title={t('Buyers’ data')}>
       <SelectField
         label={settingInfo.eraseAfterMonths.label}
-        hint={t('Erases the name, email, phone, address, and your note. Items, amounts, and the country stay. Stripe and older backups keep their copies.')}
+        hint={t(
+          'Erases the name, email, phone, address, and your note. Items, amounts, and the country stay. Stripe and older backups keep their copies.',
+        )}
         options={[['', t('Only when I choose')], ...options]}
         value={months}
         onChange={choice => setDraft('eraseAfterMonths', choice)}

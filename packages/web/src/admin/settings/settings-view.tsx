@@ -3,7 +3,6 @@ import { useEffect, useRef } from 'preact/hooks'
 import { startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { buildHref, route } from '../router.ts'
-import { isOwner } from '../shop-state.ts'
 import { EmptyState, PageHeader } from '../ui/layout.tsx'
 import { BackupsSection } from './backups-section.tsx'
 import { EmailSection } from './email/email-section.tsx'
@@ -14,7 +13,7 @@ import { ShippingSection } from './shipping/shipping-section.tsx'
 import { StaffSection } from './staff/staff-section.tsx'
 import { StoreSection } from './store/store-section.tsx'
 import { loadStoreSettings, type SectionProps, storeSettings } from './store-settings.ts'
-import { SystemView } from './system/system-view.tsx'
+import { SystemSection } from './system/system-view.tsx'
 import { TaxesSection } from './taxes-section.tsx'
 
 /** How soon the screen shows what another owner has changed. */
@@ -30,9 +29,7 @@ interface Section {
 const withStore = (Content: ComponentType<SectionProps>) => () =>
   storeSettings.value === null ? <EmptyState text={t('Loading settings…')} /> : <Content store={storeSettings.value} />
 
-const systemSection: Section = { id: 'system', label: t('System'), component: SystemView }
-
-const ownerSections: readonly Section[] = [
+const sections: readonly [Section, ...Section[]] = [
   { id: 'store', label: t('Store'), component: withStore(StoreSection) },
   { id: 'payments', label: t('Payments'), component: withStore(PaymentsSection) },
   { id: 'shipping', label: t('Shipping'), component: withStore(ShippingSection) },
@@ -41,30 +38,28 @@ const ownerSections: readonly Section[] = [
   { id: 'legal', label: t('Legal'), component: withStore(LegalSection) },
   { id: 'staff', label: t('Staff'), component: StaffSection },
   { id: 'backups', label: t('Backups'), component: BackupsSection },
-  systemSection,
+  { id: 'system', label: t('System'), component: SystemSection },
 ]
 
-/** The owner sees every section, and everyone else only System. */
 export function SettingsView() {
-  const sections = isOwner.value ? ownerSections : [systemSection]
-  const current = sections.find(({ id }) => id === route.value.itemId) ?? sections[0] ?? systemSection
-  useEffect(() => (isOwner.value ? startPolling(pollIntervalMs, loadStoreSettings) : undefined), [isOwner.value])
+  const current = sections.find(({ id }) => id === route.value.itemId) ?? sections[0]
+  useEffect(() => startPolling(pollIntervalMs, loadStoreSettings), [])
 
   return (
     <>
       <PageHeader title={t('Settings')} />
       <div class="settings">
-        <SectionLinks sections={sections} current={current} />
+        <SectionLinks current={current} />
         <div class="stack">
           <current.component />
         </div>
       </div>
-      {isOwner.value && <SettingsSaveBar />}
+      <SettingsSaveBar />
     </>
   )
 }
 
-function SectionLinks({ sections, current }: { sections: readonly Section[]; current: Section }) {
+function SectionLinks({ current }: { current: Section }) {
   const navRef = useRef<HTMLElement>(null)
 
   // On a phone, the links scroll sideways, and the current one may be out of sight.

@@ -54,7 +54,9 @@ export function TaxesSection({ store }: SectionProps) {
         {stripeTax !== '' && (
           <ListRow
             title={t('Tax registrations')}
-            hint={t('Enter your business address and registrations in Stripe first. Stripe charges a fee for Stripe Tax.')}
+            hint={t(
+              'Enter your business address and registrations in Stripe first. Stripe charges a fee for Stripe Tax.',
+            )}
           >
             <ButtonLink isExternal href={`${dashboardUrl}settings/tax`} label={t('Edit in Stripe')} />
           </ListRow>

@@ -53,12 +53,21 @@ export function AccountCard({ store, onClose }: SectionProps & { onClose: () => 
 
   return (
     <Card title={saved ? t('Edit email account') : t('Set up email')}>
-      {!saved && <p>{t('Buyers get no emails until you connect an account. In the EU, an order confirmation is required by law.')}</p>}
+      {!saved && (
+        <p>
+          {t('Buyers get no emails until you connect an account. In the EU, an order confirmation is required by law.')}
+        </p>
+      )}
       <form class="stack" noValidate onSubmit={submit}>
         <AccountFields draft={draft} saved={saved} errors={errors} onChange={update} />
         <ErrorAlert error={error} />
         <div class="row wrap">
-          <Button type="submit" variant="primary" disabled={isBusy} label={isBusy ? t('Checking the account…') : t('Save account')} />
+          <Button
+            type="submit"
+            variant="primary"
+            disabled={isBusy}
+            label={isBusy ? t('Checking the account…') : t('Save account')}
+          />
           {saved && <Button onClick={close} label={t('Cancel')} />}
           {saved && <DisconnectButton onDisconnected={close} />}
         </div>
@@ -121,11 +130,20 @@ function AccountFields({ draft, saved, errors, onChange }: AccountFieldsProps) {
         <TextField label={t('Port')} inputMode="numeric" maxLength={5} {...bind('port')} />
       </div>
       <div class="pair">
-        <TextField label={t('User name')} hint={t('Leave empty if it’s the sender address.')} maxLength={320} {...bind('user')} />
+        <TextField
+          label={t('User name')}
+          hint={t('Leave empty if it’s the sender address.')}
+          maxLength={320}
+          {...bind('user')}
+        />
         <TextField
           class="secret"
           label={t('Password')}
-          hint={keepsPassword(draft, saved) ? t('Leave empty to keep the saved password.') : t('Stored encrypted. Anyone who controls this server can read it.')}
+          hint={
+            keepsPassword(draft, saved)
+              ? t('Leave empty to keep the saved password.')
+              : t('Stored encrypted. Anyone who controls this server can read it.')
+          }
           maxLength={1000}
           {...bind('password')}
         />
@@ -136,11 +154,21 @@ function AccountFields({ draft, saved, errors, onChange }: AccountFieldsProps) {
 
 function describeCaveat(caveat: MailCaveat, { name, dailyLimit = 0 }: MailPreset): string {
   return {
-    'app-password': t('{name} needs an app password instead of your usual one. Create it in your account’s security settings.', { name }),
-    'daily-limit': t('It sends about {count} emails a day, and then blocks sending for up to 24 hours.', { count: dailyLimit }),
+    'app-password': t(
+      '{name} needs an app password instead of your usual one. Create it in your account’s security settings.',
+      { name },
+    ),
+    'daily-limit': t('It sends about {count} emails a day, and then blocks sending for up to 24 hours.', {
+      count: dailyLimit,
+    }),
     'enable-smtp': t('First allow sending from other programs (SMTP) in your {name} settings.', { name }),
-    'smtp-credentials': t('Use the SMTP user name and password from your {name} dashboard, and verify your sender address there.', { name }),
-    unsupported: t('{name} no longer accepts passwords from other programs, so it won’t work. Use another provider.', { name }),
+    'smtp-credentials': t(
+      'Use the SMTP user name and password from your {name} dashboard, and verify your sender address there.',
+      { name },
+    ),
+    unsupported: t('{name} no longer accepts passwords from other programs, so it won’t work. Use another provider.', {
+      name,
+    }),
   }[caveat]
 }
 
@@ -152,7 +180,8 @@ async function saveAccount(draft: AccountDraft, saved: SavedAccount): Promise<Fi
   try {
     await saveStoreSettings({ mail: account })
   } catch (error) {
-    const isRejected = error instanceof ApiRequestError && error.reason === 'INVALID' && error.message.startsWith('mail')
+    const isRejected =
+      error instanceof ApiRequestError && error.reason === 'INVALID' && error.message.startsWith('mail')
     if (!isRejected) throw error
 
     const { field, message } = explainMailError(error.message, account.host)
@@ -168,7 +197,8 @@ function parseAccount(draft: AccountDraft, saved: SavedAccount): { account: Mail
   const host = draft.host.trim()
   const port = /^\d+$/.test(draft.port.trim()) ? Number(draft.port) : 0
   const hasPassword = draft.password !== '' || keepsPassword(draft, saved)
-  const needsPassword = draft.user.trim() !== '' || Boolean(saved?.user) || mailPresets.some(preset => preset.host === host)
+  const needsPassword =
+    draft.user.trim() !== '' || Boolean(saved?.user) || mailPresets.some(preset => preset.host === host)
 
   const errors: FieldErrors = {}
   if (!emailPattern.test(from)) errors.from = t('Enter an email address, such as shop@example.org.')

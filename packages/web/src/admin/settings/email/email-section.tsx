@@ -32,7 +32,11 @@ export function EmailSection({ store }: SectionProps) {
       <Card isList title={t('Emails to you')}>
         <ListRow
           title={t('New orders, and anything that needs attention')}
-          hint={contactEmail ? t('Sent to {email}. When there are many, you get a summary.', { email: contactEmail }) : t('Sent to your contact email.')}
+          hint={
+            contactEmail
+              ? t('Sent to {email}. When there are many, you get a summary.', { email: contactEmail })
+              : t('Sent to your contact email.')
+          }
         >
           <ButtonLink variant="link" href={buildHref('settings', 'store')} label={t('Change address')} />
         </ListRow>
@@ -47,7 +51,8 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
   const [isSending, setSending] = useState(false)
   const [result, setResult] = useState<TestResult | null>(null)
   const hasFailedEmails = alerts.value.some(({ kind }) => kind === 'email-failed')
-  const problem = result?.isSent === false ? result.message : mail.trouble && explainMailError(mail.trouble, mail.host).message
+  const problem =
+    result?.isSent === false ? result.message : mail.trouble && explainMailError(mail.trouble, mail.host).message
 
   const sendTest = async () => {
     setResult(null)
@@ -55,7 +60,10 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
 
     const error = await catchApiError(async () => {
       const { to } = await postOnce<{ to: string }>('/store/test-email', sendTimeoutMs)
-      setResult({ isSent: true, message: t('Test email sent to {to}. If it doesn’t arrive, check your spam folder.', { to }) })
+      setResult({
+        isSent: true,
+        message: t('Test email sent to {to}. If it doesn’t arrive, check your spam folder.', { to }),
+      })
     })
     setSending(false)
 
@@ -73,8 +81,16 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
           <Button disabled={isSending} onClick={sendTest} label={isSending ? t('Sending…') : t('Send test email')} />
           <Button variant="link" onClick={onEdit} label={t('Edit')} />
         </ListRow>
-        {problem && <Notice isAlert title={t('Emails aren’t being sent')}>{problem}</Notice>}
-        {result?.isSent && <Notice isAlert isNeutral>{result.message}</Notice>}
+        {problem && (
+          <Notice isAlert title={t('Emails aren’t being sent')}>
+            {problem}
+          </Notice>
+        )}
+        {result?.isSent && (
+          <Notice isAlert isNeutral>
+            {result.message}
+          </Notice>
+        )}
       </div>
       {hasFailedEmails && <ResendRow />}
     </Card>
@@ -92,7 +108,10 @@ function ResendRow() {
 
   return (
     <div class="stack">
-      <ListRow title={t('Some emails weren’t sent')} hint={t('If a buyer’s address is wrong, correct it in their order first.')}>
+      <ListRow
+        title={t('Some emails weren’t sent')}
+        hint={t('If a buyer’s address is wrong, correct it in their order first.')}
+      >
         <Button disabled={isBusy} onClick={() => run(resend)} label={t('Resend failed emails')} />
       </ListRow>
       <ErrorAlert error={error} />
@@ -135,12 +154,15 @@ function PreviewDialog({ kind, onClose }: { kind: EmailKind; onClose: () => void
   const [preview, setPreview] = useState<EmailPreview | null>(null)
   const { run, error } = useAction()
 
-  const load = async () => setPreview((await apiGet<{ data: EmailPreview }>(`/store/emails/${kind}?language=${language}`)).data)
+  const load = async () =>
+    setPreview((await apiGet<{ data: EmailPreview }>(`/store/emails/${kind}?language=${language}`)).data)
   useEffect(() => void run(load), [kind])
 
   return (
     <Dialog isWide title={buyerEmails[kind].title} onClose={onClose}>
-      <small>{t('This is the plain-text version, with a sample order. Buyers get it in the language they shopped in.')}</small>
+      <small>
+        {t('This is the plain-text version, with a sample order. Buyers get it in the language they shopped in.')}
+      </small>
       {error && <Notice isAlert>{getErrorMessages(error).join(' ')}</Notice>}
       {preview && (
         <div class="email-preview">

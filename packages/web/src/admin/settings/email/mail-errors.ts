@@ -5,6 +5,16 @@ export type MailProblem = { field: 'from' | 'host' | 'port' | 'password'; messag
 
 /** Words the server's English `report` for the owner. It quotes the mail server or the network error. */
 export function explainMailError(report: string, host: string): MailProblem {
+  if (/reached its sending limit/.test(report)) {
+    return { field: 'from', message: t('This account has reached its sending limit. Waiting emails go out later.') }
+  }
+  if (/send from its address/.test(report)) {
+    return { field: 'from', message: t('{host} doesn’t let this account send from that sender address.', { host }) }
+  }
+  if (/rejected the recipient/.test(report)) {
+    return { field: 'from', message: t('{host} rejected your contact email. Check it under Store.', { host }) }
+  }
+  if (/shop is paused/.test(report)) return { field: 'from', message: t('This shop is paused, so it sends no emails.') }
   if (/ENOTFOUND|EAI_AGAIN|ENODATA/.test(report)) {
     return { field: 'host', message: t('There’s no mail server named {host}. Check the spelling.', { host }) }
   }
@@ -18,6 +28,6 @@ export function explainMailError(report: string, host: string): MailProblem {
     return { field: 'host', message: t('Can’t reach {host}. Check the server name and port.', { host }) }
   }
 
-  const reason = report.replace(/^mail must .*? accepts: /, '')
+  const reason = report.replace(/^(mail must .*? accepts|.*? Details): /, '')
   return { field: 'from', message: t('The mail server reported a problem: {reason}', { reason }) }
 }

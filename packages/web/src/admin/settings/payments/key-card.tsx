@@ -107,7 +107,9 @@ async function saveKey(key: string, onSaved: () => void): Promise<void> {
   const { state, isOpen } = storeSettings.peek() as OwnerSettings
   await saveStoreSettings({ key, isOpen: state === 'none' || isOpen })
 
-  showToast(getKeyMode(key) === 'live' ? t('Stripe is connected in live mode.') : t('Stripe is connected in test mode.'))
+  showToast(
+    getKeyMode(key) === 'live' ? t('Stripe is connected in live mode.') : t('Stripe is connected in test mode.'),
+  )
   onSaved()
 }
 

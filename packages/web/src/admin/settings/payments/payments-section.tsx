@@ -34,7 +34,9 @@ export function PaymentsSection({ store }: SectionProps) {
       {store.hasTestOrders && <TestOrdersCard />}
       {alerts.value.some(({ kind }) => kind === 'open-ordering') && (
         <Notice title={t('Anyone on your network can order without paying')}>
-          {t('Connecting Stripe stops that. If you don’t sell online, start the shop with <code>--orders token</code>.')}
+          {t(
+            'Connecting Stripe stops that. If you don’t sell online, start the shop with <code>--orders token</code>.',
+          )}
         </Notice>
       )}
       {isLocked && (
@@ -94,7 +96,11 @@ function ModeCard({ mode, wantedMode, onChoose }: ModeCardProps) {
 
 function StripeCard({ store: { stripe, isTest }, onReplaceKey }: SectionProps & { onReplaceKey: () => void }) {
   const entered = stripe?.since && t('Added {date}', { date: formatShortDate(toShopDate(stripe.since)) })
-  const badge = stripe?.trouble ? <Badge tone="warn">{t('Problem')}</Badge> : <Badge tone="open">{t('Connected')}</Badge>
+  const badge = stripe?.trouble ? (
+    <Badge tone="warn">{t('Problem')}</Badge>
+  ) : (
+    <Badge tone="open">{t('Connected')}</Badge>
+  )
 
   return (
     <Card isList title="Stripe" action={badge}>
@@ -110,7 +116,11 @@ function StripeCard({ store: { stripe, isTest }, onReplaceKey }: SectionProps & 
         <Button onClick={onReplaceKey} label={t('Replace key')} />
       </ListRow>
       <ListRow title={t('Payment methods')} hint={t('Choose cards, wallets, and bank debits in Stripe.')}>
-        <ButtonLink isExternal href="https://dashboard.stripe.com/settings/payment_methods" label={t('Edit in Stripe')} />
+        <ButtonLink
+          isExternal
+          href="https://dashboard.stripe.com/settings/payment_methods"
+          label={t('Edit in Stripe')}
+        />
       </ListRow>
       <ReconcileRow />
     </Card>

@@ -48,8 +48,19 @@ export function RateDialog({ rate, onDone, onClose }: RateDialogProps) {
     <Dialog isWide title={rate ? t('Edit shipping rate') : t('Add shipping rate')} onClose={onClose}>
       <form class="stack" onSubmit={submit}>
         <div class="pair">
-          <TextField label={t('Name')} placeholder={t('Standard')} maxLength={100} error={errors.title} {...bind('title')} />
-          <TextField label={t('Delivery time')} placeholder={t('2–3 business days')} maxLength={200} {...bind('text')} />
+          <TextField
+            label={t('Name')}
+            placeholder={t('Standard')}
+            maxLength={100}
+            error={errors.title}
+            {...bind('title')}
+          />
+          <TextField
+            label={t('Delivery time')}
+            placeholder={t('2–3 business days')}
+            maxLength={200}
+            {...bind('text')}
+          />
         </div>
         <div class="pair prices">
           <Field label={t('First item')} error={errors.price}>
@@ -59,7 +70,11 @@ export function RateDialog({ rate, onDone, onClose }: RateDialogProps) {
             <MoneyInput placeholder={t('Free')} {...bind('extraItemPrice')} />
           </Field>
         </div>
-        <CountryPicker chosen={draft.countries} error={errors.countries} onChange={codes => update('countries', codes)} />
+        <CountryPicker
+          chosen={draft.countries}
+          error={errors.countries}
+          onChange={codes => update('countries', codes)}
+        />
         <div class="row wrap between">
           <span>{rate && <Button variant="link" onClick={() => onDone(null)} label={t('Delete rate')} />}</span>
           <DialogActions onCancel={onClose}>
@@ -95,7 +110,8 @@ function CountryPicker({ chosen, error, onChange }: CountryPickerProps) {
   const matches = sortedCountries.filter(code => matchesCountry(code, search.trim()))
 
   const add = (codes: readonly string[]) => onChange([...new Set([...chosen, ...codes])])
-  const toggle = (code: string) => (chosen.includes(code) ? onChange(chosen.filter(other => other !== code)) : add([code]))
+  const toggle = (code: string) =>
+    chosen.includes(code) ? onChange(chosen.filter(other => other !== code)) : add([code])
 
   // Enter adds the best match instead of submitting the dialog, so a list of countries can be typed in one go.
   const addFirstMatch = (event: KeyboardEvent) => {
@@ -122,10 +138,16 @@ function CountryPicker({ chosen, error, onChange }: CountryPickerProps) {
         onValueChange={setSearch}
         onKeyDown={addFirstMatch}
       />
-      <div class="countries" onKeyDown={moveCheckboxFocus}>
+      <div class="countries">
         {matches.map((code, index) => (
           <label key={code} class="row">
-            <input type="checkbox" tabIndex={index === 0 ? 0 : -1} checked={chosen.includes(code)} onChange={() => toggle(code)} />
+            <input
+              type="checkbox"
+              tabIndex={index === 0 ? 0 : -1}
+              checked={chosen.includes(code)}
+              onChange={() => toggle(code)}
+              onKeyDown={moveCheckboxFocus}
+            />
             {getCountryName(code)}
           </label>
         ))}
@@ -144,6 +166,7 @@ function moveCheckboxFocus(event: KeyboardEvent): void {
   if (step === undefined) return
 
   event.preventDefault()
-  const checkboxes = [...(event.currentTarget as HTMLElement).querySelectorAll('input')]
-  checkboxes[checkboxes.indexOf(event.target as HTMLInputElement) + step]?.focus()
+  const row = (event.currentTarget as HTMLElement).closest('label')
+  const nextRow = step > 0 ? row?.nextElementSibling : row?.previousElementSibling
+  nextRow?.querySelector('input')?.focus()
 }

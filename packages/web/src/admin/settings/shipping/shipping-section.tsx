@@ -162,7 +162,9 @@ function PickupCard({ methods, savedMethods }: MethodsProps & { savedMethods: re
       />
       {methods.map(
         (method, index) =>
-          isPickup(method) && <PickupFields key={index} {...{ methods, method, index }} isRemovable={pickupCount > 1} />,
+          isPickup(method) && (
+            <PickupFields key={index} {...{ methods, method, index }} isRemovable={pickupCount > 1} />
+          ),
       )}
       {pickupCount > 0 && methods.length < maxMethods && (
         <div>

@@ -48,7 +48,9 @@ export async function createCredential(path: string, body: unknown): Promise<Iss
     const wasRejected = result.status > 0 && result.status < 500
     if (wasRejected) throw result
 
-    const message = t('The shop didn’t confirm this. If the name appears in the list, choose Edit to get a new link or token.')
+    const message = t(
+      'The shop didn’t confirm this. If the name appears in the list, choose Edit to get a new link or token.',
+    )
     throw new ApiRequestError('UNREACHABLE', message)
   }
 

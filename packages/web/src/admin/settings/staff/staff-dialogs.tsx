@@ -148,7 +148,11 @@ export function TokenDialog({ token, onClose }: DialogProps & { token: TokenList
   )
 }
 
-function RemoveDialog({ token: { name, isPerson }, onCancel, onClose }: DialogProps & { token: TokenListItem; onCancel: () => void }) {
+function RemoveDialog({
+  token: { name, isPerson },
+  onCancel,
+  onClose,
+}: DialogProps & { token: TokenListItem; onCancel: () => void }) {
   const remove = async () => {
     await revokeAccess(getTokenPath(name), 'TOKEN_NOT_FOUND')
     showToast(t('{name} was removed.', { name }))

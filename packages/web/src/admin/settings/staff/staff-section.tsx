@@ -33,7 +33,11 @@ export function StaffSection() {
 
   return (
     <>
-      <Card isList title={t('Staff')} action={<ButtonLink variant="primary" href={staffHref('invite')} label={t('Invite')} />}>
+      <Card
+        isList
+        title={t('Staff')}
+        action={<ButtonLink variant="primary" href={staffHref('invite')} label={t('Invite')} />}
+      >
         <div>
           <ListRow title={t('You')} hint={t('Owner · Everything')}>
             <ButtonLink variant="link" href={staffHref(ownerSegment)} label={t('Add a device')} />
@@ -50,13 +54,25 @@ export function StaffSection() {
         ))}
       </Card>
       <p class="quiet">{t('An invitation is a link that works once. Removing someone signs them out everywhere.')}</p>
-      <Card isList title={t('Integrations')} action={<ButtonLink href={staffHref('program')} label={t('Add integration')} />}>
+      <Card
+        isList
+        title={t('Integrations')}
+        action={<ButtonLink href={staffHref('program')} label={t('Add integration')} />}
+      >
         {integrations.map(({ name, may, lastUsed }) => (
-          <ListRow key={name} title={name} hint={[describePermissions(may), ' · ', <LastUsed key="used" day={lastUsed} />]}>
+          <ListRow
+            key={name}
+            title={name}
+            hint={[describePermissions(may), ' · ', <LastUsed key="used" day={lastUsed} />]}
+          >
             <EditLink name={name} />
           </ListRow>
         ))}
-        {integrations.length === 0 && <p class="quiet">{t('Give another program an API token, such as your own checkout or accounting software.')}</p>}
+        {integrations.length === 0 && (
+          <p class="quiet">
+            {t('Give another program an API token, such as your own checkout or accounting software.')}
+          </p>
+        )}
       </Card>
       <CurrentDialog tokens={tokens} />
     </>
@@ -118,7 +134,10 @@ function SessionList({ name }: { name: string | null }) {
     <ul class="sessions">
       {sessions.map(({ id, device = '', since }) => (
         <li key={id} class="row between">
-          {t('{device}, signed in since {time}', { device: deviceLabels[device] ?? device, time: formatSignInTime(since) })}
+          {t('{device}, signed in since {time}', {
+            device: deviceLabels[device] ?? device,
+            time: formatSignInTime(since),
+          })}
           {id === shopInfo.value?.session ? (
             <span>{t('This device')}</span>
           ) : (

@@ -34,7 +34,9 @@ function BuyButtonBuilder({ storeUrl }: { storeUrl: string }) {
             onChange={setChosenSku}
           />
           <CopyableText text={buildBuyButtonHtml(storeUrl, sku)} />
-          <small>{t('The button works once you start the shop with <code>--cors</code> and your website’s URL.')}</small>
+          <small>
+            {t('The button works once you start the shop with <code>--cors</code> and your website’s URL.')}
+          </small>
         </div>
       )}
     </details>

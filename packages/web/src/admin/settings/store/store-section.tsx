@@ -154,7 +154,9 @@ function LogoCard({ store: { logo } }: SectionProps) {
           <b>{t('Logo')}</b>
           <small>{t('For your emails and packing slips. A square image works best.')}</small>
         </span>
-        {logo && <Button variant="link" disabled={isBusy} onClick={() => run(() => remove(logo))} label={t('Remove')} />}
+        {logo && (
+          <Button variant="link" disabled={isBusy} onClick={() => run(() => remove(logo))} label={t('Remove')} />
+        )}
         <Button
           disabled={isBusy}
           onClick={() => fileInputRef.current?.click()}

@@ -63,7 +63,9 @@ async function runClient(clientId: number): Promise<void> {
 
 /** Buys a unit of the best-stocked product and returns it, so the stock stays the same. Waits if it can't buy one. */
 async function buyAndReturnUnit(clientId: number): Promise<void> {
-  const [bestStocked] = [...products.value.values()].sort((a, b) => b.quantity - a.quantity)
+  // A product with a per-customer limit can't be ordered without a customer.
+  const unlimitedProducts = [...products.value.values()].filter(({ perCustomer }) => perCustomer === undefined)
+  const [bestStocked] = unlimitedProducts.sort((a, b) => b.quantity - a.quantity)
   if (bestStocked === undefined) return delay(idleDelayMs)
 
   const didBuy = await placeOrder(clientId, bestStocked.name, 'buy')

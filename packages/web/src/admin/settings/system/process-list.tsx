@@ -26,7 +26,9 @@ export function ProcessList({ status: { frontend, leader, replicas, catalogs } }
       ))}
       {catalogs.map(({ name, ...catalog }) => {
         const isDown = catalog.role === 'down'
-        const description = isDown ? describeDownProcess(name) : t('Serves product lookups') + formatLagSuffix(catalog.lag)
+        const description = isDown
+          ? describeDownProcess(name)
+          : t('Serves product lookups') + formatLagSuffix(catalog.lag)
         return <ProcessRow key={name} name={name} description={description} class={isDown ? 'down' : ''} />
       })}
     </ul>

@@ -5,13 +5,23 @@ import { TimeZoneButton } from '../../clock-banner.tsx'
 import { formatElapsedTime, formatInteger } from '../../format.ts'
 import { hasOnlySampleProducts, isOwner, shopInfo } from '../../shop-state.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
-import { Card, EmptyState, Figures, Notice } from '../../ui/layout.tsx'
+import { Card, EmptyState, Figures, Notice, PageHeader } from '../../ui/layout.tsx'
 import { clusterStatus, isFrontendReachable, loadTestStats, startClusterMonitor } from './cluster-monitor.ts'
 import { lastFault, type ObservedFault, processActionError } from './fault-injection.ts'
 import { isLoadTestRunning, startLoadTest, stopLoadTest } from './load-test.ts'
 import { ProcessList } from './process-list.tsx'
 
-export function SystemView() {
+/** The System section on its own, for visitors and staff, who can't open the rest of Settings. */
+export const SystemView = () => (
+  <div class="narrow">
+    <PageHeader title={t('System')} />
+    <div class="stack">
+      <SystemSection />
+    </div>
+  </div>
+)
+
+export function SystemSection() {
   useEffect(startClusterMonitor, [])
   const hasControl = shopInfo.value?.hasControl === true
   const status = clusterStatus.value
@@ -70,7 +80,11 @@ function LoadTestStats() {
     hint: readBack === 0 ? unverifiedNote : t('of {orders} verified', { orders: formatInteger(readBack) }),
   }
 
-  return <Figures figures={[throughput, losses]} />
+  return (
+    <div class="load-test">
+      <Figures figures={[throughput, losses]} />
+    </div>
+  )
 }
 
 /** How long the header keeps reporting a process that was killed or paused from this view. */
@@ -90,7 +104,9 @@ function describeCluster({ leader, replicas, catalogs }: ClusterStatus, canRunLo
   if (!isFrontendReachable.value) {
     const wasFrontendKilled = fault?.process.startsWith('frontend') === true
     return {
-      title: wasFrontendKilled ? `${describeFault(fault)} ${t('Clients are waiting.')}` : t('The shop isn’t responding.'),
+      title: wasFrontendKilled
+        ? `${describeFault(fault)} ${t('Clients are waiting.')}`
+        : t('The shop isn’t responding.'),
       subtitle: t('Confirmed orders are safe on disk. This page reconnects by itself.'),
     }
   }
@@ -100,13 +116,14 @@ function describeCluster({ leader, replicas, catalogs }: ClusterStatus, canRunLo
   if (leader === null && replicas.length - downNames.length < quorum) {
     return {
       title: t('{count} replicas are down. Orders are waiting.', { count: downNames.length }),
-      subtitle: t(
-        'Orders need a majority of the replicas, so start or resume one. Confirmed orders are safe on disk.',
-      ),
+      subtitle: t('Orders need a majority of the replicas, so start or resume one. Confirmed orders are safe on disk.'),
     }
   }
   if (leader === null) {
-    return { title: t('There’s no leader. Orders are waiting.'), subtitle: t('The replicas are electing a leader, which usually takes a moment.') }
+    return {
+      title: t('There’s no leader. Orders are waiting.'),
+      subtitle: t('The replicas are electing a leader, which usually takes a moment.'),
+    }
   }
   if (fault !== null) return describeRecovery(fault, leader)
 
@@ -145,7 +162,8 @@ function describeRecovery(fault: ObservedFault, leader: string): StatusMessage {
 
   const leaderText = leader === process ? t('It leads again.') : t('{leader} leads.', { leader })
   const title = wasLeader && leader !== process ? t('{leader} leads now.', { leader }) : `${faultText} ${leaderText}`
-  if (clientImpact === null) return { title, subtitle: `${faultText} ${t('Run the load test to see how this affects clients.')}` }
+  if (clientImpact === null)
+    return { title, subtitle: `${faultText} ${t('Run the load test to see how this affects clients.')}` }
 
   const { lost, longestWaitMs } = clientImpact
   const waitText = `${faultText} ${t('Clients waited at most {time}.', { time: formatElapsedTime(longestWaitMs) })}`
