@@ -17,6 +17,9 @@ importers:
       esbuild:
         specifier: 0.28.2
         version: 0.28.2
+      postal-mime:
+        specifier: 4.2.1
+        version: 4.2.1
       typescript:
         specifier: 7.0.2
         version: 7.0.2
@@ -2561,6 +2564,10 @@ packages:
   polite-json@5.0.0:
     resolution: {integrity: sha512-OLS/0XeUAcE8a2fdwemNja+udKgXNnY6yKVIXqAD2zVRx1KvY6Ato/rZ2vdzbxqYwPW0u6SCNC/bAMPNzpzxbw==}
     engines: {node: ^14.17.0 || ^16.13.0 || >=18.0.0}
+
+  postal-mime@4.2.1:
+    resolution: {integrity: sha512-uFQnu6TPJe5IGzj3ZIjzAYCk7qnVYM3KFvo0JpRFftJKtxJcUSMgTaWsIXDakTKfN71fUULhjNNVbNonim5f0Q==}
+    engines: {node: '>=20'}
 
   postgres-array@2.0.0:
     resolution: {integrity: sha512-VpZrUqU5A69eQyW2c5CA1jtLecCsN2U/bD6VilrFDWq5+5UIEVO7nazS3TEcHf1zuPYO/sqGvUvW62g86RXZuA==}
@@ -5251,6 +5258,8 @@ snapshots:
   pluralize@8.0.0: {}
 
   polite-json@5.0.0: {}
+
+  postal-mime@4.2.1: {}
 
   postgres-array@2.0.0: {}
 

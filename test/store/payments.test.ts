@@ -200,10 +200,9 @@ t.test('a buyer gets a confirmation in their language, withdraws, and gets a rec
   t.equal((await store.getOrder(number)).data?.withdrawn, withdrawal.at)
   t.equal((await withdraw({ number, email: 'eve@example.org' })).error.reason, 'ORDER_NOT_FOUND')
 
-  t.match(
-    server.emails.map(({ to, text }) => `${to} ${text.replaceAll('=\r\n', '')}`),
-    [/^Mara@example.org .*Vielen Dank! Ihre Bestellung.*Rabatt: -5,00/s, /^Mara@example.org .*Mara hat den Vertrag/s],
-  )
+  const listTexts = () => server.listEmailsTo('Mara@example.org').map(({ text }) => text)
+  await waitFor('the receipt', () => listTexts().length === 2)
+  t.match(listTexts(), [/vielen Dank!.*Rabatt: -5,00/s, /Guten Tag Mara,\nSie haben den Vertrag/])
 })
 
 t.test('of several images that are saved for a product at once, buyers see one whole', async t => {

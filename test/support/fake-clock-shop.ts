@@ -1,43 +1,22 @@
-import { renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Test } from 'tap'
+import { FakeClock } from './fake-clock.ts'
 import { TestShop } from './test-shop.ts'
 import { waitFor } from './wait.ts'
 
 /** A shop on a server in UTC whose processes and commands all read a clock that the test controls. */
 export class FakeClockShop extends TestShop {
-  /** Holds the difference between the fake clock and the real one, in milliseconds. */
-  readonly #offsetFile = join(this.directory, 'offset')
+  readonly #clock = new FakeClock(this)
 
   constructor(t: Test, time: string, variables: Record<string, string> = {}) {
     super(t)
 
-    // The clock module patches `Date.now`. It also points `process.execPath` at a wrapper script that loads the module
-    // again, so that child processes get the same clock.
-    const clockModule = join(this.directory, 'clock.mjs')
-    const nodeWrapper = join(this.directory, 'node')
-    writeFileSync(nodeWrapper, `#!/bin/sh\nexec '${process.execPath}' --import '${clockModule}' "$@"\n`, {
-      mode: 0o755,
-    })
-    writeFileSync(
-      clockModule,
-      `import { readFileSync } from 'node:fs'
-      const { now } = Date
-      Date.now = () => now() + Number(readFileSync(${JSON.stringify(this.#offsetFile)}, 'latin1'))
-      process.execPath = ${JSON.stringify(nodeWrapper)}`,
-    )
-
-    const defaults = { TZ: 'UTC', BAZAAR_RESTOCK: 'off', NODE_OPTIONS: `--import ${clockModule}` }
-    Object.assign(this.environment, defaults, variables)
+    Object.assign(this.environment, { TZ: 'UTC', BAZAAR_RESTOCK: 'off' }, variables)
     this.setClock(time)
   }
 
   /** Moves the clock to `time`, and lets it run from there. */
   setClock(time: string): void {
-    // Renaming is atomic, so no process ever reads a half-written offset.
-    const tempFile = `${this.#offsetFile}.tmp`
-    writeFileSync(tempFile, String(Date.parse(time) - Date.now()))
-    renameSync(tempFile, this.#offsetFile)
+    this.#clock.set(time)
   }
 
   /** Places an order and returns its number. */

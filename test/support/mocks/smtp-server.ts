@@ -1,43 +1,122 @@
-import type { AddressInfo } from 'node:net'
-import { createServer } from 'node:net'
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
+import { createInterface } from 'node:readline'
+import PostalMime, { type Email } from 'postal-mime'
 
-/** Takes e-mails on this machine (RFC 5321), as the mail server of a shop's owner does. */
-export async function startMockSmtpServer() {
-  const emails: { to: string; text: string }[] = []
-  const sockets = new Set<Socket>()
-  const server = createServer(socket => {
-    sockets.add(socket)
-    let [text, to, isMail] = ['', '', false]
-    socket.write('220 mail\r\n')
-    socket.on('error', () => {})
-    socket.on('data', data => {
-      text += data
-      for (;;) {
-        const end = text.indexOf(isMail ? '\r\n.\r\n' : '\r\n')
-        if (end === -1) return
+/** An email as a mail program would show it. `to` is the recipient that the client named to the server. */
+export interface ReceivedEmail extends Pick<Email, 'headers' | 'replyTo' | 'attachments'> {
+  readonly to: string
+  readonly subject: string
+  readonly text: string
+  readonly html: string
+  readonly messageId: string
+}
 
-        const line = text.slice(0, end)
-        text = text.slice(end + (isMail ? 5 : 2))
-        if (isMail) emails.push({ to, text: line })
-        if (line.startsWith('RCPT')) to = /<(.*)>/.exec(line)?.[1] ?? ''
-        const answers = [
-          [/^DATA$/, '354 go on'],
-          [/^EHLO/, '250-mail\r\n250 8BITMIME'],
-          [/^QUIT/, '221 bye'],
-        ] as const
-        const answer = isMail ? '250 taken' : (answers.find(([command]) => command.test(line))?.[1] ?? '250 ok')
-        isMail = !isMail && line === 'DATA'
-        socket.write(`${answer}\r\n`)
-      }
-    })
-  })
+export async function startMockSmtpServer(): Promise<MockSmtpServer> {
+  const server = new MockSmtpServer()
+  await server.start()
+  return server
+}
 
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+/** A mail server on this machine (RFC 5321), with the faults that real ones have. */
+export class MockSmtpServer {
+  readonly emails: ReceivedEmail[] = []
+  /** Every recipient that a client has named, including the rejected ones. */
+  readonly recipients: string[] = []
+  port = 0
+  /** If set, clients must sign in with this password. */
+  password: string | null = null
+  /** Returns the reply that rejects a recipient, such as `550 5.1.1 No such user`, or null to accept them. */
+  rejectRecipient: (address: string) => string | null = () => null
+  /** The server has taken the email, but only acknowledges it once this resolves. */
+  beforeAcknowledging: (email: ReceivedEmail) => Promise<unknown> | undefined = () => undefined
+  readonly #sockets = new Set<Socket>()
+  readonly #server = createServer(socket => void this.#serve(socket).catch(() => socket.destroy()))
 
-  const stop = () => {
-    for (const socket of sockets) socket.destroy()
-    server.close()
+  /** The `mail` setting of a store that sends through this server. */
+  get account(): { host: string; port: number; from: string } {
+    return { host: '127.0.0.1', port: this.port, from: 'band@example.org' }
   }
 
-  return { port: (server.address() as AddressInfo).port, emails, stop }
+  listEmailsTo(address: string): ReceivedEmail[] {
+    return this.emails.filter(({ to }) => to === address)
+  }
+
+  /** After `stop`, it listens on the same port again. */
+  async start(): Promise<void> {
+    await once(this.#server.listen(this.port, '127.0.0.1'), 'listening')
+    this.port = (this.#server.address() as AddressInfo).port
+  }
+
+  stop(): void {
+    for (const socket of this.#sockets) socket.destroy()
+    this.#server.close()
+  }
+
+  async #serve(socket: Socket): Promise<void> {
+    const reply = (line: string) => socket.write(`${line}\r\n`)
+    this.#sockets.add(socket)
+    socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket))
+    reply('220 mail')
+
+    const session: Session = { password: null, to: '' }
+    let messageLines: string[] | null = null
+
+    for await (const line of createInterface({ input: socket, crlfDelay: Number.POSITIVE_INFINITY })) {
+      if (messageLines === null) {
+        reply(this.#respond(line, session))
+        if (line === 'DATA') messageLines = []
+      } else if (line === '.') {
+        await this.#receive(session.to, messageLines.join('\r\n'))
+        messageLines = null
+        reply('250 queued')
+      } else {
+        messageLines.push(line.replace(/^\./, ''))
+      }
+    }
+  }
+
+  #respond(line: string, session: Session): string {
+    const [command, , credentials = ''] = line.split(' ')
+    if (command === 'AUTH') session.password = Buffer.from(credentials, 'base64').toString().split('\0')[2] ?? null
+    const isSignedIn = this.password === null || session.password === this.password
+
+    switch (command) {
+      case 'EHLO':
+        return '250-mail\r\n250-AUTH PLAIN\r\n250 8BITMIME'
+      case 'AUTH':
+        return isSignedIn ? '235 signed in' : '535 5.7.8 Username and Password not accepted'
+      case 'MAIL':
+        return isSignedIn ? '250 ok' : '530 5.7.0 Authentication required'
+      case 'RCPT':
+        session.to = /<(.*)>/.exec(line)?.[1] ?? ''
+        this.recipients.push(session.to)
+        return this.rejectRecipient(session.to) ?? '250 ok'
+      case 'DATA':
+        return '354 go on'
+      default:
+        return command === 'QUIT' ? '221 bye' : '250 ok'
+    }
+  }
+
+  async #receive(to: string, source: string): Promise<void> {
+    const {
+      subject = '',
+      text = '',
+      html = '',
+      messageId = '',
+      headers,
+      replyTo,
+      attachments,
+    } = await PostalMime.parse(source)
+    const email = { to, subject, text, html, messageId, headers, replyTo, attachments }
+
+    this.emails.push(email)
+    await this.beforeAcknowledging(email)
+  }
+}
+
+interface Session {
+  password: string | null
+  to: string
 }
