@@ -1,0 +1,131 @@
+import { utimesSync } from 'node:fs'
+import { join } from 'node:path'
+import { BazaarClient } from '@bazaar/client'
+import { type Alert, recordsLogFormat } from '@bazaar/contract'
+import t from 'tap'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { TestShop } from '../support/test-shop.ts'
+import { startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+t.setTimeout(300_000)
+
+const dayMs = 86_400_000
+
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start()
+await store.open()
+
+const listAll = async (shop: TestShop, headers = {}): Promise<Alert[]> =>
+  (await shop.request('GET', '/alerts', undefined, headers)).data
+const listKinds = async (shop: TestShop, headers = {}) => (await listAll(shop, headers)).map(({ kind }) => kind)
+const findAlert = async (number: number) => (await listAll(store)).find(({ order }) => order === number)
+
+/** Buys a new product for 33.90, ships it, and withdraws. */
+async function buyAndWithdraw(): Promise<number> {
+  const { number, page } = await store.buy((await store.addProduct()).cart)
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  await store.requestAsBuyer('POST', '/withdrawals', { page })
+  return number
+}
+
+// This comes first, because only a new visit tests the key.
+t.test('an idle store reports a revoked API key to the first person who looks', async t => {
+  await store.reconcile()
+  stripe.rule = () => refusal(401, 'Expired API Key')
+  const alert = await waitFor('the alert', async () => (await listAll(store))[0])
+  t.match(alert, { kind: 'stripe-unreachable', cause: 'key-rejected', message: /Expired API Key.*Create a new key/ })
+
+  stripe.rule = null
+  await store.reconcile()
+  t.strictSame(await listKinds(store), [], 'a store without orders has nothing to lose yet')
+})
+
+t.test('a withdrawal after shipping is listed everywhere with its deadline, until it is refunded', async t => {
+  const number = await buyAndWithdraw()
+  const alert = await findAlert(number)
+  t.match(alert, { kind: 'withdrawal', cause: 'shipped', amount: 33.9 })
+  t.equal(Date.parse(alert?.deadline ?? '') - Date.parse(alert?.since ?? ''), 14 * dayMs)
+
+  await waitFor('the missing backup', async () => (await listKinds(store)).join() === 'withdrawal,backup-missing')
+  t.match(await store.runOrThrow('status'), `needs attention:\n  withdrawal: ${alert?.message}\n  backup-missing: `)
+  t.match(JSON.parse(await store.runOrThrow('status', '--json')).alerts, [alert, { kind: 'backup-missing' }])
+
+  const metrics = await fetch(`${store.url}/metrics`, { headers: { authorization: `Bearer ${store.adminToken}` } })
+  t.match(await metrics.text(), /^bazaar_alerts\{.*kind="withdrawal"\} 1\n.*kind="refund-failed"\} 0$/m)
+
+  const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'counter', may: ['stock'] })
+  t.strictSame(await listKinds(store, { authorization: `Bearer ${token}` }), [])
+  t.strictSame(await listKinds(store, await store.addOrdersToken('packer')), ['withdrawal'])
+
+  await store.refund(number, { total: 33.9 })
+  t.equal(await findAlert(number), undefined)
+})
+
+t.test('a withdrawal that is settled by a partial refund can be resolved, and reopened', async t => {
+  const client = new BazaarClient(store.url, { token: store.adminToken })
+  t.teardown(() => client.close())
+
+  const number = await buyAndWithdraw()
+  await store.refund(number, { total: 20 })
+  t.match(await client.alerts(), [{ order: number, amount: 13.9 }])
+
+  const [first, second] = await Promise.all([client.resolveWithdrawal(number), client.resolveWithdrawal(number)])
+  t.equal(first.payment?.withdrawalResolvedAt, second.payment?.withdrawalResolvedAt)
+  t.equal(await findAlert(number), undefined)
+
+  await client.resolveWithdrawal(number, false)
+  t.match(await findAlert(number), { kind: 'withdrawal' })
+  await t.rejects(client.resolveWithdrawal(999), { reason: 'ORDER_NOT_FOUND' })
+})
+
+t.test("a dispute has Stripe's deadline", async t => {
+  const { number, page } = await store.buy((await store.addProduct()).cart)
+  const dueBy = Math.floor((Date.now() + 7 * dayMs) / 1000)
+  stripe.openDispute(page, { dueBy, amount: 1000 })
+  await store.reconcile()
+
+  const deadline = new Date(dueBy * 1000).toISOString()
+  t.match((await listAll(store))[0], { kind: 'dispute', order: number, amount: 10, deadline })
+  t.match(await store.request('PUT', `/orders/${number}/withdrawal`, { isResolved: true }), { status: 409 })
+})
+
+t.test('without a quorum, the list still has what the server knew', async t => {
+  const before = await listKinds(store)
+  const { processes } = JSON.parse(await store.runOrThrow('status', '--json'))
+  const pids: number[] = processes.flatMap(({ name, pid }: { name: string; pid: number }) =>
+    name.startsWith('order') ? [pid] : [],
+  )
+
+  for (const pid of pids) process.kill(pid, 'SIGSTOP')
+  try {
+    t.strictSame(
+      (await listKinds(store)).filter(kind => kind !== 'replica-down'),
+      before,
+    )
+  } finally {
+    for (const pid of pids) process.kill(pid, 'SIGCONT')
+  }
+})
+
+t.test('a plain shop is warned once it has its own products, and a backup keeps its log format', async t => {
+  const shop = new TestShop(t)
+  await shop.up('--trust-proxy', '127.0.0.1')
+  const getFormat = async () => (await shop.request('GET', '/cluster')).data.replicas[0].format
+  await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 })
+  t.strictSame(await listKinds(shop), [], 'the sample shop has nothing to lose')
+
+  await shop.request('PUT', '/products/LP', { price: 29, quantity: 5 })
+  await waitFor('both alerts', async () => (await listKinds(shop)).join() === 'open-ordering,backup-missing')
+
+  t.match(await shop.request('POST', '/backups'), { status: 200 })
+  t.strictSame(await listKinds(shop), ['open-ordering'])
+  utimesSync(join(shop.dataDirectory, 'last-copy'), new Date(), new Date(Date.now() - 9.5 * dayMs))
+  t.match((await listAll(shop))[1], { kind: 'backup-missing', message: '9 days old' })
+
+  await shop.runOrThrow('backup', join(shop.directory, 'backup'))
+  t.strictSame(await listKinds(shop), ['open-ordering'])
+  t.type((await shop.request('GET', '/page/backup')).data.lastAt, 'string')
+  t.ok((await getFormat()) < recordsLogFormat)
+})
