@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { alerts } from '../alerts.ts'
+import { alerts, refreshAlerts } from '../alerts.ts'
 import { formatLongDate, formatTimeOfDay, toShopDate } from '../format.ts'
 import { Badge, Card, ListRow } from '../ui/layout.tsx'
 import { CopyableText } from './controls.tsx'
@@ -15,6 +15,8 @@ export function BackupsSection() {
   const [status, setStatus] = useState<BackupStatus | null>(null)
   const load = async () => setStatus((await apiGet<{ data: BackupStatus }>('/page/backup')).data)
   useEffect(() => startPolling(pollIntervalMs, load), [])
+
+  useEffect(() => void refreshAlerts(), [status?.lastAt])
 
   const isOverdue = alerts.value.some(({ kind }) => kind === 'backup-missing')
 

@@ -13,7 +13,7 @@ import { ShippingSection } from './shipping/shipping-section.tsx'
 import { StaffSection } from './staff/staff-section.tsx'
 import { StoreSection } from './store/store-section.tsx'
 import { loadStoreSettings, type SectionProps, storeSettings } from './store-settings.ts'
-import { SystemSection } from './system/system-view.tsx'
+import { SystemView } from './system/system-view.tsx'
 import { TaxesSection } from './taxes-section.tsx'
 
 /** How soon the screen shows what another owner has changed. */
@@ -38,7 +38,7 @@ const sections: readonly [Section, ...Section[]] = [
   { id: 'legal', label: t('Legal'), component: withStore(LegalSection) },
   { id: 'staff', label: t('Staff'), component: StaffSection },
   { id: 'backups', label: t('Backups'), component: BackupsSection },
-  { id: 'system', label: t('System'), component: SystemSection },
+  { id: 'system', label: t('System'), component: SystemView },
 ]
 
 export function SettingsView() {

@@ -1,9 +1,10 @@
 import type { ReconciliationResult } from '@bazaar/contract'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
-import { alerts } from '../../alerts.ts'
+import { alerts, refreshAlerts } from '../../alerts.ts'
 import { formatShortDate, toShopDate } from '../../format.ts'
+import { describeAlert, getAlertKey } from '../../home/alert-wording.ts'
 import { baseUrl } from '../../shop-state.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
@@ -28,6 +29,7 @@ export function PaymentsSection({ store }: SectionProps) {
   const isConnected = store.stripe !== null && !isLocked
   const mode = store.isTest ? 'test' : 'live'
   const closeKeyCard = () => setWantedMode(null)
+  useEffect(() => void refreshAlerts(), [store.stripe?.trouble, store.stripe?.since, store.hasTestOrders])
 
   return (
     <>
@@ -96,19 +98,20 @@ function ModeCard({ mode, wantedMode, onChoose }: ModeCardProps) {
 
 function StripeCard({ store: { stripe, isTest }, onReplaceKey }: SectionProps & { onReplaceKey: () => void }) {
   const entered = stripe?.since && t('Added {date}', { date: formatShortDate(toShopDate(stripe.since)) })
-  const badge = stripe?.trouble ? (
-    <Badge tone="warn">{t('Problem')}</Badge>
-  ) : (
-    <Badge tone="open">{t('Connected')}</Badge>
-  )
+  const problems = alerts.value.filter(({ kind }) => kind === 'checkout-rejected' || kind === 'stripe-unreachable')
+  const badge =
+    problems.length > 0 ? <Badge tone="warn">{t('Problem')}</Badge> : <Badge tone="open">{t('Connected')}</Badge>
 
   return (
     <Card isList title="Stripe" action={badge}>
-      {stripe?.trouble && (
-        <div>
-          <Notice title={t('There’s a problem with Stripe')}>{stripe.trouble}</Notice>
-        </div>
-      )}
+      {problems.map(alert => {
+        const { title, text } = describeAlert(alert, undefined)
+        return (
+          <div key={getAlertKey(alert)}>
+            <Notice title={title}>{text}</Notice>
+          </div>
+        )
+      })}
       <ListRow
         title={isTest ? t('Test key') : t('Live key')}
         hint={[stripe?.account, entered].filter(Boolean).join(' · ')}

@@ -5,23 +5,13 @@ import { TimeZoneButton } from '../../clock-banner.tsx'
 import { formatElapsedTime, formatInteger } from '../../format.ts'
 import { hasOnlySampleProducts, isOwner, shopInfo } from '../../shop-state.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
-import { Card, EmptyState, Figures, Notice, PageHeader } from '../../ui/layout.tsx'
+import { Card, EmptyState, Figures, Notice } from '../../ui/layout.tsx'
 import { clusterStatus, isFrontendReachable, loadTestStats, startClusterMonitor } from './cluster-monitor.ts'
 import { lastFault, type ObservedFault, processActionError } from './fault-injection.ts'
 import { isLoadTestRunning, startLoadTest, stopLoadTest } from './load-test.ts'
 import { ProcessList } from './process-list.tsx'
 
-/** The System section on its own, for visitors and staff, who can't open the rest of Settings. */
-export const SystemView = () => (
-  <div class="narrow">
-    <PageHeader title={t('System')} />
-    <div class="stack">
-      <SystemSection />
-    </div>
-  </div>
-)
-
-export function SystemSection() {
+export function SystemView() {
   useEffect(startClusterMonitor, [])
   const hasControl = shopInfo.value?.hasControl === true
   const status = clusterStatus.value
