@@ -1,11 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
+import type { OrderWithBuyer } from '@bazaar/contract/buyer'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
+import { waitFor } from '../support/wait.ts'
 
 // Tests the admin in a real browser, against a shop of real processes.
 const browser = await launchBrowser()
@@ -20,6 +22,9 @@ const open = (t: Pick<Test, 'teardown'>, url: string, options?: BrowserContextOp
 
 const stockLabel = (page: Page, name: string) =>
   page.getByRole('listitem').filter({ hasText: name }).locator('.stock b')
+
+const openSection = (page: Page, name: string) =>
+  page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
 
 /** The owner's page. Most tests share it, because opening another takes longer than the test itself. */
 const page = await open(t, signInUrl)
@@ -43,7 +48,7 @@ t.test('a cart is reserved and paid, and another browser sees the stock drop', a
 
   await page.getByRole('button', { name: 'Add Kite' }).click()
   await page.getByRole('button', { name: 'Add Tux' }).click()
-  await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+  await page.getByRole('button', { name: 'Reserve for 15 minutes' }).click()
 
   const reservation = page.getByRole('region', { name: /^Order/ })
   await reservation.waitFor()
@@ -52,8 +57,8 @@ t.test('a cart is reserved and paid, and another browser sees the stock drop', a
     .filter({ hasText: '99' })
     .waitFor(isSoak ? { timeout: 1000 } : {})
 
-  await reservation.getByRole('button', { name: 'Pay €37.99' }).click()
-  await page.getByRole('heading', { name: /^Order \d+ is paid/ }).waitFor()
+  await reservation.getByRole('button', { name: 'Mark €37.99 as paid' }).click()
+  await page.getByText(/^Order #\d+ is paid/).waitFor()
   t.equal(await stockLabel(page, 'Tux').textContent(), '99')
 })
 
@@ -61,16 +66,70 @@ t.test('a rejected order names the product that ran out and says that no stock w
   await page.getByRole('button', { name: 'Add Whale' }).click()
   await page.getByRole('button', { name: 'Add Chess' }).click()
   await requestAsOwner('POST', '/products/Whale/stock', { quantity: -100, reason: 'damaged' })
-  await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+  await page.getByRole('button', { name: 'Reserve for 15 minutes' }).click()
 
   const alert = page.getByRole('alert')
   await alert.waitFor()
-  t.equal(await alert.textContent(), 'Whale: none left.Nothing was taken from stock.')
+  t.equal(await alert.textContent(), 'Whale is sold out.No stock was taken.')
   t.equal(await stockLabel(page, 'Chess').textContent(), '100')
 
-  await page.getByRole('button', { name: 'Go on without Whale' }).click()
-  await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+  await page.getByRole('button', { name: 'Remove Whale' }).click()
+  await page.getByRole('button', { name: 'Reserve for 15 minutes' }).click()
   await stockLabel(page, 'Chess').filter({ hasText: '99' }).waitFor()
+})
+
+t.test('the Register sells a product with a purchase limit, up to that limit in each sale', async t => {
+  await requestAsOwner('PUT', '/products/Dolphin', { perCustomer: 1 })
+  const add = page.getByRole('button', { name: 'Add Dolphin' })
+  await add.click()
+  await page.getByText('Limit 1 per customer').waitFor()
+  await page.getByLabel('Cash received').fill('100')
+  await page.getByRole('button', { name: 'Cash', exact: true }).click()
+  await page.getByText(/^Order #\d+ is paid: .* Change due: €/).waitFor()
+
+  await add.click()
+  await add.click()
+  await page.getByRole('button', { name: 'Card' }).click()
+  t.match(await page.getByRole('alert').textContent(), 'Dolphin has a purchase limit. This customer can buy 1 more.')
+
+  await page.getByRole('button', { name: 'One Dolphin less' }).click()
+  await page.getByRole('button', { name: 'Card' }).click()
+  await stockLabel(page, 'Dolphin').filter({ hasText: '98' }).waitFor()
+})
+
+t.test('a name and a note from the Register survive being offline and a reload, and stay out of the log', async t => {
+  const [name, note] = ['Zorana Quist', 'Ring twice']
+  await page.getByRole('button', { name: 'Add Tux' }).click()
+  await page.getByRole('button', { name: 'Pay later' }).click()
+  await page.getByLabel('Customer name').fill(name)
+  await page.getByLabel('Staff note').fill(note)
+
+  // The connection fails once before the order is placed, and again before the name and the note are saved.
+  await page.route('**/orders', route => route.abort())
+  await page.route('**/orders/*/{address,note}', route => route.abort())
+  await page.getByRole('button', { name: 'Create order' }).click()
+  await page.getByText('Not confirmed yet: Order for 1 × Tux.').waitFor()
+  await page.reload()
+  await page.unroute('**/orders')
+  await page.getByText('2 changes are waiting to be saved.').waitFor()
+  await page.reload()
+  await page.unrouteAll()
+
+  const notice = await page.getByText(`Saved: Name “${name}”`).textContent()
+  const order = await waitFor('the note', async () => {
+    const order = await requestAsOwner('GET', `/orders/${/#(\d+)/.exec(notice ?? '')?.[1]}`)
+    return order.note !== undefined && order
+  })
+  t.match(order, { state: 'held', buyer: { name }, note })
+
+  const logFiles = readdirSync(dataDirectory, { recursive: true, encoding: 'utf8' }).filter(path =>
+    /log\.(jsonl|ring)$/.test(path),
+  )
+  const log = logFiles.map(path => readFileSync(join(dataDirectory, path), 'latin1')).join('')
+  t.ok(log.includes(order.key ?? name), 'the order is in the log')
+  t.notOk(log.includes(name) || log.includes(note), 'the name and the note are not')
+
+  await page.reload()
 })
 
 t.test('a guest can buy only one product at a time', async t => {
@@ -78,29 +137,35 @@ t.test('a guest can buy only one product at a time', async t => {
   await guest.getByRole('button', { name: 'Add Fox' }).click()
   await guest.getByRole('button', { name: 'Add Crab' }).click()
   await guest.getByRole('button', { name: 'Buy' }).click()
-  await guest.getByRole('heading', { name: /^1 Crab, €14.99: order \d+\.$/ }).waitFor()
+  await guest.getByText(/^Order #\d+: 1 × Crab, €14.99$/).waitFor()
+
+  const links = await guest.getByRole('navigation', { name: 'Main' }).getByRole('link').allTextContents()
+  t.same(links, ['Register', 'Replicas', 'Sign in'])
 
   await guest.getByRole('link', { name: 'Sign in' }).click()
-  await guest.getByLabel('Or type a token').fill('wrong')
+  await guest.getByLabel('Or enter an access token').fill('wrong')
   await guest.getByRole('button', { name: 'Sign in' }).click()
-  t.match(await guest.getByRole('alert').textContent(), 'not this shop’s token')
+  t.match(await guest.getByRole('alert').textContent(), 'isn’t valid for this shop')
 })
 
 t.test('every view passes axe and fits the width of a phone', async t => {
   const phone = await open(t, signInUrl, { viewport: { width: 375, height: 700 } })
   await phone.getByRole('button', { name: 'Add Kite' }).click()
 
-  for (const [view, landmark] of [
-    ['Shop', 'Total'],
-    ['Pack', 'Everything is packed.'],
-    ['Orders', 'Today, '],
-    ['Day', 'For the bookkeeper'],
-    ['Products', 'Kite'],
-    ['Access', 'Everything'],
-    ['Cluster', 'Orders lost'],
+  for (const [view, isUnderMore, landmark] of [
+    ['Register', false, 'Total, 1 item'],
+    ['Home', false, 'Today'],
+    ['Ship', false, 'On hold'],
+    ['Orders', false, 'Zorana Quist'],
+    ['Sales', true, 'Refunds'],
+    ['Products', true, 'Kite'],
+    ['Settings', true, 'Staff'],
+    ['Replicas', true, 'Orders lost'],
+    ['More', false, 'Signed in as'],
   ] as const) {
-    await phone.getByRole('navigation').getByRole('link', { name: view }).click()
-    await phone.getByText(landmark).first().waitFor()
+    await openSection(phone, isUnderMore ? 'More' : view)
+    if (isUnderMore) await phone.getByRole('main').getByRole('link', { name: view }).click()
+    await phone.getByRole('main').getByText(landmark).filter({ visible: true }).first().waitFor()
 
     // Dark mode only changes colors. A width of 320 pixels equals a 1280-pixel screen zoomed to 400%.
     for (const [colorScheme, width, rules] of [
@@ -119,8 +184,8 @@ t.test('every view passes axe and fits the width of a phone', async t => {
 })
 
 t.test('killing the leader from the admin loses no orders, and the next order succeeds', async () => {
-  await page.getByRole('link', { name: 'Cluster', exact: true }).click()
-  await page.getByRole('button', { name: 'Start a load' }).click()
+  await openSection(page, 'Replicas')
+  await page.getByRole('button', { name: 'Start load test' }).click()
   await page.getByText(/^[\d,]+ to read back$/).waitFor()
 
   const leader = await page.locator('.leads b').textContent()
@@ -128,13 +193,13 @@ t.test('killing the leader from the admin loses no orders, and the next order su
   await page.getByRole('heading', { name: /^order-\d leads now\. 0 orders lost\.$/ }).waitFor()
   await page.getByText(new RegExp(`^${leader} was killed\\. Clients waited [\\d.]+ m?s at most\\.$`)).waitFor()
 
-  await page.getByRole('button', { name: 'Stop the load' }).click()
+  await page.getByRole('button', { name: 'Stop load test' }).click()
   await page.getByRole('button', { name: `Start ${leader}` }).click()
   await page.getByRole('button', { name: `Pause ${leader}` }).waitFor()
 
-  await page.getByRole('link', { name: 'Shop' }).click()
+  await openSection(page, 'Register')
   await page.getByRole('button', { name: 'Add Gopher' }).click()
-  await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+  await page.getByRole('button', { name: 'Reserve for 15 minutes' }).click()
   await stockLabel(page, 'Gopher').filter({ hasText: '99' }).waitFor()
 })
 
@@ -143,14 +208,14 @@ t.test('the admin catches up by itself after the frontend is killed', async () =
   await cluster.kill('frontend-1')
   await requestAsOwner('POST', '/products/Elephant/stock', { quantity: 11 })
   await stockLabel(page, 'Elephant').filter({ hasText: '111' }).waitFor()
-  await page.getByRole('link', { name: 'All is well' }).waitFor()
+  await page.getByText('Can’t reach the server').waitFor({ state: 'detached' })
 })
 
 t.test('importing a spreadsheet opens the shop, and each product gets the imported stock', async t => {
   const csv =
     'Preisliste;;;\r\n;;;\r\nArtikelnummer;Bezeichnung;VK-Preis;Bestand\r\n;Kite;1,25;7\r\nA-1;Käsemesser;1.299,00;4\r\n'
 
-  await page.getByRole('link', { name: 'Bring your products' }).click()
+  await page.getByRole('link', { name: 'Import products' }).click()
   const file = { name: 'list.csv', mimeType: 'text/csv', buffer: Buffer.from(csv, 'latin1') }
   await page.getByLabel('Choose a file').setInputFiles(file)
 
@@ -162,7 +227,7 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
   t.equal(await stockLabel(page, 'Kite').textContent(), '7', 'the stock of the sample with the same name is replaced')
 
   const createKite = async (units: string) => {
-    await page.getByRole('link', { name: 'Products', exact: true }).click()
+    await openSection(page, 'Products')
     await page.getByRole('button', { name: 'New product' }).click()
     const panel = page.getByRole('complementary')
     await panel.getByLabel('Title').fill('Kite')
@@ -191,9 +256,30 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
   await stockLabel(page, 'Kite').filter({ hasText: '3' }).waitFor()
 })
 
+t.test('a shop with its own products opens on Home, and released fragments still work', async () => {
+  const current = page.getByRole('navigation', { name: 'Main' }).locator('[aria-current]:visible')
+  await page.goto(cluster.url)
+  await current.filter({ hasText: 'Home' }).waitFor()
+
+  const sections = {
+    shop: 'Register',
+    pack: 'Ship',
+    online: 'Settings',
+    day: 'Sales',
+    access: 'Settings',
+    start: 'Products',
+    cluster: 'Settings',
+  }
+  for (const [fragment, section] of Object.entries(sections)) {
+    await page.goto(`${cluster.url}/#${fragment}`)
+    await current.filter({ hasText: section }).waitFor()
+  }
+  await page.locator('.leads').waitFor()
+})
+
 t.test('HTML in a product title or an idempotency key is shown as plain text', async t => {
   const name = '<img src=x onerror=alert(1)>'
-  await page.getByRole('link', { name: 'Products', exact: true }).click()
+  await openSection(page, 'Products')
   await page.getByRole('button', { name: 'New product' }).click()
   await page.getByLabel('Title').fill(name)
 
@@ -206,7 +292,7 @@ t.test('HTML in a product title or an idempotency key is shown as plain text', a
 
   await requestAsOwner('POST', '/orders', { lines: [{ name, quantity: 2 }], hold: 60 }, '<b>cart</b>')
 
-  await page.getByRole('link', { name: 'Orders' }).click()
+  await openSection(page, 'Orders')
   await page.getByRole('searchbox').fill('<b>cart</b>')
   await page.keyboard.press('Enter')
   const order = page.getByRole('complementary', { name: 'Order' })
@@ -241,9 +327,16 @@ t.test('the browsers logged no errors', async t => {
   t.same(browserErrors, [])
 })
 
-async function requestAsOwner(method: string, path: string, body?: unknown, key = crypto.randomUUID()): Promise<void> {
+async function requestAsOwner(
+  method: string,
+  path: string,
+  body?: unknown,
+  key = crypto.randomUUID(),
+): Promise<OrderWithBuyer> {
   const authorization = `Bearer ${cluster.adminToken}`
   const headers = { authorization, 'content-type': 'application/json', 'idempotency-key': key }
   const response = await fetch(`${cluster.url}${path}`, { method, headers, body: JSON.stringify(body) })
   if (!response.ok) throw new Error(await response.text())
+
+  return ((await response.json()) as { data: OrderWithBuyer }).data
 }

@@ -3,6 +3,7 @@ import { computed } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { alerts } from '../alerts.ts'
 import { formatInteger } from '../format.ts'
 import { loadOrdersToShip, ordersToShip } from '../orders/order-cache.ts'
 import { buildHref } from '../router.ts'
@@ -92,7 +93,7 @@ function describeMode(): string {
 
 function SectionLink({ section, isCurrent }: { section: Section; isCurrent: boolean }) {
   const { id, href, label, isUnderMore } = section
-  const counts: Partial<Record<Section['id'], number>> = { ship: shipCount.value }
+  const counts: Partial<Record<Section['id'], number>> = { home: alerts.value.length, ship: shipCount.value }
   const count = counts[id] ?? 0
 
   return (

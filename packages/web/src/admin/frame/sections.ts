@@ -14,8 +14,8 @@ import {
 import type { IconName } from '../ui/icon.tsx'
 
 /** What a user needs to open each view. Public views need nothing. */
-const requiredPermissions: Record<AdminView, 'owner' | 'orders' | 'stock' | null> = {
-  home: 'orders',
+const requiredPermissions: Record<AdminView, 'owner' | 'orders' | 'stock' | 'sign-in' | null> = {
+  home: 'sign-in',
   orders: 'orders',
   ship: 'orders',
   products: 'stock',
@@ -58,6 +58,7 @@ const maxTabs = 4
 export function canOpen(view: AdminView): boolean {
   const permission = requiredPermissions[view]
   if (permission === null) return true
+  if (permission === 'sign-in') return isSignedIn.value
   return permission === 'owner' ? isOwner.value : userCan(permission)
 }
 
@@ -88,10 +89,8 @@ export function watchDefaultView(): void {
 }
 
 function chooseDefaultView(): AdminView {
-  if (isSampleShop.value) return 'register'
-  if (userCan('orders')) return 'home'
-  if (userCan('stock')) return 'products'
+  const isGuestWhoCanBuy = !isSignedIn.value && canPlaceOrders.value
 
-  // Home asks for a sign-in. The Register also shows the stock to those who can only read.
-  return canPlaceOrders.value || isSignedIn.value ? 'register' : 'home'
+  // Home asks any other guest to sign in.
+  return isSampleShop.value || isGuestWhoCanBuy ? 'register' : 'home'
 }
