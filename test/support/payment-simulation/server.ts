@@ -1,10 +1,11 @@
-import { BazaarError, type Clock } from '@bazaar/contract'
+import { BazaarError, type Clock, type Command, decodeBuyerPage, getBuyerPagePath } from '@bazaar/contract'
 import { BuyerDirectory } from '../../../apps/frontend/src/buyers/buyer-directory.ts'
 import type { BuyerRecords } from '../../../apps/frontend/src/buyers/buyer-pages.ts'
 import { PaymentSystem, type PaymentSystemDeps } from '../../../apps/frontend/src/store/payments/payment-system.ts'
 import { ReadAllowance } from '../../../apps/frontend/src/store/payments/read-allowance.ts'
 import { StripeHealth } from '../../../apps/frontend/src/store/payments/stripe-health.ts'
 import { StripeGateway } from '../../../apps/frontend/src/store/stripe/gateway.ts'
+import type { ShopState } from './shop-state.ts'
 import type { World } from './world.ts'
 
 const shopMark = 'simulated-shop'
@@ -124,7 +125,7 @@ export class Server {
       buyers: new BuyerDirectory({ records, clock, now }),
       clock,
       now,
-      commands: { submit: command => this.#guard(() => shop.submit(command)) },
+      commands: { submit: command => this.#guard(() => shop.submit(checkBuyerIsSaved(world, shop, command))) },
       queries: { execute: query => this.#guard(() => shop.query(query)) },
       cache: { getProduct: async name => shop.ledger.product(name) ?? null },
       isJobRunner: () => world.jobRunner === this,
@@ -132,6 +133,18 @@ export class Server {
       warn: message => this.isAlive && world.warnings.push(message),
     }
   }
+}
+
+/** A server may die right after logging a payment, so the buyer has to be saved by then. */
+function checkBuyerIsSaved(world: World, shop: ShopState, command: Command): Command {
+  const isSale = command.type === 'payment' && command.update.change?.state === 'placed'
+  if (!isSale) return command
+
+  const body = shop.records.bodies.get(getBuyerPagePath(command.number))
+  const entry = body && decodeBuyerPage(body).get(command.number)
+  if (!entry?.buyer?.email) world.report(`order ${command.number} was paid before its buyer was saved`)
+
+  return command
 }
 
 function createAccount(world: World, stripe: StripeGateway): PaymentSystemDeps['account'] {
