@@ -137,6 +137,7 @@ function ParcelRow({ order, isSelected, isScanned }: ParcelRowProps) {
           aria-label={t('Ship order #{number}', { number })}
           aria-busy={isBusy}
           onClick={() => isBusy || run(() => shipOrders([order]))}
+          // In English this reads "Ship". Other languages need a verb here and a noun for the screen's title.
           label={t('Ship order')}
         />
       )}

@@ -45,9 +45,15 @@ export async function ship(shipments: readonly Shipment[]): Promise<number[]> {
     order,
     change: { packed: true, ...(tracking && { tracking }) },
   }))
+
+  // An order's event can arrive before the last response does, and must not look like someone else's shipment.
+  for (const { order } of shipments) locallyShippedNumbers.add(order.number)
   const shipped = await sendUpdates(updates)
+
   const numbers = shipped.map(({ number }) => number)
-  for (const number of numbers) locallyShippedNumbers.add(number)
+  for (const { order } of shipments) {
+    if (!numbers.includes(order.number)) locallyShippedNumbers.delete(order.number)
+  }
 
   batch(() => {
     cacheOrders(shipped)

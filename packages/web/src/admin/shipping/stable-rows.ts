@@ -14,7 +14,8 @@ export function useStableRows(openOrders: readonly OrderWithBuyer[]): readonly O
   for (const number of openNumbers) listedNumbers.add(number)
 
   const listed = [...listedNumbers].flatMap(number => cachedOrders.value.get(number) ?? [])
-  const closed = new Set(listed.filter(order => !canShip(order) && !locallyShippedNumbers.has(order.number)))
+  const isShippedHere = ({ number, packed }: OrderWithBuyer) => packed === true && locallyShippedNumbers.has(number)
+  const closed = new Set(listed.filter(order => !canShip(order) && !isShippedHere(order)))
 
   // Closed rows would pile up without end while others ship, and are only clutter once everything has shipped.
   const isAllShipped = openOrders.length === 0 && [...closed].every(({ packed }) => packed)

@@ -1,0 +1,235 @@
+import { readFileSync } from 'node:fs'
+import type { CheckoutResponse } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { scan } from '../support/scanner.ts'
+import { startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+// Tests the Ship screen of an online store, from the address export to the tracking import.
+const browser = await launchBrowser()
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start()
+await store.open({ contactEmail: 'merch@example.org' })
+
+const longTitle = 'Night Trains LP, limited red vinyl with a signed lyric sheet and a fold-out tour poster'
+await store.requestOrThrow('PUT', '/products/LP', { title: longTitle, price: 29, quantity: 100 })
+await store.requestOrThrow('PUT', '/products/TEE', { title: 'Tour T-Shirt, L', price: 25, quantity: 100 })
+
+const address = { line1: 'Gleisweg 9', line2: null, postal_code: '04229', city: 'Leipzig', state: null, country: 'DE' }
+const lines = [
+  { name: 'LP', quantity: 1 },
+  { name: 'TEE', quantity: 2 },
+]
+const buy = (name: string, delivery = 'To Germany') => store.buy({ lines, delivery }, { name, address })
+const withdraw = ({ page }: CheckoutResponse) =>
+  waitFor('the rate limit to pass', async () => (await store.requestAsBuyer('POST', '/withdrawals', { page })).data)
+
+const [first, second, third] = [await buy('Buyer One'), await buy('=1+1 <b>Two</b>'), await buy('Buyer Three')]
+const [withdrawn, disputed] = [await buy('Buyer Four'), await buy('Buyer Five')]
+const pickup = await buy('Buyer Six', 'Pickup')
+const debit = await store.checkOut({ lines, delivery: 'To Germany' })
+await store.checkOut({ lines, delivery: 'To Germany' })
+
+stripe.pay(debit.page, { name: 'Buyer Seven', address, delayed: true })
+stripe.openDispute(disputed.page)
+await withdraw(withdrawn)
+await store.reconcile()
+await store.requestOrThrow('PUT', `/orders/${first.number}/note`, { text: 'Add a sticker.' })
+
+const page = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`)
+const goTo = (fragment: string) => page.evaluate(`location.hash = '${fragment}'`)
+const clickLink = (name: string | RegExp) => page.getByRole('main').getByRole('link', { name }).click()
+const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click()
+const getTrackingField = ({ number }: CheckoutResponse) => page.getByLabel(`Tracking number of order #${number}`)
+const dialog = page.getByRole('dialog')
+
+async function assertAccessible(t: Test, label: string): Promise<void> {
+  t.same(await findAccessibilityViolations(page), [], label)
+}
+
+t.test('withdrawn, disputed, and unpaid orders are on hold, and an open cart is not listed', async t => {
+  await goTo('ship')
+  await page.getByRole('link', { name: 'To ship 3' }).waitFor()
+  await page.getByText('Note: Add a sticker.').waitFor()
+  await page.getByText('=1+1 <b>Two</b>').waitFor()
+
+  await clickLink('On hold 3')
+  await page.getByText('Waiting for payment').waitFor()
+  t.match(await page.locator('.tasks > a').allTextContents(), [
+    /Buyer Four.*The buyer withdrew/,
+    /Buyer Five.*Payment disputed/,
+    /Buyer Seven.*Waiting for payment/,
+  ])
+  await assertAccessible(t, 'on hold')
+
+  await goTo('ship/pick-list')
+  await page.getByRole('heading', { name: 'Items for 4 orders' }).waitFor()
+  t.match(await page.getByRole('listitem').filter({ hasText: 'Tour T-Shirt' }).textContent(), /Qty 8$/)
+  await assertAccessible(t, 'pick list')
+
+  await goTo(`ship/slips/${withdrawn.number}`)
+  await page.getByText(`Order #${withdrawn.number} is on hold because the buyer withdrew.`).waitFor()
+  t.equal(await page.getByRole('article').count(), 0)
+})
+
+t.test('the export has the address as it is at the click, and names the orders without one', async t => {
+  await store.requestOrThrow('PUT', `/orders/${third.number}/address`, { address: null })
+  await goTo('ship/ready/export')
+  await dialog.getByText('1 order is left out because it has no address').waitFor()
+  await assertAccessible(t, 'export')
+
+  await store.requestOrThrow('PUT', `/orders/${first.number}/address`, { address: { line1: 'Bahnhofstraße 2' } })
+  const [download] = await Promise.all([page.waitForEvent('download'), clickButton('Download CSV')])
+  const [, ...rows] = readFileSync(await download.path(), 'utf8')
+    .trim()
+    .split('\n')
+
+  t.equal(rows.length, 2)
+  t.match(rows, [`${first.number},Buyer One,Bahnhofstraße 2,`, `${second.number},'=1+1 <b>Two</b>,Gleisweg 9,`])
+})
+
+t.test('a slip is printed with the current address, or not at all', async t => {
+  await clickLink('Packing slips')
+  await page.getByRole('heading', { name: '2 packing slips' }).waitFor()
+  await page
+    .getByRole('alert')
+    .getByRole('link', { name: `#${third.number}` })
+    .waitFor()
+  await assertAccessible(t, 'slips')
+
+  await store.requestOrThrow('PUT', `/orders/${third.number}/address`, { address: { ...address, line1: 'Am Gleis 3' } })
+  await page.evaluate(`window.print = () => {
+    window.printed = [...document.querySelectorAll('article')].map(slip => slip.textContent)
+    dispatchEvent(new Event('beforeprint'))
+  }`)
+  await clickButton('Print')
+
+  const printed = (await (await page.waitForFunction(() => Reflect.get(globalThis, 'printed'))).jsonValue()) as string[]
+  t.match(printed, [/^Night Trains.*Bahnhofstraße 204229 LeipzigGermany/, /Gleisweg 9/, /Am Gleis 3/])
+  t.match(printed[0], new RegExp(`${longTitle}.*Qty 1.*Qty 2.*merch@example.org`))
+  t.notMatch(printed[0], 'sticker', 'the staff note stays out of the parcel')
+
+  await store.requestOrThrow('PUT', `/orders/${third.number}/address`, { address: { line1: 'Am Gleis 4' } })
+  await goTo('orders')
+  await goTo('ship')
+  await page.getByText(`Throw away #${third.number}, and check any labels you bought.`).waitFor()
+  await clickButton('Done')
+})
+
+t.test('scanning a slip selects its order, and scanning the label fills in number and carrier', async t => {
+  await scan(page, `ORD${first.number}`)
+  await page.getByText(`Order #${first.number} is selected. Now scan its label.`).waitFor()
+  await scan(page, 'TEE')
+  await page.getByText('That’s the barcode of Tour T-Shirt, L, not a label.').waitFor()
+  await scan(page, '1Z999AA10123456784')
+  t.equal(await page.getByLabel(`Carrier of order #${first.number}`).inputValue(), 'UPS')
+
+  await page.getByLabel(`Select order #${second.number}`).focus()
+  await scan(page, `ORD${second.number}`)
+  await page.getByText('2 selected').waitFor()
+  await scan(page, '1Z999AA10123456784')
+  await page.getByText(`That label belongs to order #${first.number}.`).waitFor()
+
+  await scan(page, `ORD${disputed.number}`)
+  await page.getByText(`Order #${disputed.number} is on hold because its payment is disputed.`).waitFor()
+  await scan(page, '00340434161094022184')
+  await page.getByText('Scan the packing slip first, then its label.').waitFor()
+  t.equal(await getTrackingField(second).inputValue(), '', 'the label of a held order goes to no other')
+  await assertAccessible(t, 'to ship')
+})
+
+t.test('shipping without tracking asks once, and Undo brings the tracking numbers back', async t => {
+  await clickButton('Mark 2 as shipped')
+  await dialog.getByText('1 order has no tracking number').waitFor()
+  await clickButton('Ship without tracking')
+  await page.getByText('2 orders marked as shipped.').waitFor()
+  t.match(await store.getOrder(first.number), { packed: true, tracking: { carrier: 'UPS' } })
+
+  await clickButton('Undo')
+  t.equal(await getTrackingField(first).inputValue(), '1Z999AA10123456784')
+  t.match(await store.getOrder(first.number), { packed: false, tracking: undefined })
+})
+
+t.test('an order that is withdrawn a moment before the click is not shipped', async t => {
+  await page.route(`**/orders/${second.number}`, async route => {
+    if (route.request().method() === 'PATCH') await withdraw(second)
+    await route.continue()
+  })
+
+  await clickButton('Mark 2 as shipped')
+  await page.getByText('1 order marked as shipped.').waitFor()
+  await page.getByRole('alert').getByText(`Order #${second.number} is on hold because the buyer withdrew.`).waitFor()
+  t.match(await store.getOrder(second.number), { packed: false })
+  t.ok(await page.getByLabel(`Select order #${second.number}`).isDisabled(), 'its row stays in place')
+})
+
+t.test('an import explains each row that it skips', async t => {
+  const late = await buy('Buyer Nine')
+  await page.getByText('Buyer Nine').waitFor()
+
+  const csv = [
+    'Order ID,Tracking Number,Carrier',
+    `${third.number},00340434161094022191,`,
+    `${late.number},00340434161094022191,DHL`,
+    `${first.number},00340434161094022207,DHL`,
+    `${disputed.number},00340434161094022214,DHL`,
+    `${pickup.number},00340434161094022221,DHL`,
+    '9999,00340434161094022238,DHL',
+    'gift,00340434161094022245,DHL',
+  ]
+  const chooseFile = (text: string) =>
+    dialog
+      .getByLabel('File from your carrier')
+      .setInputFiles({ name: 'labels.csv', mimeType: 'text/csv', buffer: Buffer.from(text) })
+
+  await clickLink('Import tracking')
+  await chooseFile('Name,City\nA,B')
+  await dialog.getByText('The file has no tracking numbers.').waitFor()
+  await chooseFile(csv.join('\n'))
+  await dialog.getByText('1 of 7 rows in labels.csv can be imported.').waitFor()
+  t.match(await dialog.locator('.alert p').allTextContents(), [
+    'Row 3: This tracking number is already in row 2.',
+    `Row 4: Order #${first.number} is already shipped.`,
+    `Row 5: Order #${disputed.number} is on hold because its payment is disputed.`,
+    `Row 6: Order #${pickup.number} is for pickup.`,
+    'Row 7: There’s no order #9999.',
+    /^Row 8: "gift" isn.t an order number/,
+  ])
+  await assertAccessible(t, 'import')
+
+  await dialog.getByRole('button', { name: 'Mark 1 as shipped' }).click()
+  const shipped = await store.waitForOrder(third.number, 'to ship', order => order.packed === true)
+  t.match(shipped.tracking, { carrier: 'DHL', number: '00340434161094022191' })
+})
+
+t.test('packing one by one skips held orders, and stops when the buyer withdraws', async t => {
+  await clickLink('Pack one by one')
+  await page.getByRole('heading', { name: `Order #${pickup.number}` }).waitFor()
+  await page.getByLabel('Tour T-Shirt, L, 1 of 2').check()
+  await assertAccessible(t, 'packing')
+
+  await withdraw(pickup)
+  await page.getByText('Stop packing this order').waitFor()
+  await clickButton('Next order')
+  await page.getByText('Buyer Nine · To Germany').waitFor()
+})
+
+t.test('a pickup order is marked as ready, also while the shop is briefly out of reach', async t => {
+  const { number } = await buy('Buyer Ten', 'Pickup')
+  await goTo('ship/pickup')
+  await page.getByText('Buyer Ten').waitFor()
+  await assertAccessible(t, 'pickup')
+
+  await page.context().setOffline(true)
+  await clickButton('Ready for pickup')
+  await page.locator('.outbox').getByText(String(number)).first().waitFor()
+  await page.context().setOffline(false)
+  await page.getByText('1 order marked as ready for pickup.').waitFor()
+  t.match(await store.getOrder(number), { packed: true })
+})
+
+t.test('the browser logged no errors', async t => {
+  t.same(browserErrors, [])
+})
