@@ -1,0 +1,218 @@
+import { readFileSync } from 'node:fs'
+import t, { type Test } from 'tap'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
+import { getRefundedCents, startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+// Tests what a seller does with online orders in the admin, and checks the result in the shop and at Stripe.
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const smtp = await startMockSmtpServer()
+t.teardown(() => smtp.stop())
+smtp.rejectRecipient = address => (address.endsWith('.invalid') ? '550 5.1.1 No such user' : null)
+
+const store = new TestStore(t, stripe)
+await store.start()
+await store.open({
+  mail: smtp.account,
+  promotionCodes: true,
+  stripeTax: 'exclusive',
+  delivery: [{ title: 'Post', countries: ['DE'], price: 5, extraItemPrice: 1.5 }],
+})
+await store.requestOrThrow('PUT', '/products/LP', {
+  title: 'Night Trains LP',
+  price: 24,
+  quantity: 100,
+  perCustomer: 5,
+})
+
+function buy(name: string, quantity = 1, options: object = {}) {
+  const email = `${name.split(' ').at(-1)?.toLowerCase()}@example.org`
+  return store.buy({ lines: [{ name: 'LP', quantity }] }, { name, email, ...options })
+}
+
+const discounted = await buy('Jörg Weiss', 3, { discount: 1200, tax: 333 })
+const shipped = await buy('=1+1 <b>Roux</b>', 1, { email: 'roux@example.org' })
+const withdrawn = await buy('Lena Hoffmann')
+const bounced = await buy('Ines Duarte', 1, { email: 'ines@example.invalid' })
+const failed = await buy('Elin Berg')
+const disputed = await buy('Ravi Menon')
+const cart = await store.checkOut({ lines: [{ name: 'LP', quantity: 1 }] })
+
+await store.requestAsBuyer('POST', '/withdrawals', { page: withdrawn.page })
+await store.refund(failed.number, { total: 10 })
+stripe.failRefund(stripe.all('refund')[0]?.id ?? '')
+const dispute = stripe.openDispute(disputed.page)
+await store.reconcile()
+await waitFor('the bounce', async () => (await store.listAlerts()).some(({ kind }) => kind === 'email-failed'))
+
+const browser = await launchBrowser()
+const signInUrl = `${store.url}/shop#token=${store.adminToken}`
+const page = await openPage(t, browser, signInUrl, { viewport: { width: 1440, height: 900 } })
+const panel = page.getByRole('complementary')
+const dialog = page.getByRole('dialog')
+const rows = page.locator('.orders > a')
+
+async function openOrder({ number }: { number: number }, action = ''): Promise<void> {
+  await page.evaluate(`location.hash = 'orders/${number}/${action}'`)
+  await panel.getByRole('heading', { name: `#${number}`, exact: true }).waitFor()
+}
+
+async function confirm(label: string): Promise<void> {
+  await dialog.getByRole('button', { name: label, exact: true }).click()
+  await dialog.waitFor({ state: 'detached' })
+}
+
+async function assertAccessible(t: Test, screen: string): Promise<void> {
+  t.strictSame(await findAccessibilityViolations(page), [], screen)
+}
+
+t.test('the list names buyers and problems, hides carts, and searches all orders', async t => {
+  await page.evaluate("location.hash = 'orders'")
+  await rows.filter({ hasText: 'Email failed' }).waitFor()
+  await page.getByText('1 abandoned cart is hidden.').waitFor()
+  const statuses = ['Disputed', 'Refund failed', 'Email failed', 'Withdrawn', 'Unfulfilled', 'Unfulfilled']
+  t.strictSame(await rows.locator('.status').allTextContents(), statuses)
+  await assertAccessible(t, 'list')
+
+  await page.getByRole('link', { name: 'Needs attention 4' }).click()
+  await rows.filter({ hasText: 'Weiss' }).waitFor({ state: 'detached' })
+  await page.getByRole('searchbox').fill('jorg')
+  await rows.filter({ hasText: 'Jörg Weiss' }).waitFor()
+  t.equal(await rows.count(), 1)
+
+  await page.getByRole('link', { name: 'All', exact: true }).click()
+  await page.getByRole('button', { name: 'Show', exact: true }).click()
+  await rows.filter({ hasText: `#${cart.number}` }).click()
+  await panel.getByText('Checkout started').waitFor()
+  t.notMatch(await panel.innerText(), /hours|store|cs_live/, 'no internal state shows')
+  await page.getByRole('button', { name: 'Hide' }).click()
+})
+
+t.test("the export has every order, and a buyer's text can't become a formula", async t => {
+  const download = page.waitForEvent('download')
+  await page.getByRole('button', { name: 'Export' }).click()
+  const lines = readFileSync(await (await download).path(), 'utf8')
+    .trim()
+    .split('\r\n')
+
+  t.equal(lines.length, 7)
+  t.match(lines.at(-2), /'=1\+1 <b>Roux<\/b>/)
+})
+
+t.test('a partial refund agrees with the discount and tax, and asks again if the order has changed', async t => {
+  await openOrder(discounted, 'refund')
+  await dialog.getByRole('button', { name: 'Refund €71.33' }).waitFor()
+  await assertAccessible(t, 'refund')
+
+  await store.requestOrThrow('PATCH', `/orders/${discounted.number}`, { packed: true })
+  await dialog.getByRole('button', { name: 'Refund €71.33' }).click()
+  await dialog.getByText('This order changed from “Unfulfilled” to “Fulfilled”').waitFor()
+  t.equal(getRefundedCents(stripe, discounted.page), 0)
+
+  const stock = await store.getStock('LP')
+  await dialog.getByRole('button', { name: /less$/ }).click({ clickCount: 2 })
+  await dialog.getByLabel('Refund shipping (€8.39)').uncheck()
+  await confirm('Refund €20.98')
+  await panel.getByText('1 × Night Trains LP returned and restocked').waitFor()
+  t.equal(getRefundedCents(stripe, discounted.page), 2098)
+  t.equal(await store.getStock('LP'), stock + 1)
+})
+
+t.test('a withdrawal shows its deadline, and refunding it cancels the order', async t => {
+  await openOrder(withdrawn)
+  await panel.getByText(/^Refund by .* \(1[345] days left\)$/).waitFor()
+  await panel.getByRole('button', { name: 'Order confirmation' }).waitFor()
+  await assertAccessible(t, 'withdrawal')
+
+  await panel.getByRole('button', { name: 'Refund €29.00' }).click()
+  await confirm('Refund €29.00')
+  t.match(await store.getOrder(withdrawn.number), { state: 'cancelled', refunded: 29 })
+})
+
+t.test("a failed refund that was paid another way isn't paid again by the next refund", async t => {
+  await openOrder(failed)
+  await panel.getByText('The card has expired or was canceled.').waitFor()
+  await panel.getByRole('button', { name: 'Record as paid another way' }).click()
+  await confirm('Record €10.00 refund')
+
+  await panel.getByRole('button', { name: 'Refund', exact: true }).click()
+  await dialog.getByRole('button', { name: /less$/ }).click()
+  await dialog.getByLabel('Refund amount').fill('20')
+  await dialog.getByText('You can refund up to €19.00.').waitFor()
+  await dialog.getByLabel('Refund amount').fill('4')
+  await confirm('Refund €4.00')
+  t.equal(getRefundedCents(stripe, failed.page), 400)
+  t.equal((await store.getOrder(failed.number)).refunded, 14)
+})
+
+t.test('a dispute blocks refunds, and so does losing it', async t => {
+  await openOrder(disputed)
+  await panel.getByText('they didn’t authorize this payment').waitFor()
+  t.equal(await panel.getByRole('button', { name: /Refund|shipped/ }).count(), 0)
+
+  stripe.closeDispute(dispute.id, 'lost')
+  await store.reconcile()
+  await panel.getByText('You lost the dispute').waitFor()
+  await openOrder(disputed, 'refund')
+  await dialog.getByText('there is nothing to refund').waitFor()
+  await confirm('Close')
+})
+
+t.test('a bounced email is sent again to the corrected address', async t => {
+  await openOrder(bounced)
+  await panel.getByRole('button', { name: 'Fix and resend' }).click()
+  await dialog.getByLabel('Email').fill('ines@example.org')
+  await confirm('Save and resend')
+  await waitFor('the email', () => smtp.listEmailsTo('ines@example.org').length === 1)
+
+  await panel.getByRole('button', { name: 'Order confirmation' }).click()
+  t.match(await dialog.locator('p').textContent(), 'Night Trains LP')
+  await confirm('Close')
+})
+
+t.test('an order is corrected, shipped and erased, and its note survives order events', async t => {
+  await openOrder(shipped, 'erase')
+  await dialog.getByText('Finish this order first').waitFor()
+  await confirm('Close')
+
+  await panel.getByLabel('Staff note').fill('Add a sticker')
+  await panel.getByRole('button', { name: 'Edit customer details' }).click()
+  await dialog.getByLabel('City').fill('Leipzig')
+  await assertAccessible(t, 'address')
+  await confirm('Save')
+  await panel.getByText('Customer details edited').waitFor()
+  await panel.getByText('Saved', { exact: true }).waitFor()
+
+  await panel.getByRole('button', { name: 'Mark as shipped' }).click()
+  await confirm('Ship without tracking')
+  await page.getByRole('button', { name: 'Undo' }).click()
+  await panel.getByRole('button', { name: 'Mark as shipped' }).click()
+  await dialog.getByLabel('Tracking number').fill('0034 0434 1610 9402 2115')
+  await confirm('Mark as shipped')
+  t.match(await panel.getByRole('link', { name: '00340434161094022115' }).getAttribute('href'), 'dhl.de')
+  t.match(await panel.locator('address').innerText(), /=1\+1 <b>Roux<\/b>.*Leipzig/s)
+  t.match(await store.getOrder(shipped.number), { packed: true, note: 'Add a sticker' })
+  await assertAccessible(t, 'shipped')
+
+  await panel.getByRole('button', { name: 'Erase personal data' }).click()
+  await confirm('Erase data')
+  await rows.filter({ hasText: 'Personal data erased' }).waitFor()
+  t.notMatch(await page.locator('main').innerHTML(), /Roux|sticker|Leipzig/i)
+})
+
+t.test('a new order waits for a click, and has its buyer', async t => {
+  const count = await rows.count()
+  await buy('Noor Haddad')
+  await page.getByRole('button', { name: 'Show 1 new order' }).waitFor()
+  t.equal(await rows.count(), count)
+
+  await page.getByRole('button', { name: 'Show 1 new order' }).click()
+  await rows.filter({ hasText: 'Noor Haddad' }).waitFor()
+})
+
+t.test('the browser logged no errors', async t => {
+  t.same(browserErrors, [])
+})
