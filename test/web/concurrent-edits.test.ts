@@ -65,9 +65,16 @@ async function signInWithShopInfo(page: Page, modify: (shop: { now: number }) =>
 
 const reserve = (reference: string, overrides: object = {}): Promise<OrderDetails> =>
   callApi('POST', '/orders', { lines: [{ name: 'SKU-4', quantity: 2 }], hold: 900, reference, ...overrides })
-const openView = (page: Page, name: string) => page.getByRole('navigation').getByRole('link', { name }).click()
+const openView = (page: Page, name: string) =>
+  page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
 const getPanel = (page: Page) => page.getByRole('complementary')
-const getRow = (page: Page, text: string) => page.getByRole('row').filter({ hasText: text })
+const getDialog = (page: Page) => page.getByRole('dialog')
+const getRow = (page: Page, text: string) => page.locator('tr, .orders > a').filter({ hasText: text })
+
+async function waitForNetSales(page: Page): Promise<void> {
+  const netSales = `€${(await fetchNetSalesToday()).toFixed(2)}`
+  await page.locator('.figures > *', { hasText: 'Net sales' }).getByText(netSales).waitFor()
+}
 
 async function search(page: Page, text: string): Promise<void> {
   await page.getByRole('searchbox').fill(text)
@@ -78,44 +85,42 @@ t.test('a search result updates when the checkout marks its order as paid', asyn
   const { number } = await reserve('K-1001')
   await openView(anna, 'Orders')
   await search(anna, 'K-1001')
-  await getRow(anna, 'K-1001').filter({ hasText: 'Unpaid, 15 min left' }).waitFor()
+  await getRow(anna, 'K-1001').filter({ hasText: 'Unpaid' }).waitFor()
 
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
-  await getRow(anna, 'K-1001').filter({ hasText: 'Paidjust now' }).waitFor()
+  await getRow(anna, 'K-1001').getByText('Paid', { exact: true }).waitFor()
 })
 
 t.test('if the admin missed a payment, Cancel does nothing and explains what happened', async t => {
   const { number } = await reserve('K-1002')
   const stalePage = await openPage(t, browser, cluster.url)
   await stalePage.route('**/events?orders', route => route.abort())
-  await openView(stalePage, 'Shop')
+  await openView(stalePage, 'Register')
   await stalePage.goto(signInUrl)
   await openView(stalePage, 'Orders')
 
   // Cached orders are shown first, and the shop's response arrives later.
-  const searchResponse = stalePage.waitForResponse('**/orders?reference=K-1002*')
+  const searchResponse = stalePage.waitForResponse('**/orders?search=K-1002*')
   await search(stalePage, 'K-1002')
   await searchResponse
   await getRow(stalePage, 'K-1002').click()
-  await getPanel(stalePage).getByText('Unpaid').waitFor()
+  await getPanel(stalePage).getByText('15 minutes left').waitFor()
+  await getPanel(stalePage).getByRole('button', { name: 'Cancel order' }).click()
 
+  const dialog = getDialog(stalePage)
+  await dialog.getByText('The reserved items go back in stock.').waitFor()
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
-  await getPanel(stalePage).getByRole('button', { name: 'Cancel' }).click()
-  await getPanel(stalePage)
-    .getByText(/^Order \d+ was paid .*It was unpaid when you opened it\.$/)
-    .waitFor()
+  await dialog.getByRole('button', { name: 'Cancel order' }).click()
+  await dialog.getByText('This order changed from “Unpaid” to “Paid” in the meantime.').waitFor()
+  await dialog.getByText('You’ll owe the customer €25.00').waitFor()
   t.equal((await callApi('GET', `/orders/${number}`)).state, 'placed')
 
   await callApi('PATCH', `/orders/${number}`, { refunded: 5 })
-  await getPanel(stalePage).getByRole('button', { name: 'Cancel' }).click()
-  await getPanel(stalePage).getByText('Give back €25.00.').waitFor()
-  await getPanel(stalePage).getByRole('button', { name: 'Cancel the order' }).click()
-  await getPanel(stalePage)
-    .getByText(/was changed/)
-    .waitFor()
-  await getPanel(stalePage).getByRole('button', { name: 'Cancel and give back €20.00' }).click()
-  await getPanel(stalePage).getByText('Give back €20.00.').waitFor()
+  await dialog.getByRole('button', { name: 'Cancel order' }).click()
+  await dialog.getByText('This order changed in the meantime.').waitFor()
+  await dialog.getByText('You’ll owe the customer €20.00').waitFor()
   t.equal((await callApi('GET', `/orders/${number}`)).state, 'placed')
+  await stalePage.context().close()
 })
 
 t.test('the note to the packer is kept when the order is paid', async () => {
@@ -127,7 +132,7 @@ t.test('the note to the packer is kept when the order is paid', async () => {
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
   await getPanel(anna).getByText('Paid', { exact: true }).first().waitFor()
   await getPanel(anna).getByText('Gift wrap, not before Friday').waitFor()
-  await getPanel(anna).getByRole('link', { name: 'Print' }).click()
+  await getPanel(anna).getByRole('link', { name: 'Packing slip' }).click()
   await anna.getByRole('article').getByText('Gift wrap, not before Friday').waitFor()
 })
 
@@ -180,23 +185,25 @@ t.test('a phone stays on an order that was canceled just before it was marked as
   const { number } = await reserve('K-1901', { packed: false })
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
 
-  await openView(phone, 'Pack')
-  await phone.getByRole('heading', { name: `Order ${number}` }).waitFor()
+  await openView(phone, 'Ship')
+  await phone.getByRole('link', { name: 'Pack one by one' }).click()
+  await phone.getByRole('heading', { name: `Order #${number}` }).waitFor()
   for (const checkbox of await phone.getByRole('checkbox').all()) await checkbox.check()
 
   await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'SKU-4', returned: 1 }] })
   await phone.getByText('Leave out 1 Tux mug, red.').waitFor()
-  await phone.getByRole('link', { name: 'All', exact: true }).click()
-  await phone.getByRole('link', { name: 'One after the other' }).click()
+  await phone.getByRole('link', { name: '‹ Ship' }).click()
+  await phone.getByRole('link', { name: 'Pack one by one' }).click()
 
   // Cancel the order while the phone's request is in flight.
   await phone.route(`**/orders/${number}`, async route => {
     if (route.request().method() === 'PATCH') await callApi('PATCH', `/orders/${number}`, { state: 'cancelled' })
     await route.continue()
   })
-  await phone.getByRole('button', { name: 'Packed, next order' }).click()
-  await phone.getByText(/^Cancelled .*Do not pack it\.$/).waitFor()
-  await phone.getByText(`1 order was not marked: ${number}.`).waitFor()
+  await phone.getByRole('button', { name: 'Mark as shipped' }).click()
+  await getDialog(phone).getByRole('button').last().click()
+  await phone.getByRole('alert').filter({ hasText: 'Stop packing this order' }).getByText('was canceled').waitFor()
+  await phone.getByText('1 order wasn’t updated').waitFor()
   await phone.context().close()
 })
 
@@ -265,12 +272,12 @@ t.test('a slow response to an older search doesn’t replace the newer results',
   await openView(ben, 'Orders')
 
   const slowSearchReleased = Promise.withResolvers<void>()
-  await ben.route('**/orders?reference=SLOW*', async route => {
+  await ben.route('**/orders?search=SLOW*', async route => {
     await slowSearchReleased.promise
     await route.continue().catch(() => {})
   })
 
-  const slowRequestSent = ben.waitForRequest('**/orders?reference=SLOW*')
+  const slowRequestSent = ben.waitForRequest('**/orders?search=SLOW*')
   await ben.getByRole('searchbox').fill('SLOW')
   const slowRequest = await slowRequestSent
   await search(ben, 'FAST')
@@ -285,13 +292,32 @@ t.test('a slow response to an older search doesn’t replace the newer results',
 t.test('canceling a paid order shows how much to refund', async t => {
   await ben.getByRole('searchbox').fill('K-1003')
   await getRow(ben, 'K-1003').click()
-  await getPanel(ben).getByRole('button', { name: 'Cancel' }).click()
-  await getPanel(ben).getByText('Give back €25.00.').waitFor()
-  await getPanel(ben).getByText('2 units are for sale again at once. This cannot be undone.').waitFor()
-  await getPanel(ben).getByRole('button', { name: 'Cancel the order' }).click()
-  await getPanel(ben).getByText('Cancelled', { exact: true }).first().waitFor()
-  await getPanel(ben).getByText('Give back €25.00.').waitFor()
-  t.equal(await getRow(ben, 'K-1003').getByText('Cancelled').count(), 1)
+  await getPanel(ben).getByRole('button', { name: 'Cancel order' }).click()
+  await getDialog(ben).getByText('You’ll owe the customer €25.00').waitFor()
+  t.ok(await getDialog(ben).getByLabel('Put 2 items back in stock').isChecked())
+  await getDialog(ben).getByRole('button', { name: 'Cancel order' }).click()
+  await getPanel(ben).getByText('You owe the customer €25.00').waitFor()
+  t.equal(await getRow(ben, 'K-1003').getByText('Refund due').count(), 1)
+
+  await getPanel(ben).getByRole('button', { name: 'Refund €25.00' }).click()
+  await getDialog(ben).getByRole('button', { name: 'Record €25.00 refund' }).click()
+  await getRow(ben, 'K-1003').getByText('Refunded').waitFor()
+})
+
+t.test('a staff note that someone else changed is overwritten only on request', async t => {
+  const { number } = await reserve('K-1904')
+  await search(ben, 'K-1904')
+  await getRow(ben, 'K-1904').click()
+  await getPanel(ben).getByText('Ordered, with 15 minutes to pay').waitFor()
+
+  await callApi('PUT', `/orders/${number}/note`, { text: 'Call first' })
+  await getPanel(ben).getByLabel('Staff note').fill('Gift wrap')
+  await getPanel(ben).getByText('Someone else changed this note to “Call first”.').waitFor()
+  t.match(await callApi('GET', `/orders/${number}`), { note: 'Call first' })
+
+  await getPanel(ben).getByRole('button', { name: 'Save my note' }).click()
+  await getPanel(ben).getByText('Saved', { exact: true }).waitFor()
+  t.match(await callApi('GET', `/orders/${number}`), { note: 'Gift wrap' })
 })
 
 t.test('a return that two people record at once is counted once', async t => {
@@ -299,28 +325,26 @@ t.test('a return that two people record at once is counted once', async t => {
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
   await search(ben, 'K-1905')
   await getRow(ben, 'K-1905').click()
-  await getPanel(ben).getByRole('button', { name: 'Something came back' }).click()
-  await getPanel(ben).getByLabel('that came back').fill('1')
+  await getPanel(ben).getByRole('button', { name: 'Return items' }).click()
+  await getDialog(ben).getByRole('button', { name: /more$/ }).click()
 
   await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'SKU-4', returned: 1 }] })
-  await getPanel(ben).getByText('of 1', { exact: true }).waitFor()
-  await getPanel(ben).getByRole('button', { name: 'Take it back' }).click()
-  await getPanel(ben)
-    .getByText(/was changed .*Look at it again/)
-    .waitFor()
+  await getPanel(ben).getByText('Qty 2 · 1 returned').waitFor()
+  await getDialog(ben).getByRole('button', { name: 'Record return' }).click()
+  await getDialog(ben).getByText('Review it and try again.').waitFor()
   t.equal((await callApi('GET', `/orders/${number}`)).lines[0]?.returned, 1)
+  await ben.keyboard.press('Escape')
 })
 
 t.test('the search doesn’t read “octopus” as a month or February 31 as a date', async () => {
   const { number } = await callApi('POST', '/orders', { name: 'OCTO', quantity: 1 })
   await ben.getByRole('searchbox').fill('octopus 12')
-  await ben.getByRole('link', { name: String(number), exact: true }).waitFor()
+  await ben.locator('.orders').getByText(`#${number}`, { exact: true }).waitFor()
 
   await ben.getByRole('searchbox').fill('2026-02-31')
-  await ben.getByText('No order has all of this: 2026-02-31.').waitFor()
-  await ben.getByRole('button', { name: 'Unpaid' }).click()
-  await ben.getByText('No order in the state “Unpaid” has all of this: 2026-02-31.').waitFor()
-  await ben.getByRole('button', { name: 'All', exact: true }).click()
+  await ben.getByText('No orders match “2026-02-31”.').waitFor()
+  await ben.getByRole('link', { name: /^Unpaid/ }).click()
+  await getRow(ben, 'K-1904').waitFor()
 })
 
 t.test('prices can be entered the way the admin formats them, in yen and dinars too', async () => {
@@ -334,15 +358,15 @@ t.test('prices can be entered the way the admin formats them, in yen and dinars 
     await page.getByLabel('Price of Pen 3', { exact: true }).fill(price)
     await page.getByLabel('Price of Pen 3', { exact: true }).press('Tab')
     await getRow(page, 'Pen 3').getByText('Saved.').waitFor()
-    await openView(page, 'Shop')
+    await openView(page, 'Register')
   }
 })
 
 t.test('yesterday’s report includes sales made after it was last viewed', async t => {
   const page = await openPage(t, browser, signInUrl)
-  await openView(page, 'Day')
-  await page.getByRole('heading', { name: `€${(await fetchNetSalesToday()).toFixed(2)} today.` }).waitFor()
-  await openView(page, 'Shop')
+  await page.evaluate("location.hash = 'sales/today'")
+  await waitForNetSales(page)
+  await openView(page, 'Register')
 
   const { number } = await reserve('K-1903')
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
@@ -350,27 +374,32 @@ t.test('yesterday’s report includes sales made after it was last viewed', asyn
   // Tell this page that the shop's clock is a day ahead.
   await signInWithShopInfo(page, shop => ({ ...shop, now: shop.now + 86_400_000 }))
   await page.evaluate("location.hash = 'day/yesterday'")
-  await page.getByRole('heading', { name: `€${(await fetchNetSalesToday()).toFixed(2)} yesterday.` }).waitFor()
+  await waitForNetSales(page)
 })
 
 t.test('today’s total counts the paid orders, and a stopped shop isn’t shown as live', async t => {
+  await ben.evaluate("location.hash = 'sales/today'")
+  await waitForNetSales(ben)
   const { number } = await reserve('K-1004')
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
-  await ben.getByRole('searchbox').fill('')
-  await ben.getByText(`€${(await fetchNetSalesToday()).toFixed(2)} today.`).waitFor()
+  await waitForNetSales(ben)
+
+  await ben.evaluate("location.hash = 'cluster'")
+  await ben.locator('.system-status h2').waitFor()
   t.equal(
-    await ben.getByRole('link', { name: 'Cluster' }).count(),
+    await ben.getByRole('button', { name: 'Start load test' }).count(),
     0,
     "a shop with real products doesn't offer the load test",
   )
 
-  await openView(ben, 'Shop')
-  await ben.getByText('Stock is live.').waitFor()
-  await ben.getByRole('link', { name: 'All is well' }).waitFor()
+  await openView(ben, 'Register')
+  await ben.getByRole('button', { name: 'Add Pen 1', exact: true }).waitFor()
+  const staleStockWarning = ben.getByText('Stock counts may be out of date')
+  t.equal(await staleStockWarning.count(), 0)
 
   await cluster.stop()
-  await ben.getByText('This page does not reach the shop.').waitFor()
-  t.equal(await ben.getByText('Stock is live.').count(), 0)
+  await ben.getByText('Can’t reach the server').waitFor()
+  await staleStockWarning.waitFor()
 })
 
 t.test('the browsers logged no errors', async t => {

@@ -58,17 +58,17 @@ async function runWithLostResponses(page: Page, action: () => Promise<void>): Pr
 
   proxy.dropMode = 'everything'
   await action()
-  await page.getByText(/^We do not know yet whether/).waitFor()
+  await page.getByText(/^Not confirmed yet:/).waitFor()
   await waitFor(
     'a dropped response',
     () => proxy.droppedCount > droppedBefore && performance.now() - startedAtMs > lossMs,
   )
   proxy.dropMode = 'nothing'
 
-  const notice = page.getByRole('status').filter({ has: page.getByRole('button', { name: 'Close' }) })
+  const notice = page.getByRole('status').filter({ has: page.getByRole('button', { name: 'Dismiss' }) })
   await notice.waitFor()
   const text = await notice.locator('p').textContent()
-  await notice.getByRole('button', { name: 'Close' }).click()
+  await notice.getByRole('button', { name: 'Dismiss' }).click()
 
   return text
 }
@@ -77,15 +77,17 @@ t.test(
   'purchases, payments, and stock changes with lost responses are applied once, and the admin says so',
   async t => {
     for (let round = 1; round <= rounds; round++) {
-      await page.getByRole('link', { name: 'Shop', exact: true }).click()
+      await page.getByRole('link', { name: 'Register', exact: true }).click()
       await page.getByRole('button', { name: 'Add Kite' }).click()
       const held = await runWithLostResponses(page, () =>
-        page.getByRole('button', { name: 'Hold for 15 minutes' }).click(),
+        page.getByRole('button', { name: 'Reserve for 15 minutes' }).click(),
       )
-      t.equal(held, `Done, once: 1 Kite ordered. Order ${round} is safe.`)
+      t.equal(held, `Saved: Order for 1 × Kite. This is order #${round}.`)
 
-      const paid = await runWithLostResponses(page, () => page.getByRole('button', { name: 'Pay €12.00' }).click())
-      t.equal(paid, `Done, once: Order ${round} paid. Order ${round} is safe.`)
+      const paid = await runWithLostResponses(page, () =>
+        page.getByRole('button', { name: 'Mark €12.00 as paid' }).click(),
+      )
+      t.equal(paid, `Saved: Order ${round} paid. This is order #${round}.`)
 
       await page.getByRole('link', { name: 'Products', exact: true }).click()
       await page.getByRole('link', { name: 'Tux' }).click()
@@ -94,7 +96,7 @@ t.test(
       const added = await runWithLostResponses(page, () =>
         page.getByRole('button', { name: 'Change', exact: true }).click(),
       )
-      t.equal(added, 'Done, once: 3 Tux added. ')
+      t.equal(added, 'Saved: 3 Tux added. ')
     }
 
     t.match(await fetchStock('Kite'), 100 - rounds)
@@ -108,12 +110,12 @@ t.test('a rejection whose response was lost is reported too, and the input is ke
   const removed = await runWithLostResponses(page, () =>
     page.getByRole('button', { name: 'Change', exact: true }).click(),
   )
-  t.equal(removed, `Not done: 5,000 Tux removed. Tux: only ${100 + 3 * rounds} left.`)
+  t.equal(removed, `Not saved: 5,000 Tux removed. Tux: only ${100 + 3 * rounds} left.`)
   t.equal(await page.getByLabel('Units that came or went').inputValue(), '−5000')
 })
 
 t.test('after a much later reload, the admin still learns the outcome and keeps its cart', async t => {
-  await page.getByRole('link', { name: 'Shop', exact: true }).click()
+  await page.getByRole('link', { name: 'Register', exact: true }).click()
   const orderNumber = rounds + 1
 
   // Simulate a page that was closed for eleven minutes. A request that old may be unwanted, so it isn't resent.
@@ -122,31 +124,31 @@ t.test('after a much later reload, the admin still learns the outcome and keeps 
     sessionStorage.setItem(key, saved.replace(/"sinceMs":\\d+/g, '"sinceMs":' + (Date.now() - 660000)))`)
 
   for (const [dropMode, notice] of [
-    ['answers to changes', `Done, once: 1 Kite ordered. Order ${orderNumber} is safe.`],
-    ['changes', 'Not done: 1 Kite ordered. The shop never got the request.'],
+    ['answers to changes', `Saved: Order for 1 × Kite. This is order #${orderNumber}.`],
+    ['changes', 'Not saved: Order for 1 × Kite. The server never received the request.'],
   ] as const) {
     const droppedBefore = proxy.droppedCount
     await page.getByRole('button', { name: 'Add Kite' }).click()
     proxy.dropMode = dropMode
-    await page.getByRole('button', { name: 'Hold for 15 minutes' }).click()
+    await page.getByRole('button', { name: 'Reserve for 15 minutes' }).click()
     await waitFor('a dropped request or response', () => proxy.droppedCount > droppedBefore)
 
     await page.reload()
-    await page.getByText(/^We do not know yet whether this was done: 1 Kite ordered/).waitFor()
+    await page.getByText('Not confirmed yet: Order for 1 × Kite.').waitFor()
     proxy.dropMode = 'nothing'
     await page.getByText(notice).waitFor()
     t.equal(await fetchNewestOrderNumber(), orderNumber)
   }
 
-  await page.getByRole('region', { name: `Order ${orderNumber}` }).waitFor()
-  t.match(await page.locator('#basket').getByRole('row').allTextContents(), [/^Kite/, /^Total/])
+  await page.getByRole('region', { name: `Order #${orderNumber}` }).waitFor()
+  t.match(await page.locator('.till :is(li, .total)').allTextContents(), [/^Kite/, /^Total/])
 })
 
 t.test('the admin reports how long clients really waited, and its status headline is true', async t => {
-  await page.getByRole('link', { name: 'Cluster' }).click()
+  await page.evaluate("location.hash = 'settings/system'")
   const loadStartedAtMs = performance.now()
-  await page.getByRole('button', { name: 'Start a load' }).click()
-  await page.getByText(/to read back$/).waitFor()
+  await page.getByRole('button', { name: 'Start load test' }).click()
+  await page.getByText(/to verify$/).waitFor()
   const stopWatching = watchStatusHeadline(page, cluster)
   const probe = new LatencyProbe(cluster.url)
 
@@ -190,7 +192,7 @@ t.test('the admin reports how long clients really waited, and its status headlin
 
   await probe.stop()
   t.same(await stopWatching(), [])
-  await page.getByRole('button', { name: 'Stop the load' }).click()
+  await page.getByRole('button', { name: 'Stop load test' }).click()
 })
 
 t.test('under a path prefix, the admin requests nothing outside it, and the browser logged no errors', async t => {
@@ -240,8 +242,8 @@ async function waitUntilRunning(name: string): Promise<void> {
 
 /** Returns the longest wait that the admin reports once all of its clients have recovered from a fault. */
 async function readReportedWaitMs(fault: string): Promise<number> {
-  const report = page.getByText(new RegExp(`^${fault}\\. Clients waited [\\d.]+ m?s at most\\.$`))
-  const [, amount, unit] = /([\d.]+) (m?s) at most/.exec((await report.textContent()) ?? '') ?? []
+  const report = page.getByText(new RegExp(`^${fault}\\. Clients waited at most [\\d.]+ m?s\\.$`))
+  const [, amount, unit] = /at most ([\d.]+) (m?s)/.exec((await report.textContent()) ?? '') ?? []
 
   return Math.round(Number(amount) * (unit === 'ms' ? 1 : 1000))
 }

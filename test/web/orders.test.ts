@@ -87,7 +87,7 @@ t.test('the list names buyers and problems, hides carts, and searches all orders
   await page.getByRole('button', { name: 'Show', exact: true }).click()
   await rows.filter({ hasText: `#${cart.number}` }).click()
   await panel.getByText('Checkout started').waitFor()
-  t.notMatch(await panel.innerText(), /hours|store|cs_live/, 'no internal state shows')
+  t.notMatch(await panel.textContent(), /hours|store|cs_live/, 'no internal state shows')
   await page.getByRole('button', { name: 'Hide' }).click()
 })
 
@@ -180,7 +180,7 @@ t.test('an order is corrected, shipped and erased, and its note survives order e
 
   await panel.getByLabel('Staff note').fill('Add a sticker')
   await panel.getByRole('button', { name: 'Edit customer details' }).click()
-  await dialog.getByLabel('City').fill('Leipzig')
+  await dialog.getByRole('textbox', { name: 'City' }).fill('Leipzig')
   await assertAccessible(t, 'address')
   await confirm('Save')
   await panel.getByText('Customer details edited').waitFor()
@@ -193,7 +193,7 @@ t.test('an order is corrected, shipped and erased, and its note survives order e
   await dialog.getByLabel('Tracking number').fill('0034 0434 1610 9402 2115')
   await confirm('Mark as shipped')
   t.match(await panel.getByRole('link', { name: '00340434161094022115' }).getAttribute('href'), 'dhl.de')
-  t.match(await panel.locator('address').innerText(), /=1\+1 <b>Roux<\/b>.*Leipzig/s)
+  t.match(await panel.locator('address').textContent(), /=1\+1 <b>Roux<\/b>.*Leipzig/s)
   t.match(await store.getOrder(shipped.number), { packed: true, note: 'Add a sticker' })
   await assertAccessible(t, 'shipped')
 

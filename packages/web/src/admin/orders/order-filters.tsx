@@ -8,8 +8,8 @@ import { listedOrderNumbers, ordersAwaitingRefund } from './order-cache.ts'
 import { orderCounts, orderQuery, updateOrderQuery } from './order-list.ts'
 import { getAlertedOrderNumbers, type OrderQuery, type OrderTab } from './order-query.ts'
 
-/** A search is also looked up as a reference and a customer number, which can't be longer than this. */
-const maxSearchLength = 255
+/** The server rejects a longer search. */
+const maxSearchLength = 400
 
 const tabLabels: Record<OrderTab, string> = {
   all: t('All'),

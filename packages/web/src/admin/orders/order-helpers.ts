@@ -4,14 +4,6 @@ import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 import { products } from '../shop-state.ts'
 
-export { getOutstandingRefund } from './refund-plan.ts'
-
-export function getDisplayStatus({ state, packed }: OrderDetails) {
-  if (state === 'placed') return packed === true ? 'packed' : 'paid'
-  if (state === 'held') return 'unpaid'
-  return state === 'expired' ? 'late' : 'cancelled'
-}
-
 /** Returns the index of the log entry that last changed the order. A higher number means a newer version. */
 export const getVersionNumber = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
@@ -33,13 +25,6 @@ export const formatAdjustmentTitles = ({ extras = [], payment }: OrderDetails): 
 
 /** Only orders that were paid through Stripe can be refunded automatically. */
 export const isPaidThroughStripe = ({ payment }: OrderDetails): boolean => payment?.status === 'paid'
-
-/** Returns a warning not to ship an online order, such as after a dispute, or '' if it can be shipped. */
-export function getDoNotShipWarning({ payment }: OrderDetails): string {
-  if (payment?.withdrawnAt !== undefined) return t('The customer has withdrawn. Do not send it.')
-  if (payment?.dispute !== undefined) return t('The customer disputed this payment. Don’t ship the order.')
-  return payment?.mismatch === undefined ? '' : t('Check this order’s payment before you ship it.')
-}
 
 /** Returns an order's products, each with the number of units that the customer hasn't returned. */
 export const getUnreturnedLines = ({ lines }: OrderDetails): readonly { name: string; units: number }[] =>

@@ -3,6 +3,7 @@ import { isDateOrTimestamp } from '@bazaar/contract/days'
 import { extractReferenceNumber, normalizeForSearch } from '@bazaar/contract/product-name'
 import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'
+import { toShopDate } from '../format.ts'
 import { createSearchMatcher } from '../products/product-search.tsx'
 import { today } from '../shop-state.ts'
 import { getLineTitle } from './order-helpers.ts'
@@ -19,7 +20,7 @@ interface OrderSearch {
   date: string | null
   /** Query strings for `GET /orders`, whose results must be merged. */
   filters: readonly string[]
-  /** Looks for the same words in an order that is already loaded. */
+  /** Applies the same search to an order that is already loaded. */
   matches: (order: OrderWithBuyer) => boolean
 }
 
@@ -32,15 +33,21 @@ export function parseOrderSearch(text: string): OrderSearch {
   }
 
   const { date, keywords } = extractDate(text.trim(), new Date(today.peek()))
-  if (keywords === '') return { number: null, date, filters: [''], matches: () => true }
+  const matchesDate = ({ createdAt }: OrderWithBuyer) => date === null || toShopDate(createdAt) === date
+  if (keywords === '') return { number: null, date, filters: [''], matches: matchesDate }
 
   const encoded = encodeURIComponent(keywords)
-  const filters = [`search=${encoded}`, `customer=${encoded}&alike`, `reference=${encoded}&alike`]
+  const filters = [`search=${encoded}`]
   if (idempotencyKeyPattern.test(keywords)) filters.push(`key=${encoded}`)
 
   const number = orderNumberPattern.test(keywords) ? Number(keywords) : null
   const matchesKeywords = createKeywordMatcher(keywords)
-  return { number, date, filters, matches: order => order.number === number || matchesKeywords(order) }
+  return {
+    number,
+    date,
+    filters,
+    matches: order => order.number === number || (matchesDate(order) && matchesKeywords(order)),
+  }
 }
 
 function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => boolean {
@@ -56,9 +63,9 @@ function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => bool
     matchesText(getSearchText(order))
 }
 
-function getSearchText({ buyer, lines }: OrderWithBuyer): string {
+function getSearchText({ buyer, lines, reference, tracking }: OrderWithBuyer): string {
   const products = lines.flatMap(line => [getLineTitle(line), line.name])
-  return [buyer?.name, buyer?.email, buyer?.address?.city, ...products].join(' ')
+  return [buyer?.name, buyer?.email, buyer?.address?.city, reference, tracking?.number, ...products].join(' ')
 }
 
 /** Formats a date in lowercase in each of the given formats, in both English and the page's language. */

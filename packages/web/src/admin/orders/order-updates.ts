@@ -109,6 +109,3 @@ export async function explainingConflicts(seen: OrderDetails, action: () => Prom
 
   throw new ApiRequestError('CHANGED', message)
 }
-
-/** Explains why an order no longer needs to be shipped. */
-export const describeClosedOrder = (order: OrderDetails): string => getOrderStatus(order).label

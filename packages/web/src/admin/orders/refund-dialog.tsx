@@ -37,11 +37,12 @@ const maxReasonLength = 200
 
 const manualRefundHint = t('This only records the refund. Pay the customer back the way they paid you.')
 
-/** Like `useState`, but starts over when the order has changed, so that no choice refers to an older version. */
-function useChoice<Choice>({ version }: OrderDetails, getDefault: () => Choice): [Choice, (choice: Choice) => void] {
-  const [saved, setSaved] = useState<{ version: string | undefined; choice: Choice } | null>(null)
-  const choice = saved !== null && saved.version === version ? saved.choice : getDefault()
-  return [choice, choice => setSaved({ version, choice })]
+/** Like `useState`, but starts over when someone else has returned items or refunded, since the choice may not fit. */
+function useChoice<Choice>(order: OrderDetails, getDefault: () => Choice): [Choice, (choice: Choice) => void] {
+  const basis = JSON.stringify([...selectAllItems(order), getRefundableAmount(order), getOwedAmount(order)])
+  const [saved, setSaved] = useState<{ basis: string; choice: Choice } | null>(null)
+  const choice = saved?.basis === basis ? saved.choice : getDefault()
+  return [choice, choice => setSaved({ basis, choice })]
 }
 
 /** An order that is owed a refund starts with just that. Any other starts with everything. */
