@@ -191,7 +191,7 @@ t.test('a phone stays on an order that was canceled just before it was marked as
   for (const checkbox of await phone.getByRole('checkbox').all()) await checkbox.check()
 
   await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'SKU-4', returned: 1 }] })
-  await phone.getByText('Leave out 1 Tux mug, red.').waitFor()
+  await phone.getByText('Leave out 1 × Tux mug, red').waitFor()
   await phone.getByRole('link', { name: '‹ Ship' }).click()
   await phone.getByRole('link', { name: 'Pack one by one' }).click()
 
@@ -201,7 +201,7 @@ t.test('a phone stays on an order that was canceled just before it was marked as
     await route.continue()
   })
   await phone.getByRole('button', { name: 'Mark as shipped' }).click()
-  await getDialog(phone).getByRole('button').last().click()
+  await getDialog(phone).getByRole('button', { name: 'Ship without tracking' }).click()
   await phone.getByRole('alert').filter({ hasText: 'Stop packing this order' }).getByText('was canceled').waitFor()
   await phone.getByText('1 order wasn’t updated').waitFor()
   await phone.context().close()

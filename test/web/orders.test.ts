@@ -203,6 +203,24 @@ t.test('an order is corrected, shipped and erased, and its note survives order e
   t.notMatch(await page.locator('main').innerHTML(), /Roux|sticker|Leipzig/i)
 })
 
+t.test('each tab lists the orders that the server finds for it', async t => {
+  const expected = {
+    unfulfilled: [failed, bounced],
+    fulfilled: [shipped, discounted],
+    refunded: [failed, withdrawn, discounted],
+    canceled: [disputed, withdrawn],
+    all: [disputed, failed, bounced, withdrawn, shipped, discounted],
+  }
+
+  for (const [tab, orders] of Object.entries(expected)) {
+    await page.locator(`.tabs [href="#orders/${tab}"]`).click()
+    await page.locator(`.tabs [href="#orders/${tab}"][aria-current]`).waitFor()
+    await page.locator('.orders[aria-busy="false"]').waitFor()
+    const numbers = orders.map(({ number }) => `#${number}`)
+    t.strictSame(await rows.locator('.number').allTextContents(), numbers, tab)
+  }
+})
+
 t.test('a new order waits for a click, and has its buyer', async t => {
   const count = await rows.count()
   await buy('Noor Haddad')

@@ -3,7 +3,6 @@ import { hasItemsToShip, isPickup } from '@bazaar/contract/order-status'
 import { useState } from 'preact/hooks'
 import { requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { refreshAlerts } from '../alerts.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast.tsx'
@@ -104,7 +103,6 @@ async function saveCustomer({ number }: OrderWithBuyer, edits: Edits, resends: b
   if (resends) {
     await requestWithRetry('POST', `/orders/${number}/emails/resend`, { body: {} })
     showToast(t('The email will be sent again.'))
-    await refreshAlerts()
   }
 
   await loadOrder(number)

@@ -86,7 +86,7 @@ function StaffNote({ order }: { order: OrderWithBuyer }) {
     if (text === null) return
 
     const { note: latestText = '' } = await loadOrder(number)
-    if (latestText !== edit.baseText) {
+    if (latestText !== edit.baseText && latestText !== text) {
       const message = t('Someone else changed this note to “{text}”. Yours isn’t saved.', { text: latestText })
       throw new ApiRequestError('NOTE_CHANGED', message)
     }

@@ -19,7 +19,13 @@ import { isOnlineOrder } from './order-helpers.ts'
 import { formatDay, formatOrderTime, formatTimeLeft } from './order-labels.tsx'
 import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
 import { refundViaStripe } from './order-updates.ts'
-import { getFailedRefundAmount, getOutstandingRefund, getRefundableAmount, getStripeRefunds } from './refund-plan.ts'
+import {
+  getDefaultSelection,
+  getFailedRefundAmount,
+  getOutstandingRefund,
+  getStripeRefunds,
+  suggestRefundAmount,
+} from './refund-plan.ts'
 import { describeDispute, describeRefundFailure } from './stripe-reasons.ts'
 
 /** EU law gives a seller this long to refund a customer who has withdrawn. */
@@ -108,11 +114,7 @@ function describeWithdrawal({ order, variant }: ProblemProps): ProblemNotice {
     title: t('Refund by {date} ({timeLeft})', { date: formatDay(deadline), timeLeft: formatTimeLeft(deadline) }),
     text: sentences.filter(Boolean).join(' '),
     actions: order.payment?.dispute === undefined && (
-      <RefundButton
-        order={order}
-        variant={variant}
-        amount={getOutstandingRefund(order) || getRefundableAmount(order)}
-      />
+      <RefundButton order={order} variant={variant} amount={suggestRefundAmount(order, getDefaultSelection(order))} />
     ),
   }
 }

@@ -4,6 +4,7 @@ import { isPickup } from '@bazaar/contract/order-status'
 import type { Tracking } from '@bazaar/contract/shipping'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { refreshAlerts } from '../alerts.ts'
 import { sendMutation } from '../outbox.ts'
 import { showToast } from '../ui/toast.tsx'
 import { cacheOrders, loadOrder } from './order-cache.ts'
@@ -93,6 +94,9 @@ function explainRefusedRefund({ payment }: OrderDetails): string {
 /** Runs an action on the order as the user saw it. If someone else has changed it since, the error says how. */
 export async function explainingConflicts(seen: OrderDetails, action: () => Promise<unknown>): Promise<void> {
   const failure = await catchApiError(action)
+
+  // The action may have resolved an alert, or caused one.
+  void refreshAlerts()
   if (failure === null) return
   if (failure.reason !== 'CHANGED') throw failure
 

@@ -73,7 +73,7 @@ function OrderTable() {
 
   return (
     <>
-      <div class="table orders">
+      <div class="table orders" aria-busy={isLoadingOrders.value}>
         <div class="labels" aria-hidden="true">
           <span>{t('Order')}</span>
           <span>{t('Customer')}</span>

@@ -1,6 +1,5 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/money'
-import { hasOpenWithdrawal } from '@bazaar/contract/order-status'
 import { useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -18,6 +17,7 @@ import { canRefund, isRefundUnderway } from './order-status.ts'
 import { refundOrder, sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 import {
   createReturnChange,
+  getDefaultSelection,
   getFailedRefundAmount,
   getIssuedRefunds,
   getOutstandingRefund,
@@ -45,17 +45,11 @@ function useChoice<Choice>(order: OrderDetails, getDefault: () => Choice): [Choi
   return [choice, choice => setSaved({ basis, choice })]
 }
 
-/** An order that is owed a refund starts with just that. Any other starts with everything. */
-function getDefaultSelection(order: OrderDetails): RefundSelection & { typedAmount: string | null } {
-  const isEverything = getOwedAmount(order) === 0
-  const isShippingDue = isEverything || (hasOpenWithdrawal(order) && selectAllItems(order).size === 0)
-  const quantities = isEverything ? selectAllItems(order) : new Map()
-  return { quantities, includesShipping: isShippingDue, typedAmount: null }
-}
-
 export function RefundDialog({ state }: { state: DialogState }) {
   const { order } = state
-  const [selection, setSelection] = useChoice(order, () => getDefaultSelection(order))
+  const [selection, setSelection] = useChoice<RefundSelection & { typedAmount?: string }>(order, () =>
+    getDefaultSelection(order),
+  )
   const [restock, setRestock] = useState(true)
   const [reason, setReason] = useState('')
 
@@ -69,9 +63,9 @@ export function RefundDialog({ state }: { state: DialogState }) {
   }
 
   const { quantities, includesShipping, typedAmount } = selection
-  const select = (change: Partial<RefundSelection>) => setSelection({ ...selection, ...change, typedAmount: null })
+  const select = (change: Partial<RefundSelection>) => setSelection({ ...selection, ...change, typedAmount: undefined })
   const suggestedAmount = suggestRefundAmount(order, selection)
-  const parsed = typedAmount === null ? suggestedAmount : parseRefundAmount(typedAmount, order)
+  const parsed = typedAmount === undefined ? suggestedAmount : parseRefundAmount(typedAmount, order)
   const amount = isParseError(parsed) ? 0 : parsed
 
   const shipping = getRefundableShipping(order)

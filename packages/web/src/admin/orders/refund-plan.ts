@@ -1,6 +1,7 @@
 /** Works out what a refund amounts to, and what it does to the order. */
 import type { OrderChange, OrderDetails } from '@bazaar/contract'
 import { calculateRefundDue, calculateReturnedValue, sumAmounts } from '@bazaar/contract/money'
+import { hasOpenWithdrawal } from '@bazaar/contract/order-status'
 
 /** The units that the seller has selected, by SKU. */
 export type Quantities = ReadonlyMap<string, number>
@@ -68,6 +69,15 @@ function getItemsValue(order: OrderDetails, quantities: Quantities): number {
 export function getRefundableShipping(order: OrderDetails): number {
   const itemsValue = getItemsValue(order, selectAllItems(order))
   return Math.max(0, sumAmounts([getRefundableAmount(order), -getOwedAmount(order), -itemsValue]))
+}
+
+/** An order that is owed a refund starts with just that, and any other with everything. */
+export function getDefaultSelection(order: OrderDetails): RefundSelection {
+  const allItems = selectAllItems(order)
+  if (getOwedAmount(order) === 0) return { quantities: allItems, includesShipping: true }
+
+  // A customer who has withdrawn and returned everything is owed their shipping too.
+  return { quantities: new Map(), includesShipping: hasOpenWithdrawal(order) && allItems.size === 0 }
 }
 
 export function suggestRefundAmount(order: OrderDetails, { quantities, includesShipping }: RefundSelection): number {
