@@ -28,6 +28,7 @@ export function SplitView({ label, hint, panel, children }: { label: string } & 
         {children}
         {hint && <div class="foot">{hint}</div>}
       </div>
+      {panel && <h1 class="visually-hidden">{label}</h1>}
       {panel && (
         <aside aria-label={label} class="panel">
           {panel}
