@@ -49,10 +49,7 @@ export const isRoutePending = computed(
 /** The item ID that opens the "New product" panel. It can't clash with a SKU, because SKUs have no line breaks. */
 export const newProductId = '\n'
 
-export function buildHref(
-  view: AdminView | keyof typeof releasedFragments,
-  ...segments: readonly (string | number)[]
-): string {
+export function buildHref(view: AdminView, ...segments: readonly (string | number)[]): string {
   return `#${[view, ...segments].map(encodeURIComponent).join('/')}`
 }
 

@@ -123,10 +123,8 @@ function ImportStart() {
   return (
     <>
       <PageHeader
-        title={t('Bring your products.')}
-        subtitle={t(
-          'Any list will do: from a spreadsheet, or from the shop that you have now. A product that is here already gets what is new.',
-        )}
+        title={t('Import products')}
+        subtitle={t('Upload a spreadsheet or an export from your current shop. Existing products are updated.')}
       />
       <div class="import-options">
         <label class="drop">
@@ -187,7 +185,7 @@ function QuickAddForm() {
 
   return (
     <Form class="card padded stack" draftKey="three products" onSubmit={submit}>
-      <h2>{t('Or type three')}</h2>
+      <h2>{t('Or add a few by hand')}</h2>
       <div class="three">
         <small>{t('Title')}</small>
         <small>{t('Price')}</small>

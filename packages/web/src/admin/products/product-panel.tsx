@@ -143,7 +143,7 @@ function ProductHistory({ path, quantity }: { path: string; quantity: number }) 
       <h2>{t('Why there are {units}', { units: formatInteger(quantity) })}</h2>
       <SummaryTable
         class="why"
-        headers={[t('Time'), t('What'), t('Who'), t('Units'), t('To sell')]}
+        headers={[t('Time'), t('What'), t('Who'), t('Units'), t('Available')]}
         rows={page.data.map(entry => [
           formatDateTime(entry.at),
           describeProductChange(entry),

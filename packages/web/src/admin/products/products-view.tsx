@@ -64,7 +64,7 @@ function ProductList({ openItemId }: { openItemId: string | null }) {
 
   return (
     <SplitView
-      hint={t('Type a price or a number in its row. It is saved when you leave the field.')}
+      hint={t('Edit a price or a stock count in its row. It’s saved when you leave the field.')}
       label={t('Product')}
       panel={
         openItemId === newProductId ? (
@@ -85,9 +85,7 @@ function ProductList({ openItemId }: { openItemId: string | null }) {
         <ButtonLink href={buildHref('products', 'count')} label={t('Count')} />
         <ButtonLink href={buildHref('import')} label={t('Bring a file')} />
         <Button onClick={exportCsv}>
-          {matches.length === listedProducts.size
-            ? t('Save as a file')
-            : t('Save these {count}', { count: matches.length })}
+          {matches.length === listedProducts.size ? t('Export') : t('Export {count}', { count: matches.length })}
         </Button>
         <Button variant="primary" onClick={() => openAndFocusPanel(newProductId)} label={t('New product')} />
       </PageHeader>
@@ -108,8 +106,8 @@ function ProductList({ openItemId }: { openItemId: string | null }) {
         columns={[
           [t('Product')],
           [t('Price'), 128, 'num'],
-          [t('On the shelf'), 112, 'num'],
-          [t('To sell'), 84, 'num'],
+          [t('On hand'), 112, 'num'],
+          [t('Available'), 84, 'num'],
           ['', openItemId === null ? 280 : 150],
         ]}
       >
@@ -144,7 +142,7 @@ function ProductRow({ product, daysOfStock }: { product: Product; daysOfStock: n
       <td class="num" data-of={isInactive ? undefined : t('Price')}>
         {isInactive ? formatPlainAmount(price) : <InlineEditField product={product} field="price" />}
       </td>
-      <td class="num" data-of={isInactive ? undefined : t('On the shelf')}>
+      <td class="num" data-of={isInactive ? undefined : t('On hand')}>
         {isInactive ? onShelf : <InlineEditField product={product} field="onShelf" />}
       </td>
       <td class="num free">{formatInteger(quantity)}</td>

@@ -46,7 +46,7 @@ export function StoreListingEditor({ product: { name, title = name } }: { produc
         {listing.picture ? (
           <img src={toRelativeUrl(`/${listing.picture}`)} alt={t('Picture of {title}', { title })} />
         ) : (
-          t('Choose a picture, or drop it here')
+          t('Choose an image, or drop it here')
         )}
         <input
           type="file"
@@ -59,7 +59,7 @@ export function StoreListingEditor({ product: { name, title = name } }: { produc
         />
       </label>
       <ErrorAlert error={error} />
-      {listing.picture && <Button onClick={() => saveImage()} label={t('Take the picture away')} />}
+      {listing.picture && <Button onClick={() => saveImage()} label={t('Remove image')} />}
       <Form
         draftKey={`text ${name}`}
         onSubmit={getField => saveField('text', { text: getField('text') }, { text: getField('text') })}

@@ -44,12 +44,13 @@ export function RegisterView() {
 
   return (
     <>
-      <PageHeader title={t('Register')} subtitle={legalNote}>
+      <PageHeader title={t('Register')}>
         {hasOnlySampleProducts.value && userCan('stock') && (
           <ButtonLink href={buildHref('import')} label={t('Import products')} />
         )}
         {isStaff && <ButtonLink href={buildHref('sales', today.value)} label={t('Close out')} />}
       </PageHeader>
+      <small class="register-note">{legalNote}</small>
       <div class="register">
         <ProductPicker />
         <div class="checkout">
@@ -109,25 +110,25 @@ function ProductTile({ product: { name, title = name, price, quantity } }: { pro
   const cartQuantity = getCartQuantity(name)
 
   return (
-    <li>
+    <li class={quantity === 0 ? 'sold-out' : undefined}>
+      <Thumbnail sku={name} />
+      {cartQuantity > 0 && <span class="in-cart">{formatInteger(cartQuantity)}</span>}
+      <span class="title">{title}</span>
+      <small id={detailsId} class="row wrap between">
+        <span class="money">{formatCurrency(price)}</span>{' '}
+        <span class={quantity <= lowStockThreshold ? 'stock low' : 'stock'}>
+          {quantity === 0 ? t('Sold out') : t('<b>{units}</b> left', { units: formatInteger(quantity) })}
+        </span>
+      </small>
       <button
         type="button"
         data-row
+        title={title}
         aria-label={t('Add {product}', { product: title })}
         aria-describedby={detailsId}
         disabled={quantity === 0 || !canPlaceOrders.value}
         onClick={() => addToCart(name)}
-      >
-        <Thumbnail sku={name} />
-        {cartQuantity > 0 && <span class="in-cart">{formatInteger(cartQuantity)}</span>}
-        <span class="title">{title}</span>
-        <small id={detailsId} class="row wrap between">
-          <span class="money">{formatCurrency(price)}</span>{' '}
-          <span class={quantity <= lowStockThreshold ? 'stock low' : 'stock'}>
-            {quantity === 0 ? t('Sold out') : t('<b>{units}</b> left', { units: formatInteger(quantity) })}
-          </span>
-        </small>
-      </button>
+      />
     </li>
   )
 }

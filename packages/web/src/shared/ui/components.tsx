@@ -33,25 +33,6 @@ export const TextField = ({ label, class: className, ...inputProps }: InputProps
 
 /** Optional props that each take any renderable content. */
 export type Slots<Name extends string> = Partial<Record<Name, ComponentChildren>>
-type PageHeaderProps = Slots<'title' | 'subtitle' | 'children'> & { isLiveRegion?: boolean }
-
-/** The heading of a view. With `isLiveRegion`, screen readers announce it whenever it changes. */
-export const PageHeader = ({ title, subtitle, isLiveRegion = false, children }: PageHeaderProps) => (
-  <div class="top">
-    <div aria-live={isLiveRegion ? 'polite' : undefined}>
-      <h1>{title}</h1>
-      <p>{subtitle}</p>
-    </div>
-    {children && <div class="row">{children}</div>}
-  </div>
-)
-
-/** A message that needs the user's attention. With `isAlert`, screen readers announce it as soon as it appears. */
-export const Banner = ({ title, detail, isAlert }: Slots<'title' | 'detail'> & { isAlert?: boolean }) => (
-  <p class="callout" role={isAlert ? 'alert' : undefined}>
-    {title && <b>{title}</b>} {detail}
-  </p>
-)
 
 /** How many rows a list shows at first, and how many more each click on "Show more" adds. */
 const pageSize = 100
@@ -70,24 +51,6 @@ export function useShowMore<Row>(
   )
   return [rows.slice(0, limit), showMoreButton]
 }
-
-export const UndoBanner = ({ onUndo, children }: { onUndo: () => unknown; children: ComponentChildren }) => (
-  <p class="callout done" role="status">
-    {children} <Button class="bare" onClick={onUndo} label={t('Undo')} />
-  </p>
-)
-
-type SearchBarProps = Pick<InputProps, 'placeholder' | 'defaultValue' | 'onValueChange' | 'onKeyDown' | 'children'> & {
-  label: string
-}
-
-/** The toolbar above a list: a search field, followed by any other controls in `children`. */
-export const SearchBar = ({ label, children, ...inputProps }: SearchBarProps) => (
-  <div class="row tools">
-    <Input type="search" aria-label={label} placeholder={label} {...inputProps} />
-    {children}
-  </div>
-)
 
 type QuantityStepperProps = {
   class: string
@@ -118,60 +81,4 @@ export const QuantityStepper = ({
       label="+"
     />
   </span>
-)
-
-type Cells = readonly ComponentChildren[]
-type SummaryTableProps = { class?: string; headers?: Cells; rows: readonly Cells[]; footerRows?: readonly Cells[] }
-
-/** A table with a label in the first column and numbers in the others. */
-export const SummaryTable = ({ class: className = '', headers, rows, footerRows = [] }: SummaryTableProps) => (
-  <table class={`lines ${className}`}>
-    {headers && (
-      <thead>
-        <tr>
-          {headers.map((cell, index) => (
-            <th key={index} class={index > 0 ? 'num' : ''}>
-              {cell}
-            </th>
-          ))}
-        </tr>
-      </thead>
-    )}
-    <tbody>{rows.map(renderSummaryRow)}</tbody>
-    {footerRows.length > 0 && <tfoot>{footerRows.map(renderSummaryRow)}</tfoot>}
-  </table>
-)
-
-const renderSummaryRow = ([label, ...cells]: Cells, index: number) => (
-  <tr key={index}>
-    <th scope="row">{label}</th>
-    {cells.map((cell, index) => (
-      <td key={index} class="num">
-        {cell}
-      </td>
-    ))}
-  </tr>
-)
-
-/** A column's heading, its width in pixels, and the class `num` if it holds numbers. */
-type Column = readonly [heading: string, width?: number, className?: 'num']
-type DataTableProps = Slots<'children'> & { class: string; columns: readonly Column[] }
-
-/** The main table of a view, such as the order list. Below 700 px, the stylesheet lays out each row as a small grid. */
-export const DataTable = ({ class: className, columns, children }: DataTableProps) => (
-  <table class={`orders ${className}`}>
-    <thead>
-      <tr>
-        {columns.map(([heading, width, columnClass]) => {
-          const Cell = heading === '' ? 'td' : 'th'
-          return (
-            <Cell key={heading} class={columnClass} style={{ width: width && `${width}px` }}>
-              {heading}
-            </Cell>
-          )
-        })}
-      </tr>
-    </thead>
-    {children}
-  </table>
 )
