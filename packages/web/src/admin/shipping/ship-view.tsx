@@ -97,7 +97,7 @@ function OrderLists({ tab, dialog }: { tab: keyof typeof tabs; dialog: string | 
   }))
 
   return (
-    <>
+    <div class="ship-lists">
       <PageHeader title={t('Ship')}>
         {shippableOrders.value.length > 0 && (
           <>
@@ -116,6 +116,6 @@ function OrderLists({ tab, dialog }: { tab: keyof typeof tabs; dialog: string | 
       </div>
       {dialog === 'export' && <ExportDialog onClose={closeDialog} />}
       {dialog === 'import' && <ImportDialog onClose={closeDialog} />}
-    </>
+    </div>
   )
 }

@@ -25,7 +25,7 @@ export function PickupList() {
   return (
     <>
       <ul class="card list pickups">
-        <li class="row wrap end">
+        <li class="row wrap end bulk">
           <ButtonLink href={buildHref('ship', 'slips', 'pickup')} icon="print" label={t('Packing slips')} />
           <Button
             disabled={orders.length === 0}
