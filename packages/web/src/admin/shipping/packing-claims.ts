@@ -4,7 +4,6 @@ import { computed, signal } from '@preact/signals'
 import { catchApiError, generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
-import { formatTimeOfDay } from '../format.ts'
 import { loadOrder } from '../orders/order-cache.ts'
 import { getUnreturnedLines, parsePackerName } from '../orders/order-helpers.ts'
 import { updateOrderIfUnchanged } from '../orders/order-updates.ts'
@@ -48,7 +47,8 @@ export function getOtherPacker(order: OrderDetails): string | undefined {
 async function claimOrder(order: OrderDetails): Promise<boolean> {
   if (isClaimedHere(order) && getMsSinceUpdate(order) < claimRenewalIntervalMs) return true
 
-  const packer = `${getPackerId()} ${formatTimeOfDay(serverNow.value)}`
+  // The time makes each renewal a change. `parsePackerName` expects it as `14:05`, whatever the language.
+  const packer = `${getPackerId()} ${new Date(serverNow.value).toISOString().slice(11, 16)}`
   const error = await catchApiError(() => updateOrderIfUnchanged(order, { data: { packer } }))
   if (error === null) return true
   if (error.reason !== 'CHANGED' && error.reason !== 'WRONG_STATE') throw error
