@@ -52,17 +52,23 @@ export const BuyerChange = Type.Object(
     ),
     phone: Line,
     address: Type.Optional(
-      Type.Union([
-        strictObject({
-          line1: Line,
-          line2: Line,
-          postal_code: Line,
-          city: Line,
-          state: Line,
-          country: editableText('^([A-Za-z]{2})?$', 'a two-letter country code, such as DE, or null'),
-        }),
-        Type.Null(),
-      ]),
+      Type.Union(
+        [
+          strictObject({
+            line1: Line,
+            line2: Line,
+            postal_code: Line,
+            city: Line,
+            state: Line,
+            country: editableText('^([A-Za-z]{2})?$', 'a two-letter country code, such as DE, or null'),
+          }),
+          Type.Null(),
+        ],
+        {
+          description:
+            'null, or an object whose line1, line2, postal_code, city and state are single lines, and whose country is a two-letter code such as DE',
+        },
+      ),
     ),
   },
   {
