@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
 import type { CheckoutResponse, OrderDetails } from '@bazaar/contract'
+import type { Locator, Page } from 'playwright-core'
 import t from 'tap'
 import {
   browserErrors,
@@ -13,6 +14,7 @@ import {
   launchBrowser,
   openPage,
 } from '../support/browser.ts'
+import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import type { PaymentOptions } from '../support/mocks/stripe-api/payments.ts'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
@@ -24,6 +26,8 @@ t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
 const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
+const smtp = await startMockSmtpServer()
+t.teardown(() => smtp.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
 const products = [{ name: 'LP-01', title: 'Night Trains, vinyl', price: 34, quantity: 300 }]
 
@@ -36,7 +40,7 @@ const websiteUrl = `http://127.0.0.1:${(website.address() as AddressInfo).port}`
 
 const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, cors: [websiteUrl] })
 t.teardown(() => cluster.stop())
-const signInUrl = `${cluster.url}/#token=${cluster.adminToken}`
+const signInUrl = `${cluster.url}/shop#token=${cluster.adminToken}`
 const page = await openPage(t, browser, signInUrl)
 const germanPhone = await openPage(t, browser, signInUrl, { locale: 'de-DE', viewport: { width: 390, height: 800 } })
 
@@ -54,75 +58,173 @@ const changeOrder = (number: number, body: object) => request<OrderDetails>('PAT
 
 const stripeKey = 'sk_test_4eC39HqLyjWDarjtT1zdp7dc'
 
-t.test('the store is set up on one page, and a wrong Stripe API key doesn’t clear the form', async t => {
-  await page.getByRole('link', { name: 'Online' }).click()
-  await page.getByLabel('Name', { exact: true }).fill('Night Trains, the tour')
-  await page.getByLabel('Secret key').fill('sk_wrong')
-  await page.getByRole('button', { name: 'Open the store' }).click()
-  await page.getByRole('alert').filter({ hasText: 'First say how customers get their goods.' }).waitFor()
+/** Moves the pointer away first, because the admin ignores clicks on a button that appears under a resting pointer. */
+async function click(name: string, scope: Page | Locator = page): Promise<void> {
+  await ('mouse' in scope ? scope : scope.page()).mouse.move(0, 0)
+  await scope.getByRole('button', { name, exact: true }).click()
+}
 
-  await page.getByLabel('What customers choose').fill('To Germany and Austria')
-  await page.getByLabel('Countries').first().fill('Germny, AT')
-  await page.getByText('“Germny” is no country that Stripe knows.').waitFor()
-  await page.getByLabel('Countries').first().fill('germany and AT')
-  await page.getByText('Customers give an address in: Germany, Austria.').waitFor()
-  await page.getByLabel('Price', { exact: true }).first().fill('4,90')
-  await page.getByLabel('Each additional item').first().fill('1,50')
-  await page.getByLabel('What customers choose').nth(1).fill('Pick up')
-  await page.getByLabel('Text of Imprint').fill('Example Band, 10115 Berlin')
+const dialog = page.getByRole('dialog')
+const openAdmin = (hash: string, tab = page) => tab.goto(`${cluster.url}/shop#${hash}`)
+const openSection = (name: string) => page.getByRole('navigation', { name: 'Settings' }).getByText(name).click()
+const waitForError = (text: string | RegExp) => page.getByRole('alert').filter({ hasText: text }).waitFor()
+const readBrowserStorage = () => page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }])')
+
+async function save(tab = page, label = 'Save'): Promise<void> {
+  await click(label, tab)
+  await tab.locator('.unsaved').waitFor({ state: 'detached' })
+}
+
+t.test('a new store is set up across sections, and neither a reload nor a wrong key loses the input', async t => {
+  await openAdmin('online')
+  await page.getByLabel('Name', { exact: true }).fill('Night Trains, the tour')
+  await page.getByLabel('Contact email').fill('merch at example.org')
+
+  await openSection('Payments')
+  await page.getByRole('link', { name: 'Add a shipping rate or local pickup' }).click()
+  await click('Add rate')
+  await dialog.getByLabel('Name').fill('Standard')
+  await dialog.getByLabel('First item').fill('4,90')
+  await dialog.getByLabel('Each extra item').fill('cheap')
+  await click('Done')
+  await dialog.getByText('Choose at least one country.').waitFor()
+  await waitForError('cheap')
+
+  await dialog.getByLabel('Each extra item').fill('1,50')
+  await dialog.getByRole('checkbox', { name: 'Germany' }).check()
+  await dialog.getByLabel('Search countries').fill('austri')
+  await page.keyboard.press('Enter')
+  await dialog.getByText('Ships to: Germany, Austria').waitFor()
+  t.same(await findAccessibilityViolations(page), [])
+
+  await click('Done')
+  await page.getByText('3 items with Standard cost €4.90 + 2 × €1.50 = €7.90.').waitFor()
+  await page.getByRole('switch', { name: 'Offer pickup' }).check()
+
+  await openSection('Legal')
+  await click('Add Legal notice')
+  await page.getByRole('textbox', { name: 'Text' }).fill('Example Band, 10115 Berlin')
 
   // Phones can reload a page without warning.
   await page.reload()
-  await page.getByLabel('Secret key').fill('sk_wrong')
-  await page.getByRole('button', { name: 'Open the store' }).click()
-  await page
-    .locator('section', { hasText: 'Money' })
-    .getByRole('alert')
-    .filter({ hasText: /Stripe refuses this key: .*Invalid API key\./ })
-    .waitFor()
-  t.equal(await page.getByLabel('Secret key').inputValue(), 'sk_wrong')
+  await click('Save')
+  await waitForError('Enter an email address')
+  await page.locator('[type=email]:focus').fill('merch@example.org')
+
+  await openSection('Payments')
+  await page.getByLabel('Secret key').fill('pk_test_123')
+  await click('Connect Stripe')
+  await waitForError('That’s the publishable key.')
+
+  await page.getByLabel('Secret key').fill('sk_test_wrong')
+  await click('Connect Stripe')
+  await waitForError(/Stripe didn’t accept this: .*Invalid API key/i)
+  t.equal(await page.getByLabel('Secret key').inputValue(), 'sk_test_wrong')
 
   await page.getByLabel('Secret key').fill(stripeKey)
-  await page.getByRole('button', { name: 'Open the store' }).click()
-  await page.getByRole('heading', { name: /^Customers can buy at/ }).waitFor()
+  await click('Connect Stripe')
+  await page.getByText('Connected', { exact: true }).waitFor()
   t.match(await read('/store'), {
+    state: 'open',
     name: 'Night Trains, the tour',
+    contactEmail: 'merch@example.org',
     delivery: [
-      { title: 'To Germany and Austria', countries: ['DE', 'AT'], price: 4.9, extraItemPrice: 1.5 },
-      { title: 'Pick up', countries: [], price: 0 },
+      { title: 'Standard', countries: ['DE', 'AT'], price: 4.9, extraItemPrice: 1.5 },
+      { title: 'Local pickup', countries: [], price: 0 },
     ],
-    pages: [{ title: 'Imprint', text: 'Example Band, 10115 Berlin' }],
+    pages: [{ title: 'Legal notice', text: 'Example Band, 10115 Berlin' }],
   })
 
-  const browserState = await page.evaluate(
-    'JSON.stringify([{ ...localStorage }, { ...sessionStorage }]) + document.body.innerHTML',
-  )
-  t.notMatch(browserState, stripeKey, "the browser doesn't store the key")
+  t.notMatch(`${await readBrowserStorage()}${await page.content()}`, stripeKey, "the browser doesn't store the key")
 })
 
 t.test('two owners who save at once keep both changes, and a conflict on one field is reported', async t => {
-  await germanPhone.getByRole('link', { name: 'Online' }).click()
+  await Promise.all([openAdmin('settings/store'), openAdmin('settings/store', germanPhone)])
   const nameField = germanPhone.getByLabel('Name', { exact: true })
-  const taglineField = page.getByLabel('A sentence below it')
   await nameField.fill('Nachtzüge')
-  await taglineField.fill('We pack on Mondays.')
-  await page.getByRole('button', { name: 'Save' }).click()
-  await page.getByText('Saved.').waitFor()
-  await germanPhone.getByRole('button', { name: 'Speichern' }).click()
-  await germanPhone.getByText('Gespeichert.').waitFor()
+  await page.getByLabel('Tagline').fill('We pack on Mondays.')
+  await save()
+  await save(germanPhone, 'Speichern')
   t.match(await read('/store'), { name: 'Nachtzüge', text: 'We pack on Mondays.' })
 
   await page.getByLabel('Name', { exact: true }).fill('Night Trains')
   await nameField.fill('Züge')
-  await germanPhone.getByRole('button', { name: 'Speichern' }).click()
-  await germanPhone.getByText('Gespeichert.').waitFor()
-  await page.getByRole('button', { name: 'Save' }).click()
-  await page.getByRole('alert').filter({ hasText: 'Somebody else has changed this, too: Name.' }).waitFor()
+  await save(germanPhone, 'Speichern')
+  await click('Save')
+  await waitForError('Someone else just changed: Name.')
   t.match(await read('/store'), { name: 'Züge' })
 
-  await page.getByRole('button', { name: 'Save' }).click()
-  await page.getByText('Saved.').waitFor()
+  // Leaving Settings says that something is unsaved, and keeps it.
+  await openAdmin('sales')
+  await page.getByText('Your changes aren’t saved yet.').waitFor()
+  await openAdmin('settings')
+  await save()
   t.match(await read('/store'), { name: 'Night Trains' })
+})
+
+t.test('a logo is converted to a small PNG, and removing it can be undone', async t => {
+  const upload = (name: string, mimeType: string, text: string) =>
+    page.locator('.settings [type=file]').setInputFiles({ name, mimeType, buffer: Buffer.from(text) })
+
+  await upload('notes.png', 'image/png', 'not an image')
+  await waitForError('notes.png isn’t an image')
+
+  const svg = '<svg xmlns="http://www.w3.org/2000/svg" width="4000" height="2000"><circle r="900"/></svg>'
+  await upload('logo.svg', 'image/svg+xml', svg)
+  await page.getByRole('img', { name: 'Your logo' }).waitFor()
+
+  const { logo } = await read<{ logo: string }>('/store')
+  const response = await fetch(`${cluster.url}/${logo}`)
+  const png = Buffer.from(await response.arrayBuffer())
+  t.equal(response.headers.get('content-type'), 'image/png')
+  t.match(response.headers.get('cache-control'), 'immutable')
+  t.same([png.readUInt32BE(16), png.readUInt32BE(20)], [480, 240])
+
+  await click('Remove')
+  await page.getByText('Logo removed.').waitFor()
+  t.equal((await fetch(`${cluster.url}/store/logo`)).status, 404)
+
+  await click('Undo')
+  await page.getByRole('img', { name: 'Your logo' }).waitFor()
+})
+
+t.test('the email account explains a wrong password, and keeps the saved one only for the same server', async t => {
+  smtp.password = 'the-mail-password'
+  await openSection('Email')
+  await page.getByLabel('Sender address').fill('band@gmail.com')
+  await page.getByText('Gmail needs an app password').waitFor()
+
+  await page.getByLabel('Outgoing mail server').fill('127.0.0.1')
+  await page.getByLabel('Sender address').fill('band@example.org')
+  await page.getByLabel('Port').fill(String(smtp.port))
+  await page.getByLabel(/^Password/).fill('wrong')
+  await click('Save account')
+  await waitForError('127.0.0.1 didn’t accept the user name or password.')
+
+  await page.getByLabel(/^Password/).fill(smtp.password)
+  t.notMatch(await readBrowserStorage(), smtp.password)
+  await click('Save account')
+
+  await click('Edit')
+  await page.getByLabel('Outgoing mail server').fill('localhost')
+  await click('Save account')
+  await waitForError('Enter the password for this mail server.')
+
+  await page.getByLabel('Outgoing mail server').fill('127.0.0.1')
+  await page.getByLabel('Sender address').fill('shop@example.org')
+  await click('Save account')
+  await click('Send test email')
+  await page.getByText('Test email sent to merch@example.org.').waitFor()
+  t.ok(smtp.listEmailsTo('merch@example.org').length > 0)
+
+  smtp.password = 'changed'
+  await click('Send test email')
+  await waitForError('didn’t accept the user name or password.')
+  smtp.password = 'the-mail-password'
+
+  await click('Preview: Order confirmation')
+  await dialog.getByText('Example Band, 10115 Berlin').waitFor()
+  await click('Close', dialog)
 })
 
 t.test('an uploaded photo is scaled down and loses its location data', async t => {
@@ -147,7 +249,7 @@ t.test('an uploaded photo is scaled down and loses its location data', async t =
   await page.getByLabel('Text', { exact: true }).fill('Numbered, 300 copies')
 
   // Unsaved input survives closing the panel.
-  await page.getByRole('button', { name: 'Close' }).click()
+  await click('Close')
   await page.getByRole('link', { name: 'Night Trains, vinyl' }).click()
   await page.getByRole('region').or(page.getByRole('complementary')).getByRole('button', { name: 'Save' }).click()
   await waitFor('the storefront product list', async () => {
@@ -177,65 +279,61 @@ const getRefundedCents = ({ payment }: OrderDetails) =>
 
 t.test('an online order shows its shipping address and can be refunded in part or in full', async t => {
   const order = await buyAndPay()
-  await page.goto(`${cluster.url}/shop#orders/${order.number}`)
+  await openAdmin(`orders/${order.number}`)
   await page.getByText('1 Example Street').waitFor()
+  t.notMatch(await readBrowserStorage(), /Example Street|kim@/, "the browser doesn't store the address")
 
-  const browserState = await page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }])')
-  t.notMatch(browserState, /Example Street|kim@/, "the browser doesn't store the address")
-
-  await page.getByRole('button', { name: 'Give money back' }).click()
-  await page.getByLabel('Amount, €38.90 at most').fill('3,90')
-  await page.getByLabel('Reason').fill('scratched')
-  await page.getByRole('button', { name: 'Pay it back' }).click()
-  await page.getByText('Noted: scratched').waitFor()
+  await click('Refund')
+  await dialog.getByRole('button', { name: /less$|^Remove|^Decrease/ }).click()
+  await dialog.getByLabel('Refund amount').fill('3,90')
+  await dialog.getByLabel('Reason').fill('scratched')
+  await click('Refund €3.90')
+  await page.getByText('Reason for the refund: scratched').waitFor()
   t.equal(getRefundedCents(order), 390)
 
-  const confirmation = page.getByRole('heading', { name: `Cancel order ${order.number}?` })
-  const clickCancel = () => click('Cancel and pay back €35.00')
-
-  await clickCancel()
-  await confirmation.waitFor()
+  await click('Cancel order')
+  await dialog.getByRole('heading', { name: `Cancel order #${order.number}?` }).waitFor()
 
   // Someone ships the order first, so the owner is about to confirm based on an outdated state.
   await changeOrder(order.number, { packed: true })
-  await clickCancel()
-  await page.getByText(new RegExp(`Order ${order.number} was packed .+\\. It was paid when you opened it\\.`)).waitFor()
+  await click('Cancel and refund €35.00')
+  await dialog.getByText('This order changed from “Unfulfilled” to “Fulfilled”').waitFor()
   t.equal(getRefundedCents(order), 390)
 
-  await clickCancel()
-  await confirmation.waitFor()
-  await clickCancel()
-  await page.getByText('Cancelled; not for sale again').waitFor()
+  await click('Cancel and refund €35.00')
+  await page.getByText('Canceled without restocking').waitFor()
 
   // The cancellation is written to the order log before the refund is sent to Stripe.
   await waitFor('the refund', () => getRefundedCents(order) === 3890)
 })
 
-t.test('the sales report separates cash, card, and online sales, and lists the refunds that are due', async t => {
+t.test('the sales report separates cash, card, and online sales, and counts a refund once it’s recorded', async t => {
   const lines = [{ name: 'LP-01', quantity: 1 }]
   await placeOrder({ lines, data: { payment: 'card' } })
   const { number } = await placeOrder({ lines, data: { payment: 'cash' } })
   await changeOrder(number, { state: 'cancelled' })
 
-  await page.getByRole('link', { name: 'Day', exact: true }).click()
+  const waitForSum = (label: string, amount: string) =>
+    page.locator('.sums > div', { hasText: label + amount }).waitFor()
+  await openAdmin('day')
+  await waitForSum('Cash', '€34.00')
+  await waitForSum('Card', '€34.00')
+  await waitForSum('Online store', '€0.00')
 
-  for (const rowName of ['In cash €34.00', 'By card €34.00', 'In the store €0.00']) {
-    await page.getByRole('row', { name: rowName }).waitFor()
-  }
+  await openAdmin(`orders/${number}`)
+  await page.getByText('You owe the customer €34.00').waitFor()
+  await page.getByRole('button', { name: /€34\.00/ }).click()
+  await click('Record €34.00 refund', dialog)
+  await page.getByText('You owe the customer').waitFor({ state: 'detached' })
 
-  await page.getByRole('heading', { name: 'Give back €34.00.' }).waitFor()
-
-  await page.getByRole('link', { name: `Order ${number}` }).click()
-  await page.getByRole('button', { name: 'I gave back €34.00' }).click()
-  await page.getByText('€34.00 given back in all').waitFor()
-
-  await page.getByRole('link', { name: 'Day', exact: true }).click()
-  await page.getByRole('row', { name: 'In cash €0.00' }).waitFor()
-  t.equal(await page.getByRole('heading', { name: /^Give back/ }).count(), 0)
+  await openAdmin('day')
+  await waitForSum('Cash', '€0.00')
+  t.same(await read('/orders?owed=true'), [])
 })
 
 t.test('the buy button in the docs matches the one in the admin, and works on another website', async t => {
-  await page.getByRole('link', { name: 'Online' }).click()
+  await openAdmin('settings/store')
+  await page.getByText('Add a Buy button to your own website').click()
   buttonHtml = (await page.getByText('<button').textContent()) ?? ''
   const guide = readFileSync(new URL('../../docs/store.md', import.meta.url), 'utf8')
   const documentedHtml = /```html\n(.*?)\n```/s.exec(guide)?.[1]
@@ -251,73 +349,78 @@ t.test('the buy button in the docs matches the one in the admin, and works on an
   await visitor.getByRole('heading', { name: /^Thank you/ }).waitFor()
 })
 
-/** Moves the pointer away first, because the admin ignores clicks on a button that appears under a resting pointer. */
-async function click(name: string): Promise<void> {
-  await page.mouse.move(0, 0)
-  await page.getByRole('button', { name, exact: true }).click()
-}
-
-const openAdmin = (hash: string) => page.goto(`${cluster.url}/shop#${hash}`)
 const reconcile = () => request('POST', '/store/reconcile')
 
-t.test(
-  'discount codes, tax, and the cart limit are saved, and shipping keeps its rate for additional items',
-  async t => {
-    await page.getByLabel('Accept discount codes').check()
-    await page.getByRole('combobox', { name: 'Tax' }).selectOption('Added at checkout')
-    await page.getByLabel('Most items per product in a cart').fill('4')
-    await page.getByLabel('Takes').first().fill('3 days')
-    await click('Save')
-    await page.getByText('Saved.').waitFor()
+t.test('changes in several sections are saved together, and shipping keeps its rate for extra items', async t => {
+  await openSection('Taxes and discounts')
+  await page.getByRole('switch', { name: 'Accept discount codes' }).check()
+  await page.getByRole('combobox', { name: 'Tax' }).selectOption('Added at checkout by Stripe Tax')
 
-    t.match(await read('/store'), {
-      promotionCodes: true,
-      stripeTax: 'exclusive',
-      maxItemsPerProduct: 4,
-      delivery: [{ text: '3 days', extraItemPrice: 1.5 }],
-    })
-  },
-)
+  await openSection('Payments')
+  await page.getByLabel('Cart limit per product').fill('4')
+
+  await openSection('Legal')
+  await page.getByLabel('Erase buyers’ personal data').selectOption('24 months after shipping')
+
+  await openSection('Shipping')
+  await click('Edit Standard')
+  await dialog.getByLabel('Delivery time').fill('3 days')
+  await click('Worldwide')
+  await click('Done')
+  await page.getByText('Worldwide · 3 days').waitFor()
+  await save()
+
+  t.match(await read('/store'), {
+    promotionCodes: true,
+    stripeTax: 'exclusive',
+    maxItemsPerProduct: 4,
+    eraseAfterMonths: 24,
+    delivery: [{ text: '3 days', extraItemPrice: 1.5 }],
+  })
+})
 
 t.test('an order follows Stripe through a discounted return, a failed refund, and a lost dispute', async t => {
   // Two records cost 68.00 - 8.00 + 6.00 in tax. Shipping costs 6.40 + 0.64 in tax.
   const order = await buyAndPay(2, { discount: 800, tax: 664 })
   await openAdmin(`orders/${order.number}`)
-  await click('Something came back')
-  await page.getByLabel('Night Trains, vinyl that came back').fill('1')
-  await page.getByText('Refund €33.00.').waitFor()
-  await click('Take it back')
+  await click('Return items')
+  await dialog.getByRole('button', { name: /more$|^Add|^Increase/ }).click()
+  await dialog.getByText('a refund of €33.00 as due').waitFor()
+  await click('Record return')
 
   stripe.refundStatus = 'pending'
-  await click('Pay back €33.00')
-  await page.getByText('A refund of €33.00 is pending.').waitFor()
-  await page.getByRole('button', { name: 'Cancel and pay back €40.04' }).waitFor()
+  await click('Refund €33.00')
+  await click('Refund €33.00', dialog)
+  await page.getByText('A refund of €33.00 is pending. Stripe has accepted it').waitFor()
+  await click('Cancel order')
+  await dialog.getByRole('button', { name: 'Cancel and refund €40.04' }).waitFor()
+  await click('Keep order')
   stripe.refundStatus = 'succeeded'
 
   stripe.failRefund(stripe.all('refund')[0]?.id ?? '')
   await reconcile()
-  await page.getByText('A refund failed').waitFor()
-  await page.getByRole('button', { name: 'Pay back €33.00', exact: true }).waitFor()
+  await page.getByText('The €33.00 refund failed').first().waitFor()
+  await page.getByRole('button', { name: 'Refund again' }).waitFor()
 
   const dispute = stripe.openDispute(order.payment?.sessionId ?? '', { amount: 1000 })
   await reconcile()
-  await page.getByText('The customer disputed this payment: fraudulent.').waitFor()
-  t.equal(await page.getByRole('button', { name: /pay back/i }).count(), 0)
+  await page.getByText('they didn’t authorize this payment').waitFor()
+  t.equal(await page.getByRole('button', { name: /^Refund/ }).count(), 0)
 
   stripe.closeDispute(dispute.id, 'lost')
   await reconcile()
-  await page.getByText('Chargeback: €10.00.').waitFor()
+  await page.getByText('the customer’s bank returned €10.00').waitFor()
 
   await openAdmin('day')
-  await page.getByRole('row', { name: /^Chargebacks .€10.00/ }).waitFor()
-  await page.getByText('Includes €6.64 in tax.').waitFor()
+  await page.locator('.sums > div', { hasText: /^Lost disputes.€10.00/ }).waitFor()
+  await page.locator('.figures > *', { hasText: 'Tax€6.64' }).waitFor()
 })
 
 t.test('staff can mark an unpaid store order as paid, which closes its checkout', async t => {
   const { number, page: sessionId } = await beginCheckout()
   await openAdmin(`orders/${number}`)
   await click('Mark as paid')
-  await page.getByText('Paid outside Stripe.').waitFor()
+  await page.getByText('Paid outside Stripe').first().waitFor()
   t.equal(stripe.get(sessionId).status, 'expired')
 })
 
@@ -326,27 +429,41 @@ t.test('the settings show why Stripe rejects checkouts, and reconcile on request
   await beginCheckout()
   stripe.rule = null
 
-  await openAdmin('online')
-  await page.locator('section', { hasText: 'Money' }).getByText('Your account is under review.').waitFor()
-  await click('Reconcile with Stripe')
+  await openAdmin('settings/payments')
+  await page.getByText('Your account is under review.').waitFor()
+  await click('Reconcile now')
   await page.getByText(/^Payments checked: [1-9]/).waitFor()
 })
 
-t.test('the owner is told that a live key voids the test orders, which are then labeled', async t => {
-  await click('Type another key')
-  await page.getByText('all test orders are voided and their items are restocked').waitFor()
+t.test('going live asks first, voids the test orders, and leaves a closed store closed', async t => {
+  await request('PUT', '/store', { isOpen: false })
+  await click('Go live')
+  await page.getByLabel('Secret key').fill(stripeKey)
+  await click('Use this key')
+  await waitForError('That’s a test key.')
+
   await page.getByLabel('Secret key').fill('sk_live_4eC39HqLyjWDarjtT1zdp7dc')
   await click('Use this key')
-  await page.getByRole('button', { name: 'Type another key' }).waitFor()
+  await dialog.getByText('All test orders are voided').waitFor()
+  t.match(await read('/store'), { isTest: true })
+
+  await click('Go live', dialog)
+  await page.getByText('Stripe is connected in live mode.').waitFor()
+  t.match(await read('/store'), { isTest: false, state: 'closed' })
 
   await openAdmin('orders/1')
   await page.getByText('This test order was voided.').waitFor()
   t.ok(await page.getByText('Voided test').count())
-  await openAdmin('online')
 })
 
-t.test('the settings pass axe and fit a phone, and the browsers logged no errors', async t => {
-  for (const openedPage of [page, germanPhone]) t.same(await findAccessibilityViolations(openedPage), [])
-  t.ok(await germanPhone.evaluate('document.documentElement.scrollWidth <= innerWidth'))
+t.test('every section passes axe and fits a phone, and the browsers logged no errors', async t => {
+  for (const section of ['store', 'payments', 'shipping', 'taxes', 'email', 'legal', 'staff', 'backups']) {
+    await openAdmin(`settings/${section}`, germanPhone)
+    await germanPhone.locator(`.settings:has([aria-current][href$=${section}]) .card`).first().waitFor()
+
+    t.same(await findAccessibilityViolations(germanPhone), [], section)
+    t.ok(await germanPhone.evaluate('document.documentElement.scrollWidth <= innerWidth'), section)
+  }
+
   t.same(browserErrors, [])
 })

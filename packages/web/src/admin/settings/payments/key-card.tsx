@@ -11,7 +11,7 @@ import { showToast } from '../../ui/toast.tsx'
 import { linkTo } from '../controls.tsx'
 import { getFormValues, saveDrafts } from '../drafts.ts'
 import { showFirstError } from '../save-bar.tsx'
-import { type OwnerSettings, type SectionProps, saveStoreSettings, storeSettings } from '../store-settings.ts'
+import { loadStoreSettings, type OwnerSettings, type SectionProps, saveStoreSettings } from '../store-settings.ts'
 import { explainStripeRejection } from './stripe-errors.ts'
 
 export type StripeMode = 'test' | 'live'
@@ -104,7 +104,7 @@ async function saveKey(key: string, onSaved: () => void): Promise<void> {
   if (!(await saveDrafts())) return showFirstError()
 
   // A new key opens the store by default, but a store that its owner has closed must stay closed.
-  const { state, isOpen } = storeSettings.peek() as OwnerSettings
+  const { state, isOpen } = await loadStoreSettings()
   await saveStoreSettings({ key, isOpen: state === 'none' || isOpen })
 
   showToast(
