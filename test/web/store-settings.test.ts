@@ -66,7 +66,8 @@ async function click(name: string, scope: Page | Locator = page): Promise<void> 
 
 const dialog = page.getByRole('dialog')
 const openAdmin = (hash: string, tab = page) => tab.goto(`${cluster.url}/shop#${hash}`)
-const openSection = (name: string) => page.getByRole('navigation', { name: 'Settings' }).getByText(name).click()
+const openSection = (name: string) =>
+  page.getByRole('navigation', { name: 'Settings' }).getByText(name, { exact: true }).click()
 const waitForError = (text: string | RegExp) => page.getByRole('alert').filter({ hasText: text }).waitFor()
 const readBrowserStorage = () => page.evaluate('JSON.stringify([{ ...localStorage }, { ...sessionStorage }])')
 
@@ -83,7 +84,7 @@ t.test('a new store is set up across sections, and neither a reload nor a wrong 
   await openSection('Payments')
   await page.getByRole('link', { name: 'Add a shipping rate or local pickup' }).click()
   await click('Add rate')
-  await dialog.getByLabel('Name').fill('Standard')
+  await dialog.getByLabel(/^Name/).fill('Standard')
   await dialog.getByLabel('First item').fill('4,90')
   await dialog.getByLabel('Each extra item').fill('cheap')
   await click('Done')
@@ -103,7 +104,7 @@ t.test('a new store is set up across sections, and neither a reload nor a wrong 
 
   await openSection('Legal')
   await click('Add Legal notice')
-  await page.getByRole('textbox', { name: 'Text' }).fill('Example Band, 10115 Berlin')
+  await page.getByRole('textbox', { name: /^Text/ }).fill('Example Band, 10115 Berlin')
 
   // Phones can reload a page without warning.
   await page.reload()
@@ -112,16 +113,16 @@ t.test('a new store is set up across sections, and neither a reload nor a wrong 
   await page.locator('[type=email]:focus').fill('merch@example.org')
 
   await openSection('Payments')
-  await page.getByLabel('Secret key').fill('pk_test_123')
+  await page.getByLabel(/^Secret key/).fill('pk_test_123')
   await click('Connect Stripe')
   await waitForError('That’s the publishable key.')
 
-  await page.getByLabel('Secret key').fill('sk_test_wrong')
+  await page.getByLabel(/^Secret key/).fill('sk_test_wrong')
   await click('Connect Stripe')
   await waitForError(/Stripe didn’t accept this: .*Invalid API key/i)
-  t.equal(await page.getByLabel('Secret key').inputValue(), 'sk_test_wrong')
+  t.equal(await page.getByLabel(/^Secret key/).inputValue(), 'sk_test_wrong')
 
-  await page.getByLabel('Secret key').fill(stripeKey)
+  await page.getByLabel(/^Secret key/).fill(stripeKey)
   await click('Connect Stripe')
   await page.getByText('Connected', { exact: true }).waitFor()
   t.match(await read('/store'), {
@@ -191,12 +192,12 @@ t.test('a logo is converted to a small PNG, and removing it can be undone', asyn
 t.test('the email account explains a wrong password, and keeps the saved one only for the same server', async t => {
   smtp.password = 'the-mail-password'
   await openSection('Email')
-  await page.getByLabel('Sender address').fill('band@gmail.com')
+  await page.getByLabel(/^Sender address/).fill('band@gmail.com')
   await page.getByText('Gmail needs an app password').waitFor()
 
   await page.getByLabel('Outgoing mail server').fill('127.0.0.1')
-  await page.getByLabel('Sender address').fill('band@example.org')
-  await page.getByLabel('Port').fill(String(smtp.port))
+  await page.getByLabel(/^Sender address/).fill('band@example.org')
+  await page.getByLabel(/^Port/).fill(String(smtp.port))
   await page.getByLabel(/^Password/).fill('wrong')
   await click('Save account')
   await waitForError('127.0.0.1 didn’t accept the user name or password.')
@@ -211,7 +212,7 @@ t.test('the email account explains a wrong password, and keeps the saved one onl
   await waitForError('Enter the password for this mail server.')
 
   await page.getByLabel('Outgoing mail server').fill('127.0.0.1')
-  await page.getByLabel('Sender address').fill('shop@example.org')
+  await page.getByLabel(/^Sender address/).fill('shop@example.org')
   await click('Save account')
   await click('Send test email')
   await page.getByText('Test email sent to merch@example.org.').waitFor()
@@ -259,7 +260,7 @@ t.test('an uploaded photo is scaled down and loses its location data', async t =
 
   const stored = Buffer.from(await (await fetch(`${cluster.url}/products/LP-01/picture`)).arrayBuffer())
   t.notOk(stored.includes('Exif'))
-  t.equal(await picture.evaluate('document.querySelector(".picture img").naturalWidth'), 1200)
+  t.equal(await picture.evaluate(image => Reflect.get(image, 'naturalWidth')), 1200)
 })
 
 const beginCheckout = (quantity = 1) =>
@@ -286,7 +287,7 @@ t.test('an online order shows its shipping address and can be refunded in part o
   await click('Refund')
   await dialog.getByRole('button', { name: /less$|^Remove|^Decrease/ }).click()
   await dialog.getByLabel('Refund amount').fill('3,90')
-  await dialog.getByLabel('Reason').fill('scratched')
+  await dialog.getByLabel(/^Reason/).fill('scratched')
   await click('Refund €3.90')
   await page.getByText('Reason for the refund: scratched').waitFor()
   t.equal(getRefundedCents(order), 390)
@@ -438,11 +439,11 @@ t.test('the settings show why Stripe rejects checkouts, and reconcile on request
 t.test('going live asks first, voids the test orders, and leaves a closed store closed', async t => {
   await request('PUT', '/store', { isOpen: false })
   await click('Go live')
-  await page.getByLabel('Secret key').fill(stripeKey)
+  await page.getByLabel(/^Secret key/).fill(stripeKey)
   await click('Use this key')
   await waitForError('That’s a test key.')
 
-  await page.getByLabel('Secret key').fill('sk_live_4eC39HqLyjWDarjtT1zdp7dc')
+  await page.getByLabel(/^Secret key/).fill('sk_live_4eC39HqLyjWDarjtT1zdp7dc')
   await click('Use this key')
   await dialog.getByText('All test orders are voided').waitFor()
   t.match(await read('/store'), { isTest: true })

@@ -1,5 +1,5 @@
 import type { ComponentType } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect } from 'preact/hooks'
 import { startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { buildHref, route } from '../router.ts'
@@ -60,15 +60,8 @@ export function SettingsView() {
 }
 
 function SectionLinks({ current }: { current: Section }) {
-  const navRef = useRef<HTMLElement>(null)
-
-  // On a phone, the links scroll sideways, and the current one may be out of sight.
-  useEffect(() => {
-    navRef.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
-  }, [current])
-
   return (
-    <nav class="sections" aria-label={t('Settings')} ref={navRef}>
+    <nav class="sections" aria-label={t('Settings')}>
       {sections.map(({ id, label }) => (
         <a key={id} href={buildHref('settings', id)} aria-current={id === current.id ? 'page' : undefined}>
           {label}

@@ -1,0 +1,77 @@
+import t, { type Test } from 'tap'
+import { startMockSmtpServer } from '../../../../test/support/mocks/smtp-server.ts'
+import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-server.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
+import { FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
+
+const stripe = await StripeServer.start()
+const smtp = await startMockSmtpServer()
+t.teardown(() => Promise.all([stripe.stop(), smtp.stop()]))
+
+const key = 'sk_test_51TheKeyThatNobodyReads'
+const password = 'the-mail-password'
+const account = { ...smtp.account, user: 'band' }
+smtp.password = password
+
+const start = (t: Test, log: FakeRecordLog, options = {}) =>
+  startStoreServer(t, log, { stripeUrl: stripe.url, ...options })
+
+t.test('an email account that is saved before the Stripe API key opens no store, and outlasts the key', async t => {
+  const { store, editor } = await start(t, new FakeRecordLog())
+
+  await editor.change({ mail: { ...account, password } })
+  t.strictSame([store.state, store.stripe, store.mailAccount?.password], ['none', null, password])
+
+  await editor.change({ currency: 'EUR', key })
+  t.strictSame([store.state, store.mailAccount?.password], ['open', password])
+})
+
+t.test('the saved email password is kept for the same host, and never offered to another', async t => {
+  const { store, editor } = await start(t, new FakeRecordLog())
+  await editor.change({ mail: { ...account, password } })
+
+  await editor.change({ mail: { ...account, from: 'shop@example.org' } })
+  t.match(store.mailAccount, { from: 'shop@example.org', password })
+
+  // This name leads to the same mock, which would accept the saved password if it got it.
+  const otherHost = { ...account, host: 'localhost' }
+  await t.rejects(editor.change({ mail: otherHost }), { reason: 'INVALID', message: /^mail\.password is missing/ })
+  t.equal(store.mailAccount?.host, account.host)
+
+  await editor.change({ mail: { ...otherHost, user: '' } })
+  t.equal(store.mailAccount?.password, undefined, "an account without a sign-in doesn't inherit it either")
+})
+
+t.test("an email account doesn't replace a Stripe API key that another owner's token can unlock", async t => {
+  const log = new FakeRecordLog()
+  const first = await start(t, log)
+  await first.editor.change({ currency: 'EUR', key })
+
+  const second = await start(t, log, { number: 2, ownerToken: 'another-owner-token' })
+  await t.rejects(second.editor.change({ mail: { ...account, password } }), { message: /^key is missing/ })
+  t.equal(first.store.secrets?.key, key)
+})
+
+t.test('every server serves the newest logo under a new URL, and a logo alone opens no store', async t => {
+  const log = new FakeRecordLog()
+  const first = await start(t, log)
+  const second = await start(t, log, { number: 2 })
+
+  await first.brandImages.remove('logo')
+  await t.rejects(first.brandImages.write('logo', Buffer.from('<svg/>')), { reason: 'UNSUPPORTED_MEDIA_TYPE' })
+  t.equal(log.entries.length, 0)
+
+  for (const hex of ['ffd8ff01', 'ffd8ff02']) {
+    const previousUrl = second.brandImages.getUrl('logo')
+    const bytes = Buffer.from(hex, 'hex')
+    await first.brandImages.write('logo', bytes)
+
+    await waitFor('the new logo', () => second.brandImages.getUrl('logo') !== previousUrl)
+    t.strictSame(await second.brandImages.read('logo'), { contentType: 'image/jpeg', bytes })
+  }
+  t.equal(second.store.state, 'none')
+
+  await second.brandImages.remove('logo')
+  await waitFor('the removal', () => first.brandImages.getUrl('logo') === null)
+  t.equal(await first.brandImages.read('logo'), null)
+})
