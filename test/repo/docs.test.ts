@@ -53,7 +53,7 @@ t.test('every file and directory mentioned in the docs exists', async t => {
   }
 })
 
-const csvBlock = /```csv\n(.*?)```/s.exec(readRepoFile('docs/store.md'))?.[1] ?? ''
+const csvBlock = /```csv\n(.*?)```/s.exec(readRepoFile('docs/selling/open-your-store.md'))?.[1] ?? ''
 const exampleProductsCsv = csvBlock.replaceAll(/^ +/gm, '')
 
 t.test('the example product file can be imported', async t => {
@@ -108,7 +108,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/per product/, /items/, readFrontendConstant('maxItemsPerProduct')],
   [/Stripe/, /requests per second/, readFrontendConstant('requestsPerSecond')],
   [/refund/, /hours/, readContractConstant('refundRetryWindowMs') / hourMs],
-  [/Minutes to pay/, /minutes/, readFrontendConstant('payMinutes')],
+  [/Hold items while a buyer pays/, /minutes/, readFrontendConstant('payMinutes')],
   [/at most/, /shipping methods/, readContractConstant('maxShippingMethods')],
   [/shipping methods/, /policies/, readContractConstant('maxPolicies')],
   [/admin scales images/, /Mi?B/, readFrontendConstant('maxImageBytes') / MiB],

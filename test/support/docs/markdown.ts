@@ -9,7 +9,7 @@ export const readRepoFile = (path: string): string => readFileSync(join(repoRoot
 export const docPaths = [
   ...new Set([
     'README.md',
-    ...['*.md', 'docs/*.md', 'examples/*/README.md'].flatMap(pattern => globSync(pattern, { cwd: repoRoot }).sort()),
+    ...['*.md', 'docs/**/*.md', 'examples/*/README.md'].flatMap(pattern => globSync(pattern, { cwd: repoRoot }).sort()),
   ]),
 ]
 
