@@ -53,6 +53,7 @@ interface Click {
 }
 
 const clicks: Click[] = []
+let explainedCount = 0
 
 /** The entered prices, as "staff member, product, price" joined by spaces. */
 const enteredPrices = new Set<string>()
@@ -62,23 +63,34 @@ const enteredCounts = new Set<string>()
 
 /** The change that each button makes, and the statuses in which it's offered. */
 const buttons: Readonly<Record<string, { change: string; statuses: readonly string[] }>> = {
-  'Mark as paid': { change: 'placed', statuses: ['Unpaid'] },
-  'Paid after all': { change: 'placed', statuses: ['Too late'] },
-  Cancel: { change: 'cancelled', statuses: ['Unpaid'] },
-  'Cancel the order': { change: 'cancelled', statuses: ['Paid', 'Packed'] },
-  Packed: { change: 'packed', statuses: ['Paid'] },
-  'Not packed yet': { change: 'unpacked', statuses: ['Packed'] },
-  'I gave back': { change: 'refunded', statuses: ['Cancelled'] },
+  'Mark as paid': { change: 'placed', statuses: ['Unpaid', 'Expired'] },
+  'Cancel order': { change: 'cancelled', statuses: ['Unpaid', 'Unfulfilled', 'Fulfilled'] },
+  'Mark as shipped': { change: 'packed', statuses: ['Unfulfilled'] },
+  'Ship without tracking': { change: 'packed', statuses: ['Unfulfilled'] },
+  'Mark as unfulfilled': { change: 'unpacked', statuses: ['Fulfilled'] },
+  'Record refund': { change: 'refunded', statuses: ['Canceled'] },
 }
 
-const statusLabels = { held: 'Unpaid', placed: 'Paid', cancelled: 'Cancelled', expired: 'Too late' }
+/** The badges of a canceled order that was paid. The history doesn't tell them from `Canceled`. */
+const refundStatuses = ['Refund due', 'Refunded']
+
+const statusLabels = { held: 'Unpaid', placed: 'Unfulfilled', cancelled: 'Canceled', expired: 'Expired' }
 const getStatusLabel = (state: OrderDetails['state'], isPacked = false) =>
-  isPacked && state === 'placed' ? 'Packed' : statusLabels[state]
+  isPacked && state === 'placed' ? 'Fulfilled' : statusLabels[state]
+
+function getBadge({ state, packed, paidAt, refunded }: OrderDetails): string {
+  if (state !== 'cancelled' || !paidAt) return getStatusLabel(state, packed)
+  return refunded ? 'Refunded' : 'Refund due'
+}
 
 let endsAtMs = 0
 const isRunning = () => Date.now() < endsAtMs
 
-const openView = (page: Page, name: string) => page.getByRole('navigation').getByRole('link', { name }).click()
+async function openView(page: Page, name: string): Promise<void> {
+  // A dialog that was left open would block the navigation.
+  if (await page.getByRole('dialog').isVisible()) await page.keyboard.press('Escape')
+  await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
+}
 
 t.test('after random clicks and faults, the admin matches the shop and every change was intended', async t => {
   const staff = await Promise.all(['anna', 'ben'].map(signIn))
@@ -105,6 +117,7 @@ t.test('after random clicks and faults, the admin matches the shop and every cha
     await waitForProductsToMatch(member)
   }
 
+  t.comment(`${explainedCount} changes by staff`)
   t.comment(`${clicks.length} clicks that changed nothing, ${enteredPrices.size} prices, ${enteredCounts.size} counts`)
 })
 
@@ -134,12 +147,12 @@ async function actRandomly(member: StaffMember): Promise<void> {
 
 async function shipOrUndo(member: StaffMember): Promise<void> {
   const { name: by, page } = member
-  await openView(page, 'Pack')
+  await openView(page, 'Ship')
 
   const undoButton = page.getByRole('button', { name: 'Undo' })
   if (randomInt(3) === 0 && (await undoButton.isVisible())) {
     for (const number of member.recentlyShipped) {
-      clicks.push({ by, number, shownStatus: 'Packed', label: 'Not packed yet' })
+      clicks.push({ by, number, shownStatus: 'Fulfilled', label: 'Mark as unfulfilled' })
     }
 
     await undoButton.click(actionTimeout)
@@ -147,17 +160,21 @@ async function shipOrUndo(member: StaffMember): Promise<void> {
   }
 
   for (let remaining = 1 + randomInt(3); remaining > 0; remaining--) {
-    await page.locator('.parcels input:enabled').nth(randomInt(6)).click(actionTimeout)
+    await page.locator('.parcels > li > input:enabled').nth(randomInt(6)).click(actionTimeout)
   }
 
   await sleep(randomInt(2000))
   const shipped = await page.evaluate<number[]>(`(() => {
-    const [button] = document.querySelectorAll('.choose .main:enabled')
-    const selected = button ? [...document.querySelectorAll('.parcels li:has(:checked) label b')] : []
+    const [button] = document.querySelectorAll('.parcels .bulk .primary:enabled')
+    const selected = button ? [...document.querySelectorAll('.parcels > li > input:checked')] : []
     button?.click()
-    return selected.map(number => Number(number.textContent))
+    return selected.map(checkbox => Number(checkbox.ariaLabel.split('#')[1]))
   })()`)
-  for (const number of shipped) clicks.push({ by, number, shownStatus: 'Paid', label: 'Packed' })
+  for (const number of shipped) clicks.push({ by, number, shownStatus: 'Unfulfilled', label: 'Mark as shipped' })
+
+  // Each tab asks once.
+  const confirmation = page.getByRole('button', { name: 'Ship without tracking' })
+  if (await confirmation.isVisible()) await confirmation.click(actionTimeout)
 
   // While these orders are being marked, Undo still applies to the previous ones.
   member.recentlyShipped = [...member.recentlyShipped, ...shipped].slice(-10)
@@ -196,26 +213,34 @@ async function clickOrderButtons({ name, page }: StaffMember): Promise<void> {
   await openView(page, 'Orders')
   await page.getByRole('searchbox').fill(pick(['', '', 'thing 3', 'today', `R-${randomInt(50)}`]))
   await sleep(randomInt(500))
-  await page.locator('tr:has(a[data-at])').nth(randomInt(8)).click(actionTimeout)
+  await page.locator('.orders a[data-at]').nth(randomInt(8)).click(actionTimeout)
 
-  for (let remaining = 1 + randomInt(3); remaining > 0; remaining--) {
+  for (let remaining = 2 + randomInt(4); remaining > 0; remaining--) {
     await sleep(randomInt(600))
 
-    // Read and click in one step, so the panel can't change in between.
+    // Read and click in one step, so the panel can't change in between. Returns and partial refunds are left out,
+    // because one click on those makes several changes.
     const click = await page.evaluate<Omit<Click, 'by'> | null>(`(() => {
       const panel = document.querySelector('.panel')
-      const button = panel?.querySelectorAll('.row:not(.head) button:not(:disabled)')[${randomInt(5)}]
+      const shownStatus = panel?.querySelector('.badge')?.textContent
+      const dialog = document.querySelector('dialog[open]')
+
+      const isAllowed = ({ textContent: label }) =>
+        /refund/i.test(label) ? shownStatus === 'Refund due' : /^(Mark as|Cancel|Ship|Keep|Extend|Reserve)/.test(label)
+      const choices = [...((dialog ?? panel)?.querySelectorAll('button:enabled') ?? [])].filter(isAllowed)
+      const submit = ${randomInt(4) > 0} ? choices.find(({ type }) => type === 'submit') : undefined
+      const button = submit ?? choices[${randomInt(60)} % choices.length]
       if (button === undefined) return null
 
-      const click = {
-        number: Number(panel.querySelector('h2')?.textContent.slice('Order '.length)),
-        label: button.textContent,
-        shownStatus: panel.querySelector('.pill')?.textContent.split(',')[0],
-      }
+      const number = Number(panel.querySelector('h2')?.textContent.slice('#'.length))
+      const label = button.textContent.replace(/ €\\S+/, '')
       button.click()
-      return click
+      return { number, label, shownStatus }
     })()`)
-    if (click !== null) clicks.push({ by: name, ...click })
+    if (click === null) continue
+
+    const shownStatus = refundStatuses.includes(click.shownStatus) ? 'Canceled' : click.shownStatus
+    clicks.push({ ...click, by: name, shownStatus })
   }
 }
 
@@ -279,12 +304,13 @@ function takeClick(by: string, number: number, change: string, status: string): 
   const index = clicks.findIndex(click => {
     if (click.by !== by || click.number !== number || click.shownStatus !== status) return false
 
-    const button = buttons[click.label.replace(/ €.*/, '')]
+    const button = buttons[click.label]
     return button?.change === change && button.statuses.includes(status)
   })
   if (index < 0) return false
 
   clicks.splice(index, 1)
+  explainedCount++
   return true
 }
 
@@ -305,22 +331,19 @@ async function assertOrdersMatch(t: Test, { name, page }: StaffMember): Promise<
   await page.getByRole('searchbox').fill('')
 
   const readShownRows = () =>
-    page.evaluate(`[...document.querySelectorAll('tr:has(a[data-at])')].slice(0, 40).map(row => {
-      const status = row.querySelector('.pill').textContent.split(',')[0]
-      return [row.querySelector('a').textContent, status, row.lastChild.textContent].join(' ')
-    })`)
+    page.evaluate(`[...document.querySelectorAll('.orders a[data-at]')].slice(0, 40).map(row =>
+      ['.number', '.badge', '.money'].map(cell => row.querySelector(cell).textContent).join(' '),
+    )`)
 
   // The shop is read on every attempt, because a change may still be in flight on a busy machine.
   const fetchExpectedRows = async () => {
     const orders = (await callApi<OrderDetails[]>('GET', `/orders?limit=40&before=${Number.MAX_SAFE_INTEGER}`)) ?? []
-    return orders.map(
-      ({ number, state, packed, total }) => `${number} ${getStatusLabel(state, packed)} ${total.toFixed(2)}`,
-    )
+    return orders.map(order => `#${order.number} ${getBadge(order)} €${order.total.toFixed(2)}`)
   }
 
   const isMatch = async () => {
     // New orders stay hidden behind a button until it's clicked.
-    const newOrdersButton = page.getByRole('button', { name: /^\d+ new orders?$/ })
+    const newOrdersButton = page.getByRole('button', { name: /^Show \d+ new orders?$/ })
     if (await newOrdersButton.isVisible()) await newOrdersButton.click()
 
     return JSON.stringify(await readShownRows()) === JSON.stringify(await fetchExpectedRows())

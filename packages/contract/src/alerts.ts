@@ -34,9 +34,7 @@ export const Alert = Type.Object({
     Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),
   ),
   detail: Type.Optional(Type.String({ description: 'The reason that Stripe or another service gave.' })),
-  count: Type.Optional(
-    Type.Integer({ description: 'How many emails failed, or how many days old the last backup is.' }),
-  ),
+  count: Type.Optional(Type.Integer({ description: 'How many days old the last backup is.' })),
 })
 
 export type Alert = Static<typeof Alert>

@@ -3,6 +3,7 @@ import { type Alert, recordPaths } from '@bazaar/contract'
 import { localFilePath, writeFileAtomic } from '@bazaar/data-directory'
 import type { RecordStore } from '../records/record-store.ts'
 
+/** The unit in which a backup's age is reported. */
 const dayMs = 24 * 60 * 60 * 1000
 
 /** An older backup has an alert. This lets a nightly backup run late, or fail once. */

@@ -4,6 +4,7 @@ export const newVisitAfterMs = 60_000
 /** The most checks in a day. Each costs one of Stripe's reads, and a script may ask for the alerts all day. */
 export const maxChecksPerDay = 24
 
+/** The window in which `maxChecksPerDay` applies. */
 const dayMs = 24 * 60 * 60 * 1000
 
 /**

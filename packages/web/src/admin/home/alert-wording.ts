@@ -2,6 +2,7 @@ import type { Alert, AlertKind } from '@bazaar/contract'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatCurrency, toShopDate } from '../format.ts'
+import { describeRefundFailure } from '../orders/stripe-reasons.ts'
 import { buildHref } from '../router.ts'
 import { isOwner, today } from '../shop-state.ts'
 import type { IconName } from '../ui/icon.tsx'
@@ -24,12 +25,14 @@ type Describe = (alert: Alert, buyer: string | undefined) => AlertWording
 
 const dayAndMonth = new Intl.DateTimeFormat(dateLocale, { day: 'numeric', month: 'long', timeZone: 'UTC' })
 
-/** Stripe's most common reasons for a failed refund. */
-const refundFailures: Readonly<Record<string, string>> = {
-  expired_or_canceled_card: t('The card has expired or was canceled.'),
-  lost_or_stolen_card: t('The card was lost or stolen.'),
-  insufficient_funds: t('Your Stripe balance is too low.'),
-  declined: t('The bank declined it.'),
+/** Why an email account doesn't work, or one order's email failed. */
+const emailFailures: Readonly<Record<string, string>> = {
+  'login-failed': t('Your mail server rejects the user name or password.'),
+  'sender-rejected': t('Your mail server rejects the sender address.'),
+  'limit-reached': t('Your email provider’s sending limit is reached.'),
+  unreachable: t('Your mail server isn’t responding.'),
+  'recipient-rejected': t('The address was rejected'),
+  'no-address': t('The order has no email address'),
 }
 
 const describers: Record<AlertKind, Describe> = {
@@ -110,8 +113,8 @@ function describeFailedRefund(alert: Alert, buyer: string | undefined): AlertWor
   }
 
   const title = buyer ? t('Refund to {buyer} failed', { buyer }) : t('A refund failed')
-  const reason = refundFailures[alert.detail ?? ''] ?? ''
-  return { ...common, title, text: `${reason} ${t('You still owe {amount}', { amount })}`.trim() }
+  const reason = describeRefundFailure(alert.detail ?? 'unknown')
+  return { ...common, title, text: `${reason} ${t('You still owe {amount}', { amount })}` }
 }
 
 function describeDispute(alert: Alert, buyer: string | undefined): AlertWording {
@@ -147,20 +150,26 @@ function describeMismatch(alert: Alert, buyer: string | undefined): AlertWording
 }
 
 function describeFailedEmail(alert: Alert, buyer: string | undefined): AlertWording {
-  if (alert.order === undefined) {
-    const { count, detail } = alert
+  const reason = emailFailures[alert.cause ?? '']
+
+  if (alert.cause === 'contact-rejected') {
+    const text = t('Check your contact email address.')
     return {
       icon: 'mail',
-      title: count ? t('{count} emails couldn’t be sent', { count }) : t('Emails can’t be sent'),
-      text: detail && t('Your mail server says: {reason}', { reason: detail }),
+      title: t('Emails to you aren’t delivered'),
+      text,
       action: toSettings(t('Fix email'), 'email'),
     }
+  }
+  if (alert.order === undefined) {
+    const text = `${reason ?? ''} ${t('They’re sent once that’s fixed.')}`
+    return { icon: 'mail', title: t('Emails aren’t going out'), text, action: toSettings(t('Fix email'), 'email') }
   }
 
   return {
     icon: 'mail',
     title: buyer ? t('Email to {buyer} failed', { buyer }) : t('An email to a buyer failed'),
-    text: t('Check the email address'),
+    text: reason ?? t('Not delivered'),
     action: toOrder(t('Fix and resend'), alert, 'resend'),
   }
 }

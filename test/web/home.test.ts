@@ -1,0 +1,80 @@
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
+import t from 'tap'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { startStripe, storeSettings, TestStore } from '../support/test-store.ts'
+
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start('--trust-proxy', '127.0.0.1')
+const browser = await launchBrowser()
+
+async function openHome(test: Parameters<typeof openPage>[0], token: string, locale = 'en-US'): Promise<Page> {
+  const page = await openPage(test, browser, `${store.url}/shop#token=${token}`, { locale })
+  await page.locator('nav a[href="#home"]').last().click()
+  return page
+}
+
+const owner = await openHome(t, store.adminToken)
+const getAttention = (page: Page) => page.getByRole('region', { name: 'Needs attention' })
+
+t.test('a shop without an online store is warned of open ordering, and offered a store', async t => {
+  await owner.getByRole('link', { name: 'Add your products' }).waitFor()
+  t.equal(await getAttention(owner).count(), 0)
+
+  await store.addProduct()
+  await owner.reload()
+  await owner.getByRole('link', { name: 'Anyone can order without paying' }).press('Enter')
+  await owner.getByRole('dialog').getByText('--orders token').waitFor()
+  t.same(await findAccessibilityViolations(owner), [])
+
+  await owner.getByRole('dialog').getByRole('link', { name: 'Open an online store' }).click()
+  await owner.getByText('1 of 7 steps done.').waitFor()
+})
+
+t.test('the setup steps check themselves off, and stay until the last one is done', async t => {
+  await store.open({ key: 'sk_test_home' })
+  await owner.reload()
+  await owner.getByText('3 of 7 steps done.').waitFor()
+  t.same(await findAccessibilityViolations(owner), [])
+
+  await store.buy((await store.addProduct()).cart)
+  await owner.reload()
+  await owner.getByRole('link', { name: 'Done: Place a test order' }).waitFor()
+
+  await store.open(storeSettings)
+  await store.runOrThrow('backup', join(store.directory, 'backup'))
+  await owner.reload()
+  const checklist = owner.getByRole('region', { name: 'Finish setting up' })
+  await checklist.getByRole('link', { name: 'Done: Turn on backups' }).waitFor()
+  t.equal(await checklist.locator('.next').getAttribute('href'), '#settings/email')
+})
+
+t.test("a withdrawal shows its buyer's name as text, its deadline and its refund, to those who may see it", async t => {
+  const name = '<b>Lena</b> & Co'
+  const { number, page: sessionId } = await store.buy((await store.addProduct({ quantity: 3 })).cart)
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { name })
+  await store.requestAsBuyer('POST', '/withdrawals', { page: sessionId })
+
+  await owner.reload()
+  const row = getAttention(owner).getByRole('link', { name: `Withdrawal by ${name}` })
+  t.match(await row.textContent(), /Refund by .* \(14 days left\) · #\d+Refund €33\.90/)
+  t.equal(await row.getAttribute('href'), `#orders/${number}/refund`)
+  await owner
+    .getByRole('region', { name: 'Today' })
+    .getByText(/\d online, 0 in person/)
+    .waitFor()
+  t.same(await findAccessibilityViolations(owner), [])
+
+  const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'counter', may: ['stock'] })
+  const staff = await openHome(t, token)
+  await staff.getByRole('heading', { name: /^Good \w+, Counter$/ }).waitFor()
+  t.same(await staff.locator('main h2').allTextContents(), ['Today'])
+  t.equal(await staff.locator('.figures > *').count(), 1)
+})
+
+t.test('the browsers logged no errors', async t => {
+  t.same(browserErrors, [])
+})
