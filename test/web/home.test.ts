@@ -68,6 +68,12 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
     .waitFor()
   t.same(await findAccessibilityViolations(owner), [])
 
+  await row.click()
+  await owner.getByRole('dialog').getByRole('button', { name: 'Cancel' }).click()
+  await owner.getByRole('button', { name: 'Mark as resolved' }).click()
+  await owner.getByText('Withdrawal marked as resolved.').waitFor()
+  t.strictSame(await store.listAlerts(), [])
+
   const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'counter', may: ['stock'] })
   const staff = await openHome(t, token)
   await staff.getByRole('heading', { name: /^Good \w+, Counter$/ }).waitFor()

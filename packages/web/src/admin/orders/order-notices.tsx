@@ -18,7 +18,7 @@ import { openDialog } from './order-dialog.tsx'
 import { isOnlineOrder } from './order-helpers.ts'
 import { formatDay, formatOrderTime, formatTimeLeft } from './order-labels.tsx'
 import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
-import { refundViaStripe } from './order-updates.ts'
+import { refundViaStripe, resolveWithdrawal } from './order-updates.ts'
 import {
   getDefaultSelection,
   getFailedRefundAmount,
@@ -98,7 +98,7 @@ const RefundButton = ({ order, variant, amount }: Pick<ProblemProps, 'order' | '
   />
 )
 
-function describeWithdrawal({ order, variant }: ProblemProps): ProblemNotice {
+function describeWithdrawal({ order, variant, controls }: ProblemProps): ProblemNotice {
   const withdrawnAt = Date.parse(order.payment?.withdrawnAt ?? '')
   const deadline = getAlertDeadline(order, 'withdrawal') ?? withdrawnAt + withdrawalRefundMs
 
@@ -114,7 +114,14 @@ function describeWithdrawal({ order, variant }: ProblemProps): ProblemNotice {
     title: t('Refund by {date} ({timeLeft})', { date: formatDay(deadline), timeLeft: formatTimeLeft(deadline) }),
     text: sentences.filter(Boolean).join(' '),
     actions: order.payment?.dispute === undefined && (
-      <RefundButton order={order} variant={variant} amount={suggestRefundAmount(order, getDefaultSelection(order))} />
+      <>
+        <RefundButton order={order} variant={variant} amount={suggestRefundAmount(order, getDefaultSelection(order))} />
+        <Button
+          disabled={controls.isBusy}
+          onClick={() => controls.run(() => resolveWithdrawal(order))}
+          label={t('Mark as resolved')}
+        />
+      </>
     ),
   }
 }

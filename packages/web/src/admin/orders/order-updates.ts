@@ -49,6 +49,17 @@ export async function shipOrder(order: OrderDetails, tracking?: Tracking): Promi
   showToast(message, { onUndo: () => updateOrderIfUnchanged(shipped, { packed: false }) })
 }
 
+/** Ends the reminder for a withdrawal that was settled without a full refund, and offers Undo. */
+export async function resolveWithdrawal({ number }: OrderDetails): Promise<void> {
+  const setResolved = async (isResolved: boolean) => {
+    await requestWithRetry('PUT', `/orders/${number}/withdrawal`, { body: { isResolved } })
+    await Promise.all([loadOrder(number), refreshAlerts()])
+  }
+
+  await setResolved(true)
+  showToast(t('Withdrawal marked as resolved. No money was refunded.'), { onUndo: () => setResolved(false) })
+}
+
 /** Refunds an amount through Stripe. For other orders, it only records that staff have paid the money back. */
 export async function refundOrder(order: OrderDetails, amount: number, { cancel = false } = {}): Promise<OrderDetails> {
   const recordedTotal = sumAmounts([getIssuedRefunds(order), amount])
