@@ -97,9 +97,14 @@ t.test('a customer buys and pays using only the keyboard, then sees that the ord
   t.same(await page.locator('.pieces b').allTextContents(), ['Tour shirt, red, M', 'Night Trains, vinyl'])
 
   const [order] = (await shop.orders()).data
-  await shop.changeOrder(order?.number as number, { packed: true })
+  await shop.changeOrder(order?.number as number, { packed: true, tracking: { carrier: 'UPS', number: '1Z999' } })
   await page.reload()
-  await waitForHeading(page, `Order ${order?.number} is packed.`)
+  await waitForHeading(page, `Order ${order?.number} is on its way.`)
+  await waitForHeading(page, 'Shipping address')
+
+  const trackingLink = page.getByRole('link', { name: 'Track package' })
+  t.equal(await trackingLink.getAttribute('href'), 'https://www.ups.com/track?tracknum=1Z999')
+  t.same(await findAccessibilityViolations(page), [])
 
   await page.getByRole('link', { name: 'Withdraw from contract here' }).click()
   await page.getByLabel('Your name').fill('Mara Example')
@@ -168,6 +173,27 @@ t.test('the store opens by itself at the scheduled time, and says when it’s cl
   await page.getByRole('button', { name: 'Order and pay €38.90' }).click()
   await page.getByText('The shop is closed right now. You have not paid anything.').waitFor()
   await setStore({ isOpen: true })
+})
+
+t.test('a customer who picks up their order is told when it’s ready, in the language of the storefront', async t => {
+  const page = await open(t, '/', { ...phone, locale: 'de-DE' })
+  await page.getByRole('button', { name: 'Night Trains, vinyl in den Warenkorb' }).click()
+  await page.locator('a[href="#basket"]').click()
+  await page.getByText('Pick up at a concert').click()
+
+  const checkoutRequest = page.waitForRequest('**/checkout')
+  await page.getByRole('button', { name: 'Zahlungspflichtig bestellen' }).click()
+  t.equal((await checkoutRequest).postDataJSON().language, 'de')
+
+  await page.waitForURL(`${stripe.url}/**`)
+  await page.keyboard.press('Tab')
+  await page.keyboard.press('Enter')
+  await waitForHeading(page, 'Abholung')
+
+  const [order] = (await shop.orders({ before: Number.MAX_SAFE_INTEGER, limit: 1 })).data
+  await shop.changeOrder(order?.number as number, { packed: true })
+  await page.reload()
+  await waitForHeading(page, `Bestellung ${order?.number} ist abholbereit.`)
 })
 
 t.test('every view passes axe and fits the screen width, in both languages', async t => {

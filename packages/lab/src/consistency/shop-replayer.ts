@@ -111,6 +111,7 @@ function matchesLoggedOrder(details: OrderDetails, order: LoggedOrder | undefine
     price: plainLine?.price,
     lines: order.lines,
     packed: order.packed,
+    shippedAt: toIsoDate(order.shipped ?? 0) ?? undefined,
     key: details.key && order.key,
     createdAt: toIsoDate(order.created),
     expiresAt: toIsoDate(order.until),
@@ -121,6 +122,8 @@ function matchesLoggedOrder(details: OrderDetails, order: LoggedOrder | undefine
 
   // Product titles are ignored, because a response shows the current title, which may have changed since the order.
   const actual = { ...details, lines: details.lines.map(({ title: _, ...line }) => line) }
+  if (details.key !== undefined && details.tracking?.number !== order.tracking?.code) return false
+
   return Object.entries(expected).every(([name, value]) => isDeepStrictEqual(actual[name as keyof OrderDetails], value))
 }
 

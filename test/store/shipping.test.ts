@@ -1,0 +1,114 @@
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+// Follows a day's orders from the checkout to the carrier, in a shop of real processes with a mock of Stripe.
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start()
+await store.open()
+
+const { cart } = await store.addProduct({ quantity: 10 })
+const address = { line1: 'Gleisweg 9', line2: null, postal_code: '04229', city: 'Leipzig', state: null, country: 'DE' }
+const tracking = { carrier: 'DHL', number: '00340434161094022115' }
+
+const parcel = await store.buy(cart, { name: 'Zoë Müller', email: 'zoe@example.org', address })
+const pickup = await store.buy({ ...cart, delivery: 'Pickup' }, { name: 'Jo Kim' })
+const withdrawn = await store.buy(cart, { name: 'Al Smith', address })
+
+t.test("the storefront's language wins over the browser's", async t => {
+  const body = { ...cart, language: 'de' }
+  const { page } = await store.checkOut(body, { 'accept-language': 'en-US' })
+  t.match(stripe.get(page), { locale: 'de', metadata: { language: 'de' } })
+})
+
+t.test('a withdrawal holds an order, even against a packer who read it before', async t => {
+  const { version = '' } = await store.getOrder(withdrawn.number)
+  await store.requestAsBuyer('POST', '/withdrawals', { page: withdrawn.page })
+
+  const response = await store.request(
+    'PATCH',
+    `/orders/${withdrawn.number}`,
+    { packed: true },
+    { 'if-match': version },
+  )
+  t.match(response, { status: 412, error: { reason: 'CHANGED' } })
+
+  const counts = await store.requestOrThrow('GET', '/page/order-counts')
+  t.strictSame(counts, { toShip: 2, onHold: 1, unpaid: 0, owed: 0, abandoned: 1 })
+  t.equal((await store.requestOrThrow('GET', '/orders?abandoned=false')).length, 3)
+})
+
+t.test('the CLI lists the buyers, and exports only the addresses that get a label', async t => {
+  await waitFor('the buyers', async () => (await store.requestOrThrow('GET', '/orders?search=smith')).length === 1)
+
+  const queue = await store.runOrThrow('orders', '--to-pack')
+  t.match(queue, /Zoë Müller .*\n.*Jo Kim +pickup .*\n.*Al Smith +on hold: withdrawn/)
+  t.match(JSON.parse(await store.runOrThrow('orders', '--search', 'muller', '--json')), [{ number: parcel.number }])
+
+  const file = join(store.directory, 'labels.csv')
+  writeFileSync(file, 'an earlier export', { mode: 0o644 })
+  const summary = await store.runOrThrow('orders', '--to-pack', '--labels', file)
+  t.match(summary, `left out 1 order (on hold: withdrawn): ${withdrawn.number}`)
+  t.equal(statSync(file).mode & 0o777, 0o600)
+
+  const labels = readFileSync(file, 'utf8')
+  const row = `${parcel.number},Zoë Müller,Gleisweg 9,,Leipzig,,04229,DE,Germany,zoe@example.org,`
+  t.strictSame(labels.split('\r\n').slice(1), [row, ''])
+  t.equal((await store.run('orders', '--to-pack', '--labels', '-')).stdout, labels)
+})
+
+t.test("a carrier's file ships its orders, but not one on hold", async t => {
+  const file = join(store.directory, 'tracking.csv')
+  writeFileSync(file, `Order ID,Tracking Number\n#${parcel.number},${tracking.number}\n${withdrawn.number},1\n99,2\n`)
+
+  t.match(await store.run('orders', '--tracking', file, '--dry-run'), { stdout: /would update 1 order/ })
+  t.equal((await store.getOrder(parcel.number)).packed, false)
+
+  const { status, stdout } = await store.run('orders', '--tracking', file)
+  t.equal(status, 1)
+  t.match(stdout, /is on hold: withdrawn\n.*order 99 doesn't exist\nupdated 1 order/)
+  t.equal((await store.getOrder(withdrawn.number)).packed, false)
+})
+
+t.test('staff, integrations and the buyer see the same shipment', async t => {
+  const order = await store.getOrder(parcel.number)
+  const shipment = { shippedAt: order.shippedAt, tracking: order.tracking }
+  t.match(shipment, { shippedAt: String, tracking: { ...tracking, url: /^https:\/\/www\.dhl\.de\/.*=00340434/ } })
+
+  const page = await store.request('GET', '/events?orders&after=0', undefined, { accept: 'application/json' })
+  const events: { number: number }[] = page.data
+  t.has(
+    events.findLast(({ number }) => number === parcel.number),
+    shipment,
+  )
+
+  const history: { change?: object }[] = await store.requestOrThrow('GET', `/page/orders/${parcel.number}/history`)
+  t.strictSame(history.find(({ change }) => change && 'packed' in change)?.change, { packed: true, tracking })
+
+  const shippingAddress = { name: 'Zoë Müller', ...address }
+  t.has(await store.getBuyerOrder(parcel.page), { ...shipment, shippingAddress, delivery: { isPickup: false } })
+  t.has(await store.getBuyerOrder(pickup.page), {
+    shippingAddress: null,
+    delivery: { title: 'Pickup', isPickup: true },
+  })
+
+  await store.requestOrThrow('DELETE', `/orders/${parcel.number}/address`)
+  t.has(await store.getBuyerOrder(parcel.page), { shippingAddress: null })
+})
+
+t.test('tracking that makes no sense is rejected', async t => {
+  const path = `/orders/${pickup.number}`
+  t.match(await store.request('PATCH', path, { tracking }), { error: { reason: 'WRONG_STATE' } })
+
+  for (const body of [
+    { packed: false, tracking },
+    { refunded: 1, tracking },
+    { packed: true, tracking: { carrier: 'DHL', number: '' } },
+    { packed: true, tracking: { carrier: 'DHL', number: '3.4E+19' } },
+  ]) {
+    t.match(await store.request('PATCH', path, body), { status: 400, error: { message: /tracking/ } })
+  }
+})
