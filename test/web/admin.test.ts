@@ -140,7 +140,7 @@ t.test('a guest can buy only one product at a time', async t => {
   await guest.getByText(/^Order #\d+: 1 × Crab, €14.99$/).waitFor()
 
   const links = await guest.getByRole('navigation', { name: 'Main' }).getByRole('link').allTextContents()
-  t.same(links, ['Register', 'Replicas', 'Sign in'])
+  t.same(links, ['Skip to content', 'Register', 'Replicas', 'Sign in'])
 
   await guest.getByRole('link', { name: 'Sign in' }).click()
   await guest.getByLabel('Or enter an access token').fill('wrong')
@@ -186,12 +186,12 @@ t.test('every view passes axe and fits the width of a phone', async t => {
 t.test('killing the leader from the admin loses no orders, and the next order succeeds', async () => {
   await openSection(page, 'Replicas')
   await page.getByRole('button', { name: 'Start load test' }).click()
-  await page.getByText(/^[\d,]+ to read back$/).waitFor()
+  await page.getByText(/^[\d,]+ to verify$/).waitFor()
 
   const leader = await page.locator('.leads b').textContent()
   await page.getByRole('button', { name: `Kill ${leader}` }).click()
   await page.getByRole('heading', { name: /^order-\d leads now\. 0 orders lost\.$/ }).waitFor()
-  await page.getByText(new RegExp(`^${leader} was killed\\. Clients waited [\\d.]+ m?s at most\\.$`)).waitFor()
+  await page.getByText(new RegExp(`^${leader} was killed\\. Clients waited at most [\\d.]+ m?s\\.$`)).waitFor()
 
   await page.getByRole('button', { name: 'Stop load test' }).click()
   await page.getByRole('button', { name: `Start ${leader}` }).click()

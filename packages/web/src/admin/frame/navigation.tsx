@@ -35,9 +35,9 @@ export function Navigation() {
 
   return (
     <nav class="side" aria-label={t('Main')}>
-      <button type="button" class="button skip" onClick={() => document.querySelector('main')?.focus()}>
+      <a class="skip" href={location.href} onClick={skipToContent}>
         {t('Skip to content')}
-      </button>
+      </a>
       <div class="brand row">
         <Brand />
       </div>
@@ -51,6 +51,12 @@ export function Navigation() {
       {shopInfo.value && <SidebarFooter />}
     </nav>
   )
+}
+
+/** The URL's hash holds the route, so the skip link can't point at an element's ID. */
+function skipToContent(event: MouseEvent): void {
+  event.preventDefault()
+  document.querySelector('main')?.focus()
 }
 
 export function Brand() {
