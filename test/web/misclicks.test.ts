@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,6 +7,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { scan } from '../support/scanner.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { createGermanLookup } from '../support/translations.ts'
 import { waitFor } from '../support/wait.ts'
@@ -27,7 +28,9 @@ const signInUrl = `${cluster.url}/#token=${cluster.adminToken}`
 const open = (t: Pick<Test, 'teardown'>, options?: BrowserContextOptions): Promise<Page> =>
   openPage(t, browser, signInUrl, options)
 const phone = { viewport: { width: 390, height: 800 }, hasTouch: true }
-const owner = await open(t)
+
+// A narrower window has no room for a list beside its open panel.
+const owner = await open(t, { viewport: { width: 1440, height: 900 } })
 
 /** Calls the API directly, to act as a checkout or to read the shop's real state. */
 async function callApi<T = OrderDetails>(method: string, path: string, body?: object): Promise<T> {
@@ -42,11 +45,19 @@ async function callApi<T = OrderDetails>(method: string, path: string, body?: ob
 const placeOrder = (reference: string, overrides: object = {}) =>
   callApi('POST', '/orders', { lines: [{ name: 'MUG', quantity: 2 }], reference, packed: false, ...overrides })
 const fetchOrder = (number: number) => callApi('GET', `/orders/${number}`)
-const openView = (page: Page, name: string | RegExp) => page.getByRole('navigation').getByRole('link', { name }).click()
+const openView = (page: Page, name: string | RegExp) =>
+  page.getByRole('navigation').first().getByRole('link', { name }).click()
 const getPanel = (page: Page) => page.getByRole('complementary')
 const goTo = (fragment: string) => owner.goto(`${cluster.url}/#${fragment}`)
 const fetchPrice = async (name: string) => (await callApi<{ price: number }>('GET', `/products/${name}`)).price
 const getRow = (text: string) => owner.getByRole('row').filter({ hasText: text })
+const getOrderRow = (text: string) => owner.locator('.orders > a').filter({ hasText: text })
+const getTab = (name: string) => owner.getByRole('main').getByRole('link', { name, exact: true })
+
+async function startPacking(page: Page): Promise<void> {
+  await openView(page, /^Ship/)
+  await page.getByRole('link', { name: 'Pack one by one' }).click()
+}
 
 // Each test starts with no orders to ship.
 t.beforeEach(async () => {
@@ -58,8 +69,8 @@ t.beforeEach(async () => {
 const clickGuardMs = 600
 
 /** Clicks a button, then clicks the same spot again once another button has replaced it. */
-async function clickTwice(page: Page, name: string, nextName: string): Promise<void> {
-  const button = getPanel(page).getByRole('button', { name, exact: true })
+async function clickTwice(page: Page, name: string, waitForReplacement: () => Promise<void>): Promise<void> {
+  const button = page.getByRole('button', { name, exact: true })
   await button.hover({ position: { x: 20, y: 15 } })
   await button.and(page.locator(':not([aria-disabled=true])')).waitFor()
   const { x, y } = (await button.boundingBox()) ?? { x: 0, y: 0 }
@@ -77,7 +88,7 @@ async function clickTwice(page: Page, name: string, nextName: string): Promise<v
   }`)
 
   await page.mouse.click(x + 20, y + 15)
-  await getPanel(page).getByRole('button', { name: nextName, exact: true }).waitFor()
+  await waitForReplacement()
   await page.mouse.click(x + 22, y + 15)
   await page.evaluate('resumeTimers()')
 }
@@ -91,30 +102,29 @@ t.test('the second half of a double click doesn’t hit the button that replaced
     if (request.method() === 'PATCH') sentChanges.push(request.postDataJSON())
   })
 
-  await clickTwice(owner, 'Mark as paid', 'Packed')
+  await clickTwice(owner, 'Mark as paid', () => owner.getByRole('button', { name: 'Mark as shipped' }).waitFor())
   t.match(await fetchOrder(number), { state: 'placed' })
   t.same(sentChanges, [{ state: 'placed' }])
-
-  await clickTwice(owner, 'Packed', 'Not packed yet')
-  t.match(await fetchOrder(number), { packed: true })
-  t.same(sentChanges, [{ state: 'placed' }, { packed: true }])
+  t.equal(await owner.getByRole('dialog').count(), 0)
 })
 
-/** Types a code and Enter like a barcode scanner. All keys share a timestamp, so machine load doesn't matter. */
-const scan = (page: Page, code: string) =>
-  page.evaluate(`{ const timeStamp = { value: performance.now() }
-  for (const key of [...${JSON.stringify(code)}, 'Enter']) {
-    const field = document.activeElement
-    const event = new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true })
-    const isAllowed = field.dispatchEvent(Object.defineProperty(event, 'timeStamp', timeStamp))
-    if (!isAllowed || key === 'Enter' || !field.matches('input')) continue
-    field.value += key
-    field.dispatchEvent(new InputEvent('input', { bubbles: true }))
-  } }`)
+t.test('a double click on Ship doesn’t also ship the order that moves up', async t => {
+  const [first, second] = [await placeOrder('FIRST'), await placeOrder('SECOND')]
+  await goTo('ship')
+  await owner.getByLabel(`Tracking number of order #${first.number}`).fill('1Z999AA10123456784')
+  await owner.getByLabel(`Tracking number of order #${second.number}`).fill('1Z999AA10123456785')
+
+  await clickTwice(owner, `Ship order #${first.number}`, () =>
+    owner.getByText('FIRST', { exact: true }).waitFor({ state: 'detached' }),
+  )
+  await owner.getByText('1 order marked as shipped.').waitFor()
+  t.match(await fetchOrder(first.number), { packed: true })
+  t.match(await fetchOrder(second.number), { packed: false })
+})
 
 const readOrderNumber = async (page: Page): Promise<number> => {
-  const heading = page.getByRole('heading', { name: /^Order \d+$/ })
-  return Number((await heading.textContent())?.slice('Order '.length))
+  const heading = page.getByRole('heading', { name: /^Order #\d+$/ })
+  return Number((await heading.textContent())?.slice('Order #'.length))
 }
 
 t.test('two phones with the same token never show the same order, and an idle phone loses its order', async t => {
@@ -122,7 +132,7 @@ t.test('two phones with the same token never show the same order, and an idle ph
   for (const reference of ['A-1', 'A-2', 'A-3']) numbers.push((await placeOrder(reference)).number)
 
   const [anna, ben] = await Promise.all([open(t, phone), open(t, phone)])
-  await Promise.all([openView(anna, /^Pack/), openView(ben, /^Pack/)])
+  await Promise.all([startPacking(anna), startPacking(ben)])
 
   const shown = [await readOrderNumber(anna), await readOrderNumber(ben)]
   t.same([...shown].sort(), numbers.slice(0, 2))
@@ -135,41 +145,43 @@ t.test('two phones with the same token never show the same order, and an idle ph
     await route.fulfill({ response, json: { data: { ...data, now: data.now + 660_000 } } })
   })
   await thirdPhone.goto(signInUrl)
-  await openView(thirdPhone, /^Pack/)
+  await startPacking(thirdPhone)
   t.equal(await readOrderNumber(thirdPhone), numbers[0])
 
-  await thirdPhone.getByText('owner began with this order. Look for what is packed already.').waitFor()
+  await thirdPhone.getByText('owner started this order. Check what’s already packed.').waitFor()
   const firstPhone = shown[0] === numbers[0] ? anna : ben
-  await firstPhone.getByText('owner has gone on with this order.').waitFor()
+  await firstPhone.getByText('owner has taken over this order.').waitFor()
   await firstPhone.getByRole('button', { name: 'Next order' }).click()
   await waitFor('the third order', async () => (await readOrderNumber(firstPhone)) === numbers[2])
 
   await scan(firstPhone, 'fox')
-  await firstPhone.getByText(`Fox shirt, M does not belong in order ${numbers[2]}.`).waitFor()
+  await firstPhone.getByText('Fox shirt, M isn’t in this order.').waitFor()
   await scan(firstPhone, 'MUG')
-  await firstPhone.getByRole('button', { name: '1 unit to tick' }).waitFor()
+  await firstPhone.getByRole('button', { name: '1 item to check off' }).waitFor()
   await scan(firstPhone, 'MUG')
-  await firstPhone.getByRole('button', { name: 'Packed, next order' }).waitFor()
+  await firstPhone.getByRole('button', { name: 'Mark as shipped' }).waitFor()
   await scan(firstPhone, 'MUG')
-  await firstPhone.getByText('Enough of Mug, red: put this one back.').waitFor()
-  await firstPhone.getByRole('button', { name: 'Packed, next order' }).click()
-  await firstPhone.getByRole('heading', { name: 'Others pack the rest.' }).waitFor()
+  await firstPhone.getByText('That’s one Mug, red too many. Put it back.').waitFor()
+  await scan(firstPhone, '1Z999AA10123456784')
+  await firstPhone.getByRole('button', { name: 'Mark as shipped' }).click()
+  await firstPhone.getByRole('heading', { name: 'Others are packing the rest' }).waitFor()
+  t.match(await fetchOrder(numbers[2] as number), { packed: true, tracking: { carrier: 'UPS' } })
 
   // When one packer reports an item as missing, the others are told.
   await thirdPhone.getByRole('button', { name: 'Mug, red is missing' }).click()
-  await firstPhone.getByText('Mug, red is missing.').first().waitFor()
+  await firstPhone.getByText('Mug, red is missing').first().waitFor()
 
   // Close this phone first. Otherwise, both would wait for the order and either might get it.
-  await thirdPhone.getByRole('heading', { name: 'The rest has to wait.' }).waitFor()
+  await thirdPhone.getByRole('heading', { name: 'The remaining orders have to wait' }).waitFor()
   await thirdPhone.close()
-  await firstPhone.getByRole('button', { name: 'It is there again' }).click()
+  await firstPhone.getByRole('button', { name: 'Mark as found' }).click()
   t.equal(await readOrderNumber(firstPhone), numbers[0])
 })
 
 t.test('a phone keeps its order and its checked items after a reload', async t => {
   const { number } = await placeOrder('CALL')
   const packer = await open(t, phone)
-  await openView(packer, /^Pack/)
+  await startPacking(packer)
   await packer.getByLabel('Mug, red, 1 of 2').check()
   await packer.reload()
   t.equal(await readOrderNumber(packer), number)
@@ -177,74 +189,83 @@ t.test('a phone keeps its order and its checked items after a reload', async t =
 })
 
 t.test('at the register, a scanner fills the cart and the change due is shown', async t => {
-  await goTo('shop')
-  await owner.getByRole('heading', { name: /^3 products/ }).waitFor()
+  await goTo('register')
+  await owner.getByRole('button', { name: 'Add Kite' }).waitFor()
   await scan(owner, '4006381333931')
   await scan(owner, '4006381333931')
   await scan(owner, '12345678')
-  await owner.getByRole('heading', { name: 'No product has the code 12345678.' }).waitFor()
+  await owner.getByText('No product has the code 12345678.').waitFor()
 
-  await owner.getByLabel('Money given').fill('50')
-  await owner.getByText('Give back €26.00.').waitFor()
+  await owner.getByLabel('Cash received').fill('50')
+  await owner.getByText('Change due: €26.00').waitFor()
   await scan(owner, 'mug')
-  t.equal(await owner.getByLabel('Money given').inputValue(), '50', "a scanned code isn't typed into the field")
+  t.equal(await owner.getByLabel('Cash received').inputValue(), '50', "a scanned code isn't typed into the field")
 
-  await owner.getByText('Give back €17.50.').waitFor()
-  await owner.getByRole('button', { name: 'Paid in cash' }).click()
-  await owner.getByRole('heading', { name: /^Order \d+ is paid: €32.50.$/ }).waitFor()
-  await owner.getByText('Give back €17.50.').waitFor()
-  await goTo('day')
-  await getRow('In cash').filter({ hasText: '€32.50' }).waitFor()
+  await owner.getByText('Change due: €17.50').waitFor()
+  await owner.getByRole('button', { name: 'Cash', exact: true }).click()
+  await owner.getByText(/^Order #\d+ is paid: €32.50/).waitFor()
+  await owner.getByText('Change due: €17.50').waitFor()
+  await goTo('sales')
+  await owner
+    .locator('.sums > div')
+    .filter({ hasText: /^Cash.*€32.50$/ })
+    .waitFor()
 })
 
 t.test('a phone order with a name and a note is reserved for days, and is ready to ship once paid', async t => {
-  await goTo('shop')
+  await goTo('register')
   await owner.getByRole('button', { name: 'Add Kite' }).click()
-  await owner.getByText('Pay later').click()
-  await owner.getByLabel('Name or number').fill('Meier')
-  await owner.getByLabel('Note to the packer').fill('Ring twice')
+  await owner.getByRole('button', { name: 'Pay later' }).click()
+  await owner.getByLabel('Customer name').fill('Meier')
+  await owner.getByLabel('Staff note').fill('Ring twice')
   await owner.reload()
-  await owner.getByText('Pay later').click()
-  t.equal(await owner.getByLabel('Name or number').inputValue(), 'Meier', 'the input survives a reload')
+  await owner.getByRole('button', { name: 'Pay later' }).click()
+  t.equal(await owner.getByLabel('Customer name').inputValue(), 'Meier', 'the input survives a reload')
 
-  await owner.getByRole('button', { name: 'Keep the order' }).click()
-  await owner.getByRole('heading', { name: /^Order \d+ is kept until/ }).waitFor()
+  await owner.getByRole('button', { name: 'Create order' }).click()
+  await owner.getByText(/^Order #\d+ is reserved until/).waitFor()
 
   await openView(owner, 'Orders')
   await owner.getByRole('searchbox').fill('Meier')
-  await getRow('Unpaid, 7 days left').click()
+  await getOrderRow('Meier').click()
+  await getPanel(owner).getByText('7 days left').waitFor()
   await getPanel(owner).getByRole('button', { name: 'Mark as paid' }).click()
-  await openView(owner, /^Pack/)
+  await openView(owner, /^Ship/)
   await owner.getByRole('listitem').filter({ hasText: 'Meier' }).getByText('Ring twice').waitFor()
-  await waitFor('the order count in the title', async () => (await owner.title()) === '(1) Pack · Bazaar')
+  await waitFor('the order count in the title', async () => (await owner.title()) === '(1) Ship · Bazaar')
 })
 
 t.test('any paid order can be added to the orders to ship', async () => {
   const { number } = await placeOrder('PLAIN', { packed: undefined })
   await goTo(`orders/${number}`)
-  await getPanel(owner).getByRole('button', { name: 'Have it packed' }).click()
-  await owner.getByRole('heading', { name: '0 unpaid, 1 to pack.' }).waitFor()
+  await getPanel(owner).getByRole('button', { name: 'Add to orders to ship' }).click()
+  await openView(owner, /^Ship/)
+  await owner.getByRole('listitem').filter({ hasText: 'PLAIN' }).getByRole('checkbox').waitFor()
 })
 
 t.test('a fully returned order is removed from the orders to ship', async () => {
   const { number } = await placeOrder('BACK')
-  await goTo('pack')
-  await owner.getByRole('heading', { name: '1 order to pack.' }).waitFor()
+  await goTo('ship')
+  await owner.getByLabel(`Select order #${number}`).waitFor()
   await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'MUG', returned: 2 }] })
-  await owner.getByRole('heading', { name: '1 order to pack.' }).waitFor({ state: 'detached' })
+  await owner.getByText(`Order #${number} has nothing to ship.`).waitFor()
+  await getTab('To ship').waitFor()
   await callApi('PATCH', `/orders/${number}`, { refunded: 17 })
 })
 
 t.test('the refund for a return never exceeds the amount paid', async t => {
   const { number } = await placeOrder('VOUCHER', { extras: [{ title: 'Voucher', price: -7 }] })
   await goTo(`orders/${number}`)
-  await owner.getByRole('button', { name: 'Something came back' }).click()
-  await owner.getByLabel('Mug, red that came back').fill('2')
-  t.match(await owner.getByText(/^Refund €[1-9]/).textContent(), 'Refund €10.00.')
+  await owner.getByRole('button', { name: 'Return items' }).click()
+  const addOne = owner.locator('dialog .stepper button').last()
+  await addOne.click()
+  await addOne.click()
+  await owner.getByText('The order will show a refund of €10.00 as due.').waitFor()
 
-  await owner.getByRole('button', { name: 'Take it back' }).click()
-  await owner.getByRole('button', { name: 'I gave back €10.00' }).click()
-  await owner.getByText('€10.00 given back in all').waitFor()
+  await owner.getByRole('button', { name: 'Record return' }).click()
+  await owner.getByRole('button', { name: 'Refund €10.00' }).click()
+  await owner.getByRole('button', { name: 'Record €10.00 refund' }).click()
+  await owner.getByText('€10.00 refunded.').waitFor()
   t.match(await fetchOrder(number), { refunded: 10 })
 })
 
@@ -319,7 +340,7 @@ t.test('a count survives a reload while its field has the focus, and a scan focu
   await owner.getByLabel('Count of Fox shirt, M').and(owner.locator(':focus')).waitFor()
 })
 
-t.test('while offline, one notice lists all pending changes and “All is well” disappears', async t => {
+t.test('while offline, one notice lists all pending changes and the navigation shows a warning', async t => {
   await goTo('products')
   await owner.getByLabel('Price of Kite').waitFor()
   await owner.context().setOffline(true)
@@ -330,12 +351,11 @@ t.test('while offline, one notice lists all pending changes and “All is well�
   for (const title of ['Kite', 'Mug, red', 'Fox shirt, M']) await owner.locator('.outbox').getByText(title).waitFor()
   t.equal(await owner.locator('.outbox > *').count(), 1)
 
-  await owner
-    .getByRole('link', { name: 'All is well' })
-    .waitFor({ state: 'detached', ...(isSoak && { timeout: 5000 }) })
+  const warning = owner.getByRole('navigation', { name: 'Main' }).getByText(/^(Waiting for the server…|Offline)$/)
+  await warning.waitFor({ ...(isSoak && { timeout: 5000 }) })
   await owner.context().setOffline(false)
   for (const { name } of products) await waitFor(`the price of ${name}`, async () => (await fetchPrice(name)) === 27)
-  await owner.getByRole('link', { name: 'All is well' }).waitFor()
+  await warning.waitFor({ state: 'detached' })
 })
 
 t.test('a shipped order is found behind many others, by filter and by the number in its reference', async () => {
@@ -344,80 +364,85 @@ t.test('a shipped order is found behind many others, by filter and by the number
   await Promise.all(Array.from({ length: 60 }, (_, index) => placeOrder(`LATE-${index}`, { packed: undefined })))
   await goTo('orders')
   await owner.reload()
-  await getRow('LATE-').first().waitFor()
+  await getOrderRow('LATE-').first().waitFor()
 
-  await owner.getByRole('button', { name: 'Packed', exact: true }).click()
-  await getRow('WEB-8044').waitFor()
-  await owner.getByRole('button', { name: 'All', exact: true }).click()
+  await getTab('Fulfilled').click()
+  await owner.getByRole('button', { name: 'Show older orders' }).click()
+  await getOrderRow('WEB-8044').waitFor()
+  await getTab('All').click()
   await owner.keyboard.press('/')
   await owner.keyboard.type('8044')
-  await getRow('LATE-').first().waitFor({ state: 'detached' })
-  await getRow('WEB-8044').waitFor()
+  await getOrderRow('LATE-').first().waitFor({ state: 'detached' })
+  await getOrderRow('WEB-8044').waitFor()
   await owner.getByRole('searchbox').fill('')
 })
 
 t.test('the printed order list includes the orders but no buttons', async t => {
   await placeOrder('PAPER')
   await owner.reload()
-  await getRow('PAPER').waitFor()
+  await getOrderRow('PAPER').waitFor()
   await owner.emulateMedia({ media: 'print' })
   t.teardown(() => owner.emulateMedia({ media: null }))
-  t.ok(await getRow('PAPER').isVisible(), 'the order is visible')
+  t.ok(await getOrderRow('PAPER').isVisible(), 'the order is visible')
   t.same(await owner.getByRole('button').allTextContents(), [])
 })
 
-t.test('the packing slip of an unpaid order says not to send it', async t => {
+t.test('an unpaid order gets no packing slip, not even from a bookmark', async t => {
   const { number } = await placeOrder('UNPAID', { hold: 900 })
-  await goTo(`orders/${number}`)
-  await getPanel(owner).getByRole('link', { name: 'Print' }).click()
-  t.match(await owner.getByRole('article').textContent(), /UNPAID.*Not paid yet\. Do not send it\./)
+  await goTo(`pack/sheets/${number}`)
+  await owner.getByText(`Order #${number} is on hold because it isn’t paid yet.`).waitFor()
+  t.equal(await owner.getByRole('article').count(), 0)
 })
 
 t.test('after printing, the admin lists the packing slips that someone else’s changes made outdated', async t => {
   const numbers = []
   for (const reference of ['P-1', 'P-2', 'P-3']) numbers.push((await placeOrder(reference)).number)
-  await goTo('pack')
-  await owner.getByRole('heading', { name: '3 orders to pack.' }).waitFor()
+  await goTo('ship')
+  await getTab('To ship 3').waitFor()
 
-  await owner.evaluate('window.print = () => {}')
-  await owner.getByLabel('Choose all').click()
-  await owner.getByRole('link', { name: 'Print 3 sheets' }).click()
+  await owner.evaluate("void (window.print = () => (window.hasPrinted = dispatchEvent(new Event('beforeprint'))))")
+  await owner.getByLabel('Select all').click()
+  await owner.getByRole('link', { name: 'Packing slips' }).click()
+  await owner.getByText('3 orders have no shipping address.').waitFor()
   await owner.getByRole('button', { name: 'Print' }).click()
+  await waitFor('the print dialog', () => owner.evaluate('window.hasPrinted === true'))
   await owner.getByRole('link', { name: 'Back' }).click()
 
   await callApi('PATCH', `/orders/${numbers[0]}`, { data: { note: 'Gift wrap' } })
   await callApi('PATCH', `/orders/${numbers[2]}`, { state: 'cancelled' })
-  await owner.getByText(`Take out 2 printed sheets, they are no longer right: ${numbers[0]}, ${numbers[2]}.`).waitFor()
+  await owner.getByText(`Throw away #${numbers[0]}, #${numbers[2]}, and check any labels you bought.`).waitFor()
 
   await callApi('PATCH', `/orders/${numbers[2]}`, { refunded: 54 })
-  await owner.getByRole('link', { name: 'List for the shelves' }).click()
+  await owner.getByRole('link', { name: 'Pick list' }).click()
   t.match(
-    await getRow('Mug, red').textContent(),
-    `4${numbers[0]} (2), ${numbers[1]} (2)`,
+    await owner.locator('.pick-list li').textContent(),
+    `#${numbers[0]} (2), #${numbers[1]} (2)Qty 4`,
     'the pick list combines the orders',
   )
 })
 
 t.test('an invitation has no QR code if its link works only on this computer', async t => {
-  await goTo('access/invite')
-  await getPanel(owner).getByLabel('Name').fill('anna')
-  await getPanel(owner).getByRole('button', { name: 'Make the link' }).click()
-  await getPanel(owner).getByText('#code=').waitFor()
+  await goTo('settings/staff/invite')
+  const dialog = owner.getByRole('dialog')
+  await dialog.getByLabel('Name').fill('anna')
+  await dialog.getByRole('button', { name: 'Create link' }).click()
+  await dialog.getByText('#code=').waitFor()
   t.equal(await owner.getByRole('img', { name: 'QR code' }).count(), 0)
-  await owner.getByText('Only this computer reaches the shop.').waitFor()
+  await dialog.getByText(/only .*this computer/i).waitFor()
+  await dialog.getByRole('button', { name: 'Done' }).click()
 })
 
 t.test('an email scanner that opens an invitation link first doesn’t use it up', async t => {
   const { code } = await callApi<{ code: string }>('POST', '/invitations', { name: 'ben', may: ['orders'] })
   const scanner = await openPage(t, browser, `${cluster.url}/#code=${code}`)
-  await scanner.getByText('Stock is live.').waitFor()
+  await scanner.getByRole('button', { name: 'Not now' }).waitFor()
   t.equal(await scanner.getByRole('link', { name: 'Orders' }).count(), 0, "the email scanner isn't signed in")
 
   const ben = await openPage(t, browser, `${cluster.url}/#code=${code}`)
   await ben.getByRole('button', { name: 'Sign in' }).click()
-  await ben.getByRole('link', { name: 'Orders' }).waitFor()
+  await ben.getByRole('link', { name: 'Orders', exact: true }).waitFor()
   await scanner.getByRole('button', { name: 'Sign in' }).click()
-  await scanner.getByText('This link was used already, or is too old.').waitFor()
+  await scanner.getByText(/^This link .*(used|expired)/).waitFor()
 })
 
 t.test(
@@ -436,21 +461,24 @@ t.test(
 
     await Promise.all(Array.from({ length: 32 }, buyUntilSoldOut))
 
-    await goTo('day')
+    await goTo('orders')
     await owner.reload()
-    await owner.getByRole('heading', { name: 'Give back €27.00.' }).waitFor()
+    await owner.getByRole('link', { name: 'Needs attention' }).click()
+    await getOrderRow('OLD-1').getByText('Refund due').waitFor()
 
     await callApi('PATCH', `/orders/${canceled.number}`, { state: 'cancelled' })
-    await owner.getByRole('heading', { name: 'Give back €81.00.' }).waitFor()
+    await owner.getByRole('link', { name: 'Needs attention' }).click()
+    await getOrderRow('OLD-2').getByText('Refund due').waitFor()
     t.same(
-      await owner.getByRole('link', { name: /^Order \d/ }).allTextContents(),
-      [canceled, returned].map(({ number }) => `Order ${number}`),
+      await owner.locator('.orders > a .number').allTextContents(),
+      [canceled, returned].map(({ number }) => `#${number}`),
     )
   },
 )
 
 t.test('after switching to German, an exported file can be imported and import errors are in German', async t => {
   await goTo('products')
+  await owner.locator('button.account').click()
   await owner.getByLabel('Language').selectOption('de')
   const downloadStarted = owner.waitForEvent('download')
   await owner.getByRole('button', { name: 'Als Datei speichern' }).click()
@@ -460,7 +488,7 @@ t.test('after switching to German, an exported file can be imported and import e
   t.match(file, /;"Mug, red";27;/)
 
   const importCsv = async (text: string) => {
-    await owner.evaluate("location.hash = 'start'")
+    await owner.evaluate("location.hash = 'import'")
     await owner
       .getByLabel('Datei auswählen')
       .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(text) })
@@ -486,7 +514,7 @@ async function packAll(page: Page, isDone: () => boolean): Promise<number[]> {
         .getByRole('heading', { level: 1 })
         .textContent({ timeout: 5000 })
         .catch(() => '')) ?? ''
-    const number = Number(/^Bestellung (\d+)$/.exec(heading)?.[1] ?? 0)
+    const number = Number(/^Bestellung #(\d+)$/.exec(heading)?.[1] ?? 0)
     if (number === 0 || packed.includes(number)) {
       if (number === 0 && isDone() && (await callApi<OrderDetails[]>('GET', '/orders?packed=false')).length === 0) {
         return packed
@@ -501,7 +529,8 @@ async function packAll(page: Page, isDone: () => boolean): Promise<number[]> {
       for (let unit = 0; unit < quantity; unit++) await scan(page, name)
     }
 
-    await page.getByRole('button', { name: toGerman('Packed, next order') }).click()
+    await scan(page, `003404341610${String(number).padStart(8, '0')}`)
+    await page.getByRole('button', { name: toGerman('Mark as shipped') }).click()
   }
 
   return packed
@@ -525,7 +554,7 @@ t.test(
 
     let isDone = false
     const packers = [anna, ben].map(async page => {
-      await openView(page, /^Packen/)
+      await page.evaluate("location.hash = 'ship/one'")
       return packAll(page, () => isDone)
     })
 
@@ -538,11 +567,13 @@ t.test(
     }
 
     const sellAtRegister = async () => {
+      await register.evaluate("location.hash = 'register'")
+      await register.getByText('TASSE').first().waitFor()
       for (let index = 0; index < 60; index++) {
         await scan(register, names[index % 3] as string)
-        await register.getByRole('button', { name: toGerman('Paid in cash') }).click()
-        await register.getByRole('heading', { name: /^Bestellung \d+ ist bezahlt/ }).waitFor()
-        await register.getByText(toGerman('Nothing yet. Add a product to begin.')).waitFor()
+        await register.getByRole('button', { name: toGerman('Cash'), exact: true }).click()
+        await register.getByText(/^Bestellung \S*\d+ ist bezahlt/).waitFor()
+        await register.getByText(toGerman('Choose or scan a product to start.')).waitFor()
       }
     }
 
@@ -560,11 +591,13 @@ t.test(
     for (const number of annasOrders.slice(0, 40)) {
       await office.evaluate(`location.hash = 'orders/${number}'`)
       const panel = getPanel(office)
-      await panel.getByRole('heading', { name: `Bestellung ${number}` }).waitFor()
-      await panel.getByRole('button', { name: toGerman('Something came back') }).click()
-      await panel.getByRole('spinbutton').last().fill('1')
-      await panel.getByRole('button', { name: toGerman('Take it back') }).click()
-      await panel.getByRole('button', { name: toGerman('I gave back {due}').replace('{due}', '7,50\u00a0€') }).click()
+      const withAmount = (text: string) => toGerman(text).replace('{amount}', '7,50\u00a0€')
+      await panel.getByRole('heading', { name: `#${number}`, exact: true }).waitFor()
+      await panel.getByRole('button', { name: toGerman('Return items') }).click()
+      await office.locator('dialog .stepper button').last().click()
+      await office.getByRole('button', { name: toGerman('Record return') }).click()
+      await panel.getByRole('button', { name: withAmount('Refund {amount}') }).click()
+      await office.getByRole('button', { name: withAmount('Record {amount} refund') }).click()
       await waitFor('the refund', async () => (await fetchOrder(number)).refunded === 7.5)
     }
 
@@ -586,6 +619,6 @@ t.test(
   },
 )
 
-t.test('the browsers had nothing to complain of', async t => {
+t.test('the browsers logged no errors', async t => {
   t.same(browserErrors, [])
 })

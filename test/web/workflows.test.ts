@@ -28,6 +28,11 @@ t.teardown(() => cluster.stop())
 const page = await openPage(t, browser, `${cluster.url}/#token=${cluster.adminToken}`)
 const search = page.getByRole('searchbox')
 const panel = page.getByRole('complementary')
+const dialog = page.getByRole('dialog')
+const openView = (name: string, on = page) =>
+  on.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
+const getShipTab = (count: number) =>
+  page.getByRole('link', { name: `To ship ${count.toLocaleString('en')}`, exact: true })
 
 /** Checks the current view with axe. Dark mode only changes colors, so only its contrast is checked. */
 async function assertAccessible(t: Test, label: string): Promise<void> {
@@ -37,8 +42,8 @@ async function assertAccessible(t: Test, label: string): Promise<void> {
   }
 }
 
-/** Types into the search field and returns the page's CPU time per keystroke, which excludes waiting for a core. */
-async function measureKeystrokeMs(text: string): Promise<number> {
+/** Types into a field and returns the page's CPU time per keystroke, which excludes waiting for a core. */
+async function measureKeystrokeMs(text: string, field = search): Promise<number> {
   const session = await page.context().newCDPSession(page)
   await session.send('Performance.enable', { timeDomain: 'threadTicks' })
 
@@ -48,16 +53,16 @@ async function measureKeystrokeMs(text: string): Promise<number> {
   }
 
   const before = await readCpuMs()
-  await search.pressSequentially(text)
+  await field.pressSequentially(text)
   return ((await readCpuMs()) - before) / text.length
 }
 
 t.test('words in any order find one of 5,000 products, using less than 50 ms of CPU per keystroke', async t => {
-  await page.getByRole('link', { name: 'Products' }).click()
-  await page.getByRole('heading', { name: '5,000 products, none nearly sold out.' }).waitFor()
+  await openView('Products')
+  await page.getByText('5,000 products, none nearly sold out.').waitFor()
 
   const keystrokeMs = await measureKeystrokeMs('red 120')
-  const rows = page.locator('table.orders tbody tr')
+  const rows = page.locator('main tbody tr')
   await waitFor('one row', async () => (await rows.count()) === 1)
   t.ok(keystrokeMs < 50, `${keystrokeMs.toFixed(1)} ms of CPU time per keystroke`)
   t.match(await rows.textContent(), 'Owl mug 120, red')
@@ -101,23 +106,23 @@ t.test('an import previews its changes', async t => {
 
   await page.getByRole('button', { name: 'Save 2 changes' }).click()
   await page.getByRole('heading', { name: 'The shop is open.' }).waitFor()
-  await page.getByRole('link', { name: 'Products' }).click()
-  await page.getByRole('heading', { name: '5,001 products' }).waitFor()
+  await openView('Products')
+  await page.getByText('5,001 products').waitFor()
 })
 
 t.test('an inactive product is still listed after a reload, and can be reactivated', async t => {
   await search.fill('whale')
   await page.getByRole('link', { name: 'Whale lamp' }).click()
   await panel.getByRole('button', { name: 'Take off sale' }).click()
-  await page.getByRole('heading', { name: '5,000 products' }).waitFor()
+  await page.getByText('5,000 products').waitFor()
 
   await page.reload()
   await page.getByRole('button', { name: 'Off sale 1' }).click()
-  t.match(await page.locator('table.orders tbody tr').allTextContents(), [/^Whale lamp +NEW-1.*34.5044/])
+  t.match(await page.locator('main tbody tr').allTextContents(), [/^Whale lamp +NEW-1.*34.5044/])
 
   await page.getByRole('button', { name: 'Put Whale lamp back on sale' }).click()
   await page.getByText('There is none.').waitFor()
-  await page.getByRole('heading', { name: '5,001 products' }).waitFor()
+  await page.getByText('5,001 products').waitFor()
 })
 
 t.test(
@@ -135,8 +140,8 @@ t.test(
     )
 
     const startedAtMs = performance.now()
-    await page.getByRole('link', { name: 'Orders' }).click()
-    const rows = page.locator('tr:has(a[data-at])')
+    await openView('Orders')
+    const rows = page.locator('.orders > a')
     await rows.first().waitFor()
 
     const openedMs = performance.now() - startedAtMs
@@ -145,35 +150,40 @@ t.test(
     for (const query of ['zoe-481', '#2', 'order 2', 'web-8812 today', 'red owl 0']) {
       await search.fill(query)
       await waitFor(`one row for ${query}`, async () => (await rows.count()) === 1)
-      t.match(await rows.allTextContents(), [/^2.*WEB-88122 Owl mug 0, redPaid.*25.00$/], query)
+      t.match(await rows.allTextContents(), [/^#2.*2 × Owl mug 0, red.*Paid.*25.00$/], query)
 
       await search.fill('')
       await rows.nth(2).waitFor()
     }
 
-    await page.getByText(`, ${orderCount.toLocaleString('en')} to pack.`).waitFor()
+    await page.getByRole('link', { name: `Unfulfilled ${orderCount.toLocaleString('en')}` }).waitFor()
     const keystrokeMs = await measureKeystrokeMs('k-217')
     t.ok(keystrokeMs < 50, `${keystrokeMs.toFixed(1)} ms of CPU time per keystroke`)
 
     await search.fill('')
     await search.fill('yesterday')
-    await page.getByText('No order has all of this: yesterday.').waitFor()
+    await page.getByText('No orders match “yesterday”.').waitFor()
   },
 )
 
 t.test('after a rush, the oldest 500 orders are shipped first', async t => {
-  await page.getByRole('link', { name: /^Pack/ }).click()
-  await page.getByRole('heading', { name: `${orderCount.toLocaleString('en')} orders to pack.` }).waitFor()
-  t.equal(await page.locator('.parcels > li').count(), 500)
+  await openView('Ship')
+  await getShipTab(orderCount).waitFor()
+  t.equal(await page.locator('.parcels .who').count(), 500)
 
-  await page.getByLabel('Choose the oldest 500').click()
-  const markButton = page.getByRole('button', { name: 'Mark 500 as packed' })
+  const keystrokeMs = await measureKeystrokeMs('1Z999AA101', page.getByPlaceholder('Tracking number').first())
+  t.ok(keystrokeMs < 50, `${keystrokeMs.toFixed(1)} ms of CPU time per keystroke of a tracking number`)
+
+  await page.getByLabel('Select the oldest 500').click()
+  const markButton = page.getByRole('button', { name: 'Mark 500 as shipped' })
 
   // Marking 500 orders takes several seconds.
   if (isSoak) {
     await markButton.click()
-    await page.getByRole('heading', { name: `${(orderCount - 500).toLocaleString('en')} orders to pack.` }).waitFor()
-    t.equal(await page.locator('.parcels > li').count(), 500, 'the next 500 are listed')
+    await dialog.getByRole('button', { name: 'Ship without tracking' }).click()
+    await page.getByText('500 orders marked as shipped.').waitFor()
+    await getShipTab(orderCount - 500).waitFor()
+    t.equal(await page.locator('.parcels .who').count(), 500, 'the next 500 are listed')
   } else {
     await markButton.waitFor()
   }
@@ -184,66 +194,73 @@ t.test('after a rush, the oldest 500 orders are shipped first', async t => {
     while (nextNumber > 2) await requestAsOwner('PATCH', `/orders/${nextNumber--}`, { packed: true })
   })
   await Promise.all(packing)
-  await page.getByRole('heading', { name: 'Everything is packed.' }).waitFor()
+  await page.getByText('Nothing to ship', { exact: true }).waitFor()
 })
 
 t.test('“today” means the shop’s date in every time zone', async t => {
   // At least one of these time zones is on a different date than the shop.
   for (const timezoneId of ['Pacific/Kiritimati', 'Etc/GMT+12']) {
     const remotePage = await openPage(t, browser, `${cluster.url}/#token=${cluster.adminToken}`, { timezoneId })
-    await remotePage.getByRole('link', { name: 'Orders' }).click()
+    await openView('Orders', remotePage)
     await remotePage.getByRole('searchbox').fill('zoë-481 today')
-    await remotePage.locator('tr:has(a[data-at])').filter({ hasText: 'WEB-8812' }).waitFor()
-    await remotePage.getByText(/^Today, /).waitFor()
+    await remotePage
+      .locator('.orders > a')
+      .filter({ hasText: /^#2\D.*Today, / })
+      .waitFor()
   }
 })
 
 t.test('Back returns to the list and restores the keyboard focus', async t => {
-  const waitForFocus = (text: string) =>
-    waitFor(`the focus on ${text}`, async () => (await page.evaluate('document.activeElement.textContent')) === text)
-  await page.getByRole('link', { name: 'Orders' }).click()
+  const waitForFocus = (pattern: RegExp) =>
+    waitFor(`the focus on ${pattern}`, async () =>
+      pattern.test(await page.evaluate('document.activeElement.textContent')),
+    )
+  const rowPattern = /^#2\D.*Owl mug/
+  await openView('Orders')
   await search.fill('zoë-481')
   await search.press('Enter')
-  await panel.getByRole('heading', { name: 'Order 2' }).waitFor()
-  await waitForFocus('Order 2')
+  await panel.getByRole('heading', { name: '#2' }).waitFor()
+  await waitForFocus(/^#2$/)
   await assertAccessible(t, 'an order')
 
-  const expectedTabOrder = ['Close', 'Have it packed', 'Something came back']
+  const expectedTabOrder = ['Close', 'Refund', 'Packing slip', 'Add to orders to ship', 'Return items']
   const tabOrder: unknown[] = []
   for (const _ of expectedTabOrder) {
     await page.keyboard.press('Tab')
-    tabOrder.push(await page.evaluate('document.activeElement.textContent'))
+    tabOrder.push(await page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.textContent'))
   }
 
   t.same(tabOrder, expectedTabOrder)
   await page.goBack()
-  await waitForFocus('2')
+  await waitForFocus(rowPattern)
   await page.keyboard.press('Enter')
-  await panel.getByRole('button', { name: 'Cancel' }).click()
-  await panel.getByRole('button', { name: 'Cancel the order' }).click()
-  await panel.getByText('Cancelled; for sale again').waitFor()
+  await panel.getByRole('button', { name: 'Cancel order' }).click()
+  await dialog.getByRole('button', { name: 'Cancel order' }).click()
+  await panel.getByText('Canceled and restocked').waitFor()
   t.not(await page.evaluate('document.activeElement.tagName'), 'BODY')
 
   await page.keyboard.press('Escape')
-  await waitForFocus('2')
+  await waitForFocus(rowPattern)
 })
 
 t.test('an invitation signs in a staff member, who is told when they’re removed and keeps their input', async t => {
-  await page.getByRole('link', { name: 'Access' }).click()
-  await page.getByRole('link', { name: 'Invite somebody' }).click()
-  await panel.getByLabel('Name').fill('anna')
-  await panel.getByLabel('Orders: sell').uncheck()
-  await panel.getByRole('button', { name: 'Make the link' }).click()
+  await openView('Settings')
+  await page.getByRole('link', { name: 'Staff', exact: true }).click()
+  await page.getByRole('link', { name: 'Invite' }).click()
+  await dialog.getByLabel('Name').fill('anna')
+  await dialog.getByRole('checkbox', { name: /^Orders/ }).uncheck()
+  await dialog.getByRole('checkbox', { name: /^Products/ }).check()
+  await dialog.getByRole('button', { name: 'Create link' }).click()
 
-  const link = (await panel.locator('.once').textContent()) ?? ''
+  const link = (await dialog.locator('.once').textContent()) ?? ''
   await assertAccessible(t, 'an invitation')
-  await panel.getByRole('button', { name: 'I have it' }).click()
+  await dialog.getByRole('button', { name: 'Done' }).click()
 
   const staffPage = await openPage(t, browser, link)
   await staffPage.getByRole('button', { name: 'Sign in' }).click()
 
-  await staffPage.getByRole('navigation').getByRole('link', { name: 'Products' }).click()
-  t.equal(await staffPage.getByRole('link', { name: 'Access' }).count(), 0)
+  await openView('Products', staffPage)
+  t.equal(await staffPage.getByRole('link', { name: 'Settings' }).count(), 0)
 
   const tab = await staffPage.context().newPage()
   await tab.goto(`${cluster.url}/#products`)
@@ -254,14 +271,14 @@ t.test('an invitation signs in a staff member, who is told when they’re remove
   await staffPage.getByLabel('Units').fill('−3')
   await staffPage.getByLabel('Reason').fill('damaged')
 
-  await page.getByRole('link', { name: 'anna' }).click()
-  await panel.getByRole('button', { name: 'Remove' }).click()
-  await panel.getByRole('button', { name: 'Remove anna' }).click()
-  await page.getByRole('link', { name: 'anna' }).waitFor({ state: 'detached' })
+  await page.getByRole('link', { name: 'Edit anna' }).click()
+  await dialog.getByRole('button', { name: 'Remove' }).click()
+  await dialog.getByRole('button', { name: 'Remove anna' }).click()
+  await page.getByRole('link', { name: 'Edit anna' }).waitFor({ state: 'detached' })
 
   await staffPage.getByRole('button', { name: 'Change', exact: true }).click()
-  await staffPage.getByText(/^The owner ended your access at \d/).waitFor()
-  await staffPage.getByLabel('Or type a token').fill(cluster.adminToken)
+  await staffPage.getByText(/^The owner removed your access \(.*\d/).waitFor()
+  await staffPage.getByLabel('Or enter an access token').fill(cluster.adminToken)
   await staffPage.getByRole('button', { name: 'Sign in' }).click()
   t.equal(await staffPage.getByLabel('Reason').inputValue(), 'damaged')
 
@@ -272,7 +289,7 @@ t.test('an invitation signs in a staff member, who is told when they’re remove
 const shipmentCount = isSoak ? 150 : 30
 
 t.test(
-  `${shipmentCount} orders are shipped with five clicks and one print job, and every unit is on a packing slip`,
+  `${shipmentCount} orders are shipped with a few clicks and one print job, and every unit is on a packing slip`,
   async t => {
     let units = 0
 
@@ -285,31 +302,34 @@ t.test(
     const placeMany = (count: number) => Promise.all(Array.from({ length: count }, (_, index) => place(index)))
 
     await placeMany(3)
-    await page.getByRole('link', { name: /^Pack/ }).click()
-    await page.getByRole('heading', { name: '3 orders to pack.' }).waitFor()
-    await assertAccessible(t, 'orders to pack')
+    await openView('Ship')
+    await getShipTab(3).waitFor()
+    await assertAccessible(t, 'orders to ship')
     await page.evaluate("location.hash = 'pack/sheets'")
-    await page.getByRole('heading', { name: '3 sheets' }).waitFor()
-    await assertAccessible(t, 'sheets')
+    await page.getByRole('heading', { name: '3 packing slips' }).waitFor()
+    await assertAccessible(t, 'packing slips')
 
     await page.getByRole('link', { name: 'Back' }).click()
     await placeMany(shipmentCount - 3)
-    await page.getByRole('heading', { name: `${shipmentCount} orders to pack.` }).waitFor()
+    await getShipTab(shipmentCount).waitFor()
 
-    await page.getByLabel('Choose all').click()
-    await page.getByRole('link', { name: /^Print \d+ sheets$/ }).click()
+    await page.getByLabel('Select all').click()
+    await page.getByRole('link', { name: 'Packing slips' }).click()
     await page.getByRole('article').first().waitFor()
 
     const pages = (await page.pdf({ format: 'A4' })).toString('latin1').match(/\/Type ?\/Page\b/g)
     t.equal(pages?.length, await page.getByRole('article').count(), 'each packing slip takes one page')
 
-    const printedQuantities = await page.locator('.sheet td:nth-child(2)').allTextContents()
-    const printedUnits = printedQuantities.reduce((sum, text) => sum + Number(text), 0)
+    const printedQuantities = await page.locator('.slip .money').allTextContents()
+    const printedUnits = printedQuantities.reduce((sum, text) => sum + Number(text.replace('Qty ', '')), 0)
     t.equal(printedUnits, units)
 
     await page.getByRole('link', { name: 'Back' }).click()
-    await page.getByRole('button', { name: `Mark ${shipmentCount} as packed` }).click()
-    await page.getByRole('heading', { name: 'Everything is packed.' }).waitFor()
+    await page.getByRole('button', { name: `Mark ${shipmentCount} as shipped` }).click()
+
+    // The question comes once, and a soak run has answered it after the rush.
+    if (!isSoak) await dialog.getByRole('button', { name: 'Ship without tracking' }).click()
+    await page.getByText('Nothing to ship', { exact: true }).waitFor()
   },
 )
 
