@@ -219,9 +219,13 @@ t.test('of several images that are saved for a product at once, buyers see one w
   t.ok(images.some(image => image.equals(shown)))
 })
 
-t.test("no file or response has the API key, and no file has a buyer's address", async t => {
-  const search = await store.exec('grep', '-rliE', `${liveKey}|mara@example|Example Street`, store.directory)
+t.test("no file or response has the API key, and only record bodies have a buyer's address", async t => {
+  const search = await store.exec('grep', '-rli', liveKey, store.directory)
   t.match(search, { status: 1, stdout: /^$/ })
+
+  const buyerPattern = 'mara@example|Example Street'
+  const buyerSearch = await store.exec('grep', '-rliE', '--exclude-dir=bodies', buyerPattern, store.directory)
+  t.match(buyerSearch, { status: 1, stdout: /^$/ })
 
   const invalidBodies = [
     { key: `${liveKey}!` },

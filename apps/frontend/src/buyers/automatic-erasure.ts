@@ -95,7 +95,7 @@ export class AutomaticErasure {
 }
 
 /** The seller still needs the buyer while a dispute is open or a refund is owed. */
-export function isErasureDue(order: LoggedOrder, cutoff: number): boolean {
+function isErasureDue(order: LoggedOrder, cutoff: number): boolean {
   const isRefundOwed = wasCharged(order) && calculateRefundDue(order) > 0
   if (!canEraseBuyer(order) || isPaymentActive(order) || isRefundOwed) return false
 
