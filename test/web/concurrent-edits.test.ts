@@ -320,6 +320,22 @@ t.test('a staff note that someone else changed is overwritten only on request', 
   t.match(await callApi('GET', `/orders/${number}`), { note: 'Gift wrap' })
 })
 
+t.test('staff can extend a reservation, and then mark the order as paid', async t => {
+  const { number } = await reserve('K-1906')
+  await search(ben, 'K-1906')
+  await getRow(ben, 'K-1906').click()
+  await getPanel(ben)
+    .getByRole('heading', { name: `#${number}` })
+    .waitFor()
+  await getPanel(ben).getByRole('button', { name: 'Extend reservation' }).click()
+  await getDialog(ben).getByRole('button', { name: 'Reserve items' }).click()
+  await getPanel(ben).getByText('7 days left').waitFor()
+
+  await getPanel(ben).getByRole('button', { name: 'Mark as paid' }).click()
+  await getRow(ben, 'K-1906').getByText('Paid', { exact: true }).waitFor()
+  t.equal((await callApi('GET', `/orders/${number}`)).state, 'placed')
+})
+
 t.test('a return that two people record at once is counted once', async t => {
   const { number } = await reserve('K-1905')
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })

@@ -134,7 +134,9 @@ function mergeIntoCache(
   for (const order of orders) {
     const cached = cache.get(order.number) ?? order
     const newest = getVersionNumber(order) >= getVersionNumber(cached) ? order : cached
-    const { buyer, note, isErased } = choosePersonalData(order, cached)
+
+    // Erasure is final, so a response that was already on its way can't bring the data back.
+    const { buyer, note, isErased } = cached.isErased ? cached : choosePersonalData(order, cached)
     cache.set(order.number, { ...newest, buyer, note, isErased })
   }
 
