@@ -28,7 +28,13 @@ const browser = await launchBrowser()
 const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, orders: 'open' })
 t.teardown(() => cluster.stop())
 const signInUrl = `${cluster.url}/#token=${cluster.adminToken}`
-const [anna, ben] = await Promise.all([openPage(t, browser, signInUrl), openPage(t, browser, signInUrl)])
+
+/** Wide enough that an open panel leaves the list visible. */
+const desktop = { viewport: { width: 1440, height: 900 } }
+const [anna, ben] = await Promise.all([
+  openPage(t, browser, signInUrl, desktop),
+  openPage(t, browser, signInUrl, desktop),
+])
 
 /** Calls the API directly, to act as a checkout or to read the shop's real state. */
 async function callApi<T = OrderDetails>(method: string, path: string, body?: object): Promise<T> {
@@ -169,7 +175,7 @@ t.test('a shortage that two people count is deducted once, and tabs share their 
   for (const page of [ben, anna]) {
     await page.getByRole('link', { name: page === ben ? 'Finish, 1 counted' : 'Finish, 2 counted' }).click()
     await page.getByRole('button', { name: /^Save \d counts?$/ }).click()
-    await page.getByRole('heading', { name: /^\d+ products, / }).waitFor()
+    await page.getByText(/^\d+ products, /).waitFor()
   }
 
   t.equal((await callApi<{ onShelf: number }>('GET', '/products/SKU-2')).onShelf, onShelf - 3)
