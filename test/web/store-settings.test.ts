@@ -117,10 +117,12 @@ t.test('a new store is set up across sections, and neither a reload nor a wrong 
   await click('Connect Stripe')
   await waitForError('That’s the publishable key.')
 
-  await page.getByLabel(/^Secret key/).fill('sk_test_wrong')
+  stripe.rule = () => refusal(401, 'Invalid API key.')
+  await page.getByLabel(/^Secret key/).fill('sk_test_revoked')
   await click('Connect Stripe')
   await waitForError(/Stripe didn’t accept this: .*Invalid API key/i)
-  t.equal(await page.getByLabel(/^Secret key/).inputValue(), 'sk_test_wrong')
+  t.equal(await page.getByLabel(/^Secret key/).inputValue(), 'sk_test_revoked')
+  stripe.rule = null
 
   await page.getByLabel(/^Secret key/).fill(stripeKey)
   await click('Connect Stripe')

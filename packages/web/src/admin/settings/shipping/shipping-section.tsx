@@ -53,29 +53,34 @@ function RatesTable({ methods }: MethodsProps) {
   }
 
   return (
-    <section class="card table rates">
-      <header class="row between">
-        <h2>{settingInfo.delivery.label}</h2>
-        <Button
-          variant={methods.length === 0 ? 'primary' : undefined}
-          disabled={methods.length >= maxMethods}
-          onClick={() => setEditing({ methods, index: null })}
-          label={t('Add rate')}
-        />
-      </header>
-      {firstRate && (
-        <div class="labels" aria-hidden="true">
-          <span>{t('Method')}</span>
-          <span>{t('First item')}</span>
-          <span>{t('Each extra item')}</span>
-        </div>
-      )}
-      {methods.map(
-        (method, index) =>
-          !isPickup(method) && (
-            <RateRow key={index} {...{ methods, method, index }} onEdit={() => setEditing({ methods, index })} />
-          ),
-      )}
+    <>
+      <section class="card table rates">
+        <header class="row between">
+          <h2>{settingInfo.delivery.label}</h2>
+          <Button
+            variant={methods.length === 0 ? 'primary' : undefined}
+            disabled={methods.length >= maxMethods}
+            onClick={() => setEditing({ methods, index: null })}
+            label={t('Add rate')}
+          />
+        </header>
+        {firstRate && (
+          <div class="labels" aria-hidden="true">
+            <span>{t('Method')}</span>
+            <span>{t('First item')}</span>
+            <span>{t('Each extra item')}</span>
+          </div>
+        )}
+        {methods.map(
+          (method, index) =>
+            !isPickup(method) && (
+              <RateRow key={index} {...{ methods, method, index }} onEdit={() => setEditing({ methods, index })} />
+            ),
+        )}
+        <p class="quiet">
+          {firstRate ? describeExample(firstRate) : t('Add a rate for each group of countries that you ship to.')}
+        </p>
+      </section>
       {editing && (
         <RateDialog
           rate={editing.index === null ? undefined : editing.methods[editing.index]}
@@ -83,10 +88,7 @@ function RatesTable({ methods }: MethodsProps) {
           onClose={() => setEditing(null)}
         />
       )}
-      <p class="quiet">
-        {firstRate ? describeExample(firstRate) : t('Add a rate for each group of countries that you ship to.')}
-      </p>
-    </section>
+    </>
   )
 }
 
