@@ -31,7 +31,6 @@ const formatWeekday = createDateFormatter({ weekday: 'long' })
 const formatDayAndMonth = createDateFormatter({ day: 'numeric', month: 'long' })
 const formatAbbreviatedDate = createDateFormatter({ weekday: 'short', day: 'numeric', month: 'short' })
 const formatDateWithYear = createDateFormatter({ dateStyle: 'long' })
-export const formatMonthName = createDateFormatter({ month: 'long' })
 
 export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
 
