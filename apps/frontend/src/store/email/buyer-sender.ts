@@ -124,6 +124,7 @@ export class BuyerSender {
     const { orders, buyers, composer, mailer, isJobRunner, now } = this.#deps
     const order = await orders.findWithPayment(number)
     const record = await buyers.get(number)
+    if (email.kind === 'confirmation' && order?.payment.emailStatus === 'sent') return { type: 'sent' }
     if (order === null || isOutdated(email, order) || record?.isErased) return { type: 'dropped' }
 
     // Stripe knows no buyer for an order that staff marked as paid.
@@ -158,8 +159,9 @@ export class BuyerSender {
       return emails[index]?.status === 'sent' ? emails : emails.with(index, finished)
     }
 
-    await outbox.update([{ number, edit }])
+    // The outbox is written last, so that after a crash in between, the next attempt finishes the job.
     if (email.kind === 'confirmation') await this.#recordInOrder(number, outcome)
+    await outbox.update([{ number, edit }])
   }
 
   /** Released programs read a confirmation's outcome from the order. */

@@ -67,7 +67,7 @@ export class Mailer {
     this.#retryCause = cause
 
     if (isFixed) this.#endBackoff()
-    if (clock.now() - this.#lastFailureAt > problemLifetimeMs) await this.setProblem('account', null)
+    if (isFixed || clock.now() - this.#lastFailureAt > problemLifetimeMs) await this.setProblem('account', null)
     return isFixed
   }
 

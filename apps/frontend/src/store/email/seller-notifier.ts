@@ -17,7 +17,7 @@ import type { OutboxRecords } from './outbox-records.ts'
 import { isPermanentFailure } from './smtp-errors.ts'
 
 /** How often the job runner looks for new alerts. */
-const alertIntervalMs = 3000
+const alertIntervalMs = 5000
 
 /** The pause after the contact address was rejected. A change of the settings ends it. */
 const rejectedPauseMs = 6 * 60 * 60_000

@@ -1,0 +1,131 @@
+import { type Alert, emailKinds } from '@bazaar/contract'
+import t from 'tap'
+import { digestIntervalMs, findDueAlerts, markAlertsSent, observeAlerts } from '../src/store/email/alert-notices.ts'
+import { type BuyerEmailInput, createBuyerEmail } from '../src/store/email/buyer-emails.ts'
+import { toMailOptions } from '../src/store/email/envelope.ts'
+import { renderEmail } from '../src/store/email/layout.ts'
+import { createSampleBuyer, createSampleOrder } from '../src/store/email/sample-order.ts'
+import { classifySmtpError } from '../src/store/email/smtp-errors.ts'
+import { defaultSettings } from '../src/store/settings.ts'
+
+const now = Date.parse('2027-03-15T23:30Z')
+const order = createSampleOrder('confirmation', defaultSettings, 'EUR', now)
+
+function render(overrides: Partial<BuyerEmailInput>) {
+  const input: BuyerEmailInput = {
+    kind: 'confirmation',
+    order,
+    record: createSampleBuyer('en'),
+    settings: defaultSettings,
+    currency: 'EUR',
+    timeZone: 'Europe/Berlin',
+    getImagePath: () => 'picture',
+    ...overrides,
+  }
+  return renderEmail(createBuyerEmail(input), { name: input.settings.name, logo: null })
+}
+
+t.test("buyers' and sellers' text stays text in every email", async t => {
+  const text = '"><script>x</script>\r\nBcc: eve@example.org'
+  const address = { line1: text, line2: text, postal_code: text, city: text, state: text, country: text }
+  const record = {
+    buyer: { name: text, email: null, phone: null, address },
+    language: 'en',
+    withdrawalName: text,
+    orderUrl: `https://example.org/?${text}`,
+  }
+  const method = { title: text, text, countries: [], price: 1 }
+  const settings = { ...defaultSettings, name: text, pages: [{ title: text, text }], delivery: [method] }
+  const hostileOrder = {
+    ...order,
+    lines: [{ name: text, quantity: 1, price: 1, returned: 0 }],
+    extras: [{ title: text, price: 1 }],
+    tracking: { carrier: text, code: text },
+    payment: { ...order.payment, delivery: { title: text, isPickup: false } },
+  }
+
+  for (const kind of emailKinds) {
+    const content = render({ kind, order: hostileOrder, record, settings })
+    t.notMatch(content.html, '<script', kind)
+    t.match(content.text, '<script>', kind)
+
+    const envelope = {
+      id: 'cs_secret',
+      to: { name: text, address: 'kim@example.org' },
+      content: { ...content, subject: text },
+    }
+    const { from, replyTo, to, subject, messageId } = toMailOptions(
+      envelope,
+      { host: '', from: 'a@example.org' },
+      settings,
+    )
+    t.notMatch(JSON.stringify([from, replyTo, to, subject, messageId]), /\\[rn]|cs_secret/)
+  }
+
+  t.notMatch(render({ record: { ...record, orderUrl: 'javascript:x' } }).html, 'href')
+})
+
+t.test("dates are in the shop's time zone and the buyer's language, and a test order says so", async t => {
+  t.match(render({}).text, 'placed on March 16, 2027')
+
+  for (const kind of emailKinds) {
+    const testOrder = { ...order, payment: { ...order.payment, isTest: true } }
+    const email = render({ kind, order: testOrder, record: createSampleBuyer('de') })
+    t.match(email, { subject: /^\[Test\] Ihre? /, text: 'Testbestellung', html: 'Testbestellung' }, kind)
+  }
+})
+
+t.test('the tax wording follows what Stripe charged, then the settings', async t => {
+  const taxed = { ...order, extras: [{ title: 'Tax', price: 2 }], payment: { ...order.payment, amount: 27, tax: 2 } }
+
+  t.match(render({}).text, 'Prices include VAT.')
+  t.match(render({ settings: { ...defaultSettings, hasVAT: false } }).text, 'No VAT is charged.')
+  t.match(render({ order: taxed }).text, 'Tax: €2.00\nTotal: €27.00')
+  t.notMatch(render({ order: taxed }).text, 'VAT')
+  t.match(render({ kind: 'received', settings: { ...defaultSettings, stripeTax: 'exclusive' } }).text, 'Plus the tax')
+})
+
+t.test("a mail server's reply tells a bad email from a bad account", async t => {
+  const cases = [
+    ['RCPT TO', '550 no such user', 'recipient-rejected'],
+    ['RCPT TO', '550 <daily.limit@example.org> unknown', 'recipient-rejected'],
+    ['RCPT TO', '552 5.2.2 The mailbox is over its daily quota', 'recipient-rejected'],
+    ['RCPT TO', '450 4.7.1 Greylisted', 'deferred'],
+    ['RCPT TO', '421 4.3.2 Shutting down', 'unreachable'],
+    ['RCPT TO', '554 5.7.1 Relay access denied', 'login-failed'],
+    ['RCPT TO', '553 5.7.1 Sender address rejected: not owned by user', 'sender-rejected'],
+    ['RCPT TO', '550 Daily sending quota exceeded', 'limit-reached'],
+    ['DATA', '550 5.4.5 Daily user sending limit exceeded', 'limit-reached'],
+    ['DATA', '554 5.7.1 Rejected as spam', 'message-rejected'],
+    ['MAIL FROM', '530 5.7.0 Authentication required', 'login-failed'],
+    ['MAIL FROM', '550 No', 'sender-rejected'],
+  ] as const
+
+  for (const [command, response, reason] of cases) {
+    const responseCode = Number.parseInt(response, 10)
+    const error = { code: command === 'DATA' ? 'EMESSAGE' : 'EENVELOPE', command, response, responseCode }
+    t.strictSame(classifySmtpError(error), { reason, code: responseCode }, response)
+  }
+
+  t.match(classifySmtpError({ code: 'ESOCKET', command: 'CONN' }), { reason: 'unreachable' })
+})
+
+t.test('a new kind of alert is due at once, more of one kind wait, and none is repeated', async t => {
+  const createAlert = (kind: Alert['kind'], order: number): Alert => ({ kind, order, since: '', message: '' })
+  const [first, second, dispute] = [
+    createAlert('withdrawal', 1),
+    createAlert('withdrawal', 2),
+    createAlert('dispute', 3),
+  ]
+  const notices = markAlertsSent({ known: {}, sentAt: {} }, [first], now)
+  const later = now + digestIntervalMs
+
+  t.strictSame(findDueAlerts(notices, [first, second, dispute], now + 1), [dispute])
+  t.strictSame(findDueAlerts(notices, [first, second], later), [second])
+
+  const gone = observeAlerts(notices, [], now)
+  t.strictSame(findDueAlerts(observeAlerts(gone, [first], later), [first], later), [], 'it only flickered')
+
+  const tomorrow = now + 86_400_000
+  t.strictSame(findDueAlerts(observeAlerts(gone, [first], tomorrow), [first], tomorrow), [first], 'it came back')
+})

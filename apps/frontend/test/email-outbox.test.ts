@@ -1,0 +1,162 @@
+import {
+  BazaarError,
+  type OrderLogEvent,
+  type OrderPayment,
+  PositionMap,
+  type RecordWrite,
+  type StoredRecord,
+  toLoggedOrder,
+} from '@bazaar/contract'
+import t from 'tap'
+import { addEmails, createQueuedEmail } from '../src/store/email/email-rules.ts'
+import { EventFollower, type EventFollowerDeps } from '../src/store/email/event-follower.ts'
+import { Outbox } from '../src/store/email/outbox.ts'
+import { type EmailRecords, OutboxRecords } from '../src/store/email/outbox-records.ts'
+
+/** The records as the leader keeps them. */
+class MemoryRecords implements EmailRecords {
+  readonly stored = new Map<string, StoredRecord & { bytes: Buffer | undefined }>()
+  isUpgrading = false
+  #version = 0
+
+  get = (path: string) => this.stored.get(path)
+  list = (prefix: string) => [...this.stored.values()].filter(({ path }) => path.startsWith(prefix))
+  refresh = async () => {}
+
+  async readBody(path: string) {
+    const { version = 0, bytes } = this.get(path) ?? {}
+    return bytes === undefined ? null : { version, bytes }
+  }
+
+  async write(writes: readonly RecordWrite[]): Promise<number> {
+    if (this.isUpgrading) throw new BazaarError('UPGRADING', 'not yet')
+
+    const hasConflict = writes.some(
+      ({ path, ifVersion }) => ifVersion !== undefined && ifVersion !== (this.get(path)?.version ?? 0),
+    )
+    if (hasConflict) throw new BazaarError('CHANGED', 'someone was faster')
+
+    const version = ++this.#version
+    for (const { path, value, body } of writes) this.stored.set(path, { path, value, version, bytes: body })
+    return version
+  }
+}
+
+type Step = Partial<Omit<OrderLogEvent, 'payment'>> & { payment?: Partial<OrderPayment> }
+
+const reserve: Step = { state: 'held', payment: { status: 'open' } }
+const pay: Step = { change: { state: 'placed' }, payment: { refunded: 0 } }
+const ship: Step = { change: { packed: true }, packed: true, toPack: [-1], payment: { refunded: 0 } }
+const undo: Step = { change: { packed: false }, toPack: [1] }
+const withPayment = (payment: Partial<OrderPayment>): Step => ({ payment })
+
+const openOutbox = (records = new MemoryRecords()) => new Outbox(new OutboxRecords(records))
+
+function queueConfirmation(number: number) {
+  const email = createQueuedEmail('confirmation', 0)
+  return { number, edit: (emails: Parameters<typeof addEmails>[0]) => addEmails(emails, [email]) }
+}
+
+/** Logs one order's steps, follows those after `firstIndex`, and returns what is queued for the buyer. */
+async function follow(steps: readonly Step[], firstIndex = 0, outbox = openOutbox()): Promise<string[]> {
+  const entries = steps.map(({ payment, ...step }, offset) => ({
+    ...({ type: 'order', number: 1, state: 'placed', key: 'store 1', packed: false, term: 1 } as const),
+    ...{ until: 0, at: 1, created: 1, held: 0, expired: 0, returned: 0, lines: [], change: {} },
+    ...step,
+    index: offset + 1,
+    before: offset || undefined,
+    payment: { sessionId: 'cs_1', status: 'paid' as const, isTest: false, ...payment },
+  }))
+
+  const deps = {
+    outbox,
+    positions: new PositionMap(),
+    now: () => 1,
+    orders: { listActive: () => entries.slice(-1).map(toLoggedOrder) },
+    orderEvents: {
+      async *readAfter(index: number) {
+        for (const entry of entries.slice(index)) yield { changes: [{ entry }], lastIndex: entry.index }
+      },
+    },
+  }
+  await new EventFollower(deps as unknown as EventFollowerDeps).run(firstIndex, new AbortController().signal)
+
+  const emails = (await outbox.list(1)).filter(({ kind }) => kind !== 'new-order')
+  return emails.map(({ kind, refund }) => (refund ? `${kind} ${refund.amount}` : kind))
+}
+
+t.test('each step of an order is queued once', async t => {
+  const debit: Step = { state: 'held', payment: { status: 'processing' } }
+  const withdrawn = withPayment({ withdrawnAt: 'today' })
+
+  t.strictSame(await follow([reserve, debit, debit, pay, ship, undo, ship, withdrawn, withdrawn]), [
+    'received',
+    'confirmation',
+    'shipped',
+    'withdrawal',
+  ])
+  t.strictSame(await follow([reserve, pay, ship, undo]), ['confirmation'])
+  t.strictSame(await follow([reserve, { state: 'cancelled', payment: { status: 'unpaid' } }]), [])
+})
+
+t.test(
+  'a refund is queued with its own amount once it has succeeded, and so is the replacement of a failed one',
+  async t => {
+    const steps = [
+      { refunded: 0, pendingRefunds: 0.1 },
+      { refunded: 0.1 },
+      { refunded: 0.3 },
+      { refunded: 0.1, failedRefundCount: 1 },
+      { refunded: 0.3, failedRefundCount: 1 },
+    ].map(withPayment)
+
+    t.strictSame(await follow([reserve, pay, ...steps.slice(0, 1)], 2), [])
+    t.strictSame(await follow([reserve, pay, ...steps], 2), ['refunded 0.1', 'refunded 0.2', 'refunded 0.2'])
+  },
+)
+
+t.test("an order's past isn't mailed after an upgrade or a rebuild, except a pending confirmation", async t => {
+  const past = { withdrawnAt: 'last week', emailStatus: 'sent' }
+  const legacyRefund: Step = { refunded: 10, payment: past }
+  const firstSync: Step = { refunded: 10, payment: { ...past, refunded: 10 } }
+
+  t.strictSame(await follow([reserve, pay, legacyRefund, firstSync], 3), [])
+  t.strictSame(await follow([{ change: undefined }, withPayment({ refunded: 10 })]), [], 'a rebuilt order')
+  t.strictSame(await follow([reserve, { ...pay, payment: { emailStatus: 'pending' } }], 2), ['confirmation'])
+})
+
+t.test('the next job runner goes on from the saved position', async t => {
+  const records = new MemoryRecords()
+  await follow([reserve, pay], 0, openOutbox(records))
+
+  t.strictSame(await follow([reserve, pay, ship], 3, openOutbox(records)), ['confirmation', 'shipped'])
+})
+
+t.test("two servers that change the outbox at once lose none of each other's emails", async t => {
+  const records = new MemoryRecords()
+  await Promise.all([1, 2].map(number => openOutbox(records).update([queueConfirmation(number)])))
+
+  t.match(await Array.fromAsync(openOutbox(records).scan(() => true)), [{ number: 1 }, { number: 2 }])
+})
+
+t.test('emails that are queued during an upgrade can be sent, and are saved afterward', async t => {
+  const records = new MemoryRecords()
+  const outbox = openOutbox(records)
+
+  records.isUpgrading = true
+  await outbox.update([queueConfirmation(1)], 7)
+  t.equal((await Array.fromAsync(outbox.scan(({ hasBuyerEmails }) => hasBuyerEmails))).length, 1)
+
+  records.isUpgrading = false
+  await outbox.update([])
+  t.equal(openOutbox(records).position, 7)
+  t.equal((await openOutbox(records).list(1)).length, 1)
+})
+
+t.test('5,000 orders take 50 records, with values of a few bytes', async t => {
+  const records = new MemoryRecords()
+  await openOutbox(records).update(Array.from({ length: 5000 }, (_, number) => queueConfirmation(number)))
+
+  t.equal(records.stored.size, 50)
+  t.ok(records.list('').every(({ value = '' }) => value.length < 50))
+})

@@ -1,0 +1,183 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { OrderEmail } from '@bazaar/contract'
+import t from 'tap'
+import { FakeClock } from '../support/fake-clock.ts'
+import { type ReceivedEmail, startMockSmtpServer } from '../support/mocks/smtp-server.ts'
+import { createImage } from '../support/store/store-setup.ts'
+import { startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+const seller = 'merch@example.org'
+const stripe = await startStripe(t)
+const server = await startMockSmtpServer()
+t.teardown(() => server.stop())
+
+const store = new TestStore(t, stripe)
+const clock = new FakeClock(store)
+await store.start()
+await store.open({
+  contactEmail: seller,
+  delivery: [
+    { title: 'To Germany', text: 'Arrives in 2–4 days', countries: ['DE'], price: 4.9 },
+    { title: 'At the show', text: 'At the merch table', countries: [], price: 0 },
+  ],
+})
+
+const { cart } = await store.addProduct({ quantity: 100 })
+const mail = { ...server.account, user: 'band', password: 'first' }
+
+function advanceMinutes(minutes: number): void {
+  clock.advance(minutes * 60_000)
+  stripe.clockOffset += minutes * 60
+}
+
+function waitForEmail(to: string, subject: RegExp): Promise<ReceivedEmail> {
+  return waitFor(
+    `${subject} to ${to}`,
+    () => server.listEmailsTo(to).find(email => subject.test(email.subject)) ?? null,
+  )
+}
+
+/** Waits until an order's outbox reads like `confirmation sent, shipped queued`. */
+async function waitForOutbox(number: number, expected: string): Promise<void> {
+  await waitFor(`"${expected}" in the outbox of order ${number}`, async () => {
+    const emails: OrderEmail[] = await store.requestOrThrow('GET', `/orders/${number}/emails`)
+    return emails.map(({ kind, status }) => `${kind} ${status}`).join(', ') === expected
+  })
+}
+
+async function listEmailAlerts() {
+  return (await store.listAlerts()).filter(({ kind }) => kind === 'email-failed')
+}
+
+t.test('setting up email mails nothing that is past, but what happens to old orders from then on', async t => {
+  const { number } = await store.buy(cart, { email: 'old@example.org' })
+  await store.refund(number, { total: 10 })
+  t.match(await store.request('POST', '/store/test-email'), { status: 409, error: { message: 'no email account' } })
+
+  await store.requestOrThrow('PUT', '/store', { mail })
+  t.strictSame(await store.requestOrThrow('POST', '/store/test-email'), { to: seller })
+  await store.refund(number, { total: 15 })
+
+  await waitForOutbox(number, 'refunded sent')
+  t.match(server.listEmailsTo('old@example.org'), [{ text: /We refunded €5\.00 .*In total, we refunded €15\.00/s }])
+})
+
+t.test('a buyer hears of each step once, and the seller of the first order and the withdrawal', async t => {
+  const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/png' }
+  await fetch(`${store.url}/store/logo`, { method: 'PUT', headers, body: createImage(100) })
+
+  const to = 'mara@example.org'
+  const { page, number } = await store.checkOut(cart)
+  stripe.pay(page, { name: 'Mara <b>Example</b>', email: to, delayed: true })
+  await store.getBuyerOrder(page)
+  await waitForOutbox(number, 'received sent')
+
+  stripe.finishDebit(page)
+  await store.reconcile()
+  const confirmation = await waitForEmail(to, /confirmed/)
+  t.match(confirmation, { replyTo: [{ address: seller }], attachments: [{ contentId: '<logo>' }] })
+  t.match(confirmation.text, /Mara <b>Example.*Total: €33\.90.*10115 Berlin.*Arrives in 2–4 days.*Example Band/s)
+  t.match(confirmation.text, `?paid=${page}#withdraw`)
+  t.notMatch(confirmation.html, '<b>Example')
+  await waitForEmail(seller, new RegExp(`^New order #${number} `))
+
+  const ship = (number: number, code: string) =>
+    store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true, tracking: { carrier: 'DHL', number: code } })
+  await ship(number, 'WRONG1')
+  await waitForOutbox(number, 'received sent, confirmation sent, shipped queued')
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: false })
+  await waitForOutbox(number, 'received sent, confirmation sent')
+
+  await ship(number, 'RIGHT2')
+  advanceMinutes(1)
+  t.match((await waitForEmail(to, /shipped/)).text, /Track package: https:.*RIGHT2/)
+
+  for (const name of ['Mara Typed', 'Again']) await store.requestAsBuyer('POST', '/withdrawals', { page, name })
+  await waitForEmail(seller, /Needs attention: .*Withdrawal/)
+  await store.refund(number, { total: 33.9 })
+
+  await waitForOutbox(number, 'received sent, confirmation sent, shipped sent, withdrawal sent, refunded sent')
+  t.equal(server.listEmailsTo(to).length, 5)
+  t.match(await store.requestOrThrow('GET', `/orders/${number}/emails/withdrawal`), { text: 'Hi Mara Typed,' })
+})
+
+t.test('a rejected address fails at once, and can be fixed and resent; a slow email holds up nothing', async t => {
+  const acknowledgment = Promise.withResolvers<void>()
+  server.beforeAcknowledging = ({ to }) => (to === 'slow@example.org' ? acknowledgment.promise : undefined)
+  server.rejectRecipient = address => (address.startsWith('typo') ? `550 5.1.1 <${address}>: no such user` : null)
+
+  const slow = await store.buy(cart, { email: 'slow@example.org' })
+  const { number } = await store.buy({ ...cart, delivery: 'At the show' }, { email: 'typo@example.org' })
+  await waitForOutbox(number, 'confirmation failed')
+  t.match(await listEmailAlerts(), [{ order: number, cause: 'recipient-rejected' }])
+
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { email: 'fixed@example.org' })
+  await store.requestOrThrow('POST', `/orders/${number}/emails/resend`)
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  advanceMinutes(1)
+  await waitForOutbox(number, 'confirmation sent, pickup sent')
+  t.match(server.listEmailsTo('fixed@example.org')[1], { subject: 'ready for pickup', text: 'At the merch table' })
+  t.strictSame(await listEmailAlerts(), [])
+
+  acknowledgment.resolve()
+  await waitForOutbox(slow.number, 'confirmation sent')
+  t.equal(server.listEmailsTo('slow@example.org').length, 1)
+  t.equal(server.recipients.filter(address => address === 'typo@example.org').length, 1)
+})
+
+t.test('emails wait while the password is wrong, survive kill -9, and skip an erased buyer', async t => {
+  server.password = 'second'
+  const addresses = Array.from({ length: 8 }, (_, index) => `queued-${index}@example.org`)
+  const numbers: number[] = []
+  for (const email of addresses) numbers.push((await store.buy(cart, { email })).number)
+
+  const erased = await store.buy(cart, { email: 'erased@example.org' })
+  await store.requestOrThrow('PATCH', `/orders/${erased.number}`, { packed: true })
+  await store.requestOrThrow('DELETE', `/orders/${erased.number}/address`)
+
+  const alerts = await waitFor('an alert', async () => (await listEmailAlerts()).length > 0 && listEmailAlerts())
+  t.match(alerts, [{ order: undefined, cause: 'login-failed' }])
+  t.match((await store.request('POST', '/store/test-email')).error.message, 'user name or password')
+
+  // The frontend dies after the mail server has taken an email, and before it has said so.
+  const inFlight = new Set<string>()
+  server.beforeAcknowledging = ({ to }) => new Promise(() => inFlight.add(to))
+  await store.requestOrThrow('PUT', '/store', { mail: { ...mail, password: 'second' } })
+  await waitFor('three emails in flight', () => inFlight.size === 3)
+  server.beforeAcknowledging = () => undefined
+  await store.runOrThrow('kill', 'frontend')
+
+  await waitFor('the frontend', () =>
+    store.request('GET', '/ready').then(
+      ({ status }) => status === 200,
+      () => false,
+    ),
+  )
+  advanceMinutes(15)
+  for (const number of numbers) await waitForOutbox(number, 'confirmation sent')
+  await waitForOutbox(erased.number, '')
+
+  for (const address of addresses) {
+    const messageIds = server.listEmailsTo(address).map(({ messageId }) => messageId)
+    t.equal(messageIds.length, inFlight.has(address) ? 2 : 1, address)
+    t.equal(new Set(messageIds).size, 1)
+  }
+  t.strictSame(server.listEmailsTo('erased@example.org'), [])
+  t.strictSame(await listEmailAlerts(), [])
+})
+
+t.test('the seller gets further orders as one digest, and no alert twice', async t => {
+  await waitForEmail(seller, /^11 new orders$/)
+
+  const subjects = server.listEmailsTo(seller).map(({ subject }) => subject)
+  t.equal(subjects.filter(subject => /new order/i.test(subject)).length, 2)
+  t.equal(subjects.filter(subject => /Withdrawal/.test(subject)).length, 1)
+})
+
+t.test("the order log and the process logs hold no buyer's address", async t => {
+  const files = globSync(join(store.directory, '**/{log.jsonl,*.log}'))
+  t.ok(files.length > 0)
+  for (const file of files) t.notOk(readFileSync(file, 'latin1').includes('@example.org'), file)
+})
