@@ -147,11 +147,11 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
   await store.requestOrThrow('PUT', '/store', { mail: { ...mail, password: 'second' } })
   await waitFor('three emails in flight', () => inFlight.size === 3)
   server.beforeAcknowledging = () => undefined
-  await store.runOrThrow('kill', 'frontend')
+  await store.runOrThrow('kill', 'frontend-1')
 
   await waitFor('the frontend', () =>
     store.request('GET', '/ready').then(
-      ({ status }) => status === 200,
+      ({ status }) => status === 'ready',
       () => false,
     ),
   )

@@ -1,46 +1,10 @@
-import {
-  BazaarError,
-  type OrderLogEvent,
-  type OrderPayment,
-  PositionMap,
-  type RecordWrite,
-  type StoredRecord,
-  toLoggedOrder,
-} from '@bazaar/contract'
+import { type OrderLogEvent, type OrderPayment, PositionMap, toLoggedOrder } from '@bazaar/contract'
 import t from 'tap'
+import { MemoryRecords } from '../../../test/support/mocks/memory-records.ts'
 import { addEmails, createQueuedEmail } from '../src/store/email/email-rules.ts'
 import { EventFollower, type EventFollowerDeps } from '../src/store/email/event-follower.ts'
 import { Outbox } from '../src/store/email/outbox.ts'
-import { type EmailRecords, OutboxRecords } from '../src/store/email/outbox-records.ts'
-
-/** The records as the leader keeps them. */
-class MemoryRecords implements EmailRecords {
-  readonly stored = new Map<string, StoredRecord & { bytes: Buffer | undefined }>()
-  isUpgrading = false
-  #version = 0
-
-  get = (path: string) => this.stored.get(path)
-  list = (prefix: string) => [...this.stored.values()].filter(({ path }) => path.startsWith(prefix))
-  refresh = async () => {}
-
-  async readBody(path: string) {
-    const { version = 0, bytes } = this.get(path) ?? {}
-    return bytes === undefined ? null : { version, bytes }
-  }
-
-  async write(writes: readonly RecordWrite[]): Promise<number> {
-    if (this.isUpgrading) throw new BazaarError('UPGRADING', 'not yet')
-
-    const hasConflict = writes.some(
-      ({ path, ifVersion }) => ifVersion !== undefined && ifVersion !== (this.get(path)?.version ?? 0),
-    )
-    if (hasConflict) throw new BazaarError('CHANGED', 'someone was faster')
-
-    const version = ++this.#version
-    for (const { path, value, body } of writes) this.stored.set(path, { path, value, version, bytes: body })
-    return version
-  }
-}
+import { OutboxRecords } from '../src/store/email/outbox-records.ts'
 
 type Step = Partial<Omit<OrderLogEvent, 'payment'>> & { payment?: Partial<OrderPayment> }
 

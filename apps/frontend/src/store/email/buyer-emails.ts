@@ -235,5 +235,5 @@ function createFooterLinks({ kind, order, record, settings, wording }: Context):
 }
 
 function resolveUrl(path: string, { orderUrl }: EmailBuyer): string | undefined {
-  return orderUrl && URL.canParse(orderUrl) ? new URL(path, orderUrl).href : undefined
+  return orderUrl && URL.canParse(path, orderUrl) ? new URL(path, orderUrl).href : undefined
 }

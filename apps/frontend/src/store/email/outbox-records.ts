@@ -8,7 +8,7 @@ const maxTransactionAttempts = 10
 /** How many bytes of bodies stay in memory. That is the outbox of about 10,000 orders. */
 const maxCachedBytes = 3 * 1024 * 1024
 
-export type EmailRecords = Pick<RecordStore, 'get' | 'list' | 'write' | 'refresh' | 'readBody'>
+type EmailRecords = Pick<RecordStore, 'get' | 'list' | 'write' | 'refresh' | 'readBody'>
 
 /** A record's value and body, each as JSON. A record with neither is deleted. */
 interface RecordContent {

@@ -1,0 +1,102 @@
+import { systemClock } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { MemoryRecords } from '../../../test/support/mocks/memory-records.ts'
+import { startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
+import { BuyerSender, type BuyerSenderDeps } from '../src/store/email/buyer-sender.ts'
+import { createQueuedEmail } from '../src/store/email/email-rules.ts'
+import { Mailer, retryBackoff } from '../src/store/email/mailer.ts'
+import { Outbox } from '../src/store/email/outbox.ts'
+import { OutboxRecords } from '../src/store/email/outbox-records.ts'
+import { createSampleOrder } from '../src/store/email/sample-order.ts'
+import { defaultSettings } from '../src/store/settings.ts'
+
+/** Queues a confirmation for each of `count` orders. The buyer of order 1 is `1@example.org`. */
+async function setUp(t: Test, count: number) {
+  const server = await startMockSmtpServer()
+  const records = new MemoryRecords()
+  const outbox = new Outbox(new OutboxRecords(records))
+  const numbers = Array.from({ length: count }, (_, index) => index + 1)
+  await outbox.update(numbers.map(number => ({ number, edit: () => [createQueuedEmail('confirmation', 0)] })))
+
+  let time = 0
+  const now = () => time
+  const common = { clock: { ...systemClock, now }, now, warn: () => {} }
+  const mailer = new Mailer({ ...common, records, account: { mailAccount: server.account, settings: defaultSettings } })
+  t.teardown(() => {
+    mailer.close()
+    server.stop()
+  })
+
+  const sender = new BuyerSender({
+    ...common,
+    outbox,
+    mailer,
+    composer: { composeForBuyer: async () => ({ subject: 'Confirmed', text: 'Thanks', html: '', images: [] }) },
+    buyers: { get: async (number: number) => ({ buyer: { email: `${number}@example.org` } }) },
+    orders: { findWithPayment: async () => createSampleOrder('confirmation', defaultSettings, 'EUR', 0) },
+    settler: { update: async () => null },
+    isJobRunner: () => true,
+    onIdle: () => {},
+  } as unknown as BuyerSenderDeps)
+
+  /** Runs rounds of sending, each after `pauseMs`, and returns the status of every email. */
+  const runRounds = async (rounds: number, pauseMs = retryBackoff.maxMs) => {
+    for (let round = 0; round < rounds; round++) {
+      time += pauseMs
+      await sender.startDueEmails()
+      await sender.waitUntilIdle()
+    }
+
+    const orders = await Array.fromAsync(outbox.scan(() => true))
+    return orders.flatMap(({ emails }) => emails.map(({ status }) => status)).join(' ')
+  }
+
+  return { server, records, mailer, runRounds }
+}
+
+t.test('a daily limit keeps the emails queued, and only one probes after each pause', async t => {
+  const { server, mailer, runRounds } = await setUp(t, 4)
+  server.rejectRecipient = () => '550 5.4.5 Daily user sending limit exceeded'
+
+  t.equal(await runRounds(5, 0), 'queued queued queued queued')
+  t.equal(server.recipients.length, 3)
+  await runRounds(2)
+  t.equal(server.recipients.length, 5)
+  t.match(mailer.problems.get(), { account: { reason: 'limit-reached', code: 550 } })
+
+  server.rejectRecipient = () => null
+  t.equal(await runRounds(2), 'sent sent sent sent')
+  t.strictSame(mailer.problems.get(), {})
+})
+
+t.test('emails go out once an unreachable server is back, and fail after a week', async t => {
+  const { server, mailer, runRounds } = await setUp(t, 2)
+  server.stop()
+
+  t.equal(await runRounds(2), 'queued queued')
+  t.match(mailer.problems.get(), { account: { reason: 'unreachable' } })
+
+  await server.start()
+  t.match(await runRounds(1), /queued sent|sent queued/)
+  t.match(await runRounds(1, 7 * 86_400_000), /failed sent|sent failed/)
+})
+
+t.test('an email that breaks the connection or is deferred holds up no other', async t => {
+  const { server, runRounds } = await setUp(t, 6)
+  server.rejectRecipient = address => (address === '2@example.org' ? '450 4.7.1 Greylisted' : null)
+  server.beforeAcknowledging = ({ to }) => (to === '1@example.org' ? Promise.reject(new Error('crash')) : undefined)
+
+  t.equal(await runRounds(3), 'queued queued sent sent sent sent')
+})
+
+t.test("an email isn't sent again because the outbox couldn't be written", async t => {
+  const { server, records, runRounds } = await setUp(t, 1)
+  const { write } = records
+
+  records.write = () => Promise.reject(new Error('no quorum'))
+  t.equal(await runRounds(3), 'queued')
+
+  records.write = write
+  t.equal(await runRounds(1), 'sent')
+  t.equal(server.emails.length, 1)
+})
