@@ -4,7 +4,7 @@ import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { OutboxEmail } from './outbox.ts'
 
 /** How long the email about a shipment waits, so that Undo can still cancel it. */
-export const undoWindowMs = 60_000
+const undoWindowMs = 60_000
 
 /** One change of a store order. */
 export interface OrderTransition {

@@ -11,14 +11,14 @@ export interface Link {
   readonly url: string
 }
 
-export interface Item {
+interface Item {
   readonly title: string
   readonly detail?: string
   readonly amount?: string | undefined
   readonly imageUrl?: string | undefined
 }
 
-export interface TotalRow {
+interface TotalRow {
   readonly label: string
   readonly amount: string
   readonly isTotal?: boolean

@@ -16,7 +16,7 @@ const maxUnreportedFailures = 2
 /** A problem that hasn't come up for this long is over, because a waiting email would have run into it again. */
 const problemLifetimeMs = 3 * retryBackoff.maxMs
 
-export type EmailProblem = EmailFailure & { readonly since: number }
+type EmailProblem = EmailFailure & { readonly since: number }
 
 export interface EmailProblems {
   /** Keeps all emails from going out. */

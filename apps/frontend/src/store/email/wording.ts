@@ -1,7 +1,7 @@
 import type { EmailKind } from '@bazaar/contract'
 
 /** What the first paragraph of an email can mention. Amounts and dates are formatted. */
-export interface EmailFacts {
+interface EmailFacts {
   readonly number: number
   readonly storeName: string
   readonly orderDate: string
