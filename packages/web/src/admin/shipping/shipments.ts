@@ -67,18 +67,20 @@ export async function ship(shipments: readonly Shipment[]): Promise<number[]> {
 /** Puts orders back on the list, selected and with their tracking numbers filled in. */
 export async function undoShipping(numbers: readonly number[]): Promise<void> {
   const orders = numbers.flatMap(number => cachedOrders.peek().get(number) ?? [])
-  const restored = await sendUpdates(orders.map(order => ({ order, change: { packed: false } })))
-  const restoredNumbers = restored.map(({ number }) => number)
 
+  // The drafts come first, because the server drops the tracking and an event may bring the row back at once.
   const drafts = new Map(trackingDrafts.peek())
-  for (const { number, tracking } of orders.filter(order => restoredNumbers.includes(order.number))) {
-    locallyShippedNumbers.delete(number)
+  for (const { number, tracking } of orders) {
     if (tracking) drafts.set(number, { carrier: tracking.carrier, number: tracking.number })
   }
+  trackingDrafts.value = drafts
+
+  const restored = await sendUpdates(orders.map(order => ({ order, change: { packed: false } })))
+  const restoredNumbers = restored.map(({ number }) => number)
+  for (const number of restoredNumbers) locallyShippedNumbers.delete(number)
 
   batch(() => {
     cacheOrders(restored)
-    trackingDrafts.value = drafts
     if (restored.length > 1) setSelected(restoredNumbers, true)
   })
 
