@@ -1,4 +1,7 @@
+import { once } from 'node:events'
 import { utimesSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { BazaarClient } from '@bazaar/client'
 import { type Alert, recordsLogFormat } from '@bazaar/contract'
@@ -34,7 +37,7 @@ async function buyAndWithdraw(): Promise<number> {
 t.test('an idle store reports a revoked API key to the first person who looks', async t => {
   await store.reconcile()
   stripe.rule = () => refusal(401, 'Expired API Key')
-  const alert = await waitFor('the alert', async () => (await listAll(store))[0])
+  const alert = await waitFor('the alert', async () => (await listAll(store))[0] ?? null)
   t.match(alert, { kind: 'stripe-unreachable', cause: 'key-rejected', message: /Expired API Key.*Create a new key/ })
 
   stripe.rule = null
@@ -128,4 +131,20 @@ t.test('a plain shop is warned once it has its own products, and a backup keeps 
   t.strictSame(await listKinds(shop), ['open-ordering'])
   t.type((await shop.request('GET', '/page/backup')).data.lastAt, 'string')
   t.ok((await getFormat()) < recordsLogFormat)
+})
+
+t.test('a webhook that has stopped is listed until it is removed', async t => {
+  const receiver = createServer((_request, response) => response.writeHead(410).end()).listen(0, '127.0.0.1')
+  t.teardown(() => receiver.close())
+  await once(receiver, 'listening')
+
+  const host = `127.0.0.1:${(receiver.address() as AddressInfo).port}`
+  await store.runOrThrow('hooks', 'add', `http://${host}/orders`, '--yes')
+  await store.requestOrThrow('POST', '/orders', { name: 'Tux', quantity: 1 })
+
+  const findStuck = async () => (await listAll(store)).find(({ kind }) => kind === 'webhook-stuck') ?? null
+  t.match(await waitFor('the alert', findStuck), { cause: 'stopped', subject: host })
+
+  await store.runOrThrow('hooks', 'remove', `http://${host}/orders`)
+  t.equal(await findStuck(), null)
 })
