@@ -353,8 +353,24 @@ t.test('a return that two people record at once is counted once', async t => {
   await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'SKU-4', returned: 1 }] })
   await getPanel(ben).getByText('Qty 2 · 1 returned').waitFor()
   await getDialog(ben).getByRole('button', { name: 'Record return' }).click()
-  await getDialog(ben).getByText('Review it and try again.').waitFor()
+  await getDialog(ben).waitFor({ state: 'detached' })
   t.equal((await callApi('GET', `/orders/${number}`)).lines[0]?.returned, 1)
+})
+
+t.test('an item that two people refund at once is refunded once', async t => {
+  const { number } = await reserve('K-1907')
+  await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
+  await ben.evaluate(`location.hash = 'orders/${number}/refund'`)
+  await getDialog(ben).getByRole('button', { name: /less$/ }).click()
+
+  await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'SKU-4', returned: 1 }] })
+  const { refund } = await callApi('GET', `/orders/${number}`)
+  await callApi('PATCH', `/orders/${number}`, { refunded: refund })
+  await getDialog(ben)
+    .getByRole('button', { name: /^Record .* refund$/ })
+    .click()
+  await getDialog(ben).getByText('Review it and try again.').waitFor()
+  t.equal((await callApi('GET', `/orders/${number}`)).refunded, refund)
   await ben.keyboard.press('Escape')
 })
 

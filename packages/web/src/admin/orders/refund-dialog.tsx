@@ -162,6 +162,9 @@ async function submitRefund(order: OrderDetails, { quantities, restock, amount, 
   const prepared = hasItemStep ? await sendOrderUpdate(order, itemChange) : order
   cacheOrders([prepared])
 
+  // A change that someone else has already made succeeds whatever the version. They may have refunded it, too.
+  if (getIssuedRefunds(prepared) !== getIssuedRefunds(order)) throw new ApiRequestError('CHANGED', '')
+
   let refunded = prepared
   const error = await catchApiError(async () => {
     refunded = await refundOrder(prepared, amount, { cancel: cancelsWithRefund })
