@@ -91,7 +91,7 @@ export async function readJsonFile<Data>(path: string, fallback: Data): Promise<
   }
 }
 
-/** A lock file older than this was left by a dead process, because an update takes only milliseconds. */
+/** A lock file that stays for this long was left by a dead process, because an update takes only milliseconds. */
 const staleLockMs = 5000
 
 /** How often to check whether another process has released the lock file. */
@@ -116,15 +116,20 @@ export async function updateJsonFile<Data extends object, Result>(
   }
 }
 
+/** Times the wait itself, because the file's age is wrong after the clock jumps, or on a network drive. */
 async function acquireLock(lockPath: string): Promise<void> {
+  let seen = { lockedAt: Number.NaN, sinceMs: 0 }
+
   for (;;) {
     try {
       return await writeFile(lockPath, '', { flag: 'wx', mode: 0o600 })
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
 
-      const lockedAt = (await stat(lockPath).catch(() => null))?.mtimeMs ?? Date.now()
-      if (Date.now() - lockedAt > staleLockMs) await rm(lockPath, { force: true })
+      const lockedAt = (await stat(lockPath).catch(() => null))?.mtimeMs ?? Number.NaN
+      if (lockedAt !== seen.lockedAt) seen = { lockedAt, sinceMs: performance.now() }
+
+      if (performance.now() - seen.sinceMs > staleLockMs) await rm(lockPath, { force: true })
       else await sleep(lockPollIntervalMs)
     }
   }
