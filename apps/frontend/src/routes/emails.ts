@@ -125,7 +125,13 @@ function registerStoreEmailRoutes(app: Service, { onlineStore }: AppDeps, emails
 
   app.get<{ Params: { kind: string }; Querystring: Static<typeof SampleQuery> }>(
     '/store/emails/:kind',
-    routeOptions({ schema: { querystring: SampleQuery }, requires: 'owner' }),
+    routeOptions({
+      schema: { querystring: SampleQuery },
+      requires: 'owner',
+      id: 'previewSampleEmail',
+      summary: 'Preview an email to buyers with a sample order',
+      response: dataEnvelope(Type.Object({ ...Preview.properties, html: Type.String() })),
+    }),
     async ({ params, query }) => {
       await onlineStore?.store.waitUntilLoaded()
       return { data: await emails.previewSample(parseKind(params.kind), query.language ?? 'en') }
