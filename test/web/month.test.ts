@@ -158,9 +158,10 @@ t.test('the seller corrects an address, exports the rest for labels, and imports
     async () => (await store.requestOrThrow('GET', '/orders?packed=false')).length === 0,
   )
 
-  advanceDays(7)
+  advanceDays(1)
   await waitFor('every shipping email', () => countRecipients(/has shipped/) === orderCount)
   t.match(smtp.listEmailsTo(moved.email).at(-1)?.text, 'Leipzig')
+  advanceDays(6)
 })
 
 t.test('a withdrawal after shipping appears on Home until it is refunded', async t => {
@@ -175,6 +176,7 @@ t.test('a withdrawal after shipping appears on Home until it is refunded', async
 
   await goTo(seller, 'home')
   await seller.getByText(`Withdrawal by ${name}`).waitFor({ state: 'detached' })
+  await waitFor('the refund email', () => countRecipients(/refund is on its way/) === 1)
   advanceDays(7)
 })
 
@@ -197,6 +199,7 @@ t.test('a refund that fails appears on Home, and is sent again', async t => {
 
   await store.waitForOrder(damaged.number, 'to be refunded', ({ refunded }) => refunded === 10)
   t.equal(getRefundedCents(stripe, damaged.page), 1000)
+  await waitFor('the second refund email', () => listEmails(/refund is on its way/).length === 3)
   advanceDays(14)
 })
 
@@ -214,8 +217,6 @@ t.test("the seller erases a buyer's data", async t => {
 })
 
 t.test('every email arrived, and only those in flight at the kill arrived twice', async t => {
-  await waitFor('the second refund email', () => listEmails(/refund is on its way/).length === 3)
-
   const copiesById = Map.groupBy(smtp.emails, ({ messageId }) => messageId)
   const repeats = [...copiesById].filter(([id, copies]) => copies.length > (sentDuringKill.has(id) ? 2 : 1))
   t.strictSame(repeats, [])
