@@ -25,7 +25,7 @@ const store = new TestStore(t, stripe)
 const clock = new FakeClock(store)
 await store.start()
 await store.open({ mail: smtp.account, contactEmail: 'merch@example.org' })
-await store.requestOrThrow('PUT', '/products/LP', { title: 'Night Trains LP', price: 24, quantity: initialStock })
+await store.requestOrThrow('PUT', '/products/VINYL', { title: 'Night Trains LP', price: 24, quantity: initialStock })
 
 interface Purchase extends CheckoutResponse {
   name: string
@@ -81,7 +81,7 @@ async function download(button: string): Promise<string[]> {
 async function buy(index: number): Promise<void> {
   const buyer = { name: `Käufer Müller-${1000 + index}`, email: `buyer-${index}@example.org` }
   const quantity = 1 + (index % 2)
-  const checkout = await store.buy({ lines: [{ name: 'LP', quantity }] }, buyer)
+  const checkout = await store.buy({ lines: [{ name: 'VINYL', quantity }] }, buyer)
   purchases.push({ ...checkout, ...buyer, quantity })
 }
 
@@ -98,7 +98,7 @@ async function pack(packerName: string): Promise<number[]> {
       return purchases.find(({ number }) => heading === `Order #${number}` && !numbers.includes(number)) ?? null
     })
 
-    for (let unit = 0; unit < quantity; unit++) await scan(phone, 'LP')
+    for (let unit = 0; unit < quantity; unit++) await scan(phone, 'VINYL')
     await scan(phone, getTrackingNumber(number))
     await phone.getByRole('button', { name: 'Mark as shipped' }).click()
     await phone.getByText(`Order #${number} is done.`).waitFor()
@@ -240,7 +240,7 @@ t.test('parcels, stock and money agree', async t => {
   t.strictSame([orders.length, untracked], [orderCount, []])
 
   const soldUnits = purchases.reduce((sum, { quantity }) => sum + quantity, 0)
-  t.equal(await store.getStock('LP'), initialStock - soldUnits + getPurchase(2).quantity)
+  t.equal(await store.getStock('VINYL'), initialStock - soldUnits + getPurchase(2).quantity)
 
   const stripeCents = stripe.all('charge').reduce((sum, charge) => sum + charge.amount - charge.amount_refunded, 0)
   const { charged, refunded } = await store.getSales()
