@@ -107,4 +107,5 @@ groups:
           max without (process) (bazaar_alerts{kind!~"backup-missing|disk-low|replica-down|webhook-stuck"}) > 0
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "Open {{ $labels.kind }} alerts: {{ $value }}. See Home in the admin, or run bazaar status." }
+        annotations:
+          { summary: "Open {{ $labels.kind }} alerts: {{ $value }}. See Home in the admin, or run bazaar status." }

@@ -171,7 +171,7 @@ t.test('a withdrawal after shipping appears on Home until it is refunded', async
 
   await goTo(seller, 'home')
   await seller.getByText(`Withdrawal by ${name}`).waitFor()
-  await seller.getByRole('link', { name: /^Refund €/ }).click()
+  await seller.getByRole('link', { name: `Withdrawal by ${name}` }).click()
   await confirm(/^Refund €/)
 
   await goTo(seller, 'home')

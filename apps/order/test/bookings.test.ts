@@ -25,6 +25,16 @@ t.test('a refund counts toward the items first and shipping last', async t => {
   ])
 })
 
+t.test('what exceeds the returned items counts toward shipping, and only once', async t => {
+  const order = createOrder([shipping])
+  const withReturns = (returned: number) => order.lines.map(line => ({ ...line, returned }))
+  t.strictSame(reverse({ ...order, lines: withReturns(1) }, [29.9]), [[{ title: 'Shipping', price: -5.9 }]])
+
+  const second = { ...order, lines: withReturns(2), refunded: 53.9, change: { refunded: 53.9 } }
+  const [booking] = listBookings(second, { refunded: 29.9, refundedLines: withReturns(1) })
+  t.strictSame([booking?.amount, booking?.reversedExtras], [-24, undefined])
+})
+
 t.test('a refund that fails charges the shipping again', async t => {
   t.strictSame(reverse(createOrder([shipping]), [53.9, 0])[1], [shipping])
 })

@@ -81,7 +81,8 @@ export function calculateRefundedTax({ refunded = 0, payment }: Pick<RefundableO
 
 /**
  * How much of each adjustment an order's refunds and chargebacks have paid back. A refund is only an amount, so it
- * counts toward the items first, along with their share of any discount, and toward fees such as shipping last.
+ * counts toward the returned items first (or all items, if none were returned), along with their share of any
+ * discount. What exceeds them counts toward fees such as shipping.
  */
 export function calculateReversedAdjustments(order: Omit<RefundableOrder, 'state'>): Extra[] {
   const { extras = [], refunded = 0, payment } = order
@@ -96,12 +97,13 @@ export function calculateReversedAdjustments(order: Omit<RefundableOrder, 'state
 
   // A discount can exceed the items' price, and then pays for part of the fees.
   const itemsTotal = Math.max(0, total - fees)
+  const returnedValue = Math.min(toMinorUnits(calculateReturnedValue(order)) || itemsTotal, itemsTotal)
+  const feesPaidBack = Math.min(Math.max(0, paidBack - returnedValue), total - itemsTotal)
+
   const getShare = (extra: Extra): number => {
     if (isStripeTax(extra)) return calculateRefundedTax(order)
-    if (isFee(extra) || itemsTotal === 0) {
-      return prorate(extra.price, Math.max(0, paidBack - itemsTotal), total - itemsTotal, scale)
-    }
-    return prorate(extra.price, Math.min(paidBack, itemsTotal), itemsTotal, scale)
+    if (isFee(extra) || itemsTotal === 0) return prorate(extra.price, feesPaidBack, total - itemsTotal, scale)
+    return prorate(extra.price, paidBack - feesPaidBack, itemsTotal, scale)
   }
 
   return extras.map(extra => ({ title: extra.title, price: getShare(extra) }))

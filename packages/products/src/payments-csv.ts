@@ -30,9 +30,7 @@ export function exportPaymentsCsv(
   const adjustmentTitles = pickMostFrequent(
     payments.flatMap(({ extras, reversedExtras = [] }) => [...extras, ...reversedExtras].map(({ title }) => title)),
   )
-  const dataKeys = pickMostFrequent(payments.flatMap(({ data = {} }) => Object.keys(data))).filter(
-    key => key !== 'payment',
-  )
+  const dataKeys = pickMostFrequent(payments.flatMap(listCustomFields))
 
   const rows = payments.map(payment => {
     const { at, order, reference = '', lines, extras, amount, data = {} } = payment
@@ -51,7 +49,7 @@ export function exportPaymentsCsv(
       escapeSpreadsheetText(method),
       ...dataKeys.map(key => (Object.hasOwn(data, key) ? escapeSpreadsheetText(data[key] ?? '') : '')),
       ...adjustmentTitles.map(title => getAdjustmentCell(payment, title)),
-      payment.kind ?? '',
+      payment.kind ?? (amount < 0 ? 'refund' : 'sale'),
       payment.tax ?? '',
       escapeSpreadsheetText(titles),
       escapeSpreadsheetText(payment.country ?? ''),
@@ -61,6 +59,12 @@ export function exportPaymentsCsv(
   })
 
   return formatCsv([buildPaymentHeaders(dataKeys, adjustmentTitles), ...rows], decimalSeparator)
+}
+
+/** `payment` has a column of its own. An online order's `page` is the secret in its buyer's link. */
+function listCustomFields({ data = {}, isOnline }: Payment): string[] {
+  const hiddenKeys = isOnline ? ['payment', 'packer', 'page', 'mail'] : ['payment', 'packer']
+  return Object.keys(data).filter(key => !hiddenKeys.includes(key))
 }
 
 /** A payment adds to an adjustment's column and a refund subtracts from it, so its sum is what the seller kept. */

@@ -12,7 +12,7 @@ t.test("the payments CSV uses the shop's time zone", async t => {
   t.equal(
     csv,
     '\ufefftime,order,reference,products,extras,amount,payment,Shipping,kind,tax,titles,country,time zone,utc time\r\n' +
-      '2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,,,,2 × Tux,,Europe/Berlin,2026-12-20T23:30:00.000Z\r\n',
+      '2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,,refund,,2 × Tux,,Europe/Berlin,2026-12-20T23:30:00.000Z\r\n',
   )
 
   const german = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin', ',')
@@ -59,6 +59,8 @@ t.test('a refund row reverses shipping, and every row has the tax, titles and co
     lines,
     extras: [{ title: 'Shipping', price: 5 }],
     country: 'DE',
+    isOnline: true as const,
+    data: { page: 'cs_live_secret', mail: 'sent', packer: 'kim' },
   }
   const payments = [
     { ...order, amount: 11.9, tax: 1.9 },
@@ -71,8 +73,8 @@ t.test('a refund row reverses shipping, and every row has the tax, titles and co
     rows.map(row => row.split(',').slice(7, 12)),
     [
       ['Shipping', 'kind', 'tax', 'titles', 'country'],
-      ['5', '', '1.9', '1 × Night Trains', 'DE'],
-      ['', '', '-0.16', '1 × Night Trains', 'DE'],
+      ['5', 'sale', '1.9', '1 × Night Trains', 'DE'],
+      ['', 'refund', '-0.16', '1 × Night Trains', 'DE'],
       ['-5', 'chargeback', '', '1 × Night Trains', 'DE'],
     ],
   )

@@ -20,7 +20,10 @@ export interface Booking extends Pick<Payment, 'amount' | 'kind' | 'tax' | 'reve
   readonly extras: readonly Extra[]
 }
 
-type OrderAmounts = Pick<OrderLogEvent, 'refunded' | 'payment'>
+interface OrderAmounts extends Pick<OrderLogEvent, 'refunded' | 'payment'> {
+  /** The order's lines when it was last refunded, which show what had been returned by then. */
+  readonly refundedLines?: OrderLogEvent['lines'] | undefined
+}
 
 /** The money that a log entry moves. `previous` is the order before that entry, or empty for a new order. */
 export function listBookings(entry: OrderLogEvent, previous: OrderAmounts): Booking[] {
@@ -48,7 +51,7 @@ function bookRefund(entry: OrderLogEvent, previous: OrderAmounts): Booking | nul
   if (amount === 0 && tax === undefined) return null
 
   // If this entry also has a chargeback, that gets its own booking.
-  const afterRefund = { refunded: entry.refunded, payment: previous.payment }
+  const afterRefund = { refunded: entry.refunded, payment: previous.payment, refundedLines: entry.lines }
   const reversedExtras = reverseAdjustments(entry, amount, previous, afterRefund)
   const booking = { account: 'refunded', amount, extras: entry.extras ?? [], reversedExtras, tax } as const
   return amount < 0 ? booking : { ...booking, kind: amount > 0 ? 'failed refund' : 'tax correction' }
@@ -60,7 +63,9 @@ function bookChargeback(entry: OrderLogEvent, previous: OrderAmounts): Booking |
   if (amount === 0) return null
 
   const kind = amount < 0 ? 'chargeback' : 'reversed chargeback'
-  const reversedExtras = reverseAdjustments(entry, amount, { refunded, payment: previous.payment }, entry)
+  const refundedLines = refunded === previous.refunded ? previous.refundedLines : entry.lines
+  const before = { refunded, payment: previous.payment, refundedLines }
+  const reversedExtras = reverseAdjustments(entry, amount, before, { ...before, payment })
   return { account: 'chargedBack', kind, amount, extras, reversedExtras }
 }
 
@@ -74,8 +79,9 @@ function reverseAdjustments(
   if (amount === 0) return undefined
   if (!wasPaid(entry)) return [{ title: latePaymentTitle, price: amount }]
 
-  const [reversedBefore = [], reversedAfter = []] = [before, after].map(({ refunded, payment }) =>
-    calculateReversedAdjustments({ ...entry, refunded, payment }),
+  const unreturnedLines = entry.lines.map(line => ({ ...line, returned: 0 }))
+  const [reversedBefore = [], reversedAfter = []] = [before, after].map(({ refunded, payment, refundedLines }) =>
+    calculateReversedAdjustments({ ...entry, refunded, payment, lines: refundedLines ?? unreturnedLines }),
   )
   const changes = reversedAfter
     .map(({ title, price }, index) => ({ title, price: subtract(reversedBefore[index]?.price, price) }))

@@ -194,7 +194,23 @@ function extractBookings(entry: OrderLogEvent, ledger: Ledger): Booking[] {
   const { before, change, payment } = entry
   const needsPrevious = before !== undefined && (change?.refunded !== undefined || payment?.amount !== undefined)
   const previous = needsPrevious ? ledger.readEntry(before) : null
-  return listBookings(entry, previous?.type === 'order' ? previous : {})
+  if (previous?.type !== 'order') return listBookings(entry, {})
+
+  return listBookings(entry, { ...previous, refundedLines: findLastRefund(previous, ledger)?.lines })
+}
+
+/** Follows an order's entries back to the one that set its refunded total. Null if nothing is refunded. */
+function findLastRefund(entry: OrderLogEvent, ledger: Ledger): OrderLogEvent | null {
+  if (!entry.refunded) return null
+
+  let current = entry
+  while (current.before !== undefined) {
+    const earlier = ledger.readEntry(current.before)
+    if (earlier.type !== 'order' || earlier.refunded !== current.refunded) break
+    current = earlier
+  }
+
+  return current
 }
 
 function toSimplePayment({ number, name, price, quantity }: Omit<Order, 'type'>): Omit<Payment, 'at'> {

@@ -3,7 +3,7 @@ import { getHoldReason, isPickup, type StatusOrder } from '@bazaar/contract/orde
 import { formatCsv } from '../csv.ts'
 
 /** The most orders in one file. Sendcloud doesn't import more rows at once. */
-export const maxLabelsPerFile = 1000
+const maxLabelsPerFile = 1000
 
 export interface LabelOrder extends StatusOrder {
   readonly number: number

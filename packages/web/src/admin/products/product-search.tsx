@@ -7,7 +7,7 @@ import { RowLink } from '../ui/split-view.tsx'
 
 type NamedProduct = Pick<Product, 'name' | 'title'>
 
-export const getSearchText = ({ name, title = '' }: NamedProduct): string => `${title} ${name}`
+const getSearchText = ({ name, title = '' }: NamedProduct): string => `${title} ${name}`
 
 /** Normalized texts are cached, because every keystroke searches thousands of them. */
 const normalizedTexts = new Map<string, string>()

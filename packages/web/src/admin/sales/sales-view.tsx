@@ -16,6 +16,7 @@ import {
   getCachedSalesReport,
   getNetSales,
   isCharge,
+  sumPayments,
   useSalesReports,
 } from './sales-report.ts'
 
@@ -100,11 +101,12 @@ function Report({ period, report }: { period: Period; report: CachedSalesReport 
 }
 
 function listFigures(report: CachedSalesReport): Figure[] {
-  const { payments = [], charged, refunded, tax } = report
+  const { payments = [], charged, refunded, chargedBack, tax } = report
   const charges = payments.filter(isCharge)
   const onlineCount = charges.filter(({ isOnline }) => isOnline).length
-  const refunds = payments.filter(({ amount, kind }) => amount < 0 && kind === undefined)
-  const refundedOrderCount = new Set(refunds.map(({ order }) => order)).size
+  const refunds = payments.filter(({ amount, kind }) => (kind === undefined ? amount < 0 : kind === 'failed refund'))
+  const refundsByOrder = Map.groupBy(refunds, ({ order }) => order)
+  const refundedOrderCount = [...refundsByOrder.values()].filter(rows => sumPayments(rows) < 0).length
 
   // Without Stripe Tax, the shop doesn't know the tax rates.
   const thirdFigure =
@@ -113,7 +115,11 @@ function listFigures(report: CachedSalesReport): Figure[] {
   return [
     { label: t('Sales'), value: formatCurrency(charged), hint: t('Including shipping') },
     { label: t('Refunds'), value: formatCurrency(refunded), hint: t('{count} orders', { count: refundedOrderCount }) },
-    { label: thirdFigure.label, value: formatCurrency(thirdFigure.amount), hint: t('After refunds') },
+    {
+      label: thirdFigure.label,
+      value: formatCurrency(thirdFigure.amount),
+      hint: tax === 0 && chargedBack !== 0 ? t('After refunds and lost disputes') : t('After refunds'),
+    },
     {
       label: t('Orders'),
       value: formatInteger(charges.length),
