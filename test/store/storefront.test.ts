@@ -241,7 +241,7 @@ t.test('the cart explains Stripe’s minimum, the quantity limit, shipping, tax,
   await page.getByRole('button', { name: 'Order and pay €0.20 plus tax' }).click()
   await page.getByText('Your total is below the minimum').waitFor()
 
-  const addOne = page.getByRole('button', { name: 'One Sticker more' })
+  const addOne = page.getByRole('button', { name: 'Increase quantity of Sticker' })
   await addOne.click()
   await addOne.click()
   t.ok(await addOne.isDisabled())

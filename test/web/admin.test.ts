@@ -92,7 +92,7 @@ t.test('the Register sells a product with a purchase limit, up to that limit in 
   await page.getByRole('button', { name: 'Card' }).click()
   t.match(await page.getByRole('alert').textContent(), 'Dolphin has a purchase limit. This customer can buy 1 more.')
 
-  await page.getByRole('button', { name: 'One Dolphin less' }).click()
+  await page.getByRole('button', { name: 'Decrease quantity of Dolphin' }).click()
   await page.getByRole('button', { name: 'Card' }).click()
   await stockLabel(page, 'Dolphin').filter({ hasText: '98' }).waitFor()
 })
@@ -301,7 +301,7 @@ t.test('HTML in a product title or an idempotency key is shown as plain text', a
   await order.getByRole('button', { name: 'Mark as paid' }).click()
   await order.getByRole('button', { name: 'Return items' }).click()
   const dialog = page.getByRole('dialog')
-  await dialog.getByRole('button', { name: `One ${name} more` }).click()
+  await dialog.getByRole('button', { name: `Increase quantity of ${name}` }).click()
   await dialog.getByText(/^The order will show a refund of €3.50 as due/).waitFor()
   await dialog.getByRole('button', { name: 'Record return' }).click()
   await order.getByText(`${name} returned and restocked`).waitFor()

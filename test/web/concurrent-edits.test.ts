@@ -348,7 +348,9 @@ t.test('a return that two people record at once is counted once', async t => {
   await search(ben, 'K-1905')
   await getRow(ben, 'K-1905').click()
   await getPanel(ben).getByRole('button', { name: 'Return items' }).click()
-  await getDialog(ben).getByRole('button', { name: /more$/ }).click()
+  await getDialog(ben)
+    .getByRole('button', { name: /^Increase/ })
+    .click()
 
   await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'SKU-4', returned: 1 }] })
   await getPanel(ben).getByText('Qty 2 · 1 returned').waitFor()
@@ -361,7 +363,9 @@ t.test('an item that two people refund at once is refunded once', async t => {
   const { number } = await reserve('K-1907')
   await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
   await ben.evaluate(`location.hash = 'orders/${number}/refund'`)
-  await getDialog(ben).getByRole('button', { name: /less$/ }).click()
+  await getDialog(ben)
+    .getByRole('button', { name: /^Increase/ })
+    .click()
 
   await callApi('PATCH', `/orders/${number}`, { lines: [{ name: 'SKU-4', returned: 1 }] })
   const { refund } = await callApi('GET', `/orders/${number}`)

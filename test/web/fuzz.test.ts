@@ -64,19 +64,19 @@ const enteredCounts = new Set<string>()
 /** The change that each button makes, and the statuses in which it's offered. */
 const buttons: Readonly<Record<string, { change: string; statuses: readonly string[] }>> = {
   'Mark as paid': { change: 'placed', statuses: ['Unpaid', 'Expired'] },
-  'Cancel order': { change: 'cancelled', statuses: ['Unpaid', 'Unfulfilled', 'Fulfilled'] },
-  'Mark as shipped': { change: 'packed', statuses: ['Unfulfilled'] },
-  'Ship without tracking': { change: 'packed', statuses: ['Unfulfilled'] },
-  'Mark as unfulfilled': { change: 'unpacked', statuses: ['Fulfilled'] },
+  'Cancel order': { change: 'cancelled', statuses: ['Unpaid', 'To ship', 'Shipped'] },
+  'Mark as shipped': { change: 'packed', statuses: ['To ship'] },
+  'Ship without tracking': { change: 'packed', statuses: ['To ship'] },
+  'Mark as not shipped': { change: 'unpacked', statuses: ['Shipped'] },
   'Record refund': { change: 'refunded', statuses: ['Canceled'] },
 }
 
 /** The badges of a canceled order that was paid. The history doesn't tell them from `Canceled`. */
 const refundStatuses = ['Refund due', 'Refunded']
 
-const statusLabels = { held: 'Unpaid', placed: 'Unfulfilled', cancelled: 'Canceled', expired: 'Expired' }
+const statusLabels = { held: 'Unpaid', placed: 'To ship', cancelled: 'Canceled', expired: 'Expired' }
 const getStatusLabel = (state: OrderDetails['state'], isPacked = false) =>
-  isPacked && state === 'placed' ? 'Fulfilled' : statusLabels[state]
+  isPacked && state === 'placed' ? 'Shipped' : statusLabels[state]
 
 function getBadge({ state, packed, paidAt, refunded }: OrderDetails): string {
   if (state !== 'cancelled' || !paidAt) return getStatusLabel(state, packed)
@@ -152,7 +152,7 @@ async function shipOrUndo(member: StaffMember): Promise<void> {
   const undoButton = page.getByRole('button', { name: 'Undo' })
   if (randomInt(3) === 0 && (await undoButton.isVisible())) {
     for (const number of member.recentlyShipped) {
-      clicks.push({ by, number, shownStatus: 'Fulfilled', label: 'Mark as unfulfilled' })
+      clicks.push({ by, number, shownStatus: 'Shipped', label: 'Mark as not shipped' })
     }
 
     await undoButton.click(actionTimeout)
@@ -170,7 +170,7 @@ async function shipOrUndo(member: StaffMember): Promise<void> {
     button?.click()
     return selected.map(checkbox => Number(checkbox.ariaLabel.split('#')[1]))
   })()`)
-  for (const number of shipped) clicks.push({ by, number, shownStatus: 'Unfulfilled', label: 'Mark as shipped' })
+  for (const number of shipped) clicks.push({ by, number, shownStatus: 'To ship', label: 'Mark as shipped' })
 
   // Each tab asks once.
   const confirmation = page.getByRole('button', { name: 'Ship without tracking' })

@@ -87,7 +87,7 @@ t.test(
       const paid = await runWithLostResponses(page, () =>
         page.getByRole('button', { name: 'Mark €12.00 as paid' }).click(),
       )
-      t.equal(paid, `Saved: Order ${round} paid. This is order #${round}.`)
+      t.equal(paid, `Saved: Order #${round} paid. This is order #${round}.`)
 
       await page.getByRole('link', { name: 'Products', exact: true }).click()
       await page.getByRole('link', { name: 'Tux' }).click()

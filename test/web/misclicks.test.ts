@@ -256,13 +256,13 @@ t.test('a fully returned order is removed from the orders to ship', async () => 
 t.test('the refund for a return never exceeds the amount paid', async t => {
   const { number } = await placeOrder('VOUCHER', { extras: [{ title: 'Voucher', price: -7 }] })
   await goTo(`orders/${number}`)
-  await owner.getByRole('button', { name: 'Return items' }).click()
+  await owner.getByRole('button', { name: 'Remove items' }).click()
   const addOne = owner.locator('dialog .stepper button').last()
   await addOne.click()
   await addOne.click()
   await owner.getByText('The order will show a refund of €10.00 as due.').waitFor()
 
-  await owner.getByRole('button', { name: 'Record return' }).click()
+  await owner.getByRole('button', { name: 'Remove from order' }).click()
   await owner.getByRole('button', { name: 'Refund €10.00' }).click()
   await owner.getByRole('button', { name: 'Record €10.00 refund' }).click()
   await owner.getByText('€10.00 refunded.').waitFor()
@@ -366,7 +366,7 @@ t.test('a shipped order is found behind many others, by filter and by the number
   await owner.reload()
   await getOrderRow('LATE-').first().waitFor()
 
-  await getTab('Fulfilled').click()
+  await getTab('Shipped or sold').click()
   await owner.getByRole('button', { name: 'Show older orders' }).click()
   await getOrderRow('WEB-8044').waitFor()
   await getTab('All').click()

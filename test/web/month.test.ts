@@ -184,7 +184,6 @@ t.test('a refund that fails appears on Home, and is sent again', async t => {
   const damaged = getPurchase(3)
   await findOrder(damaged)
   await seller.getByRole('button', { name: 'Refund', exact: true }).click()
-  for (let unit = 0; unit < damaged.quantity; unit++) await seller.getByRole('button', { name: /less$/ }).click()
   await seller.getByLabel('Refund amount').fill('10')
   await confirm('Refund €10.00')
   await waitFor('the refund email', () => countRecipients(/refund is on its way/) === 2)

@@ -73,7 +73,7 @@ t.test('the list names buyers and problems, hides carts, and searches all orders
   await page.evaluate("location.hash = 'orders'")
   await rows.filter({ hasText: 'Email failed' }).waitFor()
   await page.getByText('1 abandoned cart is hidden.').waitFor()
-  const statuses = ['Disputed', 'Refund failed', 'Email failed', 'Withdrawn', 'Unfulfilled', 'Unfulfilled']
+  const statuses = ['Disputed', 'Refund failed', 'Email failed', 'Withdrawn', 'To ship', 'To ship']
   t.strictSame(await rows.locator('.status').allTextContents(), statuses)
   await assertAccessible(t, 'list')
 
@@ -109,12 +109,12 @@ t.test('a partial refund agrees with the discount and tax, and asks again if the
 
   await store.requestOrThrow('PATCH', `/orders/${discounted.number}`, { packed: true })
   await dialog.getByRole('button', { name: 'Refund €71.33' }).click()
-  await dialog.getByText('This order changed from “Unfulfilled” to “Fulfilled”').waitFor()
+  await dialog.getByText('This order changed from “To ship” to “Shipped”').waitFor()
   t.equal(getRefundedCents(stripe, discounted.page), 0)
 
   const stock = await store.getStock('LP')
-  await dialog.getByRole('button', { name: /less$/ }).click({ clickCount: 2 })
-  await dialog.getByLabel('Refund shipping (€8.39)').uncheck()
+  await dialog.getByRole('button', { name: /^Decrease/ }).click({ clickCount: 2 })
+  t.notOk(await dialog.getByLabel('Refund shipping (€8.39)').isChecked())
   await confirm('Refund €20.98')
   await panel.getByText('1 × Night Trains LP returned and restocked').waitFor()
   t.equal(getRefundedCents(stripe, discounted.page), 2098)
@@ -139,13 +139,12 @@ t.test("a failed refund that was paid another way isn't paid again by the next r
   await confirm('Record €10.00 refund')
 
   await panel.getByRole('button', { name: 'Refund', exact: true }).click()
-  await dialog.getByRole('button', { name: /less$/ }).click()
   await dialog.getByLabel('Refund amount').fill('20')
   await dialog.getByText('You can refund up to €19.00.').waitFor()
   await dialog.getByLabel('Refund amount').fill('4')
   await confirm('Refund €4.00')
   t.equal(getRefundedCents(stripe, failed.page), 400)
-  t.equal((await store.getOrder(failed.number)).refunded, 14)
+  t.match(await store.getOrder(failed.number), { refunded: 14, lines: [{ returned: 0 }] }, 'no return is recorded')
 })
 
 t.test('a dispute blocks refunds, and so does losing it', async t => {
@@ -156,6 +155,7 @@ t.test('a dispute blocks refunds, and so does losing it', async t => {
   stripe.closeDispute(dispute.id, 'lost')
   await store.reconcile()
   await panel.getByText('You lost the dispute').waitFor()
+  await panel.getByText('Lost dispute: the bank returned €29.00').waitFor()
   await openOrder(disputed, 'refund')
   await dialog.getByText('there is nothing to refund').waitFor()
   await confirm('Close')
@@ -170,6 +170,7 @@ t.test('a bounced email is sent again to the corrected address', async t => {
 
   await panel.getByRole('button', { name: 'Order confirmation' }).click()
   t.match(await dialog.locator('p').textContent(), 'Night Trains LP')
+  t.notMatch(await dialog.locator('p').textContent(), 'http', 'links are shortened')
   await confirm('Close')
 })
 
@@ -196,6 +197,11 @@ t.test('an order is corrected, shipped and erased, and its note survives order e
   t.match(await panel.locator('address').textContent(), /=1\+1 <b>Roux<\/b>.*Leipzig/s)
   t.match(await store.getOrder(shipped.number), { packed: true, note: 'Add a sticker' })
   await assertAccessible(t, 'shipped')
+
+  await panel.getByRole('button', { name: 'Copy links' }).click()
+  await dialog.getByText(`${store.url}/?paid=${shipped.page}`).waitFor()
+  await dialog.getByText(/dhl\.de/).waitFor()
+  await confirm('Close')
 
   await panel.getByRole('button', { name: 'Erase personal data' }).click()
   await confirm('Erase data')
@@ -229,6 +235,16 @@ t.test('a new order waits for a click, and has its buyer', async t => {
 
   await page.getByRole('button', { name: 'Show 1 new order' }).click()
   await rows.filter({ hasText: 'Noor Haddad' }).waitFor()
+})
+
+t.test("erasing points to the customer's other orders", async () => {
+  const second = await buy('Jörg Weiss')
+  await openOrder(discounted, 'erase')
+  await dialog.getByRole('link', { name: `#${second.number}` }).click()
+  await panel.getByRole('button', { name: 'Remove items' }).click()
+  await dialog.getByRole('button', { name: /^Increase/ }).click()
+  await confirm('Remove from order')
+  await panel.getByText('1 × Night Trains LP removed and restocked').waitFor()
 })
 
 t.test('the browser logged no errors', async t => {

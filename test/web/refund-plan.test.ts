@@ -2,7 +2,9 @@ import type { OrderDetails } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/money'
 import t from 'tap'
 import {
+  chooseItems,
   createReturnChange,
+  getDefaultSelection,
   getOutstandingRefund,
   getRefundableAmount,
   getRefundableShipping,
@@ -10,6 +12,7 @@ import {
   isCanceledByRefund,
   selectAllItems,
   suggestRefundAmount,
+  typeAmount,
   withReturns,
 } from '../../packages/web/src/admin/orders/refund-plan.ts'
 
@@ -84,6 +87,25 @@ t.test('a return is sent as a total, and only an unshipped order is canceled by 
   t.notOk(isCanceledByRefund(order, 71.33))
   t.notOk(isCanceledByRefund({ ...order, packed: false }, 71.32))
   t.ok(isCanceledByRefund({ ...order, packed: false }, 71.33))
+})
+
+t.test('typing an amount records only the returns that the seller chose', async t => {
+  t.equal(getDefaultSelection(createOrder()).quantities.size, 0, 'a shipped order starts empty')
+
+  const unshipped = createOrder({}, { packed: false })
+  const draft = getDefaultSelection(unshipped)
+  t.equal(suggestRefundAmount(unshipped, draft), 71.33)
+  t.equal(typeAmount(draft, '5').quantities.size, 0)
+  t.strictSame(typeAmount(chooseItems(unshipped, draft, oneRecord), '5').quantities, oneRecord)
+})
+
+t.test('shipping is refunded with part of an order only on request', async t => {
+  const order = createOrder({}, { packed: false })
+  const draft = getDefaultSelection(order)
+
+  t.notOk(chooseItems(order, draft, oneRecord).includesShipping)
+  t.ok(chooseItems(order, draft, selectAllItems(order)).includesShipping)
+  t.ok(chooseItems(order, { ...draft, isShippingChosen: true }, oneRecord).includesShipping)
 })
 
 t.test('nothing can be refunded for an unpaid order or a voided test order', async t => {

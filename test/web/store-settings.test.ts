@@ -287,7 +287,6 @@ t.test('an online order shows its shipping address and can be refunded in part o
   t.notMatch(await readBrowserStorage(), /Example Street|kim@/, "the browser doesn't store the address")
 
   await click('Refund')
-  await dialog.getByRole('button', { name: /less$|^Remove|^Decrease/ }).click()
   await dialog.getByLabel('Refund amount').fill('3,90')
   await dialog.getByLabel(/^Reason/).fill('scratched')
   await click('Refund €3.90')
@@ -300,7 +299,7 @@ t.test('an online order shows its shipping address and can be refunded in part o
   // Someone ships the order first, so the owner is about to confirm based on an outdated state.
   await changeOrder(order.number, { packed: true })
   await click('Cancel and refund €35.00')
-  await dialog.getByText('This order changed from “Unfulfilled” to “Fulfilled”').waitFor()
+  await dialog.getByText('This order changed from “To ship” to “Shipped”').waitFor()
   t.equal(getRefundedCents(order), 390)
 
   await click('Cancel and refund €35.00')
@@ -386,10 +385,10 @@ t.test('an order follows Stripe through a discounted return, a failed refund, an
   // Two records cost 68.00 - 8.00 + 6.00 in tax. Shipping costs 6.40 + 0.64 in tax.
   const order = await buyAndPay(2, { discount: 800, tax: 664 })
   await openAdmin(`orders/${order.number}`)
-  await click('Return items')
-  await dialog.getByRole('button', { name: /more$|^Add|^Increase/ }).click()
+  await click('Remove items')
+  await dialog.getByRole('button', { name: /^Increase/ }).click()
   await dialog.getByText('a refund of €33.00 as due').waitFor()
-  await click('Record return')
+  await click('Remove from order')
 
   stripe.refundStatus = 'pending'
   await click('Refund €33.00')

@@ -1,14 +1,16 @@
 import type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract'
 import { hasItemsToShip, isPickup } from '@bazaar/contract/order-status'
-import { useState } from 'preact/hooks'
-import { requestWithRetry } from '../../shared/api.ts'
+import { useEffect, useState } from 'preact/hooks'
+import { catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { buildHref } from '../router.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast.tsx'
 import { getCountryName, listCountries } from './address.tsx'
-import { loadOrder } from './order-cache.ts'
+import { loadOrder, maxPageSize } from './order-cache.ts'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
+import { fetchOrderPage, newestCursor } from './order-query.ts'
 import { listProblems } from './order-status.ts'
 
 /** The server's limit for a name, an email address, or a line of an address. */
@@ -66,6 +68,11 @@ export function CustomerDialog({ state, resends = false }: { state: DialogState;
       </div>
       {hasAddress && !resends && (
         <>
+          {order.packed && (
+            <Notice title={t('This order has already shipped')}>
+              {t('A new address doesn’t redirect the parcel. Contact the carrier for that.')}
+            </Notice>
+          )}
           <TextField label={t('Address')} {...bind('line1')} />
           <TextField label={t('Address line 2')} {...bind('line2')} />
           <div class="pair">
@@ -144,6 +151,35 @@ export function EraseDialog({ state }: { state: DialogState }) {
         )}
       </p>
       <p class="quiet">{t('Stripe and your older backups keep their own copies.')}</p>
+      <OtherOrdersNotice order={order} />
     </OrderDialog>
+  )
+}
+
+/** A request to be forgotten covers all of a person's orders, but erasing covers only one. */
+function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
+  const [numbers, setNumbers] = useState<readonly number[]>([])
+  const email = order.buyer?.email?.toLowerCase()
+
+  useEffect(() => {
+    if (!email) return
+
+    void catchApiError(async () => {
+      const query = { text: email, tab: 'all', period: 'any', channel: 'all', showsAbandoned: true } as const
+      const { data } = await fetchOrderPage(query, newestCursor, maxPageSize)
+      const others = data.filter(
+        ({ number, buyer }) => number !== order.number && buyer?.email?.toLowerCase() === email,
+      )
+      setNumbers(others.map(({ number }) => number))
+    })
+  }, [email])
+
+  if (numbers.length === 0) return null
+
+  return (
+    <Notice title={t('This customer has other orders')}>
+      {t('Their data stays in these until you erase it there too:')}
+      {numbers.map(number => [' ', <a key={number} href={buildHref('orders', number)}>{`#${number}`}</a>])}
+    </Notice>
   )
 }

@@ -52,7 +52,7 @@ function CustomerDetails({ order }: { order: OrderWithBuyer }) {
   return (
     <div>
       <div class="row between">
-        <h3>{isPickup(order) ? t('Pickup by') : nonPickupHeading}</h3>
+        <h3>{isPickup(order) ? t('Pickup customer') : nonPickupHeading}</h3>
         {isEditable && (
           <Button
             variant="link"
@@ -150,7 +150,7 @@ function AdditionalDetails({ order }: { order: OrderWithBuyer }) {
 
   const describeField = ([name, text]: [string, string]): [string, string | undefined] => {
     if (name === 'payment') return [t('Payment'), paymentMethodLabels.get(text) ?? text]
-    if (name === 'packer') return [t('Packer'), parsePackerName(data)]
+    if (name === 'packer') return [t('Packed by'), parsePackerName(data)]
     if (name === 'missing') return [t('Missing'), text.split('\n').map(getProductTitle).join(', ')]
     return [name === 'refund' ? t('Refund reason') : name, text]
   }

@@ -6,10 +6,12 @@ import { useAction } from '../../shared/ui/hooks.ts'
 import { hasPendingRequest } from '../outbox.ts'
 import { buildHref } from '../router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
+import { listCustomerLinks } from './links-dialog.tsx'
 import { type DialogName, openDialog } from './order-dialog.tsx'
 import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { explainingConflicts, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
+import { isUnshipped } from './refund-plan.ts'
 
 export interface OrderControls {
   readonly isBusy: boolean
@@ -66,6 +68,10 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
   const shipLabel = isPickup(order) ? t('Mark as ready for pickup') : t('Mark as shipped')
   const reserveLabel = order.state === 'held' ? t('Extend reservation') : t('Reserve again')
 
+  // A lone button below a warning would look like the way to resolve it.
+  const isSlipProminent = !can.hasProblem || can.ship
+  const slipLink = { href: buildHref('ship', 'slips', order.number), label: t('Packing slip') }
+
   return (
     <>
       {order.packed && order.state === 'placed' && !isPickup(order) && <TrackingLine order={order} />}
@@ -75,14 +81,21 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
         {can.reserve && button(reserveLabel, open('reserve'))}
         {can.ship && button(shipLabel, ship, nextStep)}
         {can.refund && button(t('Refund'), open('refund'))}
-        {can.print && <ButtonLink href={buildHref('ship', 'slips', order.number)} label={t('Packing slip')} />}
+        {can.print && isSlipProminent && <ButtonLink {...slipLink} />}
       </div>
       <div class="row wrap order-actions more-actions">
         {can.shipAnyway && button(shipLabel, ship, 'link')}
+        {can.print && !isSlipProminent && <ButtonLink {...slipLink} variant="link" />}
         {can.addToShip && button(t('Add to orders to ship'), update({ packed: false }), 'link')}
-        {can.unship && button(t('Mark as unfulfilled'), update({ packed: false }), 'link')}
-        {can.return && button(t('Return items'), open('return'), 'link')}
+        {can.unship &&
+          button(
+            isPickup(order) ? t('Mark as not ready') : t('Mark as not shipped'),
+            update({ packed: false }),
+            'link',
+          )}
+        {can.return && button(isUnshipped(order) ? t('Remove items') : t('Return items'), open('return'), 'link')}
         {can.cancel && button(t('Cancel order'), open('cancel'), 'link')}
+        {listCustomerLinks(order).length > 0 && button(t('Copy links'), open('links'), 'link')}
       </div>
     </>
   )

@@ -23,6 +23,7 @@ export type DialogName =
   | 'tracking'
   | 'address'
   | 'resend'
+  | 'links'
   | 'erase'
 
 export const openDialog = ({ number }: { number: number }, name: DialogName): void =>

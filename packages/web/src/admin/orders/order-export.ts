@@ -30,6 +30,10 @@ const columns: readonly Column[] = [
   [t('Currency'), ({ currency }) => currency],
   [t('Carrier'), ({ tracking }) => tracking?.carrier],
   [t('Tracking number'), ({ tracking }) => tracking?.number],
+]
+
+/** Most shops never fill these, so they appear only if an exported order does. */
+const optionalColumns: readonly Column[] = [
   [t('Reference'), ({ reference }) => reference],
   [t('Customer number'), getCustomerNumber],
   [t('Test'), ({ payment }) => (payment?.isTest ? t('Test') : '')],
@@ -37,22 +41,28 @@ const columns: readonly Column[] = [
 
 /** Downloads every order that matches the query, including those that the list hasn't loaded. */
 export async function exportOrders(query: OrderQuery): Promise<void> {
-  const rowsByNumber = new Map<number, (string | number)[]>()
+  const ordersByNumber = new Map<number, OrderWithBuyer>()
 
   for (let cursor: number | null = newestCursor; cursor !== null; ) {
     const { data, next } = await fetchOrderPage(query, cursor, maxPageSize)
-    for (const order of data) rowsByNumber.set(order.number, toRow(order))
+    for (const order of data) ordersByNumber.set(order.number, order)
     cursor = next
   }
 
-  const headings = columns.map(([heading]) => heading)
-  downloadCsv(`orders-${today.peek()}.csv`, formatCsv([headings, ...rowsByNumber.values()], decimalSeparator))
+  const orders = [...ordersByNumber.values()]
+  const usedColumns = [...columns, ...optionalColumns.filter(([, getValue]) => orders.some(getValue))]
+  const rows = orders.map(order => toRow(order, usedColumns))
+  const headings = usedColumns.map(([heading]) => heading)
+  downloadCsv(`orders-${today.peek()}.csv`, formatCsv([headings, ...rows], decimalSeparator))
 }
 
-function toRow(order: OrderWithBuyer): (string | number)[] {
-  return columns.map(([, getValue]) => {
+function toRow(order: OrderWithBuyer, usedColumns: readonly Column[]): (string | number)[] {
+  return usedColumns.map(([heading, getValue]) => {
     const value = getValue(order) ?? ''
     const isOwnFormat = typeof value === 'number' || /^\d{4}-\d\d-\d\d$|^\d\d?:\d\d(\s[AP]M)?$/.test(value)
-    return isOwnFormat ? value : escapeSpreadsheetText(value)
+
+    // Digits can't be a formula, and an apostrophe before them would end up on labels.
+    const isPostalCode = heading === t('Postal code') && /^\d[\d -]*$/.test(String(value))
+    return isOwnFormat || isPostalCode ? value : escapeSpreadsheetText(value)
   })
 }

@@ -13,10 +13,10 @@ const maxSearchLength = 400
 
 const tabLabels: Record<OrderTab, string> = {
   all: t('All'),
-  unfulfilled: t('Unfulfilled'),
+  unfulfilled: t('To ship'),
   unpaid: t('Unpaid'),
   attention: t('Needs attention'),
-  fulfilled: t('Fulfilled'),
+  fulfilled: t('Shipped or sold'),
   refunded: t('Refunded'),
   canceled: t('Canceled'),
 }

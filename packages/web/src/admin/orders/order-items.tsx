@@ -1,13 +1,14 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
 import { sumLineItems } from '@bazaar/contract/money'
-import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
+import { isPickup } from '@bazaar/contract/order-status'
+import { isStoreAdjustment, translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { formatCurrency } from '../format.ts'
 import { SumRow } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
-import { getLineTitle } from './order-helpers.ts'
-import { wasCharged } from './refund-plan.ts'
+import { getLineTitle, isOnlineOrder } from './order-helpers.ts'
+import { type Quantities, wasCharged } from './refund-plan.ts'
 
 export const ItemRow = ({ line, detail, children }: { line: OrderLine } & Slots<'detail' | 'children'>) => (
   <li class="row">
@@ -20,11 +21,11 @@ export const ItemRow = ({ line, detail, children }: { line: OrderLine } & Slots<
   </li>
 )
 
-export const OrderLineItems = ({ order }: { order: OrderDetails }) => (
+export const OrderLineItems = ({ order, removed }: { order: OrderDetails; removed: Quantities }) => (
   <>
     <ul class="items">
       {order.lines.map(line => (
-        <ItemRow key={line.name} line={line} detail={describeLine(line)}>
+        <ItemRow key={line.name} line={line} detail={describeLine(line, removed.get(line.name) ?? 0)}>
           <span class="money">{formatCurrency(sumLineItems([line], ({ quantity }) => quantity))}</span>
         </ItemRow>
       ))}
@@ -33,14 +34,21 @@ export const OrderLineItems = ({ order }: { order: OrderDetails }) => (
   </>
 )
 
-function describeLine(line: OrderLine): string {
+function describeLine(line: OrderLine, removed: number): string {
   const { name, quantity, returned } = line
   const details = [
     getLineTitle(line) !== name && name,
     t('Qty {count}', { count: quantity }),
-    returned > 0 && t('{count} returned', { count: returned }),
+    removed > 0 && t('{count} removed', { count: removed }),
+    returned > removed && t('{count} returned', { count: returned - removed }),
   ]
   return details.filter(Boolean).join(' · ')
+}
+
+/** An online order's first extra is its shipping method, whose name alone may be just "Standard". */
+function describeExtra(order: OrderDetails, title: string, index: number): string {
+  const isShipping = index === 0 && isOnlineOrder(order) && !isPickup(order) && !isStoreAdjustment(title)
+  return isShipping ? t('Shipping ({method})', { method: title }) : translateAdjustmentTitle(title)
 }
 
 function OrderTotals({ order }: { order: OrderDetails }) {
@@ -53,13 +61,13 @@ function OrderTotals({ order }: { order: OrderDetails }) {
     [t('Charged by Stripe'), isPaid ? 0 : payment?.amount],
     [t('Refunded'), -refunded],
     [t('Refund pending'), -(payment?.pendingRefunds ?? 0)],
-    [t('Charged back'), -(payment?.chargedBack ?? 0)],
+    [t('Lost dispute'), -(payment?.chargedBack ?? 0)],
   ] as const
 
   return (
     <div class="sums">
       {extras.map(({ title, price }, index) => (
-        <SumRow key={index} class="quiet" label={translateAdjustmentTitle(title)} amount={formatCurrency(price)} />
+        <SumRow key={index} class="quiet" label={describeExtra(order, title, index)} amount={formatCurrency(price)} />
       ))}
       <SumRow class="total" label={isPaid ? t('Total paid') : t('Total')} amount={formatCurrency(total)} />
       {followingRows.map(([label, amount]) =>

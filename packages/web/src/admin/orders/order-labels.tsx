@@ -13,7 +13,7 @@ import { getOrderStatus } from './order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {
   const { id, label, isProblem } = getOrderStatus(order)
-  const openTone = id === 'unfulfilled' || id === 'unpaid' ? 'todo' : undefined
+  const openTone = ['unfulfilled', 'toPrepare', 'unpaid'].includes(id) ? 'todo' : undefined
   return <Badge tone={isProblem ? 'warn' : openTone}>{label}</Badge>
 }
 

@@ -24,9 +24,10 @@ import {
   getFailedRefundAmount,
   getOutstandingRefund,
   getStripeRefunds,
+  isUnshipped,
   suggestRefundAmount,
 } from './refund-plan.ts'
-import { describeDispute, describeRefundFailure } from './stripe-reasons.ts'
+import { describeDispute, describeRefundFailure, isCardClosed } from './stripe-reasons.ts'
 
 /** EU law gives a seller this long to refund a customer who has withdrawn. */
 const withdrawalRefundMs = 14 * dayMs
@@ -129,34 +130,52 @@ function describeWithdrawal({ order, variant, controls }: ProblemProps): Problem
 function describeOpenDispute({ order, variant }: ProblemProps): ProblemNotice {
   const deadline = getAlertDeadline(order, 'dispute')
   const reason = describeDispute(order.payment?.dispute?.reason ?? '')
+  const restriction =
+    isUnshipped(order) && order.state === 'placed'
+      ? t('You can’t ship or refund the order until the dispute is closed.')
+      : t('You can’t refund this order until the dispute is closed.')
 
   return {
     title:
       deadline === null
         ? t('Payment disputed')
         : t('Payment disputed. Respond by {date}', { date: formatDay(deadline) }),
-    text: `${reason} ${t('You can’t ship or refund the order until the dispute is closed.')}`,
+    text: `${reason} ${restriction}`,
     actions: <StripeLink order={order} variant={variant} label={t('Respond in Stripe')} />,
   }
 }
 
-function describeFailedRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
-  const amount = getFailedRefundAmount(order)
-  const reason = describeRefundFailure(order.payment?.failedRefund?.reason ?? '')
+function describeFailedRefund({ order, variant, controls, emails }: ProblemProps): ProblemNotice {
+  const reason = order.payment?.failedRefund?.reason ?? ''
+  const mayRetryWork = !isCardClosed(reason)
   const email = order.buyer?.email
 
+  const sentences = [
+    describeRefundFailure(reason),
+    emails.some(({ kind, status }) => kind === 'refunded' && status === 'sent') &&
+      t('The customer was told by email that a refund is on its way.'),
+    mayRetryWork
+      ? t('Refund it again, or pay the customer another way.')
+      : t('Ask the customer for their bank details, pay them yourself, and record it here.'),
+  ]
+
+  const retry = { onClick: () => openDialog(order, 'refund'), label: t('Refund again') }
+  const manualVariant = mayRetryWork ? undefined : variant
+
   return {
-    title: t('The {amount} refund failed', { amount: formatCurrency(amount) }),
-    text: `${reason} ${t('Refund it again, or ask the customer how to return the money.')}`,
+    title: t('The {amount} refund failed', { amount: formatCurrency(getFailedRefundAmount(order)) }),
+    text: sentences.filter(Boolean).join(' '),
     actions: (
       <>
-        <Button variant={variant} onClick={() => openDialog(order, 'refund')} label={t('Refund again')} />
-        {email && <ButtonLink href={buildMailtoHref(email)} label={t('Email the customer')} />}
+        {mayRetryWork && <Button variant={variant} {...retry} />}
+        {email && <ButtonLink variant={manualVariant} href={buildMailtoHref(email)} label={t('Email the customer')} />}
         <Button
+          variant={email ? undefined : manualVariant}
           disabled={controls.isBusy}
           onClick={() => openDialog(order, 'repaid')}
           label={t('Record as paid another way')}
         />
+        {!mayRetryWork && <Button variant="link" {...retry} />}
       </>
     ),
   }
@@ -209,10 +228,11 @@ function explainMismatch({ payment, data, extras, total, reference }: OrderWithB
 
 function describeDueRefund({ order, variant }: ProblemProps): ProblemNotice {
   const amount = getOutstandingRefund(order)
+  const itemsText = isUnshipped(order) ? t('Items were removed from the order.') : t('They have returned items.')
 
   return {
     title: t('You owe the customer {amount}', { amount: formatCurrency(amount) }),
-    text: order.state === 'cancelled' ? t('The order was paid and then canceled.') : t('They have returned items.'),
+    text: order.state === 'cancelled' ? t('The order was paid and then canceled.') : itemsText,
     actions: <RefundButton order={order} variant={variant} amount={amount} />,
   }
 }

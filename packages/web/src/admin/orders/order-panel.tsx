@@ -10,14 +10,16 @@ import { DetailPanel } from '../ui/split-view.tsx'
 import { CustomerDialog, EraseDialog } from './customer-dialogs.tsx'
 import { CustomerSection } from './customer-section.tsx'
 import { CancelDialog, ReservationDialog, TrackingDialog } from './fulfillment-dialogs.tsx'
+import { LinksDialog } from './links-dialog.tsx'
 import { OrderActions, useOrderControls } from './order-actions.tsx'
 import { cachedOrders, loadOrder } from './order-cache.ts'
 import { ActionError, type DialogName, type DialogState, openDialog, useDialogState } from './order-dialog.tsx'
 import { OrderLineItems } from './order-items.tsx'
 import { StatusBadge, TestBadge } from './order-labels.tsx'
 import { OrderNotices } from './order-notices.tsx'
+import { countRemovedUnits } from './order-timeline.ts'
 import { RefundDialog, RepaidDialog, ReturnDialog } from './refund-dialog.tsx'
-import { TimelineSection, useOrderEmails } from './timeline-section.tsx'
+import { TimelineSection, useHistory, useOrderEmails } from './timeline-section.tsx'
 
 const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
   refund: RefundDialog,
@@ -28,6 +30,7 @@ const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
   tracking: TrackingDialog,
   address: CustomerDialog,
   resend: ({ state }) => <CustomerDialog state={state} resends />,
+  links: LinksDialog,
   erase: EraseDialog,
 }
 
@@ -63,6 +66,7 @@ function OpenDialog({ name, order }: { name: DialogName; order: OrderWithBuyer }
 function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slots<'loadError'>) {
   const controls = useOrderControls(order)
   const emails = useOrderEmails(order)
+  const { history, error: historyError } = useHistory(order)
 
   const badges = (
     <>
@@ -82,10 +86,10 @@ function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slo
   return (
     <DetailPanel title={`#${order.number}`} state={badges} header={header}>
       <section class="stack">
-        <OrderLineItems order={order} />
+        <OrderLineItems order={order} removed={countRemovedUnits(order, history?.orderEntries ?? [])} />
       </section>
       <CustomerSection order={order} />
-      <TimelineSection order={order} emails={emails} />
+      <TimelineSection order={order} emails={emails} history={history} error={historyError} />
       {(order.buyer ?? order.note) !== undefined && (
         <div>
           <Button variant="link" onClick={() => openDialog(order, 'erase')} label={t('Erase personal data')} />

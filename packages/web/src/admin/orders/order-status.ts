@@ -25,13 +25,15 @@ const progressLabels = {
   unpaid: t('Unpaid'),
   expired: t('Expired'),
   paid: t('Paid'),
-  unfulfilled: t('Unfulfilled'),
+  unfulfilled: t('To ship'),
+  toPrepare: t('To prepare'),
   readyForPickup: t('Ready for pickup'),
-  fulfilled: t('Fulfilled'),
+  fulfilled: t('Shipped'),
+  soldInPerson: t('Sold in person'),
   returned: t('Returned'),
   refundPending: t('Refund pending'),
   refunded: t('Refunded'),
-  chargedBack: t('Charged back'),
+  chargedBack: t('Lost dispute'),
   canceled: t('Canceled'),
 }
 
@@ -104,8 +106,9 @@ function getProgress(order: OrderDetails): OrderProgress {
   }
 
   if (state === 'cancelled') return 'canceled'
+  if (packed === false && countUnreturnedUnits(order) === 0) return 'canceled'
   if (type === 'sell' || countUnreturnedUnits(order) === 0) return 'returned'
-  if (packed === undefined) return isRegisterOrder(order) ? 'fulfilled' : 'paid'
-  if (!packed) return 'unfulfilled'
+  if (packed === undefined) return isRegisterOrder(order) ? 'soldInPerson' : 'paid'
+  if (!packed) return isPickup(order) ? 'toPrepare' : 'unfulfilled'
   return isPickup(order) ? 'readyForPickup' : 'fulfilled'
 }

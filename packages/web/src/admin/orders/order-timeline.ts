@@ -4,7 +4,8 @@ import { sumAmounts } from '@bazaar/contract/money'
 import { isPickup } from '@bazaar/contract/order-status'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency, formatInteger } from '../format.ts'
-import { getLineTitle, isOnlineOrder, parsePackerName } from './order-helpers.ts'
+import { getLineTitle, isOnlineOrder } from './order-helpers.ts'
+import { isUnshipped, type Quantities } from './refund-plan.ts'
 
 export interface TimelineEvent {
   /** In ms since 1970, or 0 if the log has no time for it. */
@@ -20,6 +21,9 @@ interface Progress {
   refunded: number
   isPaid: boolean
   isShipped: boolean
+  readonly removed: Quantities
+  /** The change that closed the last dispute, if the seller lost it. */
+  readonly lostDispute: OrderChange | undefined
 }
 
 /** The fields of `data` in which the online store mirrors an order's payment. */
@@ -27,7 +31,16 @@ export const storeDataFields = ['page', 'payment', 'withdrawn', 'dispute', 'took
 
 /** Takes the history newest first, as the server sends it, and returns the events oldest first. */
 export function describeHistory(order: OrderDetails, history: readonly OrderHistoryEntry[]): TimelineEvent[] {
-  const progress: Progress = { order, returned: new Map(), refunded: 0, isPaid: false, isShipped: false }
+  const lastClosing = history.find(({ change }) => change?.data?.dispute !== undefined && !change.data.dispute)?.change
+  const progress: Progress = {
+    order,
+    returned: new Map(),
+    refunded: 0,
+    isPaid: false,
+    isShipped: false,
+    removed: countRemovedUnits(order, history),
+    lostDispute: order.payment?.chargedBack ? lastClosing : undefined,
+  }
 
   const events = history.toReversed().flatMap(entry => {
     const { at, by, change, state } = entry
@@ -39,6 +52,16 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
   const { withdrawnAt } = order.payment ?? {}
   if (withdrawnAt === undefined) return events
   return [...events, { at: Date.parse(withdrawnAt), text: t('The customer withdrew from the contract') }]
+}
+
+/** The log counts them as returned, but these units were taken off the order before it shipped. */
+export function countRemovedUnits(order: OrderDetails, history: readonly OrderHistoryEntry[]): Quantities {
+  const changes = history.toReversed().flatMap(({ change }) => change ?? [])
+  const shippedAt = changes.findIndex(({ packed }) => packed === true)
+  if (shippedAt < 0) return new Map(isUnshipped(order) ? order.lines.map(({ name, returned }) => [name, returned]) : [])
+
+  const lines = changes.slice(0, shippedAt).flatMap(change => change.lines ?? [])
+  return new Map(lines.flatMap(({ name, returned }) => (returned === undefined ? [] : [[name, returned] as const])))
 }
 
 function describeStart({ state, hold }: OrderHistoryEntry, order: OrderDetails): string {
@@ -60,14 +83,20 @@ function describePayment({ payment, data, total }: OrderDetails): string {
 
 function describeChange(change: OrderChange, progress: Progress): string[] {
   const texts = [
+    change === progress.lostDispute ? describeLostDispute(progress.order) : null,
     describeStateChange(change, progress),
     describeShipping(change, progress),
     describeLines(change, progress),
     describeRefund(change, progress),
-    change.state === undefined && change.data !== undefined ? describeData(change.data, progress.order) : null,
+    change !== progress.lostDispute && change.state === undefined && change.data !== undefined
+      ? describeData(change.data, progress.order)
+      : null,
   ]
   return texts.filter(text => text !== null)
 }
+
+const describeLostDispute = ({ payment }: OrderDetails): string =>
+  t('Lost dispute: the bank returned {amount} to the customer', { amount: formatCurrency(payment?.chargedBack ?? 0) })
 
 function describeStateChange({ state, hold, restock }: OrderChange, { order, isPaid }: Progress): string | null {
   if (state === 'placed') return describePayment(order)
@@ -86,7 +115,7 @@ function describeShipping({ packed, tracking }: OrderChange, progress: Progress)
   const wasShipped = progress.isShipped
   progress.isShipped = packed ?? wasShipped
 
-  if (packed === false) return wasShipped ? t('Marked as unfulfilled') : t('Added to the orders to ship')
+  if (packed === false) return wasShipped ? t('Moved back to the orders to ship') : t('Added to the orders to ship')
   if (packed && !wasShipped) {
     if (isPickup(progress.order)) return t('Ready for pickup')
     return tracking?.carrier ? t('Shipped with {carrier}', { carrier: tracking.carrier }) : t('Shipped')
@@ -96,7 +125,10 @@ function describeShipping({ packed, tracking }: OrderChange, progress: Progress)
   return tracking === null ? t('Tracking number removed') : t('Tracking number updated')
 }
 
-function describeLines({ state, lines, extras, restock }: OrderChange, { order, returned }: Progress): string | null {
+function describeLines(
+  { state, lines, extras, restock }: OrderChange,
+  { order, returned, removed }: Progress,
+): string | null {
   if (lines === undefined) return extras !== undefined && state === undefined ? t('Discounts or fees changed') : null
 
   const labels = lines.map(({ name, quantity = 0, returned: returnedTotal }) => {
@@ -109,6 +141,9 @@ function describeLines({ state, lines, extras, restock }: OrderChange, { order, 
 
   const items = labels.join(', ')
   if (lines.every(line => line.returned === undefined)) return t('Changed to {items}', { items })
+
+  if (lines.every(line => (line.returned ?? 0) <= (removed.get(line.name) ?? 0)))
+    return restock === false ? t('{items} removed', { items }) : t('{items} removed and restocked', { items })
   return restock === false ? t('{items} returned', { items }) : t('{items} returned and restocked', { items })
 }
 
@@ -126,7 +161,7 @@ function describeData(data: NonNullable<OrderChange['data']>, order: OrderDetail
   const { dispute, missing, packer, refund } = data
   if (dispute !== undefined && isOnlineOrder(order)) return dispute ? t('Payment disputed') : t('Dispute closed')
   if (missing !== undefined) return missing ? t('An item was reported missing') : t('The missing item was found')
-  if (packer !== undefined) return packer && t('{name} is packing', { name: parsePackerName(data) ?? '' })
+  if (packer !== undefined) return packer && t('Packing started')
   if (refund) return t('Reason for the refund: {reason}', { reason: refund })
 
   const names = Object.keys(data).filter(name => !(isOnlineOrder(order) && storeDataFields.includes(name)))

@@ -29,12 +29,13 @@ export async function sendOrderUpdate({ number, version }: OrderDetails, change:
 }
 
 function describeOrderChange({ state, packed, lines, refunded }: OrderChange, number: number): string {
-  if (state) return state === 'placed' ? t('Order {number} paid', { number }) : t('Order {number} canceled', { number })
-  if (packed) return t('Order {number} shipped', { number })
-  if (packed === false) return t('Order {number} marked as unfulfilled', { number })
-  if (lines) return t('Return recorded for order {number}', { number })
+  if (state)
+    return state === 'placed' ? t('Order #{number} paid', { number }) : t('Order #{number} canceled', { number })
+  if (packed) return t('Order #{number} shipped', { number })
+  if (packed === false) return t('Order #{number} marked as not shipped', { number })
+  if (lines) return t('Return recorded for order #{number}', { number })
 
-  return refunded ? t('Refund recorded for order {number}', { number }) : t('Order {number} changed', { number })
+  return refunded ? t('Refund recorded for order #{number}', { number }) : t('Order #{number} changed', { number })
 }
 
 /** Marks an order as shipped or ready for pickup, and offers Undo. The buyer's email waits long enough for that. */

@@ -6,6 +6,7 @@ import { t } from '../../shared/i18n.ts'
 import { QuantityStepper } from '../../shared/ui/components.tsx'
 import { formatCurrency, formatPlainAmount } from '../format.ts'
 import { isParseError, parsePriceInput } from '../products/number-input.ts'
+import { Button } from '../ui/button.tsx'
 import { Field, MoneyInput, TextField } from '../ui/fields.tsx'
 import { Checkbox, getErrorMessages } from '../ui/form.tsx'
 import { showToast } from '../ui/toast.tsx'
@@ -16,6 +17,7 @@ import { ItemRow } from './order-items.tsx'
 import { canRefund, isRefundUnderway } from './order-status.ts'
 import { refundOrder, sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 import {
+  chooseItems,
   createReturnChange,
   getDefaultSelection,
   getFailedRefundAmount,
@@ -25,10 +27,12 @@ import {
   getRefundableAmount,
   getRefundableShipping,
   isCanceledByRefund,
+  isUnshipped,
   type Quantities,
-  type RefundSelection,
+  type RefundDraft,
   selectAllItems,
   suggestRefundAmount,
+  typeAmount,
   withReturns,
 } from './refund-plan.ts'
 
@@ -47,9 +51,7 @@ function useChoice<Choice>(order: OrderDetails, getDefault: () => Choice): [Choi
 
 export function RefundDialog({ state }: { state: DialogState }) {
   const { order } = state
-  const [selection, setSelection] = useChoice<RefundSelection & { typedAmount?: string }>(order, () =>
-    getDefaultSelection(order),
-  )
+  const [selection, setSelection] = useChoice<RefundDraft>(order, () => getDefaultSelection(order))
   const [restock, setRestock] = useState(true)
   const [reason, setReason] = useState('')
 
@@ -63,7 +65,10 @@ export function RefundDialog({ state }: { state: DialogState }) {
   }
 
   const { quantities, includesShipping, typedAmount } = selection
-  const select = (change: Partial<RefundSelection>) => setSelection({ ...selection, ...change, typedAmount: undefined })
+  const selectItems = (chosen: Quantities) => setSelection(chooseItems(order, selection, chosen))
+  const toggleShipping = () =>
+    setSelection({ ...selection, includesShipping: !includesShipping, isShippingChosen: true, typedAmount: undefined })
+
   const suggestedAmount = suggestRefundAmount(order, selection)
   const parsed = typedAmount === undefined ? suggestedAmount : parseRefundAmount(typedAmount, order)
   const amount = isParseError(parsed) ? 0 : parsed
@@ -79,11 +84,11 @@ export function RefundDialog({ state }: { state: DialogState }) {
 
   return (
     <OrderDialog state={state} title={title} action={action}>
-      <ItemPicker order={order} quantities={quantities} onChange={quantities => select({ quantities })} />
+      <ItemPicker order={order} quantities={quantities} onChange={selectItems} />
       {shipping > 0 && (
         <Checkbox
           checked={includesShipping}
-          onChange={() => select({ includesShipping: !includesShipping })}
+          onChange={toggleShipping}
           label={
             isOnlineOrder(order)
               ? t('Refund shipping ({amount})', shippingValues)
@@ -96,12 +101,12 @@ export function RefundDialog({ state }: { state: DialogState }) {
       )}
       <Field
         label={t('Refund amount')}
-        hint={describeRefundEffects(withReturns(order, quantities), amount)}
+        hint={describeRefundEffects(order, quantities, amount)}
         error={isParseError(parsed) && parsed}
       >
         <MoneyInput
           value={typedAmount ?? formatPlainAmount(suggestedAmount)}
-          onValueChange={text => setSelection({ ...selection, typedAmount: text })}
+          onValueChange={text => setSelection(typeAmount(selection, text))}
         />
       </Field>
       <TextField
@@ -131,10 +136,13 @@ function explainNoRefund(order: OrderDetails): string {
   return t('There is nothing left to refund.')
 }
 
-function describeRefundEffects(orderAfterReturns: OrderDetails, amount: number): string {
+function describeRefundEffects(order: OrderDetails, quantities: Quantities, amount: number): string {
+  const orderAfterReturns = withReturns(order, quantities)
+  const isMoneyOnly = quantities.size === 0 && getOwedAmount(order) === 0 && selectAllItems(order).size > 0
   const stillOwed = sumAmounts([getOutstandingRefund(orderAfterReturns), -amount])
   const sentences = [
-    stillOwed > 0 && t('You’ll still owe {amount} for the returned items.', { amount: formatCurrency(stillOwed) }),
+    isMoneyOnly && !isCanceledByRefund(order, amount) && t('No items are selected, so this refunds money only.'),
+    stillOwed > 0 && t('You’ll still owe {amount} for the items.', { amount: formatCurrency(stillOwed) }),
     isCanceledByRefund(orderAfterReturns, amount) && t('A full refund cancels the order.'),
     isPaidThroughStripe(orderAfterReturns)
       ? t('Goes to the original payment method. You can’t undo a refund.')
@@ -216,22 +224,27 @@ export function RepaidDialog({ state }: { state: DialogState }) {
   )
 }
 
-/** Records returned items without moving any money. */
+/** Records returned items, or removes unshipped ones, without moving any money. */
 export function ReturnDialog({ state }: { state: DialogState }) {
   const { order } = state
   const [quantities, setQuantities] = useChoice<Quantities>(order, () => new Map())
   const [restock, setRestock] = useState(true)
 
+  const { number } = order
+  const title = isUnshipped(order)
+    ? t('Remove items from order #{number}', { number })
+    : t('Return items from order #{number}', { number })
+
   const change = createReturnChange(order, quantities, restock)
   const owed = formatCurrency(getOutstandingRefund(withReturns(order, quantities)))
   const action = {
-    label: t('Record return'),
+    label: isUnshipped(order) ? t('Remove from order') : t('Record return'),
     isDisabled: change === null,
     run: async () => change && updateOrderIfUnchanged(order, change),
   }
 
   return (
-    <OrderDialog state={state} title={t('Return items from order #{number}', { number: order.number })} action={action}>
+    <OrderDialog state={state} title={title} action={action}>
       <ItemPicker order={order} quantities={quantities} onChange={setQuantities} />
       <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put items back in stock')} />
       <p class="quiet" role="status">
@@ -252,18 +265,25 @@ function ItemPicker({ order, quantities, onChange }: ItemPickerProps) {
     onChange(new Map([...new Map(quantities).set(name, quantity)].filter(([, units]) => units > 0)))
 
   return (
-    <ul class="items">
-      {lines.map(line => (
-        <ItemRow key={line.name} line={line} detail={`${available.get(line.name)} × ${formatCurrency(line.price)}`}>
-          <QuantityStepper
-            class="stepper"
-            productTitle={getLineTitle(line)}
-            quantity={quantities.get(line.name) ?? 0}
-            max={available.get(line.name) ?? 0}
-            onChange={quantity => setQuantity(line.name, quantity)}
-          />
-        </ItemRow>
-      ))}
-    </ul>
+    <>
+      <ul class="items">
+        {lines.map(line => (
+          <ItemRow key={line.name} line={line} detail={`${available.get(line.name)} × ${formatCurrency(line.price)}`}>
+            <QuantityStepper
+              class="stepper"
+              productTitle={getLineTitle(line)}
+              quantity={quantities.get(line.name) ?? 0}
+              max={available.get(line.name) ?? 0}
+              onChange={quantity => setQuantity(line.name, quantity)}
+            />
+          </ItemRow>
+        ))}
+      </ul>
+      {(lines.length > 1 || [...available.values()].some(units => units > 1)) && (
+        <div>
+          <Button variant="link" onClick={() => onChange(available)} label={t('Select all items')} />
+        </div>
+      )}
+    </>
   )
 }

@@ -71,13 +71,43 @@ export function getRefundableShipping(order: OrderDetails): number {
   return Math.max(0, sumAmounts([getRefundableAmount(order), -getOwedAmount(order), -itemsValue]))
 }
 
-/** An order that is owed a refund starts with just that, and any other with everything. */
+/** What the refund dialog holds. It tells the seller's own choices from those that were made for them. */
+export interface RefundDraft extends RefundSelection {
+  readonly typedAmount?: string | undefined
+  readonly areItemsChosen?: boolean
+  readonly isShippingChosen?: boolean
+}
+
+/** Items that are taken off such an order are removed rather than returned, since they never left. */
+export const isUnshipped = ({ packed }: OrderDetails): boolean => packed === false
+
+const isWholeOrderMeant = (order: OrderDetails): boolean =>
+  hasOpenWithdrawal(order) || isUnshipped(order) || order.state === 'cancelled'
+
+/** An order that is owed a refund starts with just that. Others start with everything only if that's evidently meant. */
 export function getDefaultSelection(order: OrderDetails): RefundSelection {
   const allItems = selectAllItems(order)
-  if (getOwedAmount(order) === 0) return { quantities: allItems, includesShipping: true }
+  if (getOwedAmount(order) === 0 && isWholeOrderMeant(order)) return { quantities: allItems, includesShipping: true }
 
   // A customer who has withdrawn and returned everything is owed their shipping too.
   return { quantities: new Map(), includesShipping: hasOpenWithdrawal(order) && allItems.size === 0 }
+}
+
+/** Until the seller decides otherwise, shipping is refunded only along with the whole order. */
+export function chooseItems(order: OrderDetails, draft: RefundDraft, quantities: Quantities): RefundDraft {
+  const isEverything = [...selectAllItems(order)].every(([name, units]) => quantities.get(name) === units)
+  const includesShipping = draft.isShippingChosen ? draft.includesShipping : isEverything && isWholeOrderMeant(order)
+  return { ...draft, quantities, includesShipping, areItemsChosen: true, typedAmount: undefined }
+}
+
+/** Typing an amount drops the preselection, so that it never records a return that the seller didn't choose. */
+export function typeAmount(draft: RefundDraft, typedAmount: string): RefundDraft {
+  return {
+    ...draft,
+    typedAmount,
+    quantities: draft.areItemsChosen ? draft.quantities : new Map(),
+    includesShipping: draft.isShippingChosen === true && draft.includesShipping,
+  }
 }
 
 export function suggestRefundAmount(order: OrderDetails, { quantities, includesShipping }: RefundSelection): number {

@@ -26,6 +26,10 @@ const refundFailures: ReadonlyMap<string, string> = new Map([
   ['the payment is disputed', t('The customer disputed the payment.')],
 ])
 
+/** Another refund would go to the same card, and fail in the same way. */
+export const isCardClosed = (reason: string): boolean =>
+  reason === 'expired_or_canceled_card' || reason === 'lost_or_stolen_card'
+
 export const describeDispute = (reason: string): string =>
   disputeReasons.get(reason) ?? t('The customer disputed the payment.')
 

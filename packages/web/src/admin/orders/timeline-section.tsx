@@ -39,7 +39,7 @@ export function useOrderEmails(order: OrderWithBuyer): readonly OrderEmail[] {
 
 type History = { orderEntries: OrderHistoryEntry[]; buyerEntries: BuyerHistoryEntry[] }
 
-function useHistory(order: OrderWithBuyer): { history: History | null; error: ApiRequestError | null } {
+export function useHistory(order: OrderWithBuyer): { history: History | null; error: ApiRequestError | null } {
   const [history, setHistory] = useState<History | null>(null)
   const [error, setError] = useState<ApiRequestError | null>(null)
 
@@ -61,9 +61,13 @@ function useHistory(order: OrderWithBuyer): { history: History | null; error: Ap
   return { history, error }
 }
 
+interface TimelineProps extends ReturnType<typeof useHistory> {
+  order: OrderWithBuyer
+  emails: readonly OrderEmail[]
+}
+
 /** Merges the order's history, its emails, and the edits of its customer, newest first. */
-export function TimelineSection({ order, emails }: { order: OrderWithBuyer; emails: readonly OrderEmail[] }) {
-  const { history, error } = useHistory(order)
+export function TimelineSection({ order, emails, history, error }: TimelineProps) {
   const [previewKind, setPreviewKind] = useState<EmailKind | null>(null)
 
   const describeEmail = ({ kind, status }: OrderEmail): ComponentChildren => {
@@ -73,7 +77,7 @@ export function TimelineSection({ order, emails }: { order: OrderWithBuyer; emai
 
     if (status === 'sent') return t('Emailed <a>{name}</a>', { name, a })
     return status === 'queued'
-      ? t('About to email <a>{name}</a>', { name, a })
+      ? t('<a>{name}</a> will be emailed shortly', { name, a })
       : t('Couldn’t email <a>{name}</a>', { name, a })
   }
 
@@ -117,6 +121,21 @@ function describeBuyerEntry({ type, isAutomatic }: BuyerHistoryEntry): string {
   return isAutomatic ? t('Personal data erased automatically') : t('Personal data erased')
 }
 
+/** Shortens a line such as "View order: https://…" to a link. The host stays visible, since a customer can choose it. */
+function renderEmailLine(line: string): ComponentChildren {
+  const [, label, url = ''] = /^(.+?): (https?:\/\/\S+)$/.exec(line) ?? []
+  if (!URL.canParse(url)) return `${line}\n`
+
+  return (
+    <>
+      <a href={url} target="_blank" rel="noreferrer">
+        {label}
+      </a>
+      <span class="quiet">{` (${new URL(url).host})\n`}</span>
+    </>
+  )
+}
+
 function EmailPreviewDialog({ number, kind, onClose }: { number: number; kind: EmailKind; onClose: () => void }) {
   const [preview, setPreview] = useState<EmailPreview | null>(null)
   const { run, error } = useAction()
@@ -126,7 +145,7 @@ function EmailPreviewDialog({ number, kind, onClose }: { number: number; kind: E
     <Dialog title={emailNames[kind]} onClose={onClose} isWide>
       <ActionError error={error} />
       {preview && <b>{preview.subject}</b>}
-      {preview && <p class="user-text">{preview.text}</p>}
+      {preview && <p class="user-text">{preview.text.split('\n').map(renderEmailLine)}</p>}
       <DialogActions onCancel={onClose} />
     </Dialog>
   )

@@ -69,13 +69,13 @@ export const QuantityStepper = ({
 }: QuantityStepperProps) => (
   <span class={className}>
     <Button
-      aria-label={t('One {product} less', { product: productTitle })}
+      aria-label={t('Decrease quantity of {product}', { product: productTitle })}
       onClick={() => onChange(quantity - 1)}
       label="−"
     />
     <b>{formatInteger(quantity)}</b>
     <Button
-      aria-label={t('One {product} more', { product: productTitle })}
+      aria-label={t('Increase quantity of {product}', { product: productTitle })}
       disabled={quantity >= max}
       onClick={() => onChange(quantity + 1)}
       label="+"
