@@ -75,6 +75,8 @@ export interface OrderListQuery {
   refunded?: true | undefined
   /** False leaves out the online store's carts that were never paid. True lists only those. */
   abandoned?: boolean | undefined
+  /** True lists only pickup orders that are ready and haven't been picked up. */
+  awaitingPickup?: true | undefined
   key?: string | undefined
 }
 

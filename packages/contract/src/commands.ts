@@ -211,6 +211,7 @@ export const OrderQuery = Type.Union([
     owed: Type.Optional(Type.Literal(true)),
     refunded: Type.Optional(Type.Literal(true)),
     abandoned: Type.Optional(Type.Boolean()),
+    awaitingPickup: Type.Optional(Type.Literal(true)),
     /** Lists only these orders, in this sequence. `after` and `before` are then ignored. */
     numbers: Type.Optional(Type.Array(OrderNumber, { maxItems: maxNumbersPerQuery })),
     from: Type.Optional(Type.String()),

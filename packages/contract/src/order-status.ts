@@ -15,6 +15,7 @@ export interface StatusOrder {
   readonly extras?: readonly Extra[]
   readonly key?: string | undefined
   readonly packed?: boolean | undefined
+  readonly data?: Readonly<Record<string, string>> | undefined
   readonly refunded?: number
   readonly paid?: number | undefined
   readonly paidAt?: string | null | undefined
@@ -55,6 +56,19 @@ export function isAbandonedCart({ key, state, paid, paidAt, payment }: StatusOrd
 /** Whether the buyer collects the order. False for orders that don't record their shipping method. */
 export function isPickup({ payment }: Pick<StatusOrder, 'payment'>): boolean {
   return payment?.delivery?.isPickup === true
+}
+
+/** Whether staff have recorded the handover of a pickup order, which they do by setting `data.pickedUpAt`. */
+export function isPickedUp({ packed, data }: Pick<StatusOrder, 'packed' | 'data'>): boolean {
+  return packed === true && data?.pickedUpAt !== undefined
+}
+
+/** Whether a pickup order is ready, and the buyer still has to collect it. */
+export function isAwaitingPickup(order: StatusOrder): boolean {
+  const isReady = order.state === 'placed' && order.packed === true && isPickup(order)
+  if (!isReady || isPickedUp(order) || isBeingFullyRefunded(order)) return false
+
+  return order.lines.some(line => line.returned < line.quantity)
 }
 
 /**

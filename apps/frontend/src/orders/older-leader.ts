@@ -31,14 +31,17 @@ export function createOlderLeaderError({ message }: BazaarError): BazaarError {
 }
 
 export function hasNewFilters(query: OrderQuery): query is ListQuery {
-  return 'limit' in query && (query.abandoned !== undefined || query.refunded !== undefined)
+  return 'limit' in query && (query.abandoned ?? query.refunded ?? query.awaitingPickup) !== undefined
 }
 
 /** Applies the filters that an older leader lacks in the frontend, so that staff can go on working. */
 export async function listWithLocalFilters(
-  { abandoned, refunded, ...olderQuery }: ListQuery,
+  { abandoned, refunded, awaitingPickup, ...olderQuery }: ListQuery,
   execute: (query: ListQuery) => Promise<OrderPage>,
 ): Promise<OrderPage> {
+  // An older leader doesn't record shipping methods, so it has no pickup orders.
+  if (awaitingPickup) return { orders: [], next: null }
+
   const matches = (order: LoggedOrder): boolean => {
     if (refunded && !order.refunded) return false
     return abandoned === undefined || abandoned === isAbandonedCart({ ...order, payment: getOrderPayment(order) })

@@ -73,6 +73,9 @@ const ListQuery = Type.Object(
         title: "`false` leaves out the online store's carts that were never paid, and `true` lists only those.",
       }),
     ),
+    awaitingPickup: Type.Optional(
+      Type.Literal('true', { title: 'Only pickup orders that are ready and have no `data.pickedUpAt` yet.' }),
+    ),
     key: Type.Optional(
       Type.String({
         title:
@@ -176,7 +179,7 @@ function registerListOrdersRoute(app: Service, deps: AppDeps): void {
       response: OrderPage,
     }),
     async request => {
-      const { key, search = '', packed, alike, owed, refunded, abandoned, ...filters } = request.query
+      const { key, search = '', packed, alike, owed, refunded, abandoned, awaitingPickup, ...filters } = request.query
       if (key !== undefined) {
         if (Object.keys(request.query).length > 1) {
           throw new BazaarError('INVALID', 'key must be the only parameter and appear only once')
@@ -199,6 +202,7 @@ function registerListOrdersRoute(app: Service, deps: AppDeps): void {
         owed: owed === undefined ? undefined : true,
         refunded: refunded === undefined ? undefined : true,
         abandoned: abandoned === undefined ? undefined : abandoned === 'true',
+        awaitingPickup: awaitingPickup === undefined ? undefined : true,
         alike: alike === undefined ? undefined : true,
       } as const
 

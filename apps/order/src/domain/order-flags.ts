@@ -3,13 +3,14 @@ import {
   getOrderPayment,
   hasItemsToShip,
   isAbandonedCart,
+  isAwaitingPickup,
   isRefundDue,
   type OrderCounts,
   type OrderLogEvent,
 } from '@bazaar/contract'
 import { BitPackedColumn } from '../columns.ts'
 
-const flagNames = ['held', 'toShip', 'onHold', 'unpaid', 'owed', 'refunded', 'abandoned'] as const
+const flagNames = ['held', 'toShip', 'onHold', 'unpaid', 'owed', 'refunded', 'abandoned', 'awaitingPickup'] as const
 
 /** A list that an order can be in. `held` is the state, whereas `unpaid` leaves out the online store's open carts. */
 export type OrderFlag = (typeof flagNames)[number]
@@ -38,7 +39,7 @@ export class OrderFlags {
     const key = entry.orderKey ?? entry.key
     const paid = entry.paid ?? (wasPaid ? at : 0)
     const payment = getOrderPayment({ key, state, data, payment: entry.payment })
-    const order = { key, state, lines, extras, packed, refunded, paid, payment }
+    const order = { key, state, lines, extras, packed, refunded, data, paid, payment }
 
     const isUnshipped = hasItemsToShip(order)
     const isOnHold = isUnshipped && getHoldReason(order) !== null
@@ -52,6 +53,7 @@ export class OrderFlags {
     columns.owed.set(row, entry.before !== undefined && isRefundDue({ ...entry, paid }))
     columns.refunded.set(row, (refunded ?? 0) > 0 || (payment?.pendingRefunds ?? 0) > 0)
     columns.abandoned.set(row, isAbandoned)
+    columns.awaitingPickup.set(row, isAwaitingPickup(order))
   }
 
   has(flag: OrderFlag, row: number): boolean {

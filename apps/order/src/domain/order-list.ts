@@ -100,8 +100,9 @@ function* listCandidates(ledger: Ledger, query: OrderListQuery): Iterable<number
 }
 
 /** A matching order has at least one flag of each group. The group that is usually the smallest comes first. */
-function getRequiredFlags({ state, packed, owed, refunded, abandoned }: OrderListQuery): OrderFlag[][] {
+function getRequiredFlags({ state, packed, owed, refunded, abandoned, awaitingPickup }: OrderListQuery): OrderFlag[][] {
   const groups: OrderFlag[][] = []
+  if (awaitingPickup) groups.push(['awaitingPickup'])
   if (owed) groups.push(['owed'])
   if (state === 'held') groups.push([abandoned === false ? 'unpaid' : 'held'])
   if (packed === false) groups.push(['toShip', 'onHold'])
