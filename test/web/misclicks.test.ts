@@ -148,9 +148,9 @@ t.test('two phones with the same token never show the same order, and an idle ph
   await startPacking(thirdPhone)
   t.equal(await readOrderNumber(thirdPhone), numbers[0])
 
-  await thirdPhone.getByText('owner started this order. Check what’s already packed.').waitFor()
+  await thirdPhone.getByText('The owner started this order. Check what’s already packed.').waitFor()
   const firstPhone = shown[0] === numbers[0] ? anna : ben
-  await firstPhone.getByText('owner has taken over this order.').waitFor()
+  await firstPhone.getByText('The owner has taken over this order.').waitFor()
   await firstPhone.getByRole('button', { name: 'Next order' }).click()
   await waitFor('the third order', async () => (await readOrderNumber(firstPhone)) === numbers[2])
 
@@ -168,11 +168,11 @@ t.test('two phones with the same token never show the same order, and an idle ph
   t.match(await fetchOrder(numbers[2] as number), { packed: true, tracking: { carrier: 'UPS' } })
 
   // When one packer reports an item as missing, the others are told.
-  await thirdPhone.getByRole('button', { name: 'Mug, red is missing' }).click()
+  await thirdPhone.getByRole('button', { name: 'Report missing: Mug, red' }).click()
   await firstPhone.getByText('Mug, red is missing').first().waitFor()
 
   // Close this phone first. Otherwise, both would wait for the order and either might get it.
-  await thirdPhone.getByRole('heading', { name: 'The remaining orders have to wait' }).waitFor()
+  await thirdPhone.getByRole('heading', { name: 'The remaining orders have missing items' }).waitFor()
   await thirdPhone.close()
   await firstPhone.getByRole('button', { name: 'Mark as found' }).click()
   t.equal(await readOrderNumber(firstPhone), numbers[0])

@@ -101,7 +101,7 @@ async function pack(packerName: string): Promise<number[]> {
     for (let unit = 0; unit < quantity; unit++) await scan(phone, 'VINYL')
     await scan(phone, getTrackingNumber(number))
     await phone.getByRole('button', { name: 'Mark as shipped' }).click()
-    await phone.getByText(`Order #${number} is done.`).waitFor()
+    await phone.getByText(`Order #${number} was marked as shipped.`).waitFor()
     numbers.push(number)
   }
 

@@ -58,7 +58,7 @@ t.test('withdrawn, disputed, and unpaid orders are on hold, and an open cart is 
   await clickLink('On hold 3')
   await page.getByText('Waiting for payment').waitFor()
   t.match(await page.locator('.tasks > a').allTextContents(), [
-    /Buyer Four.*The buyer withdrew/,
+    /Buyer Four.*The customer withdrew/,
     /Buyer Five.*Payment disputed/,
     /Buyer Seven.*Waiting for payment/,
   ])
@@ -70,7 +70,7 @@ t.test('withdrawn, disputed, and unpaid orders are on hold, and an open cart is 
   await assertAccessible(t, 'pick list')
 
   await goTo(`ship/slips/${withdrawn.number}`)
-  await page.getByText(`Order #${withdrawn.number} is on hold because the buyer withdrew.`).waitFor()
+  await page.getByText(`Order #${withdrawn.number} is on hold because the customer withdrew.`).waitFor()
   t.equal(await page.getByRole('article').count(), 0)
 })
 
@@ -160,12 +160,16 @@ t.test('an order that is withdrawn a moment before the click is not shipped', as
 
   await clickButton('Mark 2 as shipped')
   await page.getByText('1 order marked as shipped.').waitFor()
-  await page.getByRole('alert').getByText(`Order #${second.number} is on hold because the buyer withdrew.`).waitFor()
+  await page.getByRole('alert').getByText(`Order #${second.number} is on hold because the customer withdrew.`).waitFor()
   t.match(await store.getOrder(second.number), { packed: false })
   t.ok(await page.getByLabel(`Select order #${second.number}`).isDisabled(), 'its row stays in place')
 })
 
 t.test('an import explains each row that it skips', async t => {
+  await goTo('ship/ready/export')
+  await Promise.all([page.waitForEvent('download'), clickButton('Download CSV')])
+  await store.requestOrThrow('PUT', `/orders/${third.number}/address`, { address: { line1: 'Am Gleis 5' } })
+
   const late = await buy('Buyer Nine')
   await page.getByText('Buyer Nine').waitFor()
 
@@ -199,12 +203,29 @@ t.test('an import explains each row that it skips', async t => {
   ])
   await assertAccessible(t, 'import')
 
+  await dialog.getByText(`The label for #${third.number} may have the old address.`).waitFor()
   await dialog.getByRole('button', { name: 'Mark 1 as shipped' }).click()
   const shipped = await store.waitForOrder(third.number, 'to ship', order => order.packed === true)
   t.match(shipped.tracking, { carrier: 'DHL', number: '00340434161094022191' })
 })
 
-t.test('packing one by one skips held orders, and stops when the buyer withdraws', async t => {
+t.test('an import adds tracking to an order that was shipped without, and Undo leaves it shipped', async t => {
+  const { number } = await buy('Buyer Eleven')
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  const buffer = Buffer.from(`Order ID,Tracking Number,Carrier\n${number},00340434161094022252,DHL`)
+
+  await clickLink('Import tracking')
+  await dialog.getByLabel('File from your carrier').setInputFiles({ name: 'late.csv', mimeType: 'text/csv', buffer })
+  await clickButton('Import 1 tracking number')
+  await page.getByText('Tracking added to 1 shipped order.').waitFor()
+  t.match(await store.getOrder(number), { packed: true, tracking: { number: '00340434161094022252' } })
+
+  await clickButton('Undo')
+  const undone = await store.waitForOrder(number, 'to lose its tracking', order => !order.tracking)
+  t.equal(undone.packed, true)
+})
+
+t.test('packing one by one skips held orders, and stops when the customer withdraws', async t => {
   await clickLink('Pack one by one')
   await page.getByRole('heading', { name: `Order #${pickup.number}` }).waitFor()
   await page.getByLabel('Tour T-Shirt, L, 1 of 2').check()
@@ -228,6 +249,37 @@ t.test('a pickup order is marked as ready, also while the shop is briefly out of
   await page.context().setOffline(false)
   await page.getByText('1 order marked as ready for pickup.').waitFor()
   t.match(await store.getOrder(number), { packed: true })
+})
+
+t.test('a ready order stays in the Pickup tab until it is picked up', async t => {
+  const listWaiting = async () => (await store.requestOrThrow('GET', '/orders?awaitingPickup=true')).data
+  t.match(await listWaiting(), [{ buyer: { name: 'Buyer Ten' } }])
+
+  await page.reload()
+  await page.getByRole('link', { name: 'Pickup 1' }).waitFor()
+  await assertAccessible(t, 'ready for pickup')
+  await clickButton('Mark as picked up')
+  await page.getByText('Picked up', { exact: true }).waitFor()
+  t.same(await listWaiting(), [])
+
+  await clickButton('Undo')
+  await page.getByRole('link', { name: 'Pickup 1' }).waitFor()
+  t.equal((await listWaiting()).length, 1)
+})
+
+t.test('closing out shows cash and card after an undone sale, without the online orders', async t => {
+  await goTo('register')
+  await clickButton('Add Tour T-Shirt, L')
+  await clickButton('Cash')
+  await clickButton('Undo sale')
+  await page.getByText('If you took the cash, hand back €25.00.').waitFor()
+  await clickButton('Card')
+  await page.getByText('charge €25.00 on your card terminal').waitFor()
+
+  await clickButton('Close out')
+  t.equal(await dialog.getByRole('region', { name: 'Cash' }).textContent(), 'Cash€0.001 sale€25.00Refunds-€25.00')
+  t.equal(await dialog.getByRole('region', { name: 'Card' }).textContent(), 'Card€25.001 sale€25.00')
+  await assertAccessible(t, 'close out')
 })
 
 t.test('the browser logged no errors', async t => {

@@ -45,6 +45,7 @@ export function CartPanel() {
           </p>
         )}
       </div>
+      {message?.onUndo && <Button variant="link" class="undo" onClick={message.onUndo} label={t('Undo sale')} />}
       {isIdle && (
         <p class="quiet">
           {t('Choose or scan a product to start.')} {!userCan('orders') && t('Guests can buy one product at a time.')}
@@ -161,6 +162,7 @@ function PaymentControls({ total }: { total: number }) {
         />
         <Button variant="primary" disabled={isBusy} onClick={() => completeSale('card')} label={t('Card')} />
       </div>
+      <small>{t('Charge cards on your own terminal first.')}</small>
     </>
   )
 }

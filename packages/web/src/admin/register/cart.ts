@@ -5,7 +5,7 @@ import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
 import { formatCurrency, formatDateTime, formatElapsedTime, formatInteger } from '../format.ts'
 import { cachedOrders, cacheOrders, loadOrder } from '../orders/order-cache.ts'
-import { updateOrderIfUnchanged } from '../orders/order-updates.ts'
+import { sendOrderUpdate, updateOrderIfUnchanged } from '../orders/order-updates.ts'
 import { type FollowUp, hasPendingRequest, sendOrder, settledListeners } from '../outbox.ts'
 import { canPlaceOrders, getProductTitle, products, userCan } from '../shop-state.ts'
 import { discardDraft } from '../ui/form.tsx'
@@ -25,7 +25,9 @@ export const registerReservations = computed(() =>
   reservedOrderNumbers.value.filter(isUnsettled).flatMap(number => cachedOrders.value.get(number) ?? []),
 )
 
-export const registerMessage = signal<{ title: string; detail: string; isProblem?: boolean } | null>(null)
+type RegisterMessage = { title: string; detail: string; isProblem?: boolean; onUndo?: () => Promise<void> }
+
+export const registerMessage = signal<RegisterMessage | null>(null)
 export const isRegisterBusy = computed(() => hasPendingRequest('/orders'))
 
 /** Sets quantities in the cart. A quantity of 0 removes the product. */
@@ -88,10 +90,34 @@ export const reserveCart = (): Promise<void> =>
 /** Sells the cart in person. `change` is the money handed back to the customer. */
 export const completeSale = (payment: 'cash' | 'card', change = 0): Promise<void> =>
   runRegisterAction(async () => {
-    const { number, total } = await placeOrder({ data: { payment } })
+    const order = await placeOrder({ data: { payment } })
+    const total = formatCurrency(order.total)
+    const cashDetail = change > 0 ? t('Change due: {amount}', { amount: formatCurrency(change) }) : ''
+
     registerMessage.value = {
-      title: t('Order #{number} is paid: {total}', { number, total: formatCurrency(total) }),
-      detail: change > 0 ? t('Change due: {amount}', { amount: formatCurrency(change) }) : '',
+      title: t('Order #{number} is paid: {total}', { number: order.number, total }),
+      detail:
+        payment === 'card' ? t('If you haven’t yet, charge {total} on your card terminal.', { total }) : cashDetail,
+      onUndo: () => undoSale(order, payment),
+    }
+  })
+
+/** Cancels a sale and records its refund. Its items return to the cart, so that it can be corrected. */
+const undoSale = (order: OrderDetails, payment: 'cash' | 'card'): Promise<void> =>
+  runRegisterAction(async () => {
+    // If the second step fails, the order shows its refund as due.
+    const canceled = await sendOrderUpdate(order, { state: 'cancelled' })
+    if (order.total > 0) await sendOrderUpdate(canceled, { refunded: order.total })
+
+    updateCart(order.lines.map(({ name, quantity }) => [name, getCartQuantity(name) + quantity]))
+
+    const total = formatCurrency(order.total)
+    registerMessage.value = {
+      title: t('Order #{number} is canceled', { number: order.number }),
+      detail:
+        payment === 'card'
+          ? t('If you charged the card, refund {total} on your terminal.', { total })
+          : t('If you took the cash, hand back {total}.', { total }),
     }
   })
 

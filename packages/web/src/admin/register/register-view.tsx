@@ -11,17 +11,17 @@ import {
   hasOnlySampleProducts,
   isStockLive,
   products,
-  today,
   userCan,
 } from '../shop-state.ts'
 import { SignInForm } from '../sign-in.tsx'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
-import { ButtonLink } from '../ui/button.tsx'
+import { Button, ButtonLink } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
 import { EmptyState, PageHeader } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { addToCart, getCartQuantity, loadReservations, registerMessage } from './cart.ts'
 import { CartPanel } from './cart-panel.tsx'
+import { CloseOutDialog } from './close-out-dialog.tsx'
 import { Reservations } from './reservations.tsx'
 
 /** A product with this many units or fewer is shown as low on stock. */
@@ -29,6 +29,7 @@ const lowStockThreshold = 5
 
 export function RegisterView() {
   const isStaff = userCan('orders')
+  const [isClosingOut, setClosingOut] = useState(false)
 
   useEffect(() => {
     if (isStaff) void loadReservations()
@@ -48,8 +49,9 @@ export function RegisterView() {
         {hasOnlySampleProducts.value && userCan('stock') && (
           <ButtonLink href={buildHref('import')} label={t('Import products')} />
         )}
-        {isStaff && <ButtonLink href={buildHref('sales', today.value)} label={t('Close out')} />}
+        {isStaff && <Button onClick={() => setClosingOut(true)} label={t('Close out')} />}
       </PageHeader>
+      {isClosingOut && <CloseOutDialog onClose={() => setClosingOut(false)} />}
       <small class="register-note">{legalNote}</small>
       <div class="register">
         <ProductPicker />

@@ -11,6 +11,7 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { showToast } from '../ui/toast.tsx'
 import { MissingAddressNotice } from './notices.tsx'
+import { rememberExportedAddresses } from './outdated-labels.tsx'
 import { targetOrders } from './selection.ts'
 import { lacksAddress, parcelOrders } from './ship-orders.ts'
 
@@ -60,6 +61,7 @@ async function exportAddresses(shownOrders: readonly OrderWithBuyer[], fileName:
   const numbers = new Set(shownOrders.map(({ number }) => number))
   const orders = parcelOrders.peek().filter(order => numbers.has(order.number) && !lacksAddress(order))
   if (orders.length > 0) downloadCsv(fileName, formatLabelsCsv(orders))
+  rememberExportedAddresses(orders)
 
   const counts = { count: orders.length, all: shownOrders.length }
   showToast(

@@ -20,7 +20,7 @@ import {
   packableOrders,
   releaseOrderClaim,
 } from './packing-claims.ts'
-import { describeObstacle, formatOrderTitle, getShippingMethod, shippableOrders } from './ship-orders.ts'
+import { describeObstacle, formatOrderTitle, getShippingMethod, isForPickup, shippableOrders } from './ship-orders.ts'
 import { undoShipping, undoWindowMs } from './shipments.ts'
 
 /** Walks a packer through the orders, one at a time. */
@@ -59,7 +59,7 @@ export function GuidedPacking() {
       </div>
       {lastShipped !== null && (
         <p class="alert neutral row between" role="status">
-          {t('Order #{number} is done.', { number: String(lastShipped) })}
+          {describeShipped(lastShipped)}
           <Button variant="link" onClick={() => undo(lastShipped)} label={t('Undo')} />
         </p>
       )}
@@ -68,6 +68,15 @@ export function GuidedPacking() {
       {order ? <ActiveOrder key={order.number} order={order} onShipped={setLastShipped} /> : <NoOrder />}
     </div>
   )
+}
+
+function describeShipped(orderNumber: number): string {
+  const order = cachedOrders.value.get(orderNumber)
+  const number = String(orderNumber)
+
+  return order && isForPickup(order)
+    ? t('Order #{number} is ready for pickup.', { number })
+    : t('Order #{number} was marked as shipped.', { number })
 }
 
 /** After a reload, an order that has since been shipped or canceled doesn't load with the others. */
@@ -124,7 +133,7 @@ function NoOrder() {
   const isWaiting = missingProducts.value.size > 0
   return (
     <>
-      <PageHeader title={isWaiting ? t('The remaining orders have to wait') : t('Others are packing the rest')} />
+      <PageHeader title={isWaiting ? t('The remaining orders have missing items') : t('Others are packing the rest')} />
       <MissingProductNotices />
     </>
   )

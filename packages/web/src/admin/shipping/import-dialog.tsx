@@ -9,6 +9,7 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { Field } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { Notice, SumRow } from '../ui/layout.tsx'
+import { OutdatedLabelsNotice } from './outdated-labels.tsx'
 import { getRecipient } from './ship-orders.ts'
 import { type Shipment, shipWithUndo } from './shipments.ts'
 import { type ImportPlan, planImport, readTrackingFile, type TrackingFile } from './tracking-import.ts'
@@ -53,18 +54,21 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
         hint={!file && t('A CSV file with a column of order numbers and a column of tracking numbers.')}
         error={problem}
       >
-        <input
-          class="tracking-file"
-          type="file"
-          accept=".csv,.tsv,.txt,.xlsx"
-          disabled={isReading}
-          onChange={event => read(event.currentTarget.files?.[0])}
-        />
+        <span class="button tracking-file">
+          {file ? t('Choose another file') : t('Choose a file')}
+          <input
+            class="visually-hidden"
+            type="file"
+            accept=".csv,.tsv,.txt,.xlsx"
+            disabled={isReading}
+            onChange={event => read(event.currentTarget.files?.[0])}
+          />
+        </span>
       </Field>
       {isReading && <p role="status">{t('Reading the file…')}</p>}
       {file && plan && <ImportPreview fileName={file.name} plan={{ ...plan, shipments }} />}
       {needsCarrier && (
-        <Field label={t('Carrier for rows without one')} hint={t('Without a carrier, buyers get no tracking link.')}>
+        <Field label={t('Carrier for rows without one')} hint={t('Without a carrier, customers get no tracking link.')}>
           <select value={fallbackCarrier} onChange={event => setFallbackCarrier(event.currentTarget.value)}>
             <option value="">{t('Carrier…')}</option>
             {carriers.map(({ name }) => (
@@ -73,13 +77,17 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
           </select>
         </Field>
       )}
-      {shipments.length > 0 && shopInfo.value?.hasStore && <small>{t('Buyers are emailed after a minute.')}</small>}
+      <ImportEffects shipments={shipments} />
       <DialogActions onCancel={onClose}>
         {shipments.length > 0 && (
           <Button
             variant="primary"
             onClick={confirm}
-            label={t('Mark {count} as shipped', { count: shipments.length })}
+            label={
+              shipments.some(({ order }) => order.packed)
+                ? t('Import {count} tracking numbers', { count: shipments.length })
+                : t('Mark {count} as shipped', { count: shipments.length })
+            }
           />
         )}
       </DialogActions>
@@ -92,6 +100,22 @@ const withCarrier = ({ order, tracking }: Shipment, fallbackCarrier: string): Sh
   tracking: tracking && { ...tracking, carrier: tracking.carrier || fallbackCarrier },
 })
 
+function ImportEffects({ shipments }: { shipments: readonly Shipment[] }) {
+  const count = shipments.filter(({ order }) => order.packed).length
+  const sendsEmail = count < shipments.length && shopInfo.value?.hasStore
+
+  return (
+    <>
+      {sendsEmail && <small>{t('Shipping confirmations are sent after a minute.')}</small>}
+      {count > 0 && (
+        <small>
+          {t('{count} orders are already shipped. They get their tracking numbers, but no new email.', { count })}
+        </small>
+      )}
+    </>
+  )
+}
+
 function ImportPreview({ fileName, plan: { shipments, skipped } }: { fileName: string; plan: ImportPlan }) {
   const counts = { usable: shipments.length, count: shipments.length + skipped.length, fileName }
 
@@ -100,6 +124,7 @@ function ImportPreview({ fileName, plan: { shipments, skipped } }: { fileName: s
       <p role="status">{t('<b>{usable} of {count} rows</b> in {fileName} can be imported.', counts)}</p>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: A region that scrolls must be reachable by keyboard. */}
       <section class="stack import-preview" tabIndex={0} aria-label={t('Preview')}>
+        <OutdatedLabelsNotice orders={shipments.map(({ order }) => order)} />
         {skipped.length > 0 && (
           <Notice title={t('{count} rows will be skipped', { count: skipped.length })}>
             {skipped.map(({ row, message }) => (

@@ -8,6 +8,7 @@ import { buildHref } from '../router.ts'
 import { getProductTitle } from '../shop-state.ts'
 import { Badge } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
+import { hasOutdatedLabel } from './outdated-labels.tsx'
 import { getMissingProducts, getOtherPacker } from './packing-claims.ts'
 import {
   canShip,
@@ -21,8 +22,8 @@ import {
 
 type OrderProps = { order: OrderWithBuyer }
 
-/** Who gets the order and how, as a link to the order. */
-export function Recipient({ order }: OrderProps) {
+/** Who gets the order and how, as a link to the order. `warning` replaces the reason why it can't be shipped. */
+export function Recipient({ order, warning = describeObstacle(order) }: OrderProps & { warning?: string | null }) {
   const facts = [`#${order.number}`, getCountryName(order), getShippingMethod(order)]
   const isOpen = canShip(order)
   const otherPacker = isOpen ? getOtherPacker(order) : undefined
@@ -35,7 +36,8 @@ export function Recipient({ order }: OrderProps) {
         <small key={note}>{t('Note: {note}', { note })}</small>
       ))}
       {otherPacker && <small>{t('{name} is packing this order', { name: otherPacker })}</small>}
-      {isOpen ? <PackingWarnings order={order} /> : <small class="due">{describeObstacle(order)}</small>}
+      {isOpen && <PackingWarnings order={order} />}
+      {warning && <small class="due">{warning}</small>}
     </a>
   )
 }
@@ -44,6 +46,7 @@ export function PackingWarnings({ order }: OrderProps) {
   const returnedLines = order.lines.filter(({ returned }) => returned > 0)
   const warnings = [
     ...(order.payment !== undefined && lacksAddress(order) ? [t('No shipping address')] : []),
+    ...(hasOutdatedLabel(order) ? [t('Address changed after the export')] : []),
     ...returnedLines.map(({ name, returned }) =>
       t('Leave out {units} × {product}', { units: formatInteger(returned), product: getProductTitle(name) }),
     ),

@@ -8,6 +8,7 @@ import { cachedOrders, loadOrder } from '../orders/order-cache.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { Button } from '../ui/button.tsx'
 import { Notice } from '../ui/layout.tsx'
+import { getAddressChecksum } from './address-checksum.ts'
 import { canShip, formatOrderNumbers } from './ship-orders.ts'
 
 const printedContents = persistedSignal<ReadonlyMap<number, string>>('printed', new Map(), safeLocalStorage)
@@ -57,18 +58,7 @@ function forget(numbers: readonly number[]): void {
   printedContents.value = new Map([...printedContents.peek()].filter(([number]) => !forgotten.has(number)))
 }
 
-/** The address is kept only as a checksum, because erasing a buyer can't reach this browser's storage. */
 function serializeContent(order: OrderWithBuyer): string {
-  const { name, address } = order.buyer ?? {}
-  const { line1, line2, postal_code: postalCode, city, state, country } = address ?? {}
-  const addressChecksum = address
-    ? [calculateChecksum([name, line1, line2, postalCode, city, state, country].join())]
-    : []
-
+  const addressChecksum = order.buyer?.address ? [getAddressChecksum(order)] : []
   return JSON.stringify([order.data?.note, getUnreturnedLines(order), ...addressChecksum])
-}
-
-/** FNV-1a. Browsers offer their own hash functions only over HTTPS. */
-function calculateChecksum(text: string): number {
-  return new TextEncoder().encode(text).reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5)
 }

@@ -149,6 +149,7 @@ type ChecklistLineProps = { line: PackingLine; onChange: SetChecked; onMissing: 
 function ChecklistLine({ line: { name, units, unitIds }, onChange, onMissing }: ChecklistLineProps) {
   const product = getProductTitle(name)
   const groups = unitIds.length > maxCheckboxes ? [unitIds] : unitIds.map(id => [id])
+  const isComplete = unitIds.every(id => checkedUnits.value.has(id))
 
   return (
     <li class="stack">
@@ -160,9 +161,10 @@ function ChecklistLine({ line: { name, units, unitIds }, onChange, onMissing }: 
         </span>
         <Button
           variant="link"
-          aria-label={t('{product} is missing', { product })}
+          class={isComplete ? 'report-missing unneeded' : 'report-missing'}
+          aria-label={t('Report missing: {product}', { product })}
           onClick={onMissing}
-          label={t('Missing')}
+          label={t('Report missing')}
         />
       </div>
       <div class="row wrap unit-boxes">

@@ -3,6 +3,7 @@ import type { OrderDetails } from '@bazaar/contract'
 import { computed, signal } from '@preact/signals'
 import { catchApiError, generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
+import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { loadOrder } from '../orders/order-cache.ts'
 import { getUnreturnedLines, parsePackerName } from '../orders/order-helpers.ts'
@@ -36,11 +37,17 @@ const getPackerId = (): string => `${shopInfo.value?.by ?? 'owner'} ${browserId.
 const isClaimedHere = ({ data }: OrderDetails): boolean => data?.packer?.startsWith(`${getPackerId()} `) === true
 const getMsSinceUpdate = ({ updatedAt }: OrderDetails): number => serverNow.value - Date.parse(updatedAt ?? '')
 
+/** The packer's name, as the start of a sentence. */
+function getPackerName({ data }: OrderDetails): string | undefined {
+  const isOwner = /^owner( \w{4} \d\d:\d\d)?$/.test(data?.packer ?? '')
+  return isOwner ? t('The owner') : parsePackerName(data)
+}
+
 /** Returns the name of another packer who is working on this order, if any. */
 export function getOtherPacker(order: OrderDetails): string | undefined {
   // Reading the clock renders the caller every second, so only a claimed order does.
   if (order.data?.packer === undefined || isClaimedHere(order)) return undefined
-  return getMsSinceUpdate(order) > claimTimeoutMs ? undefined : parsePackerName(order.data)
+  return getMsSinceUpdate(order) > claimTimeoutMs ? undefined : getPackerName(order)
 }
 
 /** Claims the order for this packer. Returns false if another packer was faster. */
@@ -94,7 +101,7 @@ export async function claimNextOrder(): Promise<void> {
       const [order] = packableOrders.peek()
       if (order === undefined) return
 
-      const lastPacker = isClaimedHere(order) ? undefined : parsePackerName(order.data)
+      const lastPacker = isClaimedHere(order) ? undefined : getPackerName(order)
       const isClaimed = await claimOrder(order)
       if (!isClaimed) continue
 

@@ -61,7 +61,7 @@ function ShopName() {
 function Destination({ order }: { order: OrderWithBuyer }) {
   return (
     <div>
-      <small>{isForPickup(order) ? t('Pickup by') : t('Ship to')}</small>
+      <small>{isForPickup(order) ? t('Pickup for') : t('Ship to')}</small>
       <address>
         {getAddressLines(order).map((line, index) => (
           <div key={index}>{line}</div>

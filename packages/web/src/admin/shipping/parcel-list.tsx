@@ -62,7 +62,7 @@ export function ParcelList() {
             })
           : t('Oldest first.')}{' '}
         {shopInfo.value?.hasStore &&
-          t('Marking an order as shipped emails the buyer, with a tracking link if you added a number.')}
+          t('Marking an order as shipped emails the customer, with a tracking link if you added a number.')}
       </p>
     </>
   )
@@ -95,15 +95,17 @@ function BulkActions({ selectable, isTruncated }: { selectable: readonly OrderWi
         />
         <b>{count > 0 ? t('{count} selected', { count }) : selectAllLabel}</b>
       </label>
-      <ButtonLink href={buildHref('ship', 'slips')} icon="print" label={t('Packing slips')} />
-      <ButtonLink href={buildHref('ship', 'ready', 'export')} icon="down" label={t('Export addresses')} />
-      <Button
-        variant="primary"
-        disabled={count === 0}
-        aria-busy={isBusy}
-        onClick={() => isBusy || run(() => shipOrders(selected))}
-        label={count > 0 ? t('Mark {count} as shipped', { count }) : t('Mark as shipped')}
-      />
+      <div class={count > 0 ? 'row wrap bulk-actions active' : 'row wrap bulk-actions'}>
+        <ButtonLink href={buildHref('ship', 'slips')} icon="print" label={t('Packing slips')} />
+        <ButtonLink href={buildHref('ship', 'ready', 'export')} icon="down" label={t('Export addresses')} />
+        <Button
+          variant="primary"
+          disabled={count === 0}
+          aria-busy={isBusy}
+          onClick={() => isBusy || run(() => shipOrders(selected))}
+          label={count > 0 ? t('Mark {count} as shipped', { count }) : t('Mark as shipped')}
+        />
+      </div>
     </li>
   )
 }

@@ -53,7 +53,7 @@ export function ScanField({ onSearch }: { onSearch: (query: string) => void }) {
       <SearchField
         icon="scan"
         label={t('Scan a packing slip, then its label')}
-        placeholder={t('Scan a packing slip, then its label. Or type to search.')}
+        placeholder={t('Search, or scan a packing slip')}
         data-field="scan"
         value={text}
         onValueChange={setText}

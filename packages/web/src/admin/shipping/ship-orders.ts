@@ -5,6 +5,7 @@ import {
   type HoldReason,
   hasItemsToShip,
   isAbandonedCart,
+  isPickedUp,
   isPickup,
 } from '@bazaar/contract/order-status'
 import { computed } from '@preact/signals'
@@ -38,7 +39,7 @@ export const heldOrders = computed<readonly OrderWithBuyer[]>(() => {
 })
 
 export const holdLabels: Readonly<Record<HoldReason, string>> = {
-  withdrawn: t('The buyer withdrew'),
+  withdrawn: t('The customer withdrew'),
   disputed: t('Payment disputed'),
   unpaid: t('Waiting for payment'),
   refunding: t('Refunded in full'),
@@ -58,15 +59,17 @@ export function describeObstacle(order: OrderWithBuyer): string | null {
   if (hasItemsToShip(order)) return null
   if (packed !== true) return t('Order #{number} has nothing to ship.', { number: String(number) })
 
+  if (isPickedUp(order)) return t('Order #{number} was already picked up.', { number: String(number) })
+
   return isForPickup(order)
-    ? t('Order #{number} is already ready for pickup.', { number: String(number) })
+    ? t('Order #{number} is waiting to be picked up.', { number: String(number) })
     : t('Order #{number} is already shipped.', { number: String(number) })
 }
 
 function describeHold(reason: HoldReason, number: string): string {
   switch (reason) {
     case 'withdrawn':
-      return t('Order #{number} is on hold because the buyer withdrew.', { number })
+      return t('Order #{number} is on hold because the customer withdrew.', { number })
     case 'disputed':
       return t('Order #{number} is on hold because its payment is disputed.', { number })
     case 'unpaid':

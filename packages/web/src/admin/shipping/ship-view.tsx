@@ -1,4 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { computed } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiRequestError, apiGetAll, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -11,8 +12,10 @@ import { ExportDialog } from './export-dialog.tsx'
 import { GuidedPacking } from './guided-packing.tsx'
 import { ImportDialog } from './import-dialog.tsx'
 import { MissingProductNotices, SkippedOrdersNotice } from './notices.tsx'
+import { OutdatedLabelsNotice } from './outdated-labels.tsx'
 import { OutdatedSlipsNotice } from './outdated-slips.tsx'
 import { ParcelList } from './parcel-list.tsx'
+import { loadReadyPickups, readyPickups } from './pickups.ts'
 import { BatchSlips, PickList, SingleSlip } from './printouts.tsx'
 import { heldOrders, parcelOrders, pickupOrders, shippableOrders } from './ship-orders.ts'
 import { UntrackedDialog } from './untracked-dialog.tsx'
@@ -24,7 +27,7 @@ export function ShipView() {
   const [error, setError] = useState<ApiRequestError | null>(null)
 
   const load = async () => {
-    const failure = await catchApiError(() => Promise.all([loadOrdersToShip(), loadUnpaidOrders()]))
+    const failure = await catchApiError(() => Promise.all([loadOrdersToShip(), loadUnpaidOrders(), loadReadyPickups()]))
     setError(failure)
     if (failure === null) setHasLoaded(true)
   }
@@ -80,9 +83,11 @@ function CurrentScreen() {
   return <OrderLists tab={itemId === 'pickup' || itemId === 'hold' ? itemId : 'ready'} dialog={action} />
 }
 
+const openPickups = computed(() => [...pickupOrders.value, ...readyPickups.value])
+
 const tabs = {
   ready: { label: t('To ship'), orders: parcelOrders, List: ParcelList },
-  pickup: { label: t('Pickup'), orders: pickupOrders, List: PickupList },
+  pickup: { label: t('Pickup'), orders: openPickups, List: PickupList },
   hold: { label: t('On hold'), orders: heldOrders, List: HoldList },
 }
 
@@ -112,6 +117,7 @@ function OrderLists({ tab, dialog }: { tab: keyof typeof tabs; dialog: string | 
       <div class="stack ship-notices floating">
         <SkippedOrdersNotice />
         <OutdatedSlipsNotice />
+        <OutdatedLabelsNotice />
         <MissingProductNotices />
       </div>
       {dialog === 'export' && <ExportDialog onClose={closeDialog} />}

@@ -27,23 +27,29 @@ export const skippedOrderMessages = signal<readonly string[]>([])
 /** The orders that this user has shipped. They leave the list at once, while those that others ship stay in place. */
 export const locallyShippedNumbers = new Set<number>()
 
-/** Ships the orders, and offers Undo in a toast. */
+/** Ships the orders, and offers Undo in a toast. An order that is already shipped only gets its tracking number. */
 export async function shipWithUndo(shipments: readonly Shipment[]): Promise<void> {
   const numbers = await ship(shipments)
   if (numbers.length === 0) return
 
-  const count = numbers.length
-  const message = shipments.every(({ order }) => isForPickup(order))
+  const shippedBefore = new Set(shipments.filter(({ order }) => order.packed).map(({ order }) => order.number))
+  const count = numbers.filter(number => !shippedBefore.has(number)).length
+  const trackedCount = numbers.length - count
+
+  const shippedMessage = shipments.every(({ order }) => isForPickup(order))
     ? t('{count} orders marked as ready for pickup.', { count })
     : t('{count} orders marked as shipped.', { count })
-  showToast(message, { onUndo: () => undoShipping(numbers), durationMs: undoWindowMs })
+  const trackedMessage = t('Tracking added to {count} shipped orders.', { count: trackedCount })
+  const message = [count > 0 && shippedMessage, trackedCount > 0 && trackedMessage].filter(Boolean).join(' ')
+
+  showToast(message, { onUndo: () => undoShipping(numbers, shippedBefore), durationMs: undoWindowMs })
 }
 
 /** Returns the numbers of the orders that were shipped. `skippedOrderMessages` explains the others. */
 export async function ship(shipments: readonly Shipment[]): Promise<number[]> {
   const updates = shipments.map(({ order, tracking }) => ({
     order,
-    change: { packed: true, ...(tracking && { tracking }) },
+    change: order.packed && tracking ? { tracking } : { packed: true, ...(tracking && { tracking }) },
   }))
 
   // An order's event can arrive before the last response does, and must not look like someone else's shipment.
@@ -64,24 +70,32 @@ export async function ship(shipments: readonly Shipment[]): Promise<number[]> {
   return numbers
 }
 
-/** Puts orders back on the list, selected and with their tracking numbers filled in. */
-export async function undoShipping(numbers: readonly number[]): Promise<void> {
+/**
+ * Puts orders back on the list, selected and with their tracking numbers filled in. Those in `shippedBefore` stay
+ * shipped, and only lose their tracking.
+ */
+export async function undoShipping(
+  numbers: readonly number[],
+  shippedBefore: ReadonlySet<number> = new Set(),
+): Promise<void> {
   const orders = numbers.flatMap(number => cachedOrders.peek().get(number) ?? [])
 
   // The drafts come first, because the server drops the tracking and an event may bring the row back at once.
   const drafts = new Map(trackingDrafts.peek())
   for (const { number, tracking } of orders) {
-    if (tracking) drafts.set(number, { carrier: tracking.carrier, number: tracking.number })
+    if (tracking && !shippedBefore.has(number))
+      drafts.set(number, { carrier: tracking.carrier, number: tracking.number })
   }
   trackingDrafts.value = drafts
 
-  const restored = await sendUpdates(orders.map(order => ({ order, change: { packed: false } })))
-  const restoredNumbers = restored.map(({ number }) => number)
+  const getChange = ({ number }: OrderWithBuyer) => (shippedBefore.has(number) ? { tracking: null } : { packed: false })
+  const restored = await sendUpdates(orders.map(order => ({ order, change: getChange(order) })))
+  const restoredNumbers = restored.map(({ number }) => number).filter(number => !shippedBefore.has(number))
   for (const number of restoredNumbers) locallyShippedNumbers.delete(number)
 
   batch(() => {
     cacheOrders(restored)
-    if (restored.length > 1) setSelected(restoredNumbers, true)
+    if (restoredNumbers.length > 1) setSelected(restoredNumbers, true)
   })
 
   // The toast that offers Undo outlives the Ship screen, so a failure must show on any screen.

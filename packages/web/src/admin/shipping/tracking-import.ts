@@ -56,7 +56,8 @@ export function planImport({ rows, problems, otherOrders }: TrackingFile): Impor
 
   const findProblem = (order: OrderWithBuyer, trackingNumber: string): string | null => {
     const number = String(order.number)
-    const obstacle = describeObstacle(order)
+    const isShippedWithoutTracking = order.state === 'placed' && order.packed === true && !order.tracking
+    const obstacle = isShippedWithoutTracking ? null : describeObstacle(order)
     if (obstacle !== null) return obstacle
     if (isForPickup(order)) return t('Order #{number} is for pickup.', { number })
 

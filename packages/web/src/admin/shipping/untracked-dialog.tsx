@@ -47,7 +47,11 @@ export function UntrackedDialog() {
   const { count } = question.value
   return (
     <Dialog title={t('Ship without tracking?')} onClose={() => answer(false)}>
-      <p>{t('{count} orders have no tracking number, so their buyers get no tracking link.', { count })}</p>
+      <p>
+        {t('{count} orders have no tracking number. Their shipping confirmations won’t have a tracking link.', {
+          count,
+        })}
+      </p>
       <small>{t('You won’t be asked again in this tab.')}</small>
       <DialogActions onCancel={() => answer(false)}>
         <Button variant="primary" onClick={() => answer(true)} label={t('Ship without tracking')} />

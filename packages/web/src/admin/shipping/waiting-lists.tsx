@@ -9,15 +9,27 @@ import { Button, ButtonLink } from '../ui/button.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { EmptyState } from '../ui/layout.tsx'
 import { ItemList, Recipient } from './order-summary.tsx'
+import { readyPickups } from './pickups.ts'
+import { ReadyPickupList } from './ready-pickup-list.tsx'
 import { canShip, getRecipient, heldOrders, holdLabels, maxBatchOrders, pickupOrders } from './ship-orders.ts'
 import { shipWithUndo } from './shipments.ts'
 import { useStableRows } from './stable-rows.ts'
 
-export function PickupList() {
+export const PickupList = () => (
+  <>
+    <PickupsToPrepare />
+    <ReadyPickupList />
+  </>
+)
+
+function PickupsToPrepare() {
   const { run, isBusy } = useAction()
   const orders = pickupOrders.value.slice(0, maxBatchOrders)
   const rows = useStableRows(orders)
-  if (rows.length === 0) return <EmptyState text={t('No orders are waiting to be prepared for pickup.')} />
+  if (rows.length === 0) {
+    const text = t('No orders are waiting to be prepared for pickup.')
+    return readyPickups.value.length === 0 ? <EmptyState text={text} /> : <p class="quiet">{text}</p>
+  }
 
   const markAsReady = (ready: readonly OrderWithBuyer[]) =>
     isBusy || run(() => shipWithUndo(ready.map(order => ({ order }))))
@@ -46,7 +58,7 @@ export function PickupList() {
         ))}
       </ul>
       <p class="foot">
-        {t('Marking an order as ready emails the buyer that they can pick it up.')}{' '}
+        {t('Marking an order as ready emails the customer that they can pick it up.')}{' '}
         {describeTruncation(pickupOrders.value.length)}
       </p>
     </>

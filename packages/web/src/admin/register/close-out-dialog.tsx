@@ -1,0 +1,67 @@
+import type { Payment } from '@bazaar/contract'
+import { t } from '../../shared/i18n.ts'
+import { formatCurrency } from '../format.ts'
+import { paymentMethodLabels } from '../orders/order-helpers.ts'
+import { buildHref } from '../router.ts'
+import { getCachedSalesReport, isCharge, sumPayments, useSalesReports } from '../sales/sales-report.ts'
+import { today } from '../shop-state.ts'
+import { ButtonLink } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { SumRow } from '../ui/layout.tsx'
+
+/** Today's in-person payments, to compare with the cash drawer and the card terminal. */
+export function CloseOutDialog({ onClose }: { onClose: () => void }) {
+  const range = [today.value, today.value] as const
+  const error = useSalesReports([range], '&payments')
+  const payments = getCachedSalesReport(range, '&payments')?.payments
+
+  return (
+    <Dialog title={t('Today at the Register')} onClose={onClose}>
+      <ErrorAlert error={error} />
+      {payments ? <Totals payments={payments} /> : !error && <p role="status">{t('Loading…')}</p>}
+      <DialogActions onCancel={onClose} />
+    </Dialog>
+  )
+}
+
+function Totals({ payments }: { payments: readonly Payment[] }) {
+  const inPerson = payments.filter(({ payment = '' }) => paymentMethodLabels.has(payment))
+  const other = payments.filter(({ payment = '', isOnline }) => !isOnline && !paymentMethodLabels.has(payment))
+
+  return (
+    <>
+      {Array.from(paymentMethodLabels, ([method, label]) => (
+        <MethodTotals key={method} label={label} payments={inPerson.filter(({ payment }) => payment === method)} />
+      ))}
+      <div class="sums">
+        <SumRow class="total" label={t('Total after refunds')} amount={formatCurrency(sumPayments(inPerson))} />
+      </div>
+      <small>
+        {t('Compare these with your cash drawer and card terminal. Online payments aren’t included.')}{' '}
+        {other.length > 0 &&
+          t('Nor is {amount} from orders not marked as cash or card.', { amount: formatCurrency(sumPayments(other)) })}
+      </small>
+      <ButtonLink href={buildHref('sales', today.value)} label={t('View all of today’s sales')} />
+    </>
+  )
+}
+
+function MethodTotals({ label, payments }: { label: string; payments: readonly Payment[] }) {
+  const sales = payments.filter(isCharge)
+  const refunds = payments.filter(payment => !isCharge(payment))
+
+  return (
+    <section class="sums" aria-label={label}>
+      <SumRow label={<b>{label}</b>} amount={<b>{formatCurrency(sumPayments(payments))}</b>} />
+      <SumRow
+        class="quiet"
+        label={t('{count} sales', { count: sales.length })}
+        amount={formatCurrency(sumPayments(sales))}
+      />
+      {refunds.length > 0 && (
+        <SumRow class="quiet" label={t('Refunds')} amount={formatCurrency(sumPayments(refunds))} />
+      )}
+    </section>
+  )
+}
