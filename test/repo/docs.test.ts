@@ -108,7 +108,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/per product/, /items/, readFrontendConstant('maxItemsPerProduct')],
   [/Stripe/, /requests per second/, readFrontendConstant('requestsPerSecond')],
   [/refund/, /hours/, readContractConstant('refundRetryWindowMs') / hourMs],
-  [/Hold items while a buyer pays/, /minutes/, readFrontendConstant('payMinutes')],
+  [/Hold items while a customer pays/, /minutes/, readFrontendConstant('payMinutes')],
   [/at most/, /shipping methods/, readContractConstant('maxShippingMethods')],
   [/shipping methods/, /policies/, readContractConstant('maxPolicies')],
   [/admin scales images/, /Mi?B/, readFrontendConstant('maxImageBytes') / MiB],

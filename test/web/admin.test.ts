@@ -219,8 +219,8 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
   const file = { name: 'list.csv', mimeType: 'text/csv', buffer: Buffer.from(csv, 'latin1') }
   await page.getByLabel('Choose a file').setInputFiles(file)
 
-  await page.getByRole('button', { name: 'Open the shop' }).click()
-  await page.getByRole('heading', { name: 'The shop is open.' }).waitFor()
+  await page.getByRole('button', { name: 'Save products' }).click()
+  await page.getByRole('heading', { name: 'Products added' }).waitFor()
 
   await page.getByRole('link', { name: 'Sell something' }).click()
   await stockLabel(page, 'Käsemesser').filter({ hasText: '4' }).waitFor()

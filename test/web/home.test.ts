@@ -31,13 +31,13 @@ t.test('a shop without an online store is warned of open ordering, and offered a
   t.same(await findAccessibilityViolations(owner), [])
 
   await owner.getByRole('dialog').getByRole('link', { name: 'Open an online store' }).click()
-  await owner.getByText('1 of 7 steps done.').waitFor()
+  await owner.getByText('1 of 8 steps done.').waitFor()
 })
 
 t.test('the setup steps check themselves off, and stay until the last one is done', async t => {
   await store.open({ key: 'sk_test_home' })
   await owner.reload()
-  await owner.getByText('3 of 7 steps done.').waitFor()
+  await owner.getByText('4 of 8 steps done.').waitFor()
   t.same(await findAccessibilityViolations(owner), [])
 
   await store.buy((await store.addProduct()).cart)
@@ -48,7 +48,8 @@ t.test('the setup steps check themselves off, and stay until the last one is don
   await store.runOrThrow('backup', join(store.directory, 'backup'))
   await owner.reload()
   const checklist = owner.getByRole('region', { name: 'Finish setting up' })
-  await checklist.getByRole('link', { name: 'Done: Turn on backups' }).waitFor()
+  await checklist.getByRole('link', { name: 'Set up email' }).waitFor()
+  t.equal(await checklist.getByRole('link', { name: /Done:|Turn on backups/ }).count(), 0)
   t.equal(await checklist.locator('.next').getAttribute('href'), '#settings/email')
 })
 
@@ -79,6 +80,33 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
   await staff.getByRole('heading', { name: /^Good \w+, Counter$/ }).waitFor()
   t.same(await staff.locator('main h2').allTextContents(), ['Today'])
   t.equal(await staff.locator('.figures > *').count(), 1)
+})
+
+t.test('refunds that are due, missing products and disputes are listed, each order once', async t => {
+  const { cart } = await store.addProduct({ quantity: 9 })
+  const [canceled, waiting, disputed, lost] = [
+    await store.buy(cart),
+    await store.buy(cart),
+    await store.buy(cart),
+    await store.buy(cart),
+  ]
+  const { lines } = await store.requestOrThrow('GET', `/orders/${waiting.number}`)
+
+  await store.requestOrThrow('PATCH', `/orders/${canceled.number}`, { state: 'cancelled' })
+  await store.requestOrThrow('PATCH', `/orders/${waiting.number}`, { data: { missing: lines[0].name } })
+  await store.requestAsBuyer('POST', '/withdrawals', { page: disputed.page })
+  stripe.openDispute(disputed.page)
+  stripe.closeDispute(stripe.openDispute(lost.page).id, 'lost')
+  await store.reconcile()
+
+  await owner.goto(`${store.url}/shop#home`)
+  await owner.reload()
+  const getRow = ({ number }: { number: number }) => getAttention(owner).getByRole('link', { name: `#${number}` })
+  t.match(await getRow(canceled).textContent(), 'Canceled, but not refunded')
+  t.match(await getRow(disputed).textContent(), /Respond by .* · A customer withdrew/)
+  t.match(await getRow(lost).textContent(), /Lost dispute.*The bank returned €33\.90/)
+  await getAttention(owner).getByRole('link', { name: 'was reported missing' }).waitFor()
+  await owner.getByRole('region', { name: 'Today' }).getByText('€33.90 in lost disputes').waitFor()
 })
 
 t.test('the browsers logged no errors', async t => {

@@ -109,6 +109,10 @@ t.test('a new store is set up across sections, and neither a reload nor a wrong 
   // Phones can reload a page without warning.
   await page.reload()
   await click('Save')
+  await page.getByText('Saved, except for what is unfinished: Contact email.').waitFor()
+  t.match(page.url(), /#settings\/legal$/)
+
+  await click('Save')
   await waitForError('Enter an email address')
   await page.locator('[type=email]:focus').fill('merch@example.org')
 
@@ -362,7 +366,7 @@ t.test('changes in several sections are saved together, and shipping keeps its r
   await page.getByLabel('Cart limit per product').fill('4')
 
   await openSection('Legal')
-  await page.getByLabel('Erase buyers’ personal data').selectOption('24 months after shipping')
+  await page.getByLabel('Erase customers’ personal data').selectOption('24 months after shipping')
 
   await openSection('Shipping')
   await click('Edit Standard')

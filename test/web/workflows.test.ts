@@ -105,7 +105,7 @@ t.test('an import previews its changes', async t => {
   t.match(await page.getByRole('row').nth(1).textContent(), '12.50−90%, 1.25')
 
   await page.getByRole('button', { name: 'Save 2 changes' }).click()
-  await page.getByRole('heading', { name: 'The shop is open.' }).waitFor()
+  await page.getByRole('heading', { name: 'Products added' }).waitFor()
   await openView('Products')
   await page.getByText('5,001 products').waitFor()
 })

@@ -2,6 +2,9 @@ import { check } from './errors.ts'
 import type { ObjectStore } from './object-store.ts'
 import type { Charge, Dispute } from './types.ts'
 
+/** Card networks give the seller between 7 and 21 days to respond. */
+const responseSeconds = 10 * 24 * 60 * 60
+
 export interface DisputeOptions {
   /** When the seller's response is due, in seconds since 1970. */
   dueBy?: number
@@ -26,7 +29,7 @@ export function openDispute(store: ObjectStore, charge: Charge, options: Dispute
     charge: charge.id,
     payment_intent: charge.payment_intent,
     is_charge_refundable: isInquiry,
-    evidence_details: { due_by: options.dueBy ?? null },
+    evidence_details: { due_by: options.dueBy ?? store.now + responseSeconds },
     metadata: {},
   })
 

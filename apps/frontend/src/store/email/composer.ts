@@ -66,8 +66,9 @@ export class EmailComposer {
     return count === 0 ? null : this.#render(createNewOrdersEmail(listed, count, account.currency))
   }
 
-  composeAlerts(alerts: readonly Alert[]): Promise<RenderedEmail> {
-    return this.#render(createAlertsEmail(alerts))
+  async composeAlerts(alerts: readonly Alert[]): Promise<RenderedEmail> {
+    const { account, getTimeZone } = this.#deps
+    return this.#render(createAlertsEmail(alerts, { currency: account.currency, timeZone: await getTimeZone() }))
   }
 
   composeTest(): Promise<RenderedEmail> {

@@ -2,6 +2,7 @@ import { type Alert, type AlertKind, calculateOrderTotal } from '@bazaar/contrac
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import { digestIntervalMs } from './alert-notices.ts'
 import type { Block, EmailDocument } from './layout.ts'
+import { type AlertFormat, describeAlertToSeller } from './seller-alert-text.ts'
 
 /** The most orders or alerts that one email lists. The admin has the rest. */
 export const maxDigestRows = 50
@@ -52,10 +53,12 @@ export function createNewOrdersEmail(orders: readonly StoreOrder[], count: numbe
   }
 }
 
-export function createAlertsEmail(alerts: readonly Alert[]): EmailDocument {
+export function createAlertsEmail(alerts: readonly Alert[], format: AlertFormat): EmailDocument {
   const listed = alerts.slice(0, maxDigestRows)
   const kindTitles = [...new Set(alerts.map(({ kind }) => alertTitles[kind]))]
-  const sections = listed.map((alert): Block => ({ type: 'section', title: getAlertTitle(alert), text: alert.message }))
+  const sections = listed.map(
+    (alert): Block => ({ type: 'section', title: getAlertTitle(alert), text: describeAlertToSeller(alert, format) }),
+  )
   const [onlyAlert] = alerts.length === 1 ? alerts : []
 
   return {
@@ -63,15 +66,15 @@ export function createAlertsEmail(alerts: readonly Alert[]): EmailDocument {
     subject: `Needs attention: ${onlyAlert ? getAlertTitle(onlyAlert) : kindTitles.join(', ')}`,
     heading: onlyAlert ? 'Something needs your attention' : `${alerts.length} things need your attention`,
     blocks: [
-      { type: 'paragraph', text: 'Home in your admin lists everything that is still open.' },
       ...sections,
       ...mentionRest(alerts.length - listed.length),
+      { type: 'paragraph', text: 'To take care of this, open your admin and look under Needs attention on Home.' },
     ],
   }
 }
 
 export function createTestEmail(): EmailDocument {
-  const text = 'Your store can send email. New orders, alerts, and buyers’ replies will arrive at this address.'
+  const text = 'Your store can send email. New orders, alerts, and customers’ replies will arrive at this address.'
 
   return {
     language: 'en',

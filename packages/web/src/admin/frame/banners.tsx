@@ -1,7 +1,7 @@
 import { t } from '../../shared/i18n.ts'
 import { ClockBanner } from '../clock-banner.tsx'
-import { buildHref } from '../router.ts'
-import { isOwner } from '../shop-state.ts'
+import { buildHref, route } from '../router.ts'
+import { isOwner, isSampleShop } from '../shop-state.ts'
 import { isTestMode } from '../store-info.ts'
 import { Notice } from '../ui/layout.tsx'
 import { PauseBanner } from './pause-banner.tsx'
@@ -17,6 +17,12 @@ export function Banners() {
         <p class="test-mode">
           {t('<b>Test mode.</b> No one can pay real money in your online store.')}{' '}
           {isOwner.value && <a href={buildHref('settings', 'payments')}>{t('Go live')}</a>}
+        </p>
+      )}
+      {isOwner.value && isSampleShop.value && route.value.view === 'register' && (
+        <p class="test-mode">
+          {t('<b>These are sample products.</b> Try a sale, or start with your own.')}{' '}
+          <a href={buildHref('home', 'setup')}>{t('Set up your store')}</a>
         </p>
       )}
       {outage && (

@@ -32,7 +32,7 @@ const OpenOrderingHelp = () => (
   <>
     <p>{t('To accept orders only from your staff and integrations, restart the shop with this option:')}</p>
     <code class="command">bazaar up --orders token</code>
-    <p>{t('Opening an online store also closes ordering. Buyers then have to pay through Stripe.')}</p>
+    <p>{t('Opening an online store also closes ordering. Customers then have to pay through Stripe.')}</p>
     <DialogActions onCancel={close}>
       <ButtonLink variant="primary" href={buildHref('home', 'setup')} label={t('Open an online store')} />
     </DialogActions>

@@ -47,7 +47,7 @@ const describers: Record<AlertKind, Describe> = {
   'checkout-rejected': ({ detail }) => ({
     icon: 'register',
     isUrgent: true,
-    title: t('Buyers can’t check out'),
+    title: t('Customers can’t check out'),
     text: detail && t('Stripe says: {reason}', { reason: detail }),
     action: toSettings(t('Fix payments'), 'payments'),
   }),
@@ -96,7 +96,7 @@ function describeWithdrawal(alert: Alert, buyer: string | undefined): AlertWordi
   return {
     icon: 'undo',
     isUrgent: true,
-    title: buyer ? t('Withdrawal by {buyer}', { buyer }) : t('A buyer withdrew'),
+    title: buyer ? t('Withdrawal by {buyer}', { buyer }) : t('A customer withdrew'),
     due: t('Refund by {date} ({remaining})', { date: formatDay(deadline), remaining: formatDaysLeft(deadline) }),
     text: cause === 'shipped' ? t('Already shipped') : undefined,
     action: toOrder(t('Refund {amount}', { amount: formatCurrency(amount) }), alert, 'refund'),
@@ -119,7 +119,7 @@ function describeFailedRefund(alert: Alert, buyer: string | undefined): AlertWor
 
 function describeDispute(alert: Alert, buyer: string | undefined): AlertWording {
   const { deadline, amount } = alert
-  const values = { buyer: buyer || t('A buyer'), amount: formatCurrency(amount ?? 0) }
+  const values = { buyer: buyer || t('A customer'), amount: formatCurrency(amount ?? 0) }
 
   return {
     icon: 'flag',
@@ -168,7 +168,7 @@ function describeFailedEmail(alert: Alert, buyer: string | undefined): AlertWord
 
   return {
     icon: 'mail',
-    title: buyer ? t('Email to {buyer} failed', { buyer }) : t('An email to a buyer failed'),
+    title: buyer ? t('Email to {buyer} failed', { buyer }) : t('An email to a customer failed'),
     text: reason ?? t('Not delivered'),
     action: toOrder(t('Fix and resend'), alert, 'resend'),
   }
@@ -179,7 +179,7 @@ function describeStripeProblem({ cause, subject = '' }: Alert): AlertWording {
 
   if (cause === 'key-rejected' || cause === 'key-locked') {
     const title = cause === 'key-locked' ? t('Your Stripe API key is locked') : t('Stripe rejects your API key')
-    return { ...common, title, text: t('Buyers can’t pay until the owner enters a working key.') }
+    return { ...common, title, text: t('Customers can’t pay until the owner enters a working key.') }
   }
   if (cause === 'permission') {
     const text = t('Add “{permission}” to the key in Stripe’s Dashboard.', { permission: subject })
@@ -189,7 +189,7 @@ function describeStripeProblem({ cause, subject = '' }: Alert): AlertWording {
   return {
     ...common,
     title: t('Stripe isn’t responding'),
-    text: t('Buyers may be unable to pay. Check the server’s internet connection.'),
+    text: t('Customers may be unable to pay. Check the server’s internet connection.'),
     action: toSettings(t('View payments'), 'payments'),
   }
 }

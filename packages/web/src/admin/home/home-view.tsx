@@ -52,7 +52,7 @@ export function HomeView() {
           <h2 id="finish-setup" class="heading">
             {t('Finish setting up')}
           </h2>
-          <SetupChecklist steps={steps} />
+          <SetupChecklist steps={steps} isCompact />
         </section>
       )}
       {isOwner.value && store !== null && !isSettingUp && <NextSteps />}

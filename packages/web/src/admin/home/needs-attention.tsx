@@ -1,27 +1,26 @@
-import type { Alert, Buyer } from '@bazaar/contract'
+import type { Buyer } from '@bazaar/contract'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { alerts, refreshAlerts } from '../alerts.ts'
 import { Button } from '../ui/button.tsx'
 import { Icon } from '../ui/icon.tsx'
-import { describeAlert, getAlertKey } from './alert-wording.ts'
+import type { AttentionItem } from './attention-items.ts'
 import { TaskRow } from './task-row.tsx'
+import { useAttentionItems } from './use-attention-items.ts'
 
-/** How many alerts about orders are shown at first, and added by each click on "Show more". */
-const orderAlertsPerPage = 10
+/** How many rows about orders are shown at first, and added by each click on "Show more". */
+const orderRowsPerPage = 10
 
 /** The list keeps its rows for this long after the pointer has moved over it, so that a click hits its target. */
 const pointerRestMs = 1500
 
 export function NeedsAttention() {
-  useEffect(() => void refreshAlerts(), [])
-  const [limit, setLimit] = useState(orderAlertsPerPage)
-  const [all, holdList] = useSteadyAlerts()
+  const [limit, setLimit] = useState(orderRowsPerPage)
+  const [all, holdList] = useSteadyItems()
 
   // However many orders have a problem, they must not hide one that affects the whole shop.
   const hidden = new Set(all.filter(({ order }) => order !== undefined).slice(limit))
-  const shown = all.filter(alert => !hidden.has(alert))
+  const shown = all.filter(item => !hidden.has(item))
   const buyers = useBuyerNames(shown.flatMap(({ order }) => order ?? []))
   if (all.length === 0) return null
 
@@ -31,14 +30,14 @@ export function NeedsAttention() {
         {t('Needs attention')}
       </h2>
       <div class="card list tasks" onPointerMove={holdList}>
-        {shown.map((alert, index) => (
-          <AlertRow key={getAlertKey(alert)} alert={alert} buyer={buyers.get(alert.order ?? 0)} isFirst={index === 0} />
+        {shown.map((item, index) => (
+          <AttentionRow key={item.key} item={item} buyer={buyers.get(item.order ?? 0)} isFirst={index === 0} />
         ))}
         {hidden.size > 0 && (
           <div>
             <Button
               variant="link"
-              onClick={() => setLimit(limit + orderAlertsPerPage)}
+              onClick={() => setLimit(limit + orderRowsPerPage)}
               label={t('Show more ({count})', { count: hidden.size })}
             />
           </div>
@@ -48,9 +47,9 @@ export function NeedsAttention() {
   )
 }
 
-function AlertRow({ alert, buyer, isFirst }: { alert: Alert; buyer: string | undefined; isFirst: boolean }) {
-  const { icon, isUrgent, title, due, text, action } = describeAlert(alert, buyer)
-  const details = [text, alert.order && `#${alert.order}`].filter(Boolean).join(' · ')
+function AttentionRow({ item, buyer, isFirst }: { item: AttentionItem; buyer: string | undefined; isFirst: boolean }) {
+  const { icon, isUrgent, title, due, text, action } = item.describe(buyer)
+  const details = [text, item.order && `#${item.order}`].filter(Boolean).join(' · ')
 
   return (
     <TaskRow
@@ -68,16 +67,17 @@ function AlertRow({ alert, buyer, isFirst }: { alert: Alert; buyer: string | und
   )
 }
 
-/** Returns the alerts, and a function that postpones changes to them for a moment. */
-function useSteadyAlerts(): [readonly Alert[], () => void] {
-  const [heldAlerts, setHeldAlerts] = useState<readonly Alert[] | null>(null)
+/** Returns the rows, and a function that postpones changes to them for a moment. */
+function useSteadyItems(): [readonly AttentionItem[], () => void] {
+  const [heldItems, setHeldItems] = useState<readonly AttentionItem[] | null>(null)
   const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined)
-  const shown = heldAlerts ?? alerts.value
+  const current = useAttentionItems()
+  const shown = heldItems ?? current
 
   const hold = () => {
-    setHeldAlerts(shown)
+    setHeldItems(shown)
     clearTimeout(timer.current)
-    timer.current = setTimeout(() => setHeldAlerts(null), pointerRestMs)
+    timer.current = setTimeout(() => setHeldItems(null), pointerRestMs)
   }
 
   return [shown, hold]

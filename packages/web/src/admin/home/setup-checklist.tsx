@@ -5,7 +5,14 @@ import { Icon } from '../ui/icon.tsx'
 import type { SetupStep } from './setup-steps.ts'
 import { TaskRow } from './task-row.tsx'
 
-export function SetupChecklist({ steps }: { steps: readonly SetupStep[] }) {
+interface SetupChecklistProps {
+  steps: readonly SetupStep[]
+  /** Leaves out the finished steps. */
+  isCompact?: boolean
+}
+
+export function SetupChecklist({ steps, isCompact = false }: SetupChecklistProps) {
+  const listed = isCompact ? steps.filter(({ isDone }) => !isDone) : steps
   const nextStep = steps.find(({ isDone }) => !isDone)
   const doneCount = steps.filter(({ isDone }) => isDone).length
 
@@ -24,7 +31,7 @@ export function SetupChecklist({ steps }: { steps: readonly SetupStep[] }) {
         ))}
       </div>
       <div class="card list tasks setup">
-        {steps.map((step, index) => (
+        {listed.map((step, index) => (
           <TaskRow
             key={step.title}
             class={step === nextStep ? 'next' : step.isDone ? 'done' : ''}
@@ -69,7 +76,7 @@ export function NextSteps() {
           href={buildHref('home', 'setup')}
           action={t('Start setup')}
         >
-          {t('Let buyers order and pay through Stripe. You can try it with test payments first.')}
+          {t('Let customers order and pay through Stripe. You can try it with test payments first.')}
         </TaskRow>
       </div>
     </section>

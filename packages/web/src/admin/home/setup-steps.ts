@@ -42,11 +42,19 @@ export function listSetupSteps(store: StoreSettingsResponse, progress: SetupProg
   return [...listContentSteps(store), ...listLaunchSteps(store, progress)]
 }
 
-function listContentSteps({ delivery, pages, mail }: StoreSettingsResponse): SetupStep[] {
+function listContentSteps({ name, currency, delivery, pages, mail }: StoreSettingsResponse): SetupStep[] {
   const productCount = products.value.size - remainingSampleProducts.value.length
   const policies = pages.filter(({ text }) => text.trim() !== '')
+  const isNamed = name !== '' && currency !== ''
 
   return [
+    {
+      title: t('Name your store and choose a currency'),
+      isDone: isNamed,
+      text: isNamed ? `${name} · ${currency}` : t('Customers see both in your store and emails.'),
+      action: t('Add details'),
+      href: buildHref('settings', 'store'),
+    },
     {
       title: t('Add products'),
       isDone: productCount > 0,
@@ -69,7 +77,7 @@ function listContentSteps({ delivery, pages, mail }: StoreSettingsResponse): Set
       isDone: policies.length > 0,
       text:
         listTitles(policies) ||
-        t('Terms, privacy, returns, and legal notice. Buyers see them in your store and emails.'),
+        t('Terms, privacy, returns, and legal notice. Customers see them in your store and emails.'),
       action: t('Add pages'),
       href: buildHref('settings', 'legal'),
     },
@@ -105,7 +113,7 @@ function listLaunchSteps(store: StoreSettingsResponse, { hasTestOrder, lastBacku
       title: t('Go live'),
       isDone: isLive(store),
       text: isLive(store)
-        ? t('Buyers pay with real money')
+        ? t('Customers pay with real money')
         : t('Switch to real payments. Test orders stay out of your sales.'),
       action: t('Go live'),
       href: buildHref('settings', 'payments'),

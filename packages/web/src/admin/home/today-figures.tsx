@@ -1,11 +1,11 @@
 import type { Sales } from '@bazaar/client'
-import type { OrderCounts, OrderDetails } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/money'
-import { getHoldReason } from '@bazaar/contract/order-status'
+import { getHoldReason, isPickup } from '@bazaar/contract/order-status'
 import { apiGet } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency, formatInteger, toShopDate } from '../format.ts'
+import { shipCount } from '../frame/navigation.tsx'
+import { ordersToShip } from '../orders/order-cache.ts'
 import { buildHref } from '../router.ts'
 import { areProductsLoaded, products, shopInfo, today, userCan } from '../shop-state.ts'
 import { storeInfo } from '../store-info.ts'
@@ -15,25 +15,19 @@ import { usePolledData } from './use-polled-data.ts'
 /** A product is low on stock when at most this many units are available. */
 const lowStockUnits = 5
 
-/** How many unshipped orders are searched for the oldest one that isn't on hold. */
-const oldestOrdersLimit = 20
-
 /** Stands in for a figure until it has loaded. */
 const unknown = '–'
-
-type ShippingWork = OrderCounts & { oldestPaidAt: string | null }
 
 export function TodayFigures() {
   const date = today.value
   const hasOrders = userCan('orders')
   const sales = usePolledData(() => apiGet<Sales>(`/sales?from=${date}&to=${date}&payments`), [date])
-  const shipping = usePolledData(async () => (hasOrders ? loadShippingWork() : null), [hasOrders])
 
   // Staff who only manage stock get only that figure.
   const isStockOnly = userCan('stock') && !hasOrders
   const figures = [
     ...(isStockOnly ? [] : describeSales(sales, hasOrders)),
-    ...(hasOrders ? [describeShipping(shipping)] : []),
+    ...(hasOrders ? [describeShipping()] : []),
     describeStock(),
   ]
 
@@ -47,19 +41,12 @@ export function TodayFigures() {
   )
 }
 
-async function loadShippingWork(): Promise<ShippingWork> {
-  const [counts, orders] = await Promise.all([
-    apiGet<{ data: OrderCounts }>('/page/order-counts'),
-    apiGet<{ data: OrderDetails[] }>(`/orders?packed=false&limit=${oldestOrdersLimit}`),
-  ])
-
-  const oldest = orders.data.find(order => getHoldReason(order) === null)
-  return { ...counts.data, oldestPaidAt: oldest?.paidAt ?? null }
-}
-
 function describeSales(sales: Sales | null, hasLinks: boolean): Figure[] {
   const { charged = 0, refunded = 0, chargedBack = 0, payments = [] } = sales ?? {}
-  const paidBack = sumAmounts([refunded, chargedBack])
+  const deductions = [
+    refunded > 0 && t('{amount} refunded', { amount: formatCurrency(refunded) }),
+    chargedBack > 0 && t('{amount} in lost disputes', { amount: formatCurrency(chargedBack) }),
+  ]
   const taxHint = storeInfo.value?.hasVAT && shopInfo.value?.hasStore ? t('Including VAT') : undefined
 
   // A payment and a refund differ only in their sign, which a free order shows as zero.
@@ -70,8 +57,8 @@ function describeSales(sales: Sales | null, hasLinks: boolean): Figure[] {
   return [
     {
       label: t('Sales'),
-      value: sales === null ? unknown : formatCurrency(sumAmounts([charged, -paidBack])),
-      hint: paidBack > 0 ? t('After {amount} in refunds', { amount: formatCurrency(paidBack) }) : taxHint,
+      value: sales === null ? unknown : formatCurrency(charged),
+      hint: deductions.filter(Boolean).join(' · ') || taxHint,
       href: hasLinks ? buildHref('sales') : undefined,
     },
     {
@@ -83,13 +70,21 @@ function describeSales(sales: Sales | null, hasLinks: boolean): Figure[] {
   ]
 }
 
-function describeShipping(work: ShippingWork | null): Figure {
-  const figure = { label: t('To ship'), href: buildHref('ship') }
-  if (work === null) return { ...figure, value: unknown }
+/** Counts parcels, as the badge on Ship does. Pickups and orders on hold are named in the hint. */
+function describeShipping(): Figure {
+  const ready = ordersToShip.value.filter(order => getHoldReason(order) === null)
+  const onHold = ordersToShip.value.length - ready.length
+  const pickups = ready.filter(isPickup).length
+  const oldestPaidAt = ready.find(order => !isPickup(order))?.paidAt
 
-  const { toShip, onHold, oldestPaidAt } = work
-  const holdHint = onHold > 0 ? t('{count} on hold', { count: onHold }) : undefined
-  return { ...figure, value: formatInteger(toShip), hint: oldestPaidAt === null ? holdHint : describeAge(oldestPaidAt) }
+  const hints = [
+    oldestPaidAt && describeAge(oldestPaidAt),
+    pickups > 0 && t('{count} for pickup', { count: pickups }),
+    onHold > 0 && t('{count} on hold', { count: onHold }),
+  ]
+
+  const hint = hints.filter(Boolean).join(' · ') || undefined
+  return { label: t('To ship'), value: formatInteger(shipCount.value), hint, href: buildHref('ship') }
 }
 
 function describeAge(paidAt: string): string {

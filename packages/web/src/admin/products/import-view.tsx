@@ -24,7 +24,8 @@ import { useAction } from '../../shared/ui/hooks.ts'
 import { formatInteger, formatPlainAmount, formatSignedInteger, getShopDecimals } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
 import { buildHref, navigate, route } from '../router.ts'
-import { hasOnlySampleProducts, products, remainingSampleProducts, today, userCan } from '../shop-state.ts'
+import { hasOnlySampleProducts, isOwner, products, remainingSampleProducts, today, userCan } from '../shop-state.ts'
+import { storeInfo } from '../store-info.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Checkbox, ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
 import { Notice, PageHeader } from '../ui/layout.tsx'
@@ -112,9 +113,12 @@ function ImportComplete() {
       : t('{count} products.', { count })
 
   return (
-    <PageHeader title={t('The shop is open.')} subtitle={subtitle}>
+    <PageHeader title={t('Products added')} subtitle={subtitle}>
       <ButtonLink variant="primary" href={buildHref('register')} label={t('Sell something')} />
-      <ButtonLink href={buildHref('settings', 'staff', 'invite')} label={t('Invite somebody')} />
+      <ButtonLink href={buildHref('settings', 'staff', 'invite')} label={t('Invite staff')} />
+      {isOwner.value && storeInfo.value?.state === 'none' && (
+        <ButtonLink href={buildHref('home', 'setup')} label={t('Continue store setup')} />
+      )}
     </PageHeader>
   )
 }
@@ -197,7 +201,7 @@ function QuickAddForm() {
       <Button
         type="submit"
         variant="primary"
-        label={hasOnlySampleProducts.value ? t('Open the shop') : t('Put on sale')}
+        label={hasOnlySampleProducts.value ? t('Save products') : t('Put on sale')}
       />
     </Form>
   )
@@ -267,7 +271,7 @@ function ImportPreview({ upload }: { upload: Upload }) {
       >
         {changeCount > 0 && (
           <Button variant="primary" disabled={isBusy} onClick={runImport}>
-            {isNewShop ? t('Open the shop') : t('Save {count} changes', { count: changeCount })}
+            {isNewShop ? t('Save products') : t('Save {count} changes', { count: changeCount })}
           </Button>
         )}
         <ButtonLink href={buildHref('import')} label={t('Another file')} />

@@ -23,7 +23,10 @@ export function parsePriceInput(text: string): NumberOrError {
   const paddedText = decimals === 3 && text.at(-4) === decimalSeparator ? `${text}0` : text
   const amount = parseAmount(paddedText, decimals === 0 ? decimalSeparator : null)
   if (amount === null || (amount.value ?? 0) < 0) {
-    return t('“{text}” is no price. Write {example}.', { text, example: formatPlainAmount(12.5) })
+    return t('“{text}” isn’t a valid price. Enter an amount such as {example}.', {
+      text,
+      example: formatPlainAmount(12.5),
+    })
   }
 
   const { value, currency } = amount

@@ -38,7 +38,9 @@ export function BackupsSection() {
             )}
             <CopyableText text="./bin/bazaar backup shop.backup" />
           </li>
-          <li>{t('Copy the file to another computer or drive. It contains buyers’ addresses, so keep it private.')}</li>
+          <li>
+            {t('Copy the file to another computer or drive. It contains customers’ addresses, so keep it private.')}
+          </li>
           <li>
             {t(
               'Keep the owner’s token in a safe place too. It’s in the file <code>admin-token</code> in the data directory, and unlocks your Stripe API key and email password after a restore.',

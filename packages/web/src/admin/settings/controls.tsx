@@ -76,7 +76,9 @@ export function CopyableText({ text, children }: { text: string; children?: Comp
 
 export const LocalOnlyNotice = () => (
   <Notice>
-    {t('Only this computer can reach the shop. To let other devices in, start it with <code>--host 0.0.0.0</code>.')}
+    {t(
+      'This link works only on this computer, because the shop isn’t on a network yet. Whoever installed it can change that by following the guide <code>docs/operate.md</code>.',
+    )}
   </Notice>
 )
 

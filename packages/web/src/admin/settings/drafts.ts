@@ -26,6 +26,7 @@ if (drafts.peek().delivery?.now.some(({ countries }) => typeof countries === 'st
 }
 
 export const hasDrafts = computed(() => Object.keys(drafts.value).length > 0)
+export const draftNames = computed(() => Object.keys(drafts.value) as SettingName[])
 export const fieldErrors = signal<Readonly<FieldErrors>>({})
 
 const isDeepEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
@@ -60,19 +61,24 @@ export function discardDrafts(): void {
 }
 
 /**
- * Saves only the settings that were edited here, so two owners don't undo each other's changes. Resolves with false if
- * a field has an error, which `fieldErrors` then holds.
+ * Saves only the settings that were edited here, so two owners don't undo each other's changes. A setting with an error
+ * stays a draft, and `fieldErrors` holds the error. Resolves with false if that kept everything from being saved, as it
+ * does for a setting that `isRequired`.
  *
  * @throws ApiRequestError if the problem isn't with one field
  */
-export async function saveDrafts(): Promise<boolean> {
-  const edits = drafts.peek()
-  if (Object.keys(edits).length === 0) return true
-
-  const { change, errors } = parseFormValues(getEditedValues(edits))
+export async function saveDrafts(isRequired: (name: SettingName) => boolean): Promise<boolean> {
+  const { errors } = parseFormValues(getEditedValues(drafts.peek()))
   fieldErrors.value = errors
-  if (Object.keys(errors).length > 0) return false
 
+  const invalidNames = Object.keys(errors).map(getSettingName)
+  if (invalidNames.some(isRequired)) return false
+
+  const validEntries = Object.entries(drafts.peek()).filter(([name]) => !invalidNames.includes(name as SettingName))
+  if (validEntries.length === 0) return true
+
+  const edits: Drafts = Object.fromEntries(validEntries)
+  const { change } = parseFormValues(getEditedValues(edits))
   await requireNoConflicts(edits)
 
   try {

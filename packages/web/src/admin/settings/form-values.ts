@@ -53,14 +53,14 @@ export const settingInfo: Readonly<Record<SettingName, { label: string; section:
   isOpen: { label: t('Store is open'), section: 'store' },
   opens: { label: t('Launch time'), section: 'store' },
   currency: { label: t('Currency'), section: 'store' },
-  payMinutes: { label: t('Hold items while a buyer pays'), section: 'payments' },
+  payMinutes: { label: t('Hold items while a customer pays'), section: 'payments' },
   maxItemsPerProduct: { label: t('Cart limit per product'), section: 'payments' },
   delivery: { label: t('Shipping rates'), section: 'shipping' },
   stripeTax: { label: t('Tax'), section: 'taxes' },
   hasVAT: { label: t('Tax'), section: 'taxes' },
   promotionCodes: { label: t('Accept discount codes'), section: 'taxes' },
   pages: { label: t('Legal pages'), section: 'legal' },
-  eraseAfterMonths: { label: t('Erase buyers’ personal data'), section: 'legal' },
+  eraseAfterMonths: { label: t('Erase customers’ personal data'), section: 'legal' },
 }
 
 export function toFormValues(store: OwnerSettings): FormValues {

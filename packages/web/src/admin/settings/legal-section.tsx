@@ -25,17 +25,33 @@ const suggestedPages = [
     title: t('Legal notice'),
     pattern: /legal|imprint|impressum/i,
     hint: t('Your name, address, and contact details.'),
+    contents: t(
+      'Include your full name or company name, postal address, email, and phone number, and any VAT ID or trade register number.',
+    ),
   },
-  { title: t('Terms'), pattern: /terms|agb|bedingung/i, hint: t('Your terms of sale.') },
+  {
+    title: t('Terms'),
+    pattern: /terms|agb|bedingung/i,
+    hint: t('Your terms of sale.'),
+    contents: t(
+      'Say who the seller is, when an order becomes binding, how customers pay, when you deliver, and what applies to faulty items.',
+    ),
+  },
   {
     title: t('Privacy'),
     pattern: /privacy|datenschutz/i,
-    hint: t('What you do with buyers’ data, and that Stripe gets it.'),
+    hint: t('What you do with customers’ data, and that Stripe gets it.'),
+    contents: t(
+      'Say which data you store and for how long, who receives it (Stripe, your carrier, your email provider), and how to have it erased.',
+    ),
   },
   {
     title: t('Returns and withdrawal'),
     pattern: /return|refund|withdraw|widerruf|rückgabe/i,
     hint: t('In the EU, consumers can withdraw within 14 days.'),
+    contents: t(
+      'Say how long customers have to withdraw, how to do it, where to send returns, who pays for that, and when you refund.',
+    ),
   },
 ]
 
@@ -112,7 +128,7 @@ function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
           />
         </ListRow>
       ))}
-      <p class="quiet">{t('Buyers see these pages in your store and in their order confirmation.')}</p>
+      <p class="quiet">{t('Customers see these pages in your store and in their order confirmation.')}</p>
     </Card>
   )
 }
@@ -127,6 +143,7 @@ interface PageEditorProps {
 
 function PageEditor({ page, errors, onChange, onRemove, onDone }: PageEditorProps) {
   const editorRef = useRef<HTMLDivElement>(null)
+  const suggestion = suggestedPages.find(({ pattern }) => pattern.test(page.title))
 
   // The button that opened the editor is gone, so the focus would be lost.
   useEffect(() => editorRef.current?.querySelector<HTMLElement>(page.title ? 'textarea' : 'input')?.focus(), [])
@@ -140,7 +157,7 @@ function PageEditor({ page, errors, onChange, onRemove, onDone }: PageEditorProp
         value={page.title}
         onValueChange={title => onChange({ ...page, title })}
       />
-      <Field label={t('Text')} error={errors.text}>
+      <Field label={t('Text')} hint={suggestion?.contents} error={errors.text}>
         <textarea
           maxLength={50_000}
           aria-invalid={errors.text ? true : undefined}
@@ -164,7 +181,7 @@ function ErasureCard({ store }: SectionProps) {
   const erasesSooner = months !== '' && Number(months) < (store.eraseAfterMonths ?? Number.POSITIVE_INFINITY)
 
   return (
-    <Card title={t('Buyers’ data')}>
+    <Card title={t('Customers’ data')}>
       <SelectField
         label={settingInfo.eraseAfterMonths.label}
         hint={t(
@@ -177,7 +194,7 @@ function ErasureCard({ store }: SectionProps) {
       {erasesSooner && (
         <Notice isAlert title={t('This can’t be undone')}>
           {t('Once you save, the data of orders that shipped longer ago is erased too.')}{' '}
-          {Number(months) < disputeMonths && t('A buyer can still dispute a card payment after that time.')}
+          {Number(months) < disputeMonths && t('A customer can still dispute a card payment after that time.')}
         </Notice>
       )}
     </Card>

@@ -6,8 +6,8 @@ import { SaveBar } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { showToast } from '../ui/toast.tsx'
-import { discardDrafts, fieldErrors, getSettingName, hasDrafts, saveDrafts } from './drafts.ts'
-import { settingInfo } from './form-values.ts'
+import { discardDrafts, draftNames, fieldErrors, getSettingName, hasDrafts, saveDrafts } from './drafts.ts'
+import { type SettingName, settingInfo } from './form-values.ts'
 
 // Unsaved changes belong to this tab, so closing it would lose them.
 addEventListener('beforeunload', event => {
@@ -24,12 +24,20 @@ function remindOfDrafts(): void {
   if (hasDrafts.peek()) showToast(t('Your changes aren’t saved yet. They’re waiting for you in Settings.'))
 }
 
+const isInView = (name: SettingName): boolean => settingInfo[name].section === (route.peek().itemId ?? 'store')
+const listInvalidSettings = (): SettingName[] => Object.keys(fieldErrors.peek()).map(getSettingName)
+
 function UnsavedChanges() {
   const { run, isBusy, error } = useAction()
 
   const save = async () => {
-    if (await saveDrafts()) showToast(t('Settings saved.'))
-    else showFirstError()
+    // An error in another section doesn't keep the owner from saving the one on the screen.
+    const hasDraftsInView = draftNames.peek().some(isInView)
+    if (!(await saveDrafts(name => isInView(name) || !hasDraftsInView))) return showFirstError()
+
+    const unsaved = new Set(listInvalidSettings().map(name => settingInfo[name].label))
+    const fields = [...unsaved].join(', ')
+    showToast(fields ? t('Saved, except for what is unfinished: {fields}.', { fields }) : t('Settings saved.'))
   }
 
   return (
@@ -42,10 +50,9 @@ function UnsavedChanges() {
 
 /** Moves the focus to a field with an error, which may be in another section. */
 export function showFirstError(): void {
-  const sections = Object.keys(fieldErrors.peek()).map(path => settingInfo[getSettingName(path)].section)
-  const [firstSection] = sections
-  const isInView = sections.includes(route.peek().itemId ?? 'store')
-  if (firstSection !== undefined && !isInView) navigate(buildHref('settings', firstSection))
+  const names = listInvalidSettings()
+  const [first] = names
+  if (first !== undefined && !names.some(isInView)) navigate(buildHref('settings', settingInfo[first].section))
 
   requestAnimationFrame(() => document.querySelector<HTMLElement>('.settings [aria-invalid]')?.focus())
 }

@@ -11,19 +11,19 @@ import type { SectionProps } from './store-settings.ts'
 const taxChoices = {
   included: {
     label: t('Included in prices'),
-    hint: t('Buyers pay your prices, and the store says that they include VAT. You work out the tax yourself.'),
+    hint: t('Customers pay your prices, and the store says that they include VAT. You work out the tax yourself.'),
   },
   inclusive: {
     label: t('Included in prices, calculated by Stripe Tax'),
-    hint: t('Buyers pay your prices. Stripe works out how much of that is tax, and your sales report shows it.'),
+    hint: t('Customers pay your prices. Stripe works out how much of that is tax, and your sales report shows it.'),
   },
   exclusive: {
     label: t('Added at checkout by Stripe Tax'),
-    hint: t('Stripe adds tax to your prices, based on the buyer’s address. This is usual in the US.'),
+    hint: t('Stripe adds tax to your prices, based on the customer’s address. This is usual in the US.'),
   },
   none: {
     label: t('I don’t charge tax'),
-    hint: t('Buyers pay your prices, and the store says that you don’t charge VAT.'),
+    hint: t('Customers pay your prices, and the store says that you don’t charge VAT.'),
   },
 }
 
@@ -65,7 +65,7 @@ export function TaxesSection({ store }: SectionProps) {
       <Card title={t('Discount codes')}>
         <Toggle
           label={settingInfo.promotionCodes.label}
-          hint={t('Buyers can enter a code when they pay.')}
+          hint={t('Customers can enter a code when they pay.')}
           checked={promotionCodes}
           onChange={isAccepted => setDraft('promotionCodes', isAccepted)}
         />

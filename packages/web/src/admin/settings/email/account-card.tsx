@@ -55,7 +55,9 @@ export function AccountCard({ store, onClose }: SectionProps & { onClose: () => 
     <Card title={saved ? t('Edit email account') : t('Set up email')}>
       {!saved && (
         <p>
-          {t('Buyers get no emails until you connect an account. In the EU, an order confirmation is required by law.')}
+          {t(
+            'Customers get no emails until you connect an account. In the EU, an order confirmation is required by law.',
+          )}
         </p>
       )}
       <form class="stack" noValidate onSubmit={submit}>
@@ -222,7 +224,7 @@ function DisconnectButton({ onDisconnected }: { onDisconnected: () => void }) {
       <Button variant="link" class="push-right" onClick={() => setConfirming(true)} label={t('Disconnect')} />
       {isConfirming && (
         <Dialog title={t('Disconnect this email account?')} onClose={close}>
-          <p>{t('Buyers and you won’t get any more emails, and the saved password is deleted.')}</p>
+          <p>{t('Customers and you won’t get any more emails, and the saved password is deleted.')}</p>
           <ErrorAlert error={error} />
           <DialogActions onCancel={close}>
             <Button variant="danger" disabled={isBusy} onClick={disconnect} label={t('Disconnect')} />

@@ -110,7 +110,7 @@ function ResendRow() {
     <div class="stack">
       <ListRow
         title={t('Some emails weren’t sent')}
-        hint={t('If a buyer’s address is wrong, correct it in their order first.')}
+        hint={t('If a customer’s address is wrong, correct it in their order first.')}
       >
         <Button disabled={isBusy} onClick={() => run(resend)} label={t('Resend failed emails')} />
       </ListRow>
@@ -133,7 +133,7 @@ function BuyerEmailsCard() {
 
   return (
     <>
-      <Card isList title={t('Emails to buyers')}>
+      <Card isList title={t('Emails to customers')}>
         {Object.entries(buyerEmails).map(([kind, { title, hint }]) => (
           <ListRow key={kind} title={title} hint={hint}>
             <Button
@@ -161,7 +161,7 @@ function PreviewDialog({ kind, onClose }: { kind: EmailKind; onClose: () => void
   return (
     <Dialog isWide title={buyerEmails[kind].title} onClose={onClose}>
       <small>
-        {t('This is the plain-text version, with a sample order. Buyers get it in the language they shopped in.')}
+        {t('This is the plain-text version, with a sample order. Customers get it in the language they shopped in.')}
       </small>
       {error && <Notice isAlert>{getErrorMessages(error).join(' ')}</Notice>}
       {preview && (

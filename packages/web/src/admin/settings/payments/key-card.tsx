@@ -101,7 +101,8 @@ function checkKey(key: string, wantedMode: StripeMode | null): string {
 
 /** Stripe checks the key against the store's settings, so unsaved changes are saved first. */
 async function saveKey(key: string, onSaved: () => void): Promise<void> {
-  if (!(await saveDrafts())) return showFirstError()
+  // Checkout needs these two. Anything else that is unfinished, such as a legal page, can wait.
+  if (!(await saveDrafts(name => name === 'name' || name === 'delivery'))) return showFirstError()
 
   // A new key opens the store by default, but a store that its owner has closed must stay closed.
   const { state, isOpen } = await loadStoreSettings()
@@ -176,7 +177,7 @@ function ModeDialog({ store, mode, onConfirm, onClose }: ModeDialogProps) {
   if (mode === 'test') {
     return (
       <Dialog title={t('Switch to test mode?')} onClose={onClose}>
-        <p>{t('Buyers won’t be able to pay for real, and anyone can reserve your stock with a test card.')}</p>
+        <p>{t('Customers won’t be able to pay for real, and anyone can reserve your stock with a test card.')}</p>
         <p>{t('You can’t refund real orders until you go live again.')}</p>
         <DialogActions onCancel={onClose}>
           <Button variant="danger" onClick={onConfirm} label={t('Switch to test mode')} />
@@ -192,7 +193,7 @@ function ModeDialog({ store, mode, onConfirm, onClose }: ModeDialogProps) {
 
   return (
     <Dialog title={t('Go live?')} onClose={onClose}>
-      <p>{t('From now on, buyers pay with real money.')}</p>
+      <p>{t('From now on, customers pay with real money.')}</p>
       {store.isTest && <p>{t('All test orders are voided: their items are restocked, and they leave your sales.')}</p>}
       {openSteps.length > 0 && <StepsNotice title={t('You haven’t done this yet')} steps={openSteps} />}
       <DialogActions onCancel={onClose}>

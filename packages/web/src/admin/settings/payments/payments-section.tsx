@@ -81,7 +81,7 @@ function ModeCard({ mode, wantedMode, onChoose }: ModeCardProps) {
     <Card title={t('Mode')}>
       <div class="pair" role="radiogroup" aria-label={t('Mode')}>
         {renderChoice('test', t('Test'), t('No real money. Orders get a Test badge.'))}
-        {renderChoice('live', t('Live'), t('Buyers pay for real.'))}
+        {renderChoice('live', t('Live'), t('Customers pay for real.'))}
       </div>
       {mode === 'test' && wantedMode === null && (
         <>

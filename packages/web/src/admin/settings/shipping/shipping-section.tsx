@@ -26,7 +26,7 @@ export function ShippingSection({ store }: SectionProps) {
   return (
     <>
       {methods.length === 0 && store.state !== 'none' && (
-        <Notice>{t('Add a shipping rate or local pickup, so buyers can get their orders.')}</Notice>
+        <Notice>{t('Add a shipping rate or local pickup, so customers can get their orders.')}</Notice>
       )}
       <RatesTable methods={methods} />
       <PickupCard methods={methods} savedMethods={toFormValues(store).delivery} />
@@ -130,7 +130,7 @@ function RateRow({ methods, method, index, onEdit }: MethodProps & { onEdit: () 
 function describeExample({ title, price, extraItemPrice }: MethodDraft) {
   const first = parseRate(price)
   const extra = parseRate(extraItemPrice)
-  if (isParseError(first) || isParseError(extra)) return t('Buyers pay for the first item, plus each extra item.')
+  if (isParseError(first) || isParseError(extra)) return t('Customers pay for the first item, plus each extra item.')
 
   return t('Example: 3 items with {title} cost {first} + 2 × {extra} = <b>{total}</b>.', {
     title,
@@ -157,7 +157,7 @@ function PickupCard({ methods, savedMethods }: MethodsProps & { savedMethods: re
     <Card title={t('Local pickup')}>
       <Toggle
         label={t('Offer pickup')}
-        hint={t('Buyers don’t need to enter an address.')}
+        hint={t('Customers don’t need to enter an address.')}
         checked={pickupCount > 0}
         disabled={pickupCount === 0 && methods.length >= maxMethods}
         onChange={toggle}

@@ -46,9 +46,11 @@ export function GrantAccessDialog({ isPerson, onClose }: DialogProps & { isPerso
         <TextField label={t('Name')} name="name" autofocus maxLength={maxTokenNameLength} error={nameError} />
         <fieldset class="stack permissions">
           <legend>{t('Permissions')}</legend>
-          <Checkbox name="orders" defaultChecked label={t('Orders: sell, ship, refund, and see buyers')} />
+          <Checkbox name="orders" defaultChecked label={t('Orders: sell, ship, refund, and see customers')} />
           <Checkbox name="stock" defaultChecked={isPerson} label={t('Products: change prices and stock')} />
-          <small>{t('With neither, access is read-only and shows no buyers. Only you can open these settings.')}</small>
+          <small>
+            {t('With neither, access is read-only and shows no customers. Only you can open these settings.')}
+          </small>
         </fieldset>
         <DialogActions onCancel={onClose}>
           <Button type="submit" variant="primary" label={isPerson ? t('Create link') : t('Create token')} />

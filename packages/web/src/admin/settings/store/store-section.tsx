@@ -28,7 +28,7 @@ export function StoreSection({ store }: SectionProps) {
             name="contactEmail"
             type="email"
             placeholder={store.mail?.from}
-            hint={t('Buyers can see it. Their replies and your notifications go here.')}
+            hint={t('Customers can see it. Their replies and your notifications go here.')}
           />
         </div>
         <Field label={settingInfo.text.label}>
@@ -79,7 +79,7 @@ const launchTimeFormatter = new Intl.DateTimeFormat(dateLocale, { dateStyle: 'me
 
 function StateBadge({ store: { state, opens } }: SectionProps) {
   if (state === 'open') return <Badge tone="open">{t('Open')}</Badge>
-  if (state === 'down') return <Badge tone="warn">{t('Buyers can’t pay')}</Badge>
+  if (state === 'down') return <Badge tone="warn">{t('Customers can’t pay')}</Badge>
   if (state !== 'soon') return <Badge>{state === 'none' ? t('Not open yet') : t('Closed')}</Badge>
 
   return <Badge>{t('Opens {time}', { time: launchTimeFormatter.format(new Date(opens ?? 0)) })}</Badge>
@@ -99,7 +99,7 @@ function AvailabilityCard({ store }: SectionProps) {
       ) : (
         <Toggle
           label={settingInfo.isOpen.label}
-          hint={t('Turn this off for a break. Buyers can still browse, and anyone who is paying can finish.')}
+          hint={t('Turn this off for a break. Customers can still browse, and anyone who is paying can finish.')}
           checked={getFormValues(store).isOpen}
           onChange={isOpen => setDraft('isOpen', isOpen)}
         />
@@ -108,7 +108,9 @@ function AvailabilityCard({ store }: SectionProps) {
         store={store}
         name="opens"
         type="datetime-local"
-        hint={t('Optional. Until then, buyers see your products and a countdown. Time zone: {timeZone}.', { timeZone })}
+        hint={t('Optional. Until then, customers see your products and a countdown. Time zone: {timeZone}.', {
+          timeZone,
+        })}
       />
     </Card>
   )

@@ -1,0 +1,19 @@
+import type { Alert } from '@bazaar/contract'
+import t from 'tap'
+import { describeAlertToSeller } from '../src/store/email/seller-alert-text.ts'
+
+const common = { order: 34, amount: 42, since: '2027-01-01T00:00:00Z', message: 'For programs.' }
+const deadline = '2027-01-09T23:30:00Z'
+const describe = (alert: Pick<Alert, 'kind'> & Partial<Alert>) =>
+  describeAlertToSeller({ ...common, ...alert }, { currency: 'EUR', timeZone: 'Europe/Berlin' })
+
+t.test("a deadline is a day in the shop's time zone", async t => {
+  t.match(describe({ kind: 'withdrawal', cause: 'shipped', deadline }), 'Refund €42.00 by January 10, 2027.')
+  t.match(describe({ kind: 'dispute', deadline }), 'Respond in Stripe by January 10, 2027')
+})
+
+t.test("Stripe's codes are put into words or left out", async t => {
+  t.match(describe({ kind: 'refund-failed', detail: 'expired_or_canceled_card' }), /€42.00 for order #34.*has expired/)
+  t.notMatch(describe({ kind: 'refund-failed', detail: 'new_code' }), 'new_code')
+  t.notMatch(describe({ kind: 'dispute', detail: 'fraudulent' }), /fraudulent|undefined/)
+})

@@ -1,0 +1,116 @@
+import type { Alert, AlertKind, OrderDetails } from '@bazaar/contract'
+import { t } from '../../shared/i18n.ts'
+import { formatCurrency } from '../format.ts'
+import { canRefund } from '../orders/order-status.ts'
+import { getOutstandingRefund } from '../orders/refund-plan.ts'
+import { buildHref } from '../router.ts'
+import { getProductTitle } from '../shop-state.ts'
+import { type AlertWording, describeAlert, getAlertKey } from './alert-wording.ts'
+
+/** A row of "Needs attention". */
+export interface AttentionItem {
+  key: string
+  order?: number | undefined
+  describe: (customer: string | undefined) => AlertWording
+}
+
+export interface LostDispute {
+  order: number
+  amount: number
+}
+
+interface AttentionSources {
+  alerts: readonly Alert[]
+  owedOrders: readonly OrderDetails[]
+  missingProducts: Iterable<string>
+  lostDisputes: readonly LostDispute[]
+}
+
+type OrderItem = AttentionItem & { rank: number }
+
+/** Which of an order's problems names its row. As in the order's status, it is the one to deal with first. */
+const problemRanking: readonly (AlertKind | 'refund-due')[] = [
+  'dispute',
+  'refund-failed',
+  'withdrawal',
+  'payment-mismatch',
+  'refund-due',
+  'email-failed',
+]
+
+/** These alerts already say what the customer is owed. */
+const refundKinds: readonly AlertKind[] = ['withdrawal', 'refund-failed']
+
+/** Lists deadlines and money first, with one row per order. */
+export function listAttentionItems(sources: AttentionSources): AttentionItem[] {
+  const { alerts, owedOrders, missingProducts, lostDisputes } = sources
+  const explained = new Set(alerts.filter(({ kind }) => refundKinds.includes(kind)).map(({ order }) => order))
+  const refundsDue = owedOrders.filter(order => canRefund(order) && !explained.has(order.number))
+  const isUrgent = (alert: Alert) => describeAlert(alert, undefined).isUrgent === true
+
+  const items = [
+    ...alerts.filter(isUrgent).map(toAlertItem),
+    ...refundsDue.map(toRefundItem),
+    ...Array.from(missingProducts, toMissingProductItem),
+    ...alerts.filter(alert => !isUrgent(alert)).map(toAlertItem),
+    ...lostDisputes.map(toLostDisputeItem),
+  ]
+
+  return [...Map.groupBy(items, ({ order, key }) => order ?? key).values()].map(mergeItems)
+}
+
+function mergeItems(items: readonly OrderItem[]): AttentionItem {
+  const [main, ...others] = items.toSorted((a, b) => a.rank - b.rank) as [OrderItem, ...OrderItem[]]
+
+  const describe = (customer: string | undefined): AlertWording => {
+    const wording = main.describe(customer)
+    const further = others.map(item => item.describe(undefined))
+    const due = [wording, ...further].find(({ due }) => due)?.due
+    const text = [wording.text, ...further.map(({ title }) => title)].filter(Boolean).join(' · ')
+    return { ...wording, due, text }
+  }
+
+  return { ...main, describe }
+}
+
+function toAlertItem(alert: Alert): OrderItem {
+  const describe = (customer: string | undefined) => describeAlert(alert, customer)
+  return { key: getAlertKey(alert), order: alert.order, rank: problemRanking.indexOf(alert.kind), describe }
+}
+
+function toRefundItem(order: OrderDetails): OrderItem {
+  const { number, state } = order
+  const amount = formatCurrency(getOutstandingRefund(order))
+
+  const describe = (customer: string | undefined): AlertWording => ({
+    icon: 'undo',
+    isUrgent: true,
+    title: customer ? t('Refund due to {customer}', { customer }) : t('A refund is due'),
+    text: state === 'cancelled' ? t('Canceled, but not refunded') : t('Returned, but not refunded'),
+    action: { label: t('Refund {amount}', { amount }), href: buildHref('orders', number, 'refund') },
+  })
+
+  return { key: `refund-due-${number}`, order: number, rank: problemRanking.indexOf('refund-due'), describe }
+}
+
+function toMissingProductItem(name: string): OrderItem {
+  const describe = (): AlertWording => ({
+    icon: 'products',
+    title: t('{product} was reported missing', { product: getProductTitle(name) }),
+    text: t('It wasn’t found during packing, so its orders are waiting.'),
+    action: { label: t('View orders'), href: buildHref('ship') },
+  })
+
+  return { key: `missing-${name}`, rank: 0, describe }
+}
+
+function toLostDisputeItem({ order, amount }: LostDispute): OrderItem {
+  const describe = (customer: string | undefined): AlertWording => ({
+    icon: 'flag',
+    title: customer ? t('Lost dispute with {customer}', { customer }) : t('Lost dispute'),
+    text: t('The bank returned {amount} to the customer', { amount: formatCurrency(amount) }),
+    action: { label: t('View order'), href: buildHref('orders', order) },
+  })
+
+  return { key: `lost-dispute-${order}`, order, rank: problemRanking.length, describe }
+}
