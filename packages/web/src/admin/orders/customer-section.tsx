@@ -19,7 +19,7 @@ import {
   parsePackerName,
   paymentMethodLabels,
 } from './order-helpers.ts'
-import { describeUnknownCustomer } from './order-labels.tsx'
+import { describeUnknownCustomer, formatOrderTime } from './order-labels.tsx'
 import { storeDataFields } from './order-timeline.ts'
 
 /** The server's limit for a staff note. */
@@ -150,6 +150,7 @@ function AdditionalDetails({ order }: { order: OrderWithBuyer }) {
 
   const describeField = ([name, text]: [string, string]): [string, string | undefined] => {
     if (name === 'payment') return [t('Payment'), paymentMethodLabels.get(text) ?? text]
+    if (name === 'pickedUpAt') return [t('Picked up'), formatOrderTime(Date.parse(text))]
     if (name === 'packer') return [t('Packed by'), parsePackerName(data)]
     if (name === 'missing') return [t('Missing'), text.split('\n').map(getProductTitle).join(', ')]
     return [name === 'refund' ? t('Refund reason') : name, text]

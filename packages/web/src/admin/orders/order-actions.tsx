@@ -1,10 +1,11 @@
 import type { OrderChange, OrderDetails } from '@bazaar/contract'
-import { getHoldReason, hasItemsToShip, isPickup } from '@bazaar/contract/order-status'
+import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp, isPickup } from '@bazaar/contract/order-status'
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { hasPendingRequest } from '../outbox.ts'
 import { buildHref } from '../router.ts'
+import { markAsPickedUp } from '../shipping/pickups.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { listCustomerLinks } from './links-dialog.tsx'
 import { type DialogName, openDialog } from './order-dialog.tsx'
@@ -47,7 +48,8 @@ function getAvailableActions(order: OrderDetails) {
     ship: hasItemsToShip(order) && (holdReason === null || holdReason === 'mismatch'),
     shipAnyway: hasItemsToShip(order) && holdReason === 'withdrawn',
     addToShip: isPaidPurchase && packed === undefined,
-    unship: isPaidPurchase && packed === true,
+    unship: isPaidPurchase && packed === true && !isPickedUp(order),
+    handOver: isAwaitingPickup(order),
     refund: canRefund(order) && !hasRefundButton,
     return: isPaidPurchase && countUnreturnedUnits(order) > 0,
     cancel: state === 'held' || (isPaidPurchase && !isDisputed),
@@ -80,6 +82,7 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
           button(t('Mark as paid'), update({ state: 'placed' }), isOnlineOrder(order) ? undefined : nextStep)}
         {can.reserve && button(reserveLabel, open('reserve'))}
         {can.ship && button(shipLabel, ship, nextStep)}
+        {can.handOver && button(t('Mark as picked up'), () => controls.run(() => markAsPickedUp(order)), nextStep)}
         {can.refund && button(t('Refund'), open('refund'))}
         {can.print && isSlipProminent && <ButtonLink {...slipLink} />}
       </div>

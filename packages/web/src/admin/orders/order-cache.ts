@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { hasItemsToShip } from '@bazaar/contract/order-status'
+import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/order-status'
 import { computed, signal } from '@preact/signals'
 import { apiGet, apiGetAll, type PaginatedResponse, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
@@ -38,7 +38,8 @@ const isUnpaid = ({ state }: OrderWithBuyer): boolean => state === 'held'
 const needsRefund = (order: OrderWithBuyer): boolean => getOutstandingRefund(order) > 0
 
 /** Orders that someone still has to act on are always cached and kept up to date. */
-const needsAction = (order: OrderWithBuyer): boolean => hasItemsToShip(order) || isUnpaid(order) || needsRefund(order)
+const needsAction = (order: OrderWithBuyer): boolean =>
+  hasItemsToShip(order) || isAwaitingPickup(order) || isUnpaid(order) || needsRefund(order)
 
 const selectOrders = (predicate: (order: OrderWithBuyer) => boolean) =>
   computed(() => [...cachedOrders.value.values()].filter(predicate).sort((a, b) => a.number - b.number))

@@ -1,7 +1,7 @@
 /** An order shows one status: its most urgent problem, or else how far it has come. */
 import type { OrderDetails } from '@bazaar/contract'
 import { refundRetryWindowMs } from '@bazaar/contract/limits'
-import { hasOpenWithdrawal, isAbandonedCart, isPickup } from '@bazaar/contract/order-status'
+import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/order-status'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { alerts } from '../alerts.ts'
@@ -28,6 +28,7 @@ const progressLabels = {
   unfulfilled: t('To ship'),
   toPrepare: t('To prepare'),
   readyForPickup: t('Ready for pickup'),
+  pickedUp: t('Picked up'),
   fulfilled: t('Shipped'),
   soldInPerson: t('Sold in person'),
   returned: t('Returned'),
@@ -110,5 +111,6 @@ function getProgress(order: OrderDetails): OrderProgress {
   if (type === 'sell' || countUnreturnedUnits(order) === 0) return 'returned'
   if (packed === undefined) return isRegisterOrder(order) ? 'soldInPerson' : 'paid'
   if (!packed) return isPickup(order) ? 'toPrepare' : 'unfulfilled'
+  if (isPickedUp(order)) return 'pickedUp'
   return isPickup(order) ? 'readyForPickup' : 'fulfilled'
 }

@@ -158,9 +158,10 @@ function describeRefund({ refunded }: OrderChange, progress: Progress): string |
 }
 
 function describeData(data: NonNullable<OrderChange['data']>, order: OrderDetails): string | null {
-  const { dispute, missing, packer, refund } = data
+  const { dispute, missing, packer, pickedUpAt, refund } = data
   if (dispute !== undefined && isOnlineOrder(order)) return dispute ? t('Payment disputed') : t('Dispute closed')
   if (missing !== undefined) return missing ? t('An item was reported missing') : t('The missing item was found')
+  if (pickedUpAt !== undefined) return pickedUpAt ? t('Picked up') : t('Marked as not picked up')
   if (packer !== undefined) return packer && t('Packing started')
   if (refund) return t('Reason for the refund: {reason}', { reason: refund })
 
