@@ -11,10 +11,10 @@ const bundleDirectory = join(packagesDirectory, 'client/bundle')
 const typesDirectory = join(bundleDirectory, 'types')
 
 /** The contract modules whose types are derived from schemas. */
-const schemaModules = ['api', 'buyer', 'product-history']
+const schemaModules = ['alerts', 'api', 'buyer', 'product-history']
 
 /** The contract modules that the client may import. The others depend on third-party libraries. */
-const contractModules = [...schemaModules, 'errors', 'status']
+const contractModules = [...schemaModules, 'email', 'errors', 'status']
 
 const importPattern =
   / from '(?:\.\/(?<localModule>.+)\.ts|@bazaar\/(?<contractIndex>contract)(?:\/(?<contractModule>.+))?|(?<library>.+))'/g
@@ -82,8 +82,18 @@ function expandModuleTypes(module, schemas) {
 }
 
 /** Turns a JSON schema into a TypeScript type. */
-function schemaToType({ anyOf, const: value, type, items, properties, patternProperties, required = [] }) {
+function schemaToType({
+  anyOf,
+  enum: values,
+  const: value,
+  type,
+  items,
+  properties,
+  patternProperties,
+  required = [],
+}) {
   if (anyOf !== undefined) return anyOf.map(schemaToType).join(' | ')
+  if (values !== undefined) return values.map(member => JSON.stringify(member)).join(' | ')
   if (value !== undefined) return JSON.stringify(value)
   if (type === 'integer') return 'number'
   if (type === 'array') return `Array<${schemaToType(items)}>`

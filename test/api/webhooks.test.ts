@@ -137,7 +137,7 @@ await t.test('a client that polls gets each change once, page by page', async t 
   await shop.changeOrder(number, { data: { tax: 'A19' } })
   t.match(
     await bazaar(['sales', '--from', 'yesterday', '--payments', '-']),
-    /,payment,tax\r\n.*,A19\r\n/,
+    /,payment,tax,kind,.*\r\n.*,A19,sale,/,
     'the export includes data that was added after payment',
   )
 

@@ -1,6 +1,14 @@
 /** Everything that users of the npm package can import. */
 
-export type { CatalogStatus, FrontendStatus, OrderStatus } from '@bazaar/contract'
+export type {
+  Alert,
+  CatalogStatus,
+  EmailKind,
+  EmailPreview,
+  FrontendStatus,
+  OrderEmail,
+  OrderStatus,
+} from '@bazaar/contract'
 export { BazaarError, ConnectionError, type ErrorBody, type ErrorDetails, type ErrorReason } from '@bazaar/contract'
 export type * from '@bazaar/contract/api'
 export type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract/buyer'

@@ -17,8 +17,6 @@ export const alertKinds = [
   'backup-missing',
 ] as const
 
-export type AlertKind = (typeof alertKinds)[number]
-
 /** Something that needs the seller's attention. It goes away when its cause does, and holds no personal data. */
 export const Alert = Type.Object({
   kind: Type.Enum(alertKinds),
@@ -38,6 +36,7 @@ export const Alert = Type.Object({
 })
 
 export type Alert = Static<typeof Alert>
+export type AlertKind = Alert['kind']
 
 /** The body of `PUT /orders/:number/withdrawal`. */
 export const WithdrawalChange = Type.Object({ isResolved: Type.Boolean() }, { additionalProperties: false })

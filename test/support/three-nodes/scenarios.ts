@@ -137,9 +137,15 @@ scenario('a webhook added on every node receives every order, even if the sendin
 
   const url = `http://${routerIp}:8000/`
   const leader = await waitUntilHealthy()
-  const runOnEveryNode = (...args: string[]) =>
-    Promise.all(clusterNodes.map(async node => (await node.run(...args)).status))
-  t.same(await runOnEveryNode('hooks', 'add', url, '--yes'), [0, 0, 0])
+
+  // A node may learn of another's change before its own command runs, and then rejects that command.
+  const runOnEveryNode = async (args: string[], lateMessage: RegExp) => {
+    const results = await Promise.all(clusterNodes.map(node => node.run(...args)))
+    const failures = results.filter(({ status }) => status !== 0)
+    t.ok(failures.length < results.length, `${args[1]} succeeds`)
+    for (const { text } of failures) t.match(text, lateMessage)
+  }
+  await runOnEveryNode(['hooks', 'add', url, '--yes'], /already exists/)
 
   const firstNumber = Math.max(...customers.confirmed.values()) + 1
   await waitFor('the leader delivers a webhook', () => webhookIdsByOrder.has(firstNumber))
@@ -153,7 +159,7 @@ scenario('a webhook added on every node receives every order, even if the sendin
     'a redelivered event keeps its ID',
   )
 
-  t.same(await runOnEveryNode('hooks', 'remove', url), [0, 0, 0])
+  await runOnEveryNode(['hooks', 'remove', url], /no webhook/)
   leader.start()
 })
 
