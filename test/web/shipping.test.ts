@@ -166,7 +166,8 @@ t.test('an order that is withdrawn a moment before the click is not shipped', as
 })
 
 t.test('an import explains each row that it skips', async t => {
-  await goTo('ship/ready/export')
+  await page.getByLabel(`Select order #${third.number}`).check()
+  await clickLink('Export addresses')
   await Promise.all([page.waitForEvent('download'), clickButton('Download CSV')])
   await store.requestOrThrow('PUT', `/orders/${third.number}/address`, { address: { line1: 'Am Gleis 5' } })
 
