@@ -113,7 +113,7 @@ t.test('a partial refund agrees with the discount and tax, and asks again if the
   t.equal(getRefundedCents(stripe, discounted.page), 0)
 
   const stock = await store.getStock('LP')
-  await dialog.getByRole('button', { name: /^Decrease/ }).click({ clickCount: 2 })
+  await dialog.getByRole('button', { name: /^Increase/ }).click()
   t.notOk(await dialog.getByLabel('Refund shipping (€8.39)').isChecked())
   await confirm('Refund €20.98')
   await panel.getByText('1 × Night Trains LP returned and restocked').waitFor()
