@@ -195,6 +195,7 @@ t.test('an import explains each row that it skips', async t => {
   await chooseFile(csv.join('\n'))
   await dialog.getByText('1 of 7 rows in labels.csv can be imported.').waitFor()
   t.match(await dialog.locator('.alert p').allTextContents(), [
+    `The label for #${third.number} may have the old address.`,
     'Row 3: This tracking number is already in row 2.',
     `Row 4: Order #${first.number} is already shipped.`,
     `Row 5: Order #${disputed.number} is on hold because its payment is disputed.`,
@@ -204,7 +205,6 @@ t.test('an import explains each row that it skips', async t => {
   ])
   await assertAccessible(t, 'import')
 
-  await dialog.getByText(`The label for #${third.number} may have the old address.`).waitFor()
   await dialog.getByRole('button', { name: 'Mark 1 as shipped' }).click()
   const shipped = await store.waitForOrder(third.number, 'to ship', order => order.packed === true)
   t.match(shipped.tracking, { carrier: 'DHL', number: '00340434161094022191' })
