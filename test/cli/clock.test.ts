@@ -168,40 +168,41 @@ await t.test("the admin asks a new shop's owner for the time zone, and corrects 
   await shop.up()
 
   const page = await openPage(t, browser, `${shop.url}/#token=${shop.adminToken}`, { timezoneId: 'Europe/Berlin' })
-  t.equal(await page.getByLabel('Days that are over').inputValue(), 'Europe/Berlin')
+  await page.getByRole('button', { name: 'Use Europe/Berlin' }).waitFor()
   t.same(await findAccessibilityViolations(page), [])
 
   // A second tab follows every change of the time zone.
   const secondPage = await openPage(t, browser, `${shop.url}/#token=${shop.adminToken}`, {
     timezoneId: 'Europe/Berlin',
   })
-  await secondPage.getByText('Where is the shop?').waitFor()
-  await page.getByRole('button', { name: 'Use this time zone' }).click()
-  await page.getByText('Where is the shop?').waitFor({ state: 'hidden' })
-  await page.getByRole('button', { name: 'Time zone Europe/Berlin' }).waitFor()
+  await secondPage.getByText('Which time zone is your shop in?').waitFor()
+  await page.getByRole('button', { name: 'Use Europe/Berlin' }).click()
+  await page.getByText('Which time zone is your shop in?').waitFor({ state: 'hidden' })
+  for (const tab of [page, secondPage]) await tab.evaluate("location.hash = 'settings/system'")
+  await page.getByRole('button', { name: 'Time zone: Europe/Berlin' }).waitFor()
   t.match(
     (await shop.request('GET', '/cluster')).data.replicas,
     [{ format: 3 }],
     'older releases can still read this log',
   )
 
-  await secondPage.getByRole('button', { name: 'Time zone Europe/Berlin' }).waitFor()
+  await secondPage.getByRole('button', { name: 'Time zone: Europe/Berlin' }).waitFor()
   await shop.buy('berlin')
   await shop.request('PUT', '/clock', { timeZone: 'Asia/Tokyo' })
-  await secondPage.getByRole('button', { name: 'Time zone Asia/Tokyo' }).waitFor()
+  await secondPage.getByRole('button', { name: 'Time zone: Asia/Tokyo' }).waitFor()
   await shop.request('PUT', '/clock', { timeZone: 'Europe/Berlin' })
-  await secondPage.getByRole('button', { name: 'Time zone Europe/Berlin' }).waitFor()
+  await secondPage.getByRole('button', { name: 'Time zone: Europe/Berlin' }).waitFor()
   await secondPage.close()
 
   shop.setClock('2040-01-01T12:00Z')
   await shop.buy('ahead')
   await page.reload()
-  await page.getByText('The clock of the shop or of this device is wrong').waitFor()
+  await page.getByText('The clock on the server or on this device is wrong').waitFor()
 
   shop.setClock(new Date().toISOString())
   await page.reload()
-  await page.getByText('new sales count for Sunday, 1 January 2040').waitFor()
-  await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: 'Set the dates right' }).click()])
+  await page.getByText(/new sales are dated .*January 1, 2040/).waitFor()
+  await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: 'Correct dates' }).click()])
 
   const oneHourAgo = new Date(Date.now() - 3_600_000).toISOString()
   t.match(await shop.request('GET', `/sales?from=${oneHourAgo}`), { data: [{ name: 'Tux', sold: 2 }] })

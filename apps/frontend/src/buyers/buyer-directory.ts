@@ -13,8 +13,6 @@ import {
 } from './buyer-entry.ts'
 import { BuyerPages, type BuyerRecords } from './buyer-pages.ts'
 
-export type { BuyerRecord }
-
 export interface BuyerDirectoryDeps {
   readonly records: BuyerRecords
   /** For timers. */

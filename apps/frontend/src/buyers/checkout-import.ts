@@ -7,7 +7,8 @@ import type { ValueRecords } from '../store/shared-value.ts'
 import { type StoreOrders, withPayment } from '../store/store-orders.ts'
 import type { StripeGateway } from '../store/stripe/gateway.ts'
 import { type CheckoutSession, StripeError } from '../store/stripe/types.ts'
-import type { BuyerDirectory, BuyerRecord } from './buyer-directory.ts'
+import type { BuyerDirectory } from './buyer-directory.ts'
+import type { BuyerRecord } from './buyer-entry.ts'
 import { addCheckout, type CheckoutDetails, isComplete, toBuyerRecord } from './buyer-entry.ts'
 
 /** The most buyers that wait in memory after a failed write. Reconciliation finds the others within a day. */

@@ -2,7 +2,7 @@ import { BazaarError, Buyer, BuyerChange, canEraseBuyer, OrderNote, rethrowUnexp
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
-import type { BuyerRecord } from '../buyers/buyer-directory.ts'
+import type { BuyerRecord } from '../buyers/buyer-entry.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { parseOrderNumberParam } from '../http/validation.ts'
 import { dataEnvelope } from '../openapi/responses.ts'

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { generateIdempotencyKey, requestOnce, requestWithRetry } from '../shared/api.ts'
 import { formatInteger, formatWithUnit } from '../shared/format.ts'
 import { accessToken, safeLocalStorage } from '../shared/storage.ts'
-import { Button } from '../shared/ui/components.tsx'
+import { PlainButton } from '../shared/ui/components.tsx'
 import { QrCode } from '../shared/ui/qr-code.tsx'
 import { classroomState, getReplicaLetter, isClassroomConnected } from './classroom-state.ts'
 import {
@@ -142,20 +142,20 @@ function TeacherControls({ state, onDismiss }: { state: ClassroomState; onDismis
   return (
     <div class="row">
       {challenge !== null ? (
-        <Button onClick={() => setChallenge(false)} label="End the challenge" />
+        <PlainButton onClick={() => setChallenge(false)} label="End the challenge" />
       ) : (
         <>
-          {onDismiss && <Button onClick={onDismiss} label="Go on" />}
-          <Button
+          {onDismiss && <PlainButton onClick={onDismiss} label="Go on" />}
+          <PlainButton
             disabled={leader === null}
             onClick={() => void requestOnce('POST', '/class/kills', { body: { name: leader } })}
           >
             Kill {leader !== null && `${getReplicaLetter(leader)}, `}the leader
-          </Button>
-          <Button onClick={() => setChallenge(true)} label="Try to lose one" />
+          </PlainButton>
+          <PlainButton onClick={() => setChallenge(true)} label="Try to lose one" />
         </>
       )}
-      {!isInDatabase && <Button onClick={() => showProjectorDetail('orders')} label="Look inside" />}
+      {!isInDatabase && <PlainButton onClick={() => showProjectorDetail('orders')} label="Look inside" />}
     </div>
   )
 }

@@ -2,7 +2,7 @@ import type { ClassroomReplica, ClassroomState, VoteRecord } from '@bazaar/contr
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { ApiRequestError, requestOnce } from '../shared/api.ts'
-import { Button } from '../shared/ui/components.tsx'
+import { PlainButton } from '../shared/ui/components.tsx'
 import { getDisplayTitle, getReplicaLetter } from './classroom-state.ts'
 
 /** The detail view that the projector shows. A number is a step in the replay of the last leader election. */
@@ -52,8 +52,10 @@ export function ReplicaLogs({ state: { leader, replicas, recent } }: { state: Cl
       </ReplicaCards>
       <p>Pale: only the leader has it yet. Full: it is safe, two of three have it.</p>
       <div class="row">
-        {electionSteps.value.length > 0 && <Button onClick={() => showProjectorDetail(0)} label="The last election" />}
-        <Button onClick={() => showProjectorDetail('nothing')} label="Back" />
+        {electionSteps.value.length > 0 && (
+          <PlainButton onClick={() => showProjectorDetail(0)} label="The last election" />
+        )}
+        <PlainButton onClick={() => showProjectorDetail('nothing')} label="Back" />
       </div>
     </>
   )
@@ -153,8 +155,8 @@ export function ElectionReplay({ state: { replicas }, stepIndex }: { state: Clas
         {({ name }) => step.captions[name] ?? ''}
       </ReplicaCards>
       <div class="row">
-        <Button disabled={stepIndex === 0} onClick={() => showProjectorDetail(stepIndex - 1)} label="Back" />
-        <Button
+        <PlainButton disabled={stepIndex === 0} onClick={() => showProjectorDetail(stepIndex - 1)} label="Back" />
+        <PlainButton
           class="main"
           onClick={() => showProjectorDetail(isLast ? 'nothing' : stepIndex + 1)}
           label={isLast ? 'Done' : 'Next'}

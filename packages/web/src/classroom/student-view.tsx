@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { requestOnce } from '../shared/api.ts'
-import { Button } from '../shared/ui/components.tsx'
+import { PlainButton } from '../shared/ui/components.tsx'
 import {
   buyOne,
   classroomProducts,
@@ -59,9 +59,9 @@ function ProductButtons({ exclude }: { exclude?: string }) {
       {[...classroomProducts.value.values()]
         .filter(({ name }) => name !== exclude)
         .map(({ name, quantity }) => (
-          <Button key={name} disabled={quantity === 0} onClick={() => buyOne(name)}>
+          <PlainButton key={name} disabled={quantity === 0} onClick={() => buyOne(name)}>
             {getDisplayTitle(name)} <span>{quantity} left</span>
-          </Button>
+          </PlainButton>
         ))}
     </div>
   )
@@ -111,10 +111,10 @@ function ConfirmedOrders({ onChoose }: { onChoose: () => void }) {
           </p>
         </>
       )}
-      <Button class="main" disabled={available === 0} onClick={() => void buyOne(name)}>
+      <PlainButton class="main" disabled={available === 0} onClick={() => void buyOne(name)}>
         Buy another {getDisplayTitle(name)} <span>{available} left</span>
-      </Button>
-      <Button onClick={onChoose} label="Buy something else" />
+      </PlainButton>
+      <PlainButton onClick={onChoose} label="Buy something else" />
       <ul>
         {orders.slice(0, maxListedOrders).map(order => (
           <li key={order.number}>
@@ -157,9 +157,9 @@ function ChallengeTurn() {
       <h1>Your turn: try to lose one.</h1>
       <p class="quiet">Kill one of the three. Then look whether your orders are still there.</p>
       {replicas.map(({ name }) => (
-        <Button key={name} disabled={isSent} onClick={() => void kill(name)}>
+        <PlainButton key={name} disabled={isSent} onClick={() => void kill(name)}>
           {getReplicaLetter(name)} <span>{name === leader && 'leads'}</span>
-        </Button>
+        </PlainButton>
       ))}
     </>
   )

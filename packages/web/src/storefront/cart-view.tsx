@@ -1,6 +1,6 @@
 import { t } from '../shared/i18n.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
-import { Button, Link } from '../shared/ui/components.tsx'
+import { Link, PlainButton } from '../shared/ui/components.tsx'
 import {
   beginCheckout,
   cartLines,
@@ -15,13 +15,13 @@ import {
   selectShippingMethod,
   updateCartQuantities,
 } from './cart.ts'
-import { formatStorePrice, getDisplayName, productGroups, storeInfo } from './catalog.ts'
+import { formatStorePrice, getDisplayName, productGroups, storefrontInfo } from './catalog.ts'
 import { CartQuantityStepper, LineItemRow, SummaryRow } from './components.tsx'
 
 export function CartView() {
   const lines = cartLines.value
   const shortages = reducedLines.value
-  const { delivery: shippingMethods = [], stripeTax, promotionCodes, payMinutes = 15 } = storeInfo.value ?? {}
+  const { delivery: shippingMethods = [], stripeTax, promotionCodes, payMinutes = 15 } = storefrontInfo.value ?? {}
   if (lines.length === 0) return <h1>{t('Your basket is empty.')}</h1>
 
   const submit = (event: Event) => {
@@ -98,14 +98,14 @@ export function CartView() {
         <Link to="#all" label={t('Back')} />
         {shortages.length > 0 ? (
           // Without distinct keys, Preact would turn this into the submit button mid-click and submit the form.
-          <Button
+          <PlainButton
             key="go on"
             class="main"
             onClick={reduceToAvailable}
             label={t('Go on with the rest, {sum}', { sum: total })}
           />
         ) : (
-          <Button
+          <PlainButton
             key="order"
             class="main"
             type="submit"
@@ -119,7 +119,7 @@ export function CartView() {
 }
 
 function getTotalLabel(): string {
-  const { stripeTax, hasVAT } = storeInfo.value ?? {}
+  const { stripeTax, hasVAT } = storefrontInfo.value ?? {}
   if (stripeTax) return stripeTax === 'inclusive' ? t('Total, including tax') : t('Total before tax')
   return hasVAT ? t('Total, with VAT') : t('Total')
 }
@@ -146,7 +146,7 @@ function AlternativeSizeButton({ soldOut }: { soldOut: StorefrontProduct }) {
 
   const { size, product } = alternative
   return (
-    <Button
+    <PlainButton
       onClick={() => updateCartQuantities({ [soldOut.name]: 0, [product.name]: 1 })}
       label={t('Take {size} instead', { size })}
     />

@@ -5,7 +5,7 @@ import { ApiRequestError, delay, generateIdempotencyKey, isRetryableApiError, re
 import { language, t } from '../shared/i18n.ts'
 import { getStorageKey, persistedSignal, safeLocalStorage } from '../shared/storage.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
-import { loadStorefrontProducts, loadStoreInfo, storefrontProducts, storeInfo } from './catalog.ts'
+import { loadStorefrontInfo, loadStorefrontProducts, storefrontInfo, storefrontProducts } from './catalog.ts'
 
 /** How long a checkout request is retried. During a flash sale, a customer may have to wait a minute. */
 const checkoutRetryTimeoutMs = 90_000
@@ -49,7 +49,7 @@ export const getAvailableQuantity = ({ name, quantity }: StorefrontProduct): num
 
 /** Returns how many units of a product one order may have, whatever the stock. */
 export const getQuantityLimit = ({ perCustomer = Infinity }: StorefrontProduct): number =>
-  Math.min(perCustomer, storeInfo.value?.maxItemsPerProduct ?? Infinity)
+  Math.min(perCustomer, storefrontInfo.value?.maxItemsPerProduct ?? Infinity)
 
 export function updateCartQuantities(changes: Quantities): void {
   const units = Object.entries({ ...cart.value.units, ...changes }).filter(([, quantity]) => quantity > 0)
@@ -78,7 +78,7 @@ export const cartSubtotal = computed(() =>
 )
 
 export const selectedShippingMethod = computed((): ShippingMethod | undefined => {
-  const methods = storeInfo.value?.delivery ?? []
+  const methods = storefrontInfo.value?.delivery ?? []
   return methods.find(({ title }) => title === cart.value.delivery) ?? methods[0]
 })
 
@@ -119,7 +119,7 @@ export async function beginCheckout(): Promise<void> {
     const isTotalUnchanged = Math.abs(session.total - expectedTotal) < 0.005
     if (isTotalUnchanged) return location.assign(session.url)
 
-    await Promise.all([loadStoreInfo(), loadStorefrontProducts()])
+    await Promise.all([loadStorefrontInfo(), loadStorefrontProducts()])
     checkoutError.value = priceChangedMessage
   } catch (error) {
     if (!(error instanceof ApiRequestError)) throw error
@@ -198,7 +198,8 @@ async function handleCheckoutError(error: ApiRequestError): Promise<void> {
 
   const message = describeCheckoutError(error)
   checkoutError.value = message ?? t('Something has changed in the shop. Please look at your basket again.')
-  if (message === undefined || reason === 'STORE_CLOSED') await Promise.all([loadStoreInfo(), loadStorefrontProducts()])
+  if (message === undefined || reason === 'STORE_CLOSED')
+    await Promise.all([loadStorefrontInfo(), loadStorefrontProducts()])
 }
 
 /** Applies the prices and stock that a rejected checkout reports. Returns the units that are still reserved. */

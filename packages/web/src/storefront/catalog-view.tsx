@@ -3,16 +3,16 @@ import { dayMs, serverNow } from '../shared/clock.ts'
 import { formatCountdown } from '../shared/format.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
-import { Button, Link } from '../shared/ui/components.tsx'
+import { Link, PlainButton } from '../shared/ui/components.tsx'
 import { cart, cartItemCount, cartSubtotal, getAvailableQuantity, updateCartQuantities } from './cart.ts'
-import { formatStorePrice, type ProductGroup, productGroups, storeInfo, storeState } from './catalog.ts'
+import { formatStorePrice, type ProductGroup, productGroups, storefrontInfo, storeState } from './catalog.ts'
 import { CartQuantityStepper, ProductImage } from './components.tsx'
 
 /** The remaining stock is shown only when it's below this number. */
 const lowStockThreshold = 10
 
 export function CatalogView() {
-  const { name = '', text = '' } = storeInfo.value ?? {}
+  const { name = '', text = '' } = storefrontInfo.value ?? {}
   const state = storeState.value
   const cartUnits = cartItemCount.value
 
@@ -20,7 +20,7 @@ export function CatalogView() {
     <>
       <div class="intro">
         <h1>{name}</h1>
-        {state === 'soon' && <LaunchCountdown opensAt={new Date(storeInfo.value?.opens ?? '')} />}
+        {state === 'soon' && <LaunchCountdown opensAt={new Date(storefrontInfo.value?.opens ?? '')} />}
         <p class="text">{text}</p>
         {state === 'closed' && <p class="tell">{t('The shop is closed right now.')}</p>}
         {state === 'down' && <p class="tell">{t('The shop cannot take money right now. Here you see when it can.')}</p>}
@@ -43,7 +43,7 @@ export function CatalogView() {
 }
 
 function getPriceNote(): string {
-  const { stripeTax, hasVAT } = storeInfo.value ?? {}
+  const { stripeTax, hasVAT } = storefrontInfo.value ?? {}
   if (stripeTax === 'exclusive') return t('Tax and shipping are added at checkout.')
   if (stripeTax === 'inclusive') return t('Prices include tax. Shipping is added at checkout.')
   return hasVAT ? t('All prices with VAT, plus delivery.') : t('Plus delivery. A small business charges no VAT.')
@@ -118,7 +118,9 @@ function ProductCard({ title, variants }: ProductGroup) {
           </fieldset>
         )}
         {canOrder && isInCart && <CartQuantityStepper product={selected} />}
-        {canOrder && !isInCart && <Button type="submit" aria-label={t('Add {title}', { title })} label={t('Add')} />}
+        {canOrder && !isInCart && (
+          <PlainButton type="submit" aria-label={t('Add {title}', { title })} label={t('Add')} />
+        )}
         <StockHint products={selected === undefined ? products : [selected]} />
         {variants.map(({ size, product }) => (
           <SoldOutNotice key={size} size={size} product={product} />

@@ -10,32 +10,32 @@ const pollIntervalsMs = { open: 4_000, closed: 15_000, hidden: 60_000 }
 
 type StoreInfo = Omit<StoreSettingsResponse, 'stripe' | 'mail' | 'hasTestOrders'> & { now: number }
 
-export const storeInfo = signal<StoreInfo | null>(null)
+export const storefrontInfo = signal<StoreInfo | null>(null)
 export const storefrontProducts = signal<ReadonlyMap<string, StorefrontProduct>>(new Map())
 
 /** The store's state. It switches to `open` locally at launch, so thousands of browsers don't all ask at once. */
 export const storeState = computed(() => {
-  const { state, opens } = storeInfo.value ?? { state: 'none', opens: null }
+  const { state, opens } = storefrontInfo.value ?? { state: 'none', opens: null }
   return state === 'soon' && serverNow.value >= Date.parse(opens ?? '') ? 'open' : state
 })
 
 export const formatStorePrice = (amount: number): string =>
-  getCurrencyFormatter(storeInfo.value?.currency ?? '').format(amount)
+  getCurrencyFormatter(storefrontInfo.value?.currency ?? '').format(amount)
 export const getDisplayName = ({ name, title = name }: StorefrontProduct): string => title
 
 /** Sends a GET without a token, so even the owner sees what customers see. */
 export const getAnonymously = <T>(path: string): Promise<T> => requestWithRetry('GET', path, { authToken: null })
 
-export async function loadStoreInfo(): Promise<void> {
+export async function loadStorefrontInfo(): Promise<void> {
   const { data } = await getAnonymously<{ data: StoreInfo }>('/store')
   syncServerClock(data.now)
-  storeInfo.value = data
+  storefrontInfo.value = data
 }
 
 export async function loadStorefrontProducts(): Promise<void> {
   const { data, state } = await getAnonymously<{ data: StorefrontProduct[]; state: string }>('/store/products')
   storefrontProducts.value = new Map(data.map(product => [product.name, product]))
-  if (state !== storeState.value) await loadStoreInfo()
+  if (state !== storeState.value) await loadStorefrontInfo()
 }
 
 /** Polls the products for as long as the page is open, and immediately when the tab becomes visible again. */

@@ -1,12 +1,12 @@
 import type { BuyerOrder } from '@bazaar/contract'
 import { language, t } from '../shared/i18n.ts'
-import { storeInfo } from './catalog.ts'
+import { storefrontInfo } from './catalog.ts'
 
 type Props = { order: Pick<BuyerOrder, 'delivery' | 'shippingAddress' | 'tracking'> }
 
 /** Where an order goes and how to follow it, or where to pick it up. */
 export function DeliveryDetails({ order: { delivery, shippingAddress, tracking } }: Props) {
-  const methodText = storeInfo.value?.delivery.find(({ title }) => title === delivery?.title)?.text
+  const methodText = storefrontInfo.value?.delivery.find(({ title }) => title === delivery?.title)?.text
 
   return (
     <div class="delivery">

@@ -6,7 +6,7 @@ import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { Link } from '../shared/ui/components.tsx'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
 import { CartView } from './cart-view.tsx'
-import { pollStorefrontProducts, storeInfo } from './catalog.ts'
+import { pollStorefrontProducts, storefrontInfo } from './catalog.ts'
 import { CatalogView } from './catalog-view.tsx'
 import { checkPreviousCheckout, OrderStatusView, pollCheckoutOrder } from './order-status-view.tsx'
 import { WithdrawalView } from './withdrawal-view.tsx'
@@ -24,13 +24,13 @@ function syncHash(): void {
 }
 
 function Storefront() {
-  if (storeInfo.value === null) {
+  if (storefrontInfo.value === null) {
     return (
       <main>{isServerUnresponsive.value && <h1>{t('The shop does not answer. This page keeps trying.')}</h1>}</main>
     )
   }
 
-  const { name, pages: policies, isTest } = storeInfo.value
+  const { name, pages: policies, isTest } = storefrontInfo.value
   const view = renderView(currentHash.value)
   return (
     <>
@@ -60,7 +60,7 @@ function renderView(hash: string) {
   if (hash === 'withdraw') return <WithdrawalView checkoutSessionId={checkoutSessionId} />
   if (hash === '' && checkoutSessionId !== null) return <OrderStatusView />
 
-  const policy = storeInfo.value?.pages.find(({ title }) => hash === `page/${encodeURIComponent(title)}`)
+  const policy = storefrontInfo.value?.pages.find(({ title }) => hash === `page/${encodeURIComponent(title)}`)
   if (policy === undefined) return null
   return (
     <>
@@ -101,7 +101,7 @@ addEventListener('pageshow', ({ persisted }) => {
 })
 
 effect(() => {
-  document.title = storeInfo.value?.name ?? ''
+  document.title = storefrontInfo.value?.name ?? ''
 })
 
 installFocusRecovery()

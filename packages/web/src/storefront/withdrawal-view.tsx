@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
 import { requestWithRetry } from '../shared/api.ts'
 import { t } from '../shared/i18n.ts'
-import { Button, TextField } from '../shared/ui/components.tsx'
+import { PlainButton, PlainTextField } from '../shared/ui/components.tsx'
 import { useAction } from '../shared/ui/hooks.ts'
 import { checkoutOrder, formatLongDateTime } from './order-status-view.tsx'
 
@@ -46,17 +46,17 @@ export function WithdrawalView({ checkoutSessionId }: { checkoutSessionId: strin
         {checkoutOrder.value && t('Order {number}.', { number: checkoutOrder.value.number })}{' '}
         {t('You need not give a reason.')}
       </p>
-      <TextField label={t('Your name')} name="name" autocomplete="name" maxLength={200} required />
+      <PlainTextField label={t('Your name')} name="name" autocomplete="name" maxLength={200} required />
       {checkoutSessionId === null && (
         <>
-          <TextField
+          <PlainTextField
             label={t('Number of the order')}
             name="number"
             inputMode="numeric"
             pattern="[1-9]\d{0,14}"
             required
           />
-          <TextField
+          <PlainTextField
             label={t('E-mail address that you gave when you paid')}
             name="email"
             type="email"
@@ -69,7 +69,7 @@ export function WithdrawalView({ checkoutSessionId }: { checkoutSessionId: strin
       <p role="alert">
         {error && (messagesByReason[error.reason] ?? t('The shop does not answer. Please try again.'))}
       </p>
-      <Button class="main" type="submit" label={t('Confirm withdrawal')} />
+      <PlainButton class="main" type="submit" label={t('Confirm withdrawal')} />
     </form>
   )
 }
@@ -86,6 +86,6 @@ const WithdrawalReceipt = ({ number, name, at, isMailed }: Receipt) => (
         ? t('This receipt is also on its way to your e-mail address.')
         : t('Please print or save this receipt.')}
     </p>
-    <Button onClick={() => print()} label={t('Print')} />
+    <PlainButton onClick={() => print()} label={t('Print')} />
   </section>
 )

@@ -1,6 +1,7 @@
 import { BazaarError, rethrowUnexpected, type WithdrawalRequest, wasPaid } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
-import type { BuyerDirectory, BuyerRecord } from '../../buyers/buyer-directory.ts'
+import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
+import type { BuyerRecord } from '../../buyers/buyer-entry.ts'
 import type { CheckoutImport } from '../../buyers/checkout-import.ts'
 import type { PaymentAccount } from '../payments/payment-account.ts'
 import type { ReadAllowance } from '../payments/read-allowance.ts'

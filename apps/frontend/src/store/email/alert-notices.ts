@@ -16,7 +16,7 @@ export interface AlertNotices {
 
 /** Notes which known alerts have gone away or come back, and forgets those that have been gone for long. */
 export function observeAlerts(notices: AlertNotices, alerts: readonly Alert[], now: number): AlertNotices {
-  const currentKeys = new Set(alerts.map(getAlertKey))
+  const currentKeys = new Set(alerts.map(getNoticeKey))
   const known: Record<string, number | null> = {}
 
   for (const [key, goneAt] of Object.entries(notices.known)) {
@@ -29,12 +29,12 @@ export function observeAlerts(notices: AlertNotices, alerts: readonly Alert[], n
 
 /** Returns the new alerts of each kind that hasn't been emailed lately. */
 export function findDueAlerts({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): Alert[] {
-  return alerts.filter(alert => !(getAlertKey(alert) in known) && isDigestDue(sentAt[alert.kind], now))
+  return alerts.filter(alert => !(getNoticeKey(alert) in known) && isDigestDue(sentAt[alert.kind], now))
 }
 
 export function markAlertsSent({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): AlertNotices {
   return {
-    known: { ...known, ...Object.fromEntries(alerts.map(alert => [getAlertKey(alert), null])) },
+    known: { ...known, ...Object.fromEntries(alerts.map(alert => [getNoticeKey(alert), null])) },
     sentAt: { ...sentAt, ...Object.fromEntries(alerts.map(({ kind }) => [kind, now])) },
   }
 }
@@ -44,6 +44,6 @@ export function isDigestDue(lastSentAt: number | undefined, now: number): boolea
 }
 
 /** It leaves out the message and `since`, which can differ between servers. */
-export function getAlertKey({ kind, order, cause, subject }: Alert): string {
+export function getNoticeKey({ kind, order, cause, subject }: Alert): string {
   return [kind, order, cause, subject].join(' ')
 }

@@ -1,11 +1,11 @@
 import { type Address, calculateOrderTotal, type EmailKind, fromLoggedTracking, getTrackingUrl } from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/order-status'
-import type { BuyerRecord } from '../../buyers/buyer-directory.ts'
+import type { BuyerRecord } from '../../buyers/buyer-entry.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreSettings } from '../settings.ts'
 import { germanWording } from './de.ts'
 import { englishWording } from './en.ts'
-import type { Block, EmailDocument, Link } from './layout.ts'
+import type { Block, EmailDocument, EmailLink } from './layout.ts'
 import type { OutboxEmail } from './outbox.ts'
 import type { Wording } from './wording.ts'
 
@@ -117,7 +117,7 @@ function describePurchase(context: Context): Block[] {
   ]
 }
 
-function linkToOrder({ record, wording }: Context, mainLinks: readonly Link[] = []): Block[] {
+function linkToOrder({ record, wording }: Context, mainLinks: readonly EmailLink[] = []): Block[] {
   const orderLinks = record.orderUrl ? [{ label: wording.labels.viewOrder, url: record.orderUrl }] : []
   const links = [...mainLinks, ...orderLinks]
   return links.length === 0 ? [] : [{ type: 'links', links }]
@@ -222,7 +222,7 @@ function describeRefund({ order, refund, wording, formatMoney }: Context): Block
   return sentences.length === 0 ? [] : [{ type: 'paragraph', text: sentences.join(' ') }]
 }
 
-function createFooterLinks({ kind, order, record, settings, wording }: Context): Link[] {
+function createFooterLinks({ kind, order, record, settings, wording }: Context): EmailLink[] {
   const { orderUrl } = record
   if (!orderUrl) return []
 

@@ -7,7 +7,7 @@ import type { OutboxEmail } from './outbox.ts'
 const undoWindowMs = 60_000
 
 /** One change of a store order. */
-export interface OrderTransition {
+export interface StoreOrderChange {
   readonly entry: OrderLogEvent
   readonly order: StoreOrder
   /** The order's entry before this one. It's only needed if `needsPreviousEntry` says so. */
@@ -20,7 +20,7 @@ export function needsPreviousEntry({ status, withdrawnAt, refunded = 0 }: OrderP
 }
 
 /** Returns the emails that a change calls for. What an order went through before it is never mailed. */
-export function findNewEmails({ entry, order, previous }: OrderTransition): OutboxEmail[] {
+export function findNewEmails({ entry, order, previous }: StoreOrderChange): OutboxEmail[] {
   const { payment } = order
   const queue = (kind: OutboxEmail['kind'], id: string = kind) => createQueuedEmail(kind, entry.at, id)
   const emails: OutboxEmail[] = []

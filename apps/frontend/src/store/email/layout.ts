@@ -6,7 +6,7 @@ const defaultAccent = '#16191a'
 const quietStyle = 'font-size: 14px; color: #59605f'
 const dividerStyle = 'border-top: 1px solid #e3e6e2'
 
-export interface Link {
+export interface EmailLink {
   readonly label: string
   readonly url: string
 }
@@ -28,7 +28,7 @@ interface TotalRow {
 export type Block =
   | { readonly type: 'paragraph' | 'note' | 'notice'; readonly text: string }
   /** The first link is the button. */
-  | { readonly type: 'links'; readonly links: readonly Link[] }
+  | { readonly type: 'links'; readonly links: readonly EmailLink[] }
   | { readonly type: 'items'; readonly title: string; readonly items: readonly Item[] }
   | { readonly type: 'totals'; readonly rows: readonly TotalRow[] }
   | { readonly type: 'section'; readonly title: string; readonly text: string }
@@ -38,7 +38,7 @@ export interface EmailDocument {
   readonly subject: string
   readonly heading: string
   readonly blocks: readonly Block[]
-  readonly footerLinks?: readonly Link[]
+  readonly footerLinks?: readonly EmailLink[]
   /** Printed in full below the email, because a buyer must be able to keep them. */
   readonly policies?: readonly { readonly title: string; readonly text: string }[]
 }
@@ -48,7 +48,7 @@ interface EmailImage {
   readonly bytes: Buffer
 }
 
-export interface Brand {
+export interface EmailBrand {
   readonly name: string
   readonly logo: EmailImage | null
   /** A CSS color for the button and the links. */
@@ -63,7 +63,7 @@ export interface RenderedEmail {
   readonly images: readonly (EmailImage & { readonly cid: string })[]
 }
 
-export function renderEmail(document: EmailDocument, brand: Brand): RenderedEmail {
+export function renderEmail(document: EmailDocument, brand: EmailBrand): RenderedEmail {
   return {
     subject: document.subject,
     text: renderText(document, brand),
@@ -72,7 +72,7 @@ export function renderEmail(document: EmailDocument, brand: Brand): RenderedEmai
   }
 }
 
-function renderText({ heading, blocks, footerLinks = [], policies = [] }: EmailDocument, brand: Brand): string {
+function renderText({ heading, blocks, footerLinks = [], policies = [] }: EmailDocument, brand: EmailBrand): string {
   const footer = [brand.name, ...footerLinks.map(renderTextLink)].join('\n')
   const parts = [
     heading,
@@ -99,7 +99,7 @@ function renderTextBlock(block: Block): string {
   }
 }
 
-function renderTextLink({ label, url }: Link): string {
+function renderTextLink({ label, url }: EmailLink): string {
   return `${label}: ${url}`
 }
 
@@ -107,7 +107,7 @@ function renderTextItem({ title, detail, amount }: Item): string {
   return `- ${title}${detail ? ` (${detail})` : ''}${amount ? `: ${amount}` : ''}`
 }
 
-function renderHtml(document: EmailDocument, brand: Brand): string {
+function renderHtml(document: EmailDocument, brand: EmailBrand): string {
   const { language, subject, heading, blocks } = document
   const accent = escapeHtml(brand.accent ?? defaultAccent)
 
@@ -137,7 +137,11 @@ ${table(pageStyle, [`<tr><td align="center" style="padding: 32px 12px">${content
 `
 }
 
-function renderHtmlFooter({ footerLinks = [], policies = [] }: EmailDocument, brand: Brand, accent: string): string {
+function renderHtmlFooter(
+  { footerLinks = [], policies = [] }: EmailDocument,
+  brand: EmailBrand,
+  accent: string,
+): string {
   const links = footerLinks.map(link => renderHtmlLink(link, `color: ${accent}`)).join(' · ')
   const policyRows = policies.map(({ title, text }) =>
     row('padding: 20px 24px 0; text-align: left', `<b>${escapeHtml(title)}</b><br>${escapeLines(text)}`),
@@ -197,7 +201,7 @@ function renderAmountCell(amount: string): string {
   return `<td align="right" valign="top" style="padding-left: 12px; white-space: nowrap">${escapeHtml(amount)}</td>`
 }
 
-function renderHtmlLink({ label, url }: Link, style: string): string {
+function renderHtmlLink({ label, url }: EmailLink, style: string): string {
   return isWebUrl(url) ? `<a href="${escapeHtml(url)}" style="${style}">${escapeHtml(label)}</a>` : ''
 }
 

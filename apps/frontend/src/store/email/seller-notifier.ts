@@ -3,7 +3,7 @@ import { type Alert, backoffDelayMs, type Clock, recordPaths } from '@bazaar/con
 import {
   type AlertNotices,
   findDueAlerts,
-  getAlertKey,
+  getNoticeKey,
   isDigestDue,
   markAlertsSent,
   observeAlerts,
@@ -110,7 +110,7 @@ export class SellerNotifier {
     const dueAlerts = findDueAlerts(notices, alerts, now())
     if (dueAlerts.length === 0) return
 
-    const id = `alerts ${dueAlerts.map(alert => `${getAlertKey(alert)} ${notices.sentAt[alert.kind]}`).join()}`
+    const id = `alerts ${dueAlerts.map(alert => `${getNoticeKey(alert)} ${notices.sentAt[alert.kind]}`).join()}`
     await this.#send(id, await composer.composeAlerts(dueAlerts), () =>
       this.#updateNotices(current => markAlertsSent(current, dueAlerts, now())),
     )

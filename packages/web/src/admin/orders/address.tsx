@@ -1,41 +1,10 @@
 import type { Buyer } from '@bazaar/contract'
-import { language } from '../../shared/i18n.ts'
+import { formatAddressLines } from '../addresses.ts'
 
-/** The countries whose addresses put the city before the postal code. */
-const cityFirstCountries = ['AU', 'CA', 'GB', 'IE', 'IN', 'NZ', 'SG', 'US']
-
-/** Codes that name groups of countries or nothing real, so no parcel can go there. */
-const nonCountries = ['EU', 'EZ', 'QO', 'UN', 'XA', 'XB', 'ZZ']
-
-const regionNames = new Intl.DisplayNames(language, { type: 'region' })
-
-export const getCountryName = (code: string): string => (/^[A-Z]{2}$/.test(code) && regionNames.of(code)) || code
-
-let sortedCountries: readonly string[] | undefined
-
-/** Every country's code, sorted by its name. */
-export function listCountries(): readonly string[] {
-  const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ']
-
-  // `Intl.Locale` replaces deprecated codes with current ones, such as UK with GB.
-  const isCountry = (code: string) =>
-    getCountryName(code) !== code && new Intl.Locale(`und-${code}`).region === code && !nonCountries.includes(code)
-
-  sortedCountries ??= letters
-    .flatMap(first => letters.map(second => first + second))
-    .filter(isCountry)
-    .sort((a, b) => getCountryName(a).localeCompare(getCountryName(b), language))
-  return sortedCountries
-}
-
-export function BuyerAddress({ buyer: { name, address } }: { buyer: Buyer }) {
-  const { line1, line2, postal_code: postalCode, city, state, country } = address ?? {}
-  const locality = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
-  const lastLine = [locality.filter(Boolean).join(' '), country && getCountryName(country)].filter(Boolean).join(', ')
-
+export function BuyerAddress({ buyer }: { buyer: Buyer }) {
   return (
     <address>
-      {[name, line1, line2, lastLine].filter(Boolean).map((line, index) => (
+      {formatAddressLines(buyer).map((line, index) => (
         <div key={index}>
           <bdi>{line}</bdi>
         </div>

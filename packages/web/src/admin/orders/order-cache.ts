@@ -6,7 +6,7 @@ import { subscribeToEvents } from '../../shared/event-stream.ts'
 import { getVersionNumber, isRegisterOrder } from './order-helpers.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
-export type OrderPage = PaginatedResponse<OrderWithBuyer, number>
+export type OrderListPage = PaginatedResponse<OrderWithBuyer, number>
 
 /** The most orders that the server returns in one response. */
 export const maxPageSize = 1000
@@ -175,7 +175,7 @@ async function fetchMissingBuyers(): Promise<void> {
 
   const covered = numbers.filter(number => number < first + maxOrdersPerBuyerFetch)
   const limit = Math.max(...covered) - first + 1
-  const { data } = await apiGet<OrderPage>(`/orders?after=${first - 1}&limit=${limit}`)
+  const { data } = await apiGet<OrderListPage>(`/orders?after=${first - 1}&limit=${limit}`)
   cacheFetchedOrders(data.filter(({ number }) => buyerFetchCounts.has(number)))
 
   for (const number of covered) {

@@ -5,7 +5,7 @@ import { decimalSeparator, downloadCsv, formatTimeOfDay, toShopDate } from '../f
 import { today } from '../shop-state.ts'
 import { maxPageSize } from './order-cache.ts'
 import { getCustomerNumber, summarizeLines } from './order-helpers.ts'
-import { fetchOrderPage, newestCursor, type OrderQuery } from './order-query.ts'
+import { fetchOrderPage, newestCursor, type OrderListFilter } from './order-query.ts'
 import { getOrderStatus } from './order-status.ts'
 
 type Column = readonly [heading: string, getValue: (order: OrderWithBuyer) => string | number | null | undefined]
@@ -40,7 +40,7 @@ const optionalColumns: readonly Column[] = [
 ]
 
 /** Downloads every order that matches the query, including those that the list hasn't loaded. */
-export async function exportOrders(query: OrderQuery): Promise<void> {
+export async function exportOrders(query: OrderListFilter): Promise<void> {
   const ordersByNumber = new Map<number, OrderWithBuyer>()
 
   for (let cursor: number | null = newestCursor; cursor !== null; ) {

@@ -6,7 +6,7 @@ import { Tabs } from '../ui/layout.tsx'
 import { openAndFocusPanel } from '../ui/split-view.tsx'
 import { listedOrderNumbers, ordersAwaitingRefund } from './order-cache.ts'
 import { orderCounts, orderQuery, updateOrderQuery } from './order-list.ts'
-import { getAlertedOrderNumbers, type OrderQuery, type OrderTab } from './order-query.ts'
+import { getAlertedOrderNumbers, type OrderListFilter, type OrderTab } from './order-query.ts'
 
 /** The server rejects a longer search. */
 const maxSearchLength = 400
@@ -21,14 +21,14 @@ const tabLabels: Record<OrderTab, string> = {
   canceled: t('Canceled'),
 }
 
-const periodLabels: Record<OrderQuery['period'], string> = {
+const periodLabels: Record<OrderListFilter['period'], string> = {
   any: t('Any date'),
   today: t('Today'),
   thisMonth: t('This month'),
   lastMonth: t('Last month'),
 }
 
-const channelLabels: Record<OrderQuery['channel'], string> = {
+const channelLabels: Record<OrderListFilter['channel'], string> = {
   all: t('All channels'),
   online: t('Online'),
   register: t('Register'),

@@ -8,7 +8,7 @@ import { formatCurrency } from '../format.ts'
 import { SumRow } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { getLineTitle, isOnlineOrder } from './order-helpers.ts'
-import { type Quantities, wasCharged } from './refund-plan.ts'
+import { hasBeenCharged, type Quantities } from './refund-plan.ts'
 
 export const ItemRow = ({ line, detail, children }: { line: OrderLine } & Slots<'detail' | 'children'>) => (
   <li class="row">
@@ -54,7 +54,7 @@ function describeExtra(order: OrderDetails, title: string, index: number): strin
 function OrderTotals({ order }: { order: OrderDetails }) {
   const { extras = [], total, refunded = 0, payment, type } = order
   const isTaxIncluded = !extras.some(({ title }) => title === 'Tax')
-  const isPaid = wasCharged(order) && type !== 'sell' && (payment?.amount ?? total) === total
+  const isPaid = hasBeenCharged(order) && type !== 'sell' && (payment?.amount ?? total) === total
 
   const followingRows = [
     [t('Included tax'), isTaxIncluded ? payment?.tax : 0],

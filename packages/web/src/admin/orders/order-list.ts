@@ -18,7 +18,7 @@ import {
   maxPageSize,
   subscribeToOrders,
 } from './order-cache.ts'
-import { createQueryMatcher, fetchOrderPage, newestCursor, type OrderQuery } from './order-query.ts'
+import { createQueryMatcher, fetchOrderPage, newestCursor, type OrderListFilter } from './order-query.ts'
 
 const pageSize = 50
 
@@ -31,7 +31,7 @@ const maxSkippedPages = 20
 /** How often the tabs' counts are refreshed while orders are changing. */
 const countsIntervalMs = 1000
 
-export const orderQuery = signal<OrderQuery>({
+export const orderQuery = signal<OrderListFilter>({
   text: '',
   tab: 'all',
   period: 'any',
@@ -79,7 +79,7 @@ export function subscribeToOrderList(): () => void {
 }
 
 /** Filters the cached orders immediately, then queries the server once the user stops typing. */
-export async function updateOrderQuery(change: Partial<OrderQuery>, isTyping = false): Promise<void> {
+export async function updateOrderQuery(change: Partial<OrderListFilter>, isTyping = false): Promise<void> {
   const query = { ...orderQuery.peek(), ...change }
   orderQuery.value = query
   isLoadingOrders.value = true

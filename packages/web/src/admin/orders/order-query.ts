@@ -6,7 +6,7 @@ import { dayMs } from '../../shared/clock.ts'
 import { alerts } from '../alerts.ts'
 import { toShopDate } from '../format.ts'
 import { today } from '../shop-state.ts'
-import { loadOrder, type OrderPage } from './order-cache.ts'
+import { loadOrder, type OrderListPage } from './order-cache.ts'
 import { isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { parseOrderSearch } from './order-search.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
@@ -48,7 +48,7 @@ export const isOrderTab = (name: string | null): name is OrderTab => name !== nu
 
 const channelMatchers = { all: () => true, online: isOnlineOrder, register: isRegisterOrder }
 
-export interface OrderQuery {
+export interface OrderListFilter {
   /** A search covers all orders, whatever the tab. */
   readonly text: string
   readonly tab: OrderTab
@@ -57,7 +57,7 @@ export interface OrderQuery {
   readonly showsAbandoned: boolean
 }
 
-function getDateRange({ text, period }: OrderQuery): readonly [from: string, to: string] | null {
+function getDateRange({ text, period }: OrderListFilter): readonly [from: string, to: string] | null {
   const { date } = parseOrderSearch(text)
   if (date !== null) return [date, date]
   if (period === 'any') return null
@@ -71,7 +71,7 @@ function getDateRange({ text, period }: OrderQuery): readonly [from: string, to:
 }
 
 /** Tests everything but the search words, since the server knows best where those match. */
-function createFilterMatcher(query: OrderQuery): (order: OrderWithBuyer) => boolean {
+function createFilterMatcher(query: OrderListFilter): (order: OrderWithBuyer) => boolean {
   const { text, tab, channel, showsAbandoned } = query
   const { number } = parseOrderSearch(text)
   const range = getDateRange(query)
@@ -86,20 +86,20 @@ function createFilterMatcher(query: OrderQuery): (order: OrderWithBuyer) => bool
 }
 
 /** Applies a query to orders that are already loaded. */
-export function createQueryMatcher(query: OrderQuery): (order: OrderWithBuyer) => boolean {
+export function createQueryMatcher(query: OrderListFilter): (order: OrderWithBuyer) => boolean {
   const matchesFilters = createFilterMatcher(query)
   const { matches } = parseOrderSearch(query.text)
   return order => matchesFilters(order) && matches(order)
 }
 
 /** Fetches one page of matching orders, newest first. It may be empty even though older orders match. */
-export async function fetchOrderPage(query: OrderQuery, before: number, limit: number): Promise<OrderPage> {
+export async function fetchOrderPage(query: OrderListFilter, before: number, limit: number): Promise<OrderListPage> {
   const { text, tab, showsAbandoned } = query
   const search = parseOrderSearch(text)
   const range = getDateRange(query)
   const isFirstPage = before === newestCursor
 
-  const fetchFiltered = async (filter: string): Promise<OrderPage> => {
+  const fetchFiltered = async (filter: string): Promise<OrderListPage> => {
     // An idempotency key matches at most one order, so there is nothing to paginate.
     if (filter.startsWith('key=')) return isFirstPage ? apiGet(`/orders?${filter}`) : { data: [], next: null }
 
@@ -127,7 +127,7 @@ export async function fetchOrderPage(query: OrderQuery, before: number, limit: n
   return { data: orders.sort((a, b) => b.number - a.number), next: cursor === 0 ? null : cursor }
 }
 
-async function fetchByNumbers(numbers: readonly number[]): Promise<OrderPage> {
+async function fetchByNumbers(numbers: readonly number[]): Promise<OrderListPage> {
   const orders: OrderWithBuyer[] = []
   await requestConcurrently(numbers, async number => {
     const error = await catchApiError(async () => orders.push(await loadOrder(number)))

@@ -41,13 +41,13 @@ const progressLabels = {
 export type OrderProblem = keyof typeof problemLabels
 type OrderProgress = keyof typeof progressLabels
 
-export interface OrderStatus {
+export interface OrderDisplayStatus {
   readonly id: OrderProblem | OrderProgress
   readonly label: string
   readonly isProblem: boolean
 }
 
-export function getOrderStatus(order: OrderDetails): OrderStatus {
+export function getOrderStatus(order: OrderDetails): OrderDisplayStatus {
   const [problem] = listProblems(order)
   if (problem !== undefined) return { id: problem, label: problemLabels[problem], isProblem: true }
 

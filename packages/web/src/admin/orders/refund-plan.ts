@@ -13,10 +13,10 @@ export interface RefundSelection {
 
 /** Returns the refund that is still due. */
 export function getOutstandingRefund(order: OrderDetails): number {
-  return wasCharged(order) ? calculateRefundDue(order) : 0
+  return hasBeenCharged(order) ? calculateRefundDue(order) : 0
 }
 
-export function wasCharged(order: OrderDetails): boolean {
+export function hasBeenCharged(order: OrderDetails): boolean {
   // Orders of type `buy` are always paid, but those from old releases may lack `paidAt`.
   const wasPaid = order.state === 'placed' || Boolean(order.paidAt) || order.type === 'buy'
 
@@ -33,7 +33,7 @@ export const getStripeRefunds = ({ refunded = 0, payment }: OrderDetails): numbe
   sumAmounts([payment?.refunded ?? refunded, payment?.pendingRefunds ?? 0])
 
 export function getRefundableAmount(order: OrderDetails): number {
-  if (!wasCharged(order) || order.type === 'sell' || order.payment?.isVoid) return 0
+  if (!hasBeenCharged(order) || order.type === 'sell' || order.payment?.isVoid) return 0
 
   const { amount = order.total, chargedBack = 0 } = order.payment ?? {}
   return Math.max(0, sumAmounts([amount, -getIssuedRefunds(order), -chargedBack]))

@@ -12,16 +12,21 @@ import { Notice, SumRow } from '../ui/layout.tsx'
 import { OutdatedLabelsNotice } from './outdated-labels.tsx'
 import { getRecipient } from './ship-orders.ts'
 import { type Shipment, shipWithUndo } from './shipments.ts'
-import { type ImportPlan, planImport, readTrackingFile, type TrackingFile } from './tracking-import.ts'
+import {
+  planTrackingImport,
+  readTrackingUpload,
+  type TrackingImportPlan,
+  type TrackingUpload,
+} from './tracking-import.ts'
 
 /** Previews a carrier's file of tracking numbers, and then ships its orders. */
 export function ImportDialog({ onClose }: { onClose: () => void }) {
-  const [file, setFile] = useState<TrackingFile | null>(null)
+  const [file, setFile] = useState<TrackingUpload | null>(null)
   const [problem, setProblem] = useState('')
   const [fallbackCarrier, setFallbackCarrier] = useState('')
   const [isReading, setReading] = useState(false)
 
-  const plan = file && planImport(file)
+  const plan = file && planTrackingImport(file)
   const needsCarrier = plan?.shipments.some(({ tracking }) => tracking?.carrier === '')
   const shipments = (plan?.shipments ?? []).map(shipment => withCarrier(shipment, fallbackCarrier))
 
@@ -32,7 +37,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
 
     setReading(true)
     try {
-      setFile(await readTrackingFile(chosen))
+      setFile(await readTrackingUpload(chosen))
     } catch (error) {
       if (!(error instanceof Error)) throw error
       setProblem(error instanceof ApiRequestError ? getErrorMessages(error).join(' ') : capitalize(error.message))
@@ -116,7 +121,7 @@ function ImportEffects({ shipments }: { shipments: readonly Shipment[] }) {
   )
 }
 
-function ImportPreview({ fileName, plan: { shipments, skipped } }: { fileName: string; plan: ImportPlan }) {
+function ImportPreview({ fileName, plan: { shipments, skipped } }: { fileName: string; plan: TrackingImportPlan }) {
   const counts = { usable: shipments.length, count: shipments.length + skipped.length, fileName }
 
   return (

@@ -2,6 +2,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { useComputed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
+import { getCountryName } from '../addresses.ts'
 import { formatInteger } from '../format.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { buildHref } from '../router.ts'
@@ -10,21 +11,13 @@ import { Badge } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { hasOutdatedLabel } from './outdated-labels.tsx'
 import { getMissingProducts, getOtherPacker } from './packing-claims.ts'
-import {
-  canShip,
-  describeObstacle,
-  getCountryName,
-  getNotes,
-  getRecipient,
-  getShippingMethod,
-  lacksAddress,
-} from './ship-orders.ts'
+import { canShip, describeObstacle, getNotes, getRecipient, getShippingMethod, lacksAddress } from './ship-orders.ts'
 
 type OrderProps = { order: OrderWithBuyer }
 
 /** Who gets the order and how, as a link to the order. `warning` replaces the reason why it can't be shipped. */
 export function Recipient({ order, warning = describeObstacle(order) }: OrderProps & { warning?: string | null }) {
-  const facts = [`#${order.number}`, getCountryName(order), getShippingMethod(order)]
+  const facts = [`#${order.number}`, getCountryName(order.buyer?.address?.country ?? ''), getShippingMethod(order)]
   const isOpen = canShip(order)
   const otherPacker = isOpen ? getOtherPacker(order) : undefined
 

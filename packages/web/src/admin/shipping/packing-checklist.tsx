@@ -2,6 +2,7 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
+import { formatAddressLines } from '../addresses.ts'
 import { formatInteger } from '../format.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { getProductTitle } from '../shop-state.ts'
@@ -20,7 +21,7 @@ import {
   reportMissingProduct,
 } from './packing-claims.ts'
 import { toggleInSet } from './selection.ts'
-import { getAddressLines, getNotes, isForPickup, lacksAddress } from './ship-orders.ts'
+import { getNotes, isForPickup, lacksAddress } from './ship-orders.ts'
 import { ship } from './shipments.ts'
 import { parseSlipCode } from './slip-code.tsx'
 import { acceptScannedLabel } from './tracking-drafts.ts'
@@ -93,7 +94,7 @@ export function PackingChecklist({ order, onShipped }: { order: OrderWithBuyer; 
           />
         ))}
       </ul>
-      {!isForPickup(order) && !lacksAddress(order) && <address>{getAddressLines(order).join(', ')}</address>}
+      {!isForPickup(order) && !lacksAddress(order) && <address>{formatAddressLines(order.buyer).join(', ')}</address>}
       {!isForPickup(order) && <TrackingField orderNumber={order.number} />}
       <div class="row packing-actions">
         <Button disabled={isBusy} onClick={() => run(() => postponeOrder(order))} label={t('Later')} />

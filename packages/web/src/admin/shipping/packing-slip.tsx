@@ -1,11 +1,12 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { dateLocale, t } from '../../shared/i18n.ts'
+import { formatAddressLines } from '../addresses.ts'
 import { formatInteger, toShopDate } from '../format.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { externalUrl, getProductTitle, shopInfo } from '../shop-state.ts'
 import { storeInfo } from '../store-info.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
-import { getAddressLines, getShippingMethod, isForPickup, lacksAddress } from './ship-orders.ts'
+import { getShippingMethod, isForPickup, lacksAddress } from './ship-orders.ts'
 import { SlipBarcode } from './slip-code.tsx'
 
 /** How many products fit on a sheet of A4 or Letter paper, even if each title wraps to two lines. */
@@ -63,7 +64,7 @@ function Destination({ order }: { order: OrderWithBuyer }) {
     <div>
       <small>{isForPickup(order) ? t('Pickup for') : t('Ship to')}</small>
       <address>
-        {getAddressLines(order).map((line, index) => (
+        {formatAddressLines(order.buyer).map((line, index) => (
           <div key={index}>{line}</div>
         ))}
       </address>

@@ -9,7 +9,7 @@ import {
   isPickup,
 } from '@bazaar/contract/order-status'
 import { computed } from '@preact/signals'
-import { language, t } from '../../shared/i18n.ts'
+import { t } from '../../shared/i18n.ts'
 import { ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
 import { formatAdjustmentTitles } from '../orders/order-helpers.ts'
 
@@ -95,22 +95,3 @@ export const getShippingMethod = (order: OrderWithBuyer): string =>
 
 /** The staff note, and the note that an integration or an older release put into the order's data. */
 export const getNotes = ({ note, data }: OrderWithBuyer): string[] => [note ?? '', data?.note ?? ''].filter(Boolean)
-
-const regionNames = new Intl.DisplayNames(language, { type: 'region' })
-
-export function getCountryName({ buyer }: OrderWithBuyer): string {
-  const code = buyer?.address?.country ?? ''
-  return /^[A-Z]{2}$/.test(code) ? (regionNames.of(code) ?? code) : code
-}
-
-/** The countries whose addresses put the city before the postal code. */
-const cityFirstCountries = ['AU', 'CA', 'GB', 'IE', 'IN', 'NZ', 'SG', 'US']
-
-/** The recipient's name and address, line by line. */
-export function getAddressLines(order: OrderWithBuyer): string[] {
-  const { line1, line2, postal_code: postalCode, city, state, country } = order.buyer?.address ?? {}
-  const locality = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
-  const lines = [order.buyer?.name, line1, line2, locality.filter(Boolean).join(' '), getCountryName(order)]
-
-  return lines.flatMap(line => line || [])
-}

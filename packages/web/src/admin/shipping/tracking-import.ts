@@ -12,19 +12,19 @@ const lookupPageSize = 200
 
 type ParsedFile = Awaited<ReturnType<typeof parseTrackingFile>>
 
-export interface TrackingFile extends ParsedFile {
+export interface TrackingUpload extends ParsedFile {
   readonly name: string
   /** The orders that the file names but the cache doesn't hold, because nobody has to act on them. */
   readonly otherOrders: ReadonlyMap<number, OrderWithBuyer>
 }
 
-export interface ImportPlan {
+export interface TrackingImportPlan {
   readonly shipments: readonly Shipment[]
   readonly skipped: readonly { row: number; message: string }[]
 }
 
 /** @throws Error if the file can't be read, or ApiRequestError if its orders can't be loaded. */
-export async function readTrackingFile(file: File): Promise<TrackingFile> {
+export async function readTrackingUpload(file: File): Promise<TrackingUpload> {
   const parsed = await parseTrackingFile(new Uint8Array(await file.arrayBuffer()))
   await loadOrdersToShip()
 
@@ -49,7 +49,7 @@ async function fetchOrders(numbers: readonly number[]): Promise<Map<number, Orde
 }
 
 /** Decides what each row does, given the orders as they are now. */
-export function planImport({ rows, problems, otherOrders }: TrackingFile): ImportPlan {
+export function planTrackingImport({ rows, problems, otherOrders }: TrackingUpload): TrackingImportPlan {
   const shipments: Shipment[] = []
   const skipped = [...problems]
   const rowsByTrackingNumber = new Map<string, number>()

@@ -6,7 +6,7 @@ import { t } from '../i18n.ts'
 type ButtonProps = ComponentProps<'button'> & { label?: string | number }
 
 /** Unlike a native button, this one submits its form only if its `type` is `submit`. */
-export const Button = ({ label, children, ...props }: ButtonProps) => (
+export const PlainButton = ({ label, children, ...props }: ButtonProps) => (
   <button type="button" {...props}>
     {label ?? children}
   </button>
@@ -24,7 +24,7 @@ export const Input = ({ onValueChange, ...inputProps }: InputProps) => (
   <input autocomplete="off" onInput={event => onValueChange?.(event.currentTarget.value)} {...inputProps} />
 )
 
-export const TextField = ({ label, class: className, ...inputProps }: InputProps & Slots<'label'>) => (
+export const PlainTextField = ({ label, class: className, ...inputProps }: InputProps & Slots<'label'>) => (
   <label class={className}>
     {label}
     <Input {...inputProps} />
@@ -47,7 +47,7 @@ export function useShowMore<Row>(
 
   const label = t('Show {more} more of {all}', { more: pageSize, all: formatInteger(rows.length) })
   const showMoreButton = rows.length > limit && (
-    <Button class="button" onClick={() => setLimit(limit + pageSize)} label={label} />
+    <PlainButton class="button" onClick={() => setLimit(limit + pageSize)} label={label} />
   )
   return [rows.slice(0, limit), showMoreButton]
 }
@@ -68,13 +68,13 @@ export const QuantityStepper = ({
   onChange,
 }: QuantityStepperProps) => (
   <span class={className}>
-    <Button
+    <PlainButton
       aria-label={t('Decrease quantity of {product}', { product: productTitle })}
       onClick={() => onChange(quantity - 1)}
       label="−"
     />
     <b>{formatInteger(quantity)}</b>
-    <Button
+    <PlainButton
       aria-label={t('Increase quantity of {product}', { product: productTitle })}
       disabled={quantity >= max}
       onClick={() => onChange(quantity + 1)}

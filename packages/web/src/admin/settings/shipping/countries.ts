@@ -1,4 +1,5 @@
-import { language, t } from '../../../shared/i18n.ts'
+import { t } from '../../../shared/i18n.ts'
+import { getCountryName, listCountries } from '../../addresses.ts'
 
 /**
  * The regions for which Stripe doesn't collect shipping addresses.
@@ -13,19 +14,8 @@ const maxNamedCountries = 3
 
 export const euCountries = 'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' ')
 
-const regionNames = new Intl.DisplayNames(language, { type: 'region', fallback: 'none' })
-const letters = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ']
-
-export const getCountryName = (code: string): string => regionNames.of(code) ?? code
-
-/** `Intl.Locale` replaces a deprecated code with the current one, such as UK with GB. */
-const isCurrentCode = (code: string): boolean => new Intl.Locale(`und-${code}`).region === code
-
 /** Every country that the store can ship to, sorted by name. */
-export const allCountries = letters
-  .flatMap(first => letters.map(second => first + second))
-  .filter(code => regionNames.of(code) && isCurrentCode(code) && !unsupportedByStripe.has(code))
-  .sort((a, b) => getCountryName(a).localeCompare(getCountryName(b), language))
+export const allCountries = listCountries().filter(code => !unsupportedByStripe.has(code))
 
 /** Summarizes countries, such as "Germany, Austria", "26 EU countries" or "Worldwide". */
 export function summarizeCountries(codes: readonly string[]): string {

@@ -1,11 +1,12 @@
 import { normalizeForSearch } from '@bazaar/contract/product-name'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
+import { getCountryName } from '../../addresses.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { Field, MoneyInput, SearchField, TextField } from '../../ui/fields.tsx'
 import { type FieldErrors, type MethodDraft, parseMethod, toMethodDraft } from '../form-values.ts'
-import { allCountries, euCountries, getCountryName, summarizeCountries } from './countries.ts'
+import { allCountries, euCountries, summarizeCountries } from './countries.ts'
 
 const emptyRate: MethodDraft = { title: '', text: '', countries: [], price: '', extraItemPrice: '' }
 

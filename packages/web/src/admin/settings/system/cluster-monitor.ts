@@ -9,7 +9,7 @@ const sampleIntervalMs = 500
 const processStatesIntervalMs = 1000
 const requestTimeoutMs = 2000
 
-export const clusterStatus = signal<ClusterStatus | null>(null)
+export const monitoredCluster = signal<ClusterStatus | null>(null)
 
 /** True while the frontend process responds. */
 export const isFrontendReachable = signal(true)
@@ -40,7 +40,7 @@ export async function loadProcessStates(): Promise<void> {
 async function refreshClusterStatus(): Promise<void> {
   const status = await tryFetch<ClusterStatus>('/page/cluster')
   isFrontendReachable.value = status !== null
-  if (status !== null) clusterStatus.value = status
+  if (status !== null) monitoredCluster.value = status
 }
 
 /** Fetches with a short timeout and no retries, so an outage shows up right away. Returns null on any failure. */

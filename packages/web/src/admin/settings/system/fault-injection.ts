@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
 import { catchApiError, delay, requestOnce, requestWithRetry } from '../../../shared/api.ts'
 import { setMapEntry } from '../../../shared/storage.ts'
-import { clusterStatus, isFrontendReachable, loadProcessStates, processStates } from './cluster-monitor.ts'
+import { isFrontendReachable, loadProcessStates, monitoredCluster, processStates } from './cluster-monitor.ts'
 import { haveAllClientsRecovered, isLoadTestRunning, loadTestTotals, verifyLoadTestOrders } from './load-test.ts'
 
 export type ProcessControlAction = 'kill' | 'pause' | 'resume' | 'start'
@@ -32,7 +32,7 @@ export async function runProcessAction(process: string, action: ProcessControlAc
     process,
     kind: action === 'kill' ? 'killed' : 'paused',
     atMs: performance.now(),
-    wasLeader: clusterStatus.value?.leader === process,
+    wasLeader: monitoredCluster.value?.leader === process,
     isRecovered: false,
     clientImpact: isLoadTestRunning.value ? { longestWaitMs: 0, lost: null } : null,
   }
@@ -67,7 +67,9 @@ async function sendAction(process: string, action: ProcessControlAction): Promis
 async function observeRecovery(fault: ObservedFault, injectedAtMs: number): Promise<void> {
   const lostBefore = loadTestTotals.lost
   const hasRecovered = () =>
-    isFrontendReachable.value && (clusterStatus.value?.leader ?? null) !== null && haveAllClientsRecovered(injectedAtMs)
+    isFrontendReachable.value &&
+    (monitoredCluster.value?.leader ?? null) !== null &&
+    haveAllClientsRecovered(injectedAtMs)
 
   while (performance.now() - fault.atMs < minObservationMs || !hasRecovered()) await delay(recoveryPollIntervalMs)
   const { longestWaitMs } = loadTestTotals

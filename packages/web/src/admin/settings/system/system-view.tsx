@@ -6,7 +6,7 @@ import { formatElapsedTime, formatInteger } from '../../format.ts'
 import { hasOnlySampleProducts, isOwner, shopInfo } from '../../shop-state.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
 import { Card, EmptyState, Figures, Notice } from '../../ui/layout.tsx'
-import { clusterStatus, isFrontendReachable, loadTestStats, startClusterMonitor } from './cluster-monitor.ts'
+import { isFrontendReachable, loadTestStats, monitoredCluster, startClusterMonitor } from './cluster-monitor.ts'
 import { lastFault, type ObservedFault, processActionError } from './fault-injection.ts'
 import { isLoadTestRunning, startLoadTest, stopLoadTest } from './load-test.ts'
 import { ProcessList } from './process-list.tsx'
@@ -14,7 +14,7 @@ import { ProcessList } from './process-list.tsx'
 export function SystemView() {
   useEffect(startClusterMonitor, [])
   const hasControl = shopInfo.value?.hasControl === true
-  const status = clusterStatus.value
+  const status = monitoredCluster.value
   if (status === null) return <EmptyState text={t('Loading…')} />
 
   // The load test's orders stay in the history forever, so it's offered only in a shop without real products.
