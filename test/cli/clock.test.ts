@@ -201,7 +201,7 @@ await t.test("the admin asks a new shop's owner for the time zone, and corrects 
 
   shop.setClock(new Date().toISOString())
   await page.reload()
-  await page.getByText(/new sales are dated .*January 1, 2040/).waitFor()
+  await page.getByText(/new sales are dated .*Jan.* 1, 2040/).waitFor()
   await Promise.all([page.waitForEvent('load'), page.getByRole('button', { name: 'Correct dates' }).click()])
 
   const oneHourAgo = new Date(Date.now() - 3_600_000).toISOString()

@@ -209,6 +209,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/hooks resume$/, 'it needs a paused shop, which test/api/webhooks.test.ts has'],
   [/--machines /, 'it needs other hosts; test/cluster/three-nodes.test.ts has three'],
   [/all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts runs them on a shop with old orders'],
+  [/orders --tracking |"tracking":/, 'they need orders to ship, which test/store/shipping.test.ts has'],
   [/bazaar test\b/, 'it runs this test'],
   [/bazaar (bench|chaos)\b/, 'they use every CPU; test/cli/bench.test.ts runs shorter versions, some only in a soak'],
   [/reliability\.ts/, 'it takes 15 minutes; test/simulation/simulation.test.ts runs fewer of the same simulations'],
