@@ -4,8 +4,8 @@ import { formatCountdown } from '../shared/format.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
 import { Link, PlainButton } from '../shared/ui/components.tsx'
-import { cart, cartItemCount, cartSubtotal, getAvailableQuantity, updateCartQuantities } from './cart.ts'
 import { formatStorePrice, type ProductGroup, productGroups, storefrontInfo, storeState } from './catalog.ts'
+import { cart, cartItemCount, cartSubtotal, getAvailableQuantity, updateCartQuantities } from './checkout/cart.ts'
 import { CartQuantityStepper, ProductImage } from './components.tsx'
 
 /** The remaining stock is shown only when it's below this number. */

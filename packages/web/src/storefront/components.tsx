@@ -1,8 +1,8 @@
 import { t } from '../shared/i18n.ts'
 import type { StorefrontProduct } from '../shared/store-types.ts'
 import { QuantityStepper, type Slots } from '../shared/ui/components.tsx'
-import { cart, getAvailableQuantity, getQuantityLimit, updateCartQuantities } from './cart.ts'
 import { formatStorePrice, getDisplayName } from './catalog.ts'
+import { cart, getAvailableQuantity, getQuantityLimit, updateCartQuantities } from './checkout/cart.ts'
 
 export const ProductImage = ({ src, title = '' }: { src: string | undefined; title?: string }) => (
   <div class="picture" aria-hidden="true">

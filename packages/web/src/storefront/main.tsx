@@ -5,11 +5,11 @@ import { language, supportedLanguages, t } from '../shared/i18n.ts'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { Link } from '../shared/ui/components.tsx'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
-import { CartView } from './cart-view.tsx'
 import { pollStorefrontProducts, storefrontInfo } from './catalog.ts'
 import { CatalogView } from './catalog-view.tsx'
-import { checkPreviousCheckout, OrderStatusView, pollCheckoutOrder } from './order-status-view.tsx'
-import { WithdrawalView } from './withdrawal-view.tsx'
+import { CartView } from './checkout/cart-view.tsx'
+import { checkPreviousCheckout, OrderStatusView, pollCheckoutOrder } from './checkout/order-status-view.tsx'
+import { WithdrawalView } from './checkout/withdrawal-view.tsx'
 
 /** A shop without an online store serves the admin at this URL, so saved admin links are redirected to it. */
 const adminHashPattern = /^#(shop|pack|orders|day|products|online|access|people|cluster|state|start)\b|^#(code|token)=/

@@ -1,12 +1,12 @@
 import type { BuyerOrder, Extra, OrderLine } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { translateAdjustmentTitle } from '../shared/adjustments.ts'
-import { catchApiError, delay } from '../shared/api.ts'
-import { dateLocale, t } from '../shared/i18n.ts'
-import { Link } from '../shared/ui/components.tsx'
+import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
+import { catchApiError, delay } from '../../shared/api.ts'
+import { dateLocale, t } from '../../shared/i18n.ts'
+import { Link } from '../../shared/ui/components.tsx'
+import { formatStorePrice, getAnonymously, storefrontProducts } from '../catalog.ts'
+import { LineItemRow, SummaryRow } from '../components.tsx'
 import { cart, clearCheckoutSession, getStorefrontUrl } from './cart.ts'
-import { formatStorePrice, getAnonymously, storefrontProducts } from './catalog.ts'
-import { LineItemRow, SummaryRow } from './components.tsx'
 import { DeliveryDetails } from './delivery-details.tsx'
 
 /** How often an order is polled while its payment is being confirmed, and afterward. */

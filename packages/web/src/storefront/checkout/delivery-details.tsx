@@ -1,6 +1,6 @@
 import type { BuyerOrder } from '@bazaar/contract'
-import { language, t } from '../shared/i18n.ts'
-import { storefrontInfo } from './catalog.ts'
+import { language, t } from '../../shared/i18n.ts'
+import { storefrontInfo } from '../catalog.ts'
 
 type Props = { order: Pick<BuyerOrder, 'delivery' | 'shippingAddress' | 'tracking'> }
 

@@ -1,6 +1,8 @@
-import { t } from '../shared/i18n.ts'
-import type { StorefrontProduct } from '../shared/store-types.ts'
-import { Link, PlainButton } from '../shared/ui/components.tsx'
+import { t } from '../../shared/i18n.ts'
+import type { StorefrontProduct } from '../../shared/store-types.ts'
+import { Link, PlainButton } from '../../shared/ui/components.tsx'
+import { formatStorePrice, getDisplayName, productGroups, storefrontInfo } from '../catalog.ts'
+import { CartQuantityStepper, LineItemRow, SummaryRow } from '../components.tsx'
 import {
   beginCheckout,
   cartLines,
@@ -15,8 +17,6 @@ import {
   selectShippingMethod,
   updateCartQuantities,
 } from './cart.ts'
-import { formatStorePrice, getDisplayName, productGroups, storefrontInfo } from './catalog.ts'
-import { CartQuantityStepper, LineItemRow, SummaryRow } from './components.tsx'
 
 export function CartView() {
   const lines = cartLines.value

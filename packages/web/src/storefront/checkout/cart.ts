@@ -1,11 +1,11 @@
 import type { CheckoutResponse, ShippingMethod } from '@bazaar/contract'
 import { calculateShippingPrice } from '@bazaar/contract/money'
 import { computed, signal } from '@preact/signals'
-import { ApiRequestError, delay, generateIdempotencyKey, isRetryableApiError, requestOnce } from '../shared/api.ts'
-import { language, t } from '../shared/i18n.ts'
-import { getStorageKey, persistedSignal, safeLocalStorage } from '../shared/storage.ts'
-import type { StorefrontProduct } from '../shared/store-types.ts'
-import { loadStorefrontInfo, loadStorefrontProducts, storefrontInfo, storefrontProducts } from './catalog.ts'
+import { ApiRequestError, delay, generateIdempotencyKey, isRetryableApiError, requestOnce } from '../../shared/api.ts'
+import { language, t } from '../../shared/i18n.ts'
+import { getStorageKey, persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
+import type { StorefrontProduct } from '../../shared/store-types.ts'
+import { loadStorefrontInfo, loadStorefrontProducts, storefrontInfo, storefrontProducts } from '../catalog.ts'
 
 /** How long a checkout request is retried. During a flash sale, a customer may have to wait a minute. */
 const checkoutRetryTimeoutMs = 90_000

@@ -1,8 +1,8 @@
 import { signal } from '@preact/signals'
-import { requestWithRetry } from '../shared/api.ts'
-import { t } from '../shared/i18n.ts'
-import { PlainButton, PlainTextField } from '../shared/ui/components.tsx'
-import { useAction } from '../shared/ui/hooks.ts'
+import { requestWithRetry } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { PlainButton, PlainTextField } from '../../shared/ui/components.tsx'
+import { useAction } from '../../shared/ui/hooks.ts'
 import { checkoutOrder, formatLongDateTime } from './order-status-view.tsx'
 
 /** The API's confirmation of a withdrawal, which fixes the member names. `at` is when the shop received it. */
