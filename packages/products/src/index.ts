@@ -8,6 +8,13 @@ export {
   exportTargets,
 } from './csv-export.ts'
 export { type ImportOptions, type ImportPlan, planImport, type ShopProduct } from './import-plan.ts'
+export type {
+  ImportedListing,
+  ListingPlan,
+  PlannedImage,
+  PlannedListing,
+  ShopListing,
+} from './listings/types.ts'
 export { type OpenedFile, openProductFile } from './open-file.ts'
 export { createLocalTimeFormatter, exportPaymentsCsv } from './payments-csv.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './product-file.ts'

@@ -1,0 +1,69 @@
+export type ListingDelivery = 'ship' | 'pickup' | 'none'
+
+export interface ListingOptionValues {
+  name: string
+  values: string[]
+}
+
+/** The members that a file may leave out. An import then keeps what the shop has. */
+export interface ListingDetails {
+  /** Markdown. */
+  description?: string
+  category?: string | null
+  isDraft?: boolean
+  delivery?: ListingDelivery
+  position?: number
+  manufacturer?: string
+  safety?: string
+}
+
+export interface ImportedVariant {
+  /** The `name` of a product in the same file. */
+  name: string
+  /** One value for each of the listing's options. */
+  values: string[]
+  /** One of the listing's `imageUrls`. */
+  imageUrl?: string
+}
+
+/** A listing as a file describes it. */
+export interface ImportedListing extends ListingDetails {
+  /** A slug that is unique in the file: the file's own handle or listing ID, or else made from the title. */
+  handle: string
+  title: string
+  options: ListingOptionValues[]
+  variants: ImportedVariant[]
+  imageUrls: string[]
+}
+
+/** The members of `GET /listings` that imports and exports use. */
+export interface ShopListing extends Required<ListingDetails> {
+  id: string
+  title: string
+  options: readonly ListingOptionValues[]
+  variants: readonly { name: string; values: readonly string[]; image?: string }[]
+  /** Each `url` is relative to the shop's URL. */
+  images: readonly { id: string; url: string }[]
+}
+
+/** An image that the shop already has, or one to download. */
+export type PlannedImage = { id: string } | { url: string }
+
+/** A listing to save. A member that is absent stays as it is. */
+export interface PlannedListing extends ListingDetails {
+  /** The ID of the shop's listing, or a free ID for a new one. */
+  id: string
+  isNew: boolean
+  title: string
+  options: ListingOptionValues[]
+  /** The names are the shop's, which may differ from those in the file. */
+  variants: { name: string; values: string[]; image?: PlannedImage }[]
+  images?: PlannedImage[]
+}
+
+export interface ListingPlan {
+  /** The new and the changed listings. Save them after the products. */
+  listings: PlannedListing[]
+  /** The URLs of the images that these listings need, each once. */
+  downloads: string[]
+}
