@@ -67,6 +67,12 @@ const permissionsTable = `
   GET    /store/logo                    -     o s r a
   PUT    /store/logo                                a
   DELETE /store/logo                                a
+  GET    /store/header                  -     o s r a
+  PUT    /store/header                              a
+  DELETE /store/header                              a
+  GET    /store/guarantee               -     o s r a
+  PUT    /store/guarantee                           a
+  DELETE /store/guarantee                           a
   GET    /store/picture                 -     o s r a
   GET    /products/Tux/picture          -     o s r a
   PUT    /products/Tux/picture                  s   a

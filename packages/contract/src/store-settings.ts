@@ -1,5 +1,6 @@
 import Type, { type Static } from 'typebox'
 import { Price, strictObject } from './api.ts'
+import { taxNotes } from './tax-note.ts'
 
 /** The most characters in a policy, such as the terms of sale. */
 const maxPolicyLength = 50_000
@@ -47,12 +48,29 @@ const publicSettings = {
   text: multilineText(500),
   /** Buyers' replies and the seller's notifications go here. Null means the address that sends the emails. */
   contactEmail: Type.Union([EmailAddress, Type.Null()], { description: 'an email address or null' }),
+  publicEmail: Type.Union([EmailAddress, Type.Null()], {
+    description: 'an email address to show in the store, or null to show `contactEmail`',
+  }),
+  /** Pass it through `adjustAccent` before use. */
+  accentColor: Type.Union([Type.String({ pattern: '^#[0-9a-fA-F]{6}$' }), Type.Null()], {
+    description: 'a color such as #b4432a, or null',
+  }),
+  /** The name, postal address and email of the manufacturer, for products that don't name their own. */
+  manufacturer: multilineText(500),
+  /** Names the ways to pay, which the cart shows before checkout. */
+  paymentMethods: singleLineText(200),
   delivery: Type.Array(ShippingMethod, { maxItems: maxShippingMethods }),
   pages: Type.Array(Policy, { maxItems: maxPolicies }),
   /** The launch time in ISO 8601, or null if customers can order right away. */
   opens: Type.Union([Type.String(), Type.Null()]),
   currency: Type.String({ pattern: '^[A-Z]{3}$', description: 'an ISO 4217 currency code, such as EUR' }),
   hasVAT: Type.Boolean(),
+  /** `formatTaxNote` turns this into a sentence. Null follows `stripeTax` and `hasVAT`. */
+  taxNote: Type.Union([Type.Enum(taxNotes), Type.Null()], {
+    description: `${taxNotes.map(note => `"${note}"`).join(', ')} or null: what the store and its emails say about tax`,
+  }),
+  /** The seller's own sentence, for the `custom` tax note. */
+  taxText: singleLineText(200),
   payMinutes: Type.Number({ exclusiveMinimum: 0, maximum: 60 }),
   promotionCodes: Type.Boolean({
     description: 'Whether buyers can enter the discount codes that you create in Stripe.',
@@ -67,6 +85,11 @@ const publicSettings = {
 
 export type PublicStoreSettings = Static<Type.TObject<typeof publicSettings>>
 
+/** One of the store's own images. Its URL is relative to the shop's, and changes whenever the image does. */
+const BrandImage = Type.Object({ url: Type.String(), width: Type.Integer(), height: Type.Integer() })
+
+export type BrandImage = Static<typeof BrandImage>
+
 const OwnerOnly = Type.Optional(Type.Unknown({ description: 'Only returned to the owner.' }))
 
 export const StoreResponse = Type.Object({
@@ -77,6 +100,12 @@ export const StoreResponse = Type.Object({
   isTest: Type.Boolean(),
   logo: Type.Union([Type.String(), Type.Null()], {
     description: "The logo's URL, relative to the shop's. It changes whenever the logo does.",
+  }),
+  header: Type.Union([BrandImage, Type.Null()], {
+    description: 'The image at the top of the home page and of emails.',
+  }),
+  guarantee: Type.Union([BrandImage, Type.Null()], {
+    description: "The EU's notice on the legal guarantee, which the cart shows before the order button.",
   }),
   eraseAfterMonths: OwnerOnly,
   isOpen: OwnerOnly,

@@ -76,7 +76,16 @@ function toPublicView({ store, brandImages }: StoreServices) {
   const { settings, currency, state, isTest } = store
   const { isOpen: _isOpen, marks: _marks, eraseAfterMonths: _eraseAfterMonths, ...publicSettings } = settings
 
-  return { ...publicSettings, currency, state, now: Date.now(), isTest, logo: brandImages.getUrl('logo') }
+  return {
+    ...publicSettings,
+    currency,
+    state,
+    now: Date.now(),
+    isTest,
+    logo: brandImages.getUrl('logo'),
+    header: brandImages.describe('header'),
+    guarantee: brandImages.describe('guarantee'),
+  }
 }
 
 function toOwnerView(services: StoreServices) {

@@ -1,10 +1,10 @@
-import { recordPaths } from '@bazaar/contract'
+import { type BrandImage, recordPaths } from '@bazaar/contract'
 import type { RecordStore } from '../records/record-store.ts'
 import { type StoredImage, toStoredImage, validateImage, versionLength } from './images.ts'
 import type { LegacyImport } from './legacy-import.ts'
 
 /** Each kind is one image, served at `/store/KIND`. */
-export const brandImageKinds = ['logo'] as const
+export const brandImageKinds = ['logo', 'header', 'guarantee'] as const
 
 export type BrandImageKind = (typeof brandImageKinds)[number]
 
@@ -28,6 +28,13 @@ export class BrandImages {
   getUrl(kind: BrandImageKind): string | null {
     const version = this.getVersion(kind)
     return version && `store/${kind}?v=${version}`
+  }
+
+  /** Returns the image's URL and dimensions, or null if there is none. */
+  describe(kind: BrandImageKind): BrandImage | null {
+    const url = this.getUrl(kind)
+    const size = this.#records.get(recordPaths.brandImages + kind)?.value as Omit<BrandImage, 'url'> | undefined
+    return url && size ? { url, width: size.width, height: size.height } : null
   }
 
   /** All requests for one version share one read. */

@@ -1,5 +1,5 @@
 /** The online store's API responses that both the admin and the storefront read. The API fixes the member names. */
-import type { Product, PublicStoreSettings } from '@bazaar/contract'
+import type { BrandImage, Product, PublicStoreSettings } from '@bazaar/contract'
 
 /** The settings and state of the online store, as the owner receives them. Customers receive only some of them. */
 export interface StoreSettingsResponse extends PublicStoreSettings {
@@ -7,6 +7,8 @@ export interface StoreSettingsResponse extends PublicStoreSettings {
   isTest: boolean
   /** The URL of the shop's logo, relative to the page. */
   logo: string | null
+  header: BrandImage | null
+  guarantee: BrandImage | null
   /** True if the store is live, and its owner has yet to decide whether to void its test orders. */
   hasTestOrders: boolean
   /** The Stripe connection. Here and in `mail`, `trouble` is the current error message, or null if there is none. */
