@@ -45,7 +45,13 @@ export const recordPaths = {
   storeSecrets: 'secret/store',
   /** Body: the online store's settings. The shop has an online store if this record exists. */
   storeSettings: 'store/settings',
-  /** Values: product descriptions. */
+  /** Values: the saved listings without their long texts, and where the ids of former listings lead. */
+  listings: 'store/listing/',
+  /** Bodies: the long texts of the listings that were saved together. */
+  listingTexts: 'store/listing-texts/',
+  /** Value: whether an older store's products have yet to be grouped. Every change of a listing rewrites it. */
+  listingState: 'store/listing-state',
+  /** Values: the descriptions of single SKUs. */
   descriptions: 'store/description/',
   /** Bodies: product images. */
   images: 'store/image/',

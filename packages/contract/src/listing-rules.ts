@@ -1,0 +1,79 @@
+// The limits and pure rules of listings. They are separate from the schemas so that the browser can import them.
+
+import { nameLengthMax } from './limits.ts'
+
+/** How many options a listing may have, such as color, size, and material. Shopify's files have the same limit. */
+export const maxListingOptions = 3
+
+/** How many variants a listing may have. The product page shows and polls all of them. */
+export const maxListingVariants = 250
+
+/** How many images a listing may have. */
+export const maxListingImages = 10
+
+/** The longest description, in characters. That is about six printed pages. */
+export const maxListingDescriptionLength = 20_000
+
+/** The longest manufacturer text and the longest safety text, in characters. */
+export const maxListingNoticeLength = 2000
+
+/** The longest name of a category or an option. Both are shown as labels. */
+export const maxListingLabelLength = 100
+
+/** How far from 0 a position may be. Positions may be negative or fractional, so that a move changes only one. */
+export const maxListingPosition = 1_000_000_000
+
+/** The longest slug. It leaves room in an id for a suffix that makes it unique. */
+const maxSlugLength = 60
+
+/** The longest id. A stock poll for a page of tiles has to fit in a URL. */
+export const maxListingIdLength = 100
+
+/** How many listings one `PUT /listings` may save, and one page of `GET /listings` may have. */
+export const maxListingsPerRequest = 250
+
+/** The largest body of a request that saves listings. One listing fits, even with every text at its limit. */
+export const maxListingRequestBytes = 2 * 1024 * 1024
+
+/** How many listings a page of the storefront shows. */
+export const listingsPerPage = 24
+
+/** How many listings, and how many SKUs, one stock poll may name. A cart has at most this many lines. */
+export const maxStockPollItems = 100
+
+export const listingIdPattern = '^[a-z0-9]+(-[a-z0-9]+)*$'
+
+/** The Latin letters that don't decompose into a base letter and an accent. */
+const transliterations = new Map(
+  Object.entries({ ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' }),
+)
+
+/** Turns `Café Crème, 250 g` into `cafe-creme-250-g`. Returns '' for a text without Latin letters or digits. */
+export function slugify(text: string): string {
+  const withoutAccents = text
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/[\p{M}'’]/gu, '')
+  const latin = withoutAccents.replace(/\P{ASCII}/gu, letter => transliterations.get(letter) ?? ' ')
+  const words = latin.match(/[a-z0-9]+/g) ?? []
+
+  return words.join('-').slice(0, maxSlugLength).replace(/-$/, '')
+}
+
+/**
+ * Returns a SKU's complete title, such as `Tour T-Shirt - Black / M`. If that is too long, the listing's title is
+ * shortened first, because the values are what tells the variants apart.
+ */
+export function formatVariantTitle(title: string, values: readonly string[]): string {
+  if (values.length === 0) return title
+
+  const suffix = [...` - ${values.join(' / ')}`]
+  const characters = [...title]
+  const room = Math.max(nameLengthMax - suffix.length, 2)
+  const start = characters.length > room ? [...characters.slice(0, room - 1), '…'] : characters
+
+  return [...start, ...suffix].slice(0, nameLengthMax).join('')
+}
+
+/** Returns the URL of a listing's page, relative to the store's. */
+export const getListingLink = (id: string): string => `p/${id}`
