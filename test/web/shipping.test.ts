@@ -253,7 +253,7 @@ t.test('a pickup order is marked as ready, also while the shop is briefly out of
 })
 
 t.test('a ready order stays in the Pickup tab until it is picked up', async t => {
-  const listWaiting = async () => (await store.requestOrThrow('GET', '/orders?awaitingPickup=true')).data
+  const listWaiting = async () => await store.requestOrThrow('GET', '/orders?awaitingPickup=true')
   t.match(await listWaiting(), [{ buyer: { name: 'Buyer Ten' } }])
 
   await page.reload()
@@ -278,7 +278,7 @@ t.test('closing out shows cash and card after an undone sale, without the online
   await page.getByText('charge €25.00 on your card terminal').waitFor()
 
   await clickButton('Close out')
-  t.equal(await dialog.getByRole('region', { name: 'Cash' }).textContent(), 'Cash€0.001 sale€25.00Refunds-€25.00')
+  t.equal(await dialog.getByRole('region', { name: 'Cash' }).textContent(), 'Cash€0.001 sale€25.00Refunds−€25.00')
   t.equal(await dialog.getByRole('region', { name: 'Card' }).textContent(), 'Card€25.001 sale€25.00')
   await assertAccessible(t, 'close out')
 })

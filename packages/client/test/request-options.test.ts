@@ -7,12 +7,16 @@ import t from 'tap'
 import { repoRoot, run } from '../../../test/support/exec.ts'
 import { FrontendClient } from '../src/index.ts'
 import {
+  type Alert,
   BazaarClient,
+  type Buyer,
   type CallOptions,
   type ClusterStatus,
+  type EmailPreview,
   type Order,
   type OrderChange,
   type OrderDetails,
+  type OrderEmail,
   type OrderEvent,
   type OrderList,
   type Product,
@@ -48,6 +52,18 @@ const methods = {
     readFirstEvent(shop.orderEvents({ ...options, after: 3 }) satisfies AsyncGenerator<OrderEvent>),
   stockEvents: (shop, options) =>
     readFirstEvent(shop.stockEvents({ ...options, after: 3 }) satisfies AsyncGenerator<StockEvent>),
+  buyer: (shop, options) => shop.buyer(7, options) satisfies Promise<Buyer | null>,
+  updateBuyer: (shop, options) => shop.updateBuyer(7, { name: 'Kim' }, options) satisfies Promise<Buyer | null>,
+  eraseBuyer: (shop, options) => shop.eraseBuyer(7, options) satisfies Promise<void>,
+  setNote: (shop, options) => shop.setNote(7, 'Add a sticker', options) satisfies Promise<void>,
+  listOrderEmails: (shop, options) => shop.listOrderEmails(7, options) satisfies Promise<OrderEmail[]>,
+  previewOrderEmail: (shop, options) => shop.previewOrderEmail(7, 'shipped', options) satisfies Promise<EmailPreview>,
+  resendOrderEmails: (shop, options) => shop.resendOrderEmails(7, options),
+  resendFailedEmails: (shop, options) => shop.resendFailedEmails(options),
+  sendTestEmail: (shop, options) => shop.sendTestEmail(options),
+  alerts: (shop, options) => shop.alerts(options) satisfies Promise<Alert[]>,
+  resolveWithdrawal: (shop, options) => shop.resolveWithdrawal(7, true, options),
+  recordBackup: (shop, options) => shop.recordBackup(options),
   cluster: (shop, options) => shop.cluster(options) satisfies Promise<ClusterStatus>,
   ready: (shop, options) => shop.ready(options) satisfies Promise<boolean>,
 } satisfies Record<
@@ -55,7 +71,23 @@ const methods = {
   (shop: BazaarClient, options: MaybeOptions) => Promise<unknown>
 >
 
-const mutatingMethods = ['order', 'orderBasket', 'changeOrder', 'paid', 'putProduct', 'addStock', 'withdrawProduct']
+const mutatingMethods = [
+  'order',
+  'orderBasket',
+  'changeOrder',
+  'paid',
+  'putProduct',
+  'addStock',
+  'withdrawProduct',
+  'updateBuyer',
+  'eraseBuyer',
+  'setNote',
+  'resendOrderEmails',
+  'resendFailedEmails',
+  'sendTestEmail',
+  'resolveWithdrawal',
+  'recordBackup',
+]
 
 async function readFirstEvent(events: AsyncGenerator<unknown>): Promise<void> {
   for await (const _ of events) break
