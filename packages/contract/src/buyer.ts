@@ -1,14 +1,9 @@
 import Type, { type Static } from 'typebox'
 import { OrderDetails, strictObject } from './api.ts'
+import { maxBuyerFieldLength, maxNoteLength } from './limits.ts'
 import { hasItemsToShip, type StatusOrder } from './order-status.ts'
 
 // The order log can't be erased, so nothing in this file may appear in it, or in the events that are made from it.
-
-/** The longest name, email address or line of an address. It fits every valid email address. */
-export const maxBuyerFieldLength = 320
-
-/** The longest staff note. A hundred of them share one record body. */
-export const maxNoteLength = 2000
 
 /** The longest search text. It fits a name together with an email address. */
 export const maxSearchLength = 400

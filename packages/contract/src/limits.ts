@@ -17,3 +17,9 @@ export const tokenNamePattern = new RegExp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,${maxTo
 
 /** How long an unconfirmed refund is retried. After 24 hours, Stripe forgets its key and could pay it twice. */
 export const refundRetryWindowMs = 23 * 60 * 60 * 1000
+
+/** The longest name, email address or line of an address. It fits every valid email address. */
+export const maxBuyerFieldLength = 320
+
+/** The longest staff note. A hundred of them share one record body. */
+export const maxNoteLength = 2000
