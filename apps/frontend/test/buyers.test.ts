@@ -103,7 +103,13 @@ class Shop {
   /** Creates a paid order whose buyer only Stripe knows, as an older release did. */
   async addEarlierOrder(name: string): Promise<StoreOrder> {
     const lines = [{ name: product, quantity: 1 }]
-    const order = await this.orders.reserve({ key: name, lines, extras: [], hasLimitedProduct: false })
+    const order = await this.orders.reserve({
+      key: name,
+      lines,
+      extras: [],
+      hasLimitedProduct: false,
+      needsShipping: true,
+    })
     const request = {
       currency: 'EUR',
       lines: [{ name: product, title: product, unitPrice: 2900, quantity: 1 }],

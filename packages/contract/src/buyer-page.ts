@@ -1,4 +1,4 @@
-import type { Buyer, BuyerHistoryEntry } from './buyer.ts'
+import type { Buyer, BuyerHistoryEntry, WithdrawnItems } from './buyer.ts'
 import { recordPaths } from './records.ts'
 
 /** How many consecutive orders share one record body. A body for each order would take 16 times the disk space. */
@@ -16,6 +16,7 @@ export interface BuyerEntry {
   readonly language?: string
   readonly orderUrl?: string
   readonly withdrawalName?: string
+  readonly withdrawnItems?: readonly WithdrawnItems[]
   readonly isErased?: true
   readonly history?: readonly BuyerHistoryEntry[]
 }

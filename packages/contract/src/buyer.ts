@@ -85,11 +85,17 @@ export const OrderNote = strictObject({
 
 export type OrderNote = Static<typeof OrderNote>
 
+/** What a buyer wrote to withdraw from part of an order. `at` matches an entry of the order's `payment.withdrawals`. */
+const WithdrawnItems = Type.Object({ at: Type.String(), items: Type.String() })
+
+export type WithdrawnItems = Static<typeof WithdrawnItems>
+
 /** An order as a caller with the `orders` permission reads it. */
 export const OrderWithBuyer = Type.Object({
   ...OrderDetails.properties,
   buyer: Type.Optional(Buyer),
   note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
+  withdrawnItems: Type.Optional(Type.Array(WithdrawnItems)),
   isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
 })
 

@@ -17,6 +17,8 @@ export interface ErrorDetails {
   /** With `CUSTOMER_LIMIT`: how many more units of the product `name` the customer may buy. */
   left?: number
   name?: string
+  /** In the online store: tells errors with the same reason apart, such as `country`. New values may be added. */
+  cause?: string
   /** With `UNAUTHORIZED`: the time at which the shop's owner ended the caller's session. */
   ended?: string
 }

@@ -8,6 +8,21 @@ const Amount = Type.Number({ minimum: 0 })
 const Time = Type.Number({ description: 'A time in ms since 1970.' })
 const OptionalText = Type.Optional(Type.String())
 
+/** The most withdrawals that name part of one order. Every later entry of the order repeats them. */
+export const maxPartialWithdrawals = 10
+
+/** The items of a partial withdrawal are free text, so they are kept with the buyer, where they can be erased. */
+const Withdrawal = Type.Object(
+  {
+    at: Type.String({ description: 'In ISO 8601.' }),
+    isPartial: Type.Boolean(),
+    isSettled: Type.Optional(Type.Literal(true, { description: 'It was refunded or resolved before a later one.' })),
+  },
+  strict,
+)
+
+export type Withdrawal = Static<typeof Withdrawal>
+
 /**
  * How an order of the online store is paid at Stripe. Only the store itself can write it, unlike an order's `data`.
  * Amounts are in the shop's currency, like prices. No member may be called `number`, which the SQL views search for.
@@ -65,8 +80,11 @@ export const OrderPayment = Type.Object(
     failedRefundCount: Type.Optional(Type.Integer({ minimum: 0 })),
     /** Something for the seller to check before shipping. */
     mismatch: Type.Optional(Type.Object({ message: Type.String(), since: Time }, strict)),
-    withdrawnAt: Type.Optional(Type.String({ description: 'When the buyer withdrew, in ISO 8601.' })),
-    /** The refunds that preceded the withdrawal, and therefore don't settle it. */
+    withdrawnAt: Type.Optional(Type.String({ description: 'When the buyer first withdrew, in ISO 8601.' })),
+    withdrawals: Type.Optional(
+      Type.Array(Withdrawal, { description: 'Oldest first. Omitted if the only one is from the whole order.' }),
+    ),
+    /** The refunds that preceded the latest withdrawal, and therefore don't settle it. */
     paidBackBeforeWithdrawal: Type.Optional(Amount),
     withdrawalResolvedAt: Type.Optional(
       Type.String({ description: 'When staff marked the withdrawal as resolved, in ISO 8601.' }),

@@ -1,6 +1,6 @@
 import type { Extra, OrderLine, OrderState } from './api.ts'
 import { calculateOrderTotal, calculateRefundDue, sumAmounts } from './money.ts'
-import type { OrderPayment, PaymentDetails } from './order-payment.ts'
+import type { OrderPayment, PaymentDetails, Withdrawal } from './order-payment.ts'
 
 /** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
 export const storeKeyPrefix = 'store '
@@ -35,7 +35,10 @@ export function getHoldReason(order: StatusOrder): HoldReason | null {
   if (state !== 'placed' || packed === true || !payment) return null
 
   if (payment.dispute !== undefined) return 'disputed'
-  if (payment.withdrawnAt !== undefined) return 'withdrawn'
+
+  // Once a partial withdrawal is settled, the buyer expects the rest of the order.
+  const isWhollyWithdrawn = listWithdrawals(payment).some(({ isPartial }) => !isPartial)
+  if (isWhollyWithdrawn || hasOpenWithdrawal(order)) return 'withdrawn'
   if (isBeingFullyRefunded(order)) return 'refunding'
   return payment.mismatch === undefined ? null : 'mismatch'
 }
@@ -86,6 +89,24 @@ export function hasOpenWithdrawal(order: StatusOrder): boolean {
   const isRefundedSince = paidBack > (payment.paidBackBeforeWithdrawal ?? 0)
   const hasReturns = lines.some(line => line.returned > 0)
   return !(isRefundedSince && hasReturns && calculateRefundDue(order) === 0)
+}
+
+type WithdrawalFields = Pick<OrderPayment, 'withdrawnAt' | 'withdrawals'> | null | undefined
+
+/** Oldest first. */
+export function listWithdrawals(payment: WithdrawalFields): readonly Withdrawal[] {
+  if (payment?.withdrawnAt === undefined) return []
+  return payment.withdrawals ?? [{ at: payment.withdrawnAt, isPartial: false }]
+}
+
+/** Whether the buyer has withdrawn from some items, and keeps the others. */
+export function isPartlyWithdrawn(payment: WithdrawalFields): boolean {
+  return listWithdrawals(payment).at(-1)?.isPartial === true
+}
+
+/** When the 14 days for the refund began, in ms since 1970. NaN if that is unknown. */
+export function getRefundPeriodStart(payment: WithdrawalFields): number {
+  return Date.parse(listWithdrawals(payment).find(({ isSettled }) => !isSettled)?.at ?? '')
 }
 
 /** What a full refund would still pay the buyer. */

@@ -1,6 +1,7 @@
 import Type, { type Static } from 'typebox'
 import { LineRequest, linesMax, Price, strictObject, TrackingDetails } from './api.ts'
 import { Address, Buyer } from './buyer.ts'
+import type { ListingImage } from './image.ts'
 
 // The requests and responses of the online store. Their member names are public.
 
@@ -18,6 +19,19 @@ export const CheckoutBody = strictObject({
     description: `a cart with 1 to ${linesMax} different products`,
   }),
   delivery: Type.Optional(Type.String({ title: 'The title of a shipping method. Defaults to the first one.' })),
+  deliveryIndex: Type.Optional(
+    Type.Integer({ minimum: 0, title: "The method's position in the store's `delivery`, for methods with one title." }),
+  ),
+  country: Type.Optional(
+    Type.String({
+      pattern: '^[A-Z]{2}$',
+      description: 'an ISO 3166 country code, such as DE',
+      title: 'Where the order ships to. Stripe Checkout then accepts only an address in this country.',
+    }),
+  ),
+  cancelUrl: Type.Optional(
+    Type.String({ maxLength: 2000, title: 'Where the buyer returns to without paying. Defaults to `home`.' }),
+  ),
   home: Type.Optional(
     Type.String({
       maxLength: 2000,
@@ -43,6 +57,41 @@ export const CheckoutResponse = Type.Object({
 
 export type CheckoutResponse = Static<typeof CheckoutResponse>
 
+/** A product as the cart and the order page show it. */
+export interface CartItem {
+  /** The name that was asked for. It may differ from `name` in case. */
+  readonly requestedName: string
+  readonly name: string
+  /** The listing's title. */
+  readonly title: string
+  /** Such as `Black / M`, or '' if the listing has no options. */
+  readonly variant: string
+  readonly link: string
+  readonly image: ListingImage | null
+  readonly delivery: 'ship' | 'pickup' | 'none'
+  readonly price: number
+  readonly available: number
+  /** The units that are reserved for checkouts that aren't paid yet. */
+  readonly inCarts: number
+  /** The most units that one order may have, whatever the stock. */
+  readonly limit: number
+  /** If the product is sold out: the closest variant that isn't. */
+  readonly alternative?: { readonly name: string; readonly variant: string } | undefined
+}
+
+/** A buyer's words fit in a few lines, and a hundred orders share one record body. */
+const maxWithdrawnItemsLength = 500
+
+const BuyerWithdrawal = Type.Object({
+  at: Type.String(),
+  isPartial: Type.Boolean(),
+  items: Type.Union([Type.String(), Type.Null()], {
+    description: "Null for the whole order, and after the buyer's data was erased.",
+  }),
+})
+
+export type BuyerWithdrawal = Static<typeof BuyerWithdrawal>
+
 /** An order as its buyer sees it. */
 export const BuyerOrder = Type.Object({
   number: Type.Integer(),
@@ -59,6 +108,9 @@ export const BuyerOrder = Type.Object({
   lines: Type.Array(Type.Unknown()),
   extras: Type.Array(Type.Unknown()),
   withdrawnAt: Type.Union([Type.String(), Type.Null()]),
+  withdrawals: Type.Array(BuyerWithdrawal),
+  tax: Type.Number({ description: 'The tax in `total`, if Stripe Tax calculated it, and otherwise 0.' }),
+  needsShipping: Type.Boolean({ description: 'False if there is nothing to ship or pick up.' }),
   createdAt: Type.String(),
   delivery: Type.Union([Type.Object({ title: Type.String(), isPickup: Type.Boolean() }), Type.Null()]),
   shippedAt: Type.Union([Type.String(), Type.Null()]),
@@ -78,9 +130,20 @@ export const WithdrawalRequest = strictObject({
   name: Type.Optional(
     Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' }),
   ),
+  /** The part of the order, in the buyer's own words. Without it, they withdraw from the whole order. */
+  items: Type.Optional(
+    Type.String({
+      maxLength: maxWithdrawnItemsLength,
+      pattern: '^[^\\p{Cc}\\p{Cs}]*$',
+      description: `one line of at most ${maxWithdrawnItemsLength} characters`,
+    }),
+  ),
 })
 
 export type WithdrawalRequest = Static<typeof WithdrawalRequest>
+
+/** `isMailed` says whether the buyer also gets the receipt by email. */
+export type WithdrawalReceipt = BuyerWithdrawal & { readonly number: number; readonly isMailed: boolean }
 
 export const RefundBody = strictObject({
   total: Price,

@@ -128,6 +128,7 @@ export class Server {
       commands: { submit: command => this.#guard(() => shop.submit(checkBuyerIsSaved(world, shop, command))) },
       queries: { execute: query => this.#guard(() => shop.query(query)) },
       cache: { getProduct: async name => shop.ledger.product(name) ?? null },
+      describeItem: () => null,
       isJobRunner: () => world.jobRunner === this,
       getArchiveDate: () => undefined,
       warn: message => this.isAlive && world.warnings.push(message),

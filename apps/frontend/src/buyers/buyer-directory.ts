@@ -1,11 +1,13 @@
-import { type BuyerChange, type Clock, getBuyerPagePath } from '@bazaar/contract'
+import { type BuyerChange, type Clock, getBuyerPagePath, type WithdrawnItems } from '@bazaar/contract'
 import {
   type Author,
   addCheckout,
+  addWithdrawnItems,
   type BuyerRecord,
   type CheckoutDetails,
   correctBuyer,
   eraseBuyer,
+  findWithdrawnItems,
   isComplete,
   setNote,
   setWithdrawalName,
@@ -77,6 +79,12 @@ export class BuyerDirectory {
 
   async setWithdrawalName(number: number, name: string): Promise<void> {
     await this.pages.edit(number, entry => setWithdrawalName(entry, name))
+  }
+
+  /** Returns the time of the withdrawal, which for a retry is that of the first request. */
+  async saveWithdrawnItems(number: number, added: WithdrawnItems): Promise<string> {
+    const saved = await this.pages.edit(number, entry => addWithdrawnItems(entry, added))
+    return findWithdrawnItems(saved, added)?.at ?? added.at
   }
 
   /** Erases the buyer and the note for good. `by` is the name of the token. */

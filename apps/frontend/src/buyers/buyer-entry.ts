@@ -6,6 +6,8 @@ import {
   type BuyerEntry,
   type BuyerHistoryEntry,
   maxBuyerFieldLength,
+  maxPartialWithdrawals,
+  type WithdrawnItems,
 } from '@bazaar/contract'
 
 /** How many corrections of one order are remembered, so that its record can't grow forever. */
@@ -13,6 +15,9 @@ const maxHistoryEntries = 20
 
 /** The longest link to a buyer's order page. It fits the longest `home` of a checkout with a session's id. */
 const maxOrderUrlLength = 2300
+
+/** Within this time, a withdrawal that names the same items is a retry. Later, it may be for another unit. */
+const withdrawalRetryWindowMs = 60 * 60 * 1000
 
 const noBuyer: Buyer = { name: null, email: null, phone: null, address: null }
 const noAddress: Address = { line1: null, line2: null, postal_code: null, city: null, state: null, country: null }
@@ -30,6 +35,7 @@ export interface BuyerRecord {
   readonly orderUrl: string | null
   /** The name that was entered in the withdrawal form. */
   readonly withdrawalName: string | null
+  readonly withdrawnItems?: readonly WithdrawnItems[] | undefined
   /** Whether Stripe has nothing to add, because its details have been saved or erased. */
   readonly isComplete: boolean
   readonly history: readonly BuyerHistoryEntry[]
@@ -55,6 +61,7 @@ export function toBuyerRecord(entry: BuyerEntry): BuyerRecord {
     language: entry.language ?? null,
     orderUrl: entry.orderUrl ?? null,
     withdrawalName: entry.withdrawalName ?? null,
+    ...(entry.withdrawnItems && { withdrawnItems: entry.withdrawnItems }),
     isComplete: isComplete(entry),
     history: entry.history ?? [],
   }
@@ -101,6 +108,20 @@ export function setNote(entry: BuyerEntry, text: string): BuyerEntry {
 /** The first name stays, like the time of the first withdrawal. */
 export function setWithdrawalName(entry: BuyerEntry, name: string): BuyerEntry {
   return entry.isErased || entry.withdrawalName !== undefined ? entry : { ...entry, withdrawalName: name }
+}
+
+/** A full list stays as it is. Its spare room is for withdrawals that were saved here, but then failed to be logged. */
+export function addWithdrawnItems(entry: BuyerEntry, added: WithdrawnItems): BuyerEntry {
+  const { withdrawnItems = [] } = entry
+  const isFull = withdrawnItems.length >= 2 * maxPartialWithdrawals
+  if (entry.isErased || isFull || findWithdrawnItems(entry, added) !== undefined) return entry
+
+  return { ...entry, withdrawnItems: [...withdrawnItems, added] }
+}
+
+export function findWithdrawnItems(entry: BuyerEntry, { at, items }: WithdrawnItems): WithdrawnItems | undefined {
+  const isRecent = (saved: WithdrawnItems) => Math.abs(Date.parse(at) - Date.parse(saved.at)) < withdrawalRetryWindowMs
+  return entry.withdrawnItems?.find(saved => saved.items === items && isRecent(saved))
 }
 
 /** Returns a tombstone. It keeps the country, which the tax report needs. */

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import {
   BazaarError,
-  type Buyer,
   BuyerOrder,
   CheckoutBody,
   CheckoutResponse,
@@ -14,13 +13,15 @@ import {
 } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
-import Type from 'typebox'
+import Type, { type Static } from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
+import type { BuyerRecord } from '../buyers/buyer-entry.ts'
 import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
 import { getClientKey, parseClientAddress, RateLimiter } from '../http/rate-limit.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import { toTrackingDetails } from '../orders/order-details.ts'
+import { describeWithdrawals } from '../store/checkout/withdrawals.ts'
 import type { StoreOrder } from '../store/payments/settlement-types.ts'
 import type { StoreServices } from '../store/services.ts'
 
@@ -57,10 +58,15 @@ export function registerCheckoutRoutes(
     async request => {
       await store.waitUntilLoaded()
 
+      const { cancelUrl } = request.body
+      const home = resolveReturnUrl(request, 'home', http.cors)
+
       const data = await checkout.begin({
         ...request.body,
         key: parseIdempotencyKey(request.headers['idempotency-key']) ?? randomUUID(),
-        home: resolveReturnUrl(request, request.body.home, http.cors ?? []),
+        home,
+        cancelUrl: cancelUrl === undefined ? home : resolveReturnUrl(request, 'cancelUrl', http.cors),
+        imageBaseUrl: getImageBaseUrl(request, home),
         clientAddress: parseClientAddress(request.ip)?.toString() ?? '',
         network: getPublicNetwork(request),
         language: chooseLanguage(request.body.language ?? request.headers['accept-language']),
@@ -86,7 +92,7 @@ export function registerCheckoutRoutes(
       // The page is still useful without the address, and an open cart has none.
       const order = await buyerOrders.find(page)
       const record = isAbandonedCart(order) ? null : await buyers.get(order.number).catch(rethrowUnexpected)
-      return { data: toBuyerOrder(order, record?.buyer ?? null) }
+      return { data: toBuyerOrder(order, record ?? null) }
     },
   )
 
@@ -105,7 +111,8 @@ export function registerCheckoutRoutes(
   )
 }
 
-function toBuyerOrder(order: StoreOrder, buyer: Buyer | null): BuyerOrder {
+function toBuyerOrder(order: StoreOrder, record: BuyerRecord | null): BuyerOrder {
+  const buyer = record?.buyer
   const { number, lines, extras = [], refunded = 0, created, payment } = order
   const address = isPickup(order) ? null : (buyer?.address ?? null)
 
@@ -118,6 +125,9 @@ function toBuyerOrder(order: StoreOrder, buyer: Buyer | null): BuyerOrder {
     total: calculateOrderTotal(order),
     refunded,
     withdrawnAt: payment.withdrawnAt ?? null,
+    withdrawals: describeWithdrawals(payment, record?.withdrawnItems),
+    tax: payment.tax ?? 0,
+    needsShipping: order.packed !== undefined,
     createdAt: new Date(created).toISOString(),
     delivery: payment.delivery ?? null,
     shippedAt: order.shipped ? new Date(order.shipped).toISOString() : null,
@@ -143,20 +153,27 @@ function chooseLanguage(requested = ''): 'de' | 'en' {
 
 /** The URL to which buyers return after paying. Rejects other sites, which would be an open redirect. */
 function resolveReturnUrl(
-  { protocol, host }: FastifyRequest,
-  requested: string | undefined,
-  allowedOrigins: readonly string[],
+  { protocol, host, body }: FastifyRequest<{ Body: Static<typeof CheckoutBody> }>,
+  member: 'home' | 'cancelUrl',
+  allowedOrigins: readonly string[] = [],
 ): string {
+  const requested = body[member]
   const url = URL.parse(requested ?? `${protocol}://${host}/`)
   const isHttp = url !== null && /^https?:$/.test(url.protocol)
   if (!isHttp || (url.host !== host && !allowedOrigins.includes(url.origin))) {
-    const rule = 'home must be a page of this shop or of a site in --cors'
+    const rule = `${member} must be a page of this shop or of a site in --cors`
     throw new BazaarError('INVALID', `${rule}, got ${JSON.stringify(requested)}`)
   }
 
   url.searchParams.delete('paid')
   url.hash = ''
   return url.href
+}
+
+/** Stripe Checkout shows only images that are served over HTTPS. `home` also has the prefix that a proxy may add. */
+function getImageBaseUrl({ protocol, host }: FastifyRequest, home: string): string | undefined {
+  const url = new URL(home).host === host ? home : `${protocol}://${host}/`
+  return url.startsWith('https:') ? url : undefined
 }
 
 /** Returns '' for a private address, which may be a proxy that many buyers share. */

@@ -313,8 +313,14 @@ async function addBuyers(buyers: BuyerDirectory, orders: readonly OrderDetails[]
     const record = records.get(order.number)
     if (record === undefined) return order
 
-    const { buyer, note, isErased } = record
-    return { ...order, buyer: buyer ?? undefined, note: note ?? undefined, isErased: isErased || undefined }
+    const { buyer, note, withdrawnItems, isErased } = record
+    return {
+      ...order,
+      buyer: buyer ?? undefined,
+      note: note ?? undefined,
+      withdrawnItems: withdrawnItems && [...withdrawnItems],
+      isErased: isErased || undefined,
+    }
   })
 }
 

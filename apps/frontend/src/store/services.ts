@@ -57,7 +57,16 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
   const allowance = new ReadAllowance(records, now)
   const store = new OnlineStore({ shared, legacy, health, allowance, clock, stripeUrl, currency })
   const isJobRunner = () => jobs.isActive
-  const payments = new PaymentSystem({ ...deps, account: store, health, allowance, records, isJobRunner, now })
+  const payments = new PaymentSystem({
+    ...deps,
+    account: store,
+    health,
+    allowance,
+    records,
+    isJobRunner,
+    now,
+    describeItem: () => null,
+  })
 
   const { orders, settler } = payments
   const images = new ProductImages(records, legacy)

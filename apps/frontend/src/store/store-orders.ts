@@ -29,6 +29,8 @@ export interface Cart {
   readonly extras: readonly Extra[]
   /** Whether a product in the cart has a per-customer limit. */
   readonly hasLimitedProduct: boolean
+  /** False if there is nothing to ship or pick up, which keeps the order out of the shipping list. */
+  readonly needsShipping: boolean
 }
 
 export type RebuiltOrder = Omit<Extract<Command, { type: 'rebuild' }>, 'type' | 'key'>
@@ -47,7 +49,7 @@ export class StoreOrders {
   }
 
   /** Creates an unpaid order that reserves the items. @throws BazaarError such as OUT_OF_STOCK */
-  reserve({ key, lines, extras, hasLimitedProduct }: Cart): Promise<LoggedOrder> {
+  reserve({ key, lines, extras, hasLimitedProduct, needsShipping }: Cart): Promise<LoggedOrder> {
     return this.#submit({
       type: 'order',
       key: storeKeyPrefix + key,
@@ -56,7 +58,7 @@ export class StoreOrders {
       // The storefront has no accounts, so each order gets its own customer id, and the limit applies per order.
       customer: hasLimitedProduct ? `${storeKeyPrefix}${key}`.slice(0, 255) : undefined,
       hold: reservationSeconds,
-      packed: false,
+      packed: needsShipping ? false : undefined,
     })
   }
 

@@ -29,7 +29,7 @@ export function satisfiesIfMatch(ifMatch: string, order: LoggedOrder, ledger: Le
 function serializeContent(order: LoggedOrder): string {
   const { state, until, lines, extras, refunded, packed, tracking, data } = order
   const payment = getOrderPayment(order)
-  const hold = [getHoldReason({ ...order, payment }), payment?.withdrawnAt]
+  const hold = [getHoldReason({ ...order, payment }), payment?.withdrawnAt, payment?.withdrawals]
 
   return JSON.stringify([state, until, lines, extras, refunded, packed, tracking, data, hold])
 }

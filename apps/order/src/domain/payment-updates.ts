@@ -6,6 +6,7 @@ import {
   getOrderPayment,
   isStoreOrder,
   type LoggedOrder,
+  listWithdrawals,
   type OrderChange,
   type OrderLogEvent,
   type OrderPayment,
@@ -64,7 +65,7 @@ export function applyPaymentUpdate(
 /** Notes what was already paid back when a buyer withdraws, so that an earlier refund doesn't hide the withdrawal. */
 function recordEarlierRefunds(order: LoggedOrder, payment: OrderPayment): OrderPayment {
   const previous = getOrderPayment(order)
-  const isNewWithdrawal = payment.withdrawnAt !== undefined && previous?.withdrawnAt === undefined
+  const isNewWithdrawal = listWithdrawals(payment).length > listWithdrawals(previous).length
   const paidBack = isNewWithdrawal ? sumPaidBack({ ...order, payment: previous }) : 0
 
   return paidBack === 0 ? payment : { ...payment, paidBackBeforeWithdrawal: paidBack }
@@ -72,7 +73,12 @@ function recordEarlierRefunds(order: LoggedOrder, payment: OrderPayment): OrderP
 
 /** Reduces an update to what older releases can read, so that buyers can go on paying during an upgrade. */
 function toLegacyUpdate(order: LoggedOrder, { payment, change, refunded = 0 }: PaymentUpdate): PaymentUpdate {
-  if (payment.refundRequest !== undefined || payment.refundAttempt !== undefined || payment.isVoid) {
+  if (
+    payment.refundRequest !== undefined ||
+    payment.refundAttempt !== undefined ||
+    payment.isVoid ||
+    payment.withdrawals
+  ) {
     throw upgradingError()
   }
 

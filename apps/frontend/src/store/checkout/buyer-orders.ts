@@ -1,4 +1,12 @@
-import { BazaarError, rethrowUnexpected, type WithdrawalRequest, wasPaid } from '@bazaar/contract'
+import {
+  BazaarError,
+  listWithdrawals,
+  rethrowUnexpected,
+  type Withdrawal,
+  type WithdrawalReceipt,
+  type WithdrawalRequest,
+  wasPaid,
+} from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
 import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
 import type { BuyerRecord } from '../../buyers/buyer-entry.ts'
@@ -8,6 +16,7 @@ import type { ReadAllowance } from '../payments/read-allowance.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { Settler } from '../payments/settler.ts'
 import type { StoreOrders } from '../store-orders.ts'
+import { addWithdrawal, findCoveringWithdrawal } from './withdrawals.ts'
 
 /** The shortest pause between two reads for one buyer whose session is open. */
 const minReadIntervalMs = 5000
@@ -49,30 +58,39 @@ export class BuyerOrders {
     return (await settler.settle(order.number, true).catch(rethrowUnexpected)) ?? order
   }
 
-  /**
-   * Records that a buyer withdraws from a purchase. A second call returns the first time. `isMailed` says whether the
-   * buyer gets a receipt, which the outbox sends.
-   */
-  async withdraw(request: WithdrawalRequest): Promise<{ number: number; at: string; isMailed: boolean }> {
-    const { account, settler, buyers, checkoutImport, now } = this.#deps
+  /** Records that a buyer withdraws from an order, or from part of it. A retry returns the first receipt. */
+  async withdraw(request: WithdrawalRequest): Promise<WithdrawalReceipt> {
+    const { account, settler, buyers, checkoutImport } = this.#deps
     const order = await this.#findWithdrawable(request)
     const { number } = order
     if (!wasPaid(order)) throw new BazaarError('WRONG_STATE', `order ${number} wasn't paid, so there is no contract`)
 
     // The receipt needs the buyer and the name. A withdrawal has a deadline, so it counts even if they can't be saved.
-    const withdrawnAt = new Date(now()).toISOString()
+    const items = request.items?.trim() || null
+    const withdrawal = await this.#prepareWithdrawal(order, items)
     const record = await checkoutImport.getOrFetch(number).catch(rethrowUnexpected)
     const name = request.name?.trim()
     if (name && order.payment.withdrawnAt === undefined) {
       await buyers.setWithdrawalName(number, name).catch(rethrowUnexpected)
     }
 
-    const updated = await settler.update(number, ({ payment }) =>
-      payment.withdrawnAt === undefined ? { payment: { ...payment, withdrawnAt } } : null,
-    )
+    const updated = await settler.update(number, current => {
+      const payment = addWithdrawal(current, withdrawal)
+      return payment && { payment }
+    })
 
+    const { at, isPartial } = (updated && findCoveringWithdrawal(updated.payment, withdrawal)) ?? withdrawal
     const isMailed = account.sendsEmail && Boolean(record?.buyer?.email)
-    return { number, at: updated?.payment.withdrawnAt ?? withdrawnAt, isMailed }
+    return { number, at, isPartial, items: isPartial ? items : null, isMailed }
+  }
+
+  /** Saves the items before the withdrawal is logged, because neither the seller nor the receipt can do without them. */
+  async #prepareWithdrawal({ number, payment }: StoreOrder, items: string | null): Promise<Withdrawal> {
+    const at = new Date(this.#deps.now()).toISOString()
+    if (items === null) return { at, isPartial: false }
+
+    const covering = listWithdrawals(payment).find(({ isPartial }) => !isPartial)
+    return covering ?? { at: await this.#deps.buyers.saveWithdrawnItems(number, { at, items }), isPartial: true }
   }
 
   /** Without the right email address, the response is the same whether the order is paid, unpaid or missing. */

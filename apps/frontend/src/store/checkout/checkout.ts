@@ -4,8 +4,10 @@ import {
   type CheckoutResponse,
   type Clock,
   calculateOrderTotal,
-  calculateShippingPrice,
+  type DeliveryLine,
+  getCartDelivery,
   getOrderETag,
+  isPickupMethod,
   type LineRequest,
   type LoggedOrder,
   type ShippingMethod,
@@ -23,6 +25,7 @@ import { type Cart, ignoreRejection, type StoreOrders, withPayment } from '../st
 import { type CheckoutSession, type SessionRequest, StripeError } from '../stripe/types.ts'
 import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
 import type { SessionCache } from './session-cache.ts'
+import { chooseShipping, type Shipping, type ShippingChoice } from './shipping-choice.ts'
 
 /** How long a request waits for its Checkout Session. After that, the buyer is told to retry. */
 const maxCheckoutWaitMs = 25_000
@@ -52,14 +55,24 @@ export interface CheckoutAccount extends PaymentAccount {
   assertOpen(): void
 }
 
-export interface CheckoutRequest {
+/** What a checkout needs to know about a product's listing. */
+export interface ItemFacts {
+  readonly isDraft: boolean
+  readonly delivery: DeliveryLine['delivery']
+  /** Relative to the shop's URL. */
+  readonly imageUrl?: string | undefined
+}
+
+export interface CheckoutRequest extends ShippingChoice {
   /** The buyer's `Idempotency-Key`. */
   readonly key: string
   readonly lines: readonly LineRequest[]
-  /** The title of a shipping method. */
-  readonly delivery?: string | undefined
   /** The storefront's URL, to which Stripe sends the buyer back. */
   readonly home: string
+  /** Where the buyer returns to without paying. Defaults to `home`. */
+  readonly cancelUrl?: string | undefined
+  /** The URL against which Stripe loads the products' images, if it can reach them. */
+  readonly imageBaseUrl?: string | undefined
   /** The session that the buyer left without paying. The new order replaces its order. */
   readonly instead?: string | undefined
   readonly clientAddress: string
@@ -76,6 +89,8 @@ export interface CheckoutDeps {
   readonly limits: ReservationLimits
   readonly sessions: SessionCache
   readonly cache: Pick<ProductCache, 'getProduct'>
+  /** Takes a product's own name. Null if the store knows nothing special about it. */
+  readonly describeItem: (name: string) => ItemFacts | null
   readonly isRecovering: () => boolean
   readonly clock: Clock
   readonly now: () => number
@@ -95,7 +110,7 @@ export class Checkout {
     const key = this.#scopeKey(request)
 
     // The cart is part of the id, so that a key that is reused for another cart doesn't get the first cart's session.
-    const id = JSON.stringify([key, request.lines, request.delivery])
+    const id = JSON.stringify([key, request.lines, request.delivery, request.deliveryIndex, request.country])
     let opening = this.#openings.get(id)
     if (opening === undefined) {
       this.#assertCanOpen()
@@ -132,17 +147,19 @@ export class Checkout {
   async #open(id: string, request: CheckoutRequest): Promise<CheckoutResponse> {
     const { account, limits, cache } = this.#deps
     const { key, network, lines } = request
-    const shipping = findShipping(account.settings.delivery, request)
     await this.#waitForRecovery()
 
     const previous = await this.#findReplaceable(request)
     const products = await Promise.all(lines.map(({ name }) => cache.getProduct(name)))
 
     // A product can be named in several ways, which must all count as one.
+    const items = lines.map(({ name, quantity }, index) => this.#toItem(products[index]?.name ?? name, quantity))
+    const shipping = chooseShipping(account.settings.delivery, items, request)
+
     const ticket = limits.admit({
       id,
       network,
-      lines: lines.map(({ name, quantity }, index) => ({ name: products[index]?.name ?? name, quantity })),
+      lines: items,
       maxItemsPerProduct: account.settings.maxItemsPerProduct,
       paymentWindowMs: account.paymentWindowMs,
       replaces: previous?.number ?? null,
@@ -151,13 +168,22 @@ export class Checkout {
     // Even free shipping is added to the order, because whoever packs it needs to know the method.
     const extras = shipping === null ? [] : [{ title: shipping.title, price: shipping.price }]
     const hasLimitedProduct = products.some(product => product?.perCustomer !== undefined)
-    const order = await this.#reserve({ key, lines, extras, hasLimitedProduct }, previous, ticket)
+    const needsShipping = getCartDelivery(items) !== 'none'
+    const order = await this.#reserve({ key, lines, extras, hasLimitedProduct, needsShipping }, previous, ticket)
     if (order.state !== 'held') throw createEndedError(order)
 
     const session = await this.#getSession(order, request, shipping, previous?.payment.deadline)
     if (session?.url == null) throw createEndedError(order, session)
 
     return { page: session.id, url: session.url, number: order.number, total: calculateOrderTotal(order) }
+  }
+
+  /** A draft gets the same error as a product that doesn't exist. */
+  #toItem(name: string, quantity: number): LineRequest & DeliveryLine {
+    const { isDraft = false, delivery = 'ship' } = this.#deps.describeItem(name) ?? {}
+    if (isDraft) throw new BazaarError('PRODUCT_NOT_FOUND', `there is no product named ${JSON.stringify(name)}`)
+
+    return { name, quantity, delivery }
   }
 
   async #waitForRecovery(): Promise<void> {
@@ -234,8 +260,7 @@ export class Checkout {
 
     // The session is logged before the buyer gets its URL, so that every payment can be found after a crash.
     const deadline = inheritedDeadline ?? now() + account.paymentWindowMs
-    const delivery =
-      shipping === null ? undefined : { title: shipping.title, isPickup: shipping.countries.length === 0 }
+    const delivery = shipping === null ? undefined : { title: shipping.title, isPickup: isPickupMethod(shipping) }
     const payment = { sessionId: session.id, status: 'open' as const, isTest: session.isTest, deadline, delivery }
     const attached =
       (await orders.updatePayment(order, { payment }).catch(ignoreRejection)) ??
@@ -256,7 +281,7 @@ export class Checkout {
     const idempotencyKey = hash('sha256', `${account.mark} ${order.key}`)
 
     try {
-      const sessionRequest = toSessionRequest(order, request, shipping, account)
+      const sessionRequest = toSessionRequest(order, request, shipping, this.#deps)
       const session = await requireStripe(account).createSession(sessionRequest, idempotencyKey)
       health.observeCheckout(null)
       return session
@@ -269,13 +294,12 @@ export class Checkout {
   /** The buyer learns what is wrong with their cart. Any other reason is for the seller. */
   #explainRejection(error: StripeError): BazaarError {
     if (error.stripeCode === 'amount_too_small') {
-      return new BazaarError(
-        'INVALID',
-        `the total is below Stripe's minimum; add something to your cart. ${error.detail}`,
-      )
+      const message = `the total is below Stripe's minimum; add something to your cart. ${error.detail}`
+      return new BazaarError('INVALID', message, undefined, { cause: 'minimum-total' })
     }
     if (error.stripeCode === 'amount_too_large') {
-      return new BazaarError('INVALID', `the total is above Stripe's maximum; split your order. ${error.detail}`)
+      const message = `the total is above Stripe's maximum; split your order. ${error.detail}`
+      return new BazaarError('INVALID', message, undefined, { cause: 'maximum-total' })
     }
 
     if (error.isRejection || error.status === 403) this.#deps.health.observeCheckout(error)
@@ -283,36 +307,28 @@ export class Checkout {
   }
 }
 
-type Shipping = NonNullable<SessionRequest['shipping']>
-
-/** The chosen shipping method, with its price for this cart. Null if the store has no shipping methods. */
-function findShipping(methods: readonly ShippingMethod[], { delivery, lines }: CheckoutRequest): Shipping | null {
-  const method = delivery === undefined ? methods[0] : methods.find(({ title }) => title === delivery)
-  if (method === undefined && delivery !== undefined) {
-    const titles = methods.map(({ title }) => JSON.stringify(title)).join(', ')
-    throw new BazaarError('INVALID', `delivery must be one of ${titles}, got ${JSON.stringify(delivery)}`)
-  }
-  if (method === undefined) return null
-
-  const itemCount = lines.reduce((sum, { quantity }) => sum + quantity, 0)
-  return { title: method.title, countries: method.countries, price: calculateShippingPrice(method, itemCount) }
-}
-
 function toSessionRequest(
   order: LoggedOrder,
-  { home, language }: CheckoutRequest,
+  { home, cancelUrl = home, imageBaseUrl, language }: CheckoutRequest,
   shipping: Shipping | null,
-  { currency, mark, settings }: CheckoutAccount,
+  { account, describeItem }: CheckoutDeps,
 ): SessionRequest {
+  const { currency, mark, settings } = account
+
+  const getImageUrl = (name: string) => {
+    const path = describeItem(name)?.imageUrl
+    return path && imageBaseUrl && new URL(path, imageBaseUrl).href
+  }
+
   return {
     currency,
     lines: order.lines.map(({ name, title = name, price, quantity }) => {
-      return { name, title, quantity, unitPrice: toMinorUnits(price, currency) }
+      return { name, title, quantity, unitPrice: toMinorUnits(price, currency), imageUrl: getImageUrl(name) }
     }),
     shipping: shipping && { ...shipping, price: toMinorUnits(shipping.price, currency) },
     metadata: { order: String(order.number), shop: mark, language, delivery: shipping?.title ?? '' },
     successUrl: `${home}${home.includes('?') ? '&' : '?'}paid={CHECKOUT_SESSION_ID}`,
-    cancelUrl: home,
+    cancelUrl,
     allowsPromotionCodes: settings.promotionCodes,
     stripeTax: settings.stripeTax,
   }

@@ -1,6 +1,7 @@
 import { type Address, calculateOrderTotal, type EmailKind, fromLoggedTracking, getTrackingUrl } from '@bazaar/contract'
-import { isPickup } from '@bazaar/contract/order-status'
+import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/order-status'
 import type { BuyerRecord } from '../../buyers/buyer-entry.ts'
+import { describeWithdrawals } from '../checkout/withdrawals.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreSettings } from '../settings.ts'
 import { germanWording } from './de.ts'
@@ -9,7 +10,7 @@ import type { Block, EmailDocument, EmailLink } from './layout.ts'
 import type { OutboxEmail } from './outbox.ts'
 import type { Wording } from './wording.ts'
 
-export type EmailBuyer = Pick<BuyerRecord, 'buyer' | 'language' | 'orderUrl' | 'withdrawalName'>
+export type EmailBuyer = Pick<BuyerRecord, 'buyer' | 'language' | 'orderUrl' | 'withdrawalName' | 'withdrawnItems'>
 
 export interface BuyerEmailInput {
   readonly kind: EmailKind
@@ -45,6 +46,7 @@ const bodies: Record<EmailKind, (context: Context) => Block[]> = {
   ],
   refunded: context => [...describeRefund(context), ...linkToOrder(context)],
   withdrawal: context => [
+    ...listWithdrawnItems(context),
     { type: 'paragraph', text: context.wording.withdrawalNextSteps },
     ...linkToOrder(context),
     ...summarizeOrder(context),
@@ -92,7 +94,7 @@ function introduce({
   formatMoney,
 }: Context): Block[] {
   const { number, created, updated, payment } = order
-  const withdrawnAt = new Date(payment.withdrawnAt ?? updated)
+  const withdrawnAt = new Date(listWithdrawals(payment).at(-1)?.at ?? updated)
   const name = (kind === 'withdrawal' && record.withdrawalName) || record.buyer?.name || ''
 
   const intro = wording.emails[kind].intro({
@@ -101,9 +103,20 @@ function introduce({
     orderDate: new Date(created).toLocaleDateString(language, { dateStyle: 'long', timeZone }),
     refundAmount: formatMoney(refund?.amount ?? payment.refunded ?? 0),
     withdrawalTime: withdrawnAt.toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone }),
+    isPartlyWithdrawn: isPartlyWithdrawn(payment),
   })
 
   return [{ type: 'paragraph', text: `${wording.greeting(name)}\n${intro}` }]
+}
+
+/** The receipt must repeat the buyer's statement. It lists all of them, so two in quick succession lose nothing. */
+function listWithdrawnItems({ order: { payment }, record, language, timeZone, wording }: Context): Block[] {
+  if (payment.withdrawals === undefined) return []
+
+  return describeWithdrawals(payment, record.withdrawnItems).map(({ at, isPartial, items }) => {
+    const time = new Date(at).toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone })
+    return { type: 'section', title: wording.withdrawnOn(time), text: isPartial ? (items ?? '') : wording.wholeOrder }
+  })
 }
 
 function describePurchase(context: Context): Block[] {
@@ -192,7 +205,8 @@ function describeDelivery({ order, record, settings, language, wording }: Contex
 
   // In orders from older releases, only the adjustment names the method.
   const methodTitle = order.payment.delivery?.title ?? order.extras?.[0]?.title
-  const method = settings.delivery.find(({ title }) => title === methodTitle)
+  const namesakes = settings.delivery.filter(({ title }) => title === methodTitle)
+  const method = namesakes.find(({ countries }) => countries.includes(address?.country ?? '')) ?? namesakes[0]
   if (method !== undefined) {
     const title = isPickup(order) ? labels.pickup : labels.shippingMethod
     const lines = [method.title, method.text].filter(line => line && line !== title)
@@ -230,7 +244,7 @@ function createFooterLinks({ kind, order, record, settings, wording }: Context):
     label: title,
     url: `${orderUrl}#page/${encodeURIComponent(title)}`,
   }))
-  const canWithdraw = kind !== 'withdrawal' && order.state !== 'cancelled'
+  const canWithdraw = (kind !== 'withdrawal' || isPartlyWithdrawn(order.payment)) && order.state !== 'cancelled'
   return canWithdraw ? [...links, { label: wording.labels.withdraw, url: `${orderUrl}#withdraw` }] : links
 }
 

@@ -29,8 +29,8 @@ export const germanWording: Wording = {
     },
     withdrawal: {
       heading: 'Ihr Widerruf ist eingegangen',
-      intro: ({ number, storeName, withdrawalTime }) =>
-        `Sie haben den Vertrag über die Bestellung Nr. ${number} bei ${storeName} widerrufen. Ihre Erklärung ist am ${withdrawalTime} bei uns eingegangen.`,
+      intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>
+        `Sie haben den Vertrag über die Bestellung Nr. ${number} bei ${storeName} ${isPartlyWithdrawn ? 'teilweise ' : ''}widerrufen. Ihre Erklärung ist am ${withdrawalTime} bei uns eingegangen.`,
     },
   },
   subject: (heading, number) => `${heading} (Nr. ${number})`,
@@ -40,6 +40,8 @@ export const germanWording: Wording = {
   testPrefix: '[Test]',
   testNotice: 'Dies ist eine Testbestellung. Es wurde nichts abgebucht, und es wird nichts versandt.',
   orderCanceled: 'Die Bestellung ist storniert.',
+  withdrawnOn: time => `Widerrufen am ${time}`,
+  wholeOrder: 'Die gesamte Bestellung',
   withdrawalNextSteps: 'Wir melden uns bei Ihnen wegen der Erstattung und der Rücksendung bereits versandter Artikel.',
   withdrawalRight:
     'Wenn Ihnen ein Widerrufsrecht zusteht (Verbrauchern in der EU für 14 Tage ab Erhalt der Ware), nutzen Sie unten „Vertrag widerrufen“ oder antworten Sie auf diese E-Mail. Einen Grund müssen Sie nicht angeben.',

@@ -1,4 +1,4 @@
-import { getOrderPayment, isSaleEvent, type OrderLogEvent, type OrderPayment } from '@bazaar/contract'
+import { getOrderPayment, isSaleEvent, listWithdrawals, type OrderLogEvent, type OrderPayment } from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/order-status'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { OutboxEmail } from './outbox.ts'
@@ -40,7 +40,11 @@ export function findNewEmails({ entry, order, previous }: StoreOrderChange): Out
   if (previous === null || before === null) return emails
 
   if (payment.status === 'processing' && before.status !== 'processing') emails.push(queue('received'))
-  if (payment.withdrawnAt !== undefined && before.withdrawnAt === undefined) emails.push(queue('withdrawal'))
+
+  const withdrawalCount = listWithdrawals(payment).length
+  if (withdrawalCount > listWithdrawals(before).length) {
+    emails.push(queue('withdrawal', withdrawalCount === 1 ? 'withdrawal' : `withdrawal-${withdrawalCount}`))
+  }
 
   // Older releases kept the sum only in the order. A rebuilt order learns of its old refunds in its second entry.
   const { refunded: total = 0, failedRefundCount = 0 } = payment

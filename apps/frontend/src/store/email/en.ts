@@ -27,8 +27,8 @@ export const englishWording: Wording = {
     },
     withdrawal: {
       heading: 'We received your withdrawal',
-      intro: ({ number, storeName, withdrawalTime }) =>
-        `You have withdrawn from the contract for order #${number} at ${storeName}. We received your withdrawal on ${withdrawalTime}.`,
+      intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>
+        `You have withdrawn from the contract for ${isPartlyWithdrawn ? 'part of ' : ''}order #${number} at ${storeName}. We received your withdrawal on ${withdrawalTime}.`,
     },
   },
   subject: (heading, number) => `${heading} (#${number})`,
@@ -38,6 +38,8 @@ export const englishWording: Wording = {
   testPrefix: '[Test]',
   testNotice: 'This is a test order. No money was charged, and nothing will be shipped.',
   orderCanceled: 'The order is canceled.',
+  withdrawnOn: time => `Withdrawn on ${time}`,
+  wholeOrder: 'The whole order',
   withdrawalNextSteps: 'We’ll be in touch about your refund, and about returning anything that has already shipped.',
   withdrawalRight:
     'If you have a right of withdrawal, as consumers in the EU do for 14 days after delivery, use “Withdraw from contract” below or reply to this email. You don’t need to give a reason.',

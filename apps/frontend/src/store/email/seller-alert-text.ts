@@ -32,10 +32,14 @@ const refundFailures: ReadonlyMap<string, string> = new Map([
 /** Words an alert for the seller. The API's `message` has Stripe's codes and ISO dates, which suit a program. */
 export function describeAlertToSeller(alert: Alert, { currency, timeZone }: AlertFormat): string {
   const { kind, order, cause, detail = '', deadline, message } = alert
+  const day = deadline && new Intl.DateTimeFormat('en', { dateStyle: 'long', timeZone }).format(new Date(deadline))
+
+  if (kind === 'withdrawal' && cause === 'partial') {
+    return `The customer withdrew from part of order #${order}. Open it to see which items, and refund those by ${day}.`
+  }
   if (order === undefined || alert.amount === undefined) return message
 
   const amount = new Intl.NumberFormat('en', { style: 'currency', currency }).format(alert.amount)
-  const day = deadline && new Intl.DateTimeFormat('en', { dateStyle: 'long', timeZone }).format(new Date(deadline))
 
   if (kind === 'withdrawal') {
     const state = cause === 'shipped' ? 'which has already shipped' : 'so it’s on hold and shouldn’t ship'

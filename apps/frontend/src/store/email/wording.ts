@@ -7,6 +7,7 @@ interface EmailFacts {
   readonly orderDate: string
   readonly refundAmount: string
   readonly withdrawalTime: string
+  readonly isPartlyWithdrawn: boolean
 }
 
 /** The emails to buyers in one language. */
@@ -19,6 +20,8 @@ export interface Wording {
   readonly testPrefix: string
   readonly testNotice: string
   readonly orderCanceled: string
+  withdrawnOn(time: string): string
+  readonly wholeOrder: string
   readonly withdrawalNextSteps: string
   readonly withdrawalRight: string
   readonly questions: string

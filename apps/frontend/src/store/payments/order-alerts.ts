@@ -1,4 +1,12 @@
-import { type Alert, calculateUnrefundedAmount, hasOpenMismatch, hasOpenWithdrawal, sumAmounts } from '@bazaar/contract'
+import {
+  type Alert,
+  calculateUnrefundedAmount,
+  getRefundPeriodStart,
+  hasOpenMismatch,
+  hasOpenWithdrawal,
+  isPartlyWithdrawn,
+  sumAmounts,
+} from '@bazaar/contract'
 import { isRefundAttemptStale } from './refund-settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
 
@@ -19,7 +27,7 @@ export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
   const isPaid = payment.status === 'paid' || payment.status === 'paidOutside'
   if (isPaid && hasOpenWithdrawal(order)) {
     // Clients of older releases could write any text here.
-    const withdrawnAt = Date.parse(payment.withdrawnAt ?? '') || updated
+    const withdrawnAt = getRefundPeriodStart(payment) || updated
     add('withdrawal', withdrawnAt, describeWithdrawal(order, withdrawnAt))
   }
 
@@ -52,12 +60,19 @@ export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
 }
 
 function describeWithdrawal(order: StoreOrder, withdrawnAt: number): Omit<Alert, 'kind' | 'since'> {
-  const { number, packed } = order
+  const { number, packed, payment } = order
+  const deadline = toIso(withdrawnAt + withdrawalRefundMs)
+
+  // The buyer names the items in free text, so only the seller can tell the amount.
+  if (isPartlyWithdrawn(payment)) {
+    const fix = `Refund the items that they named by ${deadline.slice(0, 10)}, or mark the withdrawal as resolved.`
+    return { cause: 'partial', deadline, message: `The buyer withdrew from part of order ${number}. ${fix}` }
+  }
+
   const problem = `The buyer withdrew from order ${number}${packed ? ', which has shipped' : ''}.`
   const cause = packed ? 'shipped' : 'unshipped'
 
   const amount = calculateUnrefundedAmount(order)
-  const deadline = toIso(withdrawnAt + withdrawalRefundMs)
   const fix = `Refund it by ${deadline.slice(0, 10)}, or mark the withdrawal as resolved.`
   return { cause, amount, deadline, message: `${problem} ${fix}` }
 }

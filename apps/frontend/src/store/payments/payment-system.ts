@@ -3,7 +3,7 @@ import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
 import { CheckoutImport } from '../../buyers/checkout-import.ts'
 import type { ProductCache } from '../../products/cache.ts'
 import { BuyerOrders } from '../checkout/buyer-orders.ts'
-import { Checkout, type CheckoutAccount } from '../checkout/checkout.ts'
+import { Checkout, type CheckoutAccount, type CheckoutDeps } from '../checkout/checkout.ts'
 import { ReservationLimits } from '../checkout/reservation-limits.ts'
 import { SessionCache } from '../checkout/session-cache.ts'
 import type { ValueRecords } from '../shared-value.ts'
@@ -26,7 +26,7 @@ const tickMs = 1000
 /** The pause after a reconciliation has failed: while a restored shop waits for it, and otherwise. */
 const reconcileRetryMs = { recovering: 10_000, routine: 60 * 60 * 1000 }
 
-export interface PaymentSystemDeps extends StoreOrdersDeps {
+export interface PaymentSystemDeps extends StoreOrdersDeps, Pick<CheckoutDeps, 'describeItem'> {
   readonly account: CheckoutAccount
   readonly health: StripeHealth
   readonly allowance: ReadAllowance

@@ -31,10 +31,15 @@ export function toSessionParams(request: SessionRequest): SessionParams {
     payment_intent_data: { metadata },
     allow_promotion_codes: request.allowsPromotionCodes,
     automatic_tax: { enabled: stripeTax !== null },
-    line_items: lines.map(({ name, title, unitPrice, quantity }) => ({
+    line_items: lines.map(({ name, title, unitPrice, quantity, imageUrl }) => ({
       quantity,
       metadata: { name },
-      price_data: { currency, unit_amount: unitPrice, tax_behavior: taxBehavior, product_data: { name: title } },
+      price_data: {
+        currency,
+        unit_amount: unitPrice,
+        tax_behavior: taxBehavior,
+        product_data: { name: title, ...(imageUrl && { images: [imageUrl] }) },
+      },
     })),
   }
   if (shipping === null) return params

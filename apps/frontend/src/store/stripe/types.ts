@@ -78,7 +78,7 @@ export interface PaymentEvent {
 
 export interface SessionRequest {
   readonly currency: string
-  readonly lines: readonly { name: string; title: string; unitPrice: number; quantity: number }[]
+  readonly lines: readonly { name: string; title: string; unitPrice: number; quantity: number; imageUrl?: string }[]
   readonly shipping: { readonly title: string; readonly price: number; readonly countries: readonly string[] } | null
   readonly metadata: SessionMetadata
   readonly successUrl: string

@@ -92,14 +92,16 @@ export const getAlertKey = ({ kind, order, cause, subject }: Alert): string =>
 
 function describeWithdrawal(alert: Alert, buyer: string | undefined): AlertWording {
   const { deadline = alert.since, amount = 0, cause } = alert
+  const shippedNote = cause === 'shipped' ? t('Already shipped') : undefined
+  const refundAction = toOrder(t('Refund {amount}', { amount: formatCurrency(amount) }), alert, 'refund')
 
   return {
     icon: 'undo',
     isUrgent: true,
     title: buyer ? t('Withdrawal by {buyer}', { buyer }) : t('A customer withdrew'),
     due: t('Refund by {date} ({remaining})', { date: formatDay(deadline), remaining: formatDaysLeft(deadline) }),
-    text: cause === 'shipped' ? t('Already shipped') : undefined,
-    action: toOrder(t('Refund {amount}', { amount: formatCurrency(amount) }), alert, 'refund'),
+    text: cause === 'partial' ? t('Part of the order') : shippedNote,
+    action: cause === 'partial' ? toOrder(t('View order'), alert) : refundAction,
   }
 }
 

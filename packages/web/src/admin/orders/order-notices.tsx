@@ -3,6 +3,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import type { OrderEmail } from '@bazaar/contract/email'
 import { sumAmounts } from '@bazaar/contract/money'
+import { getRefundPeriodStart, isPartlyWithdrawn } from '@bazaar/contract/order-status'
 import type { ComponentChildren } from 'preact'
 import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
@@ -28,6 +29,7 @@ import {
   suggestRefundAmount,
 } from './refund-plan.ts'
 import { describeDispute, describeRefundFailure, isCardClosed } from './stripe-reasons.ts'
+import { listWithdrawalSentences } from './withdrawal-wording.ts'
 
 /** EU law gives a seller this long to refund a customer who has withdrawn. */
 const withdrawalRefundMs = 14 * dayMs
@@ -100,11 +102,15 @@ const RefundButton = ({ order, variant, amount }: Pick<ProblemProps, 'order' | '
 )
 
 function describeWithdrawal({ order, variant, controls }: ProblemProps): ProblemNotice {
-  const withdrawnAt = Date.parse(order.payment?.withdrawnAt ?? '')
+  const withdrawnAt = getRefundPeriodStart(order.payment)
   const deadline = getAlertDeadline(order, 'withdrawal') ?? withdrawnAt + withdrawalRefundMs
 
+  // Only the seller can tell from the customer's words what a partial withdrawal is worth.
+  const amount = suggestRefundAmount(order, getDefaultSelection(order))
+  const mustChooseItems = isPartlyWithdrawn(order.payment) && amount === 0
+
   const sentences = [
-    t('The customer withdrew from the contract on {date}.', { date: formatDay(withdrawnAt) }),
+    ...listWithdrawalSentences(order),
     order.state === 'placed' && order.packed === false && t('The order hasn’t shipped and is on hold.'),
     order.state === 'placed' &&
       order.packed &&
@@ -116,7 +122,11 @@ function describeWithdrawal({ order, variant, controls }: ProblemProps): Problem
     text: sentences.filter(Boolean).join(' '),
     actions: order.payment?.dispute === undefined && (
       <>
-        <RefundButton order={order} variant={variant} amount={suggestRefundAmount(order, getDefaultSelection(order))} />
+        {mustChooseItems ? (
+          <Button variant={variant} onClick={() => openDialog(order, 'refund')} label={t('Choose items to refund')} />
+        ) : (
+          <RefundButton order={order} variant={variant} amount={amount} />
+        )}
         <Button
           disabled={controls.isBusy}
           onClick={() => controls.run(() => resolveWithdrawal(order))}

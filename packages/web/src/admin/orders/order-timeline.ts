@@ -1,11 +1,12 @@
 /** Tells an order's history in plain words. Whatever the store only notes for itself is left out. */
 import type { OrderChange, OrderDetails, OrderHistoryEntry } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/money'
-import { isPickup } from '@bazaar/contract/order-status'
+import { isPickup, listWithdrawals } from '@bazaar/contract/order-status'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency, formatInteger } from '../format.ts'
 import { getLineTitle, isOnlineOrder } from './order-helpers.ts'
 import { isUnshipped, type Quantities } from './refund-plan.ts'
+import { quoteWithdrawnItems } from './withdrawal-wording.ts'
 
 export interface TimelineEvent {
   /** In ms since 1970, or 0 if the log has no time for it. */
@@ -49,9 +50,13 @@ export function describeHistory(order: OrderDetails, history: readonly OrderHist
     return texts.map(text => ({ at, by, text }))
   })
 
-  const { withdrawnAt } = order.payment ?? {}
-  if (withdrawnAt === undefined) return events
-  return [...events, { at: Date.parse(withdrawnAt), text: t('The customer withdrew from the contract') }]
+  const withdrawals = listWithdrawals(order.payment).map(withdrawal => ({
+    at: Date.parse(withdrawal.at),
+    text: withdrawal.isPartial
+      ? t('The customer withdrew from part of the order: {items}', { items: quoteWithdrawnItems(order, withdrawal) })
+      : t('The customer withdrew from the contract'),
+  }))
+  return [...events, ...withdrawals]
 }
 
 /** The log counts them as returned, but these units were taken off the order before it shipped. */

@@ -1,7 +1,7 @@
 /** Works out what a refund amounts to, and what it does to the order. */
 import type { OrderChange, OrderDetails } from '@bazaar/contract'
 import { calculateRefundDue, calculateReturnedValue, sumAmounts } from '@bazaar/contract/money'
-import { hasOpenWithdrawal } from '@bazaar/contract/order-status'
+import { hasOpenWithdrawal, isPartlyWithdrawn } from '@bazaar/contract/order-status'
 
 /** The units that the seller has selected, by SKU. */
 export type Quantities = ReadonlyMap<string, number>
@@ -82,7 +82,7 @@ export interface RefundDraft extends RefundSelection {
 export const isUnshipped = ({ packed }: OrderDetails): boolean => packed === false
 
 const isWholeOrderMeant = (order: OrderDetails): boolean =>
-  hasOpenWithdrawal(order) || isUnshipped(order) || order.state === 'cancelled'
+  order.state === 'cancelled' || (hasOpenWithdrawal(order) ? !isPartlyWithdrawn(order.payment) : isUnshipped(order))
 
 /** An order that is owed a refund starts with just that. Others start with everything only if that's evidently meant. */
 export function getDefaultSelection(order: OrderDetails): RefundSelection {

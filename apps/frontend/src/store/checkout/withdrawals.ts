@@ -1,0 +1,54 @@
+import {
+  BazaarError,
+  type BuyerWithdrawal,
+  hasOpenWithdrawal,
+  listWithdrawals,
+  maxPartialWithdrawals,
+  type OrderPayment,
+  type Withdrawal,
+  type WithdrawnItems,
+} from '@bazaar/contract'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+
+/** Returns the order's payment with one more withdrawal, or null if the order already has or covers it. */
+export function addWithdrawal(order: StoreOrder, added: Withdrawal): OrderPayment | null {
+  const { payment } = order
+  const earlier = listWithdrawals(payment)
+  if (findCoveringWithdrawal(payment, added) !== undefined) return null
+  if (added.isPartial) assertRoomForPartialWithdrawal(payment)
+
+  // The usual case needs no list, so it can also be logged during an upgrade.
+  if (earlier.length === 0 && !added.isPartial) return { ...payment, withdrawnAt: added.at }
+
+  // The new withdrawal gets its own deadline, unless the seller still owes the refund for an earlier one.
+  const kept = hasOpenWithdrawal(order) ? earlier : earlier.map(other => ({ ...other, isSettled: true as const }))
+  return {
+    ...payment,
+    withdrawnAt: payment.withdrawnAt ?? added.at,
+    withdrawals: [...kept, added],
+    withdrawalResolvedAt: undefined,
+  }
+}
+
+/** Finds the same withdrawal, or one from the whole order, which leaves nothing to withdraw from. */
+export function findCoveringWithdrawal(payment: OrderPayment, { at, isPartial }: Withdrawal): Withdrawal | undefined {
+  return listWithdrawals(payment).find(other => !other.isPartial || (isPartial && other.at === at))
+}
+
+/** Adds the buyer's own words, which the order log must not hold, to an order's withdrawals. */
+export function describeWithdrawals(
+  payment: OrderPayment,
+  withdrawnItems: readonly WithdrawnItems[] = [],
+): BuyerWithdrawal[] {
+  return listWithdrawals(payment).map(({ at, isPartial }) => {
+    const items = isPartial ? withdrawnItems.find(named => named.at === at)?.items : undefined
+    return { at, isPartial, items: items ?? null }
+  })
+}
+
+function assertRoomForPartialWithdrawal(payment: OrderPayment): void {
+  if (listWithdrawals(payment).length < maxPartialWithdrawals) return
+
+  const message = `this order already has ${maxPartialWithdrawals} withdrawals; write to the seller, or withdraw from all of it`
+  throw new BazaarError('INVALID', message, undefined, { cause: 'withdrawal-limit' })
+}

@@ -1,0 +1,60 @@
+// The storefront and the checkout share these rules, so that the buyer is charged what the cart showed.
+
+import { calculateShippingPrice } from './money.ts'
+import type { ShippingMethod } from './store-settings.ts'
+
+type DeliveryNeed = 'ship' | 'pickup' | 'none'
+
+export interface DeliveryLine {
+  readonly quantity: number
+  readonly delivery: DeliveryNeed
+}
+
+/** A shipping method with its price for one cart. It's a pickup if it has no countries. */
+export interface DeliveryOption extends ShippingMethod {
+  /** The position among the store's methods. Undefined for the fallback pickup. */
+  readonly index: number | undefined
+}
+
+/** Pickup-only items must be sellable even if the store has no pickup location. */
+const fallbackPickup: DeliveryOption = { title: 'Pickup', countries: [], price: 0, index: undefined }
+
+export const isPickupMethod = ({ countries }: { countries: readonly string[] }): boolean => countries.length === 0
+
+/** One pickup-only item makes the whole order a pickup. */
+export function getCartDelivery(lines: readonly DeliveryLine[]): DeliveryNeed {
+  if (lines.some(({ delivery }) => delivery === 'pickup')) return 'pickup'
+  return lines.some(({ delivery }) => delivery === 'ship') ? 'ship' : 'none'
+}
+
+/** The methods that can deliver a cart, in the seller's order. A pickup serves every country. */
+export function listDeliveryOptions(
+  methods: readonly ShippingMethod[],
+  lines: readonly DeliveryLine[],
+  country?: string,
+): DeliveryOption[] {
+  const need = getCartDelivery(lines)
+  if (need === 'none') return []
+
+  const itemCount = lines.reduce((sum, { quantity, delivery }) => (delivery === 'none' ? sum : sum + quantity), 0)
+  const options = methods.map((method, index) => ({
+    ...method,
+    index,
+    price: calculateShippingPrice(method, itemCount),
+  }))
+
+  if (need === 'pickup') return options.some(isPickupMethod) ? options.filter(isPickupMethod) : [fallbackPickup]
+  return options.filter(option => country === undefined || isPickupMethod(option) || option.countries.includes(country))
+}
+
+/** The title decides, because the seller may have reordered the methods. The index tells equal titles apart. */
+export function findDeliveryOption(
+  options: readonly DeliveryOption[],
+  title: string | undefined,
+  index: number | undefined,
+): DeliveryOption | undefined {
+  if (title === undefined) return index === undefined ? undefined : options.find(option => option.index === index)
+
+  const namesakes = options.filter(option => option.title === title)
+  return namesakes.find(option => option.index === index) ?? namesakes[0]
+}
