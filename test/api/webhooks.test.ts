@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { BazaarClient, OrderClient, type OrderEvent } from '@bazaar/client'
-import { resolveWebhookHost } from '@bazaar/client/webhook-host'
+import { resolveGuardedHost } from '@bazaar/client/address-guard'
 import { type Cluster, startCluster } from '@bazaar/cluster'
 import { PositionMap, recordPaths, systemClock } from '@bazaar/contract'
 import { readWebhooks, type StoredWebhook, socketPath, updateLocalWebhooks } from '@bazaar/data-directory'
@@ -459,10 +459,10 @@ await t.test('webhooks are not sent to a private network unless the owner allows
   ]
 
   for (const host of [...hosts, '[::1]', '[fd00::1]', '[fe80::1]', '[::ffff:10.1.2.3]']) {
-    t.ok((await resolveWebhookHost(`https://${host}/`)).privateAddress, host)
+    t.ok((await resolveGuardedHost(`https://${host}/`)).privateAddress, host)
   }
 
-  t.equal((await resolveWebhookHost('https://93.184.216.34/')).privateAddress, undefined)
+  t.equal((await resolveGuardedHost('https://93.184.216.34/')).privateAddress, undefined)
 
   const receiver = await startReceiver(t)
   const { getStuckState } = await startSender(t, {

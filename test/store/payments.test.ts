@@ -1,6 +1,7 @@
 import t from 'tap'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { createImage } from '../support/store/store-setup.ts'
 import { getRefundedCents, liveKey, startStripe, storeSettings, TestStore } from '../support/test-store.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -208,9 +209,8 @@ t.test('a buyer gets a confirmation in their language, withdraws, and gets a rec
 t.test('of several images that are saved for a product at once, buyers see one whole', async t => {
   const { name } = await store.addProduct()
   const url = `${store.url}/products/${name}/picture`
-  const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/jpeg' }
-  const jpegHeader = Buffer.from([0xff, 0xd8, 0xff])
-  const images = [1, 2, 3, 4].map(fill => Buffer.concat([jpegHeader, Buffer.alloc(900_000, fill)]))
+  const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/png' }
+  const images = Array.from({ length: 4 }, () => createImage(900_000))
 
   const responses = await Promise.all(images.map(body => fetch(url, { method: 'PUT', headers, body })))
   for (const { status } of responses) t.equal(status, 200)

@@ -19,9 +19,11 @@ import { registerClusterRoutes } from './routes/cluster.ts'
 import { registerDocsRoutes } from './routes/docs.ts'
 import { registerEmailRoutes } from './routes/emails.ts'
 import { registerEventRoutes } from './routes/events.ts'
+import { registerImageRoutes } from './routes/images.ts'
 import { registerOrderCountsRoute } from './routes/order-counts.ts'
 import { registerOrderRoutes } from './routes/orders.ts'
 import { registerPaymentRoutes } from './routes/payments.ts'
+import { registerPictureRoutes } from './routes/pictures.ts'
 import { registerProcessRoutes } from './routes/processes.ts'
 import { registerProductHistoryRoute } from './routes/product-history.ts'
 import { registerProductRoutes } from './routes/products.ts'
@@ -82,6 +84,8 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
   if (deps.onlineStore !== null) {
     registerStoreRoutes(app, deps, deps.onlineStore)
     registerStoreProductRoutes(app, deps, deps.onlineStore)
+    registerImageRoutes(app, deps.onlineStore)
+    registerPictureRoutes(app, deps, deps.onlineStore)
     registerEmailRoutes(app, deps, deps.onlineStore.emails)
     registerCheckoutRoutes(app, deps, deps.onlineStore)
     registerPaymentRoutes(app, deps, deps.onlineStore)

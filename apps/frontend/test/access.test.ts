@@ -73,6 +73,12 @@ const permissionsTable = `
   GET    /store/guarantee               -     o s r a
   PUT    /store/guarantee                           a
   DELETE /store/guarantee                           a
+  POST   /images                                s   a
+  POST   /images/download                       s   a
+  GET    /images/none                   -     o s r a
+  GET    /images/none/thumbnail         -     o s r a
+  PUT    /images/none/thumbnail                 s   a
+  GET    /page/missing-thumbnails               s   a
   GET    /store/picture                 -     o s r a
   GET    /products/Tux/picture          -     o s r a
   PUT    /products/Tux/picture                  s   a

@@ -11,6 +11,7 @@ import {
   type ExtraSales,
   type FittingChange,
   type FrontendStatus,
+  type ListingImage,
   type Order,
   type OrderChange,
   type OrderDetails,
@@ -119,6 +120,9 @@ type Outcome = 'placed' | 'refund'
 
 /** How many times `BazaarClient.paid()` tries. An attempt can fail because of a concurrent change. */
 const maxPaidAttempts = 5
+
+/** The default timeout for sending or importing an image. It outlasts the shop's limit on a download. */
+const imageTimeoutMs = 45_000
 
 /** A string is short for `{ token }`. */
 type TokenOrOptions = string | CallOptions | undefined
@@ -320,6 +324,21 @@ export class BazaarClient {
     return this.#getBody(`/products/${encodeURIComponent(name)}/history`, query, options)
   }
 
+  /** `POST /images`: stores a JPEG, PNG, WebP or GIF file of up to 2 MiB. Put the result's `id` in a listing. */
+  uploadImage(bytes: Uint8Array, options?: CallOptions): Promise<ListingImage> {
+    return this.#sendImage('POST', '/images', bytes, options)
+  }
+
+  /** `POST /images/download`: has the shop download an image from a public URL and store it. */
+  importImage(url: string, options?: CallOptions): Promise<ListingImage> {
+    return this.#sendImage('POST', '/images/download', JSON.stringify({ url }), options)
+  }
+
+  /** `PUT /images/:id/thumbnail`: sets a copy of the image whose longer side has 600 pixels. */
+  putImageThumbnail(id: string, bytes: Uint8Array, options?: CallOptions): Promise<ListingImage> {
+    return this.#sendImage('PUT', `/images/${encodeURIComponent(id)}/thumbnail`, bytes, options)
+  }
+
   /** `GET /sales`: the sales and returns between two dates, such as `2026-12-20`. */
   sales(query: { from: string; to?: string }, options?: CallOptions): Promise<Sales> {
     return this.#getBody('/sales', query, options)
@@ -391,6 +410,17 @@ export class BazaarClient {
 
   close(): Promise<void> {
     return this.#requester.close()
+  }
+
+  async #sendImage(
+    method: Method,
+    path: string,
+    body: string | Uint8Array,
+    options?: CallOptions,
+  ): Promise<ListingImage> {
+    const requestOptions = mergeRequestOptions({ timeoutMs: imageTimeoutMs }, options)
+    const response = await this.#requester.call(method, path, body, { ...requestOptions, isSlow: true })
+    return (response.body as { data: ListingImage }).data
   }
 
   /** Sends a GET request and returns the whole response body. */

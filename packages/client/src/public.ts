@@ -6,6 +6,7 @@ export type {
   EmailKind,
   EmailPreview,
   FrontendStatus,
+  ListingImage,
   OrderEmail,
   OrderStatus,
 } from '@bazaar/contract'

@@ -23,6 +23,11 @@ export interface JSONResponse {
   body: unknown
 }
 
+export interface AttemptOptions extends RequestOptions {
+  /** True for a request that takes long by nature. A requester that retries then doesn't cut an attempt short. */
+  isSlow?: boolean
+}
+
 interface BytesResponse extends Omit<JSONResponse, 'body'> {
   bytes: Buffer
 }
@@ -49,8 +54,8 @@ export class Requester {
   async call(
     method: Dispatcher.HttpMethod,
     path: string,
-    body?: string,
-    options?: RequestOptions,
+    body?: string | Uint8Array,
+    options?: AttemptOptions,
   ): Promise<JSONResponse> {
     return ensureSuccess(await this.send(method, path, body, options))
   }
@@ -61,7 +66,12 @@ export class Requester {
   }
 
   /** Like `call`, but returns an HTTP error response instead of throwing. */
-  send(method: Dispatcher.HttpMethod, path: string, body?: string, options?: RequestOptions): Promise<JSONResponse> {
+  send(
+    method: Dispatcher.HttpMethod,
+    path: string,
+    body?: string | Uint8Array,
+    options?: RequestOptions,
+  ): Promise<JSONResponse> {
     return this.#request(method, path, body, options, async ({ statusCode: status, headers, body }) => {
       const text = await body.text()
       return { status, headers, body: text === '' ? null : JSON.parse(text) }
@@ -86,7 +96,7 @@ export class Requester {
   async #request<Result>(
     method: Dispatcher.HttpMethod,
     path: string,
-    body: string | Buffer | undefined,
+    body: string | Uint8Array | undefined,
     { timeoutMs = requestTimeoutMs, signal, headers: customHeaders }: RequestOptions = {},
     readResponse: (response: Dispatcher.ResponseData) => Promise<Result>,
   ): Promise<Result> {

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type BackoffOptions, BazaarError, backoffDelayMs, ConnectionError, splitLines } from '@bazaar/contract'
-import { type ClientOptions, type EventsOptions, mergeRequestOptions, type RequestOptions } from './request-options.ts'
-import { type JSONResponse, Requester, requestTimeoutMs } from './requester.ts'
+import { type ClientOptions, type EventsOptions, mergeRequestOptions } from './request-options.ts'
+import { type AttemptOptions, type JSONResponse, Requester, requestTimeoutMs } from './requester.ts'
 
 /** The timeout of one attempt. It is short, so that there is still time to retry if a server process hangs. */
 const attemptTimeoutMs = 3_000
@@ -22,8 +22,8 @@ export class RetryingRequester extends Requester {
   override async call(
     method: Parameters<Requester['call']>[0],
     path: string,
-    body?: string,
-    options: RequestOptions = {},
+    body?: string | Uint8Array,
+    options: AttemptOptions = {},
   ): Promise<JSONResponse> {
     const keyHeader: Record<string, string> = method === 'GET' ? {} : { 'idempotency-key': randomUUID() }
     const headers = { ...keyHeader, ...options.headers }
@@ -31,7 +31,8 @@ export class RetryingRequester extends Requester {
     let lastErrorResponse: unknown = null
 
     for (let attempt = 1; ; attempt++) {
-      const timeoutMs = Math.max(1, Math.min(deadline - performance.now(), attemptTimeoutMs))
+      const remainingMs = deadline - performance.now()
+      const timeoutMs = Math.max(1, options.isSlow ? remainingMs : Math.min(remainingMs, attemptTimeoutMs))
       try {
         return await super.call(method, path, body, { ...options, headers, timeoutMs })
       } catch (error) {

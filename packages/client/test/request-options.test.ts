@@ -47,6 +47,11 @@ const methods = {
   withdrawProduct: (shop, options) => shop.withdrawProduct('Tux', options) satisfies Promise<Product>,
   productHistory: (shop, options) =>
     shop.productHistory('Tux', { limit: 5 }, options) satisfies Promise<{ data: ProductChange[]; next: string | null }>,
+  uploadImage: (shop, options) => shop.uploadImage(new Uint8Array(1), options) satisfies Promise<{ id: string }>,
+  importImage: (shop, options) =>
+    shop.importImage('https://example.org/a.png', options) satisfies Promise<{ id: string }>,
+  putImageThumbnail: (shop, options) =>
+    shop.putImageThumbnail('a', new Uint8Array(1), options) satisfies Promise<{ id: string }>,
   sales: (shop, options) => shop.sales(dateRange, options) satisfies Promise<Sales>,
   orderEvents: (shop, options) =>
     readFirstEvent(shop.orderEvents({ ...options, after: 3 }) satisfies AsyncGenerator<OrderEvent>),
@@ -72,6 +77,9 @@ const methods = {
 >
 
 const mutatingMethods = [
+  'uploadImage',
+  'importImage',
+  'putImageThumbnail',
   'order',
   'orderBasket',
   'changeOrder',

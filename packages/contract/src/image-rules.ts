@@ -12,6 +12,9 @@ export const maxImageSidePx = 1600
 /** The longer side of a thumbnail. It fills a tile on a high-density screen. */
 export const maxThumbnailSidePx = 600
 
+/** How long downloading one image may take, including redirects. It allows for 100 KB a second. */
+export const imageDownloadTimeoutMs = 20_000
+
 interface Dimensions {
   readonly width: number
   readonly height: number

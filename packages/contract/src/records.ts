@@ -53,8 +53,16 @@ export const recordPaths = {
   listingState: 'store/listing-state',
   /** Values: the descriptions of single SKUs. */
   descriptions: 'store/description/',
-  /** Bodies: product images. */
+  /** Bodies: the pictures that were saved for a SKU. The next four prefixes are part of this one. */
   images: 'store/image/',
+  /** Bodies: the images that were uploaded for listings. */
+  imageUploads: 'store/image/upload/',
+  /** Bodies: the thumbnails of images. */
+  imageThumbnails: 'store/image/thumbnail/',
+  /** Values: the dimensions of images, such as `1600x1200`. */
+  imageSizes: 'store/image/size/',
+  /** Values: since when no listing has used an image, in ms since 1970. */
+  unusedImages: 'store/image/unused/',
   /** Bodies: the store's own images, such as its logo. */
   brandImages: 'store/brand-image/',
   /** Value: how far Stripe's events have been handled. */

@@ -6,7 +6,8 @@ export const stripeKey = 'sk_live_onlyTheMockKnowsThisKey'
 /** The options of `bazaar up` for a shop that sells only the stock it was given. */
 export const storeArgs = ['--currency', 'EUR', '--restock', 'off'] as const
 
-const pngSignature = Buffer.from('89504e470d0a1a0a', 'hex')
+const pngStart = Buffer.from('89504e470d0a1a0a0000000d494844520000032000000258', 'hex')
+const pngEnd = Buffer.from('0000000049454e44ae426082', 'hex')
 
 /** Opens a live store. The server must have been started with the Stripe mock in `BAZAAR_STRIPE_URL`. */
 export async function openStore(server: ShopServer, settings: object = {}): Promise<void> {
@@ -39,9 +40,9 @@ export async function fetchTokenStatus(server: ShopServer, token: string): Promi
   return status === 403 ? 200 : status
 }
 
-/** Returns random bytes that the shop accepts as a PNG image. */
+/** Returns random bytes that the shop accepts as a PNG image of 800 × 600 pixels. */
 export function createImage(sizeBytes: number): Buffer {
-  return Buffer.concat([pngSignature, randomBytes(sizeBytes - pngSignature.length)])
+  return Buffer.concat([pngStart, randomBytes(sizeBytes - pngStart.length - pngEnd.length), pngEnd])
 }
 
 export async function servesImage(server: ShopServer, name: string, image: Buffer): Promise<boolean> {

@@ -25,6 +25,7 @@ export interface ApiOperation extends RouteAccess {
   readonly headers?: Readonly<Record<string, TSchema>>
   /** The body's schema, for the documentation only. Set by routes that validate the body themselves for speed. */
   readonly body?: TSchema
+  readonly bodyContentType?: string
   /** Example request bodies for the API docs, keyed by title. */
   readonly requestExamples?: Readonly<Record<string, unknown>>
   readonly response: TSchema

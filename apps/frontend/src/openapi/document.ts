@@ -36,6 +36,7 @@ const namedSchemas: Readonly<Record<string, TSchema>> = {
 }
 
 const pathParameters: Readonly<Record<string, TSchema>> = {
+  id: Type.String(),
   name: Name,
   kind: Type.Enum(emailKinds),
   number: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }),
@@ -112,6 +113,7 @@ export function buildOpenApiDocument(routes: readonly DocumentedRoute[]): object
 function describeOperation(route: DocumentedRoute): object {
   const { method, url, operation, schema = {} } = route
   const { id, summary, description, requires, body = schema.body, requestExamples = {} } = operation
+  const { bodyContentType = 'application/json' } = operation
   const isRead = method === 'GET'
 
   const errors = [...(operation.errors ?? [])]
@@ -127,7 +129,7 @@ function describeOperation(route: DocumentedRoute): object {
     description,
     security: describeSecurity(requires, errors),
     parameters: parameters.length > 0 ? parameters : undefined,
-    requestBody: body && { required: true, content: { 'application/json': { schema: withRefs(body), examples } } },
+    requestBody: body && { required: true, content: { [bodyContentType]: { schema: withRefs(body), examples } } },
     responses: describeResponses({ ...operation, errors }, !isRead),
   }
 }

@@ -1,9 +1,8 @@
-import { BazaarError } from '@bazaar/contract'
+import { BazaarError, maxImageBytes } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
 import { routeOptions } from '../http/route-options.ts'
 import { type BrandImageKind, brandImageKinds } from '../store/brand-images.ts'
-import { maxImageBytes } from '../store/images.ts'
 import type { StoreServices } from '../store/services.ts'
 
 const publicRoute = routeOptions({ requires: 'nothing' })

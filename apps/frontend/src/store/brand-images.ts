@@ -1,6 +1,6 @@
 import { type BrandImage, recordPaths } from '@bazaar/contract'
 import type { RecordStore } from '../records/record-store.ts'
-import { type StoredImage, toStoredImage, validateImage, versionLength } from './images.ts'
+import { inspectImage, type StoredImage, toStoredImage, versionLength } from './images/inspect.ts'
 import type { LegacyImport } from './legacy-import.ts'
 
 /** Each kind is one image, served at `/store/KIND`. */
@@ -54,7 +54,7 @@ export class BrandImages {
 
   /** @throws BazaarError `UNSUPPORTED_MEDIA_TYPE` unless `bytes` is a JPEG, PNG or WebP image */
   async write(kind: BrandImageKind, bytes: Buffer): Promise<void> {
-    validateImage(bytes)
+    inspectImage(bytes)
 
     await this.#legacy.requireFinished()
     await this.#records.write([{ path: recordPaths.brandImages + kind, body: bytes }])

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto'
 import { request as httpRequest, type RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { OrderEvent } from '@bazaar/client'
-import { resolveWebhookHost } from '@bazaar/client/webhook-host'
+import { createPinnedLookup, resolveGuardedHost } from '@bazaar/client/address-guard'
 import type { Clock } from '@bazaar/contract'
 import type { StoredWebhook } from '@bazaar/data-directory'
 
@@ -19,7 +19,7 @@ export async function postWebhookEvent(
   signal: AbortSignal,
 ): Promise<number> {
   // Keep webhooks out of the private network (SSRF). This runs before each delivery, because DNS records can change.
-  const { all: addresses, privateAddress } = await resolveWebhookHost(webhook.url)
+  const { all: addresses, privateAddress } = await resolveGuardedHost(webhook.url)
   if (privateAddress !== undefined && !webhook.mayBeInside) {
     throw new Error(`${privateAddress} is in this server's own network`)
   }
@@ -29,8 +29,7 @@ export async function postWebhookEvent(
     method: 'POST',
     headers: createSignedHeaders(webhook.secret, event, body),
     signal,
-    // Connect to the addresses that were just checked. A second DNS lookup could return different ones.
-    lookup: (_host, _options, callback) => callback(null, addresses),
+    lookup: createPinnedLookup(addresses),
   }
 
   return sendRequest(webhook.url, options, body, clock)

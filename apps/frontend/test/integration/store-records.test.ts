@@ -5,14 +5,16 @@ import { recordPaths } from '@bazaar/contract'
 import { saveLocation } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-server.ts'
+import { createImage } from '../../../../test/support/store/store-setup.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
+import { getPictureId } from '../../src/store/images/image-records.ts'
 import { createDataDirectory, FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
 
 const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
 
 const key = 'sk_test_51TheKeyThatNobodyReads'
-const image = Buffer.from('ffd8ff0102', 'hex')
+const image = createImage(100)
 
 const start = (t: Test, log: FakeRecordLog, options = {}) =>
   startStoreServer(t, log, { stripeUrl: stripe.url, ...options })
@@ -39,7 +41,7 @@ t.test('two servers share one store', async t => {
   const [first, second] = await Promise.all([start(t, log), start(t, log, { number: 2 })])
 
   await first.editor.change({ oldIsGone: true })
-  await first.images.remove('LP')
+  await first.images.removePicture('LP')
   t.equal(log.entries.length, 0, 'a shop without a store writes no record needlessly')
 
   await first.editor.change({ name: 'Draft', currency: 'JPY' })
@@ -52,7 +54,7 @@ t.test('two servers share one store', async t => {
 
   await second.descriptions.set('constructor', 'Text')
   t.equal(log.entries.at(-1)?.length, 1, 'a description is one small write')
-  await second.images.write('LP', image)
+  await second.images.writePicture('LP', image)
 
   for (const { shared, store, descriptions, images } of [first, second]) {
     await shared.records.refresh()
@@ -60,7 +62,7 @@ t.test('two servers share one store', async t => {
     t.match(store.settings, { name: 'Draft', text: 'Hello', payMinutes: 5, hasVAT: false })
     t.strictSame([store.state, store.currency, store.secrets?.key], ['open', 'JPY', key])
     t.strictSame([descriptions.get('constructor'), descriptions.get('toString')], ['Text', undefined])
-    t.strictSame(await images.read('LP'), { contentType: 'image/jpeg', bytes: image })
+    t.strictSame(await images.read(getPictureId('LP')), { contentType: 'image/png', bytes: image })
   }
 
   await t.test("with another owner's token, the store is closed until the key is entered again", async t => {
@@ -85,7 +87,7 @@ t.test('an import that is interrupted after each write loses nothing, and serves
     await store.waitUntilLoaded()
 
     t.strictSame([store.state, store.settings.name, store.mark], ['open', 'Old', 'own'])
-    t.strictSame([descriptions.get('lp'), (await images.read('lp'))?.bytes], ['Numbered', image])
+    t.strictSame([descriptions.get('lp'), (await images.read(getPictureId('lp')))?.bytes], ['Numbered', image])
     await stop()
   }
 

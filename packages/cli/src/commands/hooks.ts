@@ -1,5 +1,5 @@
 import { randomBytes, randomUUID } from 'node:crypto'
-import { resolveWebhookHost } from '@bazaar/client/webhook-host'
+import { resolveGuardedHost } from '@bazaar/client/address-guard'
 import { connectCluster } from '@bazaar/cluster'
 import { pollUntil } from '@bazaar/contract'
 import {
@@ -153,7 +153,7 @@ async function waitUntilShared(dataDirectory: string, isShared: (local: LocalWeb
 
 async function assertPublicHttpsUrl(url: string): Promise<void> {
   // A host that doesn't resolve yet is only a warning, because the shop checks it again when it delivers.
-  const host = await resolveWebhookHost(url).catch(error =>
+  const host = await resolveGuardedHost(url).catch(error =>
     console.error(`bazaar: can't resolve the host right now: ${error.message}`),
   )
   if (host?.privateAddress) {

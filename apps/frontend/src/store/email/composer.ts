@@ -1,6 +1,6 @@
 import type { Alert, EmailKind } from '@bazaar/contract'
 import type { BrandImages } from '../brand-images.ts'
-import type { ProductImages } from '../images.ts'
+import type { ProductImages } from '../images/product-images.ts'
 import type { OnlineStore } from '../online-store.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreOrders } from '../store-orders.ts'

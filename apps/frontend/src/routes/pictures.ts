@@ -1,0 +1,67 @@
+import { BazaarError, maxImageBytes } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import type { AppDeps } from '../app-deps.ts'
+import { sendImage } from '../http/image-response.ts'
+import { registerRawBodyRoutes } from '../http/raw-body.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { getPictureId } from '../store/images/image-records.ts'
+import type { StoreServices } from '../store/services.ts'
+
+const publicRoute = routeOptions({ requires: 'nothing' })
+const stockRoute = routeOptions({ requires: 'stock' })
+
+type ProductRoute = { Params: { name: string } }
+
+/** Adds the routes that address an image by SKU instead of by ID. */
+export function registerPictureRoutes(app: Service, deps: AppDeps, services: StoreServices): void {
+  registerReadRoutes(app, services)
+  registerWriteRoutes(app, deps, services)
+}
+
+function registerReadRoutes(app: Service, { store, images }: StoreServices): void {
+  app.get<ProductRoute & { Querystring: { v?: string } }>(
+    '/products/:name/picture',
+    publicRoute,
+    async ({ params: { name }, query }, reply) => {
+      await store.waitUntilLoaded()
+
+      const id = getPictureId(name)
+      const version = images.getImageVersion(id)
+      const notFound = () => new BazaarError('PRODUCT_NOT_FOUND', `${name}: no image`)
+      return sendImage(reply, { version, isImmutable: query.v === version, read: () => images.read(id), notFound })
+    },
+  )
+
+  app.get('/store/picture', publicRoute, async (_request, reply) => {
+    await store.waitUntilLoaded()
+
+    const [id] = images.listIds()
+    const image = id === undefined ? null : await images.read(id)
+    if (image === null) throw new BazaarError('PRODUCT_NOT_FOUND', 'no product has an image')
+
+    return reply.header('cache-control', 'public, max-age=3600').type(image.contentType).send(image.bytes)
+  })
+}
+
+function registerWriteRoutes(app: Service, { cache, shared }: AppDeps, { images }: StoreServices): void {
+  app.delete<ProductRoute>('/products/:name/picture', stockRoute, async ({ params: { name } }) => {
+    await shared.waitUntilLoaded()
+    await images.removePicture(name)
+    return { data: { name } }
+  })
+
+  registerRawBodyRoutes(app, scope => {
+    scope.put<ProductRoute & { Body: Buffer | undefined }>(
+      '/products/:name/picture',
+      { bodyLimit: maxImageBytes, ...stockRoute },
+      async ({ params, body = Buffer.alloc(0) }) => {
+        await shared.waitUntilLoaded()
+        const product = await cache.fetchForStaff(params.name)
+        if (product === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${params.name}: no such product`)
+
+        await images.writePicture(product.name, body)
+        return { data: { name: product.name } }
+      },
+    )
+  })
+}
