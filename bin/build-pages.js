@@ -1,6 +1,7 @@
 /**
- * Builds the storefront, the admin, the classroom demo, and the API docs. Each page becomes one compressed HTML file
- * per language, with its styles and script inlined, and a Content-Security-Policy that lists their hashes.
+ * Builds the admin, the classroom demo, and the API docs. Each page becomes one compressed HTML file per language,
+ * with its styles and script inlined, and a Content-Security-Policy that lists their hashes. The storefront is rendered
+ * by the frontend, so it becomes a script for browsers and a module for the server.
  */
 import { hash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -18,12 +19,6 @@ const recentBrowsers = ['chrome123', 'firefox120', 'safari17.5']
 
 /** The Preact apps. `name` is the prefix of the output files, which the frontend looks up in `http/pages.ts`. */
 const apps = [
-  {
-    name: 'store',
-    entryPoints: ['storefront/main.tsx', 'storefront/storefront.css'],
-    target: olderBrowsers,
-    languages,
-  },
   { name: 'page', entryPoints: ['admin/main.tsx', 'admin/admin.css'], target: recentBrowsers, languages },
   {
     name: 'class',
@@ -38,6 +33,7 @@ export async function buildPages(outputDirectory) {
   const metafiles = []
   for (const language of languages) {
     const translator = createTranslator(language)
+    metafiles.push(...(await buildStorefront(outputDirectory, language, translator)))
     for (const app of apps) {
       if (app.languages.includes(language)) metafiles.push(await buildApp(outputDirectory, app, language, translator))
     }
@@ -67,6 +63,38 @@ async function buildApp(outputDirectory, { name, entryPoints, target }, language
   ])
 
   return metafile
+}
+
+/** Writes the files that the frontend loads in `storefront/bundles.ts`. */
+async function buildStorefront(outputDirectory, language, translator) {
+  const basePath = join(outputDirectory, `storefront.${language}`)
+  const entryPoints = ['storefront/main.tsx', 'storefront/storefront.css']
+  const { script, style, metafile } = await bundle(entryPoints, olderBrowsers, [translator.plugin])
+  const version = hash('sha256', script, 'base64url').slice(0, etagLength)
+
+  writeCompressed(`${basePath}.js`, script)
+  writeFileSync(`${basePath}.json`, JSON.stringify({ version, style }))
+
+  const server = await build({
+    metafile: true,
+    entryPoints: [join(sourceDirectory, 'storefront/server.tsx')],
+    outfile: `${basePath}.cjs`,
+    bundle: true,
+    format: 'cjs',
+    target: 'node20',
+    jsx: 'automatic',
+    jsxImportSource: 'preact',
+    plugins: [translator.plugin],
+    logLevel: 'warning',
+    // In a browser, `shared/i18n.ts` reads these from the page.
+    define: {
+      'document.documentElement.lang': JSON.stringify(language),
+      'document.documentElement.dataset.languages': JSON.stringify(languages.join(' ')),
+      'navigator.languages': '[]',
+    },
+  })
+
+  return [metafile, server.metafile]
 }
 
 /** The API docs have a looser policy, because RapiDoc loads as a separate script and uses `style` attributes. */
@@ -124,8 +152,12 @@ function toHashSource(content) {
 function writePage(basePath, html, policyDirectives) {
   const etag = `"${hash('sha256', html, 'base64url').slice(0, etagLength)}"`
 
-  writeFileSync(`${basePath}.html`, html)
-  writeFileSync(`${basePath}.html.br`, brotliCompressSync(html))
-  writeFileSync(`${basePath}.html.gz`, gzipSync(html, { level: 9 }))
+  writeCompressed(`${basePath}.html`, html)
   writeFileSync(`${basePath}.json`, JSON.stringify({ etag, policy: policyDirectives.join('; ') }))
+}
+
+function writeCompressed(path, text) {
+  writeFileSync(path, text)
+  writeFileSync(`${path}.br`, brotliCompressSync(text))
+  writeFileSync(`${path}.gz`, gzipSync(text, { level: 9 }))
 }

@@ -1,4 +1,4 @@
-import { alertKinds, type FrontendStatus, rethrowUnexpected } from '@bazaar/contract'
+import { alertKinds, type FrontendStatus } from '@bazaar/contract'
 import { buildService, registerHealthRoute, registerMetricsRoute, type Service } from '@bazaar/service'
 import type { AppDeps } from './app-deps.ts'
 import { registerMaintenanceMetrics } from './cluster/metrics.ts'
@@ -31,14 +31,11 @@ import { registerSalesRoute } from './routes/sales.ts'
 import { registerSessionRoutes } from './routes/sessions.ts'
 import { registerStoreRoutes } from './routes/store.ts'
 import { registerStoreProductRoutes } from './routes/store-products.ts'
+import { registerStorefrontRoutes } from './routes/storefront.ts'
 import { registerTokenRoutes } from './routes/tokens.ts'
-import { renderStorefrontHead } from './store/link-preview.ts'
 
 /** The maximum number of open client connections. Each one uses memory and a file descriptor. */
 export const maxPublicConnections = 10_000
-
-/** How long `/` waits for the records. After that it shows the admin, where the owner can see what is wrong. */
-const homePageWaitMs = 2000
 
 export function buildPublicApp(deps: AppDeps): Service {
   const { name, commands, access } = deps
@@ -100,8 +97,11 @@ function registerWebRoutes(app: Service, deps: AppDeps): void {
   registerOrderCountsRoute(app, deps)
 
   // A classroom demo serves its own page at `/`.
-  if (getClassroomUrl === null) serveHomePage(app, deps)
-  servePage(app, '/shop', () => 'page')
+  if (getClassroomUrl === null) {
+    if (deps.onlineStore === null) servePage(app, '/', 'page')
+    else registerStorefrontRoutes(app, deps, deps.onlineStore)
+  }
+  servePage(app, '/shop', 'page')
 
   if (supervisorSocket !== null) {
     const supervisor = new SupervisorClient(supervisorSocket)
@@ -109,21 +109,6 @@ function registerWebRoutes(app: Service, deps: AppDeps): void {
     registerProcessRoutes(app, supervisor)
     if (getClassroomUrl !== null) registerClassroomRoutes(app, deps, supervisor, getClassroomUrl)
   }
-}
-
-/** Serves the storefront at `/` if the shop has one, and the admin otherwise. */
-function serveHomePage(app: Service, { onlineStore, shared }: AppDeps): void {
-  if (onlineStore === null) {
-    servePage(app, '/', () => 'page')
-    return
-  }
-
-  const choosePage = async () => {
-    await shared.waitUntilLoaded(homePageWaitMs).catch(rethrowUnexpected)
-    return onlineStore.store.exists ? 'store' : 'page'
-  }
-
-  servePage(app, '/', choosePage, request => renderStorefrontHead(onlineStore, request))
 }
 
 /** Builds the server on the internal socket, where other local processes read this frontend's status and metrics. */

@@ -15,6 +15,16 @@ import { listRoutes } from './fixtures/openapi-validator.ts'
  */
 const permissionsTable = `
   GET    /                              -     o s r a
+  GET    /c/music                       -     o s r a
+  GET    /search                        -     o s r a
+  GET    /p/tux                         -     o s r a
+  GET    /policies/terms                -     o s r a
+  GET    /cart                          -     o s r a
+  GET    /order                         -     o s r a
+  GET    /withdraw                      -     o s r a
+  GET    /sitemap.xml                   -     o s r a
+  GET    /robots.txt                    -     o s r a
+  GET    /assets/storefront.js          -     o s r a
   GET    /page/shop                     - ? x o s r a
   GET    /page/cluster                  -     o s r a
   GET    /page/votes                    -     o s r a

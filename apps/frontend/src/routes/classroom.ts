@@ -84,8 +84,8 @@ export function registerClassroomRoutes(
     return result
   }
 
-  servePage(app, '/', () => 'class')
-  servePage(app, '/class', () => 'class')
+  servePage(app, '/', 'class')
+  servePage(app, '/class', 'class')
 
   app.addHook('onRequest', (request, reply, done) => {
     if (request.method === 'GET' && request.routeOptions.url === '/events') {

@@ -22,7 +22,7 @@ function openStorage(area: 'localStorage' | 'sessionStorage'): KeyValueStorage {
 }
 
 /** Storage keys include the shop's URL path, because `/north/` and `/south/` may be two shops on the same origin. */
-export const getStorageKey = (name: string): string => `bazaar-${name} ${new URL('.', location.href).pathname}`
+export const getStorageKey = (name: string): string => `bazaar-${name} ${new URL('.', document.baseURI).pathname}`
 
 export const tokenStorageKey = getStorageKey('token')
 

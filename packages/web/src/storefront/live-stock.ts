@@ -1,0 +1,37 @@
+import type { ProductContent, ProductPageVariant, ProductTile, StockPoll } from '@bazaar/contract'
+import { useEffect, useState } from 'preact/hooks'
+import { watchStock } from './live-data.ts'
+
+/** The least wait before an outdated page reloads. It spreads out a crowd, and lets a lagging server catch up. */
+const reloadDelayMs = 2000
+
+/** Returns the tiles with current prices and stock. They keep their places, so nothing moves under the pointer. */
+export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTile[] {
+  const [stock, setStock] = useState<StockPoll['listings'] | null>(null)
+
+  useEffect(() => {
+    const query = new URLSearchParams(tiles.map(({ id }) => ['listing', id]))
+    return watchStock(query, ({ listings }) => setStock(listings))
+  }, [tiles])
+
+  if (stock === null) return tiles
+  return tiles.map((tile, index) => ({ ...tile, ...(stock[index] ?? { available: 0, inCarts: 0 }) }))
+}
+
+/** Returns a product's variants with current prices and stock. Reloads the page if the seller changes the variants. */
+export function useLiveVariants({ id, revision, variants }: ProductContent): readonly ProductPageVariant[] {
+  const [stock, setStock] = useState<StockPoll['products'] | null>(null)
+
+  useEffect(() => {
+    return watchStock(new URLSearchParams({ variants: id }), poll => {
+      if (poll.variants?.revision === revision) setStock(poll.variants.stock)
+      else setTimeout(() => location.reload(), reloadDelayMs * (1 + Math.random()))
+    })
+  }, [id])
+
+  if (stock === null) return variants
+  return variants.map((variant, index) => {
+    const [available, inCarts, price] = stock[index] ?? [0, 0, variant.price]
+    return { ...variant, available, inCarts, price }
+  })
+}

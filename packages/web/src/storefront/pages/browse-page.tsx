@@ -1,0 +1,121 @@
+import type { BrowseContent, ProductTile } from '@bazaar/contract'
+import { t } from '../../shared/i18n.ts'
+import { useLiveTiles } from '../live-stock.ts'
+import { Picture } from '../picture.tsx'
+import { formatPriceFrom, isOutOfStock, StockBadge } from '../stock-text.tsx'
+import { getLanguageQuery, storefrontInfo, toStoreUrl } from '../store-info.ts'
+import { StoreStatus } from '../store-status.tsx'
+
+/** The first row on a wide screen, and the first two on a phone. */
+const tilesAboveFold = 4
+
+/** A longer introduction is set as body text. */
+const maxHeadlineLength = 140
+
+/** The home page, a category, or search results. */
+export function BrowsePage({ content }: { content: BrowseContent }) {
+  const { header } = storefrontInfo.value
+  const tiles = useLiveTiles(content.tiles)
+  const banner = content.kind === 'home' && content.page === 1 ? header : null
+  const heading = getBrowseHeading(content)
+  const isFew = content.categories === null && tiles.length < tilesAboveFold
+
+  const getPriority = (index: number) => {
+    if (index === 0) return 'high'
+    return index < tilesAboveFold ? 'eager' : 'lazy'
+  }
+
+  return (
+    <main>
+      {banner && (
+        <img class="banner" src={banner.url} width={banner.width} height={banner.height} fetchpriority="high" alt="" />
+      )}
+      <h1 class={heading.length > maxHeadlineLength ? 'intro plain-text long' : 'intro plain-text'}>{heading}</h1>
+      <StoreStatus />
+      {content.categories !== null && <BrowseBar content={content} />}
+      <div class={isFew ? 'grid few' : 'grid'}>
+        {tiles.map((tile, index) => (
+          <Tile key={tile.id} tile={tile} priority={getPriority(index)} />
+        ))}
+        {tiles.length === 0 && (
+          <p class="empty">{content.kind === 'search' ? t('No products match your search.') : t('No products yet.')}</p>
+        )}
+      </div>
+      {content.pageCount > 1 && <Pagination content={content} />}
+    </main>
+  )
+}
+
+export function getBrowseHeading({ kind, subject }: BrowseContent): string {
+  if (kind === 'home') return storefrontInfo.value.text.trim() || t('All products')
+  if (kind === 'category') return subject
+
+  return subject === '' ? t('Search') : t('Results for “{search}”', { search: subject })
+}
+
+function BrowseBar({ content: { kind, subject, link, categories } }: { content: BrowseContent }) {
+  return (
+    <div class="browse row between">
+      <nav aria-label={t('Categories')}>
+        {[{ title: t('All'), link: '' }, ...(categories ?? [])].map(category => (
+          <a
+            key={category.link}
+            href={toStoreUrl(category.link)}
+            aria-current={category.link === link ? 'page' : undefined}
+          >
+            {category.title}
+          </a>
+        ))}
+      </nav>
+      <search class="search">
+        <form action="search">
+          <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
+            <circle cx="9" cy="9" r="5.5" />
+            <path d="m13 13 4 4" />
+          </svg>
+          <input
+            type="search"
+            name="q"
+            defaultValue={kind === 'search' ? subject : ''}
+            placeholder={t('Search')}
+            aria-label={t('Search products')}
+          />
+          <input type="hidden" name="lang" value={getLanguageQuery().lang} disabled={!getLanguageQuery().lang} />
+        </form>
+      </search>
+    </div>
+  )
+}
+
+function Tile({ tile, priority }: { tile: ProductTile; priority: 'high' | 'eager' | 'lazy' }) {
+  return (
+    <a class={isOutOfStock(tile) ? 'tile out' : 'tile'} href={toStoreUrl(tile.link)}>
+      <Picture image={tile.image} sizes="(max-width: 600px) 45vw, (max-width: 900px) 30vw, 300px" priority={priority} />
+      <h2>{tile.title}</h2>
+      <p>
+        <span>{formatPriceFrom(tile.price, tile.maxPrice > tile.price)}</span> <StockBadge stock={tile} />
+      </p>
+    </a>
+  )
+}
+
+function Pagination({ content: { kind, subject, link, page, pageCount } }: { content: BrowseContent }) {
+  const getUrl = (number: number) =>
+    toStoreUrl(link, { ...(kind === 'search' && { q: subject }), ...(number > 1 && { page: String(number) }) })
+
+  return (
+    <nav class="pagination row" aria-label={t('Pages')}>
+      {page > 1 && (
+        <a class="button" rel="prev" href={getUrl(page - 1)}>
+          {t('Previous')}
+        </a>
+      )}
+      <span class="quiet">{t('Page {page} of {pageCount}', { page, pageCount })}</span>
+      {page < pageCount && (
+        <a class="button" rel="next" href={getUrl(page + 1)}>
+          {t('Next')}
+        </a>
+      )}
+    </nav>
+  )
+}

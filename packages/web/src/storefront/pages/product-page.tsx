@@ -1,0 +1,140 @@
+import type { ProductContent, ProductPageVariant } from '@bazaar/contract'
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { useLiveVariants } from '../live-stock.ts'
+import { RichText } from '../rich-text.tsx'
+import { formatPriceFrom, isOutOfStock, StockLine } from '../stock-text.tsx'
+import { getLanguageQuery, getTaxNote, storeState, toStoreUrl } from '../store-info.ts'
+import { StoreStatus } from '../store-status.tsx'
+import { Gallery } from './gallery.tsx'
+import {
+  findCommonImage,
+  findMatchingVariants,
+  getSelectionLink,
+  OptionPicker,
+  type OptionSelection,
+} from './option-picker.tsx'
+import { getShippingNote } from './shipping-note.ts'
+
+/** A longer title is set in smaller type. */
+const maxLargeTitleLength = 40
+
+interface ProductPageProps {
+  content: ProductContent
+  onAddToCart: ((name: string) => void) | undefined
+}
+
+export function ProductPage({ content, onAddToCart }: ProductPageProps) {
+  const { title, category, options, description } = content
+  const variants = useLiveVariants(content)
+  const [selection, setSelection] = useState(content.selection)
+  const product = { ...content, variants, selection }
+
+  const matches = findMatchingVariants(variants, selection)
+  const prices = (matches.length > 0 ? matches : variants).map(({ price }) => price)
+  const lowestPrice = Math.min(...prices)
+
+  // The cover image stays first until the customer selects something.
+  const imageId = selection.some(value => value !== null) ? findCommonImage(matches) : undefined
+  const images = [...content.images, ...content.variantImages.filter(({ id }) => id === imageId)]
+  if (images.length === 0) images.push(...content.variantImages.slice(0, 1))
+
+  const select = (next: OptionSelection) => {
+    setSelection(next)
+    history.replaceState(null, '', toStoreUrl(getSelectionLink(content.link, next)))
+  }
+
+  return (
+    <main>
+      <StoreStatus />
+      <div class="product">
+        <Gallery title={title} images={images} selectedId={imageId} />
+        <div class="buy stack">
+          <div>
+            <p class="crumbs">
+              <a href={toStoreUrl('')}>{t('Shop')}</a>
+              {category && ' / '}
+              {category && <a href={toStoreUrl(category.link)}>{category.title}</a>}
+            </p>
+            <h1 class={title.length > maxLargeTitleLength ? 'long' : undefined}>{title}</h1>
+            <p class="price">{formatPriceFrom(lowestPrice, Math.max(...prices) > lowestPrice)}</p>
+            <small>{`${getTaxNote()} ${getShippingNote(content.delivery)}`.trim()}</small>
+          </div>
+          {options.map(({ name }, index) => (
+            <OptionPicker key={name} product={product} optionIndex={index} onSelect={select} />
+          ))}
+          <AddToCartForm product={product} matches={matches} onAddToCart={onAddToCart} />
+          {description.length > 0 && <RichText nodes={description} />}
+          <ProductDetails product={product} />
+        </div>
+      </div>
+    </main>
+  )
+}
+
+interface AddToCartProps extends Pick<ProductPageProps, 'onAddToCart'> {
+  product: ProductContent
+  matches: readonly ProductPageVariant[]
+}
+
+/** Until the script has loaded, the form goes to the cart's link for other websites, which has the same effect. */
+function AddToCartForm({ product, matches, onAddToCart }: AddToCartProps) {
+  const variant = product.selection.includes(null) ? undefined : matches[0]
+  const obstacle = describeObstacle(product, matches)
+  const { lang } = getLanguageQuery()
+
+  const onSubmit = (event: Event) => {
+    event.preventDefault()
+    if (variant !== undefined) onAddToCart?.(variant.name)
+  }
+
+  return (
+    <form action="cart" onSubmit={onSubmit}>
+      <p class="stock" role="status">
+        {variant && <StockLine stock={variant} />}
+      </p>
+      {variant && <input type="hidden" name="add" value={variant.name} />}
+      {lang && <input type="hidden" name="lang" value={lang} />}
+      <button type="submit" class="button primary large" disabled={obstacle !== null}>
+        {obstacle ?? t('Add to cart')}
+      </button>
+    </form>
+  )
+}
+
+/** Returns why the selection can't be added to the cart, or null if it can. */
+function describeObstacle({ options, selection }: ProductContent, matches: AddToCartProps['matches']): string | null {
+  if (matches.length === 0) return t('Unavailable')
+  if (matches.every(isOutOfStock)) return t('Sold out')
+  if (storeState.value === 'soon') return t('Opening soon')
+  if (storeState.value !== 'open') return t('Unavailable')
+
+  const missingOption = options[selection.indexOf(null)]
+  if (missingOption !== undefined) return t('Select {option}', { option: missingOption.name })
+
+  return matches.some(({ available }) => available > 0) ? null : t('Reserved for now')
+}
+
+function ProductDetails({ product: { delivery, manufacturer, safety } }: { product: ProductContent }) {
+  const safetyText = [manufacturer, safety].filter(Boolean).join('\n')
+  const renderWithdrawalLink = (words: ComponentChildren) => <a href={toStoreUrl('withdraw')}>{words}</a>
+
+  return (
+    <div>
+      <details>
+        <summary>{t('Shipping and returns')}</summary>
+        <p>
+          {getShippingNote(delivery)}{' '}
+          {t('If you have a right of withdrawal, you can <a>withdraw online</a>.', { a: renderWithdrawalLink })}
+        </p>
+      </details>
+      {safetyText !== '' && (
+        <details open>
+          <summary>{t('Manufacturer and safety')}</summary>
+          <p class="plain-text">{safetyText}</p>
+        </details>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,25 @@
+import type { ProductContent } from '@bazaar/contract'
+import { language, t } from '../../shared/i18n.ts'
+import { formatStorePrice, storefrontInfo } from '../store-info.ts'
+
+const regionNames = new Intl.DisplayNames(language, { type: 'region' })
+
+/** Says how a product reaches the customer, and the least that this costs. */
+export function getShippingNote(delivery: ProductContent['delivery']): string {
+  if (delivery === 'none') return t('No shipping needed.')
+
+  const allMethods = storefrontInfo.value.delivery
+  const methods = allMethods.filter(({ countries }) => countries.length > 0)
+  if (delivery === 'pickup' || (methods.length === 0 && allMethods.length > 0)) return t('Pickup only.')
+
+  const [cheapest] = methods.sort((a, b) => a.price - b.price)
+  if (cheapest === undefined) return ''
+
+  const price = formatStorePrice(cheapest.price)
+  const [code = '', ...otherCodes] = cheapest.countries
+  if (otherCodes.length > 0) return t('Shipping from {price}.', { price })
+
+  const country = regionNames.of(code) ?? code
+  if (cheapest.price === 0) return t('Free shipping to {country}.', { country })
+  return t('Shipping to {country} from {price}.', { country, price })
+}

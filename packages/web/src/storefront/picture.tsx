@@ -1,0 +1,46 @@
+import type { ListingImage } from '@bazaar/contract'
+import { maxThumbnailSidePx } from '@bazaar/contract/image-rules'
+
+interface PictureProps {
+  image: ListingImage | null
+  /** The width at which the picture is shown, as in `<img sizes>`. */
+  sizes: string
+  alt?: string
+  /** `high` is for the page's main image, and `eager` for others that are visible without scrolling. */
+  priority?: 'high' | 'eager' | 'lazy'
+}
+
+/** A product photo, uncropped in a square that has its size before the photo loads. */
+export function Picture({ image, sizes, alt = '', priority = 'lazy' }: PictureProps) {
+  if (image === null) {
+    return (
+      <span class="picture missing">
+        <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
+          <path d="M3 6.5 10 3l7 3.5v7L10 17l-7-3.5zM3 6.5l7 3.5 7-3.5M10 10v7" />
+        </svg>
+      </span>
+    )
+  }
+
+  return (
+    <img
+      class="picture"
+      loading={priority === 'lazy' ? 'lazy' : undefined}
+      fetchpriority={priority === 'high' ? 'high' : undefined}
+      sizes={sizes}
+      srcset={getSourceSet(image)}
+      src={image.url}
+      width={image.width || undefined}
+      height={image.height || undefined}
+      alt={alt}
+    />
+  )
+}
+
+/** Each photo fills a square with its longer side, so that side counts as its width. */
+function getSourceSet({ url, thumbnailUrl, width, height }: ListingImage): string | undefined {
+  const longerSide = Math.max(width, height)
+  if (thumbnailUrl === null || longerSide <= maxThumbnailSidePx) return undefined
+
+  return `${thumbnailUrl} ${maxThumbnailSidePx}w, ${url} ${longerSide}w`
+}

@@ -1,0 +1,45 @@
+import type { StorefrontInfo, StorefrontPageData } from '@bazaar/contract'
+import { formatTaxNote } from '@bazaar/contract/tax-note'
+import { computed, signal } from '@preact/signals'
+import { getCurrencyFormatter } from '../shared/format.ts'
+import { language } from '../shared/i18n.ts'
+
+/** The store's public settings. `setPageData` fills this in before anything is rendered. */
+export const storefrontInfo = signal({} as StorefrontInfo)
+
+/** The server's time in ms, or null on the server and during hydration, since a cached page can't know it. */
+export const storeTime = signal<number | null>(null)
+
+let keepsLanguage = false
+
+/** The server renders synchronously, so one page's data can't show up in another's. */
+export function setPageData(data: StorefrontPageData): void {
+  storefrontInfo.value = data.store
+  keepsLanguage = data.keepsLanguage
+}
+
+/** The store's state. It switches to `open` locally at launch, so thousands of browsers don't all ask at once. */
+export const storeState = computed(() => {
+  const { state, opens } = storefrontInfo.value
+  return state === 'soon' && (storeTime.value ?? 0) >= Date.parse(opens ?? '') ? 'open' : state
+})
+
+export const formatStorePrice = (amount: number): string =>
+  getCurrencyFormatter(storefrontInfo.value.currency).format(amount)
+
+/** The query that keeps the visitor's choice of language on the next page. */
+export const getLanguageQuery = (): Record<string, string> => (keepsLanguage ? { lang: language } : {})
+
+/** Returns a URL relative to the page's `<base>`, which is the shop's URL. `link` may have a query of its own. */
+export function toStoreUrl(link: string, query: Record<string, string> = {}): string {
+  const [path, ownQuery] = link.split('?')
+  const addedQuery = new URLSearchParams({ ...getLanguageQuery(), ...query }).toString()
+  const fullQuery = [ownQuery, addedQuery].filter(Boolean).join('&')
+
+  return `${path || './'}${fullQuery && `?${fullQuery}`}`
+}
+
+/** Returns what the store says about tax next to its prices, or '' if it says nothing. */
+export function getTaxNote(): string {
+  return formatTaxNote(storefrontInfo.value, language)
+}
