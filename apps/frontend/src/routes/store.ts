@@ -11,11 +11,6 @@ import { registerBrandImageRoutes } from './brand-images.ts'
 /** The body limit of `PUT /store`. It leaves room for several long policies. */
 const maxSettingsBytes = 512 * 1024
 
-const countryNames = new Intl.DisplayNames('en', { type: 'region', fallback: 'none' })
-
-/** Stripe rejects shipping addresses in these countries (https://docs.stripe.com/api/checkout/sessions/create). */
-const unsupportedCountries = new Set('AS CC CU CX FM HM IR KP MH MP NF PW SD SY UM VI'.split(' '))
-
 const lockedSecretsMessage =
   "The store is closed because its Stripe API key and email account were saved with a different owner's token. Restart this server with that token in ADMIN_TOKEN, or enter the Stripe API key and the email account again."
 
@@ -64,7 +59,7 @@ export function registerStoreRoutes(app: Service, deps: AppDeps, services: Store
       await store.waitUntilLoaded()
 
       const priceDecimals = getCurrencyDecimals(store.currency || (body.currency ?? '')) ?? deps.getPriceDecimals()
-      validateShippingMethods(body.delivery, priceDecimals)
+      validateShippingPrices(body.delivery, priceDecimals)
       await editor.change(body.opens ? { ...body, opens: parseLaunchTime(body.opens) } : body)
 
       return { data: toOwnerView(services) }
@@ -110,15 +105,10 @@ function describeStripeConnection({ snapshot, secrets, isTest }: OnlineStore, he
   return secrets?.key ? { account: secrets.account, since: secrets.since, isTest, trouble } : null
 }
 
-function validateShippingMethods(methods: StoreChange['delivery'], priceDecimals: number): void {
-  for (const { price, extraItemPrice = 0, countries } of methods ?? []) {
+function validateShippingPrices(methods: StoreChange['delivery'], priceDecimals: number): void {
+  for (const { price, extraItemPrice = 0 } of methods ?? []) {
     validatePriceDecimals(price, priceDecimals, 'delivery.price')
     validatePriceDecimals(extraItemPrice, priceDecimals, 'delivery.extraItemPrice')
-
-    const unsupported = countries.find(code => countryNames.of(code) === undefined || unsupportedCountries.has(code))
-    if (unsupported !== undefined) {
-      throw new BazaarError('INVALID', `delivery.countries must be countries that Stripe supports, got ${unsupported}`)
-    }
   }
 }
 

@@ -14,6 +14,7 @@ import type { OnlineStore } from './online-store.ts'
 import type { PaymentSystem } from './payments/payment-system.ts'
 import type { StripeHealth } from './payments/stripe-health.ts'
 import type { StoreSecrets, StoreSettings } from './settings.ts'
+import { validateSettingsChange } from './settings-rules.ts'
 import { createSnapshotWrites, type StoreSnapshot } from './store-records.ts'
 import { isTestKey, StripeGateway } from './stripe/gateway.ts'
 import { checkApiKey } from './stripe/key-check.ts'
@@ -97,10 +98,12 @@ export class SettingsEditor {
     await store.waitUntilLoaded()
     const currency = this.#resolveCurrency(settings.currency, key !== undefined)
 
+    const newSettings = { ...store.settings, ...settings, currency }
+    validateSettingsChange(store.settings, newSettings)
+
     const account = mail && addSavedPassword(mail, store.mailAccount)
     if (account) await verifyMailAccount(account)
 
-    const newSettings = { ...store.settings, ...settings, currency }
     if (key !== undefined) {
       const credentials = await this.#verifyKey(key, newSettings)
       return { settings: { isOpen: true, ...settings }, mail: account, credentials }
@@ -170,6 +173,10 @@ export class SettingsEditor {
     const marks = needsNewMark ? [randomBytes(9).toString('base64url'), ...settings.marks] : settings.marks
 
     const newSettings = { ...settings, ...change.settings, currency, marks }
+
+    // Another server may have saved something since the change was verified.
+    validateSettingsChange(settings, newSettings)
+
     const writes = await createSnapshotWrites(shared, versions, newSettings, mergeSecrets(store.snapshot, change))
     await shared.records.write([...writes, ...shared.pause.createLocationWrites()])
   }

@@ -1,5 +1,6 @@
 import { type Address, calculateOrderTotal, type EmailKind, fromLoggedTracking, getTrackingUrl } from '@bazaar/contract'
 import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/order-status'
+import { formatTaxNote, type TaxSettings } from '@bazaar/contract/tax-note'
 import type { BuyerRecord } from '../../buyers/buyer-entry.ts'
 import { describeWithdrawals } from '../checkout/withdrawals.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
@@ -17,7 +18,7 @@ export interface BuyerEmailInput {
   readonly refund?: OutboxEmail['refund']
   readonly order: StoreOrder
   readonly record: EmailBuyer
-  readonly settings: Pick<StoreSettings, 'name' | 'pages' | 'delivery' | 'hasVAT' | 'stripeTax'>
+  readonly settings: Pick<StoreSettings, 'name' | 'pages' | 'delivery'> & TaxSettings
   readonly currency: string
   readonly timeZone: string
   /** Returns the path of a product's image, relative to the storefront. */
@@ -170,7 +171,7 @@ function listItems(
 }
 
 function summarizeOrder(context: Context): Block[] {
-  const { order, settings, wording, formatMoney } = context
+  const { order, settings, language, wording, formatMoney } = context
   const { extras = [], payment } = order
 
   const rows = extras.map(({ title, price }) => ({
@@ -186,11 +187,14 @@ function summarizeOrder(context: Context): Block[] {
   // What Stripe charged counts before the settings, which may have changed since.
   const hasTax = payment.tax !== undefined
   const isTaxAdded = hasTax ? extras.some(({ title }) => title === 'Tax') : settings.stripeTax === 'exclusive'
-  if (!isTaxAdded)
-    return [...blocks, { type: 'note', text: wording.taxNotes[settings.hasVAT || hasTax ? 'included' : 'none'] }]
 
   // Until a bank debit has arrived, the order doesn't know the tax that Stripe added.
-  return payment.amount === undefined ? [...blocks, { type: 'note', text: wording.taxNotes.added }] : blocks
+  if (isTaxAdded) return payment.amount === undefined ? [...blocks, { type: 'note', text: wording.taxAdded }] : blocks
+
+  const isStandardWording = settings.taxNote !== 'custom' && settings.taxNote !== 'none'
+  const taxNote = hasTax && isStandardWording ? 'included' : settings.taxNote
+  const text = formatTaxNote({ ...settings, taxNote }, language)
+  return text === '' ? blocks : [...blocks, { type: 'note', text }]
 }
 
 /** A shipping method's text is where the seller states the delivery time, or where to pick up. */

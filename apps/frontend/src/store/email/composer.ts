@@ -5,7 +5,7 @@ import type { OnlineStore } from '../online-store.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreOrders } from '../store-orders.ts'
 import { createBuyerEmail, type EmailBuyer } from './buyer-emails.ts'
-import { type EmailDocument, type RenderedEmail, renderEmail } from './layout.ts'
+import { type EmailBrand, type EmailDocument, type RenderedEmail, renderEmail } from './layout.ts'
 import type { OutboxEmail } from './outbox.ts'
 import { createAlertsEmail, createNewOrdersEmail, createTestEmail, maxDigestRows } from './seller-emails.ts'
 
@@ -30,7 +30,7 @@ export class EmailComposer {
     order: StoreOrder,
     record: EmailBuyer,
   ): Promise<RenderedEmail> {
-    const { account, images, getTimeZone } = this.#deps
+    const { account, brandImages, images, getTimeZone } = this.#deps
 
     const getImagePath = (name: string) => {
       const version = images.getVersion(name)
@@ -47,7 +47,7 @@ export class EmailComposer {
       timeZone: await getTimeZone(),
       getImagePath,
     })
-    return this.#render(document)
+    return this.#render(document, await brandImages.read('header'))
   }
 
   /** Returns null if all of the orders have been archived, or voided as test orders. */
@@ -75,8 +75,10 @@ export class EmailComposer {
     return this.#render(createTestEmail())
   }
 
-  async #render(document: EmailDocument): Promise<RenderedEmail> {
+  async #render(document: EmailDocument, header: EmailBrand['header'] = null): Promise<RenderedEmail> {
     const { account, brandImages } = this.#deps
-    return renderEmail(document, { name: account.settings.name, logo: await brandImages.read('logo') })
+    const { name, accentColor } = account.settings
+
+    return renderEmail(document, { name, accentColor, header, logo: await brandImages.read('logo') })
   }
 }

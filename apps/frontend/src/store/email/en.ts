@@ -44,11 +44,7 @@ export const englishWording: Wording = {
   withdrawalRight:
     'If you have a right of withdrawal, as consumers in the EU do for 14 days after delivery, use “Withdraw from contract” below or reply to this email. You don’t need to give a reason.',
   questions: 'Questions? Just reply to this email.',
-  taxNotes: {
-    included: 'Prices include VAT.',
-    none: 'No VAT is charged.',
-    added: 'Plus the tax that was shown at checkout.',
-  },
+  taxAdded: 'Plus the tax that was shown at checkout.',
   adjustmentTitles: new Map(),
   labels: {
     viewOrder: 'View order',

@@ -1,7 +1,9 @@
 /** The look of all emails. Mail programs ignore most CSS, so it's built from tables and inline styles. */
 
-/** The accent of a store that hasn't chosen one. White text on an accent needs a contrast of 4.5:1. */
-const defaultAccent = '#16191a'
+import { adjustAccent } from '@bazaar/contract/color'
+
+/** The largest header image that is attached. A larger one would slow down every email, so it's left out. */
+const maxHeaderBytes = 300 * 1024
 
 const quietStyle = 'font-size: 14px; color: #59605f'
 const dividerStyle = 'border-top: 1px solid #e3e6e2'
@@ -51,8 +53,9 @@ interface EmailImage {
 export interface EmailBrand {
   readonly name: string
   readonly logo: EmailImage | null
-  /** A CSS color for the button and the links. */
-  readonly accent?: string
+  readonly header?: EmailImage | null
+  /** The color of the button and the links, as the seller chose it. */
+  readonly accentColor?: string | null
 }
 
 export interface RenderedEmail {
@@ -64,11 +67,14 @@ export interface RenderedEmail {
 }
 
 export function renderEmail(document: EmailDocument, brand: EmailBrand): RenderedEmail {
+  const header = brand.header && brand.header.bytes.length <= maxHeaderBytes ? brand.header : null
+  const images = Object.entries({ logo: brand.logo, header }).flatMap(([cid, image]) => (image ? { ...image, cid } : []))
+
   return {
     subject: document.subject,
     text: renderText(document, brand),
-    html: renderHtml(document, brand),
-    images: brand.logo === null ? [] : [{ ...brand.logo, cid: 'logo' }],
+    html: renderHtml(document, { ...brand, header }),
+    images,
   }
 }
 
@@ -109,15 +115,18 @@ function renderTextItem({ title, detail, amount }: Item): string {
 
 function renderHtml(document: EmailDocument, brand: EmailBrand): string {
   const { language, subject, heading, blocks } = document
-  const accent = escapeHtml(brand.accent ?? defaultAccent)
+  const accent = adjustAccent(brand.accentColor ?? null, 'light')
 
   // The name stands beside the logo, so nothing is missing when images are blocked.
   const logo = brand.logo
     ? '<img src="cid:logo" alt="" height="36" style="max-width: 180px; object-fit: contain; vertical-align: middle; margin-right: 8px"> '
     : ''
+  const headerStyle = 'display: block; width: 100%; max-height: 180px; object-fit: cover; border-radius: 8px'
+  const header = `<img src="cid:header" alt="" width="512" style="${headerStyle}">`
   const headingStyle = 'margin: 0; font-size: 26px; line-height: 1.2; font-weight: 600; letter-spacing: -0.5px'
   const rows = [
     row('', `${logo}<b>${escapeHtml(brand.name)}</b>`),
+    ...(brand.header ? [row('padding-top: 18px', header)] : []),
     row('padding-top: 28px', `<h1 style="${headingStyle}">${escapeHtml(heading)}</h1>`),
     ...blocks.map(block => renderHtmlBlock(block, accent)),
   ]

@@ -25,7 +25,7 @@ export interface Wording {
   readonly withdrawalNextSteps: string
   readonly withdrawalRight: string
   readonly questions: string
-  readonly taxNotes: Readonly<Record<'included' | 'none' | 'added', string>>
+  readonly taxAdded: string
   /** The adjustments that the store adds itself, by their title in the order. */
   readonly adjustmentTitles: ReadonlyMap<string, string>
   readonly labels: Readonly<

@@ -12,7 +12,7 @@ import type { SectionProps } from './store-settings.ts'
 type TextSettingProps = SectionProps &
   Slots<'hint'> &
   Pick<InputProps, 'maxLength' | 'inputMode' | 'placeholder'> & {
-    name: 'name' | 'contactEmail' | 'opens' | 'maxItemsPerProduct'
+    name: 'name' | 'contactEmail' | 'publicEmail' | 'opens' | 'maxItemsPerProduct' | 'paymentMethods' | 'taxText'
     type?: 'email' | 'datetime-local'
   }
 

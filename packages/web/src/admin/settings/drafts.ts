@@ -68,7 +68,8 @@ export function discardDrafts(): void {
  * @throws ApiRequestError if the problem isn't with one field
  */
 export async function saveDrafts(isRequired: (name: SettingName) => boolean): Promise<boolean> {
-  const { errors } = parseFormValues(getEditedValues(drafts.peek()))
+  const valuesBefore = toFormValues(storeSettings.peek() as OwnerSettings)
+  const { errors } = parseFormValues(getEditedValues(drafts.peek()), valuesBefore)
   fieldErrors.value = errors
 
   const invalidNames = Object.keys(errors).map(getSettingName)
@@ -78,7 +79,7 @@ export async function saveDrafts(isRequired: (name: SettingName) => boolean): Pr
   if (validEntries.length === 0) return true
 
   const edits: Drafts = Object.fromEntries(validEntries)
-  const { change } = parseFormValues(getEditedValues(edits))
+  const { change } = parseFormValues(getEditedValues(edits), valuesBefore)
   await requireNoConflicts(edits)
 
   try {

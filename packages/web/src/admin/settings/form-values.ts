@@ -1,5 +1,6 @@
 /** Converts between the store's settings and the text in their form fields. */
 import type { ShippingMethod, StoreChange } from '@bazaar/contract'
+import { findNewDuplicateTitle } from '@bazaar/contract/shipping-rules'
 import { t } from '../../shared/i18n.ts'
 import { formatPlainAmount } from '../format.ts'
 import { isParseError, parsePriceInput } from '../products/number-input.ts'
@@ -24,7 +25,11 @@ export interface MethodDraft {
 export interface FormValues {
   name: string
   contactEmail: string
+  publicEmail: string
   text: string
+  accentColor: string
+  manufacturer: string
+  paymentMethods: string
   isOpen: boolean
   /** When the store opens, such as `2026-12-24T18:00`, in the browser's time zone. Empty means immediately. */
   opens: string
@@ -35,6 +40,9 @@ export interface FormValues {
   /** `inclusive`, `exclusive`, or '' if Stripe Tax is off. */
   stripeTax: string
   hasVAT: boolean
+  /** A `TaxNote`, or '' to follow the other tax settings. */
+  taxNote: string
+  taxText: string
   promotionCodes: boolean
   pages: readonly PolicyDraft[]
   eraseAfterMonths: string
@@ -50,26 +58,36 @@ export const settingInfo: Readonly<Record<SettingName, { label: string; section:
   name: { label: t('Name'), section: 'store' },
   contactEmail: { label: t('Contact email'), section: 'store' },
   text: { label: t('Tagline'), section: 'store' },
+  accentColor: { label: t('Accent color'), section: 'store' },
   isOpen: { label: t('Store is open'), section: 'store' },
   opens: { label: t('Launch time'), section: 'store' },
   currency: { label: t('Currency'), section: 'store' },
   payMinutes: { label: t('Hold items while a customer pays'), section: 'payments' },
   maxItemsPerProduct: { label: t('Cart limit per product'), section: 'payments' },
+  paymentMethods: { label: t('Ways to pay'), section: 'payments' },
   delivery: { label: t('Shipping rates'), section: 'shipping' },
   stripeTax: { label: t('Tax'), section: 'taxes' },
   hasVAT: { label: t('Tax'), section: 'taxes' },
+  taxNote: { label: t('Wording in your store and emails'), section: 'taxes' },
+  taxText: { label: t('Your wording'), section: 'taxes' },
   promotionCodes: { label: t('Accept discount codes'), section: 'taxes' },
   pages: { label: t('Legal pages'), section: 'legal' },
+  manufacturer: { label: t('Manufacturer'), section: 'legal' },
+  publicEmail: { label: t('Email shown in your store'), section: 'legal' },
   eraseAfterMonths: { label: t('Erase customers’ personal data'), section: 'legal' },
 }
 
 export function toFormValues(store: OwnerSettings): FormValues {
-  const { name, text, isOpen, currency, hasVAT, promotionCodes, pages } = store
+  const { name, text, isOpen, currency, hasVAT, taxText, promotionCodes, pages, manufacturer, paymentMethods } = store
 
   return {
     name,
     contactEmail: store.contactEmail ?? '',
+    publicEmail: store.publicEmail ?? '',
     text,
+    accentColor: store.accentColor?.toUpperCase() ?? '',
+    manufacturer,
+    paymentMethods,
     isOpen,
     opens: toLaunchTimeInput(store.opens),
     currency,
@@ -78,6 +96,8 @@ export function toFormValues(store: OwnerSettings): FormValues {
     delivery: store.delivery.map(toMethodDraft),
     stripeTax: store.stripeTax ?? '',
     hasVAT,
+    taxNote: store.taxNote ?? '',
+    taxText,
     promotionCodes,
     pages,
     eraseAfterMonths: String(store.eraseAfterMonths ?? ''),
@@ -98,15 +118,22 @@ export function toMethodDraft({ title, text = '', countries, price, extraItemPri
 }
 
 /** Converts edited values to the body of `PUT /store`. The body is only valid if there are no errors. */
-export function parseFormValues(values: Partial<FormValues>): { change: StoreChange; errors: FieldErrors } {
+export function parseFormValues(values: Partial<FormValues>, saved: FormValues): { change: StoreChange; errors: FieldErrors } {
   const errors: FieldErrors = {}
   const entries = Object.entries(values).map(([name, value]) => {
     const reportError: ReportError = (message, ...path) => {
       errors[[name, ...path].join('.')] = message
     }
 
-    return [name, parsers[name as SettingName](value as never, reportError)]
+    return [name, parsers[name as SettingName](value as never, reportError, saved)]
   })
+
+  const { taxNote, taxText } = { ...saved, ...values }
+  if (taxNote === 'custom' && taxText.trim() === '') {
+    // The server accepts neither of the two without the other, so both stay unsaved.
+    errors.taxText = t('Enter your wording, or choose another one above.')
+    errors.taxNote = errors.taxText
+  }
 
   return { change: Object.fromEntries(entries), errors }
 }
@@ -116,16 +143,22 @@ type ReportError = (message: string, ...path: (string | number)[]) => void
 /** Pasted text may contain tabs and other control characters, which a one-line setting can't hold. */
 const toSingleLine = (text: string): string => text.replace(/\p{Cc}+/gu, ' ').trim()
 
-const parsers: { [Name in SettingName]: (input: FormValues[Name], reportError: ReportError) => unknown } = {
+type Parser<Input> = (input: Input, reportError: ReportError, saved: FormValues) => unknown
+
+const parsers: { [Name in SettingName]: Parser<FormValues[Name]> } = {
   name(name, reportError) {
     if (name.trim() === '') reportError(t('Enter your store’s name.'))
     return toSingleLine(name)
   },
-  contactEmail(text, reportError) {
-    const email = text.trim()
-    if (email !== '' && !emailPattern.test(email)) reportError(t('Enter an email address, such as shop@example.org.'))
-    return email || null
+  contactEmail: parseEmail,
+  publicEmail: parseEmail,
+  accentColor(text, reportError) {
+    const color = parseColor(text)
+    if (color === null && text.trim() !== '') reportError(t('Enter a color code, such as #B4432A.'))
+    return color
   },
+  manufacturer: text => text.trim(),
+  paymentMethods: toSingleLine,
   text: text => text.trim(),
   isOpen: Boolean,
   opens(text, reportError) {
@@ -141,10 +174,17 @@ const parsers: { [Name in SettingName]: (input: FormValues[Name], reportError: R
       reportError(t('Enter a whole number from 1 to {count}.', { count: maxCartLimit }))
     return count
   },
-  delivery: (methods, reportError) =>
-    methods.map((method, index) => parseMethod(method, (message, ...path) => reportError(message, index, ...path))),
+  delivery(methods, reportError, saved) {
+    const getTitles = (list: readonly MethodDraft[]) => list.map(({ title }) => title)
+    const duplicateIndex = findNewDuplicateTitle(getTitles(methods), getTitles(saved.delivery))
+    if (duplicateIndex !== -1) reportError(duplicateTitleMessage, duplicateIndex, 'title')
+
+    return methods.map((method, index) => parseMethod(method, (message, ...path) => reportError(message, index, ...path)))
+  },
   stripeTax: mode => mode || null,
   hasVAT: Boolean,
+  taxNote: note => note || null,
+  taxText: toSingleLine,
   promotionCodes: Boolean,
   pages: (pages, reportError) =>
     pages.map(({ title, text }, index) => {
@@ -154,6 +194,22 @@ const parsers: { [Name in SettingName]: (input: FormValues[Name], reportError: R
     }),
   eraseAfterMonths: months => (months === '' ? null : Number(months)),
 }
+
+function parseEmail(text: string, reportError: ReportError): string | null {
+  const email = text.trim()
+  if (email !== '' && !emailPattern.test(email)) reportError(t('Enter an email address, such as shop@example.org.'))
+  return email || null
+}
+
+/** Accepts three or six hex digits, with or without `#`. Returns `#rrggbb`, or null for anything else. */
+export function parseColor(text: string): string | null {
+  const digits = /^#?([\da-f]{3}|[\da-f]{6})$/.exec(text.trim().toLowerCase())?.[1]
+  if (digits === undefined) return null
+
+  return `#${digits.length === 3 ? digits.replace(/./g, '$&$&') : digits}`
+}
+
+export const duplicateTitleMessage = t('Another shipping rate or pickup location has this name. Choose a different one.')
 
 export function parseMethod(method: MethodDraft, reportError: ReportError): ShippingMethod {
   const parsePrice = (name: 'price' | 'extraItemPrice'): number => {

@@ -6,6 +6,7 @@ import { Card, ListRow, Notice } from '../ui/layout.tsx'
 import { SelectField, type SelectOption, withSavedChoice } from './controls.tsx'
 import { fieldErrors, getFormValues, setDraft } from './drafts.ts'
 import { type PolicyDraft, settingInfo } from './form-values.ts'
+import { BusinessDetailsCard, GuaranteeCard } from './legal-details.tsx'
 import type { SectionProps } from './store-settings.ts'
 
 /** The server's limit for legal pages. */
@@ -58,6 +59,8 @@ const suggestedPages = [
 export const LegalSection = ({ store }: SectionProps) => (
   <>
     <PagesCard pages={getFormValues(store).pages} />
+    <BusinessDetailsCard store={store} />
+    <GuaranteeCard store={store} />
     <ErasureCard store={store} />
   </>
 )

@@ -1,8 +1,9 @@
-import { t } from '../../shared/i18n.ts'
+import { formatTaxNote, resolveTaxNote, type TaxNote, type TaxSettings } from '@bazaar/contract/tax-note'
+import { language, t } from '../../shared/i18n.ts'
 import { ButtonLink } from '../ui/button.tsx'
 import { Toggle } from '../ui/fields.tsx'
-import { Card, ListRow } from '../ui/layout.tsx'
-import { SelectField } from './controls.tsx'
+import { Card, ListRow, Notice } from '../ui/layout.tsx'
+import { SelectField, TextSetting } from './controls.tsx'
 import { fieldErrors, getFormValues, setDraft } from './drafts.ts'
 import { settingInfo } from './form-values.ts'
 import type { SectionProps } from './store-settings.ts'
@@ -11,7 +12,7 @@ import type { SectionProps } from './store-settings.ts'
 const taxChoices = {
   included: {
     label: t('Included in prices'),
-    hint: t('Customers pay your prices, and the store says that they include VAT. You work out the tax yourself.'),
+    hint: t('Customers pay your prices. You work out the tax yourself.'),
   },
   inclusive: {
     label: t('Included in prices, calculated by Stripe Tax'),
@@ -23,7 +24,7 @@ const taxChoices = {
   },
   none: {
     label: t('I don’t charge tax'),
-    hint: t('Customers pay your prices, and the store says that you don’t charge VAT.'),
+    hint: t('Customers pay your prices, and no tax is added.'),
   },
 }
 
@@ -51,6 +52,7 @@ export function TaxesSection({ store }: SectionProps) {
           value={choice}
           onChange={choose}
         />
+        <TaxWording store={store} />
         {stripeTax !== '' && (
           <ListRow
             title={t('Tax registrations')}
@@ -77,4 +79,46 @@ export function TaxesSection({ store }: SectionProps) {
       </Card>
     </>
   )
+}
+
+const wordingLabels: Readonly<Record<TaxNote | '', string>> = {
+  '': t('Match the tax setting'),
+  included: t('Prices include VAT'),
+  excluded: t('Prices don’t include tax'),
+  'not-charged': t('No VAT is charged'),
+  'small-business-de': t('German small business (§ 19 UStG)'),
+  custom: t('My own wording'),
+  none: t('Say nothing about tax'),
+}
+
+function TaxWording({ store }: SectionProps) {
+  const values = getFormValues(store)
+  const settings = { ...values, taxNote: values.taxNote || null, stripeTax: values.stripeTax || null } as TaxSettings
+  const sentence = formatTaxNote(settings, language)
+
+  return (
+    <>
+      <SelectField
+        label={settingInfo.taxNote.label}
+        hint={sentence && t('Customers read: “{sentence}”', { sentence })}
+        options={Object.entries(wordingLabels)}
+        value={values.taxNote}
+        onChange={note => setDraft('taxNote', note)}
+      />
+      {values.taxNote === 'custom' && (
+        <TextSetting store={store} name="taxText" maxLength={200} hint={t('Shown as you write it, in every language.')} />
+      )}
+      {contradictsTaxSetting(settings) && (
+        <Notice>{t('This wording doesn’t match your tax setting, so it may mislead customers.')}</Notice>
+      )}
+    </>
+  )
+}
+
+function contradictsTaxSetting(settings: TaxSettings): boolean {
+  const { taxNote } = settings
+  if (taxNote === null || taxNote === 'custom' || taxNote === 'none') return false
+
+  const meaning = taxNote === 'small-business-de' ? 'not-charged' : taxNote
+  return meaning !== resolveTaxNote({ ...settings, taxNote: null })
 }

@@ -176,6 +176,13 @@ function CheckoutCard({ store }: SectionProps) {
           hint={t('Keeps one visitor from reserving all of your stock.')}
         />
       </div>
+      <TextSetting
+        store={store}
+        name="paymentMethods"
+        maxLength={200}
+        placeholder={t('Visa, Mastercard, Apple Pay, and PayPal')}
+        hint={t('Name the methods that you turned on in Stripe. The cart shows them, as EU law requires.')}
+      />
     </Card>
   )
 }

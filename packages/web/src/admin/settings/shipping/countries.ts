@@ -1,21 +1,12 @@
+import { euCountries, findCountryProblem } from '@bazaar/contract/shipping-rules'
 import { t } from '../../../shared/i18n.ts'
 import { getCountryName, listCountries } from '../../addresses.ts'
-
-/**
- * The regions for which Stripe doesn't collect shipping addresses.
- * See https://docs.stripe.com/api/checkout/sessions/create.
- */
-const unsupportedByStripe = new Set(
-  'AS CC CP CQ CU CX DG EA EU EZ FM HM IC IR KP MH MP NF PW QO SD SY UM UN VI XA XB ZZ'.split(' '),
-)
 
 /** A summary names this many countries, and counts the rest. */
 const maxNamedCountries = 3
 
-export const euCountries = 'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' ')
-
 /** Every country that the store can ship to, sorted by name. */
-export const allCountries = listCountries().filter(code => !unsupportedByStripe.has(code))
+export const allCountries = listCountries().filter(code => findCountryProblem(code) === null)
 
 /** Summarizes countries, such as "Germany, Austria", "26 EU countries" or "Worldwide". */
 export function summarizeCountries(codes: readonly string[]): string {

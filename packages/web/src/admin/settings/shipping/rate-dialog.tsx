@@ -1,25 +1,28 @@
 import { normalizeForSearch } from '@bazaar/contract/product-name'
+import { euCountries, expandCountries, normalizeShippingTitle } from '@bazaar/contract/shipping-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { getCountryName } from '../../addresses.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { Field, MoneyInput, SearchField, TextField } from '../../ui/fields.tsx'
-import { type FieldErrors, type MethodDraft, parseMethod, toMethodDraft } from '../form-values.ts'
-import { allCountries, euCountries, summarizeCountries } from './countries.ts'
+import { duplicateTitleMessage, type FieldErrors, type MethodDraft, parseMethod, toMethodDraft } from '../form-values.ts'
+import { allCountries, summarizeCountries } from './countries.ts'
 
 const emptyRate: MethodDraft = { title: '', text: '', countries: [], price: '', extraItemPrice: '' }
 
 interface RateDialogProps {
   /** Undefined for a new rate. */
   rate: MethodDraft | undefined
+  /** The names of the other rates and pickup locations. */
+  otherTitles: readonly string[]
   /** Receives the edited rate, or null if the owner deletes it. */
   onDone: (rate: MethodDraft | null) => void
   onClose: () => void
 }
 
-export function RateDialog({ rate, onDone, onClose }: RateDialogProps) {
-  const [draft, setRateDraft] = useState(rate ?? emptyRate)
+export function RateDialog({ rate, otherTitles, onDone, onClose }: RateDialogProps) {
+  const [draft, setRateDraft] = useState(rate ? { ...rate, countries: expandCountries(rate.countries) } : emptyRate)
   const [errors, setErrors] = useState<FieldErrors>({})
 
   const update = <Name extends keyof MethodDraft>(name: Name, value: MethodDraft[Name]) => {
@@ -38,6 +41,10 @@ export function RateDialog({ rate, onDone, onClose }: RateDialogProps) {
 
     const found: FieldErrors = draft.countries.length === 0 ? { countries: t('Choose at least one country.') } : {}
     const method = parseMethod(draft, (message, name) => Object.assign(found, { [String(name)]: message }))
+
+    const isTaken = otherTitles.map(normalizeShippingTitle).includes(normalizeShippingTitle(method.title))
+    if (isTaken && method.title !== rate?.title) found.title ??= duplicateTitleMessage
+
     setErrors(found)
     if (Object.keys(found).length === 0) return onDone(toMethodDraft(method))
 
@@ -90,11 +97,30 @@ export function RateDialog({ rate, onDone, onClose }: RateDialogProps) {
 const englishNames = new Intl.DisplayNames('en', { type: 'region' })
 
 /** What people type for a country, besides its name and code. */
-const aliases: Readonly<Record<string, string>> = { US: 'usa america', GB: 'uk great britain england' }
+const aliases: Readonly<Record<string, readonly string[]>> = {
+  US: ['usa', 'america'],
+  GB: ['uk', 'great britain', 'england'],
+}
 
-function matchesCountry(code: string, search: string): boolean {
-  const names = normalizeForSearch(`${getCountryName(code)} ${englishNames.of(code)} ${aliases[code] ?? ''}`)
-  return code === search.toUpperCase() || names.includes(normalizeForSearch(search))
+/** What people type for several countries at once. */
+const groups = [
+  { names: ['eu', 'european union', t('European Union')], codes: euCountries },
+  { names: ['world', 'worldwide', t('Worldwide')], codes: allCountries },
+]
+
+function findGroup(search: string): readonly string[] | undefined {
+  return groups.find(({ names }) => names.map(normalizeForSearch).includes(normalizeForSearch(search)))?.codes
+}
+
+/** Exact matches come first, so that "UK" doesn't choose Ukraine, nor "US" Australia. */
+function searchCountries(codes: readonly string[], search: string): string[] {
+  const query = normalizeForSearch(search)
+  const getNames = (code: string) =>
+    [getCountryName(code), englishNames.of(code) ?? '', ...(aliases[code] ?? [])].map(normalizeForSearch)
+
+  const exactMatches = codes.filter(code => code === search.toUpperCase() || getNames(code).includes(query))
+  const partialMatches = codes.filter(code => getNames(code).some(name => name.includes(query)))
+  return [...new Set([...exactMatches, ...partialMatches])]
 }
 
 interface CountryPickerProps {
@@ -108,7 +134,8 @@ function CountryPicker({ chosen, error, onChange }: CountryPickerProps) {
 
   // The countries that were chosen at the start come first. Later choices stay put, so the list doesn't move.
   const [sortedCountries] = useState(() => [...new Set([...chosen, ...allCountries])])
-  const matches = sortedCountries.filter(code => matchesCountry(code, search.trim()))
+  const group = findGroup(search.trim())
+  const matches = group ?? searchCountries(sortedCountries, search.trim())
 
   const add = (codes: readonly string[]) => onChange([...new Set([...chosen, ...codes])])
   const toggle = (code: string) =>
@@ -120,7 +147,7 @@ function CountryPicker({ chosen, error, onChange }: CountryPickerProps) {
     event.preventDefault()
     if (search.trim() === '' || matches.length === 0) return
 
-    add(matches.slice(0, 1))
+    add(group ?? matches.slice(0, 1))
     setSearch('')
   }
 

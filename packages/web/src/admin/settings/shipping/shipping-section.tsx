@@ -84,6 +84,7 @@ function RatesTable({ methods }: MethodsProps) {
       {editing && (
         <RateDialog
           rate={editing.index === null ? undefined : editing.methods[editing.index]}
+          otherTitles={editing.methods.filter((_method, index) => index !== editing.index).map(({ title }) => title)}
           onDone={finishEditing}
           onClose={() => setEditing(null)}
         />

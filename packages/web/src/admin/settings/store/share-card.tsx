@@ -1,26 +1,29 @@
+import { adjustAccent } from '@bazaar/contract/color'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { baseUrl, externalUrl, getProductTitle, products } from '../../shop-state.ts'
 import { Card } from '../../ui/layout.tsx'
 import { CopyableText, LocalOnlyNotice, SelectField } from '../controls.tsx'
+import type { SectionProps } from '../store-settings.ts'
 
-export function ShareCard() {
+export function ShareCard({ store }: SectionProps) {
   const storeUrl = externalUrl.value ?? baseUrl
 
   return (
     <Card title={t('Link to your store')}>
       {externalUrl.value === null && <LocalOnlyNotice />}
       <CopyableText text={storeUrl} />
-      {products.value.size > 0 && <BuyButtonBuilder storeUrl={storeUrl} />}
+      {products.value.size > 0 && <BuyButtonBuilder storeUrl={storeUrl} accentColor={store.accentColor} />}
     </Card>
   )
 }
 
-function BuyButtonBuilder({ storeUrl }: { storeUrl: string }) {
+function BuyButtonBuilder({ storeUrl, accentColor }: { storeUrl: string; accentColor: string | null }) {
   const [chosenSku, setChosenSku] = useState<string | null>(null)
   const [isOpen, setOpen] = useState(false)
   const skus = [...products.value.keys()]
   const sku = chosenSku ?? skus[0] ?? ''
+  const cartUrl = `${storeUrl}cart?add=${encodeURIComponent(sku)}&quantity=1`
 
   return (
     <details onToggle={event => setOpen(event.currentTarget.open)}>
@@ -33,21 +36,18 @@ function BuyButtonBuilder({ storeUrl }: { storeUrl: string }) {
             value={sku}
             onChange={setChosenSku}
           />
-          <CopyableText text={buildBuyButtonHtml(storeUrl, sku)} />
-          <small>
-            {t('The button works once you start the shop with <code>--cors</code> and your website’s URL.')}
-          </small>
+          <CopyableText text={buildBuyButtonHtml(cartUrl, accentColor)} />
+          <small>{t('The button puts the product in your store’s cart, where customers see shipping and your terms.')}</small>
         </div>
       )}
     </details>
   )
 }
 
-function buildBuyButtonHtml(storeUrl: string, name: string): string {
-  const escapedName = name.replace(/[&"<]/g, character => `&#${character.charCodeAt(0)};`)
-  return `<button data-buy="${escapedName}">${t('Buy')}</button>
-<script type="module">for (const button of document.querySelectorAll('[data-buy]')) button.onclick = async () => {
-  const body = JSON.stringify({ lines: [{ name: button.dataset.buy, quantity: 1 }], home: '${storeUrl}' })
-  const answer = await fetch('${storeUrl}checkout', { method: 'POST', headers: { 'content-type': 'application/json' }, body })
-  const { data, error } = await answer.json(); if (data) location.href = data.url; else alert(error.message) }</script>`
+/** A plain link needs no script and no CORS, so it works in any website builder. */
+function buildBuyButtonHtml(url: string, accentColor: string | null): string {
+  const colors = `background: ${adjustAccent(accentColor, 'light')}; color: #fff`
+  const style = `display: inline-block; padding: 12px 24px; border-radius: 8px; ${colors}; text-decoration: none`
+
+  return `<a href="${url.replaceAll('&', '&amp;')}" style="${style}">${t('Buy')}</a>`
 }

@@ -1,20 +1,12 @@
-import { useRef } from 'preact/hooks'
-import { requestWithRetry } from '../../../shared/api.ts'
 import { dateLocale, language, t } from '../../../shared/i18n.ts'
-import { useAction } from '../../../shared/ui/hooks.ts'
 import { buildHref } from '../../router.ts'
-import { loadStoreInfo } from '../../store-info.ts'
-import { Button } from '../../ui/button.tsx'
 import { Field, TextField, Toggle } from '../../ui/fields.tsx'
-import { ErrorAlert } from '../../ui/form.tsx'
-import { Icon } from '../../ui/icon.tsx'
 import { Badge, Card } from '../../ui/layout.tsx'
-import { showToast } from '../../ui/toast.tsx'
 import { SelectField, type SelectOption, TextSetting } from '../controls.tsx'
 import { fieldErrors, getFormValues, setDraft } from '../drafts.ts'
 import { settingInfo } from '../form-values.ts'
-import { loadStoreSettings, type SectionProps } from '../store-settings.ts'
-import { resizeLogo } from './resize-logo.ts'
+import type { SectionProps } from '../store-settings.ts'
+import { BrandingCard } from './branding-card.tsx'
 import { ShareCard } from './share-card.tsx'
 
 export function StoreSection({ store }: SectionProps) {
@@ -41,8 +33,8 @@ export function StoreSection({ store }: SectionProps) {
         <CurrencyField store={store} />
       </Card>
       <AvailabilityCard store={store} />
-      <LogoCard store={store} />
-      {store.state !== 'none' && <ShareCard />}
+      <BrandingCard store={store} />
+      {store.state !== 'none' && <ShareCard store={store} />}
     </>
   )
 }
@@ -114,65 +106,4 @@ function AvailabilityCard({ store }: SectionProps) {
       />
     </Card>
   )
-}
-
-function LogoCard({ store: { logo } }: SectionProps) {
-  const { run, isBusy, error } = useAction()
-  const fileInputRef = useRef<HTMLInputElement>(null)
-
-  const upload = async (input: HTMLInputElement) => {
-    const file = input.files?.[0]
-    if (file === undefined) return
-
-    await run(async () => {
-      await saveLogo(await resizeLogo(file))
-      showToast(t('Logo saved.'))
-    })
-
-    // Otherwise, choosing the same file again wouldn't count as a change.
-    input.value = ''
-  }
-
-  const remove = async (url: string) => {
-    const previous = await fetch(url).then(
-      response => (response.ok ? response.blob() : null),
-      () => null,
-    )
-    await saveLogo(null)
-    showToast(t('Logo removed.'), previous ? { onUndo: () => saveLogo(previous) } : {})
-  }
-
-  return (
-    <Card title={t('Branding')}>
-      <div class="row brand-logo">
-        {logo ? (
-          <img class="logo" src={logo} alt={t('Your logo')} />
-        ) : (
-          <span class="picture logo">
-            <Icon name="image" />
-          </span>
-        )}
-        <span class="grow">
-          <b>{t('Logo')}</b>
-          <small>{t('For your emails and packing slips. A square image works best.')}</small>
-        </span>
-        {logo && (
-          <Button variant="link" disabled={isBusy} onClick={() => run(() => remove(logo))} label={t('Remove')} />
-        )}
-        <Button
-          disabled={isBusy}
-          onClick={() => fileInputRef.current?.click()}
-          label={logo ? t('Replace') : t('Upload logo')}
-        />
-        <input hidden ref={fileInputRef} type="file" accept="image/*" onChange={event => upload(event.currentTarget)} />
-      </div>
-      <ErrorAlert error={error} />
-    </Card>
-  )
-}
-
-/** Null removes the logo. */
-async function saveLogo(image: Blob | null): Promise<void> {
-  await requestWithRetry(image === null ? 'DELETE' : 'PUT', '/store/logo', { body: image ?? undefined })
-  await Promise.all([loadStoreSettings(), loadStoreInfo()])
 }

@@ -1,0 +1,40 @@
+import { BazaarError, type ShippingMethod } from '@bazaar/contract'
+import { findCountryProblem, findNewDuplicateTitle } from '@bazaar/contract/shipping-rules'
+import type { StoreSettings } from './settings.ts'
+
+/**
+ * Rejects the mistakes that a change would add. Older releases accepted some of them, and a store that has one must
+ * still be able to save everything else.
+ *
+ * @throws BazaarError `INVALID`
+ */
+export function validateSettingsChange(saved: StoreSettings, changed: StoreSettings): void {
+  validateTitles(saved.delivery, changed.delivery)
+  validateCountries(saved.delivery, changed.delivery)
+
+  if (changed.taxNote === 'custom' && changed.taxText.trim() === '') {
+    throw new BazaarError('INVALID', 'taxText is missing: enter your own wording, or choose another taxNote')
+  }
+}
+
+function validateTitles(saved: readonly ShippingMethod[], methods: readonly ShippingMethod[]): void {
+  const titles = methods.map(({ title }) => title)
+  const savedTitles = saved.map(({ title }) => title)
+  const index = findNewDuplicateTitle(titles, savedTitles)
+  if (index === -1) return
+
+  const title = JSON.stringify(titles[index])
+  throw new BazaarError('INVALID', `delivery.title must be unique: rename one of the shipping methods named ${title}`)
+}
+
+function validateCountries(saved: readonly ShippingMethod[], methods: readonly ShippingMethod[]): void {
+  const countUses = (list: readonly ShippingMethod[], code: string) =>
+    list.filter(({ countries }) => countries.includes(code)).length
+
+  for (const code of new Set(methods.flatMap(({ countries }) => countries))) {
+    const problem = countUses(methods, code) > countUses(saved, code) ? findCountryProblem(code) : null
+    if (problem === null) continue
+
+    throw new BazaarError('INVALID', `delivery.countries must be countries that Stripe supports: ${problem}`)
+  }
+}

@@ -1,0 +1,49 @@
+import { t } from '../../shared/i18n.ts'
+import { Field } from '../ui/fields.tsx'
+import { Card } from '../ui/layout.tsx'
+import { TextSetting } from './controls.tsx'
+import { getFormValues, setDraft } from './drafts.ts'
+import { settingInfo } from './form-values.ts'
+import { ImageSetting } from './image-setting.tsx'
+import type { SectionProps } from './store-settings.ts'
+
+export const BusinessDetailsCard = ({ store }: SectionProps) => (
+  <Card title={t('Business details')}>
+    <Field
+      label={settingInfo.manufacturer.label}
+      hint={t(
+        'Name, postal address, and email. Shown for every product that doesn’t name its own manufacturer. The EU requires this for goods.',
+      )}
+    >
+      <textarea
+        maxLength={500}
+        value={getFormValues(store).manufacturer}
+        onInput={event => setDraft('manufacturer', event.currentTarget.value)}
+      />
+    </Field>
+    <TextSetting
+      store={store}
+      name="publicEmail"
+      type="email"
+      placeholder={store.contactEmail ?? undefined}
+      hint={t('Leave this empty to show your contact email.')}
+    />
+  </Card>
+)
+
+export const GuaranteeCard = ({ store: { guarantee } }: SectionProps) => (
+  <Card title={t('Legal guarantee')}>
+    <p class="quiet">
+      {t(
+        'If you sell goods to consumers in the EU, you must show the EU’s official notice on the legal guarantee before they order (Regulation 2025/1960). Get it from the European Commission in your customers’ language, and upload it as an image.',
+      )}
+    </p>
+    <ImageSetting kind="guarantee" url={guarantee?.url}>
+      {guarantee && <img class="guarantee-image" src={guarantee.url} alt={t('Your guarantee notice')} />}
+      <span class="grow">
+        <b>{t('Guarantee notice')}</b>
+        <small>{guarantee ? t('Shown in the cart, before the order button.') : t('Not added yet')}</small>
+      </span>
+    </ImageSetting>
+  </Card>
+)

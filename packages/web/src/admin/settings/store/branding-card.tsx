@@ -1,0 +1,100 @@
+import { adjustAccent, type ColorScheme, defaultAccentColor } from '@bazaar/contract/color'
+import { t } from '../../../shared/i18n.ts'
+import { Input } from '../../../shared/ui/components.tsx'
+import { Icon } from '../../ui/icon.tsx'
+import { Card } from '../../ui/layout.tsx'
+import { fieldErrors, getFormValues, setDraft } from '../drafts.ts'
+import { parseColor, settingInfo } from '../form-values.ts'
+import { ImageSetting } from '../image-setting.tsx'
+import type { SectionProps } from '../store-settings.ts'
+
+const swatches = [
+  { name: t('Rust'), color: '#b4432a' },
+  { name: t('Green'), color: '#0a6b4f' },
+  { name: t('Blue'), color: '#2551c4' },
+  { name: t('Plum'), color: '#8a3a82' },
+  { name: t('Black'), color: defaultAccentColor },
+]
+
+export function BrandingCard({ store }: SectionProps) {
+  const { logo, header } = store
+
+  return (
+    <Card title={t('Branding')}>
+      <ImageSetting kind="logo" url={logo}>
+        {logo ? (
+          <img class="logo" src={logo} alt={t('Your logo')} />
+        ) : (
+          <span class="picture logo">
+            <Icon name="image" />
+          </span>
+        )}
+        <span class="grow">
+          <b>{t('Logo')}</b>
+          <small>{t('For your store, emails, and packing slips.')}</small>
+        </span>
+      </ImageSetting>
+      <AccentPicker store={store} />
+      <ImageSetting kind="header" url={header?.url}>
+        <span class="grow">
+          <b>{t('Header image')}</b> <span class="quiet">{t('(optional)')}</span>
+          <small>{t('For your home page and emails. It’s cropped to a wide strip.')}</small>
+        </span>
+      </ImageSetting>
+      {header && (
+        <img class="header-image" src={header.url} width={header.width} height={header.height} alt={t('Header image')} />
+      )}
+    </Card>
+  )
+}
+
+function AccentPicker({ store }: SectionProps) {
+  const text = getFormValues(store).accentColor
+  const color = parseColor(text.trim() || defaultAccentColor)
+  const error = fieldErrors.value.accentColor
+
+  return (
+    <fieldset class="accent-picker">
+      <legend>{settingInfo.accentColor.label}</legend>
+      <div class="row wrap">
+        {swatches.map(swatch => (
+          <input
+            key={swatch.color}
+            class="swatch"
+            type="radio"
+            name="accent"
+            aria-label={swatch.name}
+            style={{ background: swatch.color }}
+            checked={swatch.color === color}
+            onChange={() => setDraft('accentColor', swatch.color.toUpperCase())}
+          />
+        ))}
+        <Input
+          class="color-code"
+          aria-label={t('Color code')}
+          aria-invalid={error ? true : undefined}
+          placeholder={defaultAccentColor.toUpperCase()}
+          value={text}
+          onValueChange={code => setDraft('accentColor', code)}
+        />
+      </div>
+      <div class="row wrap accent-samples" aria-hidden="true">
+        <AccentSample color={color ?? store.accentColor} scheme="light" />
+        <AccentSample color={color ?? store.accentColor} scheme="dark" />
+      </div>
+      {error ? (
+        <small class="error" role="alert">
+          {error}
+        </small>
+      ) : (
+        <small>{t('We adjust the shade to keep text readable in light and dark mode.')}</small>
+      )}
+    </fieldset>
+  )
+}
+
+const AccentSample = ({ color, scheme }: { color: string | null; scheme: ColorScheme }) => (
+  <span class={`accent-sample ${scheme}`}>
+    <span style={{ background: adjustAccent(color, scheme) }}>{t('Add to cart')}</span>
+  </span>
+)
