@@ -1,6 +1,6 @@
 import { BazaarError, maxImageBytes } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
-import type { FastifyRequest } from 'fastify'
+import { registerRawBodyRoutes } from '../http/raw-body.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { type BrandImageKind, brandImageKinds } from '../store/brand-images.ts'
 import type { StoreServices } from '../store/services.ts'
@@ -44,20 +44,14 @@ function registerWriteRoutes(app: Service, { store, brandImages }: StoreServices
     return { data: { [kind]: null } }
   })
 
-  // Images are uploaded as raw bytes, so their route needs a scope with its own body parser.
-  void app.register(async scope => {
-    scope.removeAllContentTypeParsers()
-    scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request: FastifyRequest, bytes: Buffer, done) =>
-      done(null, bytes),
-    )
-
+  registerRawBodyRoutes(app, scope => {
     scope.put<{ Body: Buffer | undefined }>(
       `/store/${kind}`,
       { bodyLimit: maxImageBytes, ...ownerRoute },
       async ({ body = Buffer.alloc(0) }) => {
         await store.waitUntilLoaded()
         await brandImages.write(kind, body)
-        return { data: { [kind]: brandImages.getUrl(kind) } }
+        return { data: { [kind]: kind === 'logo' ? brandImages.getUrl(kind) : brandImages.describe(kind) } }
       },
     )
   })

@@ -1,6 +1,6 @@
 import { type BrandImage, recordPaths } from '@bazaar/contract'
 import type { RecordStore } from '../records/record-store.ts'
-import { inspectImage, type StoredImage, toStoredImage, versionLength } from './images/inspect.ts'
+import { type ImageSize, inspectImage, type StoredImage, toStoredImage, versionLength } from './images/inspect.ts'
 import type { LegacyImport } from './legacy-import.ts'
 
 /** Each kind is one image, served at `/store/KIND`. */
@@ -33,8 +33,8 @@ export class BrandImages {
   /** Returns the image's URL and dimensions, or null if there is none. */
   describe(kind: BrandImageKind): BrandImage | null {
     const url = this.getUrl(kind)
-    const size = this.#records.get(recordPaths.brandImages + kind)?.value as Omit<BrandImage, 'url'> | undefined
-    return url && size ? { url, width: size.width, height: size.height } : null
+    const size = this.#records.get(recordPaths.brandImages + kind)?.value
+    return url && size ? { url, ...(JSON.parse(size) as ImageSize) } : null
   }
 
   /** All requests for one version share one read. */
@@ -52,12 +52,13 @@ export class BrandImages {
     return image
   }
 
-  /** @throws BazaarError `UNSUPPORTED_MEDIA_TYPE` unless `bytes` is a JPEG, PNG or WebP image */
+  /** @throws BazaarError `UNSUPPORTED_MEDIA_TYPE` or `INVALID` unless `bytes` is a complete image */
   async write(kind: BrandImageKind, bytes: Buffer): Promise<void> {
-    inspectImage(bytes)
+    const { width, height } = inspectImage(bytes)
+    const value = JSON.stringify({ width, height })
 
     await this.#legacy.requireFinished()
-    await this.#records.write([{ path: recordPaths.brandImages + kind, body: bytes }])
+    await this.#records.write([{ path: recordPaths.brandImages + kind, value, body: bytes }])
   }
 
   async remove(kind: BrandImageKind): Promise<void> {

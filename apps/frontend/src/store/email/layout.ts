@@ -68,7 +68,9 @@ export interface RenderedEmail {
 
 export function renderEmail(document: EmailDocument, brand: EmailBrand): RenderedEmail {
   const header = brand.header && brand.header.bytes.length <= maxHeaderBytes ? brand.header : null
-  const images = Object.entries({ logo: brand.logo, header }).flatMap(([cid, image]) => (image ? { ...image, cid } : []))
+  const images = Object.entries({ logo: brand.logo, header }).flatMap(([cid, image]) =>
+    image ? { ...image, cid } : [],
+  )
 
   return {
     subject: document.subject,

@@ -118,7 +118,10 @@ export function toMethodDraft({ title, text = '', countries, price, extraItemPri
 }
 
 /** Converts edited values to the body of `PUT /store`. The body is only valid if there are no errors. */
-export function parseFormValues(values: Partial<FormValues>, saved: FormValues): { change: StoreChange; errors: FieldErrors } {
+export function parseFormValues(
+  values: Partial<FormValues>,
+  saved: FormValues,
+): { change: StoreChange; errors: FieldErrors } {
   const errors: FieldErrors = {}
   const entries = Object.entries(values).map(([name, value]) => {
     const reportError: ReportError = (message, ...path) => {
@@ -179,7 +182,9 @@ const parsers: { [Name in SettingName]: Parser<FormValues[Name]> } = {
     const duplicateIndex = findNewDuplicateTitle(getTitles(methods), getTitles(saved.delivery))
     if (duplicateIndex !== -1) reportError(duplicateTitleMessage, duplicateIndex, 'title')
 
-    return methods.map((method, index) => parseMethod(method, (message, ...path) => reportError(message, index, ...path)))
+    return methods.map((method, index) =>
+      parseMethod(method, (message, ...path) => reportError(message, index, ...path)),
+    )
   },
   stripeTax: mode => mode || null,
   hasVAT: Boolean,
@@ -209,7 +214,9 @@ export function parseColor(text: string): string | null {
   return `#${digits.length === 3 ? digits.replace(/./g, '$&$&') : digits}`
 }
 
-export const duplicateTitleMessage = t('Another shipping rate or pickup location has this name. Choose a different one.')
+export const duplicateTitleMessage = t(
+  'Another shipping rate or pickup location has this name. Choose a different one.',
+)
 
 export function parseMethod(method: MethodDraft, reportError: ReportError): ShippingMethod {
   const parsePrice = (name: 'price' | 'extraItemPrice'): number => {

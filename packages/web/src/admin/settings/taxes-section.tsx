@@ -106,7 +106,12 @@ function TaxWording({ store }: SectionProps) {
         onChange={note => setDraft('taxNote', note)}
       />
       {values.taxNote === 'custom' && (
-        <TextSetting store={store} name="taxText" maxLength={200} hint={t('Shown as you write it, in every language.')} />
+        <TextSetting
+          store={store}
+          name="taxText"
+          maxLength={200}
+          hint={t('Shown as you write it, in every language.')}
+        />
       )}
       {contradictsTaxSetting(settings) && (
         <Notice>{t('This wording doesn’t match your tax setting, so it may mislead customers.')}</Notice>

@@ -6,7 +6,13 @@ import { getCountryName } from '../../addresses.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { Field, MoneyInput, SearchField, TextField } from '../../ui/fields.tsx'
-import { duplicateTitleMessage, type FieldErrors, type MethodDraft, parseMethod, toMethodDraft } from '../form-values.ts'
+import {
+  duplicateTitleMessage,
+  type FieldErrors,
+  type MethodDraft,
+  parseMethod,
+  toMethodDraft,
+} from '../form-values.ts'
 import { allCountries, summarizeCountries } from './countries.ts'
 
 const emptyRate: MethodDraft = { title: '', text: '', countries: [], price: '', extraItemPrice: '' }

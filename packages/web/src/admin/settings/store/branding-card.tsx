@@ -42,7 +42,13 @@ export function BrandingCard({ store }: SectionProps) {
         </span>
       </ImageSetting>
       {header && (
-        <img class="header-image" src={header.url} width={header.width} height={header.height} alt={t('Header image')} />
+        <img
+          class="header-image"
+          src={header.url}
+          width={header.width}
+          height={header.height}
+          alt={t('Header image')}
+        />
       )}
     </Card>
   )

@@ -37,7 +37,9 @@ function BuyButtonBuilder({ storeUrl, accentColor }: { storeUrl: string; accentC
             onChange={setChosenSku}
           />
           <CopyableText text={buildBuyButtonHtml(cartUrl, accentColor)} />
-          <small>{t('The button puts the product in your store’s cart, where customers see shipping and your terms.')}</small>
+          <small>
+            {t('The button puts the product in your store’s cart, where customers see shipping and your terms.')}
+          </small>
         </div>
       )}
     </details>
