@@ -1,0 +1,53 @@
+import type { ListingImage } from '@bazaar/contract'
+import {
+  imageDownloadTimeoutMs,
+  maxImageBytes,
+  maxImageSidePx,
+  maxThumbnailBytes,
+  maxThumbnailSidePx,
+} from '@bazaar/contract/image-rules'
+import { catchApiError, requestWithRetry } from '../../shared/api.ts'
+import { decodeImage, encodeImage } from './resize.ts'
+
+/** How long one upload may take. That is enough for the largest image on a weak mobile connection. */
+const uploadTimeoutMs = 60_000
+
+type ImageResponse = { data: ListingImage }
+
+/** Stores a file in the large size, with its thumbnail. @throws ApiRequestError */
+export async function uploadImage(file: Blob): Promise<ListingImage> {
+  const bitmap = await decodeImage(file)
+
+  try {
+    const body = await encodeImage(bitmap, maxImageSidePx, maxImageBytes)
+    let { data: image } = await requestWithRetry<ImageResponse>('POST', '/images', { body, timeoutMs: uploadTimeoutMs })
+
+    // The image is usable without a thumbnail, and `createMissingThumbnails` tries again.
+    if (image.thumbnailUrl === null && Math.max(image.width, image.height) > maxThumbnailSidePx) {
+      await catchApiError(async () => {
+        image = await uploadThumbnail(image, bitmap)
+      })
+    }
+
+    return image
+  } finally {
+    bitmap.close()
+  }
+}
+
+export async function uploadThumbnail({ id, url }: ListingImage, bitmap: ImageBitmap): Promise<ListingImage> {
+  const body = await encodeImage(bitmap, maxThumbnailSidePx, maxThumbnailBytes)
+
+  // With the version from the image's URL, the server rejects the thumbnail of a picture that has been replaced.
+  const path = `/images/${id}/thumbnail${new URL(url, location.href).search}`
+  const { data } = await requestWithRetry<ImageResponse>('PUT', path, { body, timeoutMs: uploadTimeoutMs })
+  return data
+}
+
+/** Has the server download an image and store it as it is. @throws ApiRequestError */
+export async function importImage(url: string): Promise<ListingImage> {
+  // The retries last until the downloads that keep the server busy have ended.
+  const options = { body: { url }, timeoutMs: 2 * imageDownloadTimeoutMs, retryTimeoutMs: 2 * imageDownloadTimeoutMs }
+  const { data } = await requestWithRetry<ImageResponse>('POST', '/images/download', options)
+  return data
+}
