@@ -1,21 +1,7 @@
-import { existsSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
 import axe from 'axe-core'
-import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-
-/** Chromium's headless build is preferred because it uses less CPU. */
-const executablePath = ['chromium-headless-shell', 'chromium']
-  .flatMap(name => (process.env.PATH ?? '').split(delimiter).map(directory => join(directory, name)))
-  .find(path => existsSync(path))
-
-/** These flags keep Chromium from contacting Google's servers. */
-const offlineFlags = [
-  '--disable-quic',
-  '--no-first-run',
-  '--disable-background-networking',
-  '--disable-component-update',
-]
+import { startChromium } from './chromium.ts'
 
 /** How long Playwright waits for an element or a navigation. It's only there to end a hang. */
 export const browserTimeoutMs = 90_000
@@ -25,15 +11,12 @@ export const browserErrors: string[] = []
 
 /** Launches Chromium. If it isn't installed, skips the whole test file. */
 export async function launchBrowser(...extraFlags: string[]): Promise<Browser> {
-  if (executablePath === undefined) {
+  const browser = await startChromium(...extraFlags)
+  if (browser === null) {
     t.pass('browser tests', { skip: 'no chromium on the PATH' })
     process.exit()
   }
 
-  const browser = await chromium.launch({
-    executablePath,
-    args: ['--disable-gpu', '--disable-sync', ...offlineFlags, ...extraFlags],
-  })
   t.teardown(() => browser.close())
 
   return browser

@@ -1,0 +1,74 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { BazaarClient } from '@bazaar/client'
+import { startCluster } from '@bazaar/cluster'
+import { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
+
+export interface BenchmarkShop {
+  readonly url: string
+  readonly ownerToken: string
+  /** A client with the owner's token. */
+  readonly shop: BazaarClient
+  readonly stripe: StripeServer
+  /** Sends JSON or a file as the owner, and returns the `data` of the response. */
+  put(path: string, body: object): Promise<unknown>
+  readFrontendPeakMiB(): Promise<number>
+}
+
+/** Runs `measure` on a new shop in front of the Stripe mock, and then removes the shop. */
+export async function withBenchmarkShop<Result>(measure: (shop: BenchmarkShop) => Promise<Result>): Promise<Result> {
+  const stripe = await StripeServer.start()
+  process.env.BAZAAR_STRIPE_URL = stripe.url
+
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-sale-'))
+  const cluster = await startCluster({ data: join(directory, 'data'), currency: 'EUR', port: 0 })
+  const { url, adminToken: ownerToken } = cluster
+  const shop = new BazaarClient(url, { token: ownerToken, timeoutMs: 60_000 })
+
+  const put = async (path: string, body: object) => {
+    const headers = { authorization: `Bearer ${ownerToken}` }
+    const bytes = body instanceof Uint8Array ? Buffer.from(body) : JSON.stringify(body)
+    const response = await fetch(url + path, { method: 'PUT', headers, body: bytes })
+    if (!response.ok) throw new Error(`PUT ${path} failed: ${await response.text()}`)
+
+    return ((await response.json()) as { data: unknown }).data
+  }
+
+  // The kernel tracks the peak, which sampling could miss.
+  const readFrontendPeakMiB = async () => {
+    const frontend = (await cluster.status()).processes.find(({ name }) => name === 'frontend-1')
+    const peakKiB = /^VmHWM:\s*(\d+)/m.exec(readFileSync(`/proc/${frontend?.pid}/status`, 'utf8'))?.[1]
+    return Math.round(Number(peakKiB) / 1024)
+  }
+
+  try {
+    return await measure({ url, ownerToken, shop, stripe, put, readFrontendPeakMiB })
+  } finally {
+    await shop.close()
+    await cluster.stop()
+    await stripe.stop()
+    rmSync(directory, { recursive: true })
+  }
+}
+
+export interface ResultRow {
+  readonly label: string
+  readonly values: Readonly<Record<string, number>>
+  readonly goal?: { readonly text: string; readonly isMet: boolean }
+}
+
+/** Prints a table. If a goal is missed, the process exits with status 1. */
+export function reportResults(rows: readonly ResultRow[]): void {
+  const toColumns = ({ values, goal }: ResultRow) => ({
+    ...Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Number(value.toPrecision(3))])),
+    ...(goal && { goal: goal.text, result: goal.isMet ? 'met' : 'MISSED' }),
+  })
+
+  console.table(Object.fromEntries(rows.map(row => [row.label, toColumns(row)])))
+  if (rows.some(({ goal }) => goal?.isMet === false)) process.exitCode = 1
+}
+
+export function getMedian(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN
+}
