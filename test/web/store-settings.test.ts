@@ -38,7 +38,7 @@ await new Promise<void>(resolve => website.listen(0, '127.0.0.1', resolve))
 t.teardown(() => website.close())
 const websiteUrl = `http://127.0.0.1:${(website.address() as AddressInfo).port}`
 
-const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, cors: [websiteUrl] })
+const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
 const signInUrl = `${cluster.url}/shop#token=${cluster.adminToken}`
 const page = await openPage(t, browser, signInUrl)
@@ -171,7 +171,7 @@ t.test('two owners who save at once keep both changes, and a conflict on one fie
 
 t.test('a logo is converted to a small PNG, and removing it can be undone', async t => {
   const upload = (name: string, mimeType: string, text: string) =>
-    page.locator('.settings [type=file]').setInputFiles({ name, mimeType, buffer: Buffer.from(text) })
+    page.locator('[type=file][name=logo]').setInputFiles({ name, mimeType, buffer: Buffer.from(text) })
 
   await upload('notes.png', 'image/png', 'not an image')
   await waitForError('notes.png isn’t an image')
@@ -187,7 +187,7 @@ t.test('a logo is converted to a small PNG, and removing it can be undone', asyn
   t.match(response.headers.get('cache-control'), 'immutable')
   t.same([png.readUInt32BE(16), png.readUInt32BE(20)], [480, 240])
 
-  await click('Remove')
+  await click('Remove logo')
   await page.getByText('Logo removed.').waitFor()
   t.equal((await fetch(`${cluster.url}/store/logo`)).status, 404)
 
@@ -340,7 +340,7 @@ t.test('the sales report separates cash, card, and online sales, and counts a re
 t.test('the buy button in the docs matches the one in the admin, and works on another website', async t => {
   await openAdmin('settings/store')
   await page.getByText('Add a Buy button to your own website').click()
-  buttonHtml = (await page.getByText('<button').textContent()) ?? ''
+  buttonHtml = (await page.getByText('<a href').textContent()) ?? ''
   const guide = readFileSync(new URL('../../docs/store.md', import.meta.url), 'utf8')
   const documentedHtml = /```html\n(.*?)\n```/s.exec(guide)?.[1]
   t.equal(buttonHtml.replaceAll(`${cluster.url}/`, 'https://shop.example/'), documentedHtml)
@@ -350,17 +350,75 @@ t.test('the buy button in the docs matches the one in the admin, and works on an
   t.teardown(() => context.close())
   const visitor = await context.newPage()
   await visitor.goto(websiteUrl)
-  await visitor.getByRole('button', { name: 'Buy' }).click()
-  await visitor.getByRole('button', { name: 'Pay', exact: true }).click()
-  await visitor.getByRole('heading', { name: /^Thank you/ }).waitFor()
+  await visitor.getByRole('link', { name: 'Buy' }).click()
+  await visitor.getByRole('main').getByText('Night Trains').first().waitFor()
+  t.equal(new URL(visitor.url()).pathname, '/cart')
 })
 
 const reconcile = () => request('POST', '/store/reconcile')
 
+t.test('branding and legal details are checked, saved, and shown in emails', async t => {
+  const svg = '<svg xmlns="http://www.w3.org/2000/svg" width="900" height="900"><circle r="600"/></svg>'
+  const file = { name: 'art.svg', mimeType: 'image/svg+xml', buffer: Buffer.from(svg) }
+  await page.locator('[type=file][name=header]').setInputFiles(file)
+  await page.getByRole('img', { name: 'Header image' }).waitFor()
+
+  await page.getByRole('radio', { name: 'Plum' }).check()
+  t.equal(await page.getByLabel('Color code').inputValue(), '#8A3A82')
+  await page.getByLabel('Color code').fill('yellow')
+  await click('Save')
+  await waitForError('Enter a color code')
+  await page.getByLabel('Color code').fill('ff0')
+
+  await openSection('Legal')
+  await page.getByLabel(/^Manufacturer/).fill('Example Band\n10115 Berlin')
+  await page.locator('[type=file][name=guarantee]').setInputFiles(file)
+  await page.getByRole('img', { name: 'Your guarantee notice' }).waitFor()
+
+  await openSection('Payments')
+  await page.getByLabel(/^Ways to pay/).fill('Cards')
+
+  await openSection('Taxes and discounts')
+  await page.getByLabel(/^Wording in your store/).selectOption('German small business (§ 19 UStG)')
+  await page.getByText('This wording doesn’t match your tax setting').waitFor()
+  await page.getByLabel(/^Wording in your store/).selectOption('My own wording')
+  await page.getByLabel(/^Your wording/).fill('Includes <b>7%</b> VAT.')
+  await save()
+
+  t.match(await read('/store'), {
+    accentColor: '#ffff00',
+    header: { width: 1440, height: 360 },
+    guarantee: { width: 1600, height: 1600 },
+    manufacturer: 'Example Band\n10115 Berlin',
+    paymentMethods: 'Cards',
+  })
+
+  await openSection('Email')
+  await click('Preview: Order confirmation')
+  await dialog.getByText('Includes <b>7%</b> VAT.').waitFor()
+  await click('Close', dialog)
+})
+
+t.test('a new rate needs its own name, and understands "UK" and "worldwide"', async () => {
+  await openSection('Shipping')
+  await click('Add rate')
+  await dialog.getByLabel(/^Name/).fill('standard ')
+
+  for (const [search, summary] of Object.entries({ UK: 'United Kingdom', worldwide: 'Worldwide' })) {
+    await dialog.getByLabel('Search countries').fill(search)
+    await page.keyboard.press('Enter')
+    await dialog.getByText(`Ships to: ${summary}`).waitFor()
+  }
+
+  await click('Done')
+  await waitForError('Another shipping rate or pickup location has this name.')
+  await click('Cancel', dialog)
+})
+
 t.test('changes in several sections are saved together, and shipping keeps its rate for extra items', async t => {
   await openSection('Taxes and discounts')
   await page.getByRole('switch', { name: 'Accept discount codes' }).check()
-  await page.getByRole('combobox', { name: 'Tax' }).selectOption('Added at checkout by Stripe Tax')
+  await page.getByRole('combobox', { name: /^Tax/ }).selectOption('Added at checkout by Stripe Tax')
 
   await openSection('Payments')
   await page.getByLabel('Cart limit per product').fill('4')

@@ -3,7 +3,7 @@ import t from 'tap'
 import { digestIntervalMs, findDueAlerts, markAlertsSent, observeAlerts } from '../src/store/email/alert-notices.ts'
 import { type BuyerEmailInput, createBuyerEmail } from '../src/store/email/buyer-emails.ts'
 import { toMailOptions } from '../src/store/email/envelope.ts'
-import { renderEmail } from '../src/store/email/layout.ts'
+import { type EmailBrand, renderEmail } from '../src/store/email/layout.ts'
 import { createSampleBuyer, createSampleOrder } from '../src/store/email/sample-order.ts'
 import { classifySmtpError } from '../src/store/email/smtp-errors.ts'
 import { defaultSettings } from '../src/store/settings.ts'
@@ -11,7 +11,7 @@ import { defaultSettings } from '../src/store/settings.ts'
 const now = Date.parse('2027-03-15T23:30Z')
 const order = createSampleOrder('confirmation', defaultSettings, 'EUR', now)
 
-function render(overrides: Partial<BuyerEmailInput>) {
+function render(overrides: Partial<BuyerEmailInput>, brand: Partial<EmailBrand> = {}) {
   const input: BuyerEmailInput = {
     kind: 'confirmation',
     order,
@@ -22,7 +22,7 @@ function render(overrides: Partial<BuyerEmailInput>) {
     getImagePath: () => 'picture',
     ...overrides,
   }
-  return renderEmail(createBuyerEmail(input), { name: input.settings.name, logo: null })
+  return renderEmail(createBuyerEmail(input), { name: input.settings.name, logo: null, ...brand })
 }
 
 t.test("buyers' and sellers' text stays text in every email", async t => {
@@ -83,6 +83,27 @@ t.test('the tax wording follows what Stripe charged, then the settings', async t
   t.match(render({ order: taxed }).text, 'Tax: €2.00\nTotal: €27.00')
   t.notMatch(render({ order: taxed }).text, 'VAT')
   t.match(render({ kind: 'received', settings: { ...defaultSettings, stripeTax: 'exclusive' } }).text, 'Plus the tax')
+
+  const smallBusiness = { ...defaultSettings, taxNote: 'small-business-de' } as const
+  const withIncludedTax = { ...order, payment: { ...order.payment, amount: 25, tax: 4 } }
+  t.match(render({ settings: smallBusiness }).text, '§ 19 UStG')
+  t.match(render({ settings: smallBusiness, order: withIncludedTax }).text, 'Prices include VAT.')
+  t.match(render({ settings: { ...defaultSettings, taxNote: 'custom', taxText: '<GST>' } }).html, '&#60;GST&#62;')
+  t.notMatch(render({ settings: { ...defaultSettings, taxNote: 'none' } }).text, 'VAT')
+})
+
+t.test("an email has the store's readable accent and header image, and links to its policy pages", async t => {
+  const createHeader = (size: number) => ({ contentType: 'image/jpeg', bytes: Buffer.alloc(size) })
+  const settings = { ...defaultSettings, pages: [{ title: 'Legal notice', text: 'Example Band' }] }
+  const record = { ...createSampleBuyer('en'), orderUrl: 'https://example.org/merch/order?paid=cs_1' }
+
+  const email = render({ settings, record }, { accentColor: '#ffff00', header: createHeader(1000) })
+  t.match(email, { html: 'src="cid:header"', images: [{ cid: 'header' }] })
+  t.match(email.html, /background: #6\w6\w00; color: #fff/)
+  t.match(email.text, 'Legal notice: https://example.org/merch/policies/legal-notice\n')
+
+  const withHugeHeader = render({}, { header: createHeader(2_000_000) })
+  t.strictSame([withHugeHeader.images, withHugeHeader.html.includes('cid:')], [[], false])
 })
 
 t.test("a mail server's reply tells a bad email from a bad account", async t => {

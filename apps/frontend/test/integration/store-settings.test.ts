@@ -1,7 +1,9 @@
 import t, { type Test } from 'tap'
 import { startMockSmtpServer } from '../../../../test/support/mocks/smtp-server.ts'
 import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-server.ts'
+import { createImage } from '../../../../test/support/store/store-setup.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
+import { draftSettingsPath } from '../../src/store/store-records.ts'
 import { FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
 
 const stripe = await StripeServer.start()
@@ -61,17 +63,34 @@ t.test('every server serves the newest logo under a new URL, and a logo alone op
   await t.rejects(first.brandImages.write('logo', Buffer.from('<svg/>')), { reason: 'UNSUPPORTED_MEDIA_TYPE' })
   t.equal(log.entries.length, 0)
 
-  for (const hex of ['ffd8ff01', 'ffd8ff02']) {
+  for (const bytes of [createImage(100), createImage(100)]) {
     const previousUrl = second.brandImages.getUrl('logo')
-    const bytes = Buffer.from(hex, 'hex')
     await first.brandImages.write('logo', bytes)
 
     await waitFor('the new logo', () => second.brandImages.getUrl('logo') !== previousUrl)
-    t.strictSame(await second.brandImages.read('logo'), { contentType: 'image/jpeg', bytes })
+    t.strictSame(await second.brandImages.read('logo'), { contentType: 'image/png', bytes })
   }
   t.equal(second.store.state, 'none')
 
   await second.brandImages.remove('logo')
   await waitFor('the removal', () => first.brandImages.getUrl('logo') === null)
   t.equal(await first.brandImages.read('logo'), null)
+})
+
+t.test('a store with mistakes from an older release still saves, and another server enforces the rules', async t => {
+  const log = new FakeRecordLog()
+  const first = await start(t, log)
+  const second = await start(t, log, { number: 2 })
+  const delivery = ['UK', 'EU'].map(code => ({ title: 'Post', countries: [code], price: 5 }))
+  const body = Buffer.from(JSON.stringify({ delivery, hasVAT: false }))
+  await first.shared.records.write([{ path: draftSettingsPath, body }])
+
+  await second.editor.change({ accentColor: '#b4432a', delivery })
+  t.match(second.store.settings, { accentColor: '#b4432a', delivery, hasVAT: false, taxNote: null })
+
+  log.beforeNextWrite = () => first.editor.change({ delivery: [] })
+  await t.rejects(second.editor.change({ delivery }), { message: /must be unique/ }, "a fixed mistake can't return")
+
+  await first.brandImages.write('header', createImage(100))
+  t.match(await waitFor('the header image', () => second.brandImages.describe('header')), { width: 800, height: 600 })
 })

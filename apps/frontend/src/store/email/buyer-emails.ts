@@ -4,6 +4,7 @@ import { formatTaxNote, type TaxSettings } from '@bazaar/contract/tax-note'
 import type { BuyerRecord } from '../../buyers/buyer-entry.ts'
 import { describeWithdrawals } from '../checkout/withdrawals.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
+import { getPolicyLinks } from '../policy-links.ts'
 import type { StoreSettings } from '../settings.ts'
 import { germanWording } from './de.ts'
 import { englishWording } from './en.ts'
@@ -244,10 +245,10 @@ function createFooterLinks({ kind, order, record, settings, wording }: Context):
   const { orderUrl } = record
   if (!orderUrl) return []
 
-  const links = settings.pages.map(({ title }) => ({
-    label: title,
-    url: `${orderUrl}#page/${encodeURIComponent(title)}`,
-  }))
+  const links = getPolicyLinks(settings.pages).flatMap(({ title, link }) => {
+    const url = resolveUrl(link, record)
+    return url ? { label: title, url } : []
+  })
   const canWithdraw = (kind !== 'withdrawal' || isPartlyWithdrawn(order.payment)) && order.state !== 'cancelled'
   return canWithdraw ? [...links, { label: wording.labels.withdraw, url: `${orderUrl}#withdraw` }] : links
 }
