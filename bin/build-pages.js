@@ -5,6 +5,7 @@
  */
 import { hash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
@@ -93,6 +94,9 @@ async function buildStorefront(outputDirectory, language, translator) {
       'navigator.languages': '[]',
     },
   })
+
+  // Loading the module fails the build if a page imports code that only runs in a browser.
+  createRequire(import.meta.url)(`${basePath}.cjs`)
 
   return [metafile, server.metafile]
 }

@@ -1,314 +1,245 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { BazaarClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { createTranslator } from '../../bin/translate.js'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
-import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { drawSamplePhoto, sendSamplePhoto, uploadSamplePhoto } from '../support/store/sample-photos.ts'
+import { startStripe } from '../support/test-store.ts'
 
-// Tests the storefront in real browsers, against a shop of real processes and a mock of Stripe.
+// Tests browsing the storefront in a real browser, against a shop of real processes. `buying.test.ts` takes over at the cart.
 const browser = await launchBrowser()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-store-page-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
-const stripe = await StripeServer.start()
-t.teardown(() => stripe.stop())
-process.env.BAZAAR_STRIPE_URL = stripe.url
+process.env.BAZAAR_STRIPE_URL = (await startStripe(t)).url
 
-const sizes = ['XL', 'S', 'L', 'M'].map(size => ({
-  name: `TS-${size}`,
-  title: `Tour shirt, red, ${size}`,
-  price: 29,
-  quantity: size === 'XL' ? 0 : 20,
-}))
+const colors = ['Black', 'Natural']
+const sizes = ['S', 'M', 'L', 'XL']
+const variants = colors.flatMap(color => sizes.map(size => ({ name: `TS-${color}-${size}`, values: [color, size] })))
+const longTitle = 'Hand-Painted Bass Drum Head from the Winter Tour Signed by the Whole Band'
 
 const products = [
-  ...sizes,
-  { name: 'LP-01', title: 'Night Trains, vinyl', price: 34, quantity: 300 },
-  { name: 'PO-01', title: 'Poster, signed', price: 15, quantity: 1 },
+  { name: 'TAPE', title: 'Demo Cassette', price: 8, quantity: 0 },
+  ...variants.map(({ name }) => ({
+    name,
+    price: name.endsWith('XL') ? 32 : 29,
+    quantity: name === 'TS-Black-XL' ? 0 : 20,
+  })),
+  { name: 'DRUM', title: longTitle, price: 12_500, quantity: 1 },
+  ...Array.from({ length: 25 }, (_, index) => ({
+    name: `PIN-${index}`,
+    title: `Pin ${index}`,
+    price: 4.5,
+    quantity: 9,
+  })),
 ]
 
 const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
-const shop = new BazaarClient(cluster.url, { token: cluster.adminToken })
-t.teardown(() => shop.close())
 
-async function setStore(settings: object): Promise<void> {
-  const headers = { authorization: `Bearer ${cluster.adminToken}` }
-  const response = await fetch(`${cluster.url}/store`, { method: 'PUT', headers, body: JSON.stringify(settings) })
+async function send(method: string, path: string, body: object): Promise<void> {
+  const headers = { authorization: `Bearer ${cluster.adminToken}`, 'idempotency-key': crypto.randomUUID() }
+  const response = await fetch(cluster.url + path, { method, headers, body: JSON.stringify(body) })
   if (!response.ok) throw new Error(await response.text())
 }
 
-await setStore({
-  name: 'Night Trains, the tour',
-  text: 'We pack on Mondays.',
-  delivery: [
-    { title: 'To Germany', text: '2 to 3 days', countries: ['DE'], price: 4.9 },
-    { title: 'Pick up at a concert', countries: [], price: 0 },
-  ],
-  pages: [{ title: 'Terms & privacy', text: 'Example Band\n10115 Berlin' }],
-  key: 'sk_test_51TheKeyThatNobodyReads',
-})
-
+const setStore = (settings: object) => send('PUT', '/store', settings)
 const phone = { viewport: { width: 390, height: 844 }, locale: 'en-GB' }
 const open = (t: Pick<Test, 'teardown'>, path = '/', options: BrowserContextOptions = phone): Promise<Page> =>
   openPage(t, browser, cluster.url + path, options)
-const getItem = (page: Page, title: string) => page.getByRole('listitem').filter({ hasText: title })
-const waitForHeading = (page: Page, name: string | RegExp) => page.getByRole('heading', { name }).waitFor()
+const getLink = (page: Page, name: string) => page.getByRole('link', { name, exact: true })
+const waitForHeading = (page: Page, name: string) => page.getByRole('heading', { name, level: 1 }).waitFor()
 
-t.test('a customer buys and pays using only the keyboard, then sees that the order has shipped', async t => {
-  const page = await open(t)
-  const { keyboard } = page
+/** The first poll shows that the page has been hydrated. */
+async function visit(page: Page, url: string): Promise<void> {
+  await Promise.all([page.waitForResponse(/store\/stock/), page.goto(url)])
+}
 
-  /** Presses Tab until the control with this name has the focus. */
-  const tabTo = async (name: string) => {
-    for (let steps = 0; steps < 30; steps++) {
-      await keyboard.press('Tab')
-      const focused = page.locator(':focus')
-      const text = (await focused.getAttribute('aria-label')) ?? (await focused.textContent())
-      if (text === name) return
-    }
-
-    throw new Error(`${name} can't be reached with the keyboard`)
+t.test('until there is a store, `/` is the admin and there are no other pages', async t => {
+  t.match(await (await fetch(cluster.url)).text(), '<title>Bazaar</title>')
+  for (const path of ['/cart', '/p/pin-1', '/sitemap.xml']) {
+    t.match(await (await fetch(cluster.url + path)).json(), { error: { reason: 'ROUTE_NOT_FOUND' } }, path)
   }
-
-  await getItem(page, 'Tour shirt, red').waitFor()
-  t.same(await page.locator('fieldset label').allTextContents(), ['S', 'M', 'L', 'XL'])
-
-  await keyboard.press('Tab')
-  await keyboard.press('ArrowRight')
-  await tabTo('Add Tour shirt, red')
-  await keyboard.press('Enter')
-  await tabTo('Add Night Trains, vinyl')
-  await keyboard.press('Enter')
-  await tabTo('Check out')
-  await keyboard.press('Enter')
-
-  await waitForHeading(page, 'Your basket')
-  await tabTo('Order and pay €67.90')
-  await keyboard.press('Enter')
-
-  await page.waitForURL(`${stripe.url}/**`)
-  await keyboard.press('Tab')
-  await keyboard.press('Enter')
-  await waitForHeading(page, /^Thank you, order \d+ is yours\.$/)
-  t.same(await page.locator('.pieces b').allTextContents(), ['Tour shirt, red, M', 'Night Trains, vinyl'])
-
-  const [order] = (await shop.orders()).data
-  await shop.changeOrder(order?.number as number, { packed: true, tracking: { carrier: 'UPS', number: '1Z999' } })
-  await page.reload()
-  await waitForHeading(page, `Order ${order?.number} is on its way.`)
-  await waitForHeading(page, 'Shipping address')
-
-  const trackingLink = page.getByRole('link', { name: 'Track package' })
-  t.equal(await trackingLink.getAttribute('href'), 'https://www.ups.com/track?tracknum=1Z999')
-  t.same(await findAccessibilityViolations(page), [])
-
-  await page.getByRole('link', { name: 'Withdraw from contract here' }).click()
-  await page.getByLabel('Your name').fill('Mara Example')
-  await page.getByRole('button', { name: 'Confirm withdrawal' }).click()
-  await page.getByText(`I withdraw from the contract of order ${order?.number}.`).waitFor()
 })
 
-t.test('when two customers want the last unit, one pays and the other continues without being charged', async t => {
-  const [first, second] = await Promise.all([open(t), open(t)])
-  for (const page of [first, second]) await page.getByRole('button', { name: 'Add Poster' }).click()
-  await second.getByRole('button', { name: 'Add Night Trains' }).click()
-  for (const page of [first, second]) await page.getByRole('link', { name: 'Check out' }).click()
-  await second.route('**/store/products', route => route.abort())
-
-  // Drop the first response, so the storefront retries the same order.
-  let attempts = 0
-  await first.route('**/checkout', async route => {
-    await route.fetch()
-    attempts++
-    return attempts === 1 ? route.abort() : route.continue()
+t.test('the seller opens a store', async t => {
+  await setStore({
+    name: 'Night Trains',
+    text: 'Records and shirts, packed by the band.',
+    accentColor: '#b4432a',
+    publicEmail: 'merch@example.org',
+    manufacturer: 'Example Band GbR\n10115 Berlin',
+    delivery: [{ title: 'Standard', countries: ['DE'], price: 4.9 }],
+    pages: [{ title: 'Terms & privacy', text: '# Seller\nExample Band\n10115 Berlin' }],
+    key: 'sk_test_51TheKeyThatNobodyReads',
   })
-  await first.getByRole('button', { name: 'Order and pay €19.90' }).dblclick()
-  await first.waitForURL(`${stripe.url}/**`)
 
-  // The second customer orders before learning that the poster is gone.
-  await second.getByRole('button', { name: 'Order and pay €53.90' }).click()
-  await second.getByText('The last “Poster, signed” has just been sold. You have not paid anything.').waitFor()
-  await second.getByRole('button', { name: 'Go on with the rest, €38.90' }).click()
-  await second.getByRole('button', { name: 'Order and pay €38.90' }).waitFor()
-  await second.unroute('**/store/products')
-  await second.getByRole('link', { name: 'Back' }).click()
-  await getItem(second, 'Poster').getByText('1 is in a basket that is not paid yet.').waitFor()
+  const shop = { url: cluster.url, token: cluster.adminToken }
+  const canvas = await browser.newPage()
+  const images = [await uploadSamplePhoto(shop, canvas, 210), await uploadSamplePhoto(shop, canvas, 20)]
+  await sendSamplePhoto(shop, 'PUT', '/store/logo', await drawSamplePhoto(canvas, 0, 96, 96))
+  await sendSamplePhoto(shop, 'PUT', '/store/header', await drawSamplePhoto(canvas, 240, 1200, 300))
+  await canvas.close()
 
-  // A customer who leaves Stripe Checkout keeps the reserved unit for their next order.
-  const session = stripe.all('checkout.session').find(({ url }) => url === first.url())
-  await first.goto(session?.cancel_url ?? '')
-  await first.getByRole('link', { name: 'Check out' }).click()
-  await first.getByLabel('Pick up at a concert').check()
-  await first.getByRole('button', { name: 'Order and pay €15.00' }).click()
-  await first.waitForURL(`${stripe.url}/**`)
-  await first.getByRole('button', { name: 'Pay', exact: true }).click()
-  await waitForHeading(first, /^Thank you/)
+  await send('POST', '/listings', {
+    title: 'Tour Shirt',
+    category: 'Apparel',
+    position: -1,
+    description: 'Heavy **organic** cotton. See the [size chart](https://example.org/sizes).\n\n- Unisex fit',
+    options: [
+      { name: 'Color', values: colors },
+      { name: 'Size', values: sizes },
+    ],
+    variants: variants.map(variant => ({ ...variant, image: images[colors.indexOf(variant.values[0] ?? '')] })),
+    images,
+  })
 
-  const orders = (await shop.orders()).data.filter(({ lines }) => lines.some(({ name }) => name === 'PO-01'))
-  t.same(orders.map(({ state }) => state).sort(), ['cancelled', 'placed'])
+  const getText = async (path: string, accept = '*/*') =>
+    (await fetch(cluster.url + path, { headers: { accept } })).text()
+  t.match(await getText('/sitemap.xml'), `<loc>${cluster.url}/p/tour-shirt</loc>`)
+  t.match(await getText('/robots.txt'), `Sitemap: ${cluster.url}/sitemap.xml`)
+  t.match(await getText('/no/such/page', 'text/html'), 'Page not found')
+  t.match(await getText('/no/such/page'), 'ROUTE_NOT_FOUND')
+  t.match(await getText('/', 'application/json'), 'ROUTE_NOT_FOUND')
+})
+
+t.test('the store can be browsed without JavaScript', async t => {
+  const page = await open(t, '/', { ...phone, javaScriptEnabled: false })
+  await getLink(page, 'Next').click()
+  await page.getByText('Page 2 of 2').waitFor()
+  t.match(await page.locator('.tile').last().textContent(), /Demo Cassette.*Sold out/)
+
+  await page.getByLabel('Search products').fill('shirt')
+  await page.keyboard.press('Enter')
+  await waitForHeading(page, 'Results for “shirt”')
+  await getLink(page, 'Apparel').click()
+  await waitForHeading(page, 'Apparel')
+  await getLink(page, 'Tour Shirt From €29.00').click()
+
+  await getLink(page, 'Natural').click()
+  await page.waitForURL(/option1=Natural/)
+  await getLink(page, 'XL').click()
+  await page.getByRole('button', { name: 'Add to cart' }).click()
+  await page.waitForURL('**/cart?add=TS-Natural-XL')
+})
+
+t.test('a customer selects a variant by keyboard, while another buys it', async t => {
+  const page = await open(t)
+  await page.clock.install()
+  await visit(page, `${cluster.url}/p/tour-shirt`)
+  t.ok(await page.getByRole('button', { name: 'Select Color' }).isDisabled())
+
+  await getLink(page, 'Natural').press('Enter')
+  await page.locator('.thumbs [aria-current]').getByAltText('Photo 2').waitFor()
+  await getLink(page, 'Black').press('Enter')
+  await getLink(page, 'XL, Sold out').waitFor()
+  for (const key of ['Tab', 'Tab', 'Tab', 'Enter']) await page.keyboard.press(key)
+  await page.getByText('In stock').waitFor()
+  t.equal(page.url(), `${cluster.url}/p/tour-shirt?option1=Black&option2=M`)
+
+  const unchangedPoll = page.waitForResponse(response => response.status() === 304 && response.url().includes('stock'))
+  await page.clock.fastForward(6000)
+  await unchangedPoll
+
+  await send('POST', '/orders', { lines: [{ name: 'TS-Black-M', quantity: 16 }] })
+  await send('POST', '/checkout', { lines: [{ name: 'TS-Black-M', quantity: 2 }] })
+  await page.clock.fastForward(6000)
+  await page.getByText('Only 2 left · 2 in other carts').waitFor()
+
+  await page.getByRole('button', { name: 'Add to cart' }).press('Enter')
+  await page.waitForURL('**/cart')
+  await page.goto(`${cluster.url}/p/tour-shirt`)
+  await getLink(page, 'Cart 1').waitFor()
 })
 
 t.test('the store opens by itself at the scheduled time, and says when it’s closed', async t => {
-  const hourMs = 3_600_000
-  await setStore({ opens: new Date(Date.now() + hourMs).toISOString() })
+  await setStore({ opens: new Date(Date.now() + 3_600_000).toISOString() })
   const page = await open(t)
   await page.clock.install()
-  await page.reload()
+  await visit(page, `${cluster.url}/p/pin-1`)
   await page
     .getByRole('timer')
     .filter({ hasText: /^(1:00|59):/ })
     .waitFor()
-  t.equal(await page.getByRole('button', { name: 'Add Night Trains' }).count(), 0)
+  t.ok(await page.getByRole('button', { name: 'Opening soon' }).isDisabled())
 
-  await setStore({ opens: null })
-  await page.clock.fastForward(hourMs)
-  await page.getByRole('button', { name: 'Add Night Trains' }).click()
-  await page.getByRole('link', { name: 'Check out' }).click()
+  // The page opens by its own clock, without a response from the server.
+  await page.route(/store\/stock/, route => route.abort())
+  await page.clock.fastForward(3_605_000)
+  await page.getByRole('button', { name: 'Add to cart' }).waitFor()
 
-  await setStore({ isOpen: false })
-  await page.getByRole('button', { name: 'Order and pay €38.90' }).click()
-  await page.getByText('The shop is closed right now. You have not paid anything.').waitFor()
+  await setStore({ opens: null, isOpen: false })
+  await page.unrouteAll()
+  await page.clock.fastForward(30_000)
+  await page.getByText('The store is closed right now.').waitFor()
   await setStore({ isOpen: true })
 })
 
-t.test('a customer who picks up their order is told when it’s ready, in the language of the storefront', async t => {
-  const page = await open(t, '/', { ...phone, locale: 'de-DE' })
-  await page.getByRole('button', { name: 'Night Trains, vinyl in den Warenkorb' }).click()
-  await page.locator('a[href="#basket"]').click()
-  await page.getByText('Pick up at a concert').click()
-
-  const checkoutRequest = page.waitForRequest('**/checkout')
-  await page.getByRole('button', { name: 'Zahlungspflichtig bestellen' }).click()
-  t.equal((await checkoutRequest).postDataJSON().language, 'de')
-
-  await page.waitForURL(`${stripe.url}/**`)
-  await page.keyboard.press('Tab')
-  await page.keyboard.press('Enter')
-  await waitForHeading(page, 'Abholung')
-
-  const [order] = (await shop.orders({ before: Number.MAX_SAFE_INTEGER, limit: 1 })).data
-  await shop.changeOrder(order?.number as number, { packed: true })
-  await page.reload()
-  await waitForHeading(page, `Bestellung ${order?.number} ist abholbereit.`)
-})
-
-t.test('every view passes axe and fits the screen width, in both languages', async t => {
-  for (const [locale, width, addLabel, soldOutText, payLabel] of [
-    ['en-GB', 390, 'Add Night Trains', 'Sold out.', 'Order and pay €38.90'],
-    ['de-AT', 1440, 'Night Trains, vinyl in den Warenkorb', 'Ausverkauft.', 'Zahlungspflichtig bestellen'],
+t.test('every page passes axe and fits the screen, in both languages', async t => {
+  for (const [locale, width] of [
+    ['en-GB', 390],
+    ['de-AT', 1440],
   ] as const) {
     const page = await open(t, '/', { locale, viewport: { width, height: 900 } })
-    await getItem(page, 'Poster').getByText(soldOutText).waitFor()
-    await page.getByRole('button', { name: addLabel }).click()
-    await page.locator('a[href="#basket"]').click()
-    await page.getByRole('button', { name: payLabel, exact: true }).waitFor()
 
-    for (const view of ['#all', '#basket', '#withdraw', '#page/Terms%20%26%20privacy', '?paid=cs_test_unknown']) {
-      await page.goto(`${cluster.url}/${view}`)
-      await page.locator('h1').waitFor()
-      t.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${view} fits into ${width} px`)
+    for (const path of ['/', '/p/tour-shirt?option1=Black&option2=M', '/policies/terms-privacy', '/p/gone']) {
+      await page.goto(cluster.url + path)
+      t.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${path} fits into ${width} px`)
 
       // Dark mode only changes colors.
       for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
         await page.emulateMedia({ colorScheme })
-        t.same(await findAccessibilityViolations(page, rules), [], `${view}, ${locale}, ${colorScheme}`)
+        t.same(await findAccessibilityViolations(page, rules), [], `${path}, ${locale}, ${colorScheme}`)
+        if (process.env.SHOTS)
+          await page.screenshot({
+            path: `${process.env.SHOTS}/${path.slice(1, 6).replace('/', '')}-${width}-${colorScheme}.png`,
+            fullPage: path !== '/',
+          }) // SHOTS
       }
     }
   }
 })
 
-t.test('the cart explains Stripe’s minimum, the quantity limit, shipping, tax, and discount codes', async t => {
-  const delivery = [
-    { title: 'Pick up', countries: [], price: 0 },
-    { title: 'To Germany', countries: ['DE'], price: 4.9, extraItemPrice: 1.5 },
-  ]
-  await setStore({ delivery, promotionCodes: true, stripeTax: 'exclusive', maxItemsPerProduct: 3 })
-  await shop.putProduct('ST-01', { title: 'Sticker', price: 0.2, quantity: 100 })
-
+t.test('the store works under a path prefix', async t => {
   const page = await open(t)
-  await page.getByText('Tax and shipping are added at checkout.').waitFor()
-  t.equal(await page.getByText('VAT').count(), 0)
+  await page.route('**/*', async route => {
+    const { pathname, search } = new URL(route.request().url())
+    if (!pathname.startsWith('/north/')) return route.abort()
+    return route.fulfill({
+      response: await route.fetch({ url: cluster.url + pathname.slice('/north'.length) + search }),
+    })
+  })
 
-  await page.getByRole('button', { name: 'Add Sticker' }).click()
-  await page.getByRole('link', { name: 'Check out' }).click()
-  await page.getByText('You can enter a discount code at checkout.').waitFor()
-  t.equal(await page.getByText('VAT').count(), 0)
-
-  await page.getByRole('button', { name: 'Order and pay €0.20 plus tax' }).click()
-  await page.getByText('Your total is below the minimum').waitFor()
-
-  const addOne = page.getByRole('button', { name: 'Increase quantity of Sticker' })
-  await addOne.click()
-  await addOne.click()
-  t.ok(await addOne.isDisabled())
-
-  // The owner lowers the limit while the cart is open.
-  await setStore({ maxItemsPerProduct: 2 })
-  await page.getByLabel('To Germany').check()
-  await page.getByRole('button', { name: 'Order and pay €8.50 plus tax' }).click()
-  await page.getByText('You can buy at most 2 of “Sticker” at a time.').waitFor()
-  await page.getByRole('button', { name: 'Go on with the rest, €6.80' }).click()
-  await page.mouse.move(0, 0)
-  await page.getByRole('button', { name: 'Order and pay €6.80 plus tax' }).click()
-  await page.waitForURL(`${stripe.url}/**`)
-
-  const { id } = stripe.pay(page.url().split('/').at(-1) ?? '', { discount: 10, tax: 67 })
-  await page.goto(`${cluster.url}/?paid=${id}&lang=de`)
-  await page.getByText('Rabatt').waitFor()
-  t.match(await page.locator('p.line').allTextContents(), [/^To Germany6,40/, /^Rabatt.0,10/, /^Steuer0,67/, /7,37/])
+  await visit(page, `${cluster.url}/north/p/pin-1?lang=de`)
+  await page.getByRole('button', { name: 'In den Warenkorb' }).click()
+  await page.waitForURL('**/north/cart?lang=de')
+  await page.getByRole('main').getByText('Pin 1').first().waitFor()
+  t.ok(await page.evaluate("localStorage.getItem('bazaar-store /north/')"))
+  await page.unrouteAll({ behavior: 'ignoreErrors' })
 })
 
-t.test('a cart with too many different products says so', async t => {
+t.test('the URLs of older releases lead to their pages', async t => {
   const page = await open(t)
-  await page.getByRole('button', { name: 'Add Night Trains' }).click()
-  await page.getByRole('link', { name: 'Check out' }).click()
 
-  const lines = Array.from({ length: 101 }, (_, index) => ({ name: `P-${index}`, quantity: 1 }))
-  await page.route('**/checkout', route => route.continue({ postData: JSON.stringify({ lines }) }))
-  await page.getByRole('button', { name: 'Order and pay' }).click()
-  await page.getByText('Your cart has too many different products.').waitFor()
-})
-
-t.test('a checkout that was left open in test mode doesn’t block an order once the store is live', async t => {
-  const page = await open(t)
-  await page.getByRole('button', { name: 'Add Night Trains' }).click()
-
-  const checkOut = async () => {
-    await page.goto(`${cluster.url}/#basket`)
-    await page.getByRole('button', { name: 'Order and pay' }).click()
-    await page.waitForURL(`${stripe.url}/**`)
+  for (const [oldPath, newPath] of [
+    ['/#basket', '/cart'],
+    ['/?lang=de#page/Terms%20%26%20privacy', '/policies/terms-privacy?lang=de'],
+    ['/?paid=cs_test_unknown', '/order?paid=cs_test_unknown'],
+    ['/?paid=cs_test_unknown#withdraw', '/withdraw?paid=cs_test_unknown'],
+    [`/#token=${cluster.adminToken}`, '/shop'],
+    ['/#orders/1', '/shop#orders/1'],
+  ]) {
+    await page.goto(cluster.url + oldPath, { waitUntil: 'commit' })
+    await t.resolves(page.waitForURL(cluster.url + newPath), newPath)
   }
-
-  await checkOut()
-  await setStore({ key: 'sk_live_51TheKeyThatNobodyReads' })
-  await checkOut()
-  t.match(page.url(), '/cs_live_')
-})
-
-t.test('bookmarked admin URLs redirect to the admin', async t => {
-  const page = await open(t, `/#token=${cluster.adminToken}`)
-  await page.getByRole('link', { name: 'Orders', exact: true }).waitFor()
-  t.equal(page.url(), `${cluster.url}/shop`)
-
-  await page.goto(`${cluster.url}/#orders/1`)
-  await page.waitForURL('**/shop#orders/1')
 })
 
 t.test('a missing or unused translation fails the build', async t => {
   const { sentence, finish } = createTranslator('de')
   t.throws(() => sentence('Nobody has translated this.'), /missing: "Nobody has translated this\." in de\/shared\.json/)
   t.throws(finish, /no page uses these translations/)
-})
-
-t.test('the storefront is smaller than 30 KB, excluding images', async t => {
-  const publicDirectory = new URL('../../apps/frontend/dist/public/', import.meta.url)
-  for (const language of ['en', 'de']) {
-    t.ok(statSync(new URL(`store.${language}.html.gz`, publicDirectory)).size < 30_000, language)
-  }
 })
 
 t.test('the browsers logged no errors', async t => t.same(browserErrors, []))

@@ -1,12 +1,17 @@
 import type { ProductContent, ProductPageVariant, ProductTile, StockPoll } from '@bazaar/contract'
-import { useEffect, useState } from 'preact/hooks'
-import { watchStock } from './live-data.ts'
+import { createContext } from 'preact'
+import { useContext, useEffect, useState } from 'preact/hooks'
+import type { watchStock as WatchStock } from './live-data.ts'
+
+/** The browser provides this. Polling needs the browser's globals, so it's kept out of the server bundle. */
+export const StockWatcher = createContext<typeof WatchStock>(() => () => {})
 
 /** The least wait before an outdated page reloads. It spreads out a crowd, and lets a lagging server catch up. */
 const reloadDelayMs = 2000
 
 /** Returns the tiles with current prices and stock. They keep their places, so nothing moves under the pointer. */
 export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTile[] {
+  const watchStock = useContext(StockWatcher)
   const [stock, setStock] = useState<StockPoll['listings'] | null>(null)
 
   useEffect(() => {
@@ -20,6 +25,7 @@ export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTil
 
 /** Returns a product's variants with current prices and stock. Reloads the page if the seller changes the variants. */
 export function useLiveVariants({ id, revision, variants }: ProductContent): readonly ProductPageVariant[] {
+  const watchStock = useContext(StockWatcher)
   const [stock, setStock] = useState<StockPoll['products'] | null>(null)
 
   useEffect(() => {

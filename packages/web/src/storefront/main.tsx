@@ -7,7 +7,8 @@ import { installFocusRecovery } from '../shared/ui/focus.ts'
 import { addToCart, cartCount } from './checkout/cart.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
 import { findLegacyRedirect } from './legacy-urls.ts'
-import { startStoreClock } from './live-data.ts'
+import { startStoreClock, watchStock } from './live-data.ts'
+import { StockWatcher } from './live-stock.ts'
 import { setPageData, toStoreUrl } from './store-info.ts'
 import { Storefront } from './storefront.tsx'
 
@@ -57,6 +58,11 @@ addEventListener('pageshow', ({ persisted }) => {
 if (!followLegacyUrl()) {
   installFocusRecovery()
   installClickGuard()
-  hydrate(<HydratedStorefront />, document.getElementById('app') as HTMLElement)
+  hydrate(
+    <StockWatcher.Provider value={watchStock}>
+      <HydratedStorefront />
+    </StockWatcher.Provider>,
+    document.getElementById('app') as HTMLElement,
+  )
   startStoreClock()
 }

@@ -1,0 +1,155 @@
+import { hash } from 'node:crypto'
+import t from 'tap'
+import { loadStorefrontBundles } from '../src/storefront/bundles.ts'
+import { makeStorefrontSources, makeStoreListing, makeVariant, serveStorefront } from './fixtures/storefront.ts'
+
+const shirt = makeStoreListing('shirt', {
+  title: 'Tour T-Shirt',
+  description: 'Heavy **cotton**. See the [size chart](https://example.org/sizes).',
+  category: { name: 'Apparel', slug: 'apparel', count: 1 },
+  maxPrice: 28,
+  options: [{ name: 'Size', values: ['S', 'M', 'L', 'XL'] }],
+  variants: [
+    makeVariant('TS-S', { values: ['S'], available: 6 }),
+    makeVariant('TS-M', { values: ['M'], available: 2, inCarts: 3 }),
+    makeVariant('TS-L', { values: ['L'], available: 0, inCarts: 1 }),
+    makeVariant('TS-XL', { values: ['XL'], available: 0, price: 28 }),
+  ],
+})
+
+const makeListings = (count: number) => Array.from({ length: count }, (_, index) => makeStoreListing(`item-${index}`))
+const readVisibleText = (html: string) => html.replace(/<(script|style).*?<\/\1>/gs, '').replace(/<[^>]*>/g, '')
+const readSchema = (html: string) => JSON.parse(/ld\+json">(.*?)<\/script>/.exec(html)?.[1] ?? '')
+
+t.test('a product page has its content, link preview, and structured data', async t => {
+  const sources = makeStorefrontSources([shirt])
+  sources.store.settings.manufacturer = 'Example Band GbR'
+  const { body, headers } = await serveStorefront(t, sources)('/p/shirt?fbclid=1')
+
+  t.match(body, '<title>Tour T-Shirt – Night Trains</title>')
+  t.match(body, '<link rel="canonical" href="http://shop.test/p/shirt">')
+  t.match(body, '<meta property="og:image" content="http://shop.test/images/shirt">')
+  t.match(body, '<meta property="og:description" content="Heavy cotton. See the size chart.">')
+  t.match(body, '<strong>cotton</strong>')
+  t.match(readVisibleText(body), /From €25\.00.*Select Size.*Example Band GbR.*Withdraw from contract/)
+  t.notMatch(body, 'name="add"', 'no size is preselected')
+  t.notMatch(body, 'secret-mark')
+
+  t.match(readSchema(body), {
+    '@type': 'Product',
+    name: 'Tour T-Shirt',
+    offers: [
+      { sku: 'TS-S', price: 25, priceCurrency: 'EUR', availability: /\/InStock$/, url: /p\/shirt\?option1=S$/ },
+      {},
+      {},
+      { sku: 'TS-XL', price: 28, availability: /\/OutOfStock$/ },
+    ],
+  })
+
+  const style = /<style>(.*)<\/style>/s.exec(body)?.[1] ?? ''
+  t.match(headers['content-security-policy'], `style-src 'sha256-${hash('sha256', style, 'base64')}'`)
+})
+
+t.test('a link selects a variant, and the page says how many are left', async t => {
+  const get = serveStorefront(t, makeStorefrontSources([shirt]))
+  const readSize = async (size: string) => readVisibleText((await get(`/p/shirt?option1=${size}`)).body)
+
+  t.match(await readSize('S'), 'In stockAdd to cart')
+  t.match(await readSize('M'), 'Only 2 left · 3 in other cartsAdd to cart')
+  t.match(await readSize('L'), /1 in another cart\. Check back in \d+ minutes\.Reserved for now/)
+  t.match(await readSize('XL'), /€28\.00.*Sold out/)
+  t.match(await readSize('unknown'), 'Select Size')
+  t.match((await get('/p/shirt?option1=M')).body, 'name="add" value="TS-M"')
+})
+
+t.test('the home page has 24 tiles, whatever the size of the catalog', async t => {
+  const get = serveStorefront(t, makeStorefrontSources(makeListings(300)))
+  const { body } = await get('/')
+  const large = await serveStorefront(t, makeStorefrontSources(makeListings(3000)))('/')
+
+  t.equal(body.match(/class="tile"/g)?.length, 24)
+  t.ok(large.body.length - body.length < 10)
+  t.equal(body.match(/fetchpriority="high"/g)?.length, 1)
+  t.equal(body.match(/loading="lazy"/g)?.length, 20)
+  t.match(body, 'srcset="images/item-0/thumbnail 600w, images/item-0 1600w"')
+  t.match(body, 'rel="next" href="./?page=2"')
+  t.match((await get('/?page=13')).body, 'href="p/item-299"')
+  t.equal((await get('/?page=14')).statusCode, 404)
+  t.match((await get('/search?q=item-1&lang=de')).body, 'href="search?lang=de&amp;q=item-1&amp;page=2"')
+})
+
+t.test('search and categories appear from 12 products', async t => {
+  const getHome = async (count: number) =>
+    (await serveStorefront(t, makeStorefrontSources(makeListings(count)))('/')).body
+
+  t.notMatch(await getHome(11), 'type="search"')
+  t.match(await getHome(12), 'type="search"')
+  t.match(await getHome(0), 'No products yet.')
+})
+
+t.test('text from the seller and from visitors stays text', async t => {
+  const text = `</script></title><!--"'><img src=x>$&{count}`
+  const category = { name: text, slug: 'odd', count: 1 }
+  const options = [{ name: text, values: [text] }]
+  const variants = [makeVariant(text, { values: [text] })]
+  const listing = makeStoreListing('odd', { title: text, description: text, safety: text, category, options, variants })
+
+  const sources = makeStorefrontSources([listing, ...makeListings(12)])
+  Object.assign(sources.store.settings, { name: text, text, pages: [{ title: 'Terms', text }] })
+  const get = serveStorefront(t, sources)
+
+  for (const url of ['/', '/p/odd', '/c/odd', '/policies/terms', `/search?q=${encodeURIComponent(text)}`]) {
+    const { body, statusCode } = await get(url, { host: 'shop.test"><img src=x>' })
+    t.equal(statusCode, 200)
+    t.notMatch(body, /<img src=x|<!--/, url)
+  }
+
+  t.equal(readSchema((await get('/p/odd')).body).name, text)
+})
+
+t.test("one request's host and language don't show in another's page", async t => {
+  const get = serveStorefront(t, makeStorefrontSources([shirt]))
+
+  t.match((await get('/p/shirt', { host: 'forged.test', 'accept-language': 'de-AT' })).body, /forged\.test.*Ab 25,00/s)
+  t.notMatch((await get('/p/shirt')).body, /forged|Warenkorb/)
+  t.match((await get('/p/shirt?lang=de')).body, 'href="cart?lang=de"')
+  t.match((await get('/p/shirt', { 'accept-language': 'de' })).body, 'href="cart"')
+})
+
+t.test('pages work under a path prefix', async t => {
+  const get = serveStorefront(t, makeStorefrontSources([shirt]))
+
+  t.match((await get('/')).body, '<base href="./">')
+  t.match((await get('/p/shirt/')).body, '<base href="../../">')
+  t.notMatch((await get('/p/shirt')).body, /(href|src|action)="\//)
+  t.match(
+    (await get('/sitemap.xml', { 'x-forwarded-prefix': '/north' })).body,
+    '<loc>http://shop.test/north/p/shirt</loc>',
+  )
+  t.equal((await get('/p/old-shirt?lang=de')).headers.location, '../p/shirt?lang=de')
+})
+
+t.test('a page follows the state of the store', async t => {
+  const sources = makeStorefrontSources([makeStoreListing('pin')])
+  const get = serveStorefront(t, sources)
+  const etag = String((await get('/p/pin')).headers.etag)
+  t.equal((await get('/p/pin', { 'if-none-match': etag })).statusCode, 304)
+
+  Object.assign(sources.store, { state: 'closed', isTest: true })
+  const closed = readVisibleText((await get('/p/pin', { 'if-none-match': etag })).body)
+  t.match(closed, /test mode.*The store is closed right now\./)
+  t.notMatch(closed, 'Add to cart')
+
+  Object.assign(sources.store, { state: 'soon', settings: { ...sources.store.settings, opens: '2099-03-01T18:00Z' } })
+  t.match((await get('/')).body, /Opens March 1 at 6:00\sPM UTC\./)
+
+  for (const url of ['/p/gone', '/c/gone', '/policies/gone']) {
+    t.match(await get(url), { statusCode: 404, body: /noindex.*Page not found/s }, url)
+  }
+})
+
+t.test('the script is smaller than 35 KB', async t => {
+  const bundles = loadStorefrontBundles()
+  t.same([...bundles.keys()], ['de', 'en'])
+  for (const [language, { script }] of bundles) t.ok(script.bodies.gzip.length < 35_000, language)
+})
