@@ -20,6 +20,7 @@ import { registerDocsRoutes } from './routes/docs.ts'
 import { registerEmailRoutes } from './routes/emails.ts'
 import { registerEventRoutes } from './routes/events.ts'
 import { registerImageRoutes } from './routes/images.ts'
+import { registerListingRoutes } from './routes/listings.ts'
 import { registerOrderCountsRoute } from './routes/order-counts.ts'
 import { registerOrderRoutes } from './routes/orders.ts'
 import { registerPaymentRoutes } from './routes/payments.ts'
@@ -81,6 +82,7 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
   if (deps.onlineStore !== null) {
     registerStoreRoutes(app, deps, deps.onlineStore)
     registerStoreProductRoutes(app, deps, deps.onlineStore)
+    registerListingRoutes(app, deps.onlineStore.listings)
     registerImageRoutes(app, deps.onlineStore)
     registerPictureRoutes(app, deps, deps.onlineStore)
     registerEmailRoutes(app, deps, deps.onlineStore.emails)

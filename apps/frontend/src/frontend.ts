@@ -26,6 +26,7 @@ import { type CatalogLimits, CatalogPool } from './products/catalog-pool.ts'
 import { consumeChangeFeed } from './products/change-feed.ts'
 import { fetchRecordsIndex } from './records/records-index.ts'
 import { SharedState } from './records/shared-state.ts'
+import { CatalogMirror } from './store/listings/catalog-mirror.ts'
 import { createStoreServices, type StoreOptions } from './store/services.ts'
 import { WebhookDispatcher } from './webhooks/dispatcher.ts'
 
@@ -59,6 +60,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
 
   const limits = { ...defaultCacheLimits, ...deps.cacheLimits }
   const cache = new ProductCache(catalogPool, clock, limits)
+  const mirror = new CatalogMirror({ catalogs: catalogPool, getSeenIndex: () => cache.highestSeenIndex })
   const onResult = cache.applyCommandResult.bind(cache)
   const commands = new CommandSender({ replicas, leader, clock, onResult, limits: deps.orderLimits })
   const queries = new OrderQueries({ replicas, leader, clock, limits: deps.orderLimits })
@@ -122,6 +124,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
         queries,
         buyers,
         cache,
+        mirror,
         currency,
         orderEvents,
         positions,
@@ -207,7 +210,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     const changeFeed = consumeChangeFeed({
       catalogs: [...catalogs.values()],
       clock,
-      listeners: [cache, events],
+      listeners: [cache, events, mirror],
       feedTimeoutMs: limits.feedTimeoutMs,
       signal,
       isPartitioned: () => leader.partitionError !== null,

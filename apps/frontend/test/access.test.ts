@@ -94,6 +94,13 @@ const permissionsTable = `
   PUT    /products/Tux/picture                  s   a
   DELETE /products/Tux/picture                  s   a
   PUT    /products/Tux/text                     s   a
+  GET    /store/stock                   -     o s r a
+  GET    /listings                              s   a
+  POST   /listings                              s   a
+  PUT    /listings                              s   a
+  GET    /listings/1                            s   a
+  PUT    /listings/1                            s   a
+  DELETE /listings/1                            s   a
   POST   /checkout                      -     o s r a
   GET    /checkout/cs_1                 -     o s r a
   POST   /withdrawals                   -     o s r a

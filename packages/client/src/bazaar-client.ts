@@ -3,6 +3,8 @@ import {
   type Alert,
   type BasketRequest,
   BazaarError,
+  type BulkListingChange,
+  type BulkListingResult,
   type Buyer,
   type BuyerChange,
   type CatalogStatus,
@@ -11,6 +13,8 @@ import {
   type ExtraSales,
   type FittingChange,
   type FrontendStatus,
+  type Listing,
+  type ListingChange,
   type ListingImage,
   type Order,
   type OrderChange,
@@ -36,6 +40,9 @@ import {
 } from './request-options.ts'
 import { type JSONResponse, Requester } from './requester.ts'
 import { RetryingRequester, streamShopEvents } from './retrying-requester.ts'
+
+/** `version` is the listing's version from when you read it. */
+type ListingCallOptions = CallOptions & { version?: number | undefined }
 
 /** A process that didn't respond in time. */
 export interface Down {
@@ -324,6 +331,40 @@ export class BazaarClient {
     return this.#getBody(`/products/${encodeURIComponent(name)}/history`, query, options)
   }
 
+  /** `GET /listings`: one page, with drafts. Pass `next` as `after`. `name` selects the listing of one SKU. */
+  listListings(
+    query: { after?: string | undefined; limit?: number; name?: string; custom?: boolean } = {},
+    options?: CallOptions,
+  ): Promise<{ data: Listing[]; next: string | null }> {
+    return this.#getBody('/listings', query, options)
+  }
+
+  /** `GET /listings/:id`: returns null if there is no such listing. A former id gives the listing that took over. */
+  getListing(id: string, options?: CallOptions): Promise<Listing | null> {
+    const request = this.#requestData<Listing>('GET', `/listings/${encodeURIComponent(id)}`, undefined, options)
+    return request.catch(returnNullOn('PRODUCT_NOT_FOUND'))
+  }
+
+  /** `POST /listings`: groups SKUs into a listing, whose id is made from its title. */
+  createListing(listing: ListingChange, options?: CallOptions): Promise<Listing> {
+    return this.#requestData('POST', '/listings', listing, options)
+  }
+
+  /** `PUT /listings/:id`: omitted members stay. With `version`, it rejects with `CHANGED` if someone else was first. */
+  updateListing(id: string, change: ListingChange, options?: ListingCallOptions): Promise<Listing> {
+    return this.#requestData('PUT', `/listings/${encodeURIComponent(id)}`, change, ...withIfMatch(options))
+  }
+
+  /** `PUT /listings`: creates or updates up to 250 listings. Each result has a `version` or an `error`. */
+  putListings(listings: readonly BulkListingChange[], options?: CallOptions): Promise<BulkListingResult[]> {
+    return this.#requestData('PUT', '/listings', { listings }, options)
+  }
+
+  /** `DELETE /listings/:id`: its SKUs stay, as listings of their own. */
+  async deleteListing(id: string, options?: ListingCallOptions): Promise<void> {
+    await this.#call('DELETE', `/listings/${encodeURIComponent(id)}`, undefined, ...withIfMatch(options))
+  }
+
   /** `POST /images`: stores a JPEG, PNG, WebP or GIF file of up to 2 MiB. Put the result's `id` in a listing. */
   uploadImage(bytes: Uint8Array, options?: CallOptions): Promise<ListingImage> {
     return this.#sendImage('POST', '/images', bytes, options)
@@ -450,6 +491,10 @@ export class FrontendClient extends BazaarClient {
   constructor(target: string, connections?: number) {
     super(new Requester(target, connections))
   }
+}
+
+function withIfMatch({ version, ...options }: ListingCallOptions = {}): CallOptions[] {
+  return version === undefined ? [options] : [{ headers: { 'if-match': `"${version}"` } }, options]
 }
 
 /** Whether the error is a 409 Conflict: the state of the order or the stock does not allow the change. */

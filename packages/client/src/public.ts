@@ -2,10 +2,14 @@
 
 export type {
   Alert,
+  BulkListingChange,
+  BulkListingResult,
   CatalogStatus,
   EmailKind,
   EmailPreview,
   FrontendStatus,
+  Listing,
+  ListingChange,
   ListingImage,
   OrderEmail,
   OrderStatus,

@@ -13,6 +13,7 @@ import {
   type CallOptions,
   type ClusterStatus,
   type EmailPreview,
+  type Listing,
   type Order,
   type OrderChange,
   type OrderDetails,
@@ -47,6 +48,12 @@ const methods = {
   withdrawProduct: (shop, options) => shop.withdrawProduct('Tux', options) satisfies Promise<Product>,
   productHistory: (shop, options) =>
     shop.productHistory('Tux', { limit: 5 }, options) satisfies Promise<{ data: ProductChange[]; next: string | null }>,
+  listListings: (shop, options) => shop.listListings({ limit: 5 }, options) satisfies Promise<{ data: Listing[] }>,
+  getListing: (shop, options) => shop.getListing('tux', options) satisfies Promise<Listing | null>,
+  createListing: (shop, options) => shop.createListing({ variants: [{ name: 'Tux', values: [] }] }, options),
+  updateListing: (shop, options) => shop.updateListing('tux', { isDraft: true }, { ...options, version: 3 }),
+  putListings: (shop, options) => shop.putListings([{ id: 'tux', category: 'Toys' }], options),
+  deleteListing: (shop, options) => shop.deleteListing('tux', options) satisfies Promise<void>,
   uploadImage: (shop, options) => shop.uploadImage(new Uint8Array(1), options) satisfies Promise<{ id: string }>,
   importImage: (shop, options) =>
     shop.importImage('https://example.org/a.png', options) satisfies Promise<{ id: string }>,
@@ -77,6 +84,10 @@ const methods = {
 >
 
 const mutatingMethods = [
+  'createListing',
+  'updateListing',
+  'putListings',
+  'deleteListing',
   'uploadImage',
   'importImage',
   'putImageThumbnail',

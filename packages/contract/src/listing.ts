@@ -10,7 +10,6 @@ import {
   maxListingNoticeLength,
   maxListingOptions,
   maxListingPosition,
-  maxListingsPerRequest,
   maxListingVariants,
 } from './listing-rules.ts'
 
@@ -102,8 +101,8 @@ export const ListingChange = strictObject(changeMembers)
 export type ListingChange = Static<typeof ListingChange>
 
 /**
- * One listing of `PUT /listings`. With `id`, it updates that listing or creates it. Without, it updates the listing
- * that has no other SKUs than these, or else creates one. `version` works like `If-Match`.
+ * One listing of `PUT /listings`. With `id`, it updates that listing or creates it. Without, it updates the saved
+ * listing that has no other SKUs than these, or else creates one. `version` works like `If-Match`.
  */
 export const BulkListingChange = strictObject({
   id: Type.Optional(ListingId),
@@ -112,10 +111,6 @@ export const BulkListingChange = strictObject({
 })
 
 export type BulkListingChange = Static<typeof BulkListingChange>
-
-export const BulkListingRequest = strictObject({
-  listings: Type.Array(BulkListingChange, { minItems: 1, maxItems: maxListingsPerRequest }),
-})
 
 /** What became of one listing of `PUT /listings`. `id` is null if a listing without one was rejected. */
 export const BulkListingResult = Type.Object({

@@ -78,9 +78,31 @@ function explainViolation(violations: readonly Violation[], label: string): stri
     return `${prefix}${formatFieldName(String(params.additionalProperty))} is not a known field`
   }
 
+  // A rule's description says what a value must look like, which doesn't help if it is only too long.
+  const sizeProblem = explainExcessSize(violations)
+  if (sizeProblem !== null) return `${field} ${sizeProblem}`
+
   // Omit the value of a secret (`writeOnly`), so that it doesn't end up in the logs.
   const valueSuffix = parentSchema.writeOnly === true ? '' : `, got ${formatValue(data)}`
   return `${field} must be ${describeRule(parentSchema, data)}${valueSuffix}`
+}
+
+/** Explains a text that has too many characters, or a list that has too many items. Null for any other violation. */
+function explainExcessSize(violations: readonly Violation[]): string | null {
+  // For a union, such as text or null, the last violation is the union's, and those of its alternatives come before.
+  const { instancePath } = violations.at(-1) as Violation
+
+  for (const { keyword, params, parentSchema, data } of violations.filter(item => item.instancePath === instancePath)) {
+    if (keyword === 'maxLength') {
+      const length = parentSchema?.writeOnly === true ? '' : `, got ${[...String(data)].length}`
+      return `is too long: it may have at most ${params.limit} characters${length}`
+    }
+    if (keyword === 'maxItems' && parentSchema?.description === undefined) {
+      return `is too long: it may have at most ${params.limit} items, got ${(data as unknown[]).length}`
+    }
+  }
+
+  return null
 }
 
 function explainMissing(prefix: string, field: string, { properties }: SchemaRule): string {

@@ -4,6 +4,8 @@ import {
   emailKinds,
   httpStatusByReason,
   LineRequest,
+  Listing,
+  ListingChange,
   Name,
   NamedProductRequest,
   OrderChange,
@@ -33,6 +35,8 @@ const namedSchemas: Readonly<Record<string, TSchema>> = {
   ProductRequest,
   NamedProductRequest,
   StockRequest,
+  Listing,
+  ListingChange,
 }
 
 const pathParameters: Readonly<Record<string, TSchema>> = {
@@ -86,6 +90,7 @@ export function buildOpenApiDocument(routes: readonly DocumentedRoute[]): object
     servers: [{ url: './' }],
     tags: [
       { name: 'products' },
+      { name: 'listings', description: 'What the online store shows as one product: SKUs grouped by options.' },
       { name: 'orders' },
       { name: 'sales' },
       { name: 'shop' },
@@ -136,6 +141,7 @@ function describeOperation(route: DocumentedRoute): object {
 
 function getTag(url: string): string {
   if (authPathPattern.test(url)) return 'tokens'
+  if (url.startsWith('/listings')) return 'listings'
   return commercePathPattern.exec(url)?.[1] ?? 'shop'
 }
 

@@ -89,6 +89,11 @@ export class ProductCache {
     return this.#entries.size
   }
 
+  /** The highest log index that a client of this frontend may have seen. */
+  get highestSeenIndex(): number {
+    return this.#seen.highestIndex
+  }
+
   get isFeedConnected(): boolean {
     return this.#feedStartIndex !== null && this.#clock.now() < this.#feedValidUntil
   }

@@ -1,21 +1,40 @@
-import { BazaarError, multilineText, strictObject } from '@bazaar/contract'
+import { BazaarError, maxStockPollItems, multilineText, StockPoll, strictObject } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
+import type { FastifyRequest } from 'fastify'
+import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import { routeOptions } from '../http/route-options.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
 import type { ProductCache } from '../products/cache.ts'
+import { maxSkuDescriptionLength } from '../store/descriptions.ts'
+import { StockPolls } from '../store/listings/stock-polls.ts'
 import type { StoreServices } from '../store/services.ts'
 import { StorefrontList } from '../store/storefront-list.ts'
 
-/** Every description is part of the storefront's product list, so they have to be short. */
-const maxDescriptionLength = 2000
+const jsonContentType = 'application/json; charset=utf-8'
+
+const PollItems = (title: string) =>
+  Type.Optional(
+    Type.Union([Type.String(), Type.Array(Type.String(), { maxItems: maxStockPollItems })], {
+      title,
+      description: `given at most ${maxStockPollItems} times`,
+    }),
+  )
+
+const StockQueryString = Type.Object({
+  listing: PollItems('The id of a listing whose totals you want. Repeat it for more: `?listing=a&listing=b`.'),
+  name: PollItems("A SKU's name. Repeat it for more."),
+  variants: Type.Optional(Type.String({ title: 'The id of a listing, to get the stock of each active variant.' })),
+})
 
 const publicRoute = routeOptions({ requires: 'nothing' })
 
 type ProductRoute = { Params: { name: string } }
 
-/** Adds the routes for the storefront's product list, and for the products' descriptions. */
+/** Adds the routes for the storefront's product list and stock, and for the descriptions of SKUs. */
 export function registerStoreProductRoutes(app: Service, deps: AppDeps, services: StoreServices): void {
   registerListRoute(app, deps, services)
+  registerStockRoute(app, services)
   registerDescriptionRoute(app, deps, services)
 }
 
@@ -28,29 +47,70 @@ function registerListRoute(app: Service, { cache, shared }: AppDeps, services: S
 
     reply.headers({
       'cache-control': 'public, max-age=1',
-      'content-type': 'application/json; charset=utf-8',
+      'content-type': jsonContentType,
       vary: 'accept-encoding',
     })
-    if (!/\bgzip\b/.test(String(request.headers['accept-encoding']))) return json
+    if (!acceptsGzip(request)) return json
 
     reply.header('content-encoding', 'gzip')
     return gzipped
   })
 }
 
-function registerDescriptionRoute(app: Service, { cache, shared }: AppDeps, { descriptions }: StoreServices): void {
+function registerStockRoute(app: Service, { store, listings }: StoreServices): void {
+  const polls = new StockPolls(listings)
+
+  app.get(
+    '/store/stock',
+    routeOptions({
+      schema: { querystring: StockQueryString },
+      requires: 'nothing',
+      id: 'getStoreStock',
+      summary: 'Poll stock and prices',
+      description: 'Send the `ETag` back as `If-None-Match` to get an empty 304 response while nothing has changed.',
+      response: dataEnvelope(StockPoll),
+      errors: ['NO_QUORUM', 'STANDBY'],
+    }),
+    async (request, reply) => {
+      await store.waitUntilLoaded()
+      await listings.waitUntilLoaded()
+
+      const { listing = [], name = [], variants } = request.query
+      const query = { listingIds: [listing].flat(), names: [name].flat(), variantsOf: variants }
+      const { etag, json, gzipped } = polls.get(request.url, query, store.state)
+
+      reply.headers({ 'cache-control': 'no-cache', vary: 'accept-encoding', etag })
+      if (request.headers['if-none-match']?.includes(etag)) return reply.code(304).send()
+
+      reply.header('content-type', jsonContentType)
+      if (gzipped === null || !acceptsGzip(request)) return json
+
+      reply.header('content-encoding', 'gzip')
+      return gzipped
+    },
+  )
+}
+
+function registerDescriptionRoute(app: Service, { cache, shared }: AppDeps, { listings }: StoreServices): void {
   app.put<ProductRoute & { Body: { text: string } }>(
     '/products/:name/text',
-    routeOptions({ schema: { body: strictObject({ text: multilineText(maxDescriptionLength) }) }, requires: 'stock' }),
+    routeOptions({
+      schema: { body: strictObject({ text: multilineText(maxSkuDescriptionLength) }) },
+      requires: 'stock',
+    }),
     async ({ params, body }) => {
       await shared.waitUntilLoaded()
       const name = await resolveProductName(cache, params.name)
       const text = body.text.trim()
 
-      await descriptions.set(name, text)
+      await listings.editor.setSkuDescription(name, text)
       return { data: { name, text } }
     },
   )
+}
+
+function acceptsGzip({ headers }: Pick<FastifyRequest, 'headers'>): boolean {
+  return /\bgzip\b/.test(String(headers['accept-encoding']))
 }
 
 /** Returns the product's name as the catalog spells it. */

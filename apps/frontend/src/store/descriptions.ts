@@ -3,7 +3,10 @@ import type { RecordStore } from '../records/record-store.ts'
 import type { LegacyImport } from './legacy-import.ts'
 import { hashProductName } from './store-records.ts'
 
-/** The products' descriptions. Each is a record of its own, so saving one never rewrites the others. */
+/** The longest description of a single SKU. These stay in the log and in memory, unlike those of listings. */
+export const maxSkuDescriptionLength = 2000
+
+/** The descriptions of single SKUs. A listing shows them unless it has one of its own. */
 export class ProductDescriptions {
   readonly #records: RecordStore
   readonly #legacy: LegacyImport

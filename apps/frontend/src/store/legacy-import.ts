@@ -2,6 +2,7 @@ import { BazaarError, type Clock, type RecordWrite, recordPaths, sleep } from '@
 import { unconfirmedLocation } from '@bazaar/data-directory'
 import type { SharedState } from '../records/shared-state.ts'
 import type { LegacyStoreFiles } from './legacy-files.ts'
+import { ungroupedState } from './listings/title-groups.ts'
 import { createSnapshotWrites, draftSettingsPath, getSnapshotVersions } from './store-records.ts'
 
 /** The pause between attempts, for example while the shop keeps its old log format. */
@@ -10,8 +11,8 @@ const retryPauseMs = 500
 /** How long a change waits for the import. That is enough for a store with a few hundred images. */
 const importWaitMs = 5000
 
-/** Keeps each log entry below about a megabyte, even with the longest descriptions. */
-const descriptionsPerWrite = 100
+/** Keeps each log entry within `maxLogLineBytes`, even if every character of the longest descriptions is escaped. */
+const descriptionsPerWrite = 15
 
 /** The errors that are normal during an upgrade or an election, and aren't logged. */
 const expectedReasons: readonly string[] = ['UPGRADING', 'CHANGED', 'NO_QUORUM']
@@ -134,7 +135,10 @@ export class LegacyImport {
       ? [{ path, value: unconfirmedLocation, ifVersion: records.get(path)?.version ?? 0 }]
       : []
 
+    // Only a store that is imported gets this mark, and only once, so no other store's products are grouped by title.
+    const groupingWrites = hasStore ? [{ path: recordPaths.listingState, value: ungroupedState }] : []
+
     const writes = await createSnapshotWrites(shared, getSnapshotVersions(shared), settings, secrets)
-    await records.write([...writes, ...pauseWrites])
+    await records.write([...writes, ...pauseWrites, ...groupingWrites])
   }
 }

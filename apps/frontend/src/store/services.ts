@@ -7,6 +7,8 @@ import { EmailSystem, type EmailSystemDeps } from './email/email-system.ts'
 import { ProductImages } from './images/product-images.ts'
 import type { LegacyStoreFiles } from './legacy-files.ts'
 import { LegacyImport } from './legacy-import.ts'
+import type { CatalogMirror } from './listings/catalog-mirror.ts'
+import { Listings } from './listings/listings.ts'
 import { OnlineStore } from './online-store.ts'
 import { PaymentSystem, type PaymentSystemDeps } from './payments/payment-system.ts'
 import { ReadAllowance } from './payments/read-allowance.ts'
@@ -28,6 +30,7 @@ export interface StoreServicesDeps
     Pick<PaymentSystemDeps, 'commands' | 'queries' | 'cache' | 'getArchiveDate'> {
   readonly shared: SharedState
   readonly buyers: BuyerDirectory
+  readonly mirror: CatalogMirror
   /** The `--currency` option, or '' if it wasn't given. */
   readonly currency: string
   readonly clock: Clock
@@ -40,6 +43,7 @@ export interface StoreServices {
   readonly images: ProductImages
   readonly brandImages: BrandImages
   readonly descriptions: ProductDescriptions
+  readonly listings: Listings
   readonly payments: PaymentSystem
   readonly emails: EmailSystem
   readonly health: StripeHealth
@@ -57,7 +61,7 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
   const allowance = new ReadAllowance(records, now)
   const store = new OnlineStore({ shared, legacy, health, allowance, clock, stripeUrl, currency })
   const isJobRunner = () => jobs.isActive
-  const payments = new PaymentSystem({
+  const payments: PaymentSystem = new PaymentSystem({
     ...deps,
     account: store,
     health,
@@ -65,12 +69,17 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
     records,
     isJobRunner,
     now,
-    describeItem: () => null,
+    describeItem: name => {
+      const { isDraft = false, delivery = 'ship', image = images.findLegacy(name) } = listings.findBySku(name) ?? {}
+      return { isDraft, delivery, imageUrl: image?.url }
+    },
   })
 
-  const { orders, settler } = payments
+  const { orders, settler, activeOrders } = payments
   const images = new ProductImages(records, legacy)
   const brandImages = new BrandImages(records, legacy)
+  const descriptions = new ProductDescriptions(records, legacy)
+  const listings = new Listings({ ...deps, legacy, descriptions, images, activeOrders })
   const emails = new EmailSystem({ ...deps, account: store, orders, settler, images, brandImages, now })
 
   return {
@@ -78,14 +87,15 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
     editor: new SettingsEditor({ store, shared, legacy, payments, health, clock, stripeUrl }),
     images,
     brandImages,
-    descriptions: new ProductDescriptions(records, legacy),
+    descriptions,
+    listings,
     payments,
     emails,
     health,
     async run(signal) {
       while (!shared.isLoaded && !signal.aborted) await sleep(clock, loadCheckIntervalMs, signal)
 
-      await Promise.all([legacy.run(signal), store.follow(signal), payments.run(signal)])
+      await Promise.all([legacy.run(signal), store.follow(signal), payments.run(signal), listings.run(signal)])
     },
   }
 }

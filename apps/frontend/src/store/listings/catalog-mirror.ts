@@ -1,0 +1,148 @@
+import { type CatalogChange, CoalescedCall, type Product, rethrowUnexpected } from '@bazaar/contract'
+import { productListTimeoutMs } from '../../products/cache.ts'
+import type { CatalogPool } from '../../products/catalog-pool.ts'
+import type { ChangeFeedListener } from '../../products/change-feed.ts'
+
+export interface MirroredProduct {
+  readonly name: string
+  readonly title: string | undefined
+  readonly price: number
+  readonly quantity: number
+  readonly perCustomer: number | undefined
+  readonly isActive: boolean
+  /** The log index that this state is from. */
+  readonly index: number
+}
+
+export interface CatalogMirrorDeps {
+  readonly catalogs: Pick<CatalogPool, 'read' | 'createDeadline'>
+  /** Returns the highest log index that this server's clients have seen. */
+  readonly getSeenIndex: () => number
+}
+
+/**
+ * A copy of the catalog's products that follows its change feed. It stays empty until it is first needed, so a shop
+ * that never shows a listing doesn't spend the memory.
+ */
+export class CatalogMirror implements ChangeFeedListener {
+  readonly #deps: CatalogMirrorDeps
+  readonly #sync = new CoalescedCall(() => this.#syncOnce())
+  #products = new Map<string, MirroredProduct>()
+  /** Every change up to this log index is in the copy. Null until the first load. */
+  #syncedIndex: number | null = null
+  /** True if the feed may have skipped changes since the last load. */
+  #needsLoad = true
+  /** The newest change of each product that arrived during a load. */
+  #changesDuringLoad: Map<string, CatalogChange> | null = null
+  /** Changes when a product is added, retitled, activated, or deactivated. */
+  revision = 0
+  /** Called after any other change of a product. */
+  onStockChange: (name: string) => void = () => {}
+
+  constructor(deps: CatalogMirrorDeps) {
+    this.#deps = deps
+  }
+
+  /** In the order in which they were created. It may include products that are no longer active. */
+  get products(): ReadonlyMap<string, MirroredProduct> {
+    return this.#products
+  }
+
+  findActive(name: string): MirroredProduct | undefined {
+    const product = this.#products.get(name)
+    return product?.isActive ? product : undefined
+  }
+
+  /** Waits only for the first load. Later ones happen in the background. @throws BazaarError `NO_QUORUM` */
+  async waitUntilLoaded(): Promise<void> {
+    if (this.#syncedIndex === null) await this.#sync.run()
+    else if (this.#needsLoad) this.#loadInBackground()
+  }
+
+  /** Resolves once the copy has every change that a client of this server has seen. */
+  async catchUp(): Promise<void> {
+    if (this.#needsLoad || (this.#syncedIndex ?? -1) < this.#deps.getSeenIndex()) await this.#sync.run()
+  }
+
+  onFeedConnected(): void {
+    this.#needsLoad = true
+    if (this.#syncedIndex !== null || this.#changesDuringLoad !== null) this.#loadInBackground()
+  }
+
+  onChange(change: CatalogChange): void {
+    if (change.name === undefined) return
+
+    this.#changesDuringLoad?.set(change.name, change)
+    this.#apply(change)
+  }
+
+  /** The copy keeps its last state, because checkout checks prices and stock again anyway. */
+  onFeedDisconnected(): void {}
+
+  #loadInBackground(): void {
+    this.#sync.run().catch(rethrowUnexpected)
+  }
+
+  async #syncOnce(): Promise<void> {
+    const seenIndex = this.#deps.getSeenIndex()
+
+    if (this.#needsLoad || this.#syncedIndex === null) await this.#load(seenIndex)
+    else if (this.#syncedIndex < seenIndex) await this.#fetchChanges(this.#syncedIndex, seenIndex)
+  }
+
+  async #load(minIndex: number): Promise<void> {
+    const { catalogs } = this.#deps
+    const laterChanges = new Map<string, CatalogChange>()
+    this.#changesDuringLoad = laterChanges
+    this.#needsLoad = false
+
+    try {
+      const { index, data } = await catalogs.read(
+        catalog => catalog.listProductsJSON(minIndex, { timeoutMs: productListTimeoutMs }),
+        catalogs.createDeadline(),
+      )
+      const products: Product[] = JSON.parse(data)
+
+      this.#products = new Map(products.map(product => [product.name, toMirrored(product.name, { ...product, index })]))
+      this.#syncedIndex = index
+      this.revision++
+      for (const change of laterChanges.values()) this.#apply(change)
+    } catch (error) {
+      this.#needsLoad = true
+      throw error
+    } finally {
+      this.#changesDuringLoad = null
+    }
+  }
+
+  async #fetchChanges(since: number, minIndex: number): Promise<void> {
+    const { catalogs } = this.#deps
+    const { index, data } = await catalogs.read(async (catalog, options) => {
+      // Reading a page makes the catalog wait until it has reached the index, which `changedSince` doesn't.
+      await catalog.listProductsPage({ index: minIndex, limit: 1 }, options)
+      return catalog.changedSince(since, { timeoutMs: productListTimeoutMs })
+    }, catalogs.createDeadline())
+
+    for (const change of data) this.#apply(change)
+    this.#syncedIndex = index
+  }
+
+  #apply(change: CatalogChange): void {
+    const { name, index } = change
+    if (name === undefined || this.#syncedIndex === null || index <= this.#syncedIndex) return
+
+    const previous = this.#products.get(name)
+    if (previous !== undefined && previous.index >= index) return
+
+    const product = toMirrored(name, change)
+    this.#products.set(name, product)
+
+    if (previous?.isActive === product.isActive && previous.title === product.title) this.onStockChange(name)
+    else this.revision++
+  }
+}
+
+/** A change without a price means that the product was deactivated. */
+function toMirrored(name: string, { index, title, price, quantity = 0, perCustomer }: CatalogChange): MirroredProduct {
+  return { name, title, price: price ?? 0, quantity, perCustomer, isActive: price !== undefined, index }
+}

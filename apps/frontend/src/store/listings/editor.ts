@@ -1,0 +1,237 @@
+import {
+  BazaarError,
+  type BulkListingChange,
+  type BulkListingResult,
+  type Clock,
+  createSerialQueue,
+  type Listing,
+  type ListingChange,
+  type RecordWrite,
+  recordPaths,
+  sleep,
+} from '@bazaar/contract'
+import { quoteExcerpt } from '../../http/validation.ts'
+import type { SharedState } from '../../records/shared-state.ts'
+import type { ProductDescriptions } from '../descriptions.ts'
+import type { LegacyImport } from '../legacy-import.ts'
+import { applyListingChange, assertListingVersion, type ListingChangeContext } from './apply-change.ts'
+import type { StoredListing } from './stored-listing.ts'
+import { groupedState, ungroupedState } from './title-groups.ts'
+import { ListingTransaction } from './transaction.ts'
+
+/** How many requests may wait for their turn to change listings. Each holds its body in memory. */
+const maxWaitingEdits = 32
+
+/** How long a change is tried again while other servers keep getting theirs in first. */
+const conflictTimeoutMs = 10_000
+
+/** The longest pause before such an attempt. It is random, so that two servers don't keep colliding. */
+const maxConflictPauseMs = 20
+
+export interface ListingEditorDeps extends Omit<ListingChangeContext, 'transaction'> {
+  readonly shared: Pick<SharedState, 'records' | 'waitUntilLoaded'>
+  readonly legacy: Pick<LegacyImport, 'requireFinished'>
+  readonly descriptions: Pick<ProductDescriptions, 'set'>
+  readonly clock: Clock
+}
+
+/**
+ * Changes listings. Every write also rewrites one shared record, on the condition that it hasn't changed. So the changes
+ * of all servers happen one after the other, and no SKU or id can be claimed twice.
+ */
+export class ListingEditor {
+  readonly #deps: ListingEditorDeps
+  readonly #enqueue = createSerialQueue()
+  #waitingCount = 0
+
+  constructor(deps: ListingEditorDeps) {
+    this.#deps = deps
+  }
+
+  create(change: ListingChange): Promise<Listing> {
+    return this.#edit(async () => this.#describe(await this.#commit(context => applyListingChange(context, change))))
+  }
+
+  /** @throws BazaarError `CHANGED` unless the listing has `version`; `PRODUCT_NOT_FOUND` */
+  update(id: string, change: ListingChange, version?: number): Promise<Listing> {
+    return this.#edit(async () => {
+      await this.#commit(context => {
+        this.#requireListing(context.transaction, id, version)
+        return applyListingChange(context, { ...change, id })
+      })
+
+      return this.#describe(id)
+    })
+  }
+
+  /** Each change succeeds or fails on its own. A long list takes several writes. */
+  saveAll(changes: readonly BulkListingChange[]): Promise<BulkListingResult[]> {
+    return this.#edit(async () => {
+      const results: BulkListingResult[] = []
+      while (results.length < changes.length) {
+        results.push(...(await this.#commit(context => applyUntilFull(context, changes.slice(results.length)))))
+      }
+
+      const { index } = this.#deps.directory
+      return results.map(({ id, error }) => (error ? { id, error } : { id, version: index.get(id ?? '')?.version }))
+    })
+  }
+
+  /** The SKUs become listings of their own. The listing's link leads to the first one that is active. */
+  remove(id: string, version?: number): Promise<void> {
+    return this.#edit(() =>
+      this.#commit(async ({ transaction, mirror }) => {
+        const listing = this.#requireListing(transaction, id, version)
+        const skus = listing.variants.map(({ name }) => name)
+        const heir = skus.find(name => mirror.findActive(name) !== undefined) ?? (skus[0] as string)
+
+        if (transaction.isSaved(listing)) transaction.remove(id, heir)
+      }),
+    )
+  }
+
+  /** Sets a SKU's description, or its listing's if the listing has one of its own. */
+  async setSkuDescription(name: string, description: string): Promise<void> {
+    const { directory, descriptions, shared } = this.#deps
+    await shared.records.refresh()
+
+    const listing = directory.index.findBySku(name)
+    const hasOwnDescription = listing !== undefined && (await directory.readTexts(listing)).description !== undefined
+
+    if (hasOwnDescription) await this.update(listing.id, { description })
+    else await descriptions.set(name, description)
+  }
+
+  /** Saves an older store's groups as listings. It may be interrupted, and may run on two servers at once. */
+  saveTitleGroups(): Promise<void> {
+    return this.#edit(async () => {})
+  }
+
+  async #edit<Result>(edit: () => Promise<Result>): Promise<Result> {
+    const { shared, legacy } = this.#deps
+    if (this.#waitingCount >= maxWaitingEdits) {
+      throw new BazaarError('OVERLOADED', `${maxWaitingEdits} changes of listings are already waiting; try again`)
+    }
+
+    this.#waitingCount++
+    try {
+      await shared.waitUntilLoaded()
+      await legacy.requireFinished()
+
+      return await this.#enqueue(async () => {
+        await this.#finishGrouping()
+        return edit()
+      })
+    } finally {
+      this.#waitingCount--
+    }
+  }
+
+  async #finishGrouping(): Promise<void> {
+    const { directory } = this.#deps
+
+    while (directory.groupsByTitle) {
+      await this.#retryOnConflict(async () => {
+        const { index, groupsByTitle } = directory
+        if (!groupsByTitle) return { result: null, isWritten: true }
+
+        const transaction = new ListingTransaction(index)
+        for (const group of index.titleGroups) {
+          if (!transaction.isFull) transaction.save(directory.withSkuImages(group))
+        }
+
+        const state = index.titleGroups.every(({ id }) => transaction.has(id)) ? groupedState : ungroupedState
+        return { result: null, isWritten: await this.#write(transaction.toWrites(), state, this.#stateVersion) }
+      })
+    }
+  }
+
+  /** Runs `prepare` on the latest listings and writes its changes. After a conflict, it starts over. */
+  #commit<Result>(prepare: (context: ListingChangeContext) => Promise<Result>): Promise<Result> {
+    return this.#retryOnConflict(async () => {
+      const stateVersion = this.#stateVersion
+      const transaction = new ListingTransaction(this.#deps.directory.index)
+
+      const result = await prepare({ ...this.#deps, transaction })
+      const writes = transaction.toWrites()
+
+      return { result, isWritten: writes.length === 0 || (await this.#write(writes, groupedState, stateVersion)) }
+    })
+  }
+
+  async #retryOnConflict<Result>(attempt: () => Promise<{ result: Result; isWritten: boolean }>): Promise<Result> {
+    const { shared, mirror, clock } = this.#deps
+    const deadline = clock.now() + conflictTimeoutMs
+
+    do {
+      await Promise.all([shared.records.refresh(), mirror.catchUp()])
+      const { result, isWritten } = await attempt()
+      if (isWritten) return result
+
+      await sleep(clock, Math.random() * maxConflictPauseMs)
+    } while (clock.now() < deadline)
+
+    throw new BazaarError('OVERLOADED', 'other servers are changing many listings right now; try again')
+  }
+
+  get #stateVersion(): number {
+    return this.#deps.shared.records.get(recordPaths.listingState)?.version ?? 0
+  }
+
+  /** Returns false if another server has changed a listing since `ifVersion`. */
+  async #write(writes: readonly RecordWrite[], state: string, ifVersion: number): Promise<boolean> {
+    try {
+      await this.#deps.shared.records.write([...writes, { path: recordPaths.listingState, value: state, ifVersion }])
+      return true
+    } catch (error) {
+      if (error instanceof BazaarError && error.reason === 'CHANGED') return false
+      throw error
+    }
+  }
+
+  /** A former id is good for reading only. A change to it wasn't meant for the listing that took over. */
+  #requireListing(transaction: ListingTransaction, id: string, version: number | undefined): StoredListing {
+    const listing = transaction.get(id)
+    if (listing !== undefined) {
+      assertListingVersion(listing, version)
+      return listing
+    }
+
+    const hasEnded = version !== undefined && this.#deps.directory.index.findFormerSku(id) !== undefined
+    if (hasEnded) throw new BazaarError('CHANGED', 'someone else deleted this listing, or merged it into another')
+    throw createListingNotFoundError(id)
+  }
+
+  #describe(id: string): Promise<Listing> {
+    const { directory } = this.#deps
+    const listing = directory.index.resolve(id)
+    if (listing === undefined) throw createListingNotFoundError(id)
+
+    return directory.describe(listing)
+  }
+}
+
+export function createListingNotFoundError(id: string): BazaarError {
+  return new BazaarError('PRODUCT_NOT_FOUND', `no listing has the id ${quoteExcerpt(id)}`)
+}
+
+async function applyUntilFull(
+  context: ListingChangeContext,
+  changes: readonly BulkListingChange[],
+): Promise<BulkListingResult[]> {
+  const results: BulkListingResult[] = []
+
+  for (const change of changes) {
+    if (context.transaction.isFull) break
+
+    try {
+      results.push({ id: await applyListingChange(context, change) })
+    } catch (error) {
+      // An outage isn't the fault of one listing, and would make each of the others wait for its timeout, too.
+      if (!(error instanceof BazaarError) || error.code >= 500) throw error
+      results.push({ id: change.id ?? null, ...error.toBody() })
+    }
+  }
+
+  return results
+}

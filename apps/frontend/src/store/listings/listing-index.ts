@@ -1,0 +1,98 @@
+import type { MirroredProduct } from './catalog-mirror.ts'
+import { getImplicitListingId } from './listing-ids.ts'
+import { createUnsavedListing, type ListingRedirect, type StoredListing } from './stored-listing.ts'
+import { groupByTitle } from './title-groups.ts'
+
+export interface ListingIndexInput {
+  /** The listings' records, by id. */
+  readonly records: ReadonlyMap<string, StoredListing | ListingRedirect>
+  readonly products: ReadonlyMap<string, MirroredProduct>
+  /** True for an older store whose groups have yet to be saved. */
+  readonly groupsByTitle: boolean
+}
+
+/** All listings at one moment: the saved ones, and one for each active SKU that none of them has. It never changes. */
+export class ListingIndex {
+  readonly #byId = new Map<string, StoredListing>()
+  readonly #bySku = new Map<string, StoredListing>()
+  /** The ids of deleted and merged listings, and the SKU that each leads to. */
+  readonly #redirects = new Map<string, string>()
+  /** The ids that SKUs have, or once had, as listings of their own. */
+  readonly #implicitIds = new Map<string, string>()
+  #sortedById: StoredListing[] | null = null
+  readonly saved: StoredListing[] = []
+  /** An older store's groups that have yet to be saved. */
+  readonly titleGroups: readonly StoredListing[] = []
+
+  constructor({ records, products, groupsByTitle }: ListingIndexInput) {
+    for (const [id, record] of records) {
+      if ('movedTo' in record) this.#redirects.set(id, record.movedTo)
+      else this.saved.push(followSkuTitle(record, products))
+    }
+    for (const listing of this.saved) this.#add(listing)
+
+    const activeProducts = [...products.values()].filter(({ isActive }) => isActive)
+    if (groupsByTitle) {
+      const ungrouped = activeProducts.filter(({ name }) => !this.#bySku.has(name))
+      this.titleGroups = groupByTitle(ungrouped, id => records.has(id) || products.has(id))
+      for (const listing of this.titleGroups) this.#add(listing)
+    }
+
+    for (const name of this.#bySku.keys()) this.#reserveImplicitId(name)
+    for (const { name, title = name } of activeProducts) {
+      if (this.#bySku.has(name)) continue
+      this.#add(createUnsavedListing(this.#reserveImplicitId(name), title, [{ name, values: [] }]))
+    }
+  }
+
+  /** Returns the listing that has exactly this id. */
+  get(id: string): StoredListing | undefined {
+    return this.#byId.get(id)
+  }
+
+  /** Also accepts a former id, and returns the listing that has taken over. */
+  resolve(id: string): StoredListing | undefined {
+    const formerSku = this.findFormerSku(id)
+    return this.#byId.get(id) ?? (formerSku === undefined ? undefined : this.#bySku.get(formerSku))
+  }
+
+  /** Returns the SKU that this id leads to when no listing has it. */
+  findFormerSku(id: string): string | undefined {
+    return this.#redirects.get(id) ?? this.#implicitIds.get(id)
+  }
+
+  findBySku(name: string): StoredListing | undefined {
+    return this.#bySku.get(name)
+  }
+
+  /** Ids never change, so paging in this order neither skips nor repeats a listing while others are edited. */
+  get sortedById(): readonly StoredListing[] {
+    this.#sortedById ??= [...this.#byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
+    return this.#sortedById
+  }
+
+  #add(listing: StoredListing): void {
+    this.#byId.set(listing.id, listing)
+    for (const { name } of listing.variants) this.#bySku.set(name, listing)
+  }
+
+  /** Records keep their ids forever, so a SKU that had to skip one never goes back to it. */
+  #reserveImplicitId(name: string): string {
+    for (let attempt = 0; ; attempt++) {
+      const id = getImplicitListingId(name, attempt)
+      if (this.#byId.has(id) || (this.findFormerSku(id) ?? name) !== name) continue
+
+      this.#implicitIds.set(id, name)
+      return id
+    }
+  }
+}
+
+/** A listing without options is its SKU, so a new title from the API or the CLI shows in the store, too. */
+function followSkuTitle(listing: StoredListing, products: ListingIndexInput['products']): StoredListing {
+  const { skuTitle, variants } = listing
+  if (skuTitle === undefined) return listing
+
+  const title = products.get(variants[0]?.name ?? '')?.title
+  return title === undefined || title === skuTitle ? listing : { ...listing, title, skuTitle: title }
+}

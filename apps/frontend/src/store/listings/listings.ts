@@ -1,0 +1,269 @@
+import {
+  BazaarError,
+  type Clock,
+  getListingLink,
+  type ListingDelivery,
+  type ListingImage,
+  type ListingTile,
+  type ListingTilePage,
+  type ListingVariant,
+  listingsPerPage,
+  normalizeProductName,
+  recordPaths,
+  type SkuStock,
+  type StockPoll,
+  type StoreCategory,
+  type StoreListing,
+  type StoreVariant,
+  sleep,
+} from '@bazaar/contract'
+import type { SharedState } from '../../records/shared-state.ts'
+import type { ProductDescriptions } from '../descriptions.ts'
+import type { LegacyImport } from '../legacy-import.ts'
+import type { CatalogMirror } from './catalog-mirror.ts'
+import { ListingDirectory, type ListingImageSource } from './directory.ts'
+import { ListingEditor } from './editor.ts'
+import { LiveShelf, type LiveShelfDeps } from './live-shelf.ts'
+import { getVariantRevision, type ShelfItem } from './shelf.ts'
+import { keepUsedValues, type StoredListing } from './stored-listing.ts'
+
+/** How often a server checks whether an older store's groups have to be saved. */
+const groupingCheckIntervalMs = 250
+
+export interface ListingsDeps extends Pick<LiveShelfDeps, 'activeOrders'> {
+  readonly shared: SharedState
+  readonly legacy: LegacyImport
+  readonly mirror: CatalogMirror
+  readonly descriptions: ProductDescriptions
+  readonly images: ListingImageSource
+  readonly clock: Clock
+  readonly warn: (message: string) => void
+}
+
+/** A SKU's place in its listing. */
+export interface SkuListing {
+  readonly id: string
+  readonly link: string
+  readonly title: string
+  readonly isDraft: boolean
+  readonly delivery: ListingDelivery
+  /** Null if the SKU isn't active. */
+  readonly variant: StoreVariant | null
+  /** The variant's image, or else the listing's cover. */
+  readonly image: ListingImage | null
+}
+
+export interface BrowseQuery {
+  /** A category's slug. */
+  readonly category?: string | undefined
+  readonly search?: string | undefined
+  readonly page?: number | undefined
+}
+
+export interface StockQuery {
+  readonly listingIds: readonly string[]
+  readonly names: readonly string[]
+  /** The id of the listing whose variants are wanted. */
+  readonly variantsOf: string | undefined
+}
+
+/** The store's listings. Except for `findBySku` and the saved ones, it shows only what customers may see. */
+export class Listings {
+  readonly #deps: ListingsDeps
+  readonly #shelf: LiveShelf
+  readonly directory: ListingDirectory
+  readonly editor: ListingEditor
+
+  constructor(deps: ListingsDeps) {
+    const { records } = deps.shared
+    const directory = new ListingDirectory({ ...deps, records })
+
+    this.#deps = deps
+    this.#shelf = new LiveShelf({ ...deps, directory })
+    this.directory = directory
+    this.editor = new ListingEditor({ ...deps, directory })
+
+    records.subscribe(recordPaths.descriptions, () => this.#shelf.noteContentChange())
+    deps.images.subscribe(() => this.#shelf.noteContentChange())
+  }
+
+  /** Call this before reading. @throws BazaarError `NO_QUORUM` */
+  async waitUntilLoaded(): Promise<void> {
+    const { shared, mirror } = this.#deps
+
+    if (!shared.isLoaded) await shared.waitUntilLoaded()
+    await mirror.waitUntilLoaded()
+  }
+
+  /** Like `waitUntilLoaded`, but also waits for the product changes that this server has confirmed. */
+  async catchUp(): Promise<void> {
+    await this.#deps.shared.waitUntilLoaded()
+    await this.#deps.mirror.catchUp()
+  }
+
+  /** Changes with anything that customers can see. */
+  get version(): number {
+    return this.#shelf.version
+  }
+
+  /** Like `version`, but a change of stock counts only if a listing sells out or comes back. */
+  get contentVersion(): number {
+    return this.#shelf.contentVersion
+  }
+
+  get categories(): readonly StoreCategory[] {
+    return this.#shelf.current.categories
+  }
+
+  get count(): number {
+    return this.#shelf.current.items.length
+  }
+
+  all(): ListingTile[] {
+    return this.#shelf.current.items.map(item => this.#toTile(item))
+  }
+
+  /** A page beyond the last one is empty. */
+  browse({ category = '', search = '', page = 1 }: BrowseQuery = {}): ListingTilePage {
+    const matches = this.#shelf.current.filter(category, search)
+    const start = (page - 1) * listingsPerPage
+
+    return {
+      tiles: matches.slice(start, start + listingsPerPage).map(item => this.#toTile(item)),
+      total: matches.length,
+      page,
+      pageCount: Math.max(1, Math.ceil(matches.length / listingsPerPage)),
+    }
+  }
+
+  /** For a former id, the result has the id of the listing that took over. */
+  async get(id: string): Promise<StoreListing | null> {
+    const { directory } = this
+    const found = this.#shelf.current.find(id)
+    if (found === undefined) return null
+
+    const { description, manufacturer = '', safety = '' } = await directory.readTexts(found.listing)
+
+    // The stock may have changed during the read, and the listing may have become a draft.
+    const item = this.#shelf.current.find(id)
+    if (item === undefined) return null
+    if (item.listing.id !== found.listing.id) return this.get(id)
+
+    const { delivery, options, variants, images } = directory.withSkuImages(item.listing)
+    return {
+      ...this.#toTile(item),
+      description: description ?? directory.joinSkuDescriptions(item),
+      category: item.category,
+      delivery,
+      options: keepUsedValues(options, item.variants),
+      variants: variants.flatMap(variant => this.#toVariant(variant) ?? []),
+      revision: getVariantRevision(item),
+      images: directory.describeImages(images),
+      manufacturer,
+      safety,
+    }
+  }
+
+  /** Also finds drafts, and the inactive SKUs of saved listings. `name` is the product's name, not its title. */
+  findBySku(name: string): SkuListing | undefined {
+    const { directory } = this
+    const sku = normalizeProductName(name)
+    const listing = this.#shelf.current.index.findBySku(sku)
+    if (listing === undefined) return undefined
+
+    const { id, title, isDraft, delivery, variants, images } = directory.withSkuImages(listing)
+    const variant = variants.find(candidate => candidate.name === sku) as ListingVariant
+    const image = directory.describeImage(variant.image) ?? this.#findCover(images)
+
+    return { id, link: getListingLink(id), title, isDraft, delivery, variant: this.#toVariant(variant), image }
+  }
+
+  readStock({ listingIds, names, variantsOf }: StockQuery): Omit<StockPoll, 'state'> {
+    const shelf = this.#shelf.current
+    const item = variantsOf === undefined ? undefined : shelf.find(variantsOf)
+
+    const readSku = (name: string): SkuStock | null => {
+      const product = this.#deps.mirror.findActive(name)
+      if (product === undefined || shelf.index.findBySku(name)?.isDraft) return null
+      return [product.quantity, this.#shelf.getUnitsInCarts(name), product.price]
+    }
+
+    return {
+      listings: listingIds.map(id => shelf.find(id)?.stock ?? null),
+      products: names.map(name => readSku(normalizeProductName(name))),
+      variants: item
+        ? { revision: getVariantRevision(item), stock: item.variants.map(({ name }) => readSku(name)) }
+        : null,
+    }
+  }
+
+  /** Includes drafts. @throws BazaarError `NO_QUORUM` until the records are loaded */
+  listSaved(): readonly StoredListing[] {
+    this.#assertRecordsLoaded()
+    return this.directory.index.saved
+  }
+
+  /** @throws BazaarError `NO_QUORUM` until the records are loaded */
+  findSaved(sku: string): StoredListing | undefined {
+    this.#assertRecordsLoaded()
+
+    const listing = this.directory.index.findBySku(normalizeProductName(sku))
+    return listing?.version ? listing : undefined
+  }
+
+  /** Saves an older store's groups once its files are imported. A paused shop does that, too. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { shared, legacy, clock, warn } = this.#deps
+    let lastProblem = ''
+
+    while (!signal.aborted) {
+      if (this.directory.groupsByTitle && legacy.currentFiles === null && shared.jobs.isLeaderLocal) {
+        await this.editor.saveTitleGroups().catch(({ code, message }: BazaarError) => {
+          const isNews = code !== 503 && message !== lastProblem && !signal.aborted
+          if (isNews) warn(`couldn't save the store's product groups as listings: ${message}`)
+          lastProblem = message
+        })
+      }
+
+      await sleep(clock, groupingCheckIntervalMs, signal)
+    }
+  }
+
+  #assertRecordsLoaded(): void {
+    if (!this.#deps.shared.isLoaded) throw new BazaarError('NO_QUORUM', "the shop hasn't loaded its listings yet")
+  }
+
+  #toTile({ listing, variants, stock }: ShelfItem): ListingTile {
+    const { id, title } = listing
+    const withImages = this.directory.withSkuImages(listing)
+    const image =
+      this.#findCover(withImages.images) ?? this.#findCover(withImages.variants.map(variant => variant.image))
+
+    return { id, link: getListingLink(id), title, image, variantCount: variants.length, ...stock }
+  }
+
+  #toVariant({ name, values, image }: ListingVariant): StoreVariant | null {
+    const product = this.#deps.mirror.findActive(name)
+    if (product === undefined) return null
+
+    return {
+      name,
+      title: product.title ?? name,
+      values,
+      price: product.price,
+      available: product.quantity,
+      inCarts: this.#shelf.getUnitsInCarts(name),
+      perCustomer: product.perCustomer ?? null,
+      image: this.directory.describeImage(image),
+    }
+  }
+
+  #findCover(imageIds: readonly (string | undefined)[]): ListingImage | null {
+    for (const id of imageIds) {
+      const image = this.directory.describeImage(id)
+      if (image !== null) return image
+    }
+
+    return null
+  }
+}

@@ -1,0 +1,89 @@
+import type { ActiveOrders } from '../payments/active-orders.ts'
+import type { CatalogMirror } from './catalog-mirror.ts'
+import type { ListingDirectory } from './directory.ts'
+import { Shelf } from './shelf.ts'
+
+export interface LiveShelfDeps {
+  readonly directory: Pick<ListingDirectory, 'index'>
+  readonly mirror: CatalogMirror
+  readonly activeOrders: Pick<ActiveOrders, 'all' | 'countReservedUnits'>
+}
+
+/** Keeps a `Shelf` up to date. Changes are only noted, and are worked in once by the next request that reads it. */
+export class LiveShelf {
+  readonly #deps: LiveShelfDeps
+  readonly #changedSkus = new Set<string>()
+  #shelf: Shelf | null = null
+  #countedOrders: ActiveOrders['all'] | null = null
+  #unitsInCarts = new Map<string, number>()
+  #version = 0
+  #contentVersion = 0
+
+  constructor(deps: LiveShelfDeps) {
+    this.#deps = deps
+    deps.mirror.onStockChange = name => this.#changedSkus.add(name)
+  }
+
+  get current(): Shelf {
+    return this.#update()
+  }
+
+  /** Changes with anything that customers can see. */
+  get version(): number {
+    this.#update()
+    return this.#version
+  }
+
+  /** Like `version`, but a change of stock counts only if a listing sells out or comes back. */
+  get contentVersion(): number {
+    this.#update()
+    return this.#contentVersion
+  }
+
+  /** As of the last read of `current`. */
+  getUnitsInCarts(name: string): number {
+    return this.#unitsInCarts.get(name) ?? 0
+  }
+
+  /** Call this when something has changed that the shelf doesn't hold, such as an image. */
+  noteContentChange(): void {
+    this.#version++
+    this.#contentVersion++
+  }
+
+  #update(): Shelf {
+    const { directory, mirror } = this.#deps
+    const { index } = directory
+    this.#countCarts()
+
+    if (this.#shelf?.index !== index) {
+      this.#shelf = new Shelf(index, mirror, name => this.getUnitsInCarts(name))
+      this.#changedSkus.clear()
+      this.noteContentChange()
+    }
+
+    if (this.#changedSkus.size > 0) {
+      for (const name of this.#changedSkus) {
+        if (this.#shelf.updateStock(name)) this.#contentVersion++
+      }
+      this.#changedSkus.clear()
+      this.#version++
+    }
+
+    return this.#shelf
+  }
+
+  #countCarts(): void {
+    const { activeOrders } = this.#deps
+    if (activeOrders.all === this.#countedOrders) return
+
+    const before = this.#unitsInCarts
+    const after = activeOrders.countReservedUnits()
+    for (const name of [...before.keys(), ...after.keys()]) {
+      if (before.get(name) !== after.get(name)) this.#changedSkus.add(name)
+    }
+
+    this.#countedOrders = activeOrders.all
+    this.#unitsInCarts = after
+  }
+}

@@ -1,0 +1,162 @@
+import { type ListingStock, normalizeForSearch, type StoreCategory } from '@bazaar/contract'
+import { LRUCache } from 'lru-cache'
+import type { CatalogMirror } from './catalog-mirror.ts'
+import { hashToDigits } from './listing-ids.ts'
+import type { ListingIndex } from './listing-index.ts'
+import type { StoredListing } from './stored-listing.ts'
+
+/** How many results of searches and categories are kept, counted in listings. Each takes 8 bytes. */
+const maxCachedMatches = 300_000
+
+/** What an empty result counts as, so that the number of cached searches is limited, too. */
+const minMatchesPerResult = 300
+
+/** How much of a search is used. */
+const maxSearchLength = 200
+
+/** A listing that customers can see. */
+export interface ShelfItem {
+  readonly listing: StoredListing
+  /** The active variants. */
+  readonly variants: StoredListing['variants']
+  category: StoreCategory | null
+  stock: ListingStock
+  revision?: string
+  searchText?: string
+}
+
+/** The public listings of one `ListingIndex`, in the storefront's order. Their stock is updated one SKU at a time. */
+export class Shelf {
+  readonly index: ListingIndex
+  readonly #mirror: CatalogMirror
+  readonly #getUnitsInCarts: (name: string) => number
+  readonly #byId = new Map<string, ShelfItem>()
+  readonly #matches = new LRUCache<string, readonly ShelfItem[]>({
+    maxSize: maxCachedMatches,
+    sizeCalculation: items => Math.max(items.length, minMatchesPerResult),
+  })
+  #soldOutLast: readonly ShelfItem[] | null = null
+  /** By position, and then oldest first. */
+  readonly items: readonly ShelfItem[]
+  readonly categories: readonly StoreCategory[]
+
+  constructor(index: ListingIndex, mirror: CatalogMirror, getUnitsInCarts: (name: string) => number) {
+    this.index = index
+    this.#mirror = mirror
+    this.#getUnitsInCarts = getUnitsInCarts
+
+    for (const { name, isActive } of mirror.products.values()) {
+      const listing = isActive ? index.findBySku(name) : undefined
+      if (listing === undefined || listing.isDraft || this.#byId.has(listing.id)) continue
+
+      const variants = listing.variants.filter(variant => mirror.findActive(variant.name) !== undefined)
+      this.#byId.set(listing.id, { listing, variants, category: null, stock: this.#sumStock(variants) })
+    }
+
+    this.items = [...this.#byId.values()].sort((a, b) => a.listing.position - b.listing.position)
+    this.categories = assignCategories(this.items)
+  }
+
+  /** Also accepts a former id. */
+  find(id: string): ShelfItem | undefined {
+    const listing = this.index.resolve(id)
+    return listing && this.#byId.get(listing.id)
+  }
+
+  /** Returns true if more than a count has changed: the listing has sold out, is back, or has other prices. */
+  updateStock(name: string): boolean {
+    const listing = this.index.findBySku(name)
+    const item = listing && this.#byId.get(listing.id)
+    if (item === undefined) return false
+
+    const before = item.stock
+    item.stock = this.#sumStock(item.variants)
+    if (isSoldOut(before) === isSoldOut(item.stock)) {
+      return before.price !== item.stock.price || before.maxPrice !== item.stock.maxPrice
+    }
+
+    this.#soldOutLast = null
+    this.#matches.clear()
+    return true
+  }
+
+  /** Returns the listings in a category that have every word of the search, with the sold-out ones last. */
+  filter(categorySlug: string, search: string): readonly ShelfItem[] {
+    this.#soldOutLast ??= this.items.toSorted((a, b) => Number(isSoldOut(a.stock)) - Number(isSoldOut(b.stock)))
+
+    const words = normalizeForSearch(search.slice(0, maxSearchLength)).split(/\s+/).filter(Boolean)
+    if (categorySlug === '' && words.length === 0) return this.#soldOutLast
+
+    const key = JSON.stringify([categorySlug, words])
+    const cached = this.#matches.get(key)
+    if (cached !== undefined) return cached
+
+    const matches = this.#soldOutLast
+      .filter(({ category }) => categorySlug === '' || category?.slug === categorySlug)
+      .filter(item => words.every(word => getSearchText(item).includes(word)))
+
+    this.#matches.set(key, matches)
+    return matches
+  }
+
+  #sumStock(variants: ShelfItem['variants']): ListingStock {
+    const stock = { available: 0, inCarts: 0, price: Number.POSITIVE_INFINITY, maxPrice: 0 }
+
+    for (const { name } of variants) {
+      const { quantity = 0, price = 0 } = this.#mirror.findActive(name) ?? {}
+      stock.available += quantity
+      stock.inCarts += this.#getUnitsInCarts(name)
+      stock.price = Math.min(stock.price, price)
+      stock.maxPrice = Math.max(stock.maxPrice, price)
+    }
+
+    return stock
+  }
+}
+
+/** Identifies the item's variants and their order. */
+export function getVariantRevision(item: ShelfItem): string {
+  item.revision ??= hashToDigits(JSON.stringify(item.variants.map(({ name, values }) => [name, values])))
+  return item.revision
+}
+
+/** Units in carts may come back, so a listing isn't sold out while it has any. */
+function isSoldOut({ available, inCarts }: ListingStock): boolean {
+  return available + inCarts === 0
+}
+
+function getSearchText(item: ShelfItem): string {
+  if (item.searchText === undefined) {
+    const { title, category } = item.listing
+    const variantWords = new Set(item.variants.flatMap(({ name, values }) => [name, ...values]))
+    item.searchText = normalizeForSearch([title, category ?? '', ...variantWords].join('\n'))
+  }
+
+  return item.searchText
+}
+
+/** Sets each item's category, and returns the categories in alphabetical order. Case doesn't tell them apart. */
+function assignCategories(items: readonly ShelfItem[]): StoreCategory[] {
+  const byName = new Map<string, { name: string; slug: string; count: number }>()
+  for (const item of items) {
+    const name = item.listing.category
+    if (name === null) continue
+
+    const category = byName.get(name.toLowerCase()) ?? { name, slug: '', count: 0 }
+    byName.set(name.toLowerCase(), category)
+    category.count++
+    item.category = category
+  }
+
+  const categories = [...byName.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+  const slugs = new Set<string>()
+  for (const category of categories) {
+    const name = category.name.toLowerCase()
+    const slug = name.match(/[\p{L}\p{M}\p{N}]+/gu)?.join('-') ?? 'category'
+
+    category.slug = slugs.has(slug) ? `${slug}-${hashToDigits(name)}` : slug
+    slugs.add(category.slug)
+  }
+
+  return categories
+}
