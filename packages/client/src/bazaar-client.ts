@@ -41,9 +41,6 @@ import {
 import { type JSONResponse, Requester } from './requester.ts'
 import { RetryingRequester, streamShopEvents } from './retrying-requester.ts'
 
-/** `version` is the listing's version from when you read it. */
-type ListingCallOptions = CallOptions & { version?: number | undefined }
-
 /** A process that didn't respond in time. */
 export interface Down {
   name: string
@@ -350,9 +347,9 @@ export class BazaarClient {
     return this.#requestData('POST', '/listings', listing, options)
   }
 
-  /** `PUT /listings/:id`: omitted members stay. With `version`, it rejects with `CHANGED` if someone else was first. */
-  updateListing(id: string, change: ListingChange, options?: ListingCallOptions): Promise<Listing> {
-    return this.#requestData('PUT', `/listings/${encodeURIComponent(id)}`, change, ...withIfMatch(options))
+  /** `PUT /listings/:id`: omitted members stay. Pass the listing's `version` as `ifMatch` to detect conflicts. */
+  updateListing(id: string, change: ListingChange, options?: CallOptions): Promise<Listing> {
+    return this.#requestData('PUT', `/listings/${encodeURIComponent(id)}`, change, options)
   }
 
   /** `PUT /listings`: creates or updates up to 250 listings. Each result has a `version` or an `error`. */
@@ -361,8 +358,8 @@ export class BazaarClient {
   }
 
   /** `DELETE /listings/:id`: its SKUs stay, as listings of their own. */
-  async deleteListing(id: string, options?: ListingCallOptions): Promise<void> {
-    await this.#call('DELETE', `/listings/${encodeURIComponent(id)}`, undefined, ...withIfMatch(options))
+  async deleteListing(id: string, options?: CallOptions): Promise<void> {
+    await this.#call('DELETE', `/listings/${encodeURIComponent(id)}`, undefined, options)
   }
 
   /** `POST /images`: stores a JPEG, PNG, WebP or GIF file of up to 2 MiB. Put the result's `id` in a listing. */
@@ -491,10 +488,6 @@ export class FrontendClient extends BazaarClient {
   constructor(target: string, connections?: number) {
     super(new Requester(target, connections))
   }
-}
-
-function withIfMatch({ version, ...options }: ListingCallOptions = {}): CallOptions[] {
-  return version === undefined ? [options] : [{ headers: { 'if-match': `"${version}"` } }, options]
 }
 
 /** Whether the error is a 409 Conflict: the state of the order or the stock does not allow the change. */

@@ -23,22 +23,10 @@ const pageKindsByUrl = {
   '/withdraw': 'withdraw',
 } as const
 
-const noListings = {
-  version: 0,
-  contentVersion: 0,
-  count: 0,
-  categories: [],
-  waitUntilLoaded: async () => {},
-  get: async () => null,
-  browse: () => ({ tiles: [], total: 0, page: 1, pageCount: 1 }),
-  all: () => [],
-}
-
 /** Adds the storefront's pages. Until the shop has an online store, `/` is the admin and the others don't exist. */
 export function registerStorefrontRoutes(app: Service, { shared }: AppDeps, services: StoreServices): void {
-  const sources = { listings: noListings, ...services }
-  const { store, listings } = sources
-  const pages = new StorefrontPages(sources)
+  const { store, listings } = services
+  const pages = new StorefrontPages(services)
   const sendAdmin = createPageHandler('page')
   const publicRoute = routeOptions({ requires: 'nothing' })
 

@@ -82,7 +82,9 @@ export class ListingTransaction {
     const { id, variants } = listing
     const sources = this.#takeSkus(listing)
 
-    const entryBytes = [[id, listing] as const, ...sources].reduce((sum, entry) => sum + measureRecord(...entry), 0)
+    let entryBytes = measureRecord(id, listing)
+    for (const [sourceId, source] of sources) entryBytes += measureRecord(sourceId, source)
+
     if (entryBytes > maxListingEntryBytes) {
       const problem = "the listing's SKUs and option values are too long to save together"
       throw new BazaarError('BODY_TOO_LARGE', `${problem}; shorten them, or split the listing`)
