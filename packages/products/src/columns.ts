@@ -5,7 +5,10 @@ import {
   normalizeHeader,
   type ProductField,
   productFields,
+  skuFields,
 } from './export-formats.ts'
+import { type ListingField, listingFields, listingHeaderAliases } from './listings/headers.ts'
+import type { FileFormat, ImportedListing } from './listings/types.ts'
 import { fieldLabels, phrase } from './phrase.ts'
 import { type ImportedProduct, quoteValue } from './validation.ts'
 
@@ -20,6 +23,10 @@ export const columnRoles = {
   'sale starts': 'saleStarts',
   'sale ends': 'saleEnds',
   variant: 'variant',
+  option: 'optionValue',
+  description: 'description',
+  category: 'category',
+  images: 'images',
   'not used': null,
 } as const satisfies Record<string, ProductField | null>
 
@@ -52,13 +59,18 @@ export class ProductFileError extends Error {
   readonly columns: FileColumn[]
   /** The products in the file that passed validation. */
   readonly validProducts: ImportedProduct[]
+  /** The listings of those products. */
+  readonly validListings: ImportedListing[]
   /** How many products have an error. */
   readonly invalidRowCount: number
 
-  constructor(message: string, { columns = [], validProducts = [], invalidRowCount = 0 }: Partial<ProductFileError>) {
+  constructor(message: string, details: Partial<ProductFileError>) {
     super(message)
+
+    const { columns = [], validProducts = [], validListings = [], invalidRowCount = 0 } = details
     this.columns = columns
     this.validProducts = validProducts
+    this.validListings = validListings
     this.invalidRowCount = invalidRowCount
   }
 }
@@ -67,13 +79,15 @@ export class ProductFileError extends Error {
 export type ColumnIndexes = Record<ProductField, number[]>
 
 export interface HeaderMapping {
+  format: FileFormat
   columns: ColumnIndexes
   /** The fields whose column the owner has chosen explicitly for this import. */
   overriddenFields: ReadonlySet<ProductField>
 }
 
 /** The fields that may span several columns, such as a variant's size and color. */
-const multiColumnFields: readonly ProductField[] = ['choices', 'variant', 'attribute', 'published']
+const multiColumnFields: readonly ProductField[] = ['choices', 'variant', 'attribute', 'published', 'images', 'optionName', 'optionOrder', 'optionValue']
+const wooCommerceFields: readonly ListingField[] = ['id', 'parent', 'soldIndividually']
 const currencyCodes = new Set(Intl.supportedValuesOf('currency'))
 
 /**
@@ -92,11 +106,20 @@ export function mapHeaders(
   mapper.applySavedMappings(savedMappings)
   mapper.applyExportFormat()
   mapper.applyAliases()
+  mapper.applyListingAliases()
 
   // If the file has no column with regular prices, the sale prices are the products' prices.
   const { columns } = mapper
   if (columns.price.length === 0) columns.price = columns.salePrice.splice(0)
-  return { columns, overriddenFields }
+  return { format: detectFileFormat(columns), columns, overriddenFields }
+}
+
+function detectFileFormat(columns: ColumnIndexes): FileFormat {
+  const has = (field: ProductField) => columns[field].length > 0
+
+  if (has('group')) return 'shopify'
+  if (has('type') && (has('published') || has('available') || has('attribute'))) return 'woocommerce'
+  return has('listing') && has('listingTitle') ? 'bazaar' : 'spreadsheet'
 }
 
 /** Assigns columns to fields in several passes. A column keeps its first assignment. */
@@ -147,7 +170,7 @@ class HeaderMapper {
     // Each header has two spellings: in full, and without bracketed text. The full spelling is matched first.
     const spellings = [this.#normalizedHeaders, this.#headers.map(simplifyHeader)]
 
-    for (const field of productFields) {
+    for (const field of skuFields) {
       for (const aliases of headerAliases[field]) {
         if (this.#isMapped(field)) break
 
@@ -157,6 +180,31 @@ class HeaderMapper {
         this.#assertUnambiguous(field, matches)
         this.#assign(field, matches)
       }
+    }
+  }
+
+  /** Listing columns are optional, so two candidates for a field are no error. The second one is reported as unused. */
+  applyListingAliases(): void {
+    const format = detectFileFormat(this.columns)
+    const spellings = [this.#normalizedHeaders, this.#headers.map(simplifyHeader)]
+    const findColumns = (aliases: string) =>
+      aliases.split(' ').flatMap(alias => findColumnsByAlias(alias, spellings, this.#unassigned))
+
+    for (const field of listingFields) {
+      if (wooCommerceFields.includes(field) && format !== 'woocommerce') continue
+
+      const isMultiColumn = multiColumnFields.includes(field)
+      if (!isMultiColumn && this.#isMapped(field)) continue
+
+      // A platform that has columns for its variants uses "Color" or "Material" only to describe a product.
+      const hasVariantColumns = format === 'woocommerce' || this.#isMapped('variant') || this.#isMapped('choices')
+      if (field === 'optionValue' && hasVariantColumns) continue
+
+      // Shopify's "Type" is the seller's own category. Its "Product category" comes from a fixed list.
+      if (field === 'category' && format === 'shopify') this.#assign(field, findColumns('type customproducttype'))
+
+      const matches = [...new Set(listingHeaderAliases[field].flatMap(findColumns))]
+      this.#assign(field, isMultiColumn ? matches.sort((a, b) => a - b) : matches.slice(0, 1))
     }
   }
 

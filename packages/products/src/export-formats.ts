@@ -1,3 +1,5 @@
+import { type ListingField, listingFields } from './listings/headers.ts'
+
 /**
  * The column headers in the product exports of other platforms, with one table each for WooCommerce, PrestaShop,
  * Shopify, Square, Etsy, and Google Merchant Center. A table's first row has Bazaar's field names (`-` for an ignored
@@ -80,7 +82,11 @@ export const headerAliases = {
   archived: [],
   enabled: [],
   currency: ['currencycode currency wahrungscode wahrung'],
-  perCustomer: ['percustomer'],
+  perCustomer: [
+    'percustomer',
+    'limitpercustomer maxpercustomer purchaselimit limitprokunde hochstmengeprokunde limiteparclient limiteporcliente limitepercliente limietperklant',
+    'limit limite limiet hochstmenge',
+  ],
   saleStarts: ['datesalepricestarts salestarts salepriceeffectivedate'],
   saleEnds: ['datesalepriceends saleends'],
   salePrice: [
@@ -106,5 +112,8 @@ export const headerAliases = {
 } satisfies Record<string, readonly string[]>
 
 /** What a column of a product file can contain, such as `price` or `title`. */
-export type ProductField = keyof typeof headerAliases
-export const productFields = Object.keys(headerAliases) as readonly ProductField[]
+export type ProductField = keyof typeof headerAliases | ListingField
+
+/** The fields of a single product, as opposed to those of its listing. */
+export const skuFields = Object.keys(headerAliases) as readonly (keyof typeof headerAliases)[]
+export const productFields: readonly ProductField[] = [...skuFields, ...listingFields]

@@ -1,4 +1,7 @@
 import { normalizeProductName } from '@bazaar/contract/product-name'
+import { indexListingsBySku } from './listings/match-listings.ts'
+import { isSameText, planListings } from './listings/plan-listings.ts'
+import type { ImportedListing, ListingPlan, ShopListing } from './listings/types.ts'
 import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } from './validation.ts'
 
 export interface ShopProduct {
@@ -14,7 +17,7 @@ export interface ShopProduct {
   perCustomer?: number
 }
 
-export interface ImportPlan {
+export interface ImportPlan extends ListingPlan {
   /** The new products and the changed values of existing ones. `PUT /products` takes this list. */
   changes: { name: string; sku?: string; title?: string; price?: number; quantity?: number; perCustomer?: number }[]
   /** Stock corrections. `counted` is the quantity in the file; `seen` is the shop's figure when the plan was made. */
@@ -32,6 +35,12 @@ export interface ImportOptions {
   removeOthers?: boolean
   /** True if the file has only SKUs and prices. Such an import updates existing products, but creates none. */
   isPriceList?: boolean
+  /** The listings that `readProducts` found in the file. */
+  fileListings?: readonly ImportedListing[]
+  /** All of the shop's listings, including drafts. */
+  shopListings?: readonly ShopListing[]
+  /** Whether the file's images replace those that a listing already has. */
+  replaceImages?: boolean
 }
 
 const changeLabels = { price: 'new prices', title: 'new titles', perCustomer: 'new limits per customer' } as const
@@ -40,11 +49,15 @@ const comparedFields = Object.keys(changeLabels) as (keyof typeof changeLabels)[
 export function planImport(
   fileProducts: readonly ImportedProduct[],
   shopProducts: readonly ShopProduct[],
-  { counted = false, removeOthers = false, isPriceList = false }: ImportOptions,
+  options: ImportOptions,
 ): ImportPlan {
-  const plan: ImportPlan = { changes: [], counts: [], gone: [], lines: [] }
+  const { counted = false, removeOthers = false, isPriceList = false } = options
+  const { shopListings = [], replaceImages = false } = options
+  const plan: Pick<ImportPlan, 'changes' | 'counts' | 'gone'> = { changes: [], counts: [], gone: [] }
   const notes: ImportNote[] = []
   const matches = matchProducts(fileProducts, shopProducts)
+  const fileListings = renameVariants(options.fileListings ?? [], matches, isPriceList)
+  const unchangedTitles = findUnchangedTitles(fileListings, shopListings)
 
   for (const imported of fileProducts) {
     const existing = matches.get(imported)
@@ -56,7 +69,7 @@ export function planImport(
     }
 
     const { name, onShelf: onHand = existing.quantity } = existing
-    const changedFields = diffProduct(existing, imported, notes)
+    const changedFields = diffProduct(existing, imported, unchangedTitles.has(name), notes)
     if (Object.keys(changedFields).length > 0) plan.changes.push({ name, ...changedFields })
 
     if (imported.quantity !== undefined && imported.quantity !== onHand) {
@@ -75,11 +88,53 @@ export function planImport(
     notes.push([label, quoteValue(getDisplayTitle(existing))])
   }
 
-  return { ...plan, lines: formatImportNotes(notes) }
+  const retitled = new Set(plan.changes.filter(({ title }) => title !== undefined).map(({ name }) => name))
+  const listingOptions = { retitled, gone: new Set(plan.gone), replaceImages }
+  const listingPlan = planListings(fileListings, shopListings, listingOptions, notes)
+
+  return { ...plan, ...listingPlan, lines: formatImportNotes(notes) }
+}
+
+/** Gives the variants the names that their products have in the shop, and drops those that a price list skips. */
+function renameVariants(
+  listings: readonly ImportedListing[],
+  matches: ReadonlyMap<ImportedProduct, ShopProduct>,
+  isPriceList: boolean,
+): ImportedListing[] {
+  const shopNames = new Map(Array.from(matches, ([imported, existing]) => [imported.name, existing.name]))
+
+  return listings.flatMap(listing => {
+    const variants = listing.variants
+      .filter(({ name }) => !isPriceList || shopNames.has(name))
+      .map(variant => ({ ...variant, name: shopNames.get(variant.name) ?? variant.name }))
+
+    return variants.length === 0 ? [] : { ...listing, variants }
+  })
+}
+
+/**
+ * Shopify's and WooCommerce's files have no title for a SKU, so the import composes one from the listing's title and
+ * the option values. Returns the SKUs for which neither has changed. These keep their titles, however they are worded.
+ */
+function findUnchangedTitles(fileListings: readonly ImportedListing[], shopListings: readonly ShopListing[]): Set<string> {
+  const listingsBySku = indexListingsBySku(shopListings)
+  const names = new Set<string>()
+
+  for (const { format, title, variants } of fileListings) {
+    if (format !== 'shopify' && format !== 'woocommerce') continue
+
+    for (const { name, values } of variants) {
+      const existing = listingsBySku.get(name)
+      const currentValues = existing?.variants.find(variant => variant.name === name)?.values
+      if (isSameText([title, values], [existing?.title, currentValues])) names.add(name)
+    }
+  }
+
+  return names
 }
 
 /** Returns the fields that the import changes, and adds a note for each to `notes`. */
-function diffProduct(existing: ShopProduct, imported: ImportedProduct, notes: ImportNote[]): Partial<ShopProduct> {
+function diffProduct(existing: ShopProduct, imported: ImportedProduct, keepsTitle: boolean, notes: ImportNote[]): Partial<ShopProduct> {
   const current = { ...existing, title: getDisplayTitle(existing) }
   const quotedTitle = quoteValue(current.title)
   const changes: Partial<ShopProduct> = {}
@@ -87,6 +142,7 @@ function diffProduct(existing: ShopProduct, imported: ImportedProduct, notes: Im
   for (const field of comparedFields) {
     const newValue = imported[field]
     if (newValue === undefined || newValue === current[field]) continue
+    if (field === 'title' && (keepsTitle || newValue === current.title.replaceAll(/\s+/g, ' '))) continue
 
     Object.assign(changes, { [field]: newValue })
     const description = field === 'title' ? `→ ${quoteValue(newValue)}` : `${current[field] ?? 'none'} → ${newValue}`

@@ -6,7 +6,7 @@ export {
   type ExportTarget,
   exportProductsCsv,
   exportTargets,
-} from './csv-export.ts'
+} from './export/csv-export.ts'
 export { type ImportOptions, type ImportPlan, planImport, type ShopProduct } from './import-plan.ts'
 export type {
   ImportedListing,

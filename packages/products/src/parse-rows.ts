@@ -1,25 +1,16 @@
-import { maxProducts } from '@bazaar/contract/limits'
 import { type DecimalSeparator, parseAmount } from './amount.ts'
+import { noPattern, yesPattern } from './cell-values.ts'
 import { formatColumnHint } from './columns.ts'
 import { fieldLabels, phrase } from './phrase.ts'
+import { type SelectedRow, selectProductRows } from './select-rows.ts'
 import type { ProductRow, ProductTable } from './table.ts'
-import { CellError, formatImportNotes, type ImportNote, quoteValue, type RawProduct } from './validation.ts'
+import { CellError, type ImportNote, quoteValue, type RawProduct } from './validation.ts'
 
 /** Matches the name of a totals row at the end of a table, in several languages. */
 const totalsRowPattern = /^(?:grand )?(?:total|totaal|totale|sum|summe|gesamt|insgesamt|somme|suma|soma|somma)\b/i
 
-/** Matches the placeholder variant name that Shopify and Square give a product without variants. */
-const defaultVariantPattern = /^(?:default title|regular)?$/i
-
-/** Values in WooCommerce's "Type" column that mark a parent row. Customers can buy only the parent's child products. */
-const parentTypePattern = /^(?:variable|grouped)\b/i
-
-/** Yes and no in other platforms' exports, in seven languages, because spreadsheets may translate them. */
-const yesPattern = /^(?:1|y|yes|true|ja|wahr|oui|vrai|s[ií]|verdadero|vero|waar|sim|verdadeiro)$/i
-const noPattern = /^(?:n|no|false|nein|falsch|non|faux|falso|nee|onwaar|n[aã]o)$/i
-
-/** What other platforms write for a product that isn't for sale. */
-const unpublishedPattern = /^(?:draft|archived|inactive|unlisted|private|pending)$/i
+/** What people write in a "Limit" column for a product that has none. */
+const noLimitPattern = /^(?:|[-–—∞]|n\/a|no|none|no limit|unlimited|kein(?:e|s| limit)?|unbegrenzt|aucune?|illimité|geen)$/i
 
 /** What other platforms write for a product that is out of stock, even if they still take orders for it. */
 const soldOutPattern = /^(?:0|out.?of.?stock|(?:on)?backorder|preorder)$/i
@@ -27,28 +18,27 @@ const soldOutPattern = /^(?:0|out.?of.?stock|(?:on)?backorder|preorder)$/i
 /** A number that a spreadsheet has shortened in a narrow column: 4006381333931 becomes 4.00638E+12. */
 const truncatedNumberPattern = /^\d(?:[.,]\d+)?E\+?\d+$/i
 
-/** A table row that describes a product for sale, with its full title. */
-interface TitledRow {
-  row: ProductRow
-  title: string
-}
-
 export interface ParsedProducts {
   rawProducts: RawProduct[]
-  /** Things that the owner should know about the import, one line for each kind. */
-  notes: string[]
+  /** The row of each raw product, in the same order; empty for a JSON file. */
+  rows: SelectedRow[]
+  /** Things that the owner should know about the import. */
+  notes: ImportNote[]
 }
 
 /** Turns the rows of a table into products that still need validation. */
-export function parseProductRows(table: ProductTable, today: string, decimals: number): ParsedProducts {
+export function parseProductRows(
+  table: ProductTable,
+  { today, decimals, includeDrafts }: { today: string; decimals: number; includeDrafts: boolean },
+): ParsedProducts {
   const unusedColumns = table.fileColumns.filter(({ role }) => role === 'not used')
   const columnNotes = unusedColumns.map(({ heading }): ImportNote => [phrase('not used'), quoteValue(heading)])
   const skipped: ImportNote[] = []
-  const rows = selectProductRows(table, skipped)
+  const rows = selectProductRows(table, includeDrafts, skipped)
 
   const parser = new RowParser(table, { today, decimals, decimalSeparator: inferDecimalSeparator(rows) })
   const rawProducts = flagTotalsRow(rows.map(row => parser.parse(row)))
-  return { rawProducts, notes: formatImportNotes([...columnNotes, ...parser.notes, ...skipped]) }
+  return { rawProducts, rows, notes: [...columnNotes, ...parser.notes, ...skipped] }
 }
 
 interface RowParserOptions {
@@ -72,7 +62,7 @@ class RowParser {
     this.#options = options
   }
 
-  parse({ row, title }: TitledRow): RawProduct {
+  parse({ row, group, title, isDraft }: SelectedRow): RawProduct {
     // Etsy writes the SKUs of all variations into one cell, so that cell isn't the product's own SKU.
     const hasChoices = row.getAll('choices').some(text => text !== '')
     const sku = hasChoices ? '' : row.get('sku')
@@ -82,15 +72,17 @@ class RowParser {
     }
 
     const hasSeparateTitle = sku !== '' && title !== '' && title !== sku
-    const limit = row.get('perCustomer')
+    const isSoldIndividually = [row, group.head].some(source => yesPattern.test(source.get('soldIndividually')))
+    const limit = row.get('perCustomer') || (isSoldIndividually ? '1' : '')
     return {
       location: phrase('row {row}', { row: row.row }),
       rowError: row.rowError,
+      isDraft,
       name: truncatedNumberPattern.test(sku) ? createTruncatedSkuError(sku) : name,
       title: hasSeparateTitle ? title : undefined,
       price: this.#parsePrice(row),
       quantity: this.#parseQuantity(row, name),
-      perCustomer: limit === '' ? undefined : this.#parseNumber('perCustomer', limit),
+      perCustomer: noLimitPattern.test(limit) ? undefined : this.#parseNumber('perCustomer', limit),
     }
   }
 
@@ -223,71 +215,8 @@ function createTruncatedSkuError(sku: string): CellError {
   return new CellError(phrase('the number {sku} has lost its last digits: {cure}', { sku: quoteValue(sku), cure: fix }))
 }
 
-/** Selects the rows of products for sale, and notes the others in `skipped`. Throws if there are too many. */
-function selectProductRows({ rows, columns }: ProductTable, skipped: ImportNote[]): TitledRow[] {
-  const selected: (TitledRow & { isEnabled: boolean })[] = []
-  const firstOfGroup = new Map<string, ProductRow>()
-
-  // In old PrestaShop exports, 1 in the `enabled` column means "sold out". The column is therefore trusted only once a
-  // row shows the normal meaning, such as 1 for a product that is in stock.
-  let isEnabledColumnReliable = false
-  for (const row of rows) {
-    const group = row.get('group')
-    const firstRow = (group !== '' && firstOfGroup.get(group)) || row
-    firstOfGroup.set(group, firstRow)
-
-    // Shopify writes an extra row for each image after a product's first.
-    const isImageRow = firstRow !== row && row.get('variant') === ''
-    if (row.get('price') === '' && (isImageRow || parentTypePattern.test(row.get('type')))) continue
-
-    const title = buildTitle(row, firstRow)
-    const published = row.getAll('published').map((text, index) => text || firstRow.getAll('published')[index])
-    if (published.some(isUnpublished) || yesPattern.test(row.get('archived'))) {
-      skipped.push(createNotForSaleNote(row, title))
-      continue
-    }
-
-    const isEnabled = row.get('enabled') !== '0'
-    const isInStock = Number(row.get('quantity')) > 0
-    if (isEnabled === isInStock) isEnabledColumnReliable = true
-
-    selected.push({ row, title, isEnabled })
-    if (selected.length > maxProducts) {
-      throw new Error(phrase('it has more than {max} products, which is what a shop takes', { max: maxProducts }))
-    }
-  }
-
-  if (columns.enabled.length === 0 || !isEnabledColumnReliable) return selected
-
-  for (const { row, title, isEnabled } of selected) {
-    if (!isEnabled) skipped.push(createNotForSaleNote(row, title))
-  }
-
-  return selected.filter(({ isEnabled }) => isEnabled)
-}
-
-function createNotForSaleNote(row: ProductRow, title: string): ImportNote {
-  return [phrase('left out, since they are not for sale there'), quoteValue(row.get('sku') || title)]
-}
-
-/** Whether a product isn't for sale. WooCommerce writes 1 for a published product and other numbers for drafts. */
-function isUnpublished(text = ''): boolean {
-  const number = parseAmount(text, '.')?.value
-  return noPattern.test(text) || unpublishedPattern.test(text) || (number !== undefined && number !== 1)
-}
-
-/** Returns a product's full title. For a variant, this includes its options, such as `T-Shirt - Red, L`. */
-function buildTitle(row: ProductRow, firstRow: ProductRow): string {
-  const title = row.get('title') || firstRow.get('title')
-  const attributes = /^variation\b/i.test(row.get('type')) ? row.getAll('attribute') : []
-  const variant = [...row.getAll('variant'), ...attributes].filter(text => !defaultVariantPattern.test(text)).join(', ')
-  const titleIncludesVariant = title.endsWith(variant) && !/[\p{L}\p{N}]/u.test(title.at(-variant.length - 1) ?? '')
-
-  return titleIncludesVariant ? title : [title, variant].filter(text => text !== '').join(' - ')
-}
-
 /** Infers the file's decimal separator from its unambiguous numbers; null if there are none, or if they disagree. */
-function inferDecimalSeparator(products: readonly TitledRow[]): DecimalSeparator | null {
+function inferDecimalSeparator(products: readonly SelectedRow[]): DecimalSeparator | null {
   const texts = products.flatMap(({ row }) => [row.get('price'), row.get('salePrice'), ...row.getAll('quantity')])
   const separators = new Set(texts.flatMap(text => parseAmount(text, null)?.decimalSeparator ?? []))
   const [separator = null] = separators

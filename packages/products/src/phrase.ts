@@ -18,4 +18,13 @@ export const fieldLabels = {
   saleStarts: phrase('first day of the sale'),
   saleEnds: phrase('last day of the sale'),
   variant: phrase('variant'),
+  optionValue: phrase('option'),
+  description: phrase('description'),
+  markdown: phrase('description'),
+  shortDescription: phrase('short description'),
+  category: phrase('category'),
+  images: phrase('image URLs'),
+  delivery: phrase('delivery'),
+  manufacturer: phrase('manufacturer'),
+  safety: phrase('safety information'),
 }

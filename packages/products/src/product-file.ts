@@ -1,15 +1,19 @@
 import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/days'
 import { maxProducts } from '@bazaar/contract/limits'
 import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from './columns.ts'
-import { hasThirdPartyColumns } from './csv-export.ts'
+import { hasThirdPartyColumns } from './export/csv-export.ts'
+import { readListings } from './listings/read-listings.ts'
+import type { ImportedListing } from './listings/types.ts'
 import type { OpenedFile } from './open-file.ts'
 import { type ParsedProducts, parseProductRows } from './parse-rows.ts'
 import { phrase } from './phrase.ts'
 import { findProductTable, type ProductTable } from './table.ts'
-import { formatErrorList, type ImportedProduct, quoteValue, type RawProduct, validateProducts } from './validation.ts'
+import { formatErrorList, formatImportNotes, type ImportedProduct, quoteValue, type RawProduct, validateProducts } from './validation.ts'
 
 export interface ProductFile {
   products: ImportedProduct[]
+  /** Empty if the file has only SKUs, titles, prices, and stock. Otherwise, each product is in one listing. */
+  listings: ImportedListing[]
   notes: string[]
   /** Which product field each column was mapped to; empty for a JSON file. */
   columns: FileColumn[]
@@ -27,6 +31,8 @@ export interface ReadProductsOptions {
   today?: string
   /** How many decimals the shop's currency has. Defaults to 2. */
   decimals?: number
+  /** Whether to read drafts too. Only their listings hide them, so set this only if you save the listings. */
+  includeDrafts?: boolean
 }
 
 /** Reads products from a file. Throws `ProductFileError` if rows have errors, or if names or prices have no column. */
@@ -39,19 +45,20 @@ export function readProducts(
     savedMappings = [],
     today = toLocalDate(Date.now(), getSystemTimeZone()),
     decimals = 2,
+    includeDrafts = false,
   } = options
 
   let columns: FileColumn[] = []
   try {
     const table = sheets.length === 0 ? null : findProductTable(sheets, overrides, savedMappings)
     columns = table?.fileColumns ?? []
-    const { rawProducts, notes } = table === null ? parseJsonProducts(json) : parseProductRows(table, today, decimals)
+    const parsed = table === null ? parseJsonProducts(json) : parseProductRows(table, { today, decimals, includeDrafts })
 
-    const products = validateOrThrow(rawProducts, decimals, columns)
+    const { products, listings, notes } = validateOrThrow(parsed, table, decimals)
     if (isEncodingGuessed) notes.push(...getEncodingNotes(products))
 
     const isPriceList = table !== null && hasOnlySkusAndPrices(table)
-    return { products, notes, columns, isPriceList, isThirdPartyExport: hasThirdPartyColumns(columns) }
+    return { products, listings, notes, columns, isPriceList, isThirdPartyExport: hasThirdPartyColumns(columns) }
   } catch (error) {
     if (error instanceof ProductFileError) throw error
     throw new ProductFileError((error as Error).message, { columns })
@@ -59,17 +66,29 @@ export function readProducts(
 }
 
 function validateOrThrow(
-  rawProducts: readonly RawProduct[],
+  { rawProducts, rows, notes }: ParsedProducts,
+  table: ProductTable | null,
   decimals: number,
-  columns: FileColumn[],
-): ImportedProduct[] {
-  if (rawProducts.length === 0) throw new Error(phrase('it has no products'))
+): Pick<ProductFile, 'products' | 'listings' | 'notes'> {
+  const { products: validProducts, errors, skippedDrafts } = validateProducts(rawProducts, decimals)
+  const products = [...validProducts.values()]
+  if (products.length === 0 && errors.length === 0) {
+    throw new Error([phrase('it has no products'), ...formatImportNotes(skippedDrafts)].join('\n  '))
+  }
 
-  const { products, errors } = validateProducts(rawProducts, decimals)
-  if (errors.length === 0) return products
+  const validRows = rows.flatMap((row, index) => {
+    const product = validProducts.get(index)
+    return product === undefined ? [] : { ...row, product }
+  })
+  const { listings, notes: remarks } = table === null ? { listings: [], notes: [] } : readListings(table, validRows)
+  if (errors.length === 0) return { products, listings, notes: formatImportNotes([...notes, ...skippedDrafts, ...remarks]) }
 
-  const invalidRowCount = rawProducts.length - products.length
-  throw new ProductFileError(formatErrorList(errors), { columns, validProducts: products, invalidRowCount })
+  throw new ProductFileError(formatErrorList(errors), {
+    columns: table?.fileColumns ?? [],
+    validProducts: products,
+    validListings: listings,
+    invalidRowCount: rawProducts.length - products.length,
+  })
 }
 
 /** Quotes a title with non-ASCII letters, if there is one, so that the owner can check the guessed encoding. */
@@ -114,5 +133,5 @@ function parseJsonProducts(list: unknown): ParsedProducts {
     }
   })
 
-  return { rawProducts, notes: [] }
+  return { rawProducts, rows: [], notes: [] }
 }

@@ -21,6 +21,7 @@ const maxHeaderSearchRows = 100
 export interface ProductTable extends HeaderMapping {
   /** The table's data rows, which are parsed lazily. */
   rows: Iterable<ProductRow>
+  headers: readonly string[]
   fileColumns: FileColumn[]
 }
 
@@ -33,6 +34,10 @@ export interface ProductRow {
   getAll(field: ProductField): string[]
   /** Returns the row's value for a field such as `price`, or '' if the table has no column for that field. */
   get(field: ProductField): string
+  /** Like `get`, but leaves HTML entities as they are, for a cell that holds HTML or Markdown. */
+  getSource(field: ProductField): string
+  /** Returns the value in a column, or '' if there is no such column. */
+  getCell(column: number): string
 }
 
 /** Finds the first table with names and prices. If there is none, the error says what the closest match lacks. */
@@ -55,7 +60,7 @@ export function findProductTable(
         const fileColumns = describeColumns(cells, columns, topRows.slice(index + 1))
         if (hasNameColumn && columns.price.length > 0) {
           assertOverridesExist(fileColumns, overrides)
-          return { ...mapping, fileColumns, rows: iterateRows(sheet, { index, cells, columns }) }
+          return { ...mapping, headers: cells, fileColumns, rows: iterateRows(sheet, { index, cells, columns }) }
         }
 
         // Recognized columns matter most; the total number of columns only breaks ties.
@@ -142,7 +147,14 @@ function createRow({ priceAt }: Sheet, columns: ColumnIndexes, cells: readonly s
   }
   const getAll = (field: ProductField) => columns[field].map(column => readCell(field, column))
 
-  return { row: index + 1, rowError: null, getAll, get: field => getAll(field)[0] ?? '' }
+  return {
+    row: index + 1,
+    rowError: null,
+    getAll,
+    get: field => getAll(field)[0] ?? '',
+    getSource: field => unescapeSpreadsheetText(cells[columns[field][0] ?? -1] ?? ''),
+    getCell: column => decodeHtmlEntities(unescapeSpreadsheetText(cells[column] ?? '')),
+  }
 }
 
 /** Reports a value in a column without a header, as when an unquoted comma splits a value and shifts the rest. */

@@ -8,6 +8,8 @@ export interface RawProduct {
   location: string
   /** What is wrong with the row as a whole, such as a value without a header; null if nothing is. */
   rowError: string | null
+  /** Drafts are often unfinished, so one with an error is skipped instead of stopping the import. */
+  isDraft?: boolean
   name: unknown
   /** The text that customers see instead of the name. If there is no title, they see the name. */
   title: unknown
@@ -31,33 +33,40 @@ export class CellError extends Error {}
 
 const validNamePattern = new RegExp(namePattern, 'u')
 
-/** Returns the valid products and the errors in all the others, such as `row 5: the price is missing`. */
-export function validateProducts(
-  rawProducts: readonly RawProduct[],
-  decimals: number,
-): { products: ImportedProduct[]; errors: string[] } {
-  const products: ImportedProduct[] = []
-  const errors: string[] = []
-  const locationByName = new Map<string, string>()
+export interface ValidatedProducts {
+  /** The valid products by their index in `rawProducts`. */
+  products: Map<number, ImportedProduct>
+  /** The errors in all other products, such as `row 5: the price is missing`. */
+  errors: string[]
+  /** The drafts that have errors. */
+  skippedDrafts: ImportNote[]
+}
 
-  for (const raw of rawProducts) {
-    const product = normalizeProduct(raw)
-    const productErrors = findErrors(raw, product, decimals)
+export function validateProducts(rawProducts: readonly RawProduct[], decimals: number): ValidatedProducts {
+  const result: ValidatedProducts = { products: new Map(), errors: [], skippedDrafts: [] }
+  const entries = rawProducts.map(raw => ({ raw, product: normalizeProduct(raw) }))
 
-    const earlier = locationByName.get(product.name)
-    if (earlier !== undefined && product.name !== '') {
-      productErrors.push(
-        phrase('{name} stands in {earlier} already: remove one', { name: quoteValue(product.name), earlier }),
-      )
-    } else {
-      locationByName.set(product.name, raw.location)
-    }
-
-    if (productErrors.length === 0) products.push(product)
-    for (const error of productErrors) errors.push(`${raw.location}: ${error}`)
+  // Of two products with the same name, a draft is the one to go. Duplicating a product makes a draft with its SKU.
+  const firstByName = new Map<string, RawProduct>()
+  for (const { raw, product } of entries) {
+    const first = firstByName.get(product.name)
+    if (first === undefined || (first.isDraft && !raw.isDraft)) firstByName.set(product.name, raw)
   }
 
-  return { products, errors }
+  for (const [index, { raw, product }] of entries.entries()) {
+    const errors = findErrors(raw, product, decimals)
+    const first = firstByName.get(product.name) ?? raw
+    if (first !== raw && product.name !== '') {
+      const earlier = first.location
+      errors.push(phrase('{name} stands in {earlier} already: remove one', { name: quoteValue(product.name), earlier }))
+    }
+
+    if (errors.length === 0) result.products.set(index, product)
+    else if (raw.isDraft) result.skippedDrafts.push([phrase('drafts skipped'), `${raw.location} (${errors[0]})`])
+    else result.errors.push(...errors.map(error => `${raw.location}: ${error}`))
+  }
+
+  return result
 }
 
 /** The result only matches its type if `findErrors` finds nothing. */

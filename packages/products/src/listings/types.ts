@@ -1,3 +1,6 @@
+/** Who wrote a file. `bazaar` is the spreadsheet export, and `spreadsheet` is any other table. */
+export type FileFormat = 'bazaar' | 'shopify' | 'woocommerce' | 'spreadsheet'
+
 export type ListingDelivery = 'ship' | 'pickup' | 'none'
 
 export interface ListingOptionValues {
@@ -30,6 +33,10 @@ export interface ImportedVariant {
 export interface ImportedListing extends ListingDetails {
   /** A slug that is unique in the file: the file's own handle or listing ID, or else made from the title. */
   handle: string
+  /** Whether the file itself names the listing, so that `handle` may identify one in the shop. */
+  hasOwnHandle: boolean
+  /** The format decides what the file can express. Shopify's has no "pickup only", for example. */
+  format: FileFormat
   title: string
   options: ListingOptionValues[]
   variants: ImportedVariant[]

@@ -1,0 +1,29 @@
+import { normalizeProductName } from '@bazaar/contract/product-name'
+
+/** Yes and no in seven languages, because spreadsheets may translate them. */
+export const yesPattern = /^(?:1|y|yes|true|ja|wahr|oui|vrai|s[iíì]|verdadero|vero|waar|sim|verdadeiro)$/i
+export const noPattern = /^(?:n|no|false|nein|falsch|non|faux|falso|nee|onwaar|n[aã]o)$/i
+
+/** Turns a cell into a single line of visible text, as titles, categories, and option values need it. */
+export function toSingleLine(text: string): string {
+  return normalizeProductName(text.toWellFormed().replaceAll(/\p{Cc}+/gu, ' '))
+}
+
+/** Normalizes the line breaks of a text with several lines, and removes other control characters. */
+export function toMultiline(text: string): string {
+  return text
+    .toWellFormed()
+    .replaceAll(/\r\n?/g, '\n')
+    .replaceAll(/[^\P{Cc}\n\t]/gu, '')
+    .trim()
+}
+
+/** Splits one of WooCommerce's lists, in which `\,` is a comma that belongs to a value. */
+export function splitWooCommerceList(text: string): string[] {
+  return text.split(/(?<!\\),/).map(item => toSingleLine(item.replaceAll('\\,', ',')))
+}
+
+export function joinWooCommerceList(items: readonly string[]): string {
+  // The space keeps a backslash at the end of an item from escaping the comma after it.
+  return items.map(item => item.replaceAll(',', '\\,').replace(/\\$/, '\\ ')).join(', ')
+}

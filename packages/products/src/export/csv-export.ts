@@ -1,0 +1,35 @@
+import type { DecimalSeparator } from '../amount.ts'
+import { formatCsv } from '../csv.ts'
+import type { ShopProduct } from '../import-plan.ts'
+import { type ExportedListings, groupForExport } from './export-rows.ts'
+import { buildShopifyTable, shopifyListingHeaders, shopifyProductHeaders } from './shopify.ts'
+import { buildSpreadsheet } from './spreadsheet.ts'
+import { buildWooCommerceTable, wooCommerceListingHeaders, wooCommerceProductHeaders } from './woocommerce.ts'
+
+export const exportTargets = ['spreadsheet', 'shopify', 'woocommerce'] as const
+export type ExportTarget = (typeof exportTargets)[number]
+
+/**
+ * Returns the products as CSV for a spreadsheet, Shopify, or WooCommerce. `readProducts` can import each of them.
+ * The listings' columns come after those of the products, so that a script that counts columns keeps working.
+ */
+export function exportProductsCsv(
+  products: readonly ShopProduct[],
+  target: ExportTarget = 'spreadsheet',
+  decimalSeparator?: DecimalSeparator,
+  listings?: ExportedListings,
+): string {
+  const builders = { spreadsheet: buildSpreadsheet, shopify: buildShopifyTable, woocommerce: buildWooCommerceTable }
+  return formatCsv(builders[target](groupForExport(products, listings)), decimalSeparator)
+}
+
+/** Whether a file has exactly the columns that `exportProductsCsv` writes for Shopify or WooCommerce. */
+export function hasThirdPartyColumns(columns: readonly { heading: string }[]): boolean {
+  const headerLine = columns.map(({ heading }) => heading).join()
+  return [
+    shopifyProductHeaders,
+    [...shopifyProductHeaders, ...shopifyListingHeaders],
+    wooCommerceProductHeaders,
+    [...wooCommerceProductHeaders, ...wooCommerceListingHeaders],
+  ].some(headers => headers.join() === headerLine)
+}

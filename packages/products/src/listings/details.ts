@@ -1,0 +1,183 @@
+import {
+  maxListingDescriptionLength,
+  maxListingLabelLength,
+  maxListingNoticeLength,
+  maxListingPosition,
+} from '@bazaar/contract/listing-rules'
+import { parseAmount } from '../amount.ts'
+import { noPattern, splitWooCommerceList, toMultiline, toSingleLine } from '../cell-values.ts'
+import { decodeHtmlEntities } from '../csv.ts'
+import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
+import { plainTextToMarkdown } from '../descriptions/markdown.ts'
+import type { ProductField } from '../export-formats.ts'
+import { fieldLabels, phrase } from '../phrase.ts'
+import type { SelectedRow } from '../select-rows.ts'
+import type { ProductRow, ProductTable } from '../table.ts'
+import type { RowGroup } from './groups.ts'
+import type { ListingRemarks } from './remarks.ts'
+import type { FileFormat, ListingDelivery, ListingDetails } from './types.ts'
+
+const deliveryPatterns: Record<ListingDelivery, RegExp> = {
+  ship: /^(?:ship(?:ping|ped)?|versand|livraison|expédition|env[ií]o|spedizione|verzending)?$/i,
+  pickup: /^(?:pick.?up(?: only)?|(?:nur )?abholung|retrait|recogida|ritiro|afhalen|retirada|levantamento)$/i,
+  none: /^(?:none|no shipping|digital|virtual|keine?|kein versand|aucune?|ningun[ao]|nessun[ao]|geen|nenhuma?)$/i,
+}
+
+/** What Shopify and WooCommerce write for a product without a category. */
+const uncategorizedPattern =
+  /^(?:uncategori[sz]ed|unkategorisiert|non classé|sin categor(?:ía|izar)|senza categoria|geen categorie|sem categoria)$/i
+
+/** Reads what a group's rows say about their listing as a whole. */
+export class DetailsReader {
+  readonly #table: ProductTable
+  readonly #remarks: ListingRemarks
+
+  constructor(table: ProductTable, remarks: ListingRemarks) {
+    this.#table = table
+    this.#remarks = remarks
+  }
+
+  /** The result has no member for a column that the file doesn't have. */
+  read(group: RowGroup, variants: readonly SelectedRow[]): ListingDetails {
+    const { format } = this.#table
+    const hasStatus = this.#has('draft') || ((format === 'shopify' || format === 'woocommerce') && this.#has('published'))
+    const details = {
+      description: this.#readDescription(group),
+      category: this.#readCategory(group),
+      isDraft: hasStatus ? variants.some(({ isDraft }) => isDraft) : undefined,
+      delivery: this.#readDelivery(group, variants),
+      position: this.#readPosition(group),
+      manufacturer: this.#readNotice(group, 'manufacturer'),
+      safety: this.#readNotice(group, 'safety'),
+    }
+
+    return Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined))
+  }
+
+  #has(field: ProductField): boolean {
+    return this.#table.columns[field].length > 0
+  }
+
+  /** Returns the first row that has a value for the field. A listing has only one, so other values get a remark. */
+  #findRow({ head, rows }: RowGroup, field: keyof typeof fieldLabels & ProductField): ProductRow {
+    const getText = (row: ProductRow) => row.getAll(field).find(text => text !== '') ?? ''
+    const [first = head, ...others] = rows.filter(row => getText(row) !== '')
+
+    const differing = others.find(row => getText(row) !== getText(first))
+    if (differing !== undefined) {
+      const label = phrase('{field} ignored because an earlier row of the product has one', { field: fieldLabels[field] })
+      this.#remarks.add(label, differing, getText(differing))
+    }
+
+    return first
+  }
+
+  #readDescription(group: RowGroup): string | undefined {
+    const fields = (['shortDescription', 'description', 'markdown'] as const).filter(field => this.#has(field))
+    if (fields.length === 0) return undefined
+
+    const parts: string[] = []
+    let lastRow = group.head
+
+    for (const field of fields) {
+      const row = this.#findRow(group, field)
+      const source = toMultiline(row.getSource(field))
+      if (source === '') continue
+
+      const { markdown, hasMedia } =
+        field === 'markdown' ? { markdown: source, hasMedia: false } : convertDescription(source, this.#table.format)
+      if (hasMedia) this.#remarks.add(phrase('images and videos removed from the description'), row, row.get('title'))
+
+      parts.push(markdown)
+      lastRow = row
+    }
+
+    // Many shops repeat the short description at the start of the long one.
+    const distinct = parts.filter((part, index) => part !== '' && !parts[index + 1]?.startsWith(part))
+    return this.#remarks.shorten(distinct.join('\n\n'), maxListingDescriptionLength, lastRow)
+  }
+
+  #readCategory(group: RowGroup): string | null | undefined {
+    if (!this.#has('category')) return undefined
+
+    const { format } = this.#table
+    const row = this.#findRow(group, 'category')
+    const text = row.getAll('category').find(text => text !== '') ?? ''
+    const paths = format === 'woocommerce' ? splitWooCommerceList(text) : [toSingleLine(text)]
+    const names = paths.map(path => (format === 'bazaar' ? path : getCategoryName(path))).filter(name => name !== '')
+
+    // WooCommerce lists a product under "Clothing" and under "Clothing > Hoodies". The second says more.
+    const parents = new Set(paths.flatMap(path => path.split(' > ').slice(0, -1)))
+    const [name = names[0], ...others] = names.filter(name => !parents.has(name))
+    if (others.length > 0) this.#remarks.add(phrase('only the first category imported'), row, text)
+
+    return name === undefined ? null : this.#remarks.shorten(name, maxListingLabelLength, row)
+  }
+
+  #readDelivery(group: RowGroup, variants: readonly SelectedRow[]): ListingDelivery | undefined {
+    if (this.#has('delivery')) {
+      const row = this.#findRow(group, 'delivery')
+      const text = toSingleLine(row.get('delivery'))
+      const delivery = (['ship', 'pickup', 'none'] as const).find(delivery => deliveryPatterns[delivery].test(text))
+      if (delivery === undefined) this.#remarks.add(phrase("delivery ignored because it isn't ship, pickup, or none"), row, text)
+
+      return delivery
+    }
+
+    if (this.#table.format !== 'woocommerce' && !this.#has('requiresShipping')) return undefined
+
+    const isVirtual = ({ row }: SelectedRow) =>
+      /\bvirtual\b/i.test(row.get('type')) || noPattern.test(row.get('requiresShipping')) || row.get('requiresShipping') === '0'
+    if (variants.every(isVirtual)) return 'none'
+
+    const virtual = variants.find(isVirtual)
+    if (virtual !== undefined) {
+      this.#remarks.add(phrase('needs shipping because other variants of the product do'), virtual.row, virtual.title)
+    }
+
+    return 'ship'
+  }
+
+  #readPosition(group: RowGroup): number | undefined {
+    if (!this.#has('position')) return undefined
+
+    // In WooCommerce, a variation's position orders it among its siblings, and 0 is only the default.
+    const isWooCommerce = this.#table.format === 'woocommerce'
+    const row = (!isWooCommerce && group.rows.find(row => row.get('position') !== '')) || group.head
+    const text = row.get('position')
+    const position = text === '' ? 0 : (parseAmount(text, null)?.value ?? Number.NaN)
+    if (isWooCommerce && position === 0) return undefined
+    if (Number.isInteger(position) && position >= 0 && position <= maxListingPosition) return position
+
+    const label = phrase("position ignored because it isn't a whole number from 0 to {max}", { max: maxListingPosition })
+    this.#remarks.add(label, row, text)
+    return undefined
+  }
+
+  #readNotice(group: RowGroup, field: 'manufacturer' | 'safety'): string | undefined {
+    if (!this.#has(field)) return undefined
+
+    const row = this.#findRow(group, field)
+    return this.#remarks.shorten(toMultiline(row.get(field)), maxListingNoticeLength, row)
+  }
+}
+
+/** Converts a description from the way that the file's platform writes it to Markdown. */
+export function convertDescription(source: string, format: FileFormat): ConvertedHtml {
+  if (format === 'woocommerce') {
+    // WooCommerce writes a line break as `\n`, and those two characters themselves as `\\n`.
+    const html = source.replaceAll(/\\\\n|\n?\\n/g, escaped => (escaped === '\\\\n' ? '\\n' : '\n'))
+    return htmlToMarkdown(html, { keepsLineBreaks: true })
+  }
+
+  // Shopify's column is always HTML, but files that people fill in by hand often have plain lines in it.
+  if (format === 'shopify') return htmlToMarkdown(source, { keepsLineBreaks: !looksLikeHtml(source) })
+  if (looksLikeHtml(source)) return htmlToMarkdown(source)
+  return { markdown: plainTextToMarkdown(toMultiline(decodeHtmlEntities(source))), hasMedia: false }
+}
+
+/** Returns `Hoodies` for `Clothing > Hoodies`, and '' for `Uncategorized`. */
+export function getCategoryName(path: string): string {
+  const name = path.split(' > ').at(-1)?.trim() ?? ''
+  return uncategorizedPattern.test(name) ? '' : name
+}

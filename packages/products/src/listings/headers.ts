@@ -1,0 +1,55 @@
+/** Returns each header with and without a number after it, as in "Image" and "Image 2". */
+const numbered = (headers: string) => headers.replaceAll(/\S+/g, '$& $&#')
+
+/**
+ * The headers of the columns that describe a listing, as `normalizeHeader` spells them: those of Shopify, of
+ * WooCommerce in its translations, and of handmade lists in seven languages. Earlier entries win.
+ */
+export const listingHeaderAliases = {
+  listing: ['listing listingid itemgroupid'],
+  listingTitle: ['listingtitle'],
+  markdown: ['descriptionmarkdown'],
+  shortDescription: [
+    'shortdescription kurzbeschreibung descripcioncorta descriptioncourte brevedescrizione descrizionebreve kortebeschrijving descricaocurta descricaobreve',
+  ],
+  description: [
+    'bodyhtml description productdescription longdescription beschreibung produktbeschreibung artikelbeschreibung descripcion descrizione beschrijving omschrijving descricao',
+  ],
+  category: [
+    'category categories productcategory kategorie kategorien warengruppe categorie categoria categorias categorieen',
+  ],
+  imagePosition: ['imageposition'],
+  variantImage: ['variantimage variantimageurl variantenbild'],
+  images: [
+    numbered(
+      'imagesrc productimageurl imagelink additionalimagelink image images imageurl imageurls picture pictures photo photos photourl ' +
+        'bild bilder bildurl bildurls foto fotos urlimage urldelimage imagen imagenes urlimagen urldeimagen urldelaimagen ' +
+        'immagine immagini urlimmagine afbeelding afbeeldingen afbeeldingurl imagem imagens urlimagem urldaimagem',
+    ),
+  ],
+  position: ['position sortorder reihenfolge posicion posizione positie posicao'],
+  draft: ['draft entwurf brouillon borrador bozza concept rascunho'],
+  delivery: ['delivery lieferung livraison entrega consegna levering'],
+  requiresShipping: ['variantrequiresshipping requiresshipping'],
+  manufacturer: ['manufacturer hersteller fabricant fabricante produttore fabrikant'],
+  safety: [
+    'safety safetyinformation warnings sicherheitshinweise warnhinweise securite avertissements seguridad advertencias sicurezza avvertenze veiligheid waarschuwingen seguranca',
+  ],
+  optionName: [
+    'option#name attribute#name attribut#name nombredelatributo# nomdelattribut# attributo#nome attribuut#naam nomedoatributo# atributo#nome',
+  ],
+  optionOrder: ['option#order'],
+  optionValue: [
+    `option#value option#wert ${numbered('option opcion opzione optie opcao')} variant variante ` +
+      'size große grosse groesse taille talla tamano taglia misura maat tamanho ' +
+      'color colour farbe couleur colore kleur cor material matiere materiale materiaal style stil estilo stile stijl format formato',
+  ],
+  id: ['id'],
+  parent: ['parent ubergeordnetesprodukt superior genitore hoofd ascendente pai'],
+  soldIndividually: [
+    'soldindividually? nureinzelnverkaufen? vendidoindividualmente? vendreindividuellement? vendutosingolarmente? wordtindividueelverkocht? venderindividualmente?',
+  ],
+} satisfies Record<string, readonly string[]>
+
+export type ListingField = keyof typeof listingHeaderAliases
+export const listingFields = Object.keys(listingHeaderAliases) as readonly ListingField[]

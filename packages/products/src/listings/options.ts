@@ -1,0 +1,141 @@
+import { nameLengthMax } from '@bazaar/contract/limits'
+import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/listing-rules'
+import { splitWooCommerceList, toSingleLine } from '../cell-values.ts'
+import { phrase } from '../phrase.ts'
+import { defaultVariantPattern } from '../select-rows.ts'
+import type { ProductRow, ProductTable } from '../table.ts'
+import { getOptionColumns, isVariationRow, type RowGroup, readOptionValue } from './groups.ts'
+import type { ListingRemarks } from './remarks.ts'
+
+/** The value of a variant that the file gives none for, since a listing needs one for each of its options. */
+const missingValue = '–'
+
+export interface FileOption {
+  name: string
+  /** The order of the values, if the file states one. Otherwise, the order of the rows counts. */
+  order: string[]
+  values: Map<ProductRow, string>
+}
+
+interface OptionColumn {
+  heading: string
+  value: number
+  /** -1 if the file has no such column. */
+  name: number
+  order: number
+}
+
+/** Reads the options of a group's rows. */
+export class OptionReader {
+  readonly #table: ProductTable
+  readonly #remarks: ListingRemarks
+  readonly #columns: OptionColumn[]
+
+  constructor(table: ProductTable, remarks: ListingRemarks) {
+    this.#table = table
+    this.#remarks = remarks
+
+    // "Option 2 name" belongs to "Option 2 value", wherever the two are in the file.
+    const getNumber = (column: number) => /\d+/.exec(table.headers[column] ?? '')?.[0]
+    this.#columns = getOptionColumns(table).map(value => {
+      const findPartner = (columns: number[]) => columns.find(column => getNumber(column) === getNumber(value)) ?? -1
+      const { optionName, optionOrder } = table.columns
+      const heading = toSingleLine(table.headers[value] ?? '')
+
+      return { heading, value, name: findPartner(optionName), order: findPartner(optionOrder) }
+    })
+  }
+
+  /** Each option has a value for each of `rows`. */
+  read(group: RowGroup, rows: readonly ProductRow[]): FileOption[] {
+    const found = this.#collect(group, rows)
+    const { head } = group
+
+    if (this.#table.format === 'woocommerce') {
+      // A simple product's attributes only describe it, and a variation leaves one empty to mean "any".
+      const unused = found.filter(({ values }) => values.size === 0).map(({ name }) => name)
+      if (unused.length > 0) {
+        this.#remarks.add(phrase('attributes skipped because no variation has a value for them'), head, unused.join(', '))
+      }
+    }
+
+    const options = found.filter(({ values }) => values.size > 0)
+    if (rows.length === 1 && options.length === 1 && this.#isPlaceholder(options[0] as FileOption)) return []
+
+    for (const option of options) this.#fillMissingValues(option, rows)
+    return this.#combineExtraOptions(options, head).map(option => this.#shorten(option, head))
+  }
+
+  /** Options are matched by name, because WooCommerce may put an attribute in another column in each row. */
+  #collect({ head, rows: allRows }: RowGroup, rows: readonly ProductRow[]): FileOption[] {
+    const isWooCommerce = this.#table.format === 'woocommerce'
+    const findInGroup = (column: number) => allRows.find(row => row.getCell(column) !== '')?.getCell(column) ?? ''
+    const columns = this.#columns.map(column => ({
+      ...column,
+      defaultName: toSingleLine(findInGroup(column.name)) || column.heading,
+    }))
+
+    const options = new Map<string, FileOption>()
+    const getOption = (name: string) => {
+      const option: FileOption = options.get(name) ?? { name, order: [], values: new Map() }
+      options.set(name, option)
+      return option
+    }
+
+    for (const { defaultName, value, order } of columns) {
+      const listed = isWooCommerce ? splitWooCommerceList(head.getCell(value)) : findInGroup(order).split(/[\r\n]/)
+      const values = listed.map(toSingleLine).filter(text => text !== '')
+      if (values.length > 0 || !isWooCommerce) getOption(defaultName).order = values
+    }
+
+    for (const row of isWooCommerce ? rows.filter(isVariationRow) : rows) {
+      for (const column of columns) {
+        const value = readOptionValue(this.#table, row, column.value)
+        if (value === '') continue
+
+        const name = (isWooCommerce && toSingleLine(row.getCell(column.name))) || column.defaultName
+        let option = getOption(name)
+        for (let number = 2; option.values.has(row); number++) option = getOption(`${name} ${number}`)
+        option.values.set(row, value)
+      }
+    }
+
+    return [...options.values()]
+  }
+
+  /** Shopify gives a product without variants the option "Title", and Square the variation "Regular". */
+  #isPlaceholder({ name, values }: FileOption): boolean {
+    const [value = ''] = values.values()
+    if (this.#table.format === 'shopify') return name === 'Title' || /^default title$/i.test(value)
+
+    return this.#table.columns.variant.length > 0 && defaultVariantPattern.test(value)
+  }
+
+  #fillMissingValues({ name, values }: FileOption, rows: readonly ProductRow[]): void {
+    for (const row of rows.filter(row => !values.has(row))) {
+      this.#remarks.add(phrase('empty option values imported as {value}', { value: `"${missingValue}"` }), row, name)
+      values.set(row, missingValue)
+    }
+  }
+
+  /** Combines the last options into one, such as "Material / Fit", so that every variant can still be chosen. */
+  #combineExtraOptions(options: readonly FileOption[], head: ProductRow): readonly FileOption[] {
+    if (options.length <= maxListingOptions) return options
+
+    const extras = options.slice(maxListingOptions - 1)
+    const name = extras.map(({ name }) => name).join(' / ')
+    const rows = [...(extras[0]?.values.keys() ?? [])]
+    const values = new Map(rows.map(row => [row, extras.map(({ values }) => values.get(row)).join(' / ')]))
+    this.#remarks.add(phrase('options combined because a product can have only {max}', { max: maxListingOptions }), head, name)
+
+    return [...options.slice(0, maxListingOptions - 1), { name, order: [], values }]
+  }
+
+  #shorten({ name, order, values }: FileOption, head: ProductRow): FileOption {
+    return {
+      name: this.#remarks.shorten(name, maxListingLabelLength, head),
+      order,
+      values: new Map([...values].map(([row, value]) => [row, this.#remarks.shorten(value, nameLengthMax, row)])),
+    }
+  }
+}

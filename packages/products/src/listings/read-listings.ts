@@ -1,0 +1,147 @@
+import { nameLengthMax } from '@bazaar/contract/limits'
+import { maxListingVariants, slugify } from '@bazaar/contract/listing-rules'
+import { toSingleLine } from '../cell-values.ts'
+import { phrase } from '../phrase.ts'
+import type { SelectedRow } from '../select-rows.ts'
+import type { ProductRow, ProductTable } from '../table.ts'
+import type { ImportedProduct, ImportNote } from '../validation.ts'
+import { DetailsReader } from './details.ts'
+import { getBaseTitle, getOptionColumns, type RowGroup } from './groups.ts'
+import { listingFields } from './headers.ts'
+import { ListingIdAllocator, toListingId } from './ids.ts'
+import { readImageUrls } from './images.ts'
+import { type FileOption, OptionReader } from './options.ts'
+import { ListingRemarks } from './remarks.ts'
+import type { ImportedListing, ImportedVariant } from './types.ts'
+
+/** A row whose product passed validation. */
+export interface ValidRow extends SelectedRow {
+  product: ImportedProduct
+}
+
+/** Builds the listings of the valid rows. There are none if the file has only SKUs, titles, prices, and stock. */
+export function readListings(
+  table: ProductTable,
+  rows: readonly ValidRow[],
+): { listings: ImportedListing[]; notes: ImportNote[] } {
+  const hasListingColumns = [...listingFields, 'variant' as const].some(field => table.columns[field].length > 0)
+  if (!hasListingColumns && table.format === 'spreadsheet') return { listings: [], notes: [] }
+
+  const reader = new ListingReader(table)
+  const listings = [...Map.groupBy(rows, ({ group }) => group)].flatMap(([group, rows]) => reader.read(group, rows))
+
+  // The file's own handles come first, so that a slug of a title can't take one of them.
+  const ids = new ListingIdAllocator()
+  for (const listing of listings.toSorted((a, b) => Number(b.hasOwnHandle) - Number(a.hasOwnHandle))) {
+    listing.handle = ids.take(listing.handle)
+  }
+
+  return { listings, notes: reader.remarks.notes }
+}
+
+class ListingReader {
+  readonly remarks = new ListingRemarks()
+  readonly #table: ProductTable
+  readonly #details: DetailsReader
+  readonly #options: OptionReader
+
+  constructor(table: ProductTable) {
+    this.#table = table
+    this.#details = new DetailsReader(table, this.remarks)
+    this.#options = new OptionReader(table, this.remarks)
+  }
+
+  /** Returns more than one listing only if the group's variants don't fit into one. */
+  read(group: RowGroup, validRows: readonly ValidRow[]): ImportedListing[] {
+    const { format } = this.#table
+    const getPosition = ({ row }: ValidRow) => (format === 'woocommerce' && Number(row.get('position'))) || 0
+    const rows = validRows.toSorted((a, b) => getPosition(a) - getPosition(b))
+
+    const title = this.#readTitle(group, rows)
+    const details = this.#details.read(group, rows)
+    const options = this.#options.read(group, rows.map(({ row }) => row))
+    const { imageUrls, variantImages } = readImageUrls(this.#table, group, this.remarks)
+
+    const toVariant = ({ row, product }: ValidRow): ImportedVariant => {
+      const imageUrl = variantImages.get(row)
+      return { name: product.name, values: getValues(options, row), ...(imageUrl !== undefined && { imageUrl }) }
+    }
+
+    const handle = toListingId(group.handle)
+    const hasOwnHandle = handle !== '' && getOptionColumns(this.#table).length > 0
+
+    return this.#split(rows, options).map((part, index) => {
+      const variants = part.map(toVariant)
+      return {
+        handle: handle || slugify(title),
+        hasOwnHandle: hasOwnHandle && index === 0,
+        format,
+        title,
+        ...details,
+        options: options.map(({ name, order }, position) => {
+          const used = new Set(variants.map(({ values }) => values[position] as string))
+          return { name, values: [...new Set([...order.filter(value => used.has(value)), ...used])] }
+        }),
+        variants,
+        imageUrls,
+      }
+    })
+  }
+
+  #readTitle({ head, rows: allRows }: RowGroup, rows: readonly ValidRow[]): string {
+    const { format } = this.#table
+    const { name, title: productTitle = name } = (rows[0] as ValidRow).product
+    const stated = allRows.map(row => row.get('listingTitle')).find(text => text !== '')
+    const isPlatform = format === 'shopify' || format === 'woocommerce'
+
+    const title = stated ?? (isPlatform ? head.get('title') : findSharedTitle(rows.map(({ row }) => row)))
+    return this.remarks.shorten(toSingleLine(title) || productTitle, nameLengthMax, head)
+  }
+
+  /** Moves the variants that a listing can't hold into further listings, so that all of them stay on sale. */
+  #split(rows: readonly ValidRow[], options: readonly FileOption[]): ValidRow[][] {
+    const combinations = new Set<string>()
+    const parts: ValidRow[][] = []
+    const duplicates: ValidRow[][] = []
+
+    for (const current of rows) {
+      const { row, product } = current
+      const combination = getValues(options, row).join('\n')
+      const part = parts.at(-1)
+
+      if (combinations.has(combination)) {
+        this.remarks.add(phrase('listed separately because another variant has the same options'), row, product.name)
+        duplicates.push([current])
+      } else if (part === undefined) {
+        parts.push([current])
+      } else if (part.length < maxListingVariants) {
+        part.push(current)
+      } else {
+        const label = phrase('continued as another product because one can have only {max} variants', { max: maxListingVariants })
+        this.remarks.add(label, row, product.name)
+        parts.push([current])
+      }
+
+      combinations.add(combination)
+    }
+
+    return [...parts, ...duplicates]
+  }
+}
+
+function getValues(options: readonly FileOption[], row: ProductRow): string[] {
+  return options.map(({ values }) => values.get(row) as string)
+}
+
+/** Returns the words that all titles begin with: `Tour Shirt` for `Tour Shirt, small` and `Tour Shirt, large`. */
+function findSharedTitle(rows: readonly ProductRow[]): string {
+  const [first = '', ...others] = new Set(rows.map(getBaseTitle).filter(title => title !== ''))
+  if (others.length === 0) return first
+
+  const words = first.split(' ')
+  const otherWords = others.map(title => title.split(' '))
+  const end = words.findIndex((word, index) => otherWords.some(other => other[index] !== word))
+  const shared = words.slice(0, end === -1 ? undefined : end).join(' ')
+
+  return shared.replace(/[\s,:/–-]+$/, '') || first
+}

@@ -1,0 +1,163 @@
+import { maxProducts, nameLengthMax } from '@bazaar/contract/limits'
+import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { parseAmount } from './amount.ts'
+import { noPattern, yesPattern } from './cell-values.ts'
+import { getRowValues, groupRows, isVariationRow, type RowGroup } from './listings/groups.ts'
+import { phrase } from './phrase.ts'
+import type { ProductRow, ProductTable } from './table.ts'
+import { type ImportNote, quoteValue } from './validation.ts'
+
+/** Matches the placeholder variant name that Shopify and Square give a product without variants. */
+export const defaultVariantPattern = /^(?:default title|regular)?$/i
+
+/** Values in WooCommerce's "Type" column that mark a parent row. Customers can buy only the parent's child products. */
+const parentTypePattern = /^(?:variable|grouped)\b/i
+
+/** What other platforms write for a product that isn't for sale. */
+const unpublishedPattern = /^(?:draft|archived|inactive|unlisted|private|pending)$/i
+
+/** A table row that describes a product to import, with its full title. */
+export interface SelectedRow {
+  row: ProductRow
+  group: RowGroup
+  title: string
+  isDraft: boolean
+}
+
+/** Selects the rows of the products to import, and notes the others in `skipped`. Throws if there are too many. */
+export function selectProductRows(table: ProductTable, includeDrafts: boolean, skipped: ImportNote[]): SelectedRow[] {
+  const { allRows, productRows } = collectRows(table)
+  const groups = groupRows(table, allRows)
+  const ambiguousRows = table.format === 'bazaar' ? new Set() : findRowsWithAmbiguousTitles(new Set(groups.values()))
+  const isEnabledColumnReliable = hasReliableEnabledColumn(table, productRows)
+  const statusReader = new StatusReader(table)
+  const selected: SelectedRow[] = []
+
+  for (const row of productRows) {
+    const group = groups.get(row) as RowGroup
+    const title = buildTitle(row, group, ambiguousRows.has(row))
+    const status = isEnabledColumnReliable && row.get('enabled') === '0' ? 'inactive' : statusReader.read(row, group)
+
+    if (status === 'active' || (status === 'draft' && includeDrafts)) {
+      selected.push({ row, group, title, isDraft: status === 'draft' })
+    } else {
+      skipped.push([phrase("skipped because they aren't for sale"), quoteValue(row.get('sku') || title)])
+    }
+  }
+
+  return selected
+}
+
+/** Reads all rows, and tells products from parent rows and from the extra row that Shopify writes for each image. */
+function collectRows({ rows }: ProductTable): { allRows: ProductRow[]; productRows: ProductRow[] } {
+  const allRows: ProductRow[] = []
+  const productRows: ProductRow[] = []
+  const handles = new Set<string>()
+
+  for (const row of rows) {
+    const handle = row.get('group')
+    const isImageRow = handle !== '' && handles.has(handle) && row.get('variant') === ''
+    handles.add(handle)
+    allRows.push(row)
+    if (row.get('price') === '' && (isImageRow || parentTypePattern.test(row.get('type')))) continue
+
+    productRows.push(row)
+    if (productRows.length > maxProducts) {
+      throw new Error(phrase('the file has more than {max} products, which is the limit', { max: maxProducts }))
+    }
+  }
+
+  return { allRows, productRows }
+}
+
+/**
+ * In old PrestaShop exports, 1 in the `enabled` column means "sold out". The column is therefore trusted only if a row
+ * shows the normal meaning, such as 1 for a product that is in stock.
+ */
+function hasReliableEnabledColumn({ columns }: ProductTable, rows: readonly ProductRow[]): boolean {
+  return columns.enabled.length > 0 && rows.some(row => (row.get('enabled') !== '0') === Number(row.get('quantity')) > 0)
+}
+
+class StatusReader {
+  readonly #table: ProductTable
+  readonly #draftGroups = new Map<RowGroup, boolean>()
+
+  constructor(table: ProductTable) {
+    this.#table = table
+  }
+
+  read(row: ProductRow, group: RowGroup): 'active' | 'draft' | 'inactive' {
+    const { format } = this.#table
+    if (yesPattern.test(row.get('archived'))) return 'inactive'
+
+    const inherited = format === 'shopify' ? group.head.getAll('published') : []
+    const published = row.getAll('published').map((text, index) => text || inherited[index] || '')
+    const isUnpublishedRow = published.some(isUnpublished)
+
+    if (format === 'shopify' && isUnpublishedRow) {
+      const hasPublishedHead = !inherited.some(isUnpublished)
+      return hasPublishedHead || published.some(text => /^archived$/i.test(text)) ? 'inactive' : 'draft'
+    }
+
+    if (format === 'woocommerce') {
+      const hasDraftHead = isUnpublished(group.head.get('published'))
+      // A variation can be switched off by itself, with 0. Those of a draft have -1.
+      const isSwitchedOff = isVariationRow(row) && isUnpublishedRow && (!hasDraftHead || published[0] === '0')
+      if (isSwitchedOff) return 'inactive'
+      if (hasDraftHead) return 'draft'
+    }
+
+    if (isUnpublishedRow) return 'inactive'
+    return this.#isMarkedAsDraft(group) ? 'draft' : 'active'
+  }
+
+  #isMarkedAsDraft(group: RowGroup): boolean {
+    if (this.#table.columns.draft.length === 0) return false
+
+    // Any mark but "no" counts, because publishing a product by mistake is worse than hiding it.
+    const isMark = (text: string) => text !== '' && text !== '0' && !noPattern.test(text)
+    const isDraft = this.#draftGroups.get(group) ?? group.rows.some(row => isMark(row.get('draft')))
+    this.#draftGroups.set(group, isDraft)
+
+    return isDraft
+  }
+}
+
+/** Whether a product isn't for sale. WooCommerce writes 1 for a published product and other numbers for drafts. */
+function isUnpublished(text: string): boolean {
+  const number = parseAmount(text, '.')?.value
+  return noPattern.test(text) || unpublishedPattern.test(text) || (number !== undefined && number !== 1)
+}
+
+/** Finds the rows that share a title and differ only in columns such as "Size". An order couldn't tell them apart. */
+function findRowsWithAmbiguousTitles(groups: ReadonlySet<RowGroup>): Set<ProductRow> {
+  const ambiguous = new Set<ProductRow>()
+
+  for (const { rows, head } of groups) {
+    if (rows.length === 1 || head.getAll('optionValue').length === 0) continue
+
+    for (const namesakes of Map.groupBy(rows, row => row.get('title') || head.get('title')).values()) {
+      const combinations = new Set(namesakes.map(row => getRowValues(row).join('\n')))
+      if (combinations.size > 1) for (const row of namesakes) ambiguous.add(row)
+    }
+  }
+
+  return ambiguous
+}
+
+/** Returns a product's full title. For a variant, this includes its options, such as `T-Shirt - Red, L`. */
+function buildTitle(row: ProductRow, { head }: RowGroup, isAmbiguous: boolean): string {
+  const inheritsTitle = row.get('group') !== '' || isAmbiguous
+  const title = row.get('title') || (inheritsTitle ? head.get('title') : '')
+  if (isAmbiguous && title !== '') return formatVariantTitle(title, getRowValues(row))
+
+  // A product without a SKU is named after this title, so another format would duplicate it in the next import.
+  const attributes = isVariationRow(row) ? row.getAll('attribute') : []
+  const values = [...row.getAll('variant'), ...attributes].filter(text => !defaultVariantPattern.test(text))
+  const variant = values.join(', ')
+  const titleIncludesVariant = title.endsWith(variant) && !/[\p{L}\p{N}]/u.test(title.at(-variant.length - 1) ?? '')
+  if (titleIncludesVariant || variant === '') return title
+
+  const fullTitle = title === '' ? variant : `${title} - ${variant}`
+  return [...fullTitle].length > nameLengthMax ? formatVariantTitle(title, values) : fullTitle
+}
