@@ -86,7 +86,16 @@ export interface HeaderMapping {
 }
 
 /** The fields that may span several columns, such as a variant's size and color. */
-const multiColumnFields: readonly ProductField[] = ['choices', 'variant', 'attribute', 'published', 'images', 'optionName', 'optionOrder', 'optionValue']
+const multiColumnFields: readonly ProductField[] = [
+  'choices',
+  'variant',
+  'attribute',
+  'published',
+  'images',
+  'optionName',
+  'optionOrder',
+  'optionValue',
+]
 const wooCommerceFields: readonly ListingField[] = ['id', 'parent', 'soldIndividually']
 const currencyCodes = new Set(Intl.supportedValuesOf('currency'))
 
@@ -214,7 +223,7 @@ class HeaderMapper {
     const [first, second] = matches.map(column => this.#headers[column])
     const values = { one: quoteValue(first), other: quoteValue(second), field: getFieldLabel(field) }
     const reason = phrase('the columns {one} and {other} could both be the {field}', values)
-    throw new Error(`${reason}: ${formatColumnHint(String(second), 'not used')}`)
+    throw new Error(`${reason}; ${formatColumnHint(String(second), 'not used')}`)
   }
 
   #isMapped(field: ProductField): boolean {
@@ -236,7 +245,7 @@ export function getFieldLabel(field: ProductField | null): string {
 }
 
 export function formatColumnHint(header: string, role: ColumnRole): string {
-  return phrase('say on the page what each column is, or add --column {option}', {
+  return phrase('map the column in the admin, or add --column {option}', {
     option: quoteValue(`${header}=${role}`),
   })
 }

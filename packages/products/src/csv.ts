@@ -29,12 +29,8 @@ function* parseCsv(text: string, separator: string): Generator<string[]> {
     const [, quoted, quotedEnd, unquoted = '', unquotedEnd] = cellPattern.exec(text) as RegExpExecArray
     const hasUnbalancedQuotes = unquoted.startsWith('"') && unquoted.split('"').length % 2 === 0
     if (hasUnbalancedQuotes) {
-      const fix = phrase(
-        'a value in quotes ends with a quotation mark, and has two for each one that belongs to the value',
-      )
-      throw new Error(
-        phrase('row {number}: a quotation mark is missing or too many: {cure}', { number: rowNumber, cure: fix }),
-      )
+      const fix = phrase('end a quoted value with a quotation mark, and double each one inside it')
+      throw new Error(phrase('row {number}: unbalanced quotation marks; {fix}', { number: rowNumber, fix }))
     }
 
     row.push((quoted?.replaceAll('""', '"') ?? unquoted).trim())

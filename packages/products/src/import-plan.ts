@@ -116,7 +116,10 @@ function renameVariants(
  * Shopify's and WooCommerce's files have no title for a SKU, so the import composes one from the listing's title and
  * the option values. Returns the SKUs for which neither has changed. These keep their titles, however they are worded.
  */
-function findUnchangedTitles(fileListings: readonly ImportedListing[], shopListings: readonly ShopListing[]): Set<string> {
+function findUnchangedTitles(
+  fileListings: readonly ImportedListing[],
+  shopListings: readonly ShopListing[],
+): Set<string> {
   const listingsBySku = indexListingsBySku(shopListings)
   const names = new Set<string>()
 
@@ -134,7 +137,12 @@ function findUnchangedTitles(fileListings: readonly ImportedListing[], shopListi
 }
 
 /** Returns the fields that the import changes, and adds a note for each to `notes`. */
-function diffProduct(existing: ShopProduct, imported: ImportedProduct, keepsTitle: boolean, notes: ImportNote[]): Partial<ShopProduct> {
+function diffProduct(
+  existing: ShopProduct,
+  imported: ImportedProduct,
+  keepsTitle: boolean,
+  notes: ImportNote[],
+): Partial<ShopProduct> {
   const current = { ...existing, title: getDisplayTitle(existing) }
   const quotedTitle = quoteValue(current.title)
   const changes: Partial<ShopProduct> = {}

@@ -51,10 +51,11 @@ export async function openProductFile(bytes: Uint8Array, fileName: string, decim
   if (signature === zipSignature) {
     return { sheets: await readWorkbookSheets(bytes, decimals), json: null, isEncodingGuessed: false }
   }
-  if (signature === xlsSignature) throw new Error(phrase('it is a workbook of Excel before 2007: save it as .xlsx'))
+  if (signature === xlsSignature)
+    throw new Error(phrase('the file is in the old Excel format (.xls); save it as .xlsx'))
 
   const { text, isGuessed } = decodeText(bytes)
-  if (text.trim() === '') throw new Error(phrase('it is empty'))
+  if (text.trim() === '') throw new Error(phrase('the file is empty'))
 
   const isJson = /\.json$/i.test(fileName) || /^\s*[[{]/.test(text)
   return isJson
@@ -82,7 +83,7 @@ function decodeText(bytes: Uint8Array): { text: string; isGuessed: boolean } {
     if (line === -1) return { text, isGuessed: true }
 
     throw new Error(
-      phrase('line {line} has letters that are not UTF-8: save it as UTF-8, in Excel as "CSV UTF-8"', {
+      phrase('line {line} has characters that are not UTF-8; save the file as UTF-8 ("CSV UTF-8" in Excel)', {
         line: line + 1,
       }),
     )
@@ -121,7 +122,9 @@ async function readWorkbookSheets(bytes: Uint8Array, decimals: number): Promise<
     }))
   } catch (error) {
     throw new Error(
-      phrase('its workbook cannot be read: {why}: save it once more, or as CSV', { why: (error as Error).message }),
+      phrase("the workbook can't be read ({why}); save it again, or export it as CSV", {
+        why: (error as Error).message,
+      }),
     )
   }
 }
@@ -135,7 +138,7 @@ function unpackWorkbook(bytes: Uint8Array): Record<string, Uint8Array> {
 
     totalBytes += originalSize
     if (totalBytes > maxUnpackedBytes) {
-      throw new Error(phrase('it unpacks to more than {max} MiB', { max: maxUnpackedBytes / 2 ** 20 }))
+      throw new Error(phrase("it's larger than {max} MiB when unpacked", { max: maxUnpackedBytes / 2 ** 20 }))
     }
 
     return true
@@ -165,9 +168,10 @@ function removeEmptyRows(sheet: Uint8Array): Uint8Array {
   }
 
   if (rows * columns > maxCells) {
-    throw new Error(phrase('a cell stands far from all others, at {last}: delete it', { last: outermostCell }))
+    throw new Error(phrase('cell {last} is far outside the table and must be deleted', { last: outermostCell }))
   }
-  if (rows > maxRows) throw new Error(phrase('it has {rows} rows, and may have {rowsMax}', { rows, rowsMax: maxRows }))
+  if (rows > maxRows)
+    throw new Error(phrase('it has {rows} rows, and the limit is {rowsMax}', { rows, rowsMax: maxRows }))
 
   return new TextEncoder().encode(text)
 }

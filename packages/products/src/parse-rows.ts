@@ -10,7 +10,8 @@ import { CellError, type ImportNote, quoteValue, type RawProduct } from './valid
 const totalsRowPattern = /^(?:grand )?(?:total|totaal|totale|sum|summe|gesamt|insgesamt|somme|suma|soma|somma)\b/i
 
 /** What people write in a "Limit" column for a product that has none. */
-const noLimitPattern = /^(?:|[-–—∞]|n\/a|no|none|no limit|unlimited|kein(?:e|s| limit)?|unbegrenzt|aucune?|illimité|geen)$/i
+const noLimitPattern =
+  /^(?:|[-–—∞]|n\/a|no|none|no limit|unlimited|kein(?:e|s| limit)?|unbegrenzt|aucune?|illimité|geen)$/i
 
 /** What other platforms write for a product that is out of stock, even if they still take orders for it. */
 const soldOutPattern = /^(?:0|out.?of.?stock|(?:on)?backorder|preorder)$/i
@@ -68,7 +69,7 @@ class RowParser {
     const sku = hasChoices ? '' : row.get('sku')
     const name = sku || title
     if (hasChoices) {
-      this.notes.push([phrase('one product, since the file has no stock for each of its variations'), quoteValue(name)])
+      this.notes.push([phrase('imported without variants because the file has no stock per variant'), quoteValue(name)])
     }
 
     const hasSeparateTitle = sku !== '' && title !== '' && title !== sku
@@ -91,7 +92,7 @@ class RowParser {
     const isOnSale = this.#hasDiscount(row) && this.#isSaleActive(row)
     if (isOnSale instanceof CellError) return isOnSale
     if (isOnSale) {
-      this.notes.push([phrase('their price is that of a sale'), quoteValue(row.get('title') || row.get('sku'))])
+      this.notes.push([phrase('imported with the sale price'), quoteValue(row.get('title') || row.get('sku'))])
     }
 
     const text = row.get(isOnSale ? 'salePrice' : 'price')
@@ -114,7 +115,10 @@ class RowParser {
     const invalidDate = [start, end].find(date => date !== '' && !/^\d{4}-\d\d-\d\d/.test(date))
     if (invalidDate !== undefined) {
       return new CellError(
-        phrase('the day {day} of its sale must be written as {today}', { day: quoteValue(invalidDate), today }),
+        phrase('the sale date {day} has the wrong format; write it like {today}', {
+          day: quoteValue(invalidDate),
+          today,
+        }),
       )
     }
 
@@ -127,11 +131,11 @@ class RowParser {
     if (columns.saleStarts.length > 0 || columns.saleEnds.length > 0 || overriddenFields.has('salePrice')) return
 
     const header = fileColumns.find(({ role }) => role === 'sale price')?.heading ?? ''
-    const reason = phrase('the column {heading} has prices of a sale, and none is known to have its days', {
+    const reason = phrase('the column {heading} has sale prices, but the file has no sale dates', {
       heading: quoteValue(header),
     })
     throw new Error(
-      phrase('{reason}: {cure} if the sale is on', { reason, cure: formatColumnHint(header, 'sale price') }),
+      phrase('{reason}; if the sale is on, {fix}', { reason, fix: formatColumnHint(header, 'sale price') }),
     )
   }
 
@@ -145,7 +149,7 @@ class RowParser {
     if (symbol === '' || symbol === this.#currency) return null
 
     return new CellError(
-      phrase('the price {price} is not in {currency}, as others are: a shop has one currency', {
+      phrase("the price {price} isn't in {currency}; all prices must use the same currency", {
         price: quoteValue(priceText),
         currency: this.#currency,
       }),
@@ -157,7 +161,7 @@ class RowParser {
     const texts = row.getAll('quantity').filter(text => text !== '')
     if (texts.length === 0) return this.#inferMissingQuantity(row, name)
     if (texts.includes('parent')) {
-      return new CellError(phrase('its stock is shared with other variations of the product: give each its own'))
+      return new CellError(phrase('this variant shares its stock with other variants; enter a quantity for each one'))
     }
 
     let total = 0
@@ -168,7 +172,7 @@ class RowParser {
     }
     if (total >= 0) return total
 
-    this.notes.push([phrase('more of them were ordered than were there, so they begin with none'), quoteValue(name)])
+    this.notes.push([phrase('negative stock set to 0'), quoteValue(name)])
     return 0
   }
 
@@ -185,7 +189,7 @@ class RowParser {
       return new CellError(phrase('the {field} is missing', { field: fieldLabels.quantity }))
     }
 
-    this.notes.push([phrase('without a stock in the file'), quoteValue(name)])
+    this.notes.push([phrase('no quantity in the file'), quoteValue(name)])
     return undefined
   }
 
@@ -205,14 +209,14 @@ class RowParser {
     const fix =
       field === 'price'
         ? phrase('write it with two decimals, such as 1234.00')
-        : phrase('write it in digits alone, such as 1234')
-    return new CellError(phrase('the {field} {text} can be read in two ways: {cure}', { ...values, cure: fix }))
+        : phrase('use digits only, such as 1234')
+    return new CellError(phrase('the {field} {text} is ambiguous; {fix}', { ...values, fix }))
   }
 }
 
 function createTruncatedSkuError(sku: string): CellError {
-  const fix = phrase('make its column wider, or format it as text, and save the file again')
-  return new CellError(phrase('the number {sku} has lost its last digits: {cure}', { sku: quoteValue(sku), cure: fix }))
+  const fix = phrase('widen the column or format it as text, and save the file again')
+  return new CellError(phrase('the SKU {sku} has lost its last digits; {fix}', { sku: quoteValue(sku), fix }))
 }
 
 /** Infers the file's decimal separator from its unambiguous numbers; null if there are none, or if they disagree. */
@@ -235,8 +239,6 @@ function flagTotalsRow(products: readonly RawProduct[]): RawProduct[] {
 
   if (!isColumnTotal('price') && !isColumnTotal('quantity')) return [...products]
 
-  const name = new CellError(
-    phrase('{name} seems to be the sum of the rows above it: remove it', { name: quoteValue(last.name) }),
-  )
+  const name = new CellError(phrase('{name} looks like a totals row; delete it', { name: quoteValue(last.name) }))
   return [...products.slice(0, -1), { ...last, name }]
 }

@@ -8,7 +8,14 @@ import type { OpenedFile } from './open-file.ts'
 import { type ParsedProducts, parseProductRows } from './parse-rows.ts'
 import { phrase } from './phrase.ts'
 import { findProductTable, type ProductTable } from './table.ts'
-import { formatErrorList, formatImportNotes, type ImportedProduct, quoteValue, type RawProduct, validateProducts } from './validation.ts'
+import {
+  formatErrorList,
+  formatImportNotes,
+  type ImportedProduct,
+  quoteValue,
+  type RawProduct,
+  validateProducts,
+} from './validation.ts'
 
 export interface ProductFile {
   products: ImportedProduct[]
@@ -52,7 +59,8 @@ export function readProducts(
   try {
     const table = sheets.length === 0 ? null : findProductTable(sheets, overrides, savedMappings)
     columns = table?.fileColumns ?? []
-    const parsed = table === null ? parseJsonProducts(json) : parseProductRows(table, { today, decimals, includeDrafts })
+    const parsed =
+      table === null ? parseJsonProducts(json) : parseProductRows(table, { today, decimals, includeDrafts })
 
     const { products, listings, notes } = validateOrThrow(parsed, table, decimals)
     if (isEncodingGuessed) notes.push(...getEncodingNotes(products))
@@ -73,7 +81,7 @@ function validateOrThrow(
   const { products: validProducts, errors, skippedDrafts } = validateProducts(rawProducts, decimals)
   const products = [...validProducts.values()]
   if (products.length === 0 && errors.length === 0) {
-    throw new Error([phrase('it has no products'), ...formatImportNotes(skippedDrafts)].join('\n  '))
+    throw new Error([phrase('the file has no products'), ...formatImportNotes(skippedDrafts)].join('\n  '))
   }
 
   const validRows = rows.flatMap((row, index) => {
@@ -81,7 +89,8 @@ function validateOrThrow(
     return product === undefined ? [] : { ...row, product }
   })
   const { listings, notes: remarks } = table === null ? { listings: [], notes: [] } : readListings(table, validRows)
-  if (errors.length === 0) return { products, listings, notes: formatImportNotes([...notes, ...skippedDrafts, ...remarks]) }
+  if (errors.length === 0)
+    return { products, listings, notes: formatImportNotes([...notes, ...skippedDrafts, ...remarks]) }
 
   throw new ProductFileError(formatErrorList(errors), {
     columns: table?.fileColumns ?? [],
@@ -97,7 +106,7 @@ function getEncodingNotes(products: readonly ImportedProduct[]): string[] {
   if (sample === undefined) return []
 
   const title = quoteValue(sample)
-  return [phrase('read as windows-1252, so that one is {title}: if that is wrong, save the file as UTF-8', { title })]
+  return [phrase('read as windows-1252; if {title} looks wrong, save the file as UTF-8', { title })]
 }
 
 function hasOnlySkusAndPrices({ columns }: ProductTable): boolean {
@@ -107,10 +116,14 @@ function hasOnlySkusAndPrices({ columns }: ProductTable): boolean {
 function parseJsonProducts(list: unknown): ParsedProducts {
   const example = '[{"name":"Tux","price":25.99,"quantity":3}]'
   if (!Array.isArray(list)) {
-    throw new Error(phrase('it must be a list such as {example}, got {got}', { example, got: quoteValue(list) }))
+    throw new Error(
+      phrase('the file must contain a list such as {example}, got {got}', { example, got: quoteValue(list) }),
+    )
   }
   if (list.length > maxProducts) {
-    throw new Error(phrase('it has {all} products, and a shop takes {max}', { all: list.length, max: maxProducts }))
+    throw new Error(
+      phrase('the file has {all} products, and the limit is {max}', { all: list.length, max: maxProducts }),
+    )
   }
 
   const rawProducts = list.map((item: unknown, index): RawProduct => {
@@ -120,7 +133,9 @@ function parseJsonProducts(list: unknown): ParsedProducts {
     const rowError =
       unknownField === undefined
         ? null
-        : phrase('{other} is none of name, title, price, quantity, perCustomer', { other: quoteValue(unknownField) })
+        : phrase('unknown field {other}; use name, title, price, quantity, or perCustomer', {
+            other: quoteValue(unknownField),
+          })
 
     return {
       location: phrase('product {number}', { number: index + 1 }),

@@ -75,7 +75,9 @@ function collectRows({ rows }: ProductTable): { allRows: ProductRow[]; productRo
  * shows the normal meaning, such as 1 for a product that is in stock.
  */
 function hasReliableEnabledColumn({ columns }: ProductTable, rows: readonly ProductRow[]): boolean {
-  return columns.enabled.length > 0 && rows.some(row => (row.get('enabled') !== '0') === Number(row.get('quantity')) > 0)
+  return (
+    columns.enabled.length > 0 && rows.some(row => (row.get('enabled') !== '0') === Number(row.get('quantity')) > 0)
+  )
 }
 
 class StatusReader {

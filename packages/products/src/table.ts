@@ -47,7 +47,7 @@ export function findProductTable(
   savedMappings: SavedColumnMappings,
 ): ProductTable {
   let firstError: unknown = null
-  const noTableMessage = phrase('no row has the headings of a table of products: name, price and quantity')
+  const noTableMessage = phrase('the file has no header row; add one with columns such as name, price, and quantity')
   let closest = { score: 0, error: new ProductFileError(noTableMessage, {}) }
 
   for (const sheet of sheets) {
@@ -88,11 +88,11 @@ function createMissingColumnError(
   columns: FileColumn[],
 ): ProductFileError {
   const unusedHeaders = columns.filter(({ role }) => role === 'not used').map(({ heading }) => heading)
-  const message = phrase('row {row}: none of its columns is known to be the {field}: {unused}; {cure}', {
+  const message = phrase('row {row}: no {field} column found among {unused}; {fix}', {
     row: rowNumber,
     field: fieldLabels[field],
     unused: formatTruncatedList(unusedHeaders.map(quoteValue)),
-    cure: formatColumnHint(unusedHeaders[0] ?? '', field),
+    fix: formatColumnHint(unusedHeaders[0] ?? '', field),
   })
 
   return new ProductFileError(message, { columns })
@@ -135,7 +135,7 @@ function* iterateRows(sheet: Sheet, header: HeaderRow): Generator<ProductRow> {
     if (index > header.index) {
       yield { ...row, rowError: findStrayValueError(sheet, header, cells) }
     } else if (looksLikeProduct(row)) {
-      yield { ...row, rowError: phrase('it stands above the headings of row {row}', { row: header.index + 1 }) }
+      yield { ...row, rowError: phrase('this product is above the header row (row {row})', { row: header.index + 1 }) }
     }
   }
 }
@@ -162,10 +162,10 @@ function findStrayValueError({ separator }: Sheet, header: HeaderRow, cells: rea
   const stray = cells.find((cell, column) => cell !== '' && (header.cells[column] ?? '') === '')
   if (stray === undefined) return null
 
-  const message = phrase('{stray} has no heading above it: give the column one', { stray: quoteValue(stray) })
+  const message = phrase('{stray} is in a column without a header; add one', { stray: quoteValue(stray) })
   if (separator === null) return message
   return (
-    message + phrase(', or write a value that has {separator} in it in quotes', { separator: quoteValue(separator) })
+    message + phrase(', or put quotes around values that contain {separator}', { separator: quoteValue(separator) })
   )
 }
 

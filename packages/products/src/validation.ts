@@ -58,7 +58,9 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
     const first = firstByName.get(product.name) ?? raw
     if (first !== raw && product.name !== '') {
       const earlier = first.location
-      errors.push(phrase('{name} stands in {earlier} already: remove one', { name: quoteValue(product.name), earlier }))
+      errors.push(
+        phrase('{name} is also in {earlier}; remove one of them', { name: quoteValue(product.name), earlier }),
+      )
     }
 
     if (errors.length === 0) result.products.set(index, product)
@@ -105,15 +107,20 @@ function getCellError(value: unknown): string | null {
 function checkText(field: string, rawValue: unknown, text: string): string | null {
   if (rawValue === undefined || rawValue === '') return phrase('the {field} is missing', { field })
   if (text.includes('\ufffd')) {
-    return phrase('the {field} {text} has lost a letter, where the � is', { field, text: quoteValue(text) })
+    return phrase('the {field} {text} has an unreadable character (�)', { field, text: quoteValue(text) })
   }
   if (validNamePattern.test(text)) return null
 
   const values = { field, max: nameLengthMax, got: quoteValue(rawValue) }
-  return phrase('the {field} must be 1..{max} characters without control characters, got {got}', values)
+  return phrase('the {field} must have 1 to {max} characters and no control characters, got {got}', values)
 }
 
-const decimalsLabels = [phrase('no decimals'), phrase('one decimal'), phrase('two decimals'), phrase('three decimals')]
+const decimalsLabels = [
+  phrase('no decimals'),
+  phrase('at most one decimal'),
+  phrase('at most two decimals'),
+  phrase('at most three decimals'),
+]
 
 function checkPrice(price: unknown, decimals: number): string | null {
   if (price === undefined) return phrase('the {field} is missing', { field: fieldLabels.price })
@@ -122,13 +129,13 @@ function checkPrice(price: unknown, decimals: number): string | null {
   const isValid =
     typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
   const values = { max: priceMax, decimals: decimalsLabels[decimals], got: quoteValue(price) }
-  return isValid ? null : phrase('the price must be a number 0..{max} with at most {decimals}, got {got}', values)
+  return isValid ? null : phrase('the price must be a number from 0 to {max} with {decimals}, got {got}', values)
 }
 
 function checkCount(field: string, count: unknown, min: number): string | null {
   const isValid = Number.isInteger(count) && (count as number) >= min && (count as number) <= quantityMax
   if (count === undefined || isValid) return null
-  return phrase('the {field} must be a whole number {min}..{max}, got {got}', {
+  return phrase('the {field} must be a whole number from {min} to {max}, got {got}', {
     field,
     min,
     max: quantityMax,

@@ -10,15 +10,21 @@ export interface TextRun {
 
 let renderer: InstanceType<typeof MarkdownIt> | null = null
 
-/** Knows only the Markdown that a listing may use. Everything else, including HTML, stays text. */
+/** The Markdown that the storefront shows. Everything else, including HTML, stays text. */
+const blockRules = ['heading', 'list', 'blockquote', 'hr']
+const inlineRules = ['newline', 'escape', 'entity', 'emphasis', 'link', 'autolink', 'linkify']
+
 function getRenderer(): InstanceType<typeof MarkdownIt> {
-  renderer ??= new MarkdownIt('zero', { breaks: true }).enable(['emphasis', 'entity', 'escape', 'link', 'list', 'newline'])
+  renderer ??= new MarkdownIt('zero', { breaks: true, linkify: true }).enable([...blockRules, ...inlineRules])
   return renderer
 }
 
-/** Renders a listing's description for a platform that expects HTML. The result has no line breaks. */
+/** Renders a listing's description for a platform that expects HTML. The result is one line. */
 export function markdownToHtml(markdown: string): string {
-  return getRenderer().render(markdown).replaceAll('\n', '')
+  return getRenderer()
+    .render(markdown)
+    .replaceAll(/(?<=>)\n|\n(?=<)/g, '')
+    .replaceAll('\n', ' ')
 }
 
 /** Returns Markdown that shows `text` exactly as it is. */
@@ -35,7 +41,14 @@ export function formatMarkdownLine(runs: readonly TextRun[]): string {
   // Markdown can't express all emphasis: `**Note:**text` shows its asterisks. The text matters more than its style.
   const [{ children } = { children: [] }] = getRenderer().parseInline(styled, {})
   const shownText = (children ?? []).map(({ content }) => content).join('')
-  if (shownText === runs.map(({ text }) => text).join('').trim()) return styled
+  if (
+    shownText ===
+    runs
+      .map(({ text }) => text)
+      .join('')
+      .trim()
+  )
+    return styled
 
   return joinRuns(mergeRuns(runs.map(run => ({ ...run, isBold: false, isItalic: false }))))
 }
@@ -74,7 +87,7 @@ function formatRun({ text, isBold, isItalic, href }: TextRun): string {
 
 /** An underscore within a word and a lone `<` or `&` mean nothing in Markdown, so they stay readable. */
 function escapeInline(text: string): string {
-  return text.replaceAll(/[\\*[\]`]|~(?=~)|<(?=[a-z/!?])|&(?=#?\w+;)|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/giu, '\\$&')
+  return text.replaceAll(/[\\*[\]`]|~(?=~)|<(?=\S)|&(?=#?\w+;)|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/giu, '\\$&')
 }
 
 function escapeLineStart(line: string): string {

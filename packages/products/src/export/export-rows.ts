@@ -39,7 +39,12 @@ export function groupForExport(products: readonly ShopProduct[], exported?: Expo
     const first = members[0] as ShopProduct
     const listing = listingsBySku.get(first.name)
     if (listing === undefined) {
-      return { listing, title: first.title ?? first.name, imageUrls: [], variants: [{ product: first, values: [], imageUrl: '' }] }
+      return {
+        listing,
+        title: first.title ?? first.name,
+        imageUrls: [],
+        variants: [{ product: first, values: [], imageUrl: '' }],
+      }
     }
 
     const urlsById = new Map(listing.images.map(({ id, url }) => [id, new URL(url, baseUrl).href]))

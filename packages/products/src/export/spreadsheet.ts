@@ -35,18 +35,20 @@ export function buildSpreadsheet(groups: readonly ExportGroup[]): (string | numb
   ]
 
   const rows = groups.flatMap(group =>
-    group.variants.map(({ product, values, imageUrl }, index): ExportRow<string> => ({
-      name: escapeSpreadsheetText(getExportSku(product)),
-      title: toCell(product.title ?? product.name),
-      price: product.price,
-      // The units on hand include those that are reserved, or sold but not yet shipped.
-      quantity: product.onShelf ?? product.quantity,
-      'per customer': product.perCustomer ?? '',
-      listing: toCell(group.listing?.id ?? ''),
-      ...numberCells('option # value', values.map(toCell)),
-      'variant image URL': imageUrl,
-      ...(index === 0 && getListingCells(group)),
-    })),
+    group.variants.map(
+      ({ product, values, imageUrl }, index): ExportRow<string> => ({
+        name: escapeSpreadsheetText(getExportSku(product)),
+        title: toCell(product.title ?? product.name),
+        price: product.price,
+        // The units on hand include those that are reserved, or sold but not yet shipped.
+        quantity: product.onShelf ?? product.quantity,
+        'per customer': product.perCustomer ?? '',
+        listing: toCell(group.listing?.id ?? ''),
+        ...numberCells('option # value', values.map(toCell)),
+        'variant image URL': imageUrl,
+        ...(index === 0 && getListingCells(group)),
+      }),
+    ),
   )
 
   return toTable(headers, rows)
@@ -72,7 +74,10 @@ function getListingCells({ listing, variants, imageUrls }: ExportGroup): ExportR
     position: listing.position || '',
     draft: listing.isDraft ? 'yes' : 'no',
     delivery: listing.delivery,
-    ...numberCells('option # name', listing.options.map(option => toCell(option.name))),
+    ...numberCells(
+      'option # name',
+      listing.options.map(option => toCell(option.name)),
+    ),
     ...numberCells('option # order', orders),
     'image URLs': imageUrls.join(' '),
     manufacturer: toCell(listing.manufacturer),

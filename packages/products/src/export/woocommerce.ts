@@ -31,9 +31,13 @@ export function buildWooCommerceTable(groups: readonly ExportGroup[]): (string |
 
   const rows = groups.flatMap(group => {
     const { listing, variants } = group
-    if (listing !== undefined && listing.options.length > 0) return buildVariableRows(group, listing, parentSkus.take(listing.id))
+    if (listing !== undefined && listing.options.length > 0)
+      return buildVariableRows(group, listing, parentSkus.take(listing.id))
 
-    return variants.map(({ product }) => ({ ...getListingCells(group), ...getProductCells(product, 'simple', listing) }))
+    return variants.map(({ product }) => ({
+      ...getListingCells(group),
+      ...getProductCells(product, 'simple', listing),
+    }))
   })
 
   const hasListings = groups.some(({ listing }) => listing !== undefined)
@@ -41,14 +45,20 @@ export function buildWooCommerceTable(groups: readonly ExportGroup[]): (string |
 }
 
 function buildVariableRows(group: ExportGroup, listing: ShopListing, parentSku: string): ExportRow<string>[] {
-  const optionNames = numberCells('Attribute # name', listing.options.map(({ name }) => toCell(name)))
+  const optionNames = numberCells(
+    'Attribute # name',
+    listing.options.map(({ name }) => toCell(name)),
+  )
   const parent = {
     ...getListingCells(group),
     Type: 'variable',
     SKU: parentSku,
     'Sold individually?': group.variants.every(({ product }) => product.perCustomer === 1) ? 1 : 0,
     ...optionNames,
-    ...numberCells('Attribute # value(s)', listing.options.map(({ values }) => toListCell(values))),
+    ...numberCells(
+      'Attribute # value(s)',
+      listing.options.map(({ values }) => toListCell(values)),
+    ),
   }
 
   const variations = group.variants.map(({ product, values, imageUrl }, index) => ({
@@ -59,7 +69,10 @@ function buildVariableRows(group: ExportGroup, listing: ShopListing, parentSku: 
     Parent: parentSku,
     Position: index + 1,
     ...optionNames,
-    ...numberCells('Attribute # value(s)', values.map(value => toListCell([value]))),
+    ...numberCells(
+      'Attribute # value(s)',
+      values.map(value => toListCell([value])),
+    ),
   }))
 
   return [parent, ...variations]

@@ -40,7 +40,8 @@ export class DetailsReader {
   /** The result has no member for a column that the file doesn't have. */
   read(group: RowGroup, variants: readonly SelectedRow[]): ListingDetails {
     const { format } = this.#table
-    const hasStatus = this.#has('draft') || ((format === 'shopify' || format === 'woocommerce') && this.#has('published'))
+    const hasStatus =
+      this.#has('draft') || ((format === 'shopify' || format === 'woocommerce') && this.#has('published'))
     const details = {
       description: this.#readDescription(group),
       category: this.#readCategory(group),
@@ -65,7 +66,9 @@ export class DetailsReader {
 
     const differing = others.find(row => getText(row) !== getText(first))
     if (differing !== undefined) {
-      const label = phrase('{field} ignored because an earlier row of the product has one', { field: fieldLabels[field] })
+      const label = phrase('{field} ignored because an earlier row of the product has one', {
+        field: fieldLabels[field],
+      })
       this.#remarks.add(label, differing, getText(differing))
     }
 
@@ -119,7 +122,8 @@ export class DetailsReader {
       const row = this.#findRow(group, 'delivery')
       const text = toSingleLine(row.get('delivery'))
       const delivery = (['ship', 'pickup', 'none'] as const).find(delivery => deliveryPatterns[delivery].test(text))
-      if (delivery === undefined) this.#remarks.add(phrase("delivery ignored because it isn't ship, pickup, or none"), row, text)
+      if (delivery === undefined)
+        this.#remarks.add(phrase("delivery ignored because it isn't ship, pickup, or none"), row, text)
 
       return delivery
     }
@@ -127,7 +131,9 @@ export class DetailsReader {
     if (this.#table.format !== 'woocommerce' && !this.#has('requiresShipping')) return undefined
 
     const isVirtual = ({ row }: SelectedRow) =>
-      /\bvirtual\b/i.test(row.get('type')) || noPattern.test(row.get('requiresShipping')) || row.get('requiresShipping') === '0'
+      /\bvirtual\b/i.test(row.get('type')) ||
+      noPattern.test(row.get('requiresShipping')) ||
+      row.get('requiresShipping') === '0'
     if (variants.every(isVirtual)) return 'none'
 
     const virtual = variants.find(isVirtual)
@@ -149,7 +155,9 @@ export class DetailsReader {
     if (isWooCommerce && position === 0) return undefined
     if (Number.isInteger(position) && position >= 0 && position <= maxListingPosition) return position
 
-    const label = phrase("position ignored because it isn't a whole number from 0 to {max}", { max: maxListingPosition })
+    const label = phrase("position ignored because it isn't a whole number from 0 to {max}", {
+      max: maxListingPosition,
+    })
     this.#remarks.add(label, row, text)
     return undefined
   }

@@ -13,7 +13,11 @@ export interface ListingImageUrls {
   variantImages: Map<ProductRow, string>
 }
 
-export function readImageUrls(table: ProductTable, { rows, head }: RowGroup, remarks: ListingRemarks): ListingImageUrls {
+export function readImageUrls(
+  table: ProductTable,
+  { rows, head }: RowGroup,
+  remarks: ListingRemarks,
+): ListingImageUrls {
   const readUrls = (row: ProductRow, field: 'images' | 'variantImage') =>
     row.getAll(field).flatMap(text => parseUrls(text, row, remarks))
   const getPosition = (row: ProductRow) => Number(row.get('imagePosition')) || Number.MAX_SAFE_INTEGER

@@ -7,7 +7,15 @@ export interface ListingMatch {
   existing: ShopListing | undefined
 }
 
-export const detailFields = ['description', 'category', 'isDraft', 'delivery', 'position', 'manufacturer', 'safety'] as const
+export const detailFields = [
+  'description',
+  'category',
+  'isDraft',
+  'delivery',
+  'position',
+  'manufacturer',
+  'safety',
+] as const
 
 export function indexListingsBySku(listings: readonly ShopListing[]): Map<string, ShopListing> {
   return new Map(listings.flatMap(listing => listing.variants.map(({ name }) => [name, listing] as const)))
@@ -44,7 +52,8 @@ export function matchListings(
   const looseRows = new Map<ShopListing, ImportedListing[]>()
   for (const imported of fileListings.filter(listing => !matches.has(listing))) {
     const owner = findOwners(imported).find(listing => !claimed.has(listing))
-    if (owner !== undefined && isLooseRow(imported, owner)) looseRows.set(owner, [...(looseRows.get(owner) ?? []), imported])
+    if (owner !== undefined && isLooseRow(imported, owner))
+      looseRows.set(owner, [...(looseRows.get(owner) ?? []), imported])
     else claim(imported, owner)
   }
 
@@ -52,7 +61,9 @@ export function matchListings(
   const absorbed = new Set(combined.flatMap(([, rows]) => rows))
 
   return [
-    ...fileListings.filter(listing => !absorbed.has(listing)).map(imported => ({ imported, existing: matches.get(imported) })),
+    ...fileListings
+      .filter(listing => !absorbed.has(listing))
+      .map(imported => ({ imported, existing: matches.get(imported) })),
     ...combined.map(([existing, rows]) => ({ imported: combineLooseRows(rows, existing, retitled), existing })),
   ]
 }
@@ -68,7 +79,11 @@ function isLooseRow({ hasOwnHandle, variants, options }: ImportedListing, owner:
 }
 
 /** Returns a listing with the shop's options and the rows' details and images. */
-function combineLooseRows(rows: ImportedListing[], existing: ShopListing, retitled: ReadonlySet<string>): ImportedListing {
+function combineLooseRows(
+  rows: ImportedListing[],
+  existing: ShopListing,
+  retitled: ReadonlySet<string>,
+): ImportedListing {
   const first = rows[0] as ImportedListing
   const isGroup = existing.variants.length > 1
   const imageUrls = [...new Set(rows.flatMap(row => row.imageUrls))].slice(0, maxListingImages)

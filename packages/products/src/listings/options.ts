@@ -55,7 +55,11 @@ export class OptionReader {
       // A simple product's attributes only describe it, and a variation leaves one empty to mean "any".
       const unused = found.filter(({ values }) => values.size === 0).map(({ name }) => name)
       if (unused.length > 0) {
-        this.#remarks.add(phrase('attributes skipped because no variation has a value for them'), head, unused.join(', '))
+        this.#remarks.add(
+          phrase('attributes skipped because no variation has a value for them'),
+          head,
+          unused.join(', '),
+        )
       }
     }
 
@@ -126,7 +130,11 @@ export class OptionReader {
     const name = extras.map(({ name }) => name).join(' / ')
     const rows = [...(extras[0]?.values.keys() ?? [])]
     const values = new Map(rows.map(row => [row, extras.map(({ values }) => values.get(row)).join(' / ')]))
-    this.#remarks.add(phrase('options combined because a product can have only {max}', { max: maxListingOptions }), head, name)
+    this.#remarks.add(
+      phrase('options combined because a product can have only {max}', { max: maxListingOptions }),
+      head,
+      name,
+    )
 
     return [...options.slice(0, maxListingOptions - 1), { name, order: [], values }]
   }

@@ -19,7 +19,9 @@ export class ImagePlanner {
     const currentIds = existing?.images.map(({ id }) => id) ?? []
     const currentVariantImages = new Map(existing?.variants.map(({ name, image }) => [name, image]))
 
-    const fileImages = [...new Map(imported.imageUrls.map(url => this.#resolve(url)).map(image => [getKey(image), image])).values()]
+    const fileImages = [
+      ...new Map(imported.imageUrls.map(url => this.#resolve(url)).map(image => [getKey(image), image])).values(),
+    ]
     const isReplaced = this.#shouldReplace(imported, fileImages, currentIds)
     const finalKeys = isReplaced ? fileImages.map(getKey) : currentIds
 

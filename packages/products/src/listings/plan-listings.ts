@@ -104,7 +104,9 @@ function keepOtherVariants(
   if (others.length === 0) return imported
 
   const combinations = new Set(imported.variants.map(({ values }) => values.join('\n')))
-  const fitting = hasSameOptionNames(imported, existing) ? others.filter(({ values }) => !combinations.has(values.join('\n'))) : []
+  const fitting = hasSameOptionNames(imported, existing)
+    ? others.filter(({ values }) => !combinations.has(values.join('\n')))
+    : []
   const kept = new Set(fitting.slice(0, maxListingVariants - imported.variants.length))
   for (const { name } of others.filter(variant => !kept.has(variant))) {
     notes.push(['listed separately because they no longer fit their product', quoteValue(name)])
@@ -114,7 +116,9 @@ function keepOtherVariants(
 
   // A partial file says nothing about the order of the whole, so the shop's order stays and new variants go last.
   const staying = existing.variants.flatMap(
-    variant => importedByName.get(variant.name) ?? (kept.has(variant) ? { name: variant.name, values: [...variant.values] } : []),
+    variant =>
+      importedByName.get(variant.name) ??
+      (kept.has(variant) ? { name: variant.name, values: [...variant.values] } : []),
   )
   const variants = [...new Set([...staying, ...imported.variants])]
   const options = imported.options.map(({ name }, index) => {
@@ -150,20 +154,27 @@ function describeChanges(planned: PlannedListing, existing: ShopListing): string
   if (!isSameText(planned.options, existing.options) || !hasSameVariants(planned.variants, existing)) {
     labels.push('new options or variants')
   }
-  if (planned.images !== undefined || planned.variants.some(variant => getImageId(variant) !== currentImages.get(variant.name))) {
+  if (
+    planned.images !== undefined ||
+    planned.variants.some(variant => getImageId(variant) !== currentImages.get(variant.name))
+  ) {
     labels.push('new images')
   }
 
   return labels
 }
 
-function hasSameVariants(variants: readonly { name: string; values: readonly string[] }[], existing: ShopListing): boolean {
+function hasSameVariants(
+  variants: readonly { name: string; values: readonly string[] }[],
+  existing: ShopListing,
+): boolean {
   const simplify = (list: typeof variants) => list.map(({ name, values }) => [name, values])
   return isSameText(simplify(variants), simplify(existing.variants))
 }
 
 /** Compares texts, or lists of them, as a cell would carry them: without invisible characters or outer spaces. */
 export function isSameText(a: unknown, b: unknown): boolean {
-  const serialize = (value: unknown) => JSON.stringify(value, (_, item) => (typeof item === 'string' ? toSingleLine(item) : item))
+  const serialize = (value: unknown) =>
+    JSON.stringify(value, (_, item) => (typeof item === 'string' ? toSingleLine(item) : item))
   return serialize(a) === serialize(b)
 }

@@ -59,7 +59,10 @@ class ListingReader {
 
     const title = this.#readTitle(group, rows)
     const details = this.#details.read(group, rows)
-    const options = this.#options.read(group, rows.map(({ row }) => row))
+    const options = this.#options.read(
+      group,
+      rows.map(({ row }) => row),
+    )
     const { imageUrls, variantImages } = readImageUrls(this.#table, group, this.remarks)
 
     const toVariant = ({ row, product }: ValidRow): ImportedVariant => {
@@ -117,7 +120,9 @@ class ListingReader {
       } else if (part.length < maxListingVariants) {
         part.push(current)
       } else {
-        const label = phrase('continued as another product because one can have only {max} variants', { max: maxListingVariants })
+        const label = phrase('continued as another product because one can have only {max} variants', {
+          max: maxListingVariants,
+        })
         this.remarks.add(label, row, product.name)
         parts.push([current])
       }
