@@ -26,7 +26,7 @@ async function setUp(t: Test) {
   const maintenance = new ImageMaintenance({
     records,
     images,
-    listSavedListings: () => listings,
+    listings: { listSaved: () => listings },
     clock: systemClock,
     now: () => time,
   })

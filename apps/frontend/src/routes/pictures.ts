@@ -4,7 +4,6 @@ import type { AppDeps } from '../app-deps.ts'
 import { sendImage } from '../http/image-response.ts'
 import { registerRawBodyRoutes } from '../http/raw-body.ts'
 import { routeOptions } from '../http/route-options.ts'
-import { getPictureId } from '../store/images/image-records.ts'
 import type { StoreServices } from '../store/services.ts'
 
 const publicRoute = routeOptions({ requires: 'nothing' })
@@ -18,35 +17,37 @@ export function registerPictureRoutes(app: Service, deps: AppDeps, services: Sto
   registerWriteRoutes(app, deps, services)
 }
 
-function registerReadRoutes(app: Service, { store, images }: StoreServices): void {
+function registerReadRoutes(app: Service, { store, images, pictures, listings }: StoreServices): void {
   app.get<ProductRoute & { Querystring: { v?: string } }>(
     '/products/:name/picture',
     publicRoute,
     async ({ params: { name }, query }, reply) => {
       await store.waitUntilLoaded()
 
-      const id = getPictureId(name)
-      const version = images.getImageVersion(id)
+      const id = pictures.findId(name)
       const notFound = () => new BazaarError('PRODUCT_NOT_FOUND', `${name}: no image`)
+      if (id === null) throw notFound()
+
+      const version = images.getImageVersion(id)
       return sendImage(reply, { version, isImmutable: query.v === version, read: () => images.read(id), notFound })
     },
   )
 
   app.get('/store/picture', publicRoute, async (_request, reply) => {
-    await store.waitUntilLoaded()
+    await listings.waitUntilLoaded()
 
-    const [id] = images.listIds()
-    const image = id === undefined ? null : await images.read(id)
+    const id = pictures.findNewestCoverId()
+    const image = id === null ? null : await images.read(id)
     if (image === null) throw new BazaarError('PRODUCT_NOT_FOUND', 'no product has an image')
 
     return reply.header('cache-control', 'public, max-age=3600').type(image.contentType).send(image.bytes)
   })
 }
 
-function registerWriteRoutes(app: Service, { cache, shared }: AppDeps, { images }: StoreServices): void {
+function registerWriteRoutes(app: Service, { cache, shared }: AppDeps, { pictures }: StoreServices): void {
   app.delete<ProductRoute>('/products/:name/picture', stockRoute, async ({ params: { name } }) => {
     await shared.waitUntilLoaded()
-    await images.removePicture(name)
+    await pictures.set(name, null)
     return { data: { name } }
   })
 
@@ -59,7 +60,7 @@ function registerWriteRoutes(app: Service, { cache, shared }: AppDeps, { images 
         const product = await cache.fetchForStaff(params.name)
         if (product === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${params.name}: no such product`)
 
-        await images.writePicture(product.name, body)
+        await pictures.set(product.name, body)
         return { data: { name: product.name } }
       },
     )

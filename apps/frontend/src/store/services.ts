@@ -4,7 +4,9 @@ import type { SharedState } from '../records/shared-state.ts'
 import { BrandImages } from './brand-images.ts'
 import { ProductDescriptions } from './descriptions.ts'
 import { EmailSystem, type EmailSystemDeps } from './email/email-system.ts'
+import { ImageMaintenance } from './images/image-maintenance.ts'
 import { ProductImages } from './images/product-images.ts'
+import { SkuPictures } from './images/sku-pictures.ts'
 import type { LegacyStoreFiles } from './legacy-files.ts'
 import { LegacyImport } from './legacy-import.ts'
 import type { CatalogMirror } from './listings/catalog-mirror.ts'
@@ -41,6 +43,7 @@ export interface StoreServices {
   readonly store: OnlineStore
   readonly editor: SettingsEditor
   readonly images: ProductImages
+  readonly pictures: SkuPictures
   readonly brandImages: BrandImages
   readonly descriptions: ProductDescriptions
   readonly listings: Listings
@@ -80,12 +83,15 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
   const brandImages = new BrandImages(records, legacy)
   const descriptions = new ProductDescriptions(records, legacy)
   const listings = new Listings({ ...deps, legacy, descriptions, images, activeOrders })
-  const emails = new EmailSystem({ ...deps, account: store, orders, settler, images, brandImages, now })
+  const pictures = new SkuPictures(images, listings)
+  const imageMaintenance = new ImageMaintenance({ records, images, listings, clock, now })
+  const emails = new EmailSystem({ ...deps, account: store, orders, settler, images: pictures, brandImages, now })
 
   return {
     store,
     editor: new SettingsEditor({ store, shared, legacy, payments, health, clock, stripeUrl }),
     images,
+    pictures,
     brandImages,
     descriptions,
     listings,
@@ -95,7 +101,13 @@ export function createStoreServices(deps: StoreServicesDeps): StoreServices {
     async run(signal) {
       while (!shared.isLoaded && !signal.aborted) await sleep(clock, loadCheckIntervalMs, signal)
 
-      await Promise.all([legacy.run(signal), store.follow(signal), payments.run(signal), listings.run(signal)])
+      await Promise.all([
+        legacy.run(signal),
+        store.follow(signal),
+        payments.run(signal),
+        listings.run(signal),
+        jobs.run(jobSignal => imageMaintenance.run(jobSignal), signal),
+      ])
     },
   }
 }

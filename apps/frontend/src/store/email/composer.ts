@@ -1,6 +1,6 @@
 import type { Alert, EmailKind } from '@bazaar/contract'
 import type { BrandImages } from '../brand-images.ts'
-import type { ProductImages } from '../images/product-images.ts'
+import type { SkuPictures } from '../images/sku-pictures.ts'
 import type { OnlineStore } from '../online-store.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreOrders } from '../store-orders.ts'
@@ -13,7 +13,7 @@ export interface EmailComposerDeps {
   readonly account: Pick<OnlineStore, 'settings' | 'currency'>
   readonly orders: Pick<StoreOrders, 'findWithPayment'>
   readonly brandImages: Pick<BrandImages, 'read'>
-  readonly images: Pick<ProductImages, 'getVersion'>
+  readonly images: Pick<SkuPictures, 'getVersion'>
   readonly getTimeZone: () => Promise<string>
 }
 

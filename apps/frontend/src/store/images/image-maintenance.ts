@@ -25,7 +25,7 @@ export interface ImageMaintenanceDeps {
   readonly records: ImageRecords
   readonly images: ProductImages
   /** Includes drafts and the listings of inactive SKUs. */
-  readonly listSavedListings: () => Iterable<ImageUse>
+  readonly listings: { listSaved(): Iterable<ImageUse> }
   readonly clock: Clock
   readonly now: () => number
 }
@@ -109,7 +109,7 @@ export class ImageMaintenance {
     const usedIds = new Set<string | undefined>()
     const supersededIds = new Set<string>()
 
-    for (const { images, variants } of this.#deps.listSavedListings()) {
+    for (const { images, variants } of this.#deps.listings.listSaved()) {
       for (const id of images) usedIds.add(id)
       for (const { name, image } of variants) {
         usedIds.add(image)

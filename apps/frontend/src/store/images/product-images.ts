@@ -53,10 +53,6 @@ export class ProductImages {
     })
   }
 
-  get hasAny(): boolean {
-    return this.listIds().length > 0
-  }
-
   /** Calls `listener` after any image, or its thumbnail or size, has changed. Returns a function that ends that. */
   subscribe(listener: () => void): () => void {
     return this.#records.subscribe(recordPaths.images, listener)
