@@ -31,6 +31,7 @@ function hasValidPlaceholders(english, translation, { allowOmissions }) {
 function getArea(path) {
   const [app, section] = relative(webSourceDirectory, dirname(path)).split(sep)
   if (app === '..') return 'product-files'
+  if (app === 'storefront' && section === 'checkout') return 'storefront-checkout'
   return app === 'admin' && section !== undefined ? `admin-${section}` : app
 }
 

@@ -1,13 +1,16 @@
 // The storefront and the checkout share these rules, so that the buyer is charged what the cart showed.
 
+import type { ListingDelivery } from './listing.ts'
 import { calculateShippingPrice } from './money.ts'
+import { expandCountries } from './shipping-rules.ts'
 import type { ShippingMethod } from './store-settings.ts'
 
-type DeliveryNeed = 'ship' | 'pickup' | 'none'
+/** How many products the cart looks up with one request. Their names have to fit in a URL. */
+export const maxCartLookupItems = 25
 
 export interface DeliveryLine {
   readonly quantity: number
-  readonly delivery: DeliveryNeed
+  readonly delivery: ListingDelivery
 }
 
 /** A shipping method with its price for one cart. It's a pickup if it has no countries. */
@@ -22,7 +25,7 @@ const fallbackPickup: DeliveryOption = { title: 'Pickup', countries: [], price: 
 export const isPickupMethod = ({ countries }: { countries: readonly string[] }): boolean => countries.length === 0
 
 /** One pickup-only item makes the whole order a pickup. */
-export function getCartDelivery(lines: readonly DeliveryLine[]): DeliveryNeed {
+export function getCartDelivery(lines: readonly DeliveryLine[]): ListingDelivery {
   if (lines.some(({ delivery }) => delivery === 'pickup')) return 'pickup'
   return lines.some(({ delivery }) => delivery === 'ship') ? 'ship' : 'none'
 }
@@ -40,6 +43,7 @@ export function listDeliveryOptions(
   const options = methods.map((method, index) => ({
     ...method,
     index,
+    countries: expandCountries(method.countries),
     price: calculateShippingPrice(method, itemCount),
   }))
 

@@ -23,3 +23,6 @@ export const maxBuyerFieldLength = 320
 
 /** The longest staff note. A hundred of them share one record body. */
 export const maxNoteLength = 2000
+
+/** The longest text that names the items of a withdrawal. A hundred orders share one record body. */
+export const maxWithdrawnItemsLength = 500

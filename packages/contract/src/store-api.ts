@@ -2,6 +2,8 @@ import Type, { type Static } from 'typebox'
 import { LineRequest, linesMax, Price, strictObject, TrackingDetails } from './api.ts'
 import { Address, Buyer } from './buyer.ts'
 import type { ListingImage } from './image.ts'
+import { maxWithdrawnItemsLength } from './limits.ts'
+import type { ListingDelivery } from './listing.ts'
 
 // The requests and responses of the online store. Their member names are public.
 
@@ -59,8 +61,6 @@ export type CheckoutResponse = Static<typeof CheckoutResponse>
 
 /** A product as the cart and the order page show it. */
 export interface CartItem {
-  /** The name that was asked for. It may differ from `name` in case. */
-  readonly requestedName: string
   readonly name: string
   /** The listing's title. */
   readonly title: string
@@ -68,7 +68,7 @@ export interface CartItem {
   readonly variant: string
   readonly link: string
   readonly image: ListingImage | null
-  readonly delivery: 'ship' | 'pickup' | 'none'
+  readonly delivery: ListingDelivery
   readonly price: number
   readonly available: number
   /** The units that are reserved for checkouts that aren't paid yet. */
@@ -78,9 +78,6 @@ export interface CartItem {
   /** If the product is sold out: the closest variant that isn't. */
   readonly alternative?: { readonly name: string; readonly variant: string } | undefined
 }
-
-/** A buyer's words fit in a few lines, and a hundred orders share one record body. */
-const maxWithdrawnItemsLength = 500
 
 const BuyerWithdrawal = Type.Object({
   at: Type.String(),

@@ -8,6 +8,7 @@ import {
   calculateOrderTotal,
   isAbandonedCart,
   isPickup,
+  maxCartLookupItems,
   rethrowUnexpected,
   WithdrawalRequest,
 } from '@bazaar/contract'
@@ -21,6 +22,7 @@ import { getClientKey, parseClientAddress, RateLimiter } from '../http/rate-limi
 import { routeOptions } from '../http/route-options.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import { toTrackingDetails } from '../orders/order-details.ts'
+import { findCartItems } from '../store/checkout/cart-items.ts'
 import { describeWithdrawals } from '../store/checkout/withdrawals.ts'
 import type { StoreOrder } from '../store/payments/settlement-types.ts'
 import type { StoreServices } from '../store/services.ts'
@@ -31,15 +33,35 @@ const maxWithdrawalsPerSecond = 1
 /** The kinds of address that a proxy in front of the shop has. */
 const privateRanges = new Set(['loopback', 'private', 'uniqueLocal', 'linkLocal', 'carrierGradeNat', 'unspecified'])
 
+type CheckoutRouteDeps = Pick<AppDeps, 'http' | 'buyers' | 'cache'>
+
 /** Adds the routes that buyers use. */
-export function registerCheckoutRoutes(
-  app: Service,
-  deps: Pick<AppDeps, 'http' | 'buyers'>,
-  services: StoreServices,
-): void {
-  const { http, buyers } = deps
-  const { store } = services
-  const { checkout, buyerOrders } = services.payments
+export function registerCheckoutRoutes(app: Service, deps: CheckoutRouteDeps, services: StoreServices): void {
+  registerCartRoute(app, deps, services)
+  registerBeginRoute(app, deps, services)
+  registerBuyerOrderRoutes(app, deps, services)
+}
+
+function registerCartRoute(app: Service, { cache }: CheckoutRouteDeps, { store, listings }: StoreServices): void {
+  app.get<{ Querystring: { name?: string | string[] } }>(
+    '/page/cart',
+    routeOptions({ requires: 'nothing' }),
+    async ({ query }, reply) => {
+      const names = [query.name ?? []].flat()
+      if (names.length > maxCartLookupItems) {
+        throw new BazaarError('INVALID', `name may be given at most ${maxCartLookupItems} times, got ${names.length}`)
+      }
+
+      await Promise.all([store.waitUntilLoaded(), listings.waitUntilLoaded()])
+      reply.header('cache-control', 'no-store')
+      return { data: await findCartItems({ store, listings, cache }, names), state: store.state }
+    },
+  )
+}
+
+function registerBeginRoute(app: Service, { http }: CheckoutRouteDeps, services: StoreServices): void {
+  const { store, listings } = services
+  const { checkout } = services.payments
 
   app.post(
     '/checkout',
@@ -56,7 +78,7 @@ export function registerCheckoutRoutes(
       errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK', 'PRICE_CHANGED', 'STORE_CLOSED', 'PAYMENT_DOWN', 'ALREADY_PAID'],
     }),
     async request => {
-      await store.waitUntilLoaded()
+      await Promise.all([store.waitUntilLoaded(), listings.waitUntilLoaded()])
 
       const { cancelUrl } = request.body
       const home = resolveReturnUrl(request, 'home', http.cors)
@@ -74,6 +96,11 @@ export function registerCheckoutRoutes(
       return { data }
     },
   )
+}
+
+function registerBuyerOrderRoutes(app: Service, { buyers }: CheckoutRouteDeps, services: StoreServices): void {
+  const { store } = services
+  const { buyerOrders } = services.payments
 
   app.get<{ Params: { page: string } }>(
     '/checkout/:page',

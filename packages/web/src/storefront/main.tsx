@@ -6,6 +6,7 @@ import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
 import { addToCart, cartCount } from './checkout/cart.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
+import { checkPreviousCheckout } from './checkout/order-data.ts'
 import { findLegacyRedirect } from './legacy-urls.ts'
 import { startStoreClock, watchStock } from './live-data.ts'
 import { StockWatcher } from './live-stock.ts'
@@ -65,4 +66,5 @@ if (!followLegacyUrl()) {
     document.getElementById('app') as HTMLElement,
   )
   startStoreClock()
+  if (checkoutKind === null) void checkPreviousCheckout(kind === 'home')
 }

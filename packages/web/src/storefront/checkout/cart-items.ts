@@ -1,0 +1,80 @@
+/** Loads the cart's products, and works out what the customer can have of each. */
+
+import type { CartItem } from '@bazaar/contract'
+import { maxCartLookupItems } from '@bazaar/contract/cart-delivery'
+import { computed, signal } from '@preact/signals'
+import { getAnonymously, reloadStorefrontInfo } from '../live-data.ts'
+import { storeState } from '../store-info.ts'
+import { cart, countUnits } from './cart.ts'
+
+/** By name. Null for a product that is no longer for sale. */
+export const cartItems = signal<ReadonlyMap<string, CartItem | null>>(new Map())
+
+/** Lets the cart name a product that is deactivated while the page is open. */
+const knownTitles = new Map<string, string>()
+
+export interface CartLine {
+  readonly name: string
+  readonly item: CartItem | null
+  /** The complete title, with the variant. */
+  readonly title: string
+  readonly requested: number
+  /** The most that this customer can order, including the units that are already reserved for them. */
+  readonly max: number
+  readonly quantity: number
+}
+
+/** Returns the items in the order of `names`. */
+export async function loadCartItems(names = Object.keys(cart.value.units)): Promise<(CartItem | null)[]> {
+  const items: (CartItem | null)[] = []
+  let state = ''
+
+  do {
+    const batch = names.slice(items.length, items.length + maxCartLookupItems)
+    const query = new URLSearchParams(batch.map(name => ['name', name]))
+    const response = await getAnonymously<{ data: (CartItem | null)[]; state: string }>(`/page/cart?${query}`)
+    items.push(...response.data)
+    state = response.state
+  } while (items.length < names.length)
+
+  cartItems.value = new Map([...cartItems.value, ...names.map((name, index) => [name, items[index] ?? null] as const)])
+  if (state !== storeState.value) await reloadStorefrontInfo()
+
+  return items
+}
+
+export function updateCartItem(name: string, change: Partial<CartItem>): void {
+  const item = cartItems.value.get(name)
+  if (item) cartItems.value = new Map(cartItems.value).set(name, { ...item, ...change })
+}
+
+export const formatItemTitle = ({ title, variant }: CartItem): string => (variant ? `${title} - ${variant}` : title)
+
+export function getMaxQuantity({ name, available, limit }: CartItem): number {
+  return Math.min(available + countUnits(cart.value.kept, name), limit)
+}
+
+export const isCartLoaded = computed(() => Object.keys(cart.value.units).every(name => cartItems.value.has(name)))
+
+export const cartLines = computed((): CartLine[] =>
+  Object.entries(cart.value.units).flatMap(([name, requested]) => {
+    const item = cartItems.value.get(name)
+    if (item === undefined) return []
+
+    const max = item === null ? 0 : getMaxQuantity(item)
+    const title = item ? formatItemTitle(item) : (knownTitles.get(name) ?? name)
+    knownTitles.set(name, title)
+
+    return [{ name, item, title, requested, max, quantity: Math.min(requested, max) }]
+  }),
+)
+
+/** The lines that ask for more units than are available or allowed. */
+export const reducedLines = computed(() => cartLines.value.filter(({ requested, quantity }) => quantity < requested))
+
+/** What a checkout would order. */
+export const orderableLines = computed(() =>
+  cartLines.value.flatMap(({ name, item, quantity }) =>
+    item !== null && quantity > 0 ? [{ name, quantity, price: item.price, delivery: item.delivery }] : [],
+  ),
+)

@@ -1,0 +1,144 @@
+import { useEffect } from 'preact/hooks'
+import { catchApiError, isServerUnresponsive } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { pollWhileVisible } from '../live-data.ts'
+import { Picture } from '../picture.tsx'
+import { formatStorePrice, toStoreUrl } from '../store-info.ts'
+import { followAddLink, hasAddLink } from './add-link.ts'
+import { cartMessage, checkoutStatus } from './begin-checkout.ts'
+import { cart, countUnits, setCartQuantities, type UnitsByName } from './cart.ts'
+import { type CartLine, cartLines, isCartLoaded, loadCartItems } from './cart-items.ts'
+import { CartSummary } from './cart-summary.tsx'
+import { LoadingPage, MessagePage } from './components.tsx'
+import { checkPreviousCheckout } from './order-data.ts'
+
+export function CartPage() {
+  const lines = cartLines.value
+  const isLoaded = isCartLoaded.value
+  const message = cartMessage.value
+
+  useEffect(() => {
+    // A cart that was paid in the meantime leads to its order, unless the customer has come to buy something else.
+    const previousCheckout = checkPreviousCheckout(!hasAddLink())
+    const refresh = async () => {
+      if (hasAddLink()) await previousCheckout.then(followAddLink)
+      await loadCartItems()
+    }
+
+    return pollWhileVisible(refresh)
+  }, [])
+
+  // Another tab can add a product at any time.
+  useEffect(() => {
+    if (!isLoaded && lines.length > 0) void catchApiError(() => loadCartItems())
+  }, [isLoaded])
+
+  if (hasAddLink() || (lines.length === 0 && !isLoaded)) {
+    return <LoadingPage title={t('Cart')} isUnreachable={isServerUnresponsive.value} />
+  }
+
+  if (lines.length === 0) {
+    return (
+      <MessagePage title={t('Your cart is empty')}>
+        {message && (
+          <p class="notice problem" role="alert">
+            {message}
+          </p>
+        )}
+      </MessagePage>
+    )
+  }
+
+  return (
+    <div class="page">
+      <div class="row wrap between">
+        <h1>{t('Cart')}</h1>
+        <a class="link" href={toStoreUrl('')}>
+          {t('Continue shopping')}
+        </a>
+      </div>
+      <div class="columns cart">
+        <ul class="lines">
+          {lines.map(line => (
+            <CartLineRow key={line.name} line={line} />
+          ))}
+        </ul>
+        <CartSummary />
+      </div>
+    </div>
+  )
+}
+
+/** While a checkout is being opened, the cart must stay what was sent. */
+function changeQuantities(changes: UnitsByName): void {
+  if (checkoutStatus.value !== 'none') return
+
+  setCartQuantities(changes)
+  cartMessage.value = ''
+}
+
+function CartLineRow({ line }: { line: CartLine }) {
+  const { name, item, title, quantity } = line
+  const details = [item?.variant, item?.delivery === 'pickup' && t('Pickup only')].filter(Boolean).join(' · ')
+  const unavailableLabel = item !== null && item.inCarts === 0 ? t('Sold out') : t('Unavailable')
+
+  return (
+    <li>
+      <Picture image={item?.image ?? null} sizes="104px" />
+      <a href={item ? toStoreUrl(item.link) : undefined}>
+        <b>{item?.title ?? title}</b>
+        {details && <small>{details}</small>}
+      </a>
+      <span class="money">{item && quantity > 0 ? formatStorePrice(quantity * item.price) : unavailableLabel}</span>
+      <div class="row">
+        {quantity > 0 ? <CartStepper line={line} /> : <AlternativeButton line={line} />}
+        <button
+          type="button"
+          class="link"
+          aria-label={t('Remove {title}', { title })}
+          onClick={() => changeQuantities({ [name]: 0 })}
+        >
+          {t('Remove')}
+        </button>
+      </div>
+    </li>
+  )
+}
+
+const CartStepper = ({ line: { name, title, quantity, max } }: { line: CartLine }) => (
+  <span class="stepper">
+    <button
+      type="button"
+      aria-label={t('Decrease quantity of {title}', { title })}
+      onClick={() => changeQuantities({ [name]: quantity - 1 })}
+    >
+      −
+    </button>
+    <span aria-live="polite">{quantity}</span>
+    <button
+      type="button"
+      aria-label={t('Increase quantity of {title}', { title })}
+      disabled={quantity >= max}
+      onClick={() => changeQuantities({ [name]: quantity + 1 })}
+    >
+      +
+    </button>
+  </span>
+)
+
+/** Offers another variant of a product that is sold out. */
+function AlternativeButton({ line: { name, item } }: { line: CartLine }) {
+  if (!item?.alternative) return null
+
+  const { name: otherName, variant } = item.alternative
+  const swap = async () => {
+    await catchApiError(() => loadCartItems([otherName]))
+    changeQuantities({ [name]: 0, [otherName]: countUnits(cart.value.units, otherName) + 1 })
+  }
+
+  return (
+    <button type="button" class="button" onClick={swap}>
+      {t('Take {variant} instead', { variant })}
+    </button>
+  )
+}

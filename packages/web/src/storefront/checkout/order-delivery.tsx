@@ -1,0 +1,63 @@
+import { t } from '../../shared/i18n.ts'
+import { storefrontInfo } from '../store-info.ts'
+import { getCountryName, translateMethodTitle } from './components.tsx'
+import type { CheckoutOrder } from './order-data.ts'
+
+/** These countries write the postal code after the city. */
+const cityFirstCountries = ['US', 'CA', 'GB', 'IE', 'AU', 'NZ']
+
+/** Where an order goes and how to follow it, or where to pick it up. */
+export function OrderDelivery({ order }: { order: CheckoutOrder }) {
+  const { delivery, shippingAddress, tracking } = order
+
+  return (
+    <>
+      {tracking && (
+        <div class="notice row wrap between">
+          <span>
+            <b>{t('Tracking number')}</b>
+            <small>{`${tracking.carrier} ${tracking.number}`}</small>
+          </span>
+          {/* Without `noreferrer`, the carrier could see this page's URL, which is the buyer's secret. */}
+          {tracking.url && (
+            <a class="button primary track" href={tracking.url} target="_blank" rel="noreferrer">
+              {t('Track package')}
+            </a>
+          )}
+        </div>
+      )}
+      {(shippingAddress ?? delivery) && (
+        <div class="facts">
+          {shippingAddress && (
+            <div>
+              <h2>{t('Shipping address')}</h2>
+              <address class="quiet">{formatAddress(shippingAddress)}</address>
+            </div>
+          )}
+          {delivery && (
+            <div>
+              <h2>{delivery.isPickup ? t('Pickup') : t('Shipping method')}</h2>
+              <p class="quiet">{joinLines([translateMethodTitle(delivery.title), findMethodText(order)])}</p>
+            </div>
+          )}
+        </div>
+      )}
+    </>
+  )
+}
+
+/** The text has the delivery time, or where to pick up. Two methods may have the same title. */
+function findMethodText({ delivery, shippingAddress }: CheckoutOrder): string | undefined {
+  const namesakes = storefrontInfo.value.delivery.filter(({ title }) => title === delivery?.title)
+  const method = namesakes.find(({ countries }) => countries.includes(shippingAddress?.country ?? '')) ?? namesakes[0]
+  return method?.text
+}
+
+function formatAddress(address: NonNullable<CheckoutOrder['shippingAddress']>): string {
+  const { name, line1, line2, postal_code: postalCode, city, state, country } = address
+  const place = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
+
+  return joinLines([name, line1, line2, place.filter(Boolean).join(' '), country && getCountryName(country)])
+}
+
+const joinLines = (lines: readonly (string | null | undefined)[]): string => lines.filter(Boolean).join('\n')

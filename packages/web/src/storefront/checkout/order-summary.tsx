@@ -1,0 +1,80 @@
+import type { OrderLine } from '@bazaar/contract'
+import { useEffect } from 'preact/hooks'
+import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
+import { catchApiError } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { Picture } from '../picture.tsx'
+import { formatStorePrice, getTaxNote, storefrontInfo } from '../store-info.ts'
+import { cartItems, formatItemTitle, loadCartItems } from './cart-items.ts'
+import { AmountRow, formatShippingPrice, translateMethodTitle } from './components.tsx'
+import type { CheckoutOrder } from './order-data.ts'
+
+/** What was ordered, and what it cost. */
+export function OrderSummary({ order }: { order: CheckoutOrder }) {
+  const { lines, extras, total, refunded } = order
+  const subtotal = lines.reduce((sum, { price, quantity }) => sum + price * quantity, 0)
+
+  // The page is complete without the images.
+  useEffect(() => void catchApiError(() => loadCartItems(lines.map(({ name }) => name))), [])
+
+  return (
+    <div class="box stack">
+      <ul class="lines">
+        {lines.map(line => (
+          <OrderedItem key={line.name} line={line} />
+        ))}
+      </ul>
+      <div class="sums">
+        <AmountRow label={t('Subtotal')} amount={formatStorePrice(subtotal)} />
+        {extras.map(({ title, price }) => (
+          <AmountRow
+            key={title}
+            label={translateAdjustmentTitle(translateMethodTitle(title))}
+            amount={formatShippingPrice(price)}
+          />
+        ))}
+        <AmountRow label={t('Total')} note={describeTax(order)} amount={formatStorePrice(total)} isTotal />
+      </div>
+      {refunded > 0 && (
+        <div class="sums">
+          <AmountRow
+            label={t('Refunded')}
+            note={t('To your original payment method')}
+            amount={formatStorePrice(-refunded)}
+          />
+        </div>
+      )}
+    </div>
+  )
+}
+
+function OrderedItem({ line }: { line: OrderLine }) {
+  const { name, title = name, quantity, returned, price } = line
+  const item = cartItems.value.get(name)
+
+  // The order's own title counts if the product has been renamed since.
+  const current = item && formatItemTitle(item) === title ? item : null
+  const details = [
+    current?.variant,
+    t('Qty {count}', { count: quantity }),
+    returned > 0 && t('{count} returned or removed', { count: returned }),
+  ]
+
+  return (
+    <li>
+      <Picture image={item?.image ?? null} sizes="56px" />
+      <span>
+        <b>{current?.title ?? title}</b>
+        <small>{details.filter(Boolean).join(' · ')}</small>
+      </span>
+      <span class="money">{formatStorePrice(quantity * price)}</span>
+    </li>
+  )
+}
+
+/** What Stripe charged counts before the settings, which may have changed since. */
+function describeTax({ tax, state }: CheckoutOrder): string {
+  if (tax > 0) return t('Includes {amount} tax', { amount: formatStorePrice(tax) })
+
+  return storefrontInfo.value.stripeTax === null || state === 'unpaid' ? getTaxNote() : ''
+}
