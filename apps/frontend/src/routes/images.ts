@@ -13,6 +13,9 @@ import type { StoreServices } from '../store/services.ts'
 const maxConcurrentDownloads = 8
 
 const ImageFile = Type.String({ format: 'binary', description: 'A JPEG, PNG, WebP or GIF file.' })
+const VersionQuery = Type.Object({
+  v: Type.Optional(Type.String({ title: "The version, if the image's `url` or `thumbnailUrl` has one." })),
+})
 const writeErrors = ['NO_QUORUM', 'OVERLOADED', 'UPGRADING'] as const
 
 type ImageRoute = { Params: { id: string }; Querystring: { v?: string } }
@@ -27,6 +30,7 @@ export function registerImageRoutes(app: Service, services: StoreServices): void
 
 function registerReadRoutes(app: Service, { store, images }: StoreServices): void {
   const readOperation = {
+    schema: { querystring: VersionQuery },
     requires: 'nothing',
     response: ImageFile,
     responseContentType: 'image/*',
@@ -91,6 +95,7 @@ function registerUploadRoutes(app: Service, { store, images }: StoreServices): v
 
   const thumbnailOptions = routeOptions({
     ...uploadOperation,
+    schema: { querystring: VersionQuery },
     id: 'putImageThumbnail',
     summary: "Set an image's thumbnail",
     description: 'Optional, because the admin makes missing thumbnails. Scale the longer side to 600 pixels.',
