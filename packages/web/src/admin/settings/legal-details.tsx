@@ -16,6 +16,7 @@ export const BusinessDetailsCard = ({ store }: SectionProps) => (
       )}
     >
       <textarea
+        rows={4}
         maxLength={500}
         value={getFormValues(store).manufacturer}
         onInput={event => setDraft('manufacturer', event.currentTarget.value)}

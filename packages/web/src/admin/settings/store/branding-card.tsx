@@ -101,6 +101,6 @@ function AccentPicker({ store }: SectionProps) {
 
 const AccentSample = ({ color, scheme }: { color: string | null; scheme: ColorScheme }) => (
   <span class={`accent-sample ${scheme}`}>
-    <span style={{ background: adjustAccent(color, scheme) }}>{t('Add to cart')}</span>
+    <span style={{ background: adjustAccent(color, scheme) }}>{t('Buy')}</span>
   </span>
 )
