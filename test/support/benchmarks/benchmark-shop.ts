@@ -22,7 +22,7 @@ export async function withBenchmarkShop<Result>(measure: (shop: BenchmarkShop) =
   process.env.BAZAAR_STRIPE_URL = stripe.url
 
   const directory = mkdtempSync(join(tmpdir(), 'bazaar-sale-'))
-  const cluster = await startCluster({ data: join(directory, 'data'), currency: 'EUR', port: 0 })
+  const cluster = await startCluster({ data: join(directory, 'data'), products: [], currency: 'EUR', port: 0 })
   const { url, adminToken: ownerToken } = cluster
   const shop = new BazaarClient(url, { token: ownerToken, timeoutMs: 60_000 })
 

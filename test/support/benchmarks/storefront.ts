@@ -133,6 +133,8 @@ async function measureVisit(browser: Browser, name: string, url: string): Promis
     downloads.filter(download => pattern.test(download.name)).map(({ encodedBodySize }) => encodedBodySize / 1000)
   const sum = (sizes: number[]) => sizes.reduce((total, size) => total + size)
 
+  if (listSizesKB(/\/images\//).length === 0) throw new Error(`${url} loaded no product image`)
+
   return [
     { label: `${name}: largest contentful paint (ms)`, value: paintMs, goal: below(1500) },
     { label: `${name}: layout shift`, value: shift, goal: below(0.05) },
