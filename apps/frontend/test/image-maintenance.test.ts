@@ -8,18 +8,18 @@ import { createDataDirectory, FakeRecordLog, startStoreServer } from './fixtures
 
 const png = createPng(800, 400)
 const thumbnail = createPng(600, 300)
+const dataDirectories = [createDataDirectory(), createDataDirectory()] as const
 
 async function setUp(t: Test) {
   const log = new FakeRecordLog()
   const noFiles = { files: null, currentFiles: null, requireFinished: async () => {} }
-  const dataDirectory = createDataDirectory()
 
   // Neither server has the leader, so only the test runs the maintenance.
-  const start = async () => {
+  const start = async (dataDirectory: string) => {
     const { shared } = await startStoreServer(t, log, { stripeUrl: 'http://127.0.0.1:1', number: 2, dataDirectory })
     return { records: shared.records, images: new ProductImages(shared.records, noFiles) }
   }
-  const [{ records, images }, other] = await Promise.all([start(), start()])
+  const [{ records, images }, other] = await Promise.all([start(dataDirectories[0]), start(dataDirectories[1])])
 
   const listings: ImageUse[] = []
   let time = 0

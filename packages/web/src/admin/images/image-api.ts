@@ -1,13 +1,7 @@
 import type { ListingImage } from '@bazaar/contract'
-import {
-  imageDownloadTimeoutMs,
-  maxImageBytes,
-  maxImageSidePx,
-  maxThumbnailBytes,
-  maxThumbnailSidePx,
-} from '@bazaar/contract/image-rules'
+import { imageDownloadTimeoutMs, maxThumbnailSidePx } from '@bazaar/contract/image-rules'
 import { catchApiError, requestWithRetry } from '../../shared/api.ts'
-import { decodeImage, encodeImage } from './resize.ts'
+import { decodeImage, encodeImage, largeEncoding, thumbnailEncoding } from './resize.ts'
 
 /** How long one upload may take. That is enough for the largest image on a weak mobile connection. */
 const uploadTimeoutMs = 60_000
@@ -19,7 +13,7 @@ export async function uploadImage(file: Blob): Promise<ListingImage> {
   const bitmap = await decodeImage(file)
 
   try {
-    const body = await encodeImage(bitmap, maxImageSidePx, maxImageBytes)
+    const body = await encodeImage(bitmap, largeEncoding)
     let { data: image } = await requestWithRetry<ImageResponse>('POST', '/images', { body, timeoutMs: uploadTimeoutMs })
 
     // The image is usable without a thumbnail, and `createMissingThumbnails` tries again.
@@ -36,7 +30,7 @@ export async function uploadImage(file: Blob): Promise<ListingImage> {
 }
 
 export async function uploadThumbnail({ id, url }: ListingImage, bitmap: ImageBitmap): Promise<ListingImage> {
-  const body = await encodeImage(bitmap, maxThumbnailSidePx, maxThumbnailBytes)
+  const body = await encodeImage(bitmap, thumbnailEncoding)
 
   // With the version from the image's URL, the server rejects the thumbnail of a picture that has been replaced.
   const path = `/images/${id}/thumbnail${new URL(url, location.href).search}`

@@ -1,8 +1,35 @@
-import { fitDimensions } from '@bazaar/contract/image-rules'
+import {
+  fitDimensions,
+  maxImageBytes,
+  maxImageSidePx,
+  maxThumbnailBytes,
+  maxThumbnailSidePx,
+} from '@bazaar/contract/image-rules'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 
-const encodingQuality = 0.85
+interface ImageEncoding {
+  readonly maxSidePx: number
+  readonly maxBytes: number
+  /** The format of an image without transparency. */
+  readonly opaqueType: string
+  readonly quality: number
+}
+
+/** Emails and link previews use the large size, and not all of their viewers show WebP. */
+export const largeEncoding: ImageEncoding = {
+  maxSidePx: maxImageSidePx,
+  maxBytes: maxImageBytes,
+  opaqueType: 'image/jpeg',
+  quality: 0.8,
+}
+
+export const thumbnailEncoding: ImageEncoding = {
+  maxSidePx: maxThumbnailSidePx,
+  maxBytes: maxThumbnailBytes,
+  opaqueType: 'image/webp',
+  quality: 0.78,
+}
 
 /** An image that comes out too large is scaled by this factor until it fits. That happens with PNG. */
 const shrinkFactor = 0.8
@@ -20,18 +47,22 @@ export async function decodeImage(file: Blob): Promise<ImageBitmap> {
 }
 
 /** Scales an image down. Encoding it again also removes camera metadata, such as the location. */
-export async function encodeImage(image: ImageBitmap, maxSidePx: number, maxBytes: number): Promise<Blob> {
+export async function encodeImage(image: ImageBitmap, encoding: ImageEncoding): Promise<Blob> {
+  const { maxSidePx, maxBytes, opaqueType, quality } = encoding
   const { width, height } = fitDimensions(image, maxSidePx)
   const canvas = new OffscreenCanvas(width, height)
   const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D
   context.imageSmoothingQuality = 'high'
   context.drawImage(image, 0, 0, width, height)
 
-  // Every email client and link preview shows JPEG, but it has no transparency. Without WebP, browsers write PNG.
-  const type = hasTransparency(context.getImageData(0, 0, width, height)) ? 'image/webp' : 'image/jpeg'
-  const blob = await canvas.convertToBlob({ type, quality: encodingQuality })
+  const isOpaque = !hasTransparency(context.getImageData(0, 0, width, height))
+  let blob = await canvas.convertToBlob({ type: isOpaque ? opaqueType : 'image/webp', quality })
 
-  return blob.size <= maxBytes ? blob : encodeImage(image, Math.max(width, height) * shrinkFactor, maxBytes)
+  // A browser that can't write WebP writes PNG, which is only worth its size if there is transparency to keep.
+  if (isOpaque && blob.type === 'image/png') blob = await canvas.convertToBlob({ type: 'image/jpeg', quality })
+
+  if (blob.size <= maxBytes) return blob
+  return encodeImage(image, { ...encoding, maxSidePx: Math.max(width, height) * shrinkFactor })
 }
 
 function hasTransparency({ data }: ImageData): boolean {
