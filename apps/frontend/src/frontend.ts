@@ -61,7 +61,10 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const limits = { ...defaultCacheLimits, ...deps.cacheLimits }
   const cache = new ProductCache(catalogPool, clock, limits)
   const mirror = new CatalogMirror({ catalogs: catalogPool, getSeenIndex: () => cache.highestSeenIndex })
-  const onResult = cache.applyCommandResult.bind(cache)
+  const onResult: ProductCache['applyCommandResult'] = (command, success, error) => {
+    cache.applyCommandResult(command, success, error)
+    mirror.noteCommandResult(command, success)
+  }
   const commands = new CommandSender({ replicas, leader, clock, onResult, limits: deps.orderLimits })
   const queries = new OrderQueries({ replicas, leader, clock, limits: deps.orderLimits })
 

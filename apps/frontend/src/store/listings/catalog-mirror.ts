@@ -1,7 +1,16 @@
-import { type CatalogChange, CoalescedCall, type Product, rethrowUnexpected } from '@bazaar/contract'
+import {
+  type CatalogChange,
+  CoalescedCall,
+  type Command,
+  type CommandSuccess,
+  type Product,
+  rethrowUnexpected,
+} from '@bazaar/contract'
 import { productListTimeoutMs } from '../../products/cache.ts'
 import type { CatalogPool } from '../../products/catalog-pool.ts'
 import type { ChangeFeedListener } from '../../products/change-feed.ts'
+
+const productCommandTypes = new Set<Command['type']>(['product', 'put', 'withdraw', 'stock'])
 
 export interface MirroredProduct {
   readonly name: string
@@ -30,6 +39,8 @@ export class CatalogMirror implements ChangeFeedListener {
   #products = new Map<string, MirroredProduct>()
   /** Every change up to this log index is in the copy. Null until the first load. */
   #syncedIndex: number | null = null
+  /** Reads wait for this log index, such as that of the last change of a product by staff on this server. */
+  #requiredIndex = 0
   /** True if the feed may have skipped changes since the last load. */
   #needsLoad = true
   /** The newest change of each product that arrived during a load. */
@@ -53,15 +64,26 @@ export class CatalogMirror implements ChangeFeedListener {
     return product?.isActive ? product : undefined
   }
 
-  /** Waits only for the first load. Later ones happen in the background. @throws BazaarError `NO_QUORUM` */
+  /**
+   * Waits for the first load, and for staff's changes, so that a seller who saves a product finds it in the store. It
+   * never waits for orders or a later load.
+   *
+   * @throws BazaarError `NO_QUORUM`
+   */
   async waitUntilLoaded(): Promise<void> {
-    if (this.#syncedIndex === null) await this.#sync.run()
+    if (this.#syncedIndex === null || this.#syncedIndex < this.#requiredIndex) await this.#sync.run()
     else if (this.#needsLoad) this.#loadInBackground()
   }
 
-  /** Resolves once the copy has every change that a client of this server has seen. */
-  async catchUp(): Promise<void> {
-    if (this.#needsLoad || (this.#syncedIndex ?? -1) < this.#deps.getSeenIndex()) await this.#sync.run()
+  /** Resolves once the copy has every change that a client of this server has seen, and all up to `minIndex`. */
+  async catchUp(minIndex = 0): Promise<void> {
+    this.#requiredIndex = Math.max(this.#requiredIndex, minIndex)
+    if (this.#needsLoad || (this.#syncedIndex ?? -1) < this.#targetIndex) await this.#sync.run()
+  }
+
+  noteCommandResult({ type }: Command, success: CommandSuccess | null): void {
+    if (success === null || !productCommandTypes.has(type)) return
+    this.#requiredIndex = Math.max(this.#requiredIndex, success.index)
   }
 
   onFeedConnected(): void {
@@ -79,15 +101,19 @@ export class CatalogMirror implements ChangeFeedListener {
   /** The copy keeps its last state, because checkout checks prices and stock again anyway. */
   onFeedDisconnected(): void {}
 
+  get #targetIndex(): number {
+    return Math.max(this.#requiredIndex, this.#deps.getSeenIndex())
+  }
+
   #loadInBackground(): void {
     this.#sync.run().catch(rethrowUnexpected)
   }
 
   async #syncOnce(): Promise<void> {
-    const seenIndex = this.#deps.getSeenIndex()
+    const minIndex = this.#targetIndex
 
-    if (this.#needsLoad || this.#syncedIndex === null) await this.#load(seenIndex)
-    else if (this.#syncedIndex < seenIndex) await this.#fetchChanges(this.#syncedIndex, seenIndex)
+    if (this.#needsLoad || this.#syncedIndex === null) await this.#load(minIndex)
+    else if (this.#syncedIndex < minIndex) await this.#fetchChanges(this.#syncedIndex, minIndex)
   }
 
   async #load(minIndex: number): Promise<void> {

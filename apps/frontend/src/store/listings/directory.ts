@@ -10,6 +10,7 @@ import type { RecordStore } from '../../records/record-store.ts'
 import type { ProductDescriptions } from '../descriptions.ts'
 import type { LegacyImport } from '../legacy-import.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
+import { createImplicitIdCache } from './listing-ids.ts'
 import { ListingIndex } from './listing-index.ts'
 import { decodeListing, type ListingRedirect, type ListingTexts, type StoredListing } from './stored-listing.ts'
 import { TextPacks } from './text-packs.ts'
@@ -36,6 +37,7 @@ export class ListingDirectory {
   readonly #deps: ListingDirectoryDeps
   readonly #packs: TextPacks
   readonly #records = new Map<string, StoredListing | ListingRedirect>()
+  readonly #getImplicitId = createImplicitIdCache()
   #built: { index: ListingIndex; catalogRevision: number; groupsByTitle: boolean } | null = null
 
   constructor(deps: ListingDirectoryDeps) {
@@ -53,7 +55,12 @@ export class ListingDirectory {
     const { groupsByTitle } = this
 
     if (this.#built?.catalogRevision !== catalogRevision || this.#built.groupsByTitle !== groupsByTitle) {
-      const index = new ListingIndex({ records: this.#records, products, groupsByTitle })
+      const index = new ListingIndex({
+        records: this.#records,
+        products,
+        groupsByTitle,
+        getImplicitId: this.#getImplicitId,
+      })
       this.#built = { index, catalogRevision, groupsByTitle }
     }
 

@@ -83,9 +83,9 @@ export class ListingEditor {
       this.#commit(async ({ transaction, mirror }) => {
         const listing = this.#requireListing(transaction, id, version)
         const skus = listing.variants.map(({ name }) => name)
-        const heir = skus.find(name => mirror.findActive(name) !== undefined) ?? (skus[0] as string)
+        const activeSkus = skus.filter(name => mirror.findActive(name) !== undefined)
 
-        if (transaction.isSaved(listing)) transaction.remove(id, heir)
+        if (transaction.isSaved(listing)) transaction.remove(id, [...new Set([...activeSkus, ...skus])])
       }),
     )
   }
@@ -128,9 +128,12 @@ export class ListingEditor {
   }
 
   async #finishGrouping(): Promise<void> {
-    const { directory } = this.#deps
+    const { directory, mirror } = this.#deps
 
     while (directory.groupsByTitle) {
+      // A catalog that is still starting may lack products, and those would never be grouped.
+      await mirror.catchUp(this.#stateVersion)
+
       await this.#retryOnConflict(async () => {
         const { index, groupsByTitle } = directory
         if (!groupsByTitle) return { result: null, isWritten: true }

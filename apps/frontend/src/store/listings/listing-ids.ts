@@ -11,11 +11,24 @@ const fallbackSlug = 'product'
  * Returns an id for the listing of a SKU that is in no saved listing. It depends only on the product's name, which never
  * changes, so all servers agree on it without storing anything. Later attempts are for when an id is taken.
  */
-export function getImplicitListingId(name: string, attempt: number): string {
+function getImplicitListingId(name: string, attempt: number): string {
   const slug = slugify(name)
   if (slug === name && attempt === 0) return slug
 
   return `${slug || fallbackSlug}-${hashToDigits(`${attempt} ${name}`)}`
+}
+
+/** Returns `getImplicitListingId` with a memory, because every new product makes the server ask for all ids again. */
+export function createImplicitIdCache(): typeof getImplicitListingId {
+  const firstAttempts = new Map<string, string>()
+
+  return (name, attempt) => {
+    if (attempt > 0) return getImplicitListingId(name, attempt)
+
+    const id = firstAttempts.get(name) ?? getImplicitListingId(name, 0)
+    firstAttempts.set(name, id)
+    return id
+  }
 }
 
 /** Returns the title's slug, with a number added if that is taken. */

@@ -1,5 +1,4 @@
 import type { MirroredProduct } from './catalog-mirror.ts'
-import { getImplicitListingId } from './listing-ids.ts'
 import { createUnsavedListing, type ListingRedirect, type StoredListing } from './stored-listing.ts'
 import { groupByTitle } from './title-groups.ts'
 
@@ -9,14 +8,17 @@ export interface ListingIndexInput {
   readonly products: ReadonlyMap<string, MirroredProduct>
   /** True for an older store whose groups have yet to be saved. */
   readonly groupsByTitle: boolean
+  readonly getImplicitId: (name: string, attempt: number) => string
 }
 
-/** All listings at one moment: the saved ones, and one for each active SKU that none of them has. It never changes. */
+/** All listings at one moment: the saved ones, and one for each active SKU that none of them has. */
 export class ListingIndex {
+  readonly #products: ListingIndexInput['products']
+  readonly #getImplicitId: ListingIndexInput['getImplicitId']
   readonly #byId = new Map<string, StoredListing>()
   readonly #bySku = new Map<string, StoredListing>()
-  /** The ids of deleted and merged listings, and the SKU that each leads to. */
-  readonly #redirects = new Map<string, string>()
+  /** The ids of deleted and merged listings, and the SKUs that each may lead to. */
+  readonly #redirects = new Map<string, readonly string[]>()
   /** The ids that SKUs have, or once had, as listings of their own. */
   readonly #implicitIds = new Map<string, string>()
   #sortedById: StoredListing[] | null = null
@@ -24,7 +26,10 @@ export class ListingIndex {
   /** An older store's groups that have yet to be saved. */
   readonly titleGroups: readonly StoredListing[] = []
 
-  constructor({ records, products, groupsByTitle }: ListingIndexInput) {
+  constructor({ records, products, groupsByTitle, getImplicitId }: ListingIndexInput) {
+    this.#products = products
+    this.#getImplicitId = getImplicitId
+
     for (const [id, record] of records) {
       if ('movedTo' in record) this.#redirects.set(id, record.movedTo)
       else this.saved.push(followSkuTitle(record, products))
@@ -52,13 +57,17 @@ export class ListingIndex {
 
   /** Also accepts a former id, and returns the listing that has taken over. */
   resolve(id: string): StoredListing | undefined {
-    const formerSku = this.findFormerSku(id)
-    return this.#byId.get(id) ?? (formerSku === undefined ? undefined : this.#bySku.get(formerSku))
+    const listing = this.#byId.get(id)
+    if (listing !== undefined) return listing
+
+    const activeSku = this.#redirects.get(id)?.find(name => this.#products.get(name)?.isActive)
+    const sku = activeSku ?? this.findFormerSku(id)
+    return sku === undefined ? undefined : this.#bySku.get(sku)
   }
 
-  /** Returns the SKU that this id leads to when no listing has it. */
+  /** Returns the one SKU that may take this id again, or undefined if the id was never used. */
   findFormerSku(id: string): string | undefined {
-    return this.#redirects.get(id) ?? this.#implicitIds.get(id)
+    return this.#redirects.get(id)?.[0] ?? this.#implicitIds.get(id)
   }
 
   findBySku(name: string): StoredListing | undefined {
@@ -79,7 +88,7 @@ export class ListingIndex {
   /** Records keep their ids forever, so a SKU that had to skip one never goes back to it. */
   #reserveImplicitId(name: string): string {
     for (let attempt = 0; ; attempt++) {
-      const id = getImplicitListingId(name, attempt)
+      const id = this.#getImplicitId(name, attempt)
       if (this.#byId.has(id) || (this.findFormerSku(id) ?? name) !== name) continue
 
       this.#implicitIds.set(id, name)

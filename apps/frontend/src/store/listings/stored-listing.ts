@@ -19,9 +19,10 @@ export interface StoredListing {
   readonly textPack?: string | undefined
 }
 
-/** What is left of a listing that was deleted or merged. Its id stays reserved, and leads to this SKU's listing. */
+/** What is left of a listing that was deleted or merged. Its id stays reserved. */
 export interface ListingRedirect {
-  readonly movedTo: string
+  /** Some of its SKUs. Its link leads to the listing of the first one that is still active. */
+  readonly movedTo: readonly string[]
 }
 
 export interface ListingTexts {

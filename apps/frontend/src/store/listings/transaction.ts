@@ -21,6 +21,9 @@ const fullTextLength = 500_000
 /** What a record adds to a log entry besides its id and value, including the deletion of a text pack. */
 const recordOverheadBytes = 100
 
+/** How many SKUs a former listing remembers, so that its link still works after some of them are deactivated. */
+const maxRedirectSkus = 10
+
 type ListingRecord = StoredListing | ListingRedirect
 
 /** Changes of listings that are written as one log entry. Reads see the changes that were made before them. */
@@ -98,10 +101,10 @@ export class ListingTransaction {
     this.#entryBytes += entryBytes
   }
 
-  /** `movedTo` is the SKU that the listing's link leads to from now on. */
-  remove(id: string, movedTo: string): void {
+  /** From now on, the listing's link leads to the first of `skus` that is active. */
+  remove(id: string, skus: readonly string[]): void {
     this.#releaseSkus(id)
-    this.#changed.set(id, { movedTo })
+    this.#changed.set(id, { movedTo: skus.slice(0, maxRedirectSkus) })
   }
 
   /** Also deletes the text packs that no listing needs anymore. */
@@ -131,7 +134,8 @@ export class ListingTransaction {
 
       const variants = source.variants.filter(variant => !skus.has(variant.name))
       const options = keepUsedValues(source.options, variants)
-      sources.set(source.id, variants.length === 0 ? { movedTo: name } : { ...source, options, variants })
+      const movedTo = source.variants.slice(0, maxRedirectSkus).map(variant => variant.name)
+      sources.set(source.id, variants.length === 0 ? { movedTo } : { ...source, options, variants })
     }
 
     return sources

@@ -1,0 +1,278 @@
+import { hash } from 'node:crypto'
+import { mkdirSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type ListingChange, maxLogLineBytes, recordPaths } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { createImage } from '../../../test/support/store/store-setup.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { compareOptionValues } from '../src/store/listings/size-order.ts'
+import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
+import { createDataDirectory, FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
+
+/** These stores have no Stripe API key, so nothing is ever sent here. */
+const stripeUrl = 'http://127.0.0.1:1'
+
+/** `titles` has each product's title by its name. */
+function createShop(t: Test, titles: Record<string, string | undefined>) {
+  const log = new FakeRecordLog()
+  const catalog = new FakeProductCatalog()
+  for (const [name, title] of Object.entries(titles)) catalog.put(name, { title })
+
+  const start = async (options = {}) => {
+    const server = await startStoreServer(t, log, { stripeUrl, catalog, ...options })
+    await server.listings.waitUntilLoaded()
+    return server
+  }
+
+  return { log, catalog, start }
+}
+
+/** Returns a listing whose SKUs are named after their sizes. */
+function withSizes(title: string, ...sizes: string[]): ListingChange {
+  return {
+    title,
+    options: [{ name: 'Size', values: sizes }],
+    variants: sizes.map(size => ({ name: size, values: [size] })),
+  }
+}
+
+const shirts = { S: 'Shirt, S', M: 'Shirt, M', L: 'Shirt, L' }
+const listPacks = (log: FakeRecordLog) => [...log.records.keys()].filter(path => path.includes('listing-texts'))
+
+t.test('a product is a listing of its own, with an id that never changes', async t => {
+  const names = ['mug', 'Mug', 'A B', 'a-b', 'レコード', 'Пластинка', 'constructor', '__proto__']
+  const { log, catalog, start } = createShop(t, shirts)
+  for (const name of names) catalog.put(name)
+
+  const [{ listings }, other] = await Promise.all([start(), start({ number: 2 })])
+  const ids = names.map(name => listings.findBySku(name)?.id ?? '')
+  t.equal(listings.count, names.length + 3, 'a new store groups nothing by title')
+  t.equal(new Set(ids).size, names.length)
+  t.match(ids, ['mug', /^mug-\w{8}$/, /^a-b-\w{8}$/, 'a-b', /^product-\w{8}$/, /^product-/, 'constructor', /^proto-/])
+
+  for (const name of names) catalog.put(name, { title: `New ${name}` })
+  for (const [index, id] of ids.entries()) t.match(await other.listings.get(id), { id, title: `New ${names[index]}` })
+  t.equal(await listings.get('toString'), null)
+
+  await listings.editor.update('mug', { title: 'New mug', category: '' })
+  t.equal(log.entries.length, 0, 'neither reading nor a save without changes begins a new log format')
+
+  await listings.editor.update('constructor', { description: 'Built', category: '__proto__' })
+  catalog.put('constructor', { title: 'Builder' })
+  t.match(await listings.get('constructor'), { title: 'Builder', description: 'Built', category: { slug: 'proto' } })
+})
+
+t.test('links survive merging, splitting, and deleting', async t => {
+  const { catalog, start } = createShop(t, shirts)
+  const { listings } = await start()
+  const { editor } = listings
+  const idOfM = listings.findBySku('M')?.id ?? ''
+
+  const shirt = await editor.create(withSizes('Shirt', 'S', 'M', 'L'))
+  t.match(await listings.get(idOfM), { id: 'shirt', options: [{ values: ['S', 'M', 'L'] }] })
+  t.same(await editor.create(withSizes('Shirt', 'S', 'M', 'L')), shirt, 'a retry creates nothing')
+  await t.rejects(editor.update(idOfM, { title: 'Stale' }, 0), { reason: 'CHANGED' })
+  await t.rejects(editor.update(idOfM, { title: 'Stale' }), { reason: 'PRODUCT_NOT_FOUND' })
+
+  t.equal((await editor.create(withSizes('Shirt', 'L'))).id, 'shirt-2')
+  t.strictSame(listings.findSaved('S')?.options, [{ name: 'Size', values: ['S', 'M'] }])
+
+  await editor.update('shirt-2', withSizes('Tee', 'S', 'M', 'L'))
+  t.match(await listings.get('shirt'), { id: 'shirt-2', title: 'Tee' })
+
+  catalog.deactivate('S')
+  t.strictSame((await listings.get('shirt-2'))?.options, [{ name: 'Size', values: ['M', 'L'] }])
+  t.match(listings.findBySku('S'), { id: 'shirt-2', variant: null })
+
+  await editor.remove('shirt-2')
+  t.equal(listings.count, 2)
+  t.match(await listings.get('shirt-2'), { id: idOfM, title: 'Shirt, M' })
+  t.match(await listings.get('shirt'), { id: idOfM }, 'an older link skips the inactive SKU, too')
+
+  catalog.put('shirt')
+  t.match(listings.findBySku('shirt')?.id, /^shirt-\w{8}$/, "a new SKU doesn't take a link that is in use")
+})
+
+t.test('a contradictory listing is rejected with the reason', async t => {
+  const { log, start } = createShop(t, shirts)
+  const { editor } = (await start()).listings
+  const valid = withSizes('Shirt', 'S', 'M')
+  const variant = (name: string, ...values: string[]) => ({ name, values })
+  const longSizes = Array.from({ length: 250 }, (_, index) => String(index).padEnd(255, 'x'))
+
+  const cases: [ListingChange, RegExp][] = [
+    [{ title: 'Shirt' }, /variants is missing/],
+    [{ ...valid, title: ' ' }, /title must not be blank/],
+    [{ ...valid, options: [] }, /needs an option/],
+    [{ ...valid, variants: [variant('S')] }, /one value per option/],
+    [{ ...valid, variants: [variant('S', 'XL')] }, /"XL", which the option "Size" doesn't list/],
+    [{ ...valid, variants: [variant('S', 'S'), variant('S ', 'M')] }, /SKU "S" is in variants twice/],
+    [{ ...valid, variants: [variant('S', 'S'), variant('M', 'S')] }, /two variants have the values "S"/],
+    [{ ...valid, images: ['unknown'] }, /doesn't exist/],
+    [withSizes('Shirt', ...longSizes), /too long to save/],
+  ]
+
+  for (const [change, message] of cases) await t.rejects(editor.create(change), message)
+  t.equal(log.entries.length, 0)
+})
+
+t.test('two servers never claim the same SKU or id, and never lose an edit', async t => {
+  const { log, start } = createShop(t, shirts)
+  const [first, second] = (await Promise.all([start(), start({ number: 2 })])).map(({ listings }) => listings)
+  if (first === undefined || second === undefined) throw new Error('a server is missing')
+
+  log.beforeNextWrite = async () => void (await second.editor.create(withSizes('Shirt', 'S', 'M')))
+  const { id, version } = await first.editor.create(withSizes('Shirt', 'M', 'L'))
+  t.equal(id, 'shirt-2')
+  t.strictSame(
+    first.listSaved().map(({ variants }) => variants.map(({ name }) => name)),
+    [['S'], ['M', 'L']],
+  )
+
+  log.beforeNextWrite = async () => void (await second.editor.update(id, { description: 'Theirs' }, version))
+  await t.rejects(first.editor.update(id, { description: 'Ours' }, version), { reason: 'CHANGED' })
+
+  log.beforeNextWrite = async () => void (await second.editor.update(id, { safety: 'Keep dry' }))
+  const merged = await first.editor.update(id, { manufacturer: 'Mill' })
+  t.match(merged, { description: 'Theirs', safety: 'Keep dry', manufacturer: 'Mill' })
+  t.equal(listPacks(log).length, 1, 'replaced texts are deleted')
+})
+
+t.test('a draft is hidden everywhere, even before its SKUs exist', async t => {
+  const { catalog, start } = createShop(t, {})
+  const { listings } = await start()
+
+  await listings.editor.create({ ...withSizes('Secret', 'S', 'M'), isDraft: true, category: 'New' })
+  catalog.put('S')
+  catalog.put('M')
+  await listings.editor.create(withSizes('Part', 'M'))
+
+  t.strictSame([listings.all(), listings.categories, listings.browse({ search: 'secret' }).tiles], [[], [], []])
+  t.equal(await listings.get('secret'), null)
+  t.match(listings.findBySku('M'), { id: 'part', isDraft: true }, 'a part that is split off stays a draft')
+
+  const stock = listings.readStock({ listingIds: ['secret'], names: ['S'], variantsOf: 'secret' })
+  t.strictSame(stock, { listings: [null], products: [null], variants: null })
+})
+
+t.test('browsing follows the change feed', async t => {
+  const { catalog, start } = createShop(t, { ...shirts, cap: 'Café Cap', pin: 'Pin' })
+  const { listings } = await start()
+  const browse = (query = {}) => listings.browse(query).tiles.map(({ id }) => id)
+
+  await listings.editor.saveAll([
+    { ...withSizes('Shirt', 'S', 'M', 'L'), category: 'Одежда' },
+    { id: 'pin', position: -1 },
+  ])
+  t.strictSame(browse(), ['pin', 'shirt', 'cap'])
+  t.strictSame([browse({ category: 'одежда' }), browse({ search: 'CAP cafe' })], [['shirt'], ['cap']])
+
+  const { version, contentVersion } = listings
+  catalog.put('M', { quantity: 1 })
+  t.strictSame([listings.version > version, listings.contentVersion], [true, contentVersion])
+
+  catalog.put('L', { price: 12 })
+  catalog.put('pin', { quantity: 0 })
+  t.strictSame(browse(), ['shirt', 'cap', 'pin'], 'what is sold out comes last')
+  t.match(listings.browse().tiles[0], { available: 11, price: 10, maxPrice: 12, variantCount: 3 })
+  t.equal(catalog.listCount, 1, 'the catalog is read only once')
+
+  catalog.isFeedUp = false
+  catalog.put('bag')
+  await listings.catchUp()
+  t.equal(listings.count, 4, 'staff see their own change before the feed reports it')
+
+  catalog.deactivate('cap')
+  catalog.duringNextList = () => catalog.put('pin', { quantity: 3 })
+  catalog.reconnectFeed()
+  await waitFor('the reload', () => listings.count === 3)
+  t.strictSame(browse(), ['pin', 'shirt', 'bag'], 'no change is lost during an outage or a reload')
+})
+
+t.test('long texts stay out of the log', async t => {
+  const { log, catalog, start } = createShop(t, {})
+  const { listings } = await start()
+  const description = 'Long. '.repeat(500).trim()
+
+  const names = Array.from({ length: 1000 }, (_, index) => `item-${index}`)
+  for (const name of names) catalog.put(name)
+  const results = await listings.editor.saveAll([...names, 'unknown'].map(id => ({ id, description })))
+  t.match(results.slice(-2), [{ id: 'item-999', version: Number }, { error: { reason: 'INVALID' } }])
+
+  const loggedBytes = log.entries.map(writes => JSON.stringify(writes.map(({ path, value }) => [path, value])).length)
+  t.ok(Math.max(...loggedBytes) < maxLogLineBytes / 2 && log.entries.length < 10)
+  t.ok(listPacks(log).length < 40, 'listings share their bodies')
+
+  await listings.editor.update('item-5', { category: 'Sale' })
+  t.ok(JSON.stringify(log.entries.at(-1)).length < 400, "a small edit doesn't store the description again")
+
+  await listings.editor.setSkuDescription('item-5', 'Short')
+  const restarted = await start({ number: 2 })
+  t.match(await restarted.listings.get('item-5'), { description: 'Short' })
+  t.equal((await restarted.listings.get('item-6'))?.description, description)
+})
+
+/** Creates a data directory with the store of a release that had no listings. */
+function createOlderStore(texts: Record<string, string>, skuWithPicture: string): string {
+  const dataDirectory = createDataDirectory()
+  const write = (name: string, data: string | Buffer) => writeFileSync(join(dataDirectory, 'store', name), data)
+  const secrets = { key: null, mail: null, marks: ['own'], folder: statSync(dataDirectory).ino }
+
+  mkdirSync(join(dataDirectory, 'store/pictures'), { recursive: true })
+  write('settings.json', JSON.stringify({ name: 'Old', currency: 'EUR', marks: ['own'], texts }))
+  write('secrets.json', JSON.stringify(secrets))
+  write(`pictures/${hash('sha256', skuWithPicture).slice(0, 40)}`, createImage(100))
+
+  return dataDirectory
+}
+
+t.test('an older store keeps its groups, during and after the upgrade, and is grouped only once', async t => {
+  const { log, catalog, start } = createShop(t, {
+    L: 'Shirt - Large',
+    S: 'Shirt - Small',
+    first: 'Artist - First Album',
+    second: 'Artist - Second Album',
+    poster: 'Poster, signed',
+  })
+  for (let index = 0; index < 600; index++) catalog.put(`Pair ${index >> 1}, ${index % 2}`)
+
+  log.maxEntries = 0
+  const dataDirectory = createOlderStore({ L: 'Cotton', S: 'Cotton', first: 'Debut', second: 'Sequel' }, 'L')
+  const { listings, shared } = await start({ dataDirectory })
+
+  const duringUpgrade = { tiles: listings.all(), shirt: await listings.get('shirt') }
+  t.match(duringUpgrade.shirt, {
+    description: 'Cotton',
+    options: [{ name: 'Size', values: ['Small', 'Large'] }],
+    variants: [{ image: null }, { image: { id: String } }],
+    images: { length: 1 },
+  })
+  t.equal(listings.count, 303)
+
+  log.maxEntries = Number.POSITIVE_INFINITY
+  await waitFor('the groups', () => shared.records.get(recordPaths.listingState)?.value === 'grouped')
+  t.equal(listings.listSaved().length, 302)
+  t.strictSame(
+    listings.all().map(({ id, title, image }) => [id, title, image?.id]),
+    duringUpgrade.tiles.map(({ id, title, image }) => [id, title, image?.id]),
+  )
+  t.equal((await listings.get('artist'))?.description, 'Debut\n\nSequel')
+
+  await listings.editor.remove('artist')
+  catalog.put('poster-2', { title: 'Poster, framed' })
+
+  const restarted = await start({ dataDirectory: createOlderStore({}, 'L') })
+  await restarted.listings.editor.saveTitleGroups()
+  t.match(await restarted.listings.get('second'), { title: 'Artist - Second Album', description: 'Sequel' })
+  t.equal(restarted.listings.count, 305)
+})
+
+t.test('sizes and amounts are sorted as customers expect', async t => {
+  for (const sorted of [
+    ['XXS', 'X-Small', 'S', 'Medium', 'Large', 'Extra Large', '2XL', 'XXXL', 'Kids', 'One size'],
+    ['250 g', '500g', '0,75 kg', '1 kg', '1.500 g', '2.5 kg'],
+    ['9', '9.5', '10', 'Vol. 2', 'Vol. 10'],
+  ]) {
+    t.strictSame(sorted.toReversed().sort(compareOptionValues), sorted)
+  }
+})
