@@ -1,24 +1,17 @@
 import { resolve } from 'node:path'
-import { fetchLogFormat } from '@bazaar/cluster'
-import { getCurrencyDecimals, type Product, toLocalDate } from '@bazaar/contract'
+import { toLocalDate } from '@bazaar/contract'
 import {
+  type ExportTarget,
   estimateDaysOfStock,
   exportProductsCsv,
   exportTargets,
-  type ImportPlan,
-  planImport,
   salesLookbackDays,
 } from '@bazaar/products'
-import { applyImportPlan } from '../products/apply-import.ts'
-import {
-  columnOption,
-  loadColumnMappings,
-  parseColumnOptions,
-  readProductFile,
-  saveColumnMappings,
-} from '../products/product-file.ts'
+import { fetchAllListings, fetchAllProducts } from '../products/catalog.ts'
+import { runProductImport } from '../products/import-products.ts'
+import { columnOption } from '../products/product-file.ts'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
-import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
+import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {
   dataOption,
@@ -27,18 +20,9 @@ import {
   resolveOutputPath,
   writeOutput,
 } from '../terminal/options.ts'
-import { promptUser } from '../terminal/prompt.ts'
 
-const pageSize = 1_000
 const dayMs = 24 * 60 * 60 * 1000
 const maxForecastDays = 365
-
-interface ImportFlags {
-  column: string[] | undefined
-  counted: boolean
-  replace: boolean
-  yes: boolean
-}
 
 export const productsCommand = defineCommand({
   meta: {
@@ -46,7 +30,7 @@ export const productsCommand = defineCommand({
     description:
       'Import or export products, or list those running low.\n\n' +
       '  import  load a file into the running shop, after you confirm the changes\n' +
-      '  export  write all products to a CSV file that you can edit and import again',
+      '  export  write all products with their details to a CSV file that you can edit and import again',
   },
   args: {
     action: { type: 'positional', optional: true, description: 'import or export' },
@@ -69,7 +53,11 @@ export const productsCommand = defineCommand({
       `without an action: list products that will sell out within this many days, based on the last ${salesLookbackDays} days of sales`,
     ),
     replace: booleanOption("deactivate products that aren't in the file"),
-    yes: booleanOption('skip the confirmation prompt'),
+    'dry-run': booleanOption('show what the import would change and download, and stop'),
+    'skip-images': booleanOption("import everything except the file's images"),
+    'replace-images': booleanOption("replace the products' images with those in the file"),
+    'allow-private-urls': booleanOption('also download images from this computer and from private networks'),
+    yes: booleanOption("skip the confirmation prompts, and download the file's images"),
     ...dataOption,
   },
   async run({ args }) {
@@ -90,85 +78,21 @@ export const productsCommand = defineCommand({
       const outputPath = resolveOutputPath('file', args.file) ?? '-'
       const target = parseChoiceOption('for', args.for, exportTargets)
       return withShopConnection(args.data, async shop => {
-        writeOutput(outputPath, exportProductsCsv(await fetchAllProducts(shop), target))
+        writeOutput(outputPath, await exportProducts(shop, target))
       })
     }
 
     // The path must be absolute, because `withShopConnection` changes into the data directory.
     const inputPath = resolve(args.file)
-    await withShopConnection(args.data, shop => importProducts(shop, inputPath, args))
+    await withShopConnection(args.data, shop => runProductImport(shop, inputPath, args))
   },
 })
 
-async function importProducts(shop: ShopConnection, path: string, flags: ImportFlags): Promise<void> {
-  const { data: shopInfo } = await shop.requester.get<{ data: { currency: string } }>('/page/shop')
-  const columnOverrides = parseColumnOptions(flags.column)
-  const file = await readProductFile(path, {
-    overrides: columnOverrides,
-    savedMappings: await loadColumnMappings(shop.dataDirectory),
-    decimals: getCurrencyDecimals(shopInfo.currency) ?? undefined,
-  })
-  if (flags.counted && file.isThirdPartyExport) {
-    const problem = `${path} was exported for another shop, so its quantities exclude sold but unshipped units`
-    throw new CommandLineError(`${problem}; use a spreadsheet export for stock counts`)
-  }
-
-  const importOptions = { counted: flags.counted, removeOthers: flags.replace, isPriceList: file.isPriceList }
-  const plan = planImport(file.products, await fetchAllProducts(shop), importOptions)
-  for (const line of [...file.notes, ...plan.lines]) console.log(line)
-
-  const changeCount = countChanges(plan)
-  const needsConfirmation = changeCount > 0 && !flags.yes
-  if (needsConfirmation && !(await confirmChanges(changeCount))) return console.log('nothing was changed')
-
-  await saveColumnMappings(shop.dataDirectory, columnOverrides)
-  if (changeCount === 0) console.log('nothing to change')
-  else await applyAndReport(shop, plan)
-}
-
-function countChanges(plan: ImportPlan): number {
-  return plan.changes.length + plan.counts.length + plan.gone.length
-}
-
-async function confirmChanges(changeCount: number): Promise<boolean> {
-  const changes = changeCount === 1 ? 'this change' : `these ${changeCount} changes`
-  const reply = await promptUser(`Apply ${changes}? [y/N] `)
-  if (reply === null) throw new CommandLineError(`can't prompt for confirmation; rerun with --yes to apply ${changes}`)
-
-  return /^y(?:es)?$/i.test(reply)
-}
-
-async function applyAndReport(shop: ShopConnection, plan: ImportPlan): Promise<void> {
-  const tryFetchLogFormat = () => fetchLogFormat(shop.status).catch(() => null)
-  const formatBefore = await tryFetchLogFormat()
-
-  const rejections = await applyImportPlan(plan, shop)
-  const changeCount = countChanges(plan)
-  console.log(`changed: ${changeCount - rejections.length} of ${changeCount}`)
-  for (const message of rejections) console.error(`rejected: ${message}`)
-  if (rejections.length > 0) process.exitCode = exitCodes.failed
-
-  // An import that uses newer product features upgrades the log format.
-  const formatAfter = await tryFetchLogFormat()
-  if (formatBefore && formatAfter && formatAfter > formatBefore) {
-    console.error(
-      `The order log now uses format ${formatAfter}. You can't roll back to a release that doesn't support it.`,
-    )
-  }
-}
-
-async function fetchAllProducts({ requester }: ShopConnection): Promise<Product[]> {
-  const products: Product[] = []
-  let cursorParam = ''
-
-  while (true) {
-    const page: { data: Product[]; next: string | null } = await requester.get(
-      `/products?limit=${pageSize}${cursorParam}`,
-    )
-    products.push(...page.data)
-    if (page.next === null) return products
-    cursorParam = `&after=${encodeURIComponent(page.next)}`
-  }
+async function exportProducts(shop: ShopConnection, target: ExportTarget): Promise<string> {
+  const { data: shopInfo } = await shop.requester.get<{ data: { address?: string } }>('/page/shop')
+  const shopUrl = shopInfo.address ?? shop.status.url
+  const [products, listings] = await Promise.all([fetchAllProducts(shop), fetchAllListings(shop)])
+  return exportProductsCsv(products, target, undefined, { listings, shopUrl })
 }
 
 /** Prints the products that will sell out within `maxDays`. Silent if there are none, so cron sends no email. */

@@ -125,7 +125,11 @@ async function loadSeedProducts(
 ): Promise<Pick<ProductFile, 'products' | 'notes'> | null> {
   if (source === '') return null
   if (source === 'none') return { products: [], notes: [] }
-  return readProductFile(source, options)
+
+  // A new shop is seeded with SKUs only. Listings need a running shop, and downloads need the seller's consent.
+  const { products, listings, notes } = await readProductFile(source, options)
+  const skippedNote = `skipped options, descriptions, categories, and images; add them with: bazaar products import ${source}`
+  return { products, notes: listings.length === 0 ? notes : [...notes, skippedNote] }
 }
 
 /** Starts the shop and supervises it until a termination signal arrives. */

@@ -1,0 +1,23 @@
+import type { Listing, Product } from '@bazaar/contract'
+import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
+import type { ShopConnection } from '../shop-connection.ts'
+
+const productsPerPage = 1_000
+
+export const fetchAllProducts = (shop: ShopConnection): Promise<Product[]> =>
+  fetchAllPages(shop, '/products', productsPerPage)
+
+export const fetchAllListings = (shop: ShopConnection): Promise<Listing[]> =>
+  fetchAllPages(shop, '/listings', maxListingsPerRequest)
+
+async function fetchAllPages<Item>({ requester }: ShopConnection, path: string, pageSize: number): Promise<Item[]> {
+  const items: Item[] = []
+  let cursorParam = ''
+
+  while (true) {
+    const page: { data: Item[]; next: string | null } = await requester.get(`${path}?limit=${pageSize}${cursorParam}`)
+    items.push(...page.data)
+    if (page.next === null) return items
+    cursorParam = `&after=${encodeURIComponent(page.next)}`
+  }
+}

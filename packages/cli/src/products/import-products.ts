@@ -1,0 +1,148 @@
+import { fetchLogFormat } from '@bazaar/cluster'
+import { getCurrencyDecimals } from '@bazaar/contract'
+import { type ImportPlan, planImport, quoteValue, type ShopListing } from '@bazaar/products'
+import {
+  applyImport,
+  countPlannedChanges,
+  type ImportProgress,
+  type ImportResult,
+  listImageHosts,
+  reuseImportedImages,
+} from '@bazaar/products/apply'
+import type { ShopConnection } from '../shop-connection.ts'
+import { CommandLineError, exitCodes } from '../terminal/command.ts'
+import { promptUser } from '../terminal/prompt.ts'
+import { fetchAllListings, fetchAllProducts } from './catalog.ts'
+import { createImportTarget } from './import-target.ts'
+import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMappings } from './product-file.ts'
+
+export interface ImportFlags {
+  column: string[] | undefined
+  counted: boolean
+  replace: boolean
+  yes: boolean
+  'dry-run': boolean
+  'skip-images': boolean
+  'replace-images': boolean
+  'allow-private-urls': boolean
+}
+
+interface PreparedImport {
+  plan: ImportPlan
+  shopListings: readonly ShopListing[]
+}
+
+/** Shows what a file would change in a running shop, and applies it once the user confirms. */
+export async function runProductImport(shop: ShopConnection, path: string, flags: ImportFlags): Promise<void> {
+  const { plan, shopListings } = await previewImport(shop, path, flags)
+  if (flags['dry-run']) return console.log('dry run: nothing was changed')
+
+  const changeCount = countPlannedChanges(plan)
+  if (changeCount > 0 && !flags.yes && !(await confirmChanges(plan))) return
+
+  await saveColumnMappings(shop.dataDirectory, parseColumnOptions(flags.column))
+  if (changeCount === 0) return console.log('nothing to change')
+
+  const hasDownloads = plan.downloads.length > 0
+  const shouldDownloadImages = hasDownloads && !flags['skip-images'] && (flags.yes || (await confirmDownloads(plan)))
+
+  const tryFetchLogFormat = () => fetchLogFormat(shop.status).catch(() => null)
+  const formatBefore = await tryFetchLogFormat()
+
+  const target = createImportTarget(shop, { allowPrivateUrls: flags['allow-private-urls'] })
+  const result = await applyImport(plan, target, { shopListings, shouldDownloadImages, onProgress: printProgress })
+
+  console.log(`changed: ${changeCount - result.rejections.length} of ${changeCount}`)
+  for (const message of result.rejections) console.error(`rejected: ${message}`)
+  if (result.rejections.length > 0) process.exitCode = exitCodes.failed
+
+  if (shouldDownloadImages) printImageResults(result, plan.downloads.length)
+  else if (hasDownloads) console.log('images skipped: to get them, import the file again and confirm the download')
+
+  // An import that uses newer product features upgrades the log format.
+  const formatAfter = await tryFetchLogFormat()
+  if (formatBefore && formatAfter && formatAfter > formatBefore) {
+    console.error(
+      `The order log now uses format ${formatAfter}. You can't roll back to a release that doesn't support it.`,
+    )
+  }
+}
+
+async function previewImport(shop: ShopConnection, path: string, flags: ImportFlags): Promise<PreparedImport> {
+  const { data: shopInfo } = await shop.requester.get<{ data: { currency: string } }>('/page/shop')
+  const file = await readProductFile(path, {
+    overrides: parseColumnOptions(flags.column),
+    savedMappings: await loadColumnMappings(shop.dataDirectory),
+    decimals: getCurrencyDecimals(shopInfo.currency) ?? undefined,
+    includeDrafts: true,
+  })
+  if (flags.counted && file.isThirdPartyExport) {
+    const problem = `${path} was exported for another shop, so its quantities exclude sold but unshipped units`
+    throw new CommandLineError(`${problem}; use a spreadsheet export for stock counts`)
+  }
+
+  const shopListings = file.listings.length === 0 ? [] : await fetchAllListings(shop)
+  const plan = planImport(file.products, await fetchAllProducts(shop), {
+    counted: flags.counted,
+    removeOthers: flags.replace,
+    replaceImages: flags['replace-images'],
+    isPriceList: file.isPriceList,
+    fileListings: reuseImportedImages(file.listings, shopListings, shop.status.url),
+    shopListings,
+  })
+
+  for (const line of [...file.notes, ...plan.lines]) console.log(line)
+  if (plan.downloads.length > 0) console.log(`to download: ${describeDownloads(plan)}`)
+
+  return { plan, shopListings }
+}
+
+/** Every host is named, because the user is agreeing to contact them. */
+function describeDownloads({ downloads }: ImportPlan): string {
+  const images = downloads.length === 1 ? '1 image' : `${downloads.length} images`
+  return `${images} from ${listImageHosts(downloads).join(', ')}`
+}
+
+async function confirmChanges(plan: ImportPlan): Promise<boolean> {
+  const changeCount = countPlannedChanges(plan)
+  const changes = changeCount === 1 ? 'this change' : `these ${changeCount} changes`
+  const reply = await promptUser(`Apply ${changes}? [y/N] `)
+  if (reply !== null && isYes(reply)) return true
+
+  if (reply !== null) {
+    console.log('nothing was changed')
+    return false
+  }
+
+  // A script without --yes succeeds whenever the SKUs match the file, whatever else the file's columns hold.
+  const changesSkus = changeCount > plan.listings.length
+  if (changesSkus) throw new CommandLineError(`can't prompt for confirmation; rerun with --yes to apply ${changes}`)
+
+  console.log('prices and stock are up to date; rerun with --yes to import the product details and images')
+  return false
+}
+
+async function confirmDownloads(plan: ImportPlan): Promise<boolean> {
+  return isYes((await promptUser(`Download ${describeDownloads(plan)}? [y/N] `)) ?? '')
+}
+
+const isYes = (reply: string): boolean => /^y(?:es)?$/i.test(reply)
+
+/** A terminal shows one line that counts up. A log gets a line for every hundred images. */
+function printProgress({ step, done, total }: ImportProgress): void {
+  if (step !== 'images') return
+
+  const line = `downloading images: ${done} of ${total}`
+  if (process.stdout.isTTY) process.stdout.write(done === total ? '\r\x1b[K' : `\r${line}`)
+  else if (done > 0 && done % 100 === 0) console.log(line)
+}
+
+/** A missing image doesn't fail the command, because its product is for sale without it. */
+function printImageResults({ imageCount, imageFailures }: ImportResult, total: number): void {
+  console.log(`images downloaded: ${imageCount} of ${total}`)
+  for (const { title, url, problem } of imageFailures) {
+    console.error(`image failed: ${quoteValue(title)} ${JSON.stringify(url)}: ${problem}`)
+  }
+
+  if (imageFailures.length > 0) console.error('Import the file again to retry. Only missing images are downloaded.')
+}

@@ -1,0 +1,127 @@
+import type { ImportPlan } from '../import-plan.ts'
+import type { PlannedListing, ShopListing } from '../listings/types.ts'
+import { quoteValue } from '../validation.ts'
+import { saveInBatches } from './batches.ts'
+import { runWithConcurrency } from './concurrency.ts'
+import { getDownloadUrls, type ImageResults, importImages } from './import-images.ts'
+import type { ImportProgress, ImportRequest, ImportTarget } from './target.ts'
+
+/** How many products are saved per request. */
+const maxProductsPerBatch = 300
+
+/** How many listings are saved per request. */
+const maxListingsPerBatch = 100
+
+type Changes = Pick<ImportPlan, 'changes' | 'counts' | 'gone' | 'listings'>
+
+interface ApplyOptions {
+  /** The listings that the plan was made from. */
+  shopListings: readonly ShopListing[]
+  /** True only if the seller has agreed to the downloads. */
+  shouldDownloadImages: boolean
+  onProgress?: (progress: ImportProgress) => void
+  /** Stops the downloads. Everything else is saved before they start. */
+  signal?: AbortSignal
+}
+
+export interface ImportResult extends ImageResults {
+  /** A message for each change that the shop rejected. */
+  rejections: string[]
+}
+
+export const countPlannedChanges = ({ changes, counts, gone, listings }: Changes): number =>
+  changes.length + counts.length + gone.length + listings.length
+
+/**
+ * Applies a plan to a running shop. Everything else is saved before the slow downloads start. If this is interrupted,
+ * a new plan for the same file contains the rest.
+ */
+export async function applyImport(plan: Changes, target: ImportTarget, options: ApplyOptions): Promise<ImportResult> {
+  const { shopListings, shouldDownloadImages, onProgress = () => {}, signal } = options
+
+  const shopListingsById = new Map(shopListings.map(listing => [listing.id, listing]))
+  const updates = plan.listings.map(listing => toListingUpdate(listing, shopListingsById.get(listing.id)))
+  const drafts = updates.filter(({ isDraft }) => isDraft)
+  const others = updates.filter(({ isDraft }) => !isDraft)
+
+  const saveListings = (listings: typeof updates, onBatch: (done: number) => void = () => {}) =>
+    saveInBatches(target, listings, {
+      path: '/listings',
+      maxItems: maxListingsPerBatch,
+      toBody: batch => ({ listings: batch }),
+      getLabel: ({ title }) => title,
+      onProgress: onBatch,
+    })
+
+  // Drafts are saved before their SKUs, because the storefront shows any SKU that no listing contains.
+  const rejectedDrafts = await saveListings(drafts)
+  const hiddenNames = new Set([...rejectedDrafts.keys()].flatMap(({ variants }) => variants.map(({ name }) => name)))
+  const changes = plan.changes.filter(({ name }) => !hiddenNames.has(name))
+
+  const rejectedProducts = await saveInBatches(target, changes, {
+    path: '/products',
+    maxItems: maxProductsPerBatch,
+    toBody: batch => batch,
+    getLabel: ({ name }) => name,
+    onProgress: done => onProgress({ step: 'products', done, total: changes.length }),
+  })
+
+  const rejectedOthers = await saveListings(others, done =>
+    onProgress({ step: 'listings', done, total: others.length }),
+  )
+  const rejectedListings = new Map([...rejectedDrafts, ...rejectedOthers])
+
+  const stockRejections = await applyCountsAndRemovals(plan, target, onProgress)
+
+  const rejectedIds = new Set([...rejectedListings.keys()].map(({ id }) => id))
+  const savedListings = plan.listings.filter(({ id }) => !rejectedIds.has(id))
+  const imageResults = await importImages(target, shouldDownloadImages ? savedListings : [], {
+    onProgress: (done, total) => onProgress({ step: 'images', done, total }),
+    signal,
+  })
+
+  const skipped = plan.changes.filter(({ name }) => hiddenNames.has(name))
+  const skipMessages = skipped.map(({ name }) => `${quoteValue(name)}: skipped, because its draft wasn't saved`)
+  const rejections = [...rejectedProducts.values(), ...rejectedListings.values(), ...skipMessages, ...stockRejections]
+  return { rejections, ...imageResults }
+}
+
+/** A listing that waits for downloads keeps its current images until they arrive. */
+function toListingUpdate(planned: PlannedListing, current: ShopListing | undefined) {
+  const { isNew: _, images: plannedImages, variants: plannedVariants, ...members } = planned
+
+  const currentIds = current?.images.map(({ id }) => id) ?? []
+  const keepsImages = plannedImages === undefined || (getDownloadUrls(planned).length > 0 && currentIds.length > 0)
+  const imageIds = keepsImages ? currentIds : plannedImages.flatMap(image => ('id' in image ? [image.id] : []))
+
+  const currentVariantImages = new Map(current?.variants.map(({ name, image }) => [name, image]))
+  const variants = plannedVariants.map(({ name, values, image: plannedImage }) => {
+    const image = plannedImage && ('id' in plannedImage ? plannedImage.id : currentVariantImages.get(name))
+    return image !== undefined && imageIds.includes(image) ? { name, values, image } : { name, values }
+  })
+
+  return { ...members, variants, ...(!keepsImages && { images: imageIds }) }
+}
+
+/** Stock counts and deactivations have no bulk route, so they're sent one by one. */
+async function applyCountsAndRemovals(
+  { counts, gone }: Changes,
+  target: ImportTarget,
+  onProgress: (progress: ImportProgress) => void,
+): Promise<string[]> {
+  const getPath = (name: string) => `/products/${encodeURIComponent(name)}`
+  const requests = [
+    ...counts.map(({ name, ...body }): ImportRequest => ({ method: 'POST', path: `${getPath(name)}/stock`, body })),
+    ...gone.map((name): ImportRequest => ({ method: 'DELETE', path: getPath(name) })),
+  ]
+
+  const rejections: string[] = []
+  let done = 0
+  await runWithConcurrency(requests, target.maxConcurrentRequests, async request => {
+    const response = await target.send(request)
+    if ('error' in response) rejections.push(response.error.message)
+    onProgress({ step: 'stock', done: ++done, total: requests.length })
+  })
+
+  return rejections
+}

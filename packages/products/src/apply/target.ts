@@ -1,0 +1,27 @@
+export interface ImportRequest {
+  method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  path: string
+  body?: unknown
+  ifMatch?: string
+}
+
+export type ImportResponse<Data> = { data: Data } | { error: { code: number; message: string } }
+
+export type StoredImageResult = { id: string } | { problem: string }
+
+/** The shop that an import is applied to. The CLI and the admin each reach it in their own way. */
+export interface ImportTarget {
+  /** Sends a request so that it takes effect at most once. Resolves to any 4xx error, and throws on an outage. */
+  send<Data>(request: ImportRequest): Promise<ImportResponse<Data>>
+  /** Downloads an image into the shop. Resolves to the reason if this image can't be had, and throws on an outage. */
+  storeImage(url: string): Promise<StoredImageResult>
+  hasImage(id: string): Promise<boolean>
+  /** How many stock counts and deactivations may be in flight at once. */
+  maxConcurrentRequests: number
+}
+
+export interface ImportProgress {
+  step: 'products' | 'listings' | 'stock' | 'images'
+  done: number
+  total: number
+}

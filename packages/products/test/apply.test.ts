@@ -1,0 +1,121 @@
+import t from 'tap'
+import { applyImport, type ImportRequest, type ImportTarget, listImageHosts } from '../src/apply/index.ts'
+import type { PlannedListing } from '../src/index.ts'
+
+const emptyPlan = { changes: [], counts: [], gone: [], listings: [] }
+const options = { shopListings: [], shouldDownloadImages: true }
+
+const planListing = (id: string, ...urls: string[]): PlannedListing => ({
+  id,
+  isNew: true,
+  title: id,
+  options: [],
+  variants: [{ name: id, values: [] }],
+  images: urls.map(url => ({ url })),
+})
+
+/** A shop that accepts everything, unless `respond` returns something else. An image's ID is its URL. */
+function createTarget(respond: (request: ImportRequest) => object | undefined = () => undefined) {
+  const requests: ImportRequest[] = []
+  const downloads: string[] = []
+  const target: ImportTarget = {
+    maxConcurrentRequests: 2,
+    hasImage: async () => false,
+    async storeImage(url) {
+      downloads.push(url)
+      return url.includes('broken') ? { problem: 'not found' } : { id: url }
+    },
+    async send(request) {
+      requests.push(request)
+      const { listings = [] } = (request.body ?? {}) as { listings?: unknown[] }
+      const data = request.method === 'GET' ? { version: 1, images: [], variants: [] } : listings.map(() => ({}))
+      return (respond(request) ?? { data }) as never
+    },
+  }
+
+  return { target, requests, downloads }
+}
+
+t.test('nothing is downloaded without consent', async t => {
+  const { target, downloads } = createTarget()
+  const plan = { ...emptyPlan, listings: [planListing('a', 'front')] }
+  await applyImport(plan, target, { ...options, shouldDownloadImages: false })
+  t.strictSame(downloads, [])
+})
+
+t.test('each URL is downloaded once, and only a few at a time', async t => {
+  const { target, downloads } = createTarget()
+  const { storeImage } = target
+  let active = 0
+  let peak = 0
+  target.storeImage = async url => {
+    peak = Math.max(peak, ++active)
+    await new Promise(setImmediate)
+    active--
+    return storeImage(url)
+  }
+
+  const listings = Array.from({ length: 20 }, (_, index) => planListing(`p${index}`, 'size-chart', `photo-${index}`))
+  t.match(await applyImport({ ...emptyPlan, listings }, target, options), { imageCount: 21 })
+  t.equal(downloads.length, 21)
+  t.equal(peak, 3)
+})
+
+t.test('stopping keeps the images that have arrived', async t => {
+  const { target, requests } = createTarget()
+  const stop = new AbortController()
+  await applyImport({ ...emptyPlan, listings: [planListing('a', 'front', 'back')] }, target, {
+    ...options,
+    signal: stop.signal,
+    onProgress: ({ step, done }) => step === 'images' && done === 1 && stop.abort(),
+  })
+  t.strictSame((requests.at(-1) as { body: { images: string[] } }).body.images, ['front'])
+})
+
+t.test('old images stay if a replacement fails, even after a concurrent edit', async t => {
+  let version = 0
+  const { target, requests } = createTarget(({ method, ifMatch }) => {
+    if (method === 'GET') return { data: { version: ++version, images: [{ id: `old-${version}` }], variants: [] } }
+    return ifMatch === '1' ? { error: { code: 412, message: 'changed' } } : undefined
+  })
+
+  const result = await applyImport({ ...emptyPlan, listings: [planListing('a', 'front', 'broken')] }, target, options)
+  t.match(requests.at(-1), { ifMatch: '2', body: { images: ['front', 'old-2'] } })
+  t.strictSame(result, {
+    rejections: [],
+    imageCount: 1,
+    imageFailures: [{ url: 'broken', title: 'a', problem: 'not found' }],
+  })
+})
+
+t.test("a draft's SKUs are never for sale without their draft", async t => {
+  const plan = { ...emptyPlan, changes: [{ name: 'a', price: 1 }], listings: [{ ...planListing('a'), isDraft: true }] }
+  const accepting = createTarget()
+  await applyImport(plan, accepting.target, options)
+  t.strictSame(
+    accepting.requests.map(({ path }) => path),
+    ['/listings', '/products'],
+  )
+
+  const rejecting = createTarget(() => ({ error: { code: 409, message: 'full' } }))
+  const { rejections } = await applyImport(plan, rejecting.target, options)
+  t.equal(rejecting.requests.length, 1)
+  t.equal(rejections.length, 2)
+})
+
+t.test('batches fit in a request, and one invalid listing rejects no other', async t => {
+  const { target, requests } = createTarget(({ body }) =>
+    JSON.stringify(body).includes('"p7"') ? { error: { code: 400, message: 'invalid' } } : undefined,
+  )
+  const description = '€'.repeat(20_000)
+  const listings = Array.from({ length: 40 }, (_, index) => ({ ...planListing(`p${index}`), description }))
+
+  const { rejections } = await applyImport({ ...emptyPlan, listings }, target, options)
+  t.strictSame(rejections, ['"p7": invalid'])
+  t.ok(requests.every(({ body }) => Buffer.byteLength(JSON.stringify(body)) < 2 ** 20))
+})
+
+t.test('the host with the most images is named first', async t => {
+  const urls = ['https://a.example/1', 'https://user:secret@b.example/1', 'https://b.example/2', 'photo.jpg']
+  t.strictSame(listImageHosts(urls), ['b.example', 'a.example'])
+})

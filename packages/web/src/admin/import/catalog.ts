@@ -1,0 +1,17 @@
+import type { Listing, Product } from '@bazaar/contract'
+import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
+import { apiGetAll } from '../../shared/api.ts'
+
+export interface CatalogSnapshot {
+  products: Product[]
+  listings: Listing[]
+}
+
+/** Loads everything that an import is compared with, or that an export contains. */
+export async function fetchCatalogSnapshot(): Promise<CatalogSnapshot> {
+  const [products, listings] = await Promise.all([
+    apiGetAll<Product>('/products?limit=1000'),
+    apiGetAll<Listing>(`/listings?limit=${maxListingsPerRequest}`),
+  ])
+  return { products, listings }
+}

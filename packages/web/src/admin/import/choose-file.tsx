@@ -1,0 +1,140 @@
+import { requestConcurrently } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { sendMutation } from '../outbox.ts'
+import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../products/number-input.ts'
+import { getProductPath } from '../products/product-api.ts'
+import { buildHref } from '../router.ts'
+import { hasOnlySampleProducts, remainingSampleProducts } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Field } from '../ui/fields.tsx'
+import { ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
+import { Icon } from '../ui/icon.tsx'
+import { PageHeader } from '../ui/layout.tsx'
+import { ExportProductsButton } from './export-products.tsx'
+import { runImport } from './run-import.ts'
+import { openUpload } from './upload.ts'
+
+export const ChooseFile = () => (
+  <>
+    <a class="back" href={buildHref('products')}>
+      ← {t('Products')}
+    </a>
+    <PageHeader
+      title={t('Import products')}
+      subtitle={t(
+        'Use a spreadsheet or an export from Shopify or WooCommerce. You’ll review everything before it’s saved.',
+      )}
+    >
+      {!hasOnlySampleProducts.value && <ExportProductsButton />}
+    </PageHeader>
+    <div class="stack">
+      <FileDropZone />
+      <div class="import-alternatives">
+        <PasteForm />
+        <QuickAddForm />
+      </div>
+      <SamplesNote />
+    </div>
+  </>
+)
+
+const FileDropZone = () => (
+  <label class="import-drop">
+    <span class="mark">
+      <Icon name="products" />
+    </span>
+    <b>{t('Drop a file here')}</b>
+    <small>{t('CSV, Excel, or JSON, with prices, stock, options, descriptions, and image URLs')}</small>
+    <span class="button primary">
+      {t('Choose a file')}
+      <input
+        class="visually-hidden"
+        type="file"
+        aria-label={t('Choose a file')}
+        accept=".csv,.xlsx,.json,.tsv,.txt"
+        onChange={event => openUpload(event.currentTarget.files?.[0])}
+      />
+    </span>
+  </label>
+)
+
+function PasteForm() {
+  const submit = (getField: GetFormField) => openUpload(new File([getField('rows')], t('Pasted rows')))
+
+  return (
+    <Form class="card padded stack" onSubmit={submit}>
+      <h2>{t('Paste from a spreadsheet')}</h2>
+      <Field label={t('Rows, starting with the column headings')}>
+        <textarea name="rows" required spellcheck={false} wrap="off" />
+      </Field>
+      <Button type="submit" label={t('Review rows')} />
+    </Form>
+  )
+}
+
+const quickAddRows = [1, 2, 3]
+
+const getRowInputs = (row: number) => [
+  { name: `title ${row}`, 'aria-label': t('Title {row}', { row }), required: row === 1 },
+  { name: `price ${row}`, 'aria-label': t('Price {row}', { row }), inputMode: 'decimal' as const },
+  { name: `stock ${row}`, 'aria-label': t('Stock {row}', { row }), inputMode: 'numeric' as const },
+]
+
+function QuickAddForm() {
+  const submit = async (getField: GetFormField) => {
+    const rows = quickAddRows.filter(row => getField(`title ${row}`) !== '')
+    const changes = rows.map(row => ({
+      name: getField(`title ${row}`),
+      price: requireValidNumber(parsePriceInput(getField(`price ${row}`))),
+      ...(getField(`stock ${row}`) !== '' && {
+        quantity: requireValidNumber(parseQuantityInput(getField(`stock ${row}`))),
+      }),
+    }))
+    if (changes.length === 0) return
+
+    await runImport({
+      plan: { changes, counts: [], listings: [], downloads: [] },
+      shopListings: [],
+      productCount: changes.length,
+      shouldRemoveSamples: hasOnlySampleProducts.peek(),
+      shouldDownloadImages: false,
+    })
+  }
+
+  return (
+    <Form class="card padded stack" draftKey="three products" onSubmit={submit}>
+      <h2>{t('Add a few by hand')}</h2>
+      <div class="import-quick-add">
+        <small>{t('Title')}</small>
+        <small>{t('Price')}</small>
+        <small>{t('Stock')}</small>
+        {quickAddRows.flatMap(getRowInputs).map(inputProps => (
+          <input key={inputProps.name} {...inputProps} />
+        ))}
+      </div>
+      <Button type="submit" label={t('Save products')} />
+    </Form>
+  )
+}
+
+function SamplesNote() {
+  const { run, isBusy, error } = useAction()
+  const samples = remainingSampleProducts.value
+  if (samples.length === 0) return null
+
+  const removeSamples = () =>
+    requestConcurrently(samples, ({ name }) =>
+      sendMutation(t('{product} deactivated', { product: name }), 'DELETE', getProductPath(name)),
+    )
+
+  return (
+    <>
+      <p class="quiet">
+        {t('Your shop has {count} sample products.', { count: samples.length })}{' '}
+        <Button variant="link" disabled={isBusy} onClick={() => run(removeSamples)} label={t('Remove samples')} />
+      </p>
+      <ErrorAlert error={error} />
+    </>
+  )
+}

@@ -1,0 +1,67 @@
+import { type ExportTarget, exportProductsCsv, exportTargets } from '@bazaar/products'
+import { useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { decimalSeparator, downloadCsv } from '../format.ts'
+import { baseUrl, externalUrl } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { Notice } from '../ui/layout.tsx'
+import { fetchCatalogSnapshot } from './catalog.ts'
+
+const targetLabels: Record<ExportTarget, { title: string; hint: string }> = {
+  spreadsheet: { title: t('Spreadsheet'), hint: t('Edit it and import it again. Quantities are the units on hand.') },
+  shopify: { title: 'Shopify', hint: t('Quantities are the available units.') },
+  woocommerce: { title: 'WooCommerce', hint: t('Quantities are the available units.') },
+}
+
+export function ExportProductsButton() {
+  const [isOpen, setOpen] = useState(false)
+
+  return (
+    <>
+      <Button onClick={() => setOpen(true)} label={t('Export')} />
+      {isOpen && <ExportProductsDialog onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+function ExportProductsDialog({ onClose }: { onClose: () => void }) {
+  const [target, setTarget] = useState<ExportTarget>('spreadsheet')
+  const { run, isBusy, error } = useAction()
+  const isSpreadsheet = target === 'spreadsheet'
+
+  const download = async () => {
+    const { products, listings } = await fetchCatalogSnapshot()
+    const shopUrl = externalUrl.peek() ?? baseUrl
+    const csv = exportProductsCsv(products, target, isSpreadsheet ? decimalSeparator : undefined, { listings, shopUrl })
+
+    downloadCsv(isSpreadsheet ? 'products.csv' : `products-${target}.csv`, csv)
+    onClose()
+  }
+
+  return (
+    <Dialog title={t('Export products')} onClose={onClose}>
+      <p>{t('The file has all active products, with their options, descriptions, and image URLs.')}</p>
+      <fieldset class="card list" aria-label={t('Format')}>
+        {exportTargets.map(choice => (
+          <label key={choice} class="row">
+            <input type="radio" name="format" checked={choice === target} onChange={() => setTarget(choice)} />
+            <span class="grow">
+              <b>{targetLabels[choice].title}</b>
+              <small>{targetLabels[choice].hint}</small>
+            </span>
+          </label>
+        ))}
+      </fieldset>
+      {!isSpreadsheet && externalUrl.value === null && (
+        <Notice>{t('This shop runs only on this computer, so other shops can’t download its images.')}</Notice>
+      )}
+      <ErrorAlert error={error} />
+      <DialogActions onCancel={onClose}>
+        <Button variant="primary" disabled={isBusy} onClick={() => run(download)} label={t('Download CSV')} />
+      </DialogActions>
+    </Dialog>
+  )
+}

@@ -1,0 +1,197 @@
+import { type ImportPlan, planImport } from '@bazaar/products'
+import { listImageHosts, reuseImportedImages } from '@bazaar/products/apply'
+import type { ComponentChildren } from 'preact'
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { capitalize, formatInteger } from '../format.ts'
+import { buildHref } from '../router.ts'
+import { baseUrl, hasOnlySampleProducts, remainingSampleProducts } from '../shop-state.ts'
+import { Button, ButtonLink } from '../ui/button.tsx'
+import { Toggle } from '../ui/fields.tsx'
+import { ErrorAlert } from '../ui/form.tsx'
+import { Figures, Notice, PageHeader } from '../ui/layout.tsx'
+import { type CatalogSnapshot, fetchCatalogSnapshot } from './catalog.ts'
+import { ColumnMapping } from './column-mapping.tsx'
+import { buildPreviewRows, type PreviewRow } from './preview-rows.ts'
+import { PreviewTable } from './preview-table.tsx'
+import { runImport } from './run-import.ts'
+import { type ParsedUpload, parseUpload, rememberColumnRoles, type Upload } from './upload.ts'
+
+interface Choices {
+  shouldDownloadImages: boolean
+  shouldReplaceImages: boolean
+  shouldImportStock: boolean
+  shouldRemoveSamples: boolean
+}
+
+/** Shows what a file would change, and imports it once the user confirms. */
+export function ImportPreview({ upload }: { upload: Upload }) {
+  const { run, error } = useAction()
+  const [loaded, setLoaded] = useState<{ contents: Upload['contents']; catalog: CatalogSnapshot } | null>(null)
+
+  const { contents } = upload
+  const load = () => run(async () => setLoaded({ contents, catalog: await fetchCatalogSnapshot() }))
+  useEffect(() => void load(), [contents])
+
+  if (loaded?.contents === contents) return <Review upload={upload} catalog={loaded.catalog} />
+
+  return (
+    <>
+      <PageHeader title={t('Reading {file}…', { file: upload.fileName })}>
+        {error && <Button onClick={load} label={t('Try again')} />}
+      </PageHeader>
+      <ErrorAlert error={error} />
+    </>
+  )
+}
+
+function Review({ upload, catalog }: { upload: Upload; catalog: CatalogSnapshot }) {
+  const [choices, setChoices] = useState<Choices>({
+    shouldDownloadImages: true,
+    shouldReplaceImages: false,
+    shouldImportStock: false,
+    shouldRemoveSamples: hasOnlySampleProducts.peek(),
+  })
+
+  const file = useMemo(() => parseUpload(upload), [upload])
+  const { plan, rows } = useMemo(() => planUpload(file, catalog, choices), [file, catalog, choices])
+
+  const counts = choices.shouldImportStock ? plan.counts : []
+  const changedNames = new Set(
+    [...plan.changes, ...plan.listings.flatMap(({ variants }) => variants)].map(({ name }) => name),
+  )
+  const productCount = rows.length + counts.filter(({ name }) => !changedNames.has(name)).length
+
+  const confirm = () => {
+    rememberColumnRoles(upload)
+    void runImport({ ...choices, plan: { ...plan, counts }, shopListings: catalog.listings, productCount })
+  }
+
+  return (
+    <>
+      <PageHeader
+        title={getReviewTitle(file, rows.length + plan.counts.length)}
+        subtitle={t('Nothing from <b>{file}</b> has been saved yet.', { file: upload.fileName })}
+      >
+        <ButtonLink href={buildHref('import')} label={t('Choose another file')} />
+        {productCount > 0 && (
+          <Button variant="primary" onClick={confirm} label={t('Import {count} products', { count: productCount })} />
+        )}
+      </PageHeader>
+      <div class="stack">
+        <FileProblems file={file} />
+        {rows.length > 0 && <PlanFigures plan={plan} rows={rows} />}
+        <ImportChoices file={file} plan={plan} catalog={catalog} choices={choices} onChange={setChoices} />
+        {file.columns.length > 0 && (
+          <ColumnMapping columns={file.columns} upload={upload} hasProblems={file.products.length === 0} />
+        )}
+        {rows.length > 0 && <PreviewTable rows={rows} />}
+        {file.notes.length > 0 && (
+          <Notice isNeutral title={t('Notes on this file')}>
+            <MessageList messages={file.notes} />
+          </Notice>
+        )}
+      </div>
+    </>
+  )
+}
+
+function planUpload(file: ParsedUpload, catalog: CatalogSnapshot, choices: Choices) {
+  const replacesSamples = choices.shouldRemoveSamples && hasOnlySampleProducts.peek()
+  const shopProducts = replacesSamples ? [] : catalog.products
+
+  const plan = planImport(file.products, shopProducts, {
+    counted: !file.isThirdPartyExport,
+    isPriceList: file.isPriceList,
+    replaceImages: choices.shouldReplaceImages,
+    fileListings: reuseImportedImages(file.listings, catalog.listings, baseUrl),
+    shopListings: catalog.listings,
+  })
+  return { plan, rows: buildPreviewRows(plan, shopProducts) }
+}
+
+function getReviewTitle({ products }: ParsedUpload, changeCount: number): string {
+  if (products.length === 0) return t('This file can’t be imported yet')
+  return changeCount === 0 ? t('Your products already match this file') : t('Review import')
+}
+
+function FileProblems({ file: { problems, skippedRowCount } }: { file: ParsedUpload }) {
+  if (problems.length === 0) return null
+
+  const hasValidRows = skippedRowCount > 0
+  return (
+    <Notice isAlert title={hasValidRows && t('{count} rows will be skipped', { count: skippedRowCount })}>
+      <MessageList messages={problems} />
+      {hasValidRows && <p>{t('Fix the file and import it again. Nothing will be duplicated.')}</p>}
+    </Notice>
+  )
+}
+
+const MessageList = ({ messages }: { messages: readonly string[] }) => (
+  <ul class="import-messages">
+    {messages.map((message, index) => (
+      <li key={index}>{capitalize(message)}</li>
+    ))}
+  </ul>
+)
+
+function PlanFigures({ plan, rows }: { plan: ImportPlan; rows: readonly PreviewRow[] }) {
+  const newCount = rows.filter(({ isNew }) => isNew).length
+  const figures = [
+    { label: t('New products'), value: formatInteger(newCount) },
+    { label: t('Updated products'), value: formatInteger(rows.length - newCount) },
+    { label: t('With new prices'), value: formatInteger(rows.filter(({ priceChange }) => priceChange).length) },
+    { label: t('New images'), value: formatInteger(plan.downloads.length) },
+  ]
+  return <Figures figures={figures} />
+}
+
+interface ImportChoicesProps {
+  file: ParsedUpload
+  plan: ImportPlan
+  catalog: CatalogSnapshot
+  choices: Choices
+  onChange: (choices: Choices) => void
+}
+
+function ImportChoices({ file, plan, catalog, choices, onChange }: ImportChoicesProps) {
+  const renderToggle = (name: keyof Choices, label: string, hint?: string): ComponentChildren => (
+    <Toggle
+      key={name}
+      label={label}
+      hint={hint}
+      checked={choices[name]}
+      onChange={isOn => onChange({ ...choices, [name]: isOn })}
+    />
+  )
+
+  const sampleCount = remainingSampleProducts.value.length
+  const canReplaceImages =
+    file.listings.some(({ imageUrls }) => imageUrls.length > 0) &&
+    catalog.listings.some(({ images }) => images.length > 0)
+
+  const toggles = [
+    plan.downloads.length > 0 &&
+      renderToggle(
+        'shouldDownloadImages',
+        t('Download {count} images', { count: plan.downloads.length }),
+        t('From {hosts}', { hosts: listImageHosts(plan.downloads).join(', ') }),
+      ),
+    canReplaceImages &&
+      renderToggle(
+        'shouldReplaceImages',
+        t('Replace existing images'),
+        t('Otherwise, a product keeps its images unless the file lists more.'),
+      ),
+    plan.counts.length > 0 &&
+      renderToggle(
+        'shouldImportStock',
+        t('Update stock from the file'),
+        t('The file has a different quantity for {count} SKUs.', { count: plan.counts.length }),
+      ),
+    sampleCount > 0 && renderToggle('shouldRemoveSamples', t('Remove {count} sample products', { count: sampleCount })),
+  ].filter(Boolean)
+
+  return file.products.length > 0 && toggles.length > 0 ? <div class="card list">{toggles}</div> : null
+}

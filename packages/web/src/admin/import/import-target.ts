@@ -1,0 +1,60 @@
+import type { ImportRequest, ImportResponse, ImportTarget, StoredImageResult } from '@bazaar/products/apply'
+import { ApiRequestError, apiGet, toRelativeUrl } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { importImage } from '../images/image-api.ts'
+import { sendMutation } from '../outbox.ts'
+
+/** Browsers allow only six connections per host, and other tabs need some of them. */
+const maxConcurrentImportRequests = 4
+
+/** The shop, as an import in the admin reaches it. The server downloads the images. */
+export const adminImportTarget: ImportTarget = {
+  send,
+  storeImage,
+  hasImage,
+  maxConcurrentRequests: maxConcurrentImportRequests,
+}
+
+async function send<Data>({ method, path, body, ifMatch }: ImportRequest): Promise<ImportResponse<Data>> {
+  try {
+    if (method === 'GET') return await apiGet<{ data: Data }>(path)
+    return await sendMutation<{ data: Data }>(t('Product import'), method, path, body, ifMatch)
+  } catch (error) {
+    if (!isRejection(error)) throw error
+    return { error: { code: error.status, message: error.message } }
+  }
+}
+
+async function storeImage(url: string): Promise<StoredImageResult> {
+  try {
+    const { id } = await importImage(url)
+    return { id }
+  } catch (error) {
+    if (!isRejection(error)) throw error
+    return { problem: describeImageProblem(error.message) }
+  }
+}
+
+async function hasImage(id: string): Promise<boolean> {
+  const response = await fetch(toRelativeUrl(`/images/${id}`), { method: 'HEAD', cache: 'no-store' }).catch(() => null)
+  return response?.ok === true
+}
+
+/** The server's messages are in English, so the common ones are translated here. */
+const imageProblems: readonly [pattern: RegExp, message: string][] = [
+  [/private address/, t('The URL points to a private network. Use a public URL, or upload the image.')],
+  [/has no image at/, t('There’s no image at this URL.')],
+  [/larger than/, t('The image is too large to download. Upload it on the product’s page, which shrinks it.')],
+  [/doesn't allow downloading/, t('The website doesn’t allow downloading this image.')],
+  [/didn't send the image|closed the connection|couldn't connect/, t('The website didn’t respond. Try again later.')],
+  [/wasn't found/, t('The website wasn’t found. Check the URL.')],
+]
+
+const describeImageProblem = (message: string): string =>
+  imageProblems.find(([pattern]) => pattern.test(message))?.[1] ?? message
+
+/** True if the server turned down this one request. Any other error would fail the next request too. */
+function isRejection(error: unknown): error is ApiRequestError {
+  if (!(error instanceof ApiRequestError)) return false
+  return error.status >= 400 && error.status < 500 && ![401, 403, 429].includes(error.status)
+}

@@ -1,0 +1,61 @@
+import type { Product } from '@bazaar/contract'
+import type { ImportPlan, PlannedListing } from '@bazaar/products'
+
+/** A product as the seller thinks of it: a listing with all of its variants, or a SKU by itself. */
+export interface PreviewRow {
+  key: string
+  title: string
+  isNew: boolean
+  listing: PlannedListing | null
+  /** The price of each SKU after the import. */
+  prices: number[]
+  /** The price change that is largest in relative terms, if there is any. */
+  priceChange: PriceChange | null
+  /** The stock of the new SKUs, or null if the file sets none. */
+  newStock: number | null
+}
+
+interface PriceChange {
+  oldPrice: number
+  ratio: number
+}
+
+/** Lists what a plan changes. The largest price changes come first, because they're the likeliest mistakes. */
+export function buildPreviewRows(plan: ImportPlan, shopProducts: readonly Product[]): PreviewRow[] {
+  const existing = new Map(shopProducts.map(product => [product.name, product]))
+  const changes = new Map(plan.changes.map(change => [change.name, change]))
+
+  const findPriceChange = (name: string): PriceChange[] => {
+    const oldPrice = existing.get(name)?.price
+    const newPrice = changes.get(name)?.price
+    if (oldPrice === undefined || newPrice === undefined) return []
+    return [{ oldPrice, ratio: (newPrice - oldPrice) / (oldPrice || 1) }]
+  }
+
+  const summarize = (names: readonly string[]) => {
+    const quantities = names.flatMap(name => changes.get(name)?.quantity ?? [])
+    return {
+      isNew: !names.some(name => existing.has(name)),
+      prices: names.flatMap(name => changes.get(name)?.price ?? existing.get(name)?.price ?? []),
+      priceChange: names.flatMap(findPriceChange).sort(byLargestChange)[0] ?? null,
+      newStock: quantities.length === 0 ? null : quantities.reduce((sum, quantity) => sum + quantity),
+    }
+  }
+
+  const listingRows = plan.listings.map(listing => {
+    const names = listing.variants.map(({ name }) => name)
+    return { key: `listing ${listing.id}`, title: listing.title, listing, ...summarize(names) }
+  })
+
+  const listedNames = new Set(plan.listings.flatMap(({ variants }) => variants.map(({ name }) => name)))
+  const skuRows = plan.changes
+    .filter(({ name }) => !listedNames.has(name))
+    .map(({ name, title = existing.get(name)?.title ?? name }) => {
+      return { key: `sku ${name}`, title, listing: null, ...summarize([name]) }
+    })
+
+  return [...listingRows, ...skuRows].sort((a, b) => byLargestChange(a.priceChange, b.priceChange))
+}
+
+const byLargestChange = (a: PriceChange | null, b: PriceChange | null): number =>
+  Math.abs(b?.ratio ?? 0) - Math.abs(a?.ratio ?? 0)

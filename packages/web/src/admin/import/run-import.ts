@@ -1,0 +1,83 @@
+import type { ImportPlan, ShopListing } from '@bazaar/products'
+import { applyImport, type ImportProgress, type ImportResult } from '@bazaar/products/apply'
+import { signal } from '@preact/signals'
+import { ApiRequestError } from '../../shared/api.ts'
+import { createMissingThumbnails } from '../images/thumbnails.ts'
+import { getStockCorrections } from '../products/product-api.ts'
+import { buildHref, navigate, route } from '../router.ts'
+import { remainingSampleProducts } from '../shop-state.ts'
+import { adminImportTarget } from './import-target.ts'
+
+export interface RunningImport {
+  state: 'running'
+  progress: ImportProgress | { step: 'thumbnails' }
+  stopDownloads: () => void
+}
+
+export type EndedImport =
+  | { state: 'finished'; result: ImportResult; productCount: number; skippedImageCount: number }
+  | { state: 'interrupted'; error: ApiRequestError }
+
+/** The latest import in this tab. It lives outside the view, so it continues while the user looks at other screens. */
+export const importRun = signal<RunningImport | EndedImport | null>(null)
+
+export interface ConfirmedImport {
+  plan: Pick<ImportPlan, 'changes' | 'counts' | 'listings' | 'downloads'>
+  shopListings: readonly ShopListing[]
+  /** How many products the user was told would change. A listing with variants counts once. */
+  productCount: number
+  shouldRemoveSamples: boolean
+  shouldDownloadImages: boolean
+}
+
+export async function runImport(confirmed: ConfirmedImport): Promise<void> {
+  if (importRun.peek()?.state === 'running') return
+
+  const downloads = new AbortController()
+  const showProgress = (progress: RunningImport['progress']) => {
+    importRun.value = { state: 'running', progress, stopDownloads: () => downloads.abort() }
+  }
+
+  showProgress({ step: 'products', done: 0, total: confirmed.plan.changes.length })
+  addEventListener('beforeunload', warnBeforeLeaving)
+
+  let outcome: EndedImport | null = null
+  try {
+    outcome = await applyConfirmedImport(confirmed, showProgress, downloads.signal)
+  } catch (error) {
+    if (!(error instanceof ApiRequestError)) throw error
+    outcome = { state: 'interrupted', error }
+  } finally {
+    removeEventListener('beforeunload', warnBeforeLeaving)
+    if (route.peek().view === 'import') navigate(buildHref('import', 'open'))
+    importRun.value = outcome
+  }
+}
+
+const warnBeforeLeaving = (event: Event): void => event.preventDefault()
+
+async function applyConfirmedImport(
+  confirmed: ConfirmedImport,
+  onProgress: (progress: RunningImport['progress']) => void,
+  signal: AbortSignal,
+): Promise<EndedImport> {
+  const { plan, shopListings, productCount, shouldRemoveSamples, shouldDownloadImages } = confirmed
+  const samples = new Set(shouldRemoveSamples ? remainingSampleProducts.peek().map(({ name }) => name) : [])
+
+  // A new product with the name of a sample or of an inactive product must not inherit that product's stock.
+  const withStock = plan.changes.map(change => (samples.has(change.name) ? { quantity: 0, ...change } : change))
+  const counts = [...plan.counts, ...(await getStockCorrections(withStock))]
+  for (const { name } of plan.changes) samples.delete(name)
+
+  const options = { shopListings, shouldDownloadImages, onProgress, signal }
+  const result = await applyImport({ ...plan, counts, gone: [...samples] }, adminImportTarget, options)
+
+  if (result.imageCount > 0 && !signal.aborted) {
+    onProgress({ step: 'thumbnails' })
+    await createMissingThumbnails()
+  }
+
+  const failedUrls = new Set(result.imageFailures.map(({ url }) => url))
+  const skippedImageCount = Math.max(0, plan.downloads.length - result.imageCount - failedUrls.size)
+  return { state: 'finished', result, productCount, skippedImageCount }
+}

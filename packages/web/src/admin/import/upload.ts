@@ -1,0 +1,106 @@
+import {
+  type ColumnOverrides,
+  type ColumnRole,
+  mergeColumnMappings,
+  type OpenedFile,
+  openProductFile,
+  type ProductFile,
+  type ProductFileError,
+  readProducts,
+  type SavedColumnMappings,
+} from '@bazaar/products'
+import { signal } from '@preact/signals'
+import { t } from '../../shared/i18n.ts'
+import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
+import { getShopDecimals } from '../format.ts'
+import { buildHref, navigate } from '../router.ts'
+import { today, userCan } from '../shop-state.ts'
+import { showToast } from '../ui/toast.tsx'
+
+/** The largest file that is read, as in the CLI. A larger one would exhaust the tab's memory. */
+const maxUploadBytes = 128 * 1024 * 1024
+
+/** A product file, with the column roles that the user has chosen for it. */
+export interface Upload {
+  fileName: string
+  contents: OpenedFile | Error
+  overrides: ColumnOverrides
+}
+
+export interface ParsedUpload extends ProductFile {
+  /** What is wrong with the file or with some of its rows. */
+  problems: string[]
+  skippedRowCount: number
+}
+
+export const currentUpload = signal<Upload | null>(null)
+const savedMappings = persistedSignal<SavedColumnMappings>('columns', [], safeLocalStorage)
+
+export async function openUpload(file: File | undefined): Promise<void> {
+  if (file === undefined) return
+
+  const contents = await openFile(file).catch((error: Error) => error)
+  currentUpload.value = { fileName: file.name, contents, overrides: new Map() }
+  navigate(buildHref('import', 'file'))
+}
+
+async function openFile(file: File): Promise<OpenedFile> {
+  if (file.size > maxUploadBytes) {
+    throw new Error(t('The file is larger than {size} MB.', { size: maxUploadBytes / 2 ** 20 }))
+  }
+
+  return openProductFile(new Uint8Array(await file.arrayBuffer()), file.name, getShopDecimals())
+}
+
+/** Starts an import when a file is dropped on any view, unless a drop zone there has taken it. */
+export function handleFileDrop(event: DragEvent): void {
+  const isUnclaimedFile = !event.defaultPrevented && event.dataTransfer?.types.includes('Files') === true
+  const isAccepted = isUnclaimedFile && userCan('stock')
+  document.body.classList.toggle('over', isAccepted && event.type === 'dragover')
+  if (!isAccepted) return
+
+  event.preventDefault()
+  if (event.type !== 'drop') return
+
+  const file = event.dataTransfer?.files[0]
+  if (file?.type.startsWith('image/')) showToast(t('To add images, go to Products.'))
+  else void openUpload(file)
+}
+
+export function setColumnRole(upload: Upload, heading: string, role: ColumnRole): void {
+  currentUpload.value = { ...upload, overrides: new Map(upload.overrides).set(heading, role) }
+}
+
+export function rememberColumnRoles({ overrides }: Upload): void {
+  savedMappings.value = mergeColumnMappings(savedMappings.value, overrides)
+}
+
+/** Parses a product file. Invalid rows are skipped, so that the others can still be imported. */
+export function parseUpload({ contents, overrides }: Upload): ParsedUpload {
+  try {
+    if (contents instanceof Error) throw contents
+
+    const file = readProducts(contents, {
+      overrides,
+      savedMappings: savedMappings.peek(),
+      today: today.peek(),
+      decimals: getShopDecimals(),
+      includeDrafts: true,
+    })
+    return { ...file, problems: [], skippedRowCount: 0 }
+  } catch (error) {
+    const failure = error as Error & Partial<ProductFileError>
+    const { message, columns = [], validProducts = [], validListings = [], invalidRowCount = 0 } = failure
+
+    return {
+      products: validProducts,
+      listings: validListings,
+      columns,
+      notes: [],
+      problems: message.split(/\n\s*/),
+      skippedRowCount: validProducts.length > 0 ? invalidRowCount : 0,
+      isPriceList: false,
+      isThirdPartyExport: false,
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Listing } from '@bazaar/contract'
+import t from 'tap'
+import { serveShopifyExport } from '../support/mocks/shopify-export.ts'
+import { startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+const stripe = await startStripe(t)
+const shopify = await serveShopifyExport(t)
+const shop = new TestStore(t, stripe)
+await shop.start('--products', 'none')
+
+const writeFile = (name: string, text: string) => writeFileSync(join(shop.directory, name), text)
+const runImport = (...args: string[]) => shop.runOrThrow('products', 'import', ...args)
+const listListings = (): Promise<Listing[]> => shop.requestOrThrow('GET', '/listings')
+const getShirt = (): Promise<Listing> => shop.requestOrThrow('GET', '/listings/tour-shirt')
+
+writeFile('shopify.csv', shopify.csv)
+
+t.test('a plain file saves no listing and leaves the log format alone', async t => {
+  writeFile('plain.csv', 'name,price,quantity\nSticker,2,10\n')
+  t.notMatch(await runImport('plain.csv', '--yes'), /now uses format/)
+  t.match(await waitFor('the sticker', async () => (await listListings())[0]), { title: 'Sticker', version: 0 })
+})
+
+t.test('nothing is saved or downloaded until the seller confirms', async t => {
+  const preview = await runImport('shopify.csv', '--dry-run', '--yes', '--allow-private-urls')
+  t.match(preview, `to download: 4 images from ${shopify.host}\n`)
+  t.match(preview, '"Tour Shirt"')
+
+  const unconfirmed = await shop.run('products', 'import', 'shopify.csv', '--allow-private-urls')
+  t.match(unconfirmed.stderr, 'rerun with --yes')
+  t.equal((await listListings()).length, 1)
+  t.strictSame(shopify.requests, [])
+})
+
+t.test('without --allow-private-urls, the products are imported and no request reaches a private address', async t => {
+  const output = await runImport('shopify.csv', '--yes')
+  t.match(output, 'images downloaded: 0 of 4\n')
+  t.match(output, /image failed: "Tour Shirt" ".*front\.png": .*--allow-private-urls/)
+  t.match(output, /now uses format/)
+
+  t.match(await runImport('shopify.csv', '--allow-private-urls'), /rerun with --yes to import .* images/)
+  t.strictSame(shopify.requests, [])
+  t.strictSame((await getShirt()).images, [])
+})
+
+t.test('a missing image fails nothing, and the next import downloads only that one', async t => {
+  const back = shopify.images.get('/back.png') as Buffer
+  shopify.images.delete('/back.png')
+
+  const output = await runImport('shopify.csv', '--yes', '--allow-private-urls')
+  t.match(output, 'images downloaded: 3 of 4\n')
+  t.match(output, /back\.png": .*HTTP 404/)
+
+  shopify.images.set('/back.png', back)
+  shopify.requests.length = 0
+  t.match(await runImport('shopify.csv', '--yes', '--allow-private-urls'), 'images downloaded: 1 of 1\n')
+  t.match(await runImport('shopify.csv', '--yes', '--allow-private-urls'), 'nothing to change')
+  t.strictSame(shopify.requests, ['/back.png'])
+
+  const { images, variants } = await getShirt()
+  t.strictSame(
+    images.map(({ width }) => width),
+    [800, 801, 802],
+    "the images are in the file's order",
+  )
+  t.equal(variants.find(({ name }) => name === 'TS-White-Small')?.image, images[2]?.id)
+  t.equal((await listListings()).length, 4)
+})
+
+t.test('the export has become a finished store', async t => {
+  await shop.open()
+  const { images, options } = await getShirt()
+  t.strictSame(options, [
+    { name: 'Color', values: ['Black', 'White'] },
+    { name: 'Size', values: ['Small', 'Medium', 'Large'] },
+  ])
+
+  const html = await (await fetch(`${shop.url}/p/tour-shirt`)).text()
+  const [main = ''] = /<main.*<\/main>/s.exec(html) ?? []
+  t.match(main, /Color.*Black.*White.*Size.*Small.*Medium.*Large/s)
+  t.match(main, '<strong>organic cotton</strong>')
+  t.notMatch(html, 'alert(1)')
+  for (const { id } of images) t.match(main, id)
+
+  const cover = await fetch(new URL(images[0]?.url ?? '', `${shop.url}/`))
+  t.strictSame(Buffer.from(await cover.arrayBuffer()), shopify.images.get('/front.png'))
+  t.match(await (await fetch(`${shop.url}/c/apparel`)).text(), 'p/tour-shirt')
+  t.equal((await fetch(`${shop.url}/p/next-album`)).status, 404, 'the draft is hidden')
+
+  await shop.buy({ lines: [{ name: 'TS-Black-Large', quantity: 1 }] })
+  t.match(await shop.getOrder(1), { lines: [{ title: 'Tour Shirt - Black / Large', price: 27 }] })
+  t.equal(await shop.getStock('TS-Black-Large'), 4)
+})
+
+t.test('a price list and a re-imported export leave the listings as they are', async t => {
+  const before = await listListings()
+  shopify.requests.length = 0
+
+  writeFile('prices.csv', 'SKU,Price\nTS-Black-Small,26\n')
+  t.match(await runImport('prices.csv', '--yes'), 'changed: 1 of 1')
+
+  for (const target of ['spreadsheet', 'shopify', 'woocommerce']) {
+    await shop.runOrThrow('products', 'export', 'export.csv', '--for', target)
+    t.match(await runImport('export.csv', '--yes'), 'nothing to change', target)
+  }
+
+  t.strictSame(await listListings(), before)
+  t.strictSame(shopify.requests, [])
+})
+
+t.test("an export restores a deleted listing with the shop's own images", async t => {
+  const { version: _, imageSources: __, ...shirt } = await getShirt()
+  await shop.runOrThrow('products', 'export', 'export.csv')
+  await shop.request('DELETE', '/listings/tour-shirt')
+
+  t.notMatch(await runImport('export.csv', '--yes'), 'image failed')
+  t.has(await getShirt(), shirt)
+})

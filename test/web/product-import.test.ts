@@ -1,0 +1,99 @@
+import { readFileSync } from 'node:fs'
+import type { Listing } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { serveShopifyExport } from '../support/mocks/shopify-export.ts'
+import { startStripe, TestStore } from '../support/test-store.ts'
+
+const browser = await launchBrowser()
+const shopify = await serveShopifyExport(t)
+const shop = new TestStore(t, await startStripe(t))
+await shop.start()
+
+const page = await openPage(t, browser, `${shop.url}/#token=${shop.adminToken}`)
+const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click()
+const waitForHeading = (name: string) => page.getByRole('heading', { name }).waitFor()
+
+async function assertAccessible(t: Test, screen: string): Promise<void> {
+  t.strictSame(await findAccessibilityViolations(page), [], `${screen} is accessible`)
+}
+
+async function chooseFile(text: string): Promise<void> {
+  await page.evaluate("location.hash = 'start'")
+  await page
+    .getByLabel('Choose a file')
+    .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(text) })
+}
+
+t.test('the review shows options and images, and the server never downloads from a private address', async t => {
+  await chooseFile(shopify.csv)
+  await waitForHeading('Review import')
+  t.match(
+    await page.getByRole('row', { name: 'Tour Shirt' }).textContent(),
+    /Color: Black, White\s*Size: Small, Medium, Large\s*Apparel · 4 variants · 3 images · Description\s*From €25.00\s*20/,
+  )
+  await page.getByRole('row', { name: 'Signed <b>Poster</b>' }).waitFor()
+  await page.getByRole('switch', { name: `Download 4 images From ${shopify.host}` }).waitFor()
+  await assertAccessible(t, 'the review')
+
+  await clickButton('Import 3 products')
+  await waitForHeading('Import complete')
+  t.match(await page.getByRole('alert').textContent(), /4 images couldn’t be downloaded.*Tour Shirt: .*private network/s)
+  await assertAccessible(t, 'the result')
+
+  t.strictSame(shopify.requests, [])
+  t.equal((await shop.request('GET', '/products/Tux')).status, 404, 'the samples are removed')
+})
+
+t.test('importing again adds the images and their thumbnails', async t => {
+  // Tests have no public host, so this stores each image as a successful download would.
+  const { promise: mayRespond, resolve: respond } = Promise.withResolvers<void>()
+  await page.route('**/images/download', async route => {
+    await mayRespond
+    const postData = shopify.images.get(new URL(route.request().postDataJSON().url).pathname)
+    const headers = { authorization: `Bearer ${shop.adminToken}`, 'content-type': 'image/png' }
+    await route.fulfill({ response: await route.fetch({ url: `${shop.url}/images`, headers, postData }) })
+  })
+
+  await page.getByRole('link', { name: 'Import again' }).click()
+  await clickButton('Import 2 products')
+  await page.getByText('0 of 4').waitFor()
+  await assertAccessible(t, 'the progress')
+
+  await shop.requestOrThrow('PUT', '/listings/tour-shirt', { category: 'Shirts' })
+  respond()
+  await page.getByText('4 images added.').waitFor()
+
+  const shirt: Listing = await shop.requestOrThrow('GET', '/listings/tour-shirt')
+  t.equal(shirt.images.filter(({ thumbnailUrl }) => thumbnailUrl !== null).length, 3)
+  t.equal(shirt.category, 'Shirts', 'an edit during the downloads is kept')
+})
+
+t.test('an export has the listings, and importing it changes nothing', async t => {
+  await page.getByRole('link', { name: 'View products' }).click()
+  await page.getByRole('heading', { name: 'Products', exact: true }).waitFor()
+  await clickButton('Export')
+  await assertAccessible(t, 'the export')
+
+  const downloadStarted = page.waitForEvent('download')
+  await clickButton('Download CSV')
+  const csv = readFileSync(await (await downloadStarted).path(), 'utf8')
+  t.match(csv, '**organic cotton**')
+
+  await chooseFile(csv)
+  await waitForHeading('Your products already match this file')
+})
+
+t.test('pasted rows are imported once their columns are chosen', async t => {
+  await page.getByRole('link', { name: 'Choose another file' }).click()
+  await assertAccessible(t, 'the start')
+  await page.getByLabel('Rows, starting with').fill('Title\tCena\tQuantity\nTote Bag\t14\t8')
+  await clickButton('Review rows')
+  await waitForHeading('This file can’t be imported yet')
+
+  await page.getByRole('combobox', { name: 'Cena' }).selectOption('price')
+  await clickButton('Import 1 product')
+  await waitForHeading('Import complete')
+  t.match(await shop.requestOrThrow('GET', '/products/Tote%20Bag'), { price: 14, quantity: 8 })
+  t.strictSame(browserErrors, [])
+})
