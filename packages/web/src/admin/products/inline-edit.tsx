@@ -3,37 +3,29 @@ import { signal } from '@preact/signals'
 import { ApiRequestError, catchApiError, requestOnce } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, setMapEntry } from '../../shared/storage.ts'
-import { Input, type InputProps } from '../../shared/ui/components.tsx'
+import { Input, type InputProps, type Slots } from '../../shared/ui/components.tsx'
 import { formatPlainAmount } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
 import { applyProductChanges, getProductTitle, products } from '../shop-state.ts'
 import { Button } from '../ui/button.tsx'
-import { TextField } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
 
 const fieldLabels = {
   price: t('Price'),
-  onShelf: t('Number on the shelf'),
-  title: t('Title'),
-  perCustomer: t('Limit per customer'),
+  onShelf: t('Stock'),
 }
 
 type FieldName = keyof typeof fieldLabels
 
 /** Parses the text typed into a field. Throws an `ApiRequestError` if it's invalid or ambiguous. */
-function parseFieldValue(text: string, field: FieldName): string | number | null {
-  if (field === 'title') return text
-  if (field === 'perCustomer' && text === '') return null
+function parseFieldValue(text: string, field: FieldName): number {
   return requireValidNumber(field === 'price' ? parsePriceInput(text) : parseQuantityInput(text))
 }
 
 function describePreviousValue(before: string, field: FieldName): string {
-  if (field === 'price') return t('Price was {before}.', { before })
-  if (field === 'onShelf') return t('There were {before}.', { before })
-  if (field === 'title') return t('Title was {before}.', { before })
-  return before === '' ? t('There was no limit.') : t('Limit was {before}.', { before })
+  return field === 'price' ? t('Price was {before}.', { before }) : t('Stock was {before}.', { before })
 }
 
 /** Text that isn't saved yet. `seen` is the value that the field had when the user started typing. */
@@ -60,14 +52,14 @@ export function resetSaveStatuses(): void {
   // Offer to save or discard each draft that was still unsaved when the page was reloaded.
   for (const [key, { text }] of drafts.peek()) {
     if (!keysBeingSaved.has(key) && !statuses.peek().has(key)) {
-      offerSaveOrDiscard(key, t('Not saved yet.'), text, t('Forget it'), () => saveDraft(key))
+      offerSaveOrDiscard(key, t('Not saved yet.'), text, t('Discard'), () => saveDraft(key))
     }
   }
 }
 
 /** Shows a message with two buttons: one saves the typed `value`, and the other discards it. */
 function offerSaveOrDiscard(key: string, text: string, value: string, discardLabel: string, onSave: () => void): void {
-  const saveLabel = t('Make it {value}', { value })
+  const saveLabel = t('Save {value}', { value })
   setStatus(key, { text, choices: { [saveLabel]: onSave, [discardLabel]: () => discardDraft(key) } })
 }
 
@@ -84,8 +76,7 @@ function discardDraft(key: string): void {
 
 function formatFieldValue(product: Partial<Product>, field: FieldName): string {
   if (field === 'price') return formatPlainAmount(product.price ?? 0)
-  if (field === 'onShelf') return String(product.onShelf ?? product.quantity ?? 0)
-  return String(product[field] ?? (field === 'title' ? product.name : ''))
+  return String(product.onShelf ?? product.quantity ?? 0)
 }
 
 /** Saves a field's draft. If someone else has changed the value meanwhile, asks first, unless `overwrite` is set. */
@@ -107,20 +98,20 @@ async function saveDraft(key: string, { overwrite } = { overwrite: false }): Pro
 async function submitDraft(key: string, draft: Draft, overwrite: boolean): Promise<void> {
   const [field, name] = key.split(/ (.*)/s) as [FieldName, string]
   const value = parseFieldValue(draft.text.trim(), field)
-  const newText = formatFieldValue({ name, [field]: value ?? undefined }, field)
+  const newText = formatFieldValue({ name, [field]: value }, field)
   if (newText === draft.seen) return discardDraft(key)
 
   // A stock count can't conflict, because the server applies it as a difference.
   const serverText = formatFieldValue(await fetchLatestProduct(name), field)
   const hasConflict = field !== 'onShelf' && serverText !== draft.seen && serverText !== newText
   if (hasConflict && !overwrite) {
-    const message = t('Not saved. Somebody else made it {value}.', { value: serverText })
+    const message = t('Not saved. Someone else changed it to {value}.', { value: serverText })
     const discardLabel = t('Keep {value}', { value: serverText })
     return offerSaveOrDiscard(key, message, newText, discardLabel, () => saveDraft(key, { overwrite: true }))
   }
 
   const { data } = await (field === 'onShelf'
-    ? saveStockCount({ name, counted: Number(value), seen: Number(draft.seen) })
+    ? saveStockCount({ name, counted: value, seen: Number(draft.seen) })
     : sendMutation<{ data: Product }>(getFieldLabel(field, name), 'PUT', getProductPath(name), { [field]: value }))
   applyProductChanges([data])
 
@@ -151,7 +142,7 @@ export function InlineEditField({ product, field }: { product: Product; field: F
   const key = `${field} ${product.name}`
   const savedText = formatFieldValue(product, field)
   const inputProps: InputProps & { 'data-field': string; 'data-key': string } = {
-    inputMode: field === 'title' ? 'text' : 'decimal',
+    inputMode: 'decimal',
     maxLength: 255,
     'data-field': field,
     'data-key': key,
@@ -168,9 +159,7 @@ export function InlineEditField({ product, field }: { product: Product; field: F
     },
   }
 
-  const isTableCell = field === 'price' || field === 'onShelf'
-  if (isTableCell) return <Input aria-label={getFieldLabel(field, product.name)} {...inputProps} />
-  return <TextField label={fieldLabels[field]} class={field === 'title' ? 'all' : undefined} {...inputProps} />
+  return <Input aria-label={getFieldLabel(field, product.name)} {...inputProps} />
 }
 
 export function focusNextRow(input: HTMLInputElement): void {
@@ -180,12 +169,10 @@ export function focusNextRow(input: HTMLInputElement): void {
   else next.select()
 }
 
-type SaveStatusProps = { name: string; fields: readonly FieldName[]; children?: string }
-
-/** Shows the outcome of the last edit to any of these fields, or else `children`. A failure outranks "Saved". */
-export function SaveStatus({ name, fields, children }: SaveStatusProps) {
+/** Shows the outcome of the last edit to a SKU's row, or else `children`. A failure outranks "Saved". */
+export function SaveStatus({ name, children }: Slots<'children'> & { name: string }) {
   const fieldStatuses = [...statuses.value]
-    .filter(([key]) => fields.some(field => key === `${field} ${name}`))
+    .filter(([key]) => Object.keys(fieldLabels).some(field => key === `${field} ${name}`))
     .map(([, status]) => status)
   const statusToShow = fieldStatuses.findLast(({ onUndo }) => onUndo === undefined) ?? fieldStatuses.at(-1)
   if (statusToShow === undefined) return children

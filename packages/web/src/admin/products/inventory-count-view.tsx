@@ -85,9 +85,9 @@ export function InventoryCountView() {
   return (
     <>
       <PageHeader
-        title={t('Count what lies on the shelf.')}
+        title={t('Count inventory')}
         subtitle={t(
-          'Everything that lies there counts, also what is sold and not yet packed. The shop goes on selling.',
+          'Count everything on hand, including items that are sold but not yet shipped. The shop keeps selling.',
         )}
       >
         <ButtonLink
@@ -209,7 +209,7 @@ export function DiscrepanciesView() {
     <>
       <PageHeader
         title={`${countedSummary}, ${discrepancySummary}`}
-        subtitle={t('Nothing has changed yet. What you did not count stays as it is.')}
+        subtitle={t('Nothing is saved yet. Products that you didn’t count keep their stock.')}
       >
         <Button
           variant="primary"
@@ -217,7 +217,7 @@ export function DiscrepanciesView() {
           onClick={() => run(save)}
           label={t('Save {count} counts', { count: validCounts.length })}
         />
-        <ButtonLink href={buildHref('products', 'count')} label={t('Go on counting')} />
+        <ButtonLink href={buildHref('products', 'count')} label={t('Continue counting')} />
       </PageHeader>
       {problems.map(problem => (
         <Notice key={problem} isAlert title={t('Not saved.')}>
@@ -227,7 +227,7 @@ export function DiscrepanciesView() {
       {discrepancies.length > 0 && (
         <SummaryTable
           class="differences"
-          headers={[t('Product'), t('Expected'), t('Counted'), t('Difference'), t('At its price')]}
+          headers={[t('Product'), t('Expected'), t('Counted'), t('Difference'), t('Value')]}
           rows={discrepancies.map(({ name, seen, difference }) => {
             const product = products.value.get(name) ?? { name, price: 0 }
             const retailValue = formatPlainAmount(difference * product.price)

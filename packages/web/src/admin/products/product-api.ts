@@ -1,14 +1,37 @@
 import type { Product } from '@bazaar/contract'
-import { apiGetAll } from '../../shared/api.ts'
+import { apiGet, apiGetAll } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
+import { buildHref } from '../router.ts'
 import { getProductTitle, indexByName, products } from '../shop-state.ts'
 
 /** The result of counting a product. `seen` is the quantity that the shop expected at the time. */
 type StockCorrection = { name: string; counted: number; seen: number }
 
 export const getProductPath = (name: string): string => `/products/${encodeURIComponent(name)}`
+
+/** These URL segments open the inventory count, so a SKU with such a name needs a longer URL. */
+const reservedSegments = ['count', 'differences']
+
+/** Returns the URL of the editor for the product that contains this SKU. */
+export const getEditorHref = (name: string): string =>
+  reservedSegments.includes(name) ? buildHref('products', name, 'edit') : buildHref('products', name)
+
+/** How many names one request asks for. Twenty long ones still fit in a URL. */
+const namesPerLookup = 20
+
+/** Fetches the active products with these names from the server, because change events can arrive a second late. */
+export async function fetchProductsByName(names: readonly string[]): Promise<Map<string, Product>> {
+  const found: Product[] = []
+  for (let start = 0; start < names.length; start += namesPerLookup) {
+    const query = names.slice(start, start + namesPerLookup).map(name => `name=${encodeURIComponent(name)}`)
+    const { data } = await apiGet<{ data: Product[] }>(`/products?${query.join('&')}`)
+    found.push(...data)
+  }
+
+  return indexByName(found)
+}
 
 export const fetchInactiveProducts = (): Promise<Product[]> => apiGetAll('/products?offSale&limit=1000')
 

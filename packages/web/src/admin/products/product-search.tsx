@@ -3,7 +3,6 @@ import { normalizeForSearch } from '@bazaar/contract/product-name'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { products } from '../shop-state.ts'
-import { RowLink } from '../ui/split-view.tsx'
 
 type NamedProduct = Pick<Product, 'name' | 'title'>
 
@@ -74,13 +73,13 @@ export function useProductSearch<Item extends NamedProduct>(
 export const productSearchProps = { label: t('Search products'), placeholder: t('Search title or SKU') }
 
 /** A product's title in a table row. The size is bold, because that's what people scan for. */
-export function ProductTitle({ product, isLink }: { product: NamedProduct; isLink?: boolean }) {
+export function ProductTitle({ product }: { product: NamedProduct }) {
   const { name } = product
   const [baseTitle, size] = splitSize(product)
   const label = [baseTitle, ' ', size !== '' && <b>{size}</b>]
   return (
     <>
-      {isLink ? <RowLink itemId={name}>{label}</RowLink> : label} {product.title !== undefined && <small>{name}</small>}
+      {label} {product.title !== undefined && <small>{name}</small>}
     </>
   )
 }

@@ -1,29 +1,32 @@
 import type { Product } from '@bazaar/contract'
 import { toLocalDate } from '@bazaar/contract/days'
-import { estimateDaysOfStock, exportProductsCsv, salesLookbackDays } from '@bazaar/products'
+import { estimateDaysOfStock, salesLookbackDays } from '@bazaar/products'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet } from '../../shared/api.ts'
+import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
-import { decimalSeparator, downloadCsv, formatInteger, formatPlainAmount } from '../format.ts'
-import { sendMutation } from '../outbox.ts'
+import { formatInteger, getCurrencySymbol } from '../format.ts'
+import { BulkImageDrop } from '../images/bulk-image-drop.tsx'
+import { ExportProductsButton } from '../import/export-products.tsx'
 import { buildHref, newProductId, route } from '../router.ts'
-import { indexByName, pollOnHandStock, products, shopTimeZone } from '../shop-state.ts'
+import { areProductsLoaded, pollOnHandStock, products, shopInfo, shopTimeZone } from '../shop-state.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
-import { PageHeader } from '../ui/layout.tsx'
-import { openAndFocusPanel, SplitView } from '../ui/split-view.tsx'
-import { InlineEditField, resetSaveStatuses, SaveStatus } from './inline-edit.tsx'
+import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { productDrafts } from './editor/product-drafts.ts'
+import { ProductEditor } from './editor/product-editor.tsx'
+import { resetSaveStatuses } from './inline-edit.tsx'
 import { DiscrepanciesView, InventoryCountView } from './inventory-count-view.tsx'
-import { fetchInactiveProducts, getProductPath } from './product-api.ts'
-import { NewProductPanel, ProductPanel } from './product-panel.tsx'
-import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
-import { DataTable } from './tables.tsx'
+import { archivedProducts, customListings, listingsBySku, loadArchivedProducts, loadListings } from './listing-state.ts'
+import { ArchivedRow, lowStockDays, ProductRows } from './product-rows.tsx'
+import { productSearchProps, useProductSearch } from './product-search.tsx'
+import { ReorderView } from './reorder-view.tsx'
+import { groupByListing, type ProductGroup, sortByPosition } from './store-order.ts'
 
-/** A product counts as low on stock if it's expected to sell out within this many days. */
-const lowStockDays = 10
+/** How soon the list shows a listing that someone else changed. Prices and stock arrive at once, as events. */
+const listingPollIntervalMs = 60_000
 
 export const ProductsView = () => (
   <div class="products">
@@ -32,135 +35,111 @@ export const ProductsView = () => (
 )
 
 function ProductsScreen() {
-  const { itemId } = route.value
-  if (itemId === 'count') return <InventoryCountView />
-  if (itemId === 'differences') return <DiscrepanciesView />
-  return <ProductList openItemId={itemId} />
+  const { itemId, action } = route.value
+  const [isReordering, setReordering] = useState(false)
+
+  // The search is kept here, so it's still there when the user returns from the editor.
+  const [query, setQuery] = useState('')
+
+  if (itemId === 'count' && action === null) return <InventoryCountView />
+  if (itemId === 'differences' && action === null) return <DiscrepanciesView />
+  if (itemId !== null) return <ProductEditor key={itemId} skuName={itemId} />
+  if (isReordering) return <ReorderView onClose={() => setReordering(false)} />
+  return <ProductList query={query} onSearch={setQuery} onReorder={() => setReordering(true)} />
 }
 
-function ProductList({ openItemId }: { openItemId: string | null }) {
+type ProductListProps = { query: string; onSearch: (query: string) => void; onReorder: () => void }
+
+function ProductList({ query, onSearch, onReorder }: ProductListProps) {
+  const activeSkus = products.value
+  const hasStore = shopInfo.value?.hasStore === true
+  const [isShowingArchived, setShowingArchived] = useState(false)
+  const unitsSold = useAsyncData(fetchUnitsSold, [])
+
   useEffect(pollOnHandStock, [])
   useEffect(resetSaveStatuses, [])
-  const unitsSold = useAsyncData(fetchUnitsSold, []) ?? new Map()
-  const [query, setQuery] = useState('')
-  const [isShowingInactive, setShowingInactive] = useState(false)
+  useEffect(() => startPolling(listingPollIntervalMs, loadListings), [activeSkus.size])
+  useEffect(() => void loadArchivedProducts(), [activeSkus.size, isShowingArchived])
 
-  const activeProducts = products.value
-  const inactiveProducts = indexByName(
-    useAsyncData(fetchInactiveProducts, [activeProducts.size, isShowingInactive]) ?? [],
-  )
-  const listedProducts = isShowingInactive ? inactiveProducts : activeProducts
-  const matches = useProductSearch(listedProducts, query)
-  const [visibleProducts, showMoreButton] = useShowMore(matches, query)
-  const openProduct = openItemId === null ? undefined : activeProducts.get(openItemId)
+  const matches = useProductSearch(isShowingArchived ? archivedProducts.value : activeSkus, query)
+  const allGroups = groupByListing(activeSkus.values(), listingsBySku.value)
+  const isInStoreOrder = hasStore && query === '' && !isShowingArchived
+  const groups = isInStoreOrder ? sortByPosition(allGroups) : groupByListing(matches, listingsBySku.value)
+  const [visibleGroups, showMoreButton] = useShowMore(groups, query)
 
-  const getDaysOfStock = (product: Product) => estimateDaysOfStock(product, unitsSold.get(product.name))
-
-  const exportCsv = () => downloadCsv('products.csv', exportProductsCsv(matches, 'spreadsheet', decimalSeparator))
-  const lowStockCount = [...activeProducts.values()].filter(
-    product => getDaysOfStock(product) <= lowStockDays && product.quantity > 0,
-  ).length
-  const counts = { count: activeProducts.size, low: formatInteger(lowStockCount) }
+  const getDaysOfStock = (sku: Product) => estimateDaysOfStock(sku, unitsSold?.get(sku.name))
+  const archivedCount = groupByListing(archivedProducts.value.values(), listingsBySku.value).length
+  const isLoaded = areProductsLoaded.value && customListings.value !== null
 
   return (
-    <SplitView
-      hint={t('Edit a price or a stock count in its row. It’s saved when you leave the field.')}
-      label={t('Product')}
-      panel={
-        openItemId === newProductId ? (
-          <NewProductPanel />
-        ) : (
-          openProduct && <ProductPanel key={openItemId} product={openProduct} />
-        )
-      }
-    >
-      <PageHeader
-        title={t('Products')}
-        subtitle={
-          lowStockCount === 0
-            ? t('{count} products, none nearly sold out.', counts)
-            : t('{count} products, {low} nearly sold out.', counts)
-        }
-      >
-        <ButtonLink href={buildHref('products', 'count')} label={t('Count')} />
-        <ButtonLink href={buildHref('import')} label={t('Bring a file')} />
-        <Button onClick={exportCsv}>
-          {matches.length === listedProducts.size ? t('Export') : t('Export {count}', { count: matches.length })}
-        </Button>
-        <Button variant="primary" onClick={() => openAndFocusPanel(newProductId)} label={t('New product')} />
+    <>
+      <PageHeader title={t('Products')} subtitle={isLoaded ? summarize(allGroups, getDaysOfStock) : t('Loading…')}>
+        <BulkImageDrop onDone={loadListings} />
+        <ButtonLink href={buildHref('import')} label={t('Import')} />
+        <ExportProductsButton />
+        <ButtonLink
+          variant="primary"
+          href={buildHref('products', newProductId)}
+          label={productDrafts.value.has(newProductId) ? t('Finish new product') : t('Add product')}
+        />
       </PageHeader>
       <div class="filters row">
-        <SearchField {...productSearchProps} onValueChange={setQuery} />
-        {(inactiveProducts.size > 0 || isShowingInactive) && (
-          <Button
-            variant="link"
-            aria-pressed={isShowingInactive}
-            onClick={() => setShowingInactive(!isShowingInactive)}
-          >
-            {t('Off sale {count}', { count: inactiveProducts.size })}
+        <SearchField {...productSearchProps} value={query} onValueChange={onSearch} />
+        <ButtonLink href={buildHref('products', 'count')} label={t('Count')} />
+        {hasStore && isLoaded && allGroups.length > 1 && <Button onClick={onReorder} label={t('Reorder')} />}
+        {(archivedCount > 0 || isShowingArchived) && (
+          <Button aria-pressed={isShowingArchived} onClick={() => setShowingArchived(!isShowingArchived)}>
+            {t('Archived ({count})', { count: archivedCount })}
           </Button>
         )}
       </div>
-      <DataTable
-        class="typed"
-        columns={[
-          [t('Product')],
-          [t('Price'), 128, 'num'],
-          [t('On hand'), 112, 'num'],
-          [t('Available'), 84, 'num'],
-          ['', openItemId === null ? 280 : 150],
-        ]}
-      >
-        <tbody>
-          {visibleProducts.map(product => (
-            <ProductRow key={product.name} product={product} daysOfStock={getDaysOfStock(product)} />
-          ))}
-        </tbody>
-      </DataTable>
-      <p class="note" role="status">
-        {matches.length === 0 &&
-          (query === '' ? t('There is none.') : t('No product has all of this: {sought}', { sought: query }))}
-      </p>
+      {isLoaded && groups.length > 0 && (
+        <table class="catalog">
+          <CatalogHead />
+          <tbody>
+            {visibleGroups.map(group =>
+              isShowingArchived ? (
+                <ArchivedRow key={group.key} group={group} />
+              ) : (
+                <ProductRows key={group.key} group={group} isSearching={query !== ''} getDaysOfStock={getDaysOfStock} />
+              ),
+            )}
+          </tbody>
+        </table>
+      )}
+      <div role="status">
+        {isLoaded && groups.length === 0 && <EmptyState text={describeEmptyList(query, isShowingArchived)} />}
+      </div>
       {showMoreButton}
-    </SplitView>
+    </>
   )
 }
 
-function ProductRow({ product, daysOfStock }: { product: Product; daysOfStock: number }) {
-  const { name, title = name, price, quantity, onShelf = quantity } = product
-  const isInactive = !products.value.has(name)
-  const lowStockNote =
-    daysOfStock <= lowStockDays ? t('Sells out in about {count} days', { count: Math.max(1, daysOfStock) }) : ''
-  const reactivate = () =>
-    sendMutation(t('{product} put back on sale', { product: title }), 'PUT', getProductPath(name), { price })
-
-  return (
-    <tr class={!isInactive && name === route.value.itemId ? 'open' : ''}>
-      <td>
-        <ProductTitle product={product} isLink={!isInactive} />
-      </td>
-      <td class="num" data-of={isInactive ? undefined : t('Price')}>
-        {isInactive ? formatPlainAmount(price) : <InlineEditField product={product} field="price" />}
-      </td>
-      <td class="num" data-of={isInactive ? undefined : t('On hand')}>
-        {isInactive ? onShelf : <InlineEditField product={product} field="onShelf" />}
-      </td>
-      <td class="num free">{formatInteger(quantity)}</td>
-      <td class="says">
-        {isInactive ? (
-          <Button
-            onClick={reactivate}
-            aria-label={t('Put {product} back on sale', { product: title })}
-            label={t('Put back on sale')}
-          />
-        ) : (
-          <SaveStatus name={name} fields={['price', 'onShelf']}>
-            {quantity === 0 ? t('Sold out') : lowStockNote}
-          </SaveStatus>
-        )}
-      </td>
+const CatalogHead = () => (
+  <thead>
+    <tr>
+      <td class="thumbnail" />
+      <th>{t('Product')}</th>
+      <th class="category">{t('Category')}</th>
+      <td class="availability" />
+      <th class="num stock">{t('Stock')}</th>
+      <th class="num price">{`${t('Price')} ${getCurrencySymbol()}`}</th>
     </tr>
-  )
+  </thead>
+)
+
+function summarize(groups: readonly ProductGroup[], getDaysOfStock: (sku: Product) => number): string {
+  const isLow = (sku: Product) => sku.quantity > 0 && getDaysOfStock(sku) <= lowStockDays
+  const lowCount = groups.filter(({ skus }) => skus.some(isLow)).length
+
+  const count = groups.length
+  if (lowCount === 0) return t('{count} products, none nearly sold out.', { count })
+  return t('{count} products, {low} nearly sold out.', { count, low: formatInteger(lowCount) })
+}
+
+function describeEmptyList(query: string, isShowingArchived: boolean): string {
+  if (query !== '') return t('No products match “{query}”.', { query })
+  return isShowingArchived ? t('No archived products.') : t('No products yet. Add one, or import a spreadsheet.')
 }
 
 async function fetchUnitsSold(): Promise<ReadonlyMap<string, number>> {

@@ -1,0 +1,94 @@
+import type { Product } from '@bazaar/contract'
+import { maxListingLabelLength } from '@bazaar/contract/listing-rules'
+import { normalizeProductName } from '@bazaar/contract/product-name'
+import { useState } from 'preact/hooks'
+import { t } from '../../../shared/i18n.ts'
+import { formatPlainAmount } from '../../format.ts'
+import { products } from '../../shop-state.ts'
+import { Button } from '../../ui/button.tsx'
+import { Dialog, DialogActions } from '../../ui/dialog.tsx'
+import { SearchField, TextField } from '../../ui/fields.tsx'
+import { Notice } from '../../ui/layout.tsx'
+import { ProductTitle, productSearchProps, useProductSearch } from '../product-search.tsx'
+import type { EditorProps } from './editor-state.ts'
+import { findVariantByValues, insertVariant, updateOption } from './option-edits.ts'
+import { createVariant, describeSku, type ProductForm } from './product-form.ts'
+
+/** Enough to recognize a product. The search narrows the rest down. */
+const maxSuggestions = 6
+
+/** Makes another product a variant of this one, with its stock, price, and history. */
+export function AddSkuDialog({ form, edit, onClose }: EditorProps & { onClose: () => void }) {
+  const [query, setQuery] = useState('')
+  const [product, setProduct] = useState<Product | null>(null)
+  const [texts, setTexts] = useState(form.options.map(() => ''))
+
+  const ownNames = new Set(form.variants.map(({ name }) => name))
+  const matches = useProductSearch(products.value, query).filter(({ name }) => !ownNames.has(name))
+
+  const values = texts.map((text, index) => {
+    const value = normalizeProductName(text)
+    return form.options[index]?.values.find(other => other.toLowerCase() === value.toLowerCase()) ?? value
+  })
+  const isComplete = form.options.every((option, index) => option.values.length === 0 || values[index] !== '')
+  const isTaken = findVariantByValues(form, values)?.saved?.isActive === true
+
+  const add = (chosen: Product) => {
+    edit(current => addSku(current, chosen, values))
+    onClose()
+  }
+
+  // The dialog is inside the editor's form, which Enter would submit.
+  const ignoreEnter = (event: KeyboardEvent) => event.key === 'Enter' && event.preventDefault()
+
+  if (product === null) {
+    return (
+      <Dialog title={t('Add existing product')} onClose={onClose}>
+        <SearchField {...productSearchProps} autofocus onValueChange={setQuery} onKeyDown={ignoreEnter} />
+        <div class="items">
+          {matches.slice(0, maxSuggestions).map(match => (
+            <Button key={match.name} class="sku-choice" onClick={() => setProduct(match)}>
+              <ProductTitle product={match} />
+            </Button>
+          ))}
+          {matches.length === 0 && <p class="quiet">{t('No products found.')}</p>}
+        </div>
+        <DialogActions onCancel={onClose} />
+      </Dialog>
+    )
+  }
+
+  return (
+    <Dialog key="values" title={product.title ?? product.name} onClose={onClose}>
+      <p class="quiet">{t('It becomes a variant of this product, and keeps its SKU, price, and stock.')}</p>
+      {form.options.map(
+        (option, index) =>
+          option.values.length > 0 && (
+            <TextField
+              key={index}
+              label={option.name || t('Option {number}', { number: index + 1 })}
+              maxLength={maxListingLabelLength}
+              value={texts[index]}
+              onValueChange={text => setTexts(texts.with(index, text))}
+              onKeyDown={ignoreEnter}
+            />
+          ),
+      )}
+      {isTaken && <Notice isAlert>{t('This variant already exists. Enter another value.')}</Notice>}
+      <DialogActions onCancel={onClose}>
+        <Button variant="primary" disabled={!isComplete || isTaken} onClick={() => add(product)} label={t('Add')} />
+      </DialogActions>
+    </Dialog>
+  )
+}
+
+function addSku(form: ProductForm, product: Product, values: string[]): ProductForm {
+  const extended = values.reduce((current, value, index) => {
+    const known = current.options[index]?.values ?? []
+    return value === '' || known.includes(value) ? current : updateOption(current, index, { values: [...known, value] })
+  }, form)
+
+  const { name, title = name } = product
+  const sku = describeSku({ product, isActive: true }, title, form.price, formatPlainAmount)
+  return insertVariant(extended, { ...createVariant(values), key: name, name, ...sku })
+}

@@ -1,0 +1,54 @@
+import { t } from '../../../shared/i18n.ts'
+import { formatInteger } from '../../format.ts'
+import { Button } from '../../ui/button.tsx'
+import { Dialog, DialogActions } from '../../ui/dialog.tsx'
+import { getVariantStock } from './editor-state.ts'
+import { getVariantLabel, type ProductForm, type VariantForm } from './product-form.ts'
+
+interface RemoveVariantsProps {
+  form: ProductForm
+  variants: readonly VariantForm[]
+  onConfirm: () => void
+  onClose: () => void
+}
+
+export function RemoveVariantsDialog({ form, variants, onConfirm, onClose }: RemoveVariantsProps) {
+  const confirm = () => {
+    onConfirm()
+    onClose()
+  }
+
+  return (
+    <Dialog title={t('Remove {count} variants?', { count: variants.length })} onClose={onClose}>
+      <ul>
+        {variants.map(variant => (
+          <li key={variant.key} class="row between">
+            {getVariantLabel(form, variant)}
+            <span class="money">{t('{units} in stock', { units: formatInteger(getVariantStock(variant)) })}</span>
+          </li>
+        ))}
+      </ul>
+      <p class="quiet">{t('When you save, this stock is archived and no longer for sale. Orders aren’t affected.')}</p>
+      <DialogActions onCancel={onClose}>
+        <Button variant="danger" onClick={confirm} label={t('Remove')} />
+      </DialogActions>
+    </Dialog>
+  )
+}
+
+type ConflictProps = { conflicts: readonly string[] } & Record<'onOverwrite' | 'onDiscard' | 'onClose', () => void>
+
+export const ConflictDialog = ({ conflicts, onOverwrite, onDiscard, onClose }: ConflictProps) => (
+  <Dialog title={t('Someone else changed this product')} onClose={onClose}>
+    <p>{t('Saving would overwrite these changes:')}</p>
+    <ul class="alert">
+      {conflicts.map(conflict => (
+        <li key={conflict}>{conflict}</li>
+      ))}
+    </ul>
+    <DialogActions onCancel={onClose}>
+      <Button onClick={onDiscard} label={t('Discard my changes')} />
+      <Button variant="primary" onClick={onOverwrite} label={t('Overwrite')} />
+    </DialogActions>
+  </Dialog>
+)

@@ -1,0 +1,21 @@
+import { findKnownSku } from '../listing-state.ts'
+import type { ProductForm, VariantForm } from './product-form.ts'
+
+/** Error messages by field: a member of the form, `option 0`, or a variant's field such as `price MUG-01`. */
+export type ProductErrors = Readonly<Record<string, string>>
+
+/** What every part of the editor receives. */
+export interface EditorProps {
+  form: ProductForm
+  errors: ProductErrors
+  /** Changes the form. If that removes a variant with stock, it asks first. */
+  edit: (change: (form: ProductForm) => ProductForm) => void
+}
+
+/** Returns a variant's current stock on hand, which keeps changing while the editor is open. */
+export function getVariantStock({ saved }: VariantForm): number {
+  if (saved === null) return 0
+
+  const product = findKnownSku(saved.product.name)?.product ?? saved.product
+  return product.onShelf ?? product.quantity
+}

@@ -1,0 +1,202 @@
+import type { Listing } from '@bazaar/contract'
+import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/listing-rules'
+import { normalizeProductName } from '@bazaar/contract/product-name'
+import { useState } from 'preact/hooks'
+import { t } from '../../../shared/i18n.ts'
+import { Input } from '../../../shared/ui/components.tsx'
+import { Button } from '../../ui/button.tsx'
+import { Card } from '../../ui/layout.tsx'
+import { AddSkuDialog } from './add-sku-dialog.tsx'
+import type { EditorProps } from './editor-state.ts'
+import {
+  addOption,
+  addOptionValue,
+  moveOption,
+  moveOptionValue,
+  removeOption,
+  removeOptionValue,
+  renameOptionValue,
+  updateOption,
+} from './option-edits.ts'
+import { hasOptionValues, type OptionForm, type ProductForm } from './product-form.ts'
+import { VariantMatrix } from './variant-matrix.tsx'
+
+/** `listing` is null while there are unsaved changes, because a variant can't be split off then. */
+type OptionsCardProps = EditorProps & { listing: Listing | null; onSplit: () => Promise<void> }
+
+export function OptionsCard(props: OptionsCardProps) {
+  const { form, errors, edit } = props
+  const [isAddingSku, setAddingSku] = useState(false)
+
+  const add = () => {
+    edit(addOption)
+    focusLater('.option:last-child > input')
+  }
+
+  return (
+    <Card title={t('Options and variants')}>
+      {form.options.length === 0 && <p class="quiet">{t('Add an option if this comes in several sizes or colors.')}</p>}
+      {form.options.length > 0 && (
+        <div class="options">
+          {form.options.map((option, index) => (
+            <OptionRow key={index} {...props} option={option} index={index} />
+          ))}
+        </div>
+      )}
+      <div class="row wrap">
+        {form.options.length < maxListingOptions && <Button icon="plus" onClick={add} label={t('Add option')} />}
+        {hasOptionValues(form) && <Button onClick={() => setAddingSku(true)} label={t('Add existing product')} />}
+      </div>
+      {errors.variants && (
+        <p class="due" role="alert" tabIndex={-1} aria-invalid>
+          {errors.variants}
+        </p>
+      )}
+      {hasOptionValues(form) && <VariantMatrix {...props} />}
+      {isAddingSku && <AddSkuDialog {...props} onClose={() => setAddingSku(false)} />}
+    </Card>
+  )
+}
+
+function focusLater(selector: string): void {
+  requestAnimationFrame(() => document.querySelector<HTMLElement>(selector)?.focus())
+}
+
+const includesValue = (values: readonly string[], value: string): boolean =>
+  values.some(other => other.toLowerCase() === value.toLowerCase())
+
+type OptionProps = EditorProps & { option: OptionForm; index: number }
+
+function OptionRow(props: OptionProps) {
+  const { option, index, errors, edit } = props
+  const [typed, setTyped] = useState('')
+  const [openValue, setOpenValue] = useState<string | null>(null)
+  const error = errors[`option ${index}`]
+  const name = option.name || t('Option {number}', { number: index + 1 })
+
+  // Only a comma before a space separates values, because German writes 0,5 l.
+  const addTyped = () => {
+    const values = typed.split(/,\s+|,$/).map(text => normalizeProductName(text).slice(0, maxListingLabelLength))
+    const addValue = (form: ProductForm, value: string) =>
+      includesValue(['', ...(form.options[index]?.values ?? [])], value) ? form : addOptionValue(form, index, value)
+
+    if (typed !== '') edit(form => values.reduce(addValue, form))
+    setTyped('')
+  }
+
+  return (
+    <div class="option">
+      <Input
+        aria-label={t('Name of option {number}', { number: index + 1 })}
+        aria-invalid={error ? true : undefined}
+        placeholder={index === 0 ? t('Size') : t('Color')}
+        maxLength={maxListingLabelLength}
+        value={option.name}
+        onValueChange={text => edit(form => updateOption(form, index, { name: text }))}
+      />
+      <div class="values row wrap">
+        {option.values.map(value => (
+          <span key={value} class="chip">
+            <button
+              type="button"
+              aria-label={t('Rename or move {value}', { value })}
+              aria-expanded={value === openValue}
+              onClick={() => setOpenValue(value === openValue ? null : value)}
+            >
+              {value}
+            </button>
+            <button
+              type="button"
+              aria-label={t('Remove {value}', { value })}
+              onClick={() => edit(form => removeOptionValue(form, index, value))}
+            >
+              ×
+            </button>
+          </span>
+        ))}
+        <Input
+          aria-label={t('Add a value to {option}', { option: name })}
+          placeholder={t('Add')}
+          value={typed}
+          onValueChange={setTyped}
+          onBlur={addTyped}
+          onKeyDown={onEnter(addTyped)}
+        />
+      </div>
+      <OptionButtons {...props} name={name} />
+      {openValue !== null && option.values.includes(openValue) && (
+        <ValueEditor key={openValue} {...props} value={openValue} onClose={() => setOpenValue(null)} />
+      )}
+      {error && (
+        <small class="due" role="alert">
+          {error}
+        </small>
+      )}
+    </div>
+  )
+}
+
+const OptionButtons = ({ index, edit, name }: OptionProps & { name: string }) => (
+  <div class="option-buttons">
+    {index > 0 && (
+      <Button
+        class="close"
+        aria-label={t('Move {name} up', { name })}
+        onClick={() => edit(form => moveOption(form, index, index - 1))}
+        label="↑"
+      />
+    )}
+    <Button
+      class="close"
+      icon="close"
+      aria-label={t('Remove the option {name}', { name })}
+      onClick={() => edit(form => removeOption(form, index))}
+    />
+  </div>
+)
+
+/** Handles Enter in an input, where it would otherwise save the whole product. */
+const onEnter = (action: () => void) => (event: KeyboardEvent) => {
+  if (event.key !== 'Enter' || event.isComposing) return
+  event.preventDefault()
+  action()
+}
+
+function ValueEditor({ option, index, edit, value, onClose }: OptionProps & { value: string; onClose: () => void }) {
+  const [text, setText] = useState(value)
+  const position = option.values.indexOf(value)
+  const newValue = normalizeProductName(text)
+  const isTaken = includesValue(option.values.toSpliced(position, 1), newValue)
+
+  const rename = () => {
+    if (isTaken) return
+    if (newValue !== '') edit(form => renameOptionValue(form, index, value, newValue))
+    onClose()
+    focusLater(`.option:nth-child(${index + 1}) .chip:nth-child(${position + 1}) button`)
+  }
+
+  const move = (to: number) => {
+    if (to >= 0 && to < option.values.length) edit(form => moveOptionValue(form, index, position, to))
+  }
+
+  return (
+    <div class="value-editor row wrap">
+      <Input
+        aria-label={t('New name for {value}', { value })}
+        aria-invalid={isTaken ? true : undefined}
+        maxLength={maxListingLabelLength}
+        value={text}
+        onValueChange={setText}
+        onKeyDown={onEnter(rename)}
+      />
+      <Button aria-label={t('Move {value} earlier', { value })} onClick={() => move(position - 1)} label="←" />
+      <Button aria-label={t('Move {value} later', { value })} onClick={() => move(position + 1)} label="→" />
+      <Button onClick={rename} label={t('Done')} />
+      {isTaken && (
+        <small class="due" role="alert">
+          {t('This option already has that value.')}
+        </small>
+      )}
+    </div>
+  )
+}

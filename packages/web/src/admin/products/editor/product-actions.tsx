@@ -1,0 +1,65 @@
+import type { Listing } from '@bazaar/contract'
+import { requestConcurrently } from '../../../shared/api.ts'
+import { t } from '../../../shared/i18n.ts'
+import { useAction } from '../../../shared/ui/hooks.ts'
+import { buildHref, navigate, newProductId } from '../../router.ts'
+import { products, shopInfo } from '../../shop-state.ts'
+import { Button } from '../../ui/button.tsx'
+import { ErrorAlert } from '../../ui/form.tsx'
+import { showToast } from '../../ui/toast.tsx'
+import { archiveSku, findKnownSku, restoreSku } from '../listing-state.ts'
+import { productDrafts, startProductDraft, storeProductDraft } from './product-drafts.ts'
+import { createEmptyForm, duplicateForm, type ProductForm } from './product-form.ts'
+
+export function ProductActions({ form, isDirty }: { form: ProductForm; isDirty: boolean }) {
+  const { run, isBusy, error } = useAction()
+
+  const duplicate = () => {
+    if (productDrafts.peek().has(newProductId)) {
+      showToast(t('Save or discard this new product first.'))
+    } else {
+      const copy = duplicateForm(form, t('Copy of {title}', { title: form.title }))
+      const isDraft = form.isDraft || shopInfo.peek()?.hasStore === true
+      storeProductDraft(newProductId, { ...startProductDraft(createEmptyForm(), null), form: { ...copy, isDraft } })
+    }
+
+    navigate(buildHref('products', newProductId))
+  }
+
+  const archive = async () => {
+    if (isDirty) return showToast(t('Save or discard your changes first.'))
+
+    const skus = form.variants.flatMap(({ name }) => products.peek().get(name ?? '') ?? [])
+    await requestConcurrently(skus, archiveSku)
+
+    navigate(buildHref('products'))
+    const onUndo = () => requestConcurrently(skus, restoreSku)
+    showToast(t('{product} was archived.', { product: form.title }), { onUndo })
+  }
+
+  return (
+    <>
+      <p class="row">
+        <Button variant="link" onClick={duplicate} label={t('Duplicate')} />
+        <Button variant="link" disabled={isBusy} onClick={() => run(archive)} label={t('Archive product')} />
+      </p>
+      <ErrorAlert error={error} />
+    </>
+  )
+}
+
+export function ArchivedNotice({ listing }: { listing: Listing }) {
+  const { run, isBusy, error } = useAction()
+  const skus = listing.variants.flatMap(({ name }) => findKnownSku(name)?.product ?? [])
+  const restore = () => run(() => requestConcurrently(skus, restoreSku))
+
+  return (
+    <>
+      <div class="alert neutral row between">
+        {t('This product is archived and not for sale.')}
+        {skus.length > 0 && <Button variant="primary" disabled={isBusy} onClick={restore} label={t('Restore')} />}
+      </div>
+      <ErrorAlert error={error} />
+    </>
+  )
+}

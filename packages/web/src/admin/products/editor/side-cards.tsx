@@ -1,0 +1,144 @@
+import { maxListingLabelLength } from '@bazaar/contract/listing-rules'
+import { useState } from 'preact/hooks'
+import { t } from '../../../shared/i18n.ts'
+import { baseUrl, externalUrl } from '../../shop-state.ts'
+import { Button } from '../../ui/button.tsx'
+import { Field, TextField } from '../../ui/fields.tsx'
+import { Card } from '../../ui/layout.tsx'
+import { showToast } from '../../ui/toast.tsx'
+import { listingCategories } from '../listing-state.ts'
+import type { EditorProps } from './editor-state.ts'
+import type { ProductForm } from './product-form.ts'
+
+/** The value of the "New category" choice. No category has a line break. */
+const newCategory = '\n'
+
+const createSetter = (edit: EditorProps['edit']) => (changes: Partial<ProductForm>) =>
+  edit(form => ({ ...form, ...changes }))
+
+export function PublishingCard({ form, edit, link }: EditorProps & { link: string | undefined }) {
+  const set = createSetter(edit)
+  const [isNaming, setNaming] = useState(false)
+  const categories = listingCategories.value
+  const isNewCategory = isNaming || (form.category !== '' && !categories.includes(form.category))
+
+  const chooseCategory = (choice: string) => {
+    setNaming(choice === newCategory)
+    set({ category: choice === newCategory ? '' : choice })
+  }
+
+  return (
+    <Card>
+      <Field label={t('Status')} hint={t('Drafts are hidden from your store.')}>
+        <select
+          value={form.isDraft ? 'draft' : 'active'}
+          onChange={event => set({ isDraft: event.currentTarget.value === 'draft' })}
+        >
+          <option value="active">{t('Active')}</option>
+          <option value="draft">{t('Draft')}</option>
+        </select>
+      </Field>
+      <Field label={t('Category')}>
+        <select
+          value={isNewCategory ? newCategory : form.category}
+          onChange={event => chooseCategory(event.currentTarget.value)}
+        >
+          <option value="">{t('None')}</option>
+          {categories.map(category => (
+            <option key={category} value={category}>
+              {category}
+            </option>
+          ))}
+          <option value={newCategory}>{t('New category…')}</option>
+        </select>
+      </Field>
+      {isNewCategory && (
+        <TextField
+          label={t('Category name')}
+          maxLength={maxListingLabelLength}
+          value={form.category}
+          onFocus={() => setNaming(true)}
+          onValueChange={category => set({ category })}
+        />
+      )}
+      {link !== undefined && <ProductLink url={`${externalUrl.value ?? baseUrl}${link}`} />}
+    </Card>
+  )
+}
+
+/** The Copy button is hidden over plain HTTP, where browsers provide no clipboard API. */
+function ProductLink({ url }: { url: string }) {
+  const copy = () => navigator.clipboard.writeText(url).then(() => showToast(t('Link copied.')))
+
+  return (
+    <div class="field">
+      {t('Link')}
+      <div class="row">
+        <span class="grow quiet product-link">{url.replace(/^https:\/\//, '')}</span>
+        {navigator.clipboard !== undefined && <Button onClick={copy} label={t('Copy')} />}
+      </div>
+    </div>
+  )
+}
+
+const deliveryChoices = [
+  ['ship', t('Ships'), t('Uses your shipping rates.')],
+  ['pickup', t('Pickup only'), t('For things you can’t ship.')],
+  ['none', t('Needs no shipping'), t('For tickets and services.')],
+] as const
+
+export const ShippingCard = ({ form, edit }: EditorProps) => (
+  <Card title={t('Shipping')}>
+    <div class="items" role="radiogroup" aria-label={t('Shipping')}>
+      {deliveryChoices.map(([delivery, label, hint]) => (
+        <label key={delivery} class="row">
+          <input
+            type="radio"
+            name="delivery"
+            checked={form.delivery === delivery}
+            onChange={() => createSetter(edit)({ delivery })}
+          />
+          <span>
+            {label}
+            <small>{hint}</small>
+          </span>
+        </label>
+      ))}
+    </div>
+  </Card>
+)
+
+export function ManufacturerCard({ form, errors, edit }: EditorProps) {
+  const set = createSetter(edit)
+  const [isEntering, setEntering] = useState(false)
+  const isOther = isEntering || form.manufacturer !== ''
+
+  const choose = (choice: string) => {
+    setEntering(choice === 'other')
+    if (choice === 'store') set({ manufacturer: '' })
+  }
+
+  const renderTextArea = (member: 'manufacturer' | 'safety', label: string) => (
+    <Field label={label} error={errors[member]}>
+      <textarea
+        value={form[member]}
+        aria-invalid={errors[member] ? true : undefined}
+        onFocus={() => setEntering(isOther)}
+        onInput={event => set({ [member]: event.currentTarget.value })}
+      />
+    </Field>
+  )
+
+  return (
+    <Card title={t('Manufacturer and safety')}>
+      <Field label={t('Manufacturer')}>
+        <select value={isOther ? 'other' : 'store'} onChange={event => choose(event.currentTarget.value)}>
+          <option value="store">{t('Same as my store')}</option>
+          <option value="other">{t('Someone else…')}</option>
+        </select>
+      </Field>
+      {isOther && renderTextArea('manufacturer', t('Name, postal address, and email'))}
+      {renderTextArea('safety', t('Safety information'))}
+    </Card>
+  )
+}

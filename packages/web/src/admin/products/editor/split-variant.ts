@@ -1,0 +1,37 @@
+import type { Listing } from '@bazaar/contract'
+import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { fetchListingBySku, findKnownSku, loadListings, writeListing } from '../listing-state.ts'
+
+type ListedVariant = Listing['variants'][number]
+
+/** Moves a variant into a product of its own, which keeps the description, category, and status. */
+export async function splitOffVariant(listing: Listing, name: string): Promise<Listing> {
+  const { description, category, isDraft, delivery, manufacturer, safety, position } = listing
+  const variant = listing.variants.find(other => other.name === name) ?? { name, values: [] }
+  const remaining = listing.variants.filter(other => other !== variant)
+
+  const imagesOf = (variants: readonly ListedVariant[]) => {
+    const isUnrelated = (id: string) =>
+      listing.variants.some(({ image }) => image === id) && !variants.some(({ image }) => image === id)
+    return listing.images.map(({ id }) => id).filter(id => !isUnrelated(id))
+  }
+
+  const toOwnProduct = (single: ListedVariant) => ({
+    title: findKnownSku(single.name)?.product.title ?? formatVariantTitle(listing.title, single.values),
+    options: [],
+    variants: [{ name: single.name, values: [] }],
+    images: imagesOf([single]),
+  })
+
+  // Naming the SKU in the new listing moves it in one step, so a draft is never briefly for sale.
+  const shared = { description, category, isDraft, delivery, manufacturer, safety, position }
+  const created = await writeListing(null, { ...shared, ...toOwnProduct(variant) })
+
+  // A variant that is left alone no longer needs options.
+  const [first] = remaining
+  const rest = first && (await fetchListingBySku(first.name))
+  if (rest?.variants.length === 1 && first) await writeListing(rest, toOwnProduct(first))
+
+  await loadListings()
+  return created
+}

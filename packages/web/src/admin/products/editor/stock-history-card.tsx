@@ -1,0 +1,123 @@
+import type { Listing, Product, ProductChange } from '@bazaar/contract'
+import { useEffect, useState } from 'preact/hooks'
+import { apiGet, type PaginatedResponse } from '../../../shared/api.ts'
+import { t } from '../../../shared/i18n.ts'
+import { formatCurrency, formatDateTime, formatInteger, formatSignedInteger } from '../../format.ts'
+import { sendMutation } from '../../outbox.ts'
+import { buildHref } from '../../router.ts'
+import { products } from '../../shop-state.ts'
+import { Button } from '../../ui/button.tsx'
+import { Field, TextField } from '../../ui/fields.tsx'
+import { Form, type GetFormField } from '../../ui/form.tsx'
+import { Card } from '../../ui/layout.tsx'
+import { parseQuantityInput, requireValidNumber } from '../number-input.ts'
+import { getProductPath } from '../product-api.ts'
+import { SummaryTable } from '../tables.tsx'
+
+/** Records deliveries and losses with a reason, and shows every change. It saves at once, without the Save bar. */
+export function StockHistoryCard({ listing, skuName }: { listing: Listing; skuName: string }) {
+  const [chosenName, setChosenName] = useState(skuName)
+  const variants = listing.variants.filter(({ name }) => products.value.has(name))
+  const variant = variants.find(({ name }) => name === chosenName) ?? variants[0]
+  const product = products.value.get(variant?.name ?? '')
+  if (product === undefined) return null
+
+  return (
+    <Card class="stock-history" title={t('Stock history')}>
+      {variants.length > 1 && (
+        <Field label={t('Variant')}>
+          <select value={product.name} onChange={event => setChosenName(event.currentTarget.value)}>
+            {variants.map(({ name, values }) => (
+              <option key={name} value={name}>
+                {values.join(' / ')}
+              </option>
+            ))}
+          </select>
+        </Field>
+      )}
+      <AdjustmentForm key={product.name} product={product} />
+      <ProductHistory path={`${getProductPath(product.name)}/history`} product={product} />
+    </Card>
+  )
+}
+
+function AdjustmentForm({ product: { name, title = name } }: { product: Product }) {
+  const adjustStock = async (getField: GetFormField) => {
+    const units = requireValidNumber(parseQuantityInput(getField('units')))
+    const reason = getField('reason')
+
+    const values = { units: formatInteger(Math.abs(units)), product: title }
+    const description = units < 0 ? t('{units} {product} removed', values) : t('{units} {product} added', values)
+    await sendMutation(description, 'POST', `${getProductPath(name)}/stock`, {
+      quantity: units,
+      ...(reason !== '' && { reason }),
+    })
+  }
+
+  return (
+    <Form class="fields" draftKey={`stock ${name}`} onSubmit={adjustStock} shouldKeepValues={false}>
+      <TextField label={t('Adjust by')} name="units" inputMode="text" placeholder={t('40 or −3')} required />
+      <TextField label={t('Reason')} name="reason" maxLength={200} placeholder={t('damaged')} />
+      <Button type="submit" label={t('Adjust')} />
+    </Form>
+  )
+}
+
+function ProductHistory({ path, product }: { path: string; product: Product }) {
+  const [page, setPage] = useState<PaginatedResponse<ProductChange> | null>(null)
+
+  useEffect(() => {
+    let isLatest = true
+    void apiGet<PaginatedResponse<ProductChange>>(path).then(latest => isLatest && setPage(latest))
+    return () => {
+      isLatest = false
+    }
+  }, [path, product.quantity, product.price])
+
+  const loadOlder = async () => {
+    const older = await apiGet<PaginatedResponse<ProductChange>>(`${path}?before=${page?.next}`)
+    setPage({ data: [...(page?.data ?? []), ...older.data], next: older.next })
+  }
+
+  if (page === null) return null
+
+  return (
+    <div>
+      <SummaryTable
+        class="why"
+        headers={[t('Time'), t('Activity'), t('By'), t('Change'), t('Available')]}
+        rows={page.data.map(entry => [
+          formatDateTime(entry.at),
+          describeProductChange(entry),
+          entry.by,
+          entry.change === 0 ? '' : formatSignedInteger(entry.change),
+          formatInteger(entry.quantity),
+        ])}
+      />
+      {page.next !== null && <Button variant="link" onClick={loadOlder} label={t('Show older changes')} />}
+    </div>
+  )
+}
+
+const changeLabels: Readonly<Record<ProductChange['what'], string>> = {
+  stocked: t('Stocked'),
+  counted: t('Counted'),
+  held: t('Reserved'),
+  expired: t('Expired'),
+  sold: t('Sold'),
+  cancelled: t('Canceled'),
+  returned: t('Returned'),
+  price: t('Price'),
+  'off sale': t('Archived'),
+  'on sale': t('Activated'),
+}
+
+function describeProductChange({ what: kind, reason, order, price }: ProductChange) {
+  const label = changeLabels[kind]
+  if (order !== undefined) {
+    return [`${label}, `, <a href={buildHref('orders', order)}>{t('order {order}', { order })}</a>]
+  }
+  if (reason !== undefined) return `“${reason}”`
+
+  return price === undefined ? label : `${label}: ${formatCurrency(price)}`
+}

@@ -1,0 +1,116 @@
+import { nameLengthMax, priceMax, quantityMax } from '@bazaar/contract/limits'
+import { maxListingDescriptionLength, maxListingNoticeLength, maxListingVariants } from '@bazaar/contract/listing-rules'
+import { normalizeProductName } from '@bazaar/contract/product-name'
+import { t } from '../../../shared/i18n.ts'
+import { formatCurrency, formatInteger } from '../../format.ts'
+import { getCommittedUnits, getProductTitle, products } from '../../shop-state.ts'
+import { findKnownSku } from '../listing-state.ts'
+import { isParseError, parsePriceInput, parseQuantityInput } from '../number-input.ts'
+import { findProductByCode } from '../product-search.tsx'
+import { getVariantStock, type ProductErrors } from './editor-state.ts'
+import { getSkuTitle, hasOptionValues, type ProductForm, type VariantForm } from './product-form.ts'
+
+type Problem = string | undefined
+
+export function validateProductForm(form: ProductForm): ProductErrors {
+  const activeVariants = form.variants.filter(({ isActive }) => isActive)
+  const problems: Record<string, Problem> = {
+    title: checkTitle(form),
+    price: form.price.trim() === '' ? t('Enter a price.') : checkPrice(form.price),
+    description: checkLength(form.description, maxListingDescriptionLength),
+    manufacturer: checkLength(form.manufacturer, maxListingNoticeLength),
+    safety: checkLength(form.safety, maxListingNoticeLength),
+    variants: checkVariantCount(form),
+  }
+
+  for (const index of form.options.keys()) problems[`option ${index}`] = checkOption(form, index)
+
+  for (const variant of activeVariants) {
+    problems[`price ${variant.key}`] = variant.price.trim() === '' ? undefined : checkPrice(variant.price)
+    problems[`stock ${variant.key}`] = checkStock(variant)
+    problems[`limit ${variant.key}`] = variant.limit.trim() === '' ? undefined : checkQuantity(variant.limit, 1)
+    problems[`sku ${variant.key}`] = checkSku(variant, activeVariants)
+  }
+
+  return Object.fromEntries(Object.entries(problems).flatMap(([field, text]) => (text ? [[field, text]] : [])))
+}
+
+function checkTitle(form: ProductForm): Problem {
+  const title = normalizeProductName(form.title)
+  if (title === '') return t('Enter a title.')
+
+  const isNewWithoutSku = form.variants.every(({ name, sku }) => name === null && sku.trim() === '')
+  const namesake = products.peek().get(title)
+  if (isNewWithoutSku && !hasOptionValues(form) && namesake && getProductTitle(title) === title) {
+    return t('{title} already exists. Change the title, or enter a SKU to tell them apart.', { title })
+  }
+
+  const longest = Math.max(...form.variants.map(variant => getSkuTitle(form, variant).length))
+  const excess = longest - nameLengthMax
+  return excess > 0 ? t('This is {count} characters too long.', { count: excess }) : undefined
+}
+
+function checkLength(text: string, maxLength: number): Problem {
+  const excess = text.trim().length - maxLength
+  return excess > 0 ? t('This is {count} characters too long.', { count: excess }) : undefined
+}
+
+function checkVariantCount({ variants }: ProductForm): Problem {
+  if (!variants.some(({ isActive }) => isActive)) return t('Keep at least one variant, or archive the product.')
+  if (variants.length <= maxListingVariants) return undefined
+  return t('A product can have up to {max} variants. Remove some values.', { max: maxListingVariants })
+}
+
+function checkOption({ options }: ProductForm, index: number): Problem {
+  const names = options.map(({ name }) => name.trim().toLowerCase())
+  const name = names[index] ?? ''
+  const hasValues = options[index]?.values.length !== 0
+
+  if (name === '') return hasValues ? t('Name this option, such as Size or Color.') : undefined
+  if (!hasValues) return t('Add a value, or remove this option.')
+  return names.indexOf(name) < index ? t('Another option has this name.') : undefined
+}
+
+function checkPrice(text: string): Problem {
+  const price = parsePriceInput(text.trim())
+  if (isParseError(price)) return price
+  return price > priceMax ? t('The highest possible price is {max}.', { max: formatCurrency(priceMax) }) : undefined
+}
+
+function checkQuantity(text: string, min: number, max = quantityMax): Problem {
+  const quantity = parseQuantityInput(text.trim())
+  if (isParseError(quantity)) return quantity
+  if (quantity >= min && quantity <= max) return undefined
+  return t('Enter a number from {min} to {max}.', { min, max: formatInteger(max) })
+}
+
+function checkStock(variant: VariantForm): Problem {
+  const { stock, saved } = variant
+  if (stock === null || (saved === null && stock.text.trim() === '')) return undefined
+
+  const problem = checkQuantity(stock.text, 0, stock.seen + quantityMax)
+  if (problem !== undefined || saved === null) return problem
+
+  const committed = getCommittedUnits(findKnownSku(saved.product.name)?.product)
+  const difference = Number(parseQuantityInput(stock.text.trim())) - stock.seen
+  if (getVariantStock(variant) + difference >= committed) return undefined
+
+  const lowest = stock.seen - getVariantStock(variant) + committed
+  return t('Some of these are already ordered. Enter at least {lowest}.', { lowest: formatInteger(lowest) })
+}
+
+function checkSku(variant: VariantForm, siblings: readonly VariantForm[]): Problem {
+  const sku = normalizeProductName(variant.sku)
+  if (sku === '' || sku === variant.name || sku === variant.saved?.product.sku) return undefined
+
+  const isRepeated = siblings.some(other => other !== variant && normalizeProductName(other.sku) === sku)
+  if (isRepeated) return t('Another variant has this SKU.')
+
+  const owner = findKnownSku(sku) ?? findKnownSku(findProductByCode(sku) ?? '')
+  if (owner === undefined || owner.product.name === variant.name) return undefined
+
+  const values = { product: owner.product.title ?? owner.product.name }
+  return owner.isActive
+    ? t('{product} already has this SKU.', values)
+    : t('The archived product {product} has this SKU. Restore it, or enter another SKU.', values)
+}

@@ -1,0 +1,160 @@
+import type { Product } from '@bazaar/contract'
+import { useState } from 'preact/hooks'
+import { requestConcurrently } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import type { Slots } from '../../shared/ui/components.tsx'
+import { useAction } from '../../shared/ui/hooks.ts'
+import { formatCurrency, formatInteger } from '../format.ts'
+import { getCommittedUnits } from '../shop-state.ts'
+import { Button } from '../ui/button.tsx'
+import { getErrorMessages } from '../ui/form.tsx'
+import { Badge } from '../ui/layout.tsx'
+import { Thumbnail } from '../ui/thumbnail.tsx'
+import { productDrafts } from './editor/product-drafts.ts'
+import { getDisplayedSku } from './editor/product-form.ts'
+import { InlineEditField, SaveStatus } from './inline-edit.tsx'
+import { restoreSku } from './listing-state.ts'
+import { getEditorHref } from './product-api.ts'
+import type { ProductGroup } from './store-order.ts'
+
+/** A product counts as low on stock if it's expected to sell out within this many days. */
+export const lowStockDays = 10
+
+/** From this many units down, the list says how many are left, as the store does. */
+const fewUnits = 5
+
+type RowProps = { group: ProductGroup; isSearching: boolean; getDaysOfStock: (sku: Product) => number }
+
+/** A product's row. One with variants opens into a row for each, and does so by itself during a search. */
+export function ProductRows({ group, isSearching, getDaysOfStock }: RowProps) {
+  const [isToggled, setToggled] = useState<boolean | null>(null)
+  const { listing, skus } = group
+  const [first] = skus
+  if (first === undefined) return null
+
+  if (listing === undefined || listing.variants.length === 1) {
+    return (
+      <tr>
+        <TitleCells group={group}>
+          <small>{getDisplayedSku(first)}</small>
+        </TitleCells>
+        <QuickEditCells sku={first} daysOfStock={getDaysOfStock(first)} />
+      </tr>
+    )
+  }
+
+  const isOpen = isToggled ?? isSearching
+  const variants = listing.variants.flatMap(({ name, values }) => {
+    const sku = skus.find(other => other.name === name)
+    return sku === undefined ? [] : { sku, label: values.join(' / ') }
+  })
+
+  return (
+    <>
+      <tr>
+        <TitleCells group={group}>
+          <Button variant="link" class="disclosure" aria-expanded={isOpen} onClick={() => setToggled(!isOpen)}>
+            {t('{count} variants', { count: skus.length })}
+          </Button>
+        </TitleCells>
+        <td class="availability">{describeAvailability(skus, Math.min(...skus.map(getDaysOfStock)))}</td>
+        <TotalCells skus={skus} />
+      </tr>
+      {isOpen &&
+        variants.map(({ sku, label }) => (
+          <tr key={sku.name} class="variant">
+            <td class="thumbnail" />
+            <td class="title">
+              {label} <small>{getDisplayedSku(sku)}</small>
+            </td>
+            <td class="category" />
+            <QuickEditCells sku={sku} daysOfStock={getDaysOfStock(sku)} />
+          </tr>
+        ))}
+    </>
+  )
+}
+
+export function ArchivedRow({ group }: { group: ProductGroup }) {
+  const { run, isBusy, error } = useAction()
+  const { title, skus } = group
+
+  return (
+    <tr>
+      <TitleCells group={group}>
+        <small>{skus.map(sku => (sku.title === title ? getDisplayedSku(sku) : sku.title)).join(', ')}</small>
+      </TitleCells>
+      <td class="availability">
+        <Button
+          disabled={isBusy}
+          aria-label={t('Restore {product}', { product: title })}
+          onClick={() => run(() => requestConcurrently(skus, restoreSku))}
+          label={t('Restore')}
+        />
+        {error && <p role="alert">{getErrorMessages(error).join(' ')}</p>}
+      </td>
+      <TotalCells skus={skus} />
+    </tr>
+  )
+}
+
+const TitleCells = ({ group: { key, title, listing }, children }: Slots<'children'> & { group: ProductGroup }) => (
+  <>
+    <td class="thumbnail">
+      <Thumbnail sku={key} />
+    </td>
+    <td class="title">
+      <a href={getEditorHref(key)} data-row>
+        {title}
+      </a>{' '}
+      {listing?.isDraft && <Badge>{t('Draft')}</Badge>}{' '}
+      {listing && productDrafts.value.has(listing.id) && <Badge tone="warn">{t('Unsaved changes')}</Badge>}
+      {children}
+    </td>
+    <td class="category">{listing?.category}</td>
+  </>
+)
+
+const QuickEditCells = ({ sku, daysOfStock }: { sku: Product; daysOfStock: number }) => (
+  <>
+    <td class="availability">
+      <SaveStatus name={sku.name}>{describeAvailability([sku], daysOfStock)}</SaveStatus>
+    </td>
+    <td class="num stock" data-label={t('Stock')}>
+      <InlineEditField product={sku} field="onShelf" />
+    </td>
+    <td class="num price" data-label={t('Price')}>
+      <InlineEditField product={sku} field="price" />
+    </td>
+  </>
+)
+
+function TotalCells({ skus }: { skus: readonly Product[] }) {
+  const onHand = skus.reduce((sum, { quantity, onShelf = quantity }) => sum + onShelf, 0)
+  const lowestPrice = Math.min(...skus.map(({ price }) => price))
+  const price = formatCurrency(lowestPrice)
+
+  return (
+    <>
+      <td class="num stock" data-label={t('Stock')}>
+        <span>{formatInteger(onHand)}</span>
+      </td>
+      <td class="num price" data-label={t('Price')}>
+        <span>{skus.every(sku => sku.price === lowestPrice) ? price : t('From {price}', { price })}</span>
+      </td>
+    </>
+  )
+}
+
+function describeAvailability(skus: readonly Product[], daysOfStock: number) {
+  const available = skus.reduce((sum, { quantity }) => sum + quantity, 0)
+  const soldOutCount = skus.filter(({ quantity }) => quantity === 0).length
+
+  if (available === 0) return <b>{t('Sold out')}</b>
+  if (available <= fewUnits) return <b>{t('Only {count} left', { count: available })}</b>
+  if (soldOutCount > 0) return t('{count} variants sold out', { count: soldOutCount })
+  if (daysOfStock <= lowStockDays) return t('Sells out in about {count} days', { count: Math.max(1, daysOfStock) })
+
+  const hasOpenOrders = skus.some(sku => getCommittedUnits(sku) > 0)
+  return hasOpenOrders ? t('{units} available', { units: formatInteger(available) }) : null
+}
