@@ -1,7 +1,8 @@
 import { computed, effect, signal, untracked } from '@preact/signals'
 import { apiGet, startPolling } from '../shared/api.ts'
 import type { StorefrontProduct, StoreSettingsResponse } from '../shared/store-types.ts'
-import { shopInfo } from './shop-state.ts'
+import { listingsBySku, loadListings } from './products/listing-state.ts'
+import { shopInfo, userCan } from './shop-state.ts'
 
 /** How soon a tab notices that another tab changed the store's name, logo, or mode. */
 const storePollIntervalMs = 30_000
@@ -14,8 +15,21 @@ export const storeInfo = signal<StoreSettingsResponse | null>(null)
 
 export const isTestMode = computed(() => storeInfo.value?.isTest === true && storeInfo.value.state !== 'none')
 
-/** The URL of each product's image, by SKU. */
-export const productImages = signal<ReadonlyMap<string, string>>(new Map())
+/** The storefront's images by SKU, for staff who may not read the listings. */
+const publicImages = signal<ReadonlyMap<string, string>>(new Map())
+
+/** The URL of each product's thumbnail, by SKU: that of the variant's own image, or else of the listing's cover. */
+export const productImages = computed<ReadonlyMap<string, string>>(() => {
+  if (!userCan('stock')) return publicImages.value
+
+  const urls = new Map<string, string>()
+  for (const [name, { variants, images }] of listingsBySku.value) {
+    const imageId = variants.find(variant => variant.name === name)?.image
+    const image = images.find(({ id }) => id === imageId) ?? images[0]
+    if (image !== undefined) urls.set(name, image.thumbnailUrl ?? image.url)
+  }
+  return urls
+})
 
 let startedLoads = 0
 let latestAppliedLoad = 0
@@ -32,8 +46,10 @@ export async function loadStoreInfo(): Promise<void> {
 }
 
 async function loadProductImages(): Promise<void> {
+  if (userCan('stock')) return loadListings()
+
   const { data: listings } = await apiGet<{ data: StorefrontProduct[] }>('/store/products')
-  productImages.value = new Map(listings.flatMap(({ name, picture }) => (picture ? [[name, picture]] : [])))
+  publicImages.value = new Map(listings.flatMap(({ name, picture }) => (picture ? [[name, picture]] : [])))
 }
 
 export function watchStoreInfo(): void {
@@ -43,5 +59,6 @@ export function watchStoreInfo(): void {
   )
 
   const isShopLoaded = computed(() => shopInfo.value?.isLoaded === true)
-  effect(() => (isShopLoaded.value ? untracked(() => startPolling(imagePollIntervalMs, loadProductImages)) : undefined))
+  const imageSource = computed(() => isShopLoaded.value && (userCan('stock') ? 'listings' : 'storefront'))
+  effect(() => (imageSource.value ? untracked(() => startPolling(imagePollIntervalMs, loadProductImages)) : undefined))
 }

@@ -9,6 +9,7 @@ import { useShowMore } from '../../shared/ui/components.tsx'
 import { useAsyncData } from '../../shared/ui/hooks.ts'
 import { formatInteger, getCurrencySymbol } from '../format.ts'
 import { BulkImageDrop } from '../images/bulk-image-drop.tsx'
+import { createMissingThumbnails } from '../images/thumbnails.ts'
 import { ExportProductsButton } from '../import/export-products.tsx'
 import { buildHref, newProductId, route } from '../router.ts'
 import { areProductsLoaded, pollOnHandStock, products, shopInfo, shopTimeZone } from '../shop-state.ts'
@@ -58,6 +59,7 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
 
   useEffect(pollOnHandStock, [])
   useEffect(resetSaveStatuses, [])
+  useEffect(() => void createMissingThumbnails(), [])
   useEffect(() => startPolling(listingPollIntervalMs, loadListings), [activeSkus.size])
   useEffect(() => void loadArchivedProducts(), [activeSkus.size, isShowingArchived])
 

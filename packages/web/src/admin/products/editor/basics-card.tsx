@@ -35,11 +35,11 @@ export function BasicsCard({ form, errors, edit, onUploadingChange }: BasicsCard
           />
         </Field>
       </div>
-      <ImageListEditor
+      <div class="field">{t('Images')}<ImageListEditor
         images={form.images}
         onChange={images => set({ images: [...images] })}
         onBusyChange={onUploadingChange}
-      />
+      /></div>
       <Field
         label={t('Description')}
         error={errors.description}

@@ -1,0 +1,96 @@
+import type { Listing } from '@bazaar/contract'
+import t from 'tap'
+import {
+  addOption,
+  addOptionValue,
+  listLostVariants,
+  moveOption,
+  moveOptionValue,
+  removeOption,
+  removeOptionValue,
+  renameOptionValue,
+} from '../../packages/web/src/admin/products/editor/option-edits.ts'
+import { createPastedLink } from '../../packages/web/src/admin/products/editor/paste-link.ts'
+import {
+  createProductForm,
+  duplicateForm,
+  type ProductForm,
+  toListingFields,
+} from '../../packages/web/src/admin/products/editor/product-form.ts'
+import { moveInStoreOrder, sortByPosition } from '../../packages/web/src/admin/products/store-order.ts'
+
+const listing: Listing = {
+  id: 'shirt',
+  link: 'p/shirt',
+  title: 'Shirt',
+  description: '',
+  category: null,
+  position: 0,
+  isDraft: false,
+  delivery: 'ship',
+  options: [{ name: 'Size', values: ['S', 'M', 'L'] }],
+  variants: ['S', 'M', 'L'].map(size => ({ name: `TEE-${size}`, values: [size] })),
+  images: [],
+  manufacturer: '',
+  safety: '',
+  imageSources: {},
+  version: 1,
+}
+
+const findSku = (name: string) => ({ product: { name, price: name === 'TEE-S' ? 20 : 25, quantity: 3 }, isActive: true })
+const shirt = createProductForm(listing, findSku, String)
+const twoColors = addOptionValue(addOptionValue(addOption(shirt), 1, 'Black'), 1, 'Pine')
+const describe = ({ variants }: ProductForm) => variants.map(({ name, values }) => `${values.join('/')} ${name ?? 'new'}`)
+
+t.test('an untouched form stands for its listing, and the most common price is the product’s', async t => {
+  t.match(listing, toListingFields(shirt))
+  t.same([shirt.price, ...shirt.variants.map(({ price }) => price)], ['25', '20', '', ''])
+})
+
+t.test('a new option’s first value goes to the existing SKUs, and further values add variants', async t => {
+  t.same(describe(twoColors).slice(0, 4), ['S/Black TEE-S', 'S/Pine new', 'M/Black TEE-M', 'M/Pine new'])
+  t.same(describe(removeOption(twoColors, 1)), describe(shirt))
+})
+
+t.test('renaming and reordering keep every SKU with its values', async t => {
+  const renamed = renameOptionValue(shirt, 0, 'M', 'Medium')
+  t.same(describe(moveOptionValue(renamed, 0, 2, 0)), ['L TEE-L', 'S TEE-S', 'Medium TEE-M'])
+  t.same(describe(moveOption(twoColors, 1, 0)).slice(0, 3), ['Black/S TEE-S', 'Black/M TEE-M', 'Black/L TEE-L'])
+})
+
+t.test('a removed value’s SKU is set aside for archiving, and comes back with the value', async t => {
+  const withoutMedium = removeOptionValue(shirt, 0, 'M')
+  t.match(listLostVariants(shirt, withoutMedium), [{ name: 'TEE-M' }])
+  t.match(withoutMedium.removed, [{ name: 'TEE-M' }])
+
+  const restored = addOptionValue(withoutMedium, 0, 'M')
+  t.same(describe(restored), ['S TEE-S', 'L TEE-L', 'M TEE-M'])
+  t.same(restored.removed, [])
+})
+
+t.test('a duplicate shares no SKU with the original', async t => {
+  t.same(describe(duplicateForm(shirt, 'Copy')), ['S new', 'M new', 'L new'])
+})
+
+t.test('pasting a URL over text makes a link, and any other paste is left alone', async t => {
+  t.equal(createPastedLink('[size] chart ', 'https://a.example/(1)'), '[\\[size\\] chart](https://a.example/%281%29) ')
+  t.equal(createPastedLink('', 'https://a.example'), null)
+  t.equal(createPastedLink('https://old.example', 'https://a.example'), null)
+  t.equal(createPastedLink('chart', 'javascript:alert(1)'), null)
+  t.equal(createPastedLink('chart', 'see https://a.example'), null)
+})
+
+t.test('after any moves, the positions give the order on the screen, with ties oldest first', async t => {
+  let rows = Array.from({ length: 7 }, (_, age) => ({ age, position: 0 }))
+  t.equal(moveInStoreOrder(rows, 6, 0).filter(({ position }) => position !== 0).length, 1, 'one write moves to the top')
+
+  // The last hundred moves halve one gap until no number fits into it.
+  const moves = Array.from({ length: 200 }, (_, step) => (step < 100 ? [(step * 3) % 7, (step * step) % 7] : [3, 2]))
+  const wrongOrders = moves.filter(([from = 0, to = 0]) => {
+    const moved = rows[from]?.age
+    rows = moveInStoreOrder(rows, from, to)
+    const inStore = sortByPosition(rows.toSorted((a, b) => a.age - b.age))
+    return rows[to]?.age !== moved || inStore.some((row, index) => row !== rows[index])
+  })
+  t.same(wrongOrders, [])
+})
