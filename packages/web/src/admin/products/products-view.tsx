@@ -6,7 +6,7 @@ import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
-import { useAsyncData } from '../../shared/ui/hooks.ts'
+import { useAction, useAsyncData } from '../../shared/ui/hooks.ts'
 import { formatInteger, getCurrencySymbol } from '../format.ts'
 import { BulkImageDrop } from '../images/bulk-image-drop.tsx'
 import { createMissingThumbnails } from '../images/thumbnails.ts'
@@ -15,7 +15,8 @@ import { buildHref, newProductId, route } from '../router.ts'
 import { areProductsLoaded, pollOnHandStock, products, shopInfo, shopTimeZone } from '../shop-state.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
-import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
+import { getErrorMessages } from '../ui/form.tsx'
 import { productDrafts } from './editor/product-drafts.ts'
 import { ProductEditor } from './editor/product-editor.tsx'
 import { resetSaveStatuses } from './inline-edit.tsx'
@@ -56,11 +57,12 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
   const hasStore = shopInfo.value?.hasStore === true
   const [isShowingArchived, setShowingArchived] = useState(false)
   const unitsSold = useAsyncData(fetchUnitsSold, [])
+  const { run, error } = useAction()
 
   useEffect(pollOnHandStock, [])
   useEffect(resetSaveStatuses, [])
   useEffect(() => void createMissingThumbnails(), [])
-  useEffect(() => startPolling(listingPollIntervalMs, loadListings), [activeSkus.size])
+  useEffect(() => startPolling(listingPollIntervalMs, () => run(loadListings)), [activeSkus.size])
   useEffect(() => void loadArchivedProducts(), [activeSkus.size, isShowingArchived])
 
   const matches = useProductSearch(isShowingArchived ? archivedProducts.value : activeSkus, query)
@@ -95,6 +97,11 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
           </Button>
         )}
       </div>
+      {!isLoaded && error && (
+        <Notice isAlert title={getErrorMessages(error).join(' ')}>
+          <Button variant="link" onClick={() => run(loadListings)} label={t('Try again')} />
+        </Notice>
+      )}
       {isLoaded && groups.length > 0 && (
         <table class="catalog">
           <CatalogHead />
