@@ -37,10 +37,14 @@ const listing: Listing = {
   version: 1,
 }
 
-const findSku = (name: string) => ({ product: { name, price: name === 'TEE-S' ? 20 : 25, quantity: 3 }, isActive: true })
+const findSku = (name: string) => ({
+  product: { name, price: name === 'TEE-S' ? 20 : 25, quantity: 3 },
+  isActive: true,
+})
 const shirt = createProductForm(listing, findSku, String)
 const twoColors = addOptionValue(addOptionValue(addOption(shirt), 1, 'Black'), 1, 'Pine')
-const describe = ({ variants }: ProductForm) => variants.map(({ name, values }) => `${values.join('/')} ${name ?? 'new'}`)
+const describe = ({ variants }: ProductForm) =>
+  variants.map(({ name, values }) => `${values.join('/')} ${name ?? 'new'}`)
 
 t.test('an untouched form stands for its listing, and the most common price is the product’s', async t => {
   t.match(listing, toListingFields(shirt))

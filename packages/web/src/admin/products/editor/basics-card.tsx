@@ -35,11 +35,14 @@ export function BasicsCard({ form, errors, edit, onUploadingChange }: BasicsCard
           />
         </Field>
       </div>
-      <div class="field">{t('Images')}<ImageListEditor
-        images={form.images}
-        onChange={images => set({ images: [...images] })}
-        onBusyChange={onUploadingChange}
-      /></div>
+      <div class="field">
+        {t('Images')}
+        <ImageListEditor
+          images={form.images}
+          onChange={images => set({ images: [...images] })}
+          onBusyChange={onUploadingChange}
+        />
+      </div>
       <Field
         label={t('Description')}
         error={errors.description}

@@ -1,4 +1,3 @@
-import type { Listing } from '@bazaar/contract'
 import { requestConcurrently } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
@@ -48,10 +47,10 @@ export function ProductActions({ form, isDirty }: { form: ProductForm; isDirty: 
   )
 }
 
-export function ArchivedNotice({ listing }: { listing: Listing }) {
+export function ArchivedNotice({ skuNames, onRestored }: { skuNames: string[]; onRestored: () => Promise<void> }) {
   const { run, isBusy, error } = useAction()
-  const skus = listing.variants.flatMap(({ name }) => findKnownSku(name)?.product ?? [])
-  const restore = () => run(() => requestConcurrently(skus, restoreSku))
+  const skus = skuNames.flatMap(name => findKnownSku(name)?.product ?? [])
+  const restore = () => run(() => requestConcurrently(skus, restoreSku).then(onRestored))
 
   return (
     <>

@@ -57,13 +57,24 @@ export function ProductEditor({ skuName }: { skuName: string }) {
           <Button variant="link" onClick={() => run(reload)} label={t('Try again')} />
         </Notice>
       )}
-      {!isLoading && listing === null && !isNew && (
-        <>
-          <PageHeader title={t('Product not found')} />
-          <EmptyState text={t('No product has the SKU {sku}.', { sku: skuName })} />
-        </>
-      )}
+      {!isLoading && listing === null && !isNew && <UnlistedSku skuName={skuName} onRestored={reload} />}
       {!isLoading && (listing !== null || isNew) && <EditorForm listing={listing} skuName={skuName} reload={reload} />}
+    </>
+  )
+}
+
+/** An archived SKU has a listing only if one was saved. */
+function UnlistedSku({ skuName, onRestored }: { skuName: string; onRestored: () => Promise<void> }) {
+  const product = findKnownSku(skuName)?.product
+
+  return (
+    <>
+      <PageHeader title={product ? (product.title ?? skuName) : t('Product not found')} />
+      {product ? (
+        <ArchivedNotice skuNames={[skuName]} onRestored={onRestored} />
+      ) : (
+        <EmptyState text={t('No product has the SKU {sku}.', { sku: skuName })} />
+      )}
     </>
   )
 }
@@ -89,7 +100,9 @@ function EditorForm(props: EditorFormProps) {
           <ButtonLink isExternal href={listing.link} label={t('View in store')} />
         )}
       </PageHeader>
-      {listing && isArchived && <ArchivedNotice listing={listing} />}
+      {listing && isArchived && (
+        <ArchivedNotice skuNames={listing.variants.map(({ name }) => name)} onRestored={reload} />
+      )}
       <form class="product-editor" onSubmit={submit} noValidate aria-busy={saving.isBusy}>
         <fieldset class="editor-columns" disabled={saving.isBusy || isArchived}>
           <div class="stack">

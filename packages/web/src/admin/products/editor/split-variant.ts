@@ -6,7 +6,7 @@ type ListedVariant = Listing['variants'][number]
 
 /** Moves a variant into a product of its own, which keeps the description, category, and status. */
 export async function splitOffVariant(listing: Listing, name: string): Promise<Listing> {
-  const { description, category, isDraft, delivery, manufacturer, safety, position } = listing
+  const { category, isDraft, delivery, manufacturer, safety, position } = listing
   const variant = listing.variants.find(other => other.name === name) ?? { name, values: [] }
   const remaining = listing.variants.filter(other => other !== variant)
 
@@ -24,8 +24,12 @@ export async function splitOffVariant(listing: Listing, name: string): Promise<L
   })
 
   // Naming the SKU in the new listing moves it in one step, so a draft is never briefly for sale.
-  const shared = { description, category, isDraft, delivery, manufacturer, safety, position }
+  const shared = { category, isDraft, delivery, manufacturer, safety, position }
   const created = await writeListing(null, { ...shared, ...toOwnProduct(variant) })
+
+  // In a group from an earlier release, each SKU still has a description of its own.
+  const { description } = listing
+  if (created.description === '' && description !== '') await writeListing(created, { description })
 
   // A variant that is left alone no longer needs options.
   const [first] = remaining
