@@ -75,7 +75,7 @@ t.test('a new draft with two options is a draft before any of its SKUs exists', 
   await openEditor('\n')
   await getField('Title').fill('Shirt')
   await getField('Price').fill('25')
-  await page.getByLabel('Status').selectOption('Draft')
+  await page.getByRole('combobox', { name: 'Status' }).selectOption('Draft')
   await addOption(1, 'Color', 'Black, Pine')
   await addOption(2, 'Size', 'M, S')
   await click('Rename or move S')
@@ -95,7 +95,7 @@ t.test('a new draft with two options is a draft before any of its SKUs exists', 
 })
 
 t.test('a save that fails halfway is repeated without doubling stock, and publishes only at the end', async t => {
-  await page.getByLabel('Status').selectOption('Active')
+  await page.getByRole('combobox', { name: 'Status' }).selectOption('Active')
   await page.getByLabel('Stock of Black / S').fill('14')
   await page.getByLabel('Stock of Pine / M').fill('16')
 
