@@ -29,6 +29,15 @@ const openSection = (page: Page, name: string) =>
 /** The owner's page. Most tests share it, because opening another takes longer than the test itself. */
 const page = await open(t, signInUrl)
 
+async function addProduct(title: string, price: string, stock: string): Promise<void> {
+  await openSection(page, 'Products')
+  await page.getByRole('link', { name: 'Add product' }).click()
+  await page.getByLabel('Title', { exact: true }).fill(title)
+  await page.getByRole('textbox', { name: /^\W*Price/ }).fill(price)
+  await page.getByRole('textbox', { name: /^Stock/ }).fill(stock)
+  await page.getByRole('button', { name: 'Save', exact: true }).click()
+}
+
 t.test('the token is removed from the URL at once, and is rejected from another origin', async t => {
   await page.getByRole('link', { name: 'Products', exact: true }).waitFor()
   t.equal(page.url(), `${cluster.url}/`)
@@ -226,29 +235,18 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
   await stockLabel(page, 'Käsemesser').filter({ hasText: '4' }).waitFor()
   t.equal(await stockLabel(page, 'Kite').textContent(), '7', 'the stock of the sample with the same name is replaced')
 
-  const createKite = async (units: string) => {
-    await openSection(page, 'Products')
-    await page.getByRole('button', { name: 'New product' }).click()
-    const panel = page.getByRole('complementary')
-    await panel.getByLabel('Title').fill('Kite')
-    await panel.getByLabel('Price').fill('2')
-    await panel.getByLabel('Units').fill(units)
-    await panel.getByRole('button', { name: 'Put on sale' }).click()
+  await addProduct('Kite', '2', '3')
+  await page.getByText('Kite already exists.').waitFor()
+  await page.getByRole('button', { name: 'Discard' }).click()
 
-    return panel
-  }
-
-  const duplicatePanel = await createKite('3')
-  await duplicatePanel.getByText('Kite is on sale already.').waitFor()
+  await openSection(page, 'Products')
+  await page.getByLabel('Stock of Kite').fill('3')
+  await page.getByLabel('Stock of Kite').press('Enter')
+  await page.getByText('Stock was 7.').waitFor()
 
   await requestAsOwner('DELETE', '/products/Kite')
   await page.getByRole('link', { name: 'Kite' }).waitFor({ state: 'detached' })
-  const recreatedPanel = await createKite('3')
-  await recreatedPanel.getByText('3 to sell').waitFor()
-
-  await requestAsOwner('DELETE', '/products/Kite')
-  await page.getByRole('link', { name: 'Kite' }).waitFor({ state: 'detached' })
-  await page.getByRole('link', { name: 'Bring a file' }).click()
+  await page.getByRole('link', { name: 'Import', exact: true }).click()
   const prices = { name: 'prices.csv', mimeType: 'text/csv', buffer: Buffer.from('name,title,price\nKite,Kite,2.50\n') }
   await page.getByLabel('Choose a file').setInputFiles(prices)
   await page.getByRole('button', { name: 'Save 1 change' }).click()
@@ -279,15 +277,9 @@ t.test('a shop with its own products opens on Home, and released fragments still
 
 t.test('HTML in a product title or an idempotency key is shown as plain text', async t => {
   const name = '<img src=x onerror=alert(1)>'
-  await openSection(page, 'Products')
-  await page.getByRole('button', { name: 'New product' }).click()
-  await page.getByLabel('Title').fill(name)
-
-  const panel = page.getByRole('complementary')
-  await panel.getByLabel('Price').fill('3,5')
-  await panel.getByLabel('Units').fill('7')
-  await page.getByRole('button', { name: 'Put on sale' }).click()
+  await addProduct(name, '3,5', '7')
   await page.getByRole('heading', { name }).waitFor()
+  await page.getByRole('link', { name: 'All products' }).click()
   t.equal(await page.getByLabel(`Price of ${name}`).inputValue(), '3.50')
 
   await requestAsOwner('POST', '/orders', { lines: [{ name, quantity: 2 }], hold: 60 }, '<b>cart</b>')

@@ -144,7 +144,7 @@ t.test('the note to the packer is kept when the order is paid', async () => {
 
 t.test('shipping an order lowers the on-hand count that someone else is viewing', async () => {
   await openView(ben, 'Products')
-  const onHandField = ben.getByLabel('Number on the shelf of Tux mug, red')
+  const onHandField = ben.getByLabel('Stock of Tux mug, red')
   const waitForOnHand = (units: number) =>
     waitFor(`${units} on hand`, async () => Number(await onHandField.inputValue()) === units)
   const { onShelf } = await callApi<{ onShelf: number }>('GET', '/products/SKU-4')
@@ -227,13 +227,14 @@ t.test('changing only the title keeps the price that someone else has set', asyn
   await getRow(ben, 'Tux mug').getByText('Saved. Price was 1.50.').waitFor()
 
   await anna.getByRole('link', { name: 'Tux mug, red' }).click()
-  await getPanel(anna).getByLabel('Title').fill('Tux mug, crimson')
-  await anna.getByRole('link', { name: 'Beaver cap, blue' }).click()
+  await anna.getByLabel('Title').fill('Tux mug, crimson')
+  await anna.getByRole('button', { name: 'Save', exact: true }).click()
   await waitFor('the title', async () => {
     const { title, price } = await callApi<{ title: string; price: number }>('GET', '/products/SKU-4')
     return title === 'Tux mug, crimson' && price === 2.75
   })
-  t.pass('clicking another row saved the title')
+  t.pass('the title was saved')
+  await anna.getByRole('link', { name: 'All products' }).click()
 })
 
 t.test('when two people edit a price at once, the second is asked to choose, and can undo the choice', async t => {
@@ -245,10 +246,10 @@ t.test('when two people edit a price at once, the second is asked to choose, and
 
   await priceField(anna).fill('9')
   await priceField(anna).press('Tab')
-  await getRow(anna, 'Beaver cap').getByText('Not saved. Somebody else made it 8.00.').waitFor()
+  await getRow(anna, 'Beaver cap').getByText('Not saved. Someone else changed it to 8.00.').waitFor()
   t.equal((await callApi<{ price: number }>('GET', '/products/SKU-0')).price, 8)
 
-  await anna.getByRole('button', { name: 'Make it 9.00' }).click()
+  await anna.getByRole('button', { name: 'Save 9.00' }).click()
   await getRow(anna, 'Beaver cap').getByText('Saved. Price was 8.00.').waitFor()
   await getRow(anna, 'Beaver cap').getByRole('button', { name: 'Undo' }).click()
   await waitFor(
@@ -258,7 +259,7 @@ t.test('when two people edit a price at once, the second is asked to choose, and
 })
 
 t.test('editing the stock doesn’t overwrite a sale made in the meantime', async t => {
-  const onHandField = anna.getByLabel('Number on the shelf of Crab kite, orange')
+  const onHandField = anna.getByLabel('Stock of Crab kite, orange')
   await onHandField.fill('490')
   await callApi('POST', '/orders', { name: 'SKU-1', quantity: 3 })
   await onHandField.press('Enter')

@@ -370,7 +370,7 @@ async function waitForProductsToMatch({ name, page }: StaffMember): Promise<void
       const listed = await callApi<{ name: string; price: number; onShelf: number }[]>('GET', '/products')
       const expected = listed?.find(({ name }) => name === product.name)
       const price = await readField(`Price of ${product.name}`)
-      const onHand = await readField(`Number on the shelf of ${product.name}`)
+      const onHand = await readField(`Stock of ${product.name}`)
 
       return price === expected?.price && onHand === expected.onShelf
     })

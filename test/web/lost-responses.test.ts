@@ -91,10 +91,10 @@ t.test(
 
       await page.getByRole('link', { name: 'Products', exact: true }).click()
       await page.getByRole('link', { name: 'Tux' }).click()
-      await page.getByLabel('Units that came or went').fill('3')
+      await page.getByLabel('Adjust by').fill('3')
 
       const added = await runWithLostResponses(page, () =>
-        page.getByRole('button', { name: 'Change', exact: true }).click(),
+        page.getByRole('button', { name: 'Adjust', exact: true }).click(),
       )
       t.equal(added, 'Saved: 3 Tux added. ')
     }
@@ -106,12 +106,12 @@ t.test(
 )
 
 t.test('a rejection whose response was lost is reported too, and the input is kept', async t => {
-  await page.getByLabel('Units that came or went').fill('−5000')
+  await page.getByLabel('Adjust by').fill('−5000')
   const removed = await runWithLostResponses(page, () =>
-    page.getByRole('button', { name: 'Change', exact: true }).click(),
+    page.getByRole('button', { name: 'Adjust', exact: true }).click(),
   )
   t.equal(removed, `Not saved: 5,000 Tux removed. Tux: only ${100 + 3 * rounds} left.`)
-  t.equal(await page.getByLabel('Units that came or went').inputValue(), '−5000')
+  t.equal(await page.getByLabel('Adjust by').inputValue(), '−5000')
 })
 
 t.test('after a much later reload, the admin still learns the outcome and keeps its cart', async t => {

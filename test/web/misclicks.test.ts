@@ -271,7 +271,7 @@ t.test('the refund for a return never exceeds the amount paid', async t => {
 
 t.test('a row doesn’t say “Saved.” while one of its fields is unsaved', async t => {
   await goTo('products')
-  await owner.getByLabel('Number on the shelf of Fox shirt, M').fill('12x')
+  await owner.getByLabel('Stock of Fox shirt, M').fill('12x')
   await owner.getByLabel('Price of Fox shirt, M').fill('26')
   const saved = owner.waitForResponse(response => response.request().method() === 'PUT')
   await owner.getByLabel('Price of Fox shirt, M').press('Enter')
@@ -280,7 +280,7 @@ t.test('a row doesn’t say “Saved.” while one of its fields is unsaved', as
   await owner.evaluate('new Promise(requestAnimationFrame)')
   t.match(await getRow('Fox shirt').getByRole('status').textContent(), 'Not saved. Type a whole number.')
 
-  await owner.getByLabel('Number on the shelf of Fox shirt, M').press('Escape')
+  await owner.getByLabel('Stock of Fox shirt, M').press('Escape')
   await getRow('Fox shirt').getByText('Saved. Price was 25.00.').waitFor()
 })
 
@@ -289,14 +289,14 @@ t.test('an unsaved price survives a reload', async t => {
   await owner.reload()
   t.equal(await owner.getByLabel('Price of Kite').inputValue(), '13')
 
-  await owner.getByRole('button', { name: 'Make it 13' }).click()
+  await owner.getByRole('button', { name: 'Save 13' }).click()
   await owner.getByText('Saved. Price was 12.00.').waitFor()
 })
 
 t.test('a barcode in a price or stock field isn’t taken as a number, even if no product has it', async () => {
   for (const [label, code, prompt] of [
     ['Price of Kite', '4006381333931', '4006381333931 is the code of Kite.'],
-    ['Number on the shelf of Kite', '40123455', '40123455 looks like a barcode.'],
+    ['Stock of Kite', '40123455', '40123455 looks like a barcode.'],
   ] as const) {
     await owner.getByLabel(label).fill(code)
     await owner.getByLabel(label).press('Enter')
@@ -305,29 +305,26 @@ t.test('a barcode in a price or stock field isn’t taken as a number, even if n
   }
 })
 
-t.test('a quantity typed in the panel survives viewing another product', async t => {
+t.test('a stock adjustment that was typed survives viewing another product', async t => {
   await owner.getByRole('link', { name: 'Kite' }).click()
-  await owner.getByLabel('Units that came or went').fill('40')
+  await owner.getByLabel('Adjust by').fill('40')
   for (const title of ['Mug, red', 'Kite']) {
+    await owner.getByRole('link', { name: 'All products' }).click()
     await owner.getByRole('link', { name: title }).click()
-    await getPanel(owner)
-      .getByRole('heading', { name: /^Why there are/ })
-      .waitFor()
+    await owner.getByRole('columnheader', { name: 'Activity' }).waitFor()
   }
 
-  t.equal(await owner.getByLabel('Units that came or went').inputValue(), '40')
+  t.equal(await owner.getByLabel('Adjust by').inputValue(), '40')
 })
 
-t.test('the open panel doesn’t cover the prompt about a price conflict', async t => {
+t.test('after a price conflict, the other price can be kept', async t => {
+  await goTo('products')
   await owner.getByLabel('Price of Mug, red').fill('7')
   await callApi('PUT', '/products/MUG', { price: 8 })
   await owner.getByLabel('Price of Mug, red').press('Enter')
 
-  const keepButton = owner.getByRole('button', { name: 'Keep 8.00' })
-  const button = await keepButton.boundingBox()
-  const panel = await getPanel(owner).boundingBox()
-  t.ok(button && panel && button.x + button.width <= panel.x, 'the last button ends before the panel begins')
-  await keepButton.click()
+  await owner.getByRole('button', { name: 'Keep 8.00' }).click()
+  t.equal(await owner.getByLabel('Price of Mug, red').inputValue(), '8.00')
 })
 
 t.test('a count survives a reload while its field has the focus, and a scan focuses the product’s field', async t => {

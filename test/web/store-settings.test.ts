@@ -249,16 +249,15 @@ t.test('an uploaded photo is scaled down and loses its location data', async t =
 
   await page.getByRole('link', { name: 'Products', exact: true }).click()
   await page.getByRole('link', { name: 'Night Trains, vinyl' }).click()
-  await page.getByLabel('Another picture').setInputFiles({ name: 'p.jpg', mimeType: 'image/jpeg', buffer: photo })
+  await page.getByRole('heading', { name: 'Stock history' }).waitFor()
+  await page.locator('.photos input[type=file]').setInputFiles({ name: 'p.jpg', mimeType: 'image/jpeg', buffer: photo })
+  await page.getByRole('img', { name: 'Image 1' }).waitFor()
+  await page.getByLabel('Description').fill('Numbered, 300 copies')
 
-  const picture = page.getByRole('img', { name: 'Picture of Night Trains, vinyl' })
-  await picture.waitFor()
-  await page.getByLabel('Text', { exact: true }).fill('Numbered, 300 copies')
-
-  // Unsaved input survives closing the panel.
-  await click('Close')
+  // Unsaved input survives leaving the editor.
+  await page.getByRole('link', { name: 'All products' }).click()
   await page.getByRole('link', { name: 'Night Trains, vinyl' }).click()
-  await page.getByRole('region').or(page.getByRole('complementary')).getByRole('button', { name: 'Save' }).click()
+  await page.getByRole('button', { name: 'Save', exact: true }).click()
   await waitFor('the storefront product list', async () => {
     const [product] = await read<{ picture?: string; text?: string }[]>('/store/products')
     return product?.picture !== undefined && product.text === 'Numbered, 300 copies'
@@ -266,7 +265,7 @@ t.test('an uploaded photo is scaled down and loses its location data', async t =
 
   const stored = Buffer.from(await (await fetch(`${cluster.url}/products/LP-01/picture`)).arrayBuffer())
   t.notOk(stored.includes('Exif'))
-  t.equal(await picture.evaluate(image => Reflect.get(image, 'naturalWidth')), 1200)
+  t.match(await read('/listings?name=LP-01'), [{ images: [{ width: 1600 }] }])
 })
 
 const beginCheckout = (quantity = 1) =>

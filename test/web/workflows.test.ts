@@ -86,7 +86,7 @@ t.test('inventory is counted while the shop sells, and nothing changes until the
   await page.getByRole('button', { name: 'Save 1 count' }).click()
   await search.fill('mug 120,')
   await waitFor('49,987', async () => {
-    const shelf = page.getByLabel('Number on the shelf of Owl mug 120, red')
+    const shelf = page.getByLabel('Stock of Owl mug 120, red')
     return (await shelf.inputValue().catch(() => '')) === '49987'
   })
 })
@@ -95,7 +95,7 @@ t.test('an import previews its changes', async t => {
   const file =
     'sku;title;price;quantity\nSKU-1;Fox mug 0, blue;1,25;7\nNEW-1;Whale lamp;34,50;4\nNEW-2;Yak lamp;34,5O;4\n'
 
-  await page.getByRole('link', { name: 'Bring a file' }).click()
+  await page.getByRole('link', { name: 'Import', exact: true }).click()
   await page
     .getByLabel('Choose a file')
     .setInputFiles({ name: 'winter.csv', mimeType: 'text/csv', buffer: Buffer.from(file) })
@@ -113,15 +113,15 @@ t.test('an import previews its changes', async t => {
 t.test('an inactive product is still listed after a reload, and can be reactivated', async t => {
   await search.fill('whale')
   await page.getByRole('link', { name: 'Whale lamp' }).click()
-  await panel.getByRole('button', { name: 'Take off sale' }).click()
+  await page.getByRole('button', { name: 'Archive product' }).click()
   await page.getByText('5,000 products').waitFor()
 
   await page.reload()
-  await page.getByRole('button', { name: 'Off sale 1' }).click()
-  t.match(await page.locator('main tbody tr').allTextContents(), [/^Whale lamp +NEW-1.*34.5044/])
+  await page.getByRole('button', { name: 'Archived (1)' }).click()
+  t.match(await page.locator('main tbody tr').allTextContents(), [/^Whale lamp +NEW-1.*4€34.50/])
 
-  await page.getByRole('button', { name: 'Put Whale lamp back on sale' }).click()
-  await page.getByText('There is none.').waitFor()
+  await page.getByRole('button', { name: 'Restore Whale lamp' }).click()
+  await page.getByText('No archived products.').waitFor()
   await page.getByText('5,001 products').waitFor()
 })
 
@@ -268,7 +268,7 @@ t.test('an invitation signs in a staff member, who is told when they’re remove
   await tab.close()
 
   await staffPage.getByRole('link', { name: 'Crab mug 0, grey' }).click()
-  await staffPage.getByLabel('Units').fill('−3')
+  await staffPage.getByLabel('Adjust by').fill('−3')
   await staffPage.getByLabel('Reason').fill('damaged')
 
   await page.getByRole('link', { name: 'Edit anna' }).click()
@@ -276,13 +276,13 @@ t.test('an invitation signs in a staff member, who is told when they’re remove
   await dialog.getByRole('button', { name: 'Remove anna' }).click()
   await page.getByRole('link', { name: 'Edit anna' }).waitFor({ state: 'detached' })
 
-  await staffPage.getByRole('button', { name: 'Change', exact: true }).click()
+  await staffPage.getByRole('button', { name: 'Adjust', exact: true }).click()
   await staffPage.getByText(/^The owner removed your access \(.*\d/).waitFor()
   await staffPage.getByLabel('Or enter an access token').fill(cluster.adminToken)
   await staffPage.getByRole('button', { name: 'Sign in' }).click()
   t.equal(await staffPage.getByLabel('Reason').inputValue(), 'damaged')
 
-  await staffPage.getByRole('button', { name: 'Change', exact: true }).click()
+  await staffPage.getByRole('button', { name: 'Adjust', exact: true }).click()
   await staffPage.getByText('49,997 to sell').waitFor()
 })
 

@@ -1,15 +1,16 @@
 import type { Product } from '@bazaar/contract'
 import { toLocalDate } from '@bazaar/contract/days'
-import { estimateDaysOfStock, exportProductsCsv, salesLookbackDays } from '@bazaar/products'
+import { estimateDaysOfStock, salesLookbackDays } from '@bazaar/products'
 import { useEffect, useState } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
 import { useAction, useAsyncData } from '../../shared/ui/hooks.ts'
-import { decimalSeparator, downloadCsv, formatInteger, getCurrencySymbol } from '../format.ts'
+import { formatInteger, getCurrencySymbol } from '../format.ts'
 import { BulkImageDrop } from '../images/bulk-image-drop.tsx'
 import { createMissingThumbnails } from '../images/thumbnails.ts'
+import { ExportProductsButton } from '../import/export-products.tsx'
 import { buildHref, newProductId, route } from '../router.ts'
 import { areProductsLoaded, pollOnHandStock, products, shopInfo, shopTimeZone } from '../shop-state.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
@@ -72,7 +73,6 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
 
   const getDaysOfStock = (sku: Product) => estimateDaysOfStock(sku, unitsSold?.get(sku.name))
   const archivedCount = groupByListing(archivedProducts.value.values(), listingsBySku.value).length
-  const exportCsv = () => downloadCsv('products.csv', exportProductsCsv(matches, 'spreadsheet', decimalSeparator))
   const isLoaded = areProductsLoaded.value && customListings.value !== null
 
   return (
@@ -80,7 +80,7 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
       <PageHeader title={t('Products')} subtitle={isLoaded ? summarize(allGroups, getDaysOfStock) : t('Loading…')}>
         <BulkImageDrop onDone={loadListings} />
         <ButtonLink href={buildHref('import')} label={t('Import')} />
-        <Button onClick={exportCsv} label={t('Export')} />
+        <ExportProductsButton />
         <ButtonLink
           variant="primary"
           href={buildHref('products', newProductId)}
