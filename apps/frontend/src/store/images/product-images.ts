@@ -146,7 +146,7 @@ export class ProductImages {
   async add(bytes: Buffer): Promise<ListingImage> {
     const id = createUploadId(bytes)
     await this.#write(id, bytes, [])
-    return this.#require(id)
+    return this.#describeOrThrow(id)
   }
 
   /** Replaces the SKU's own picture. @throws BazaarError as `inspectImage` */
@@ -176,7 +176,7 @@ export class ProductImages {
 
     await this.#legacy.requireFinished()
     await this.catchUp([id])
-    const image = this.#require(id)
+    const image = this.#describeOrThrow(id)
     if (sourceVersion !== undefined && sourceVersion !== this.getImageVersion(id)) {
       throw new BazaarError('CHANGED', `image ${id} has been replaced; make the thumbnail from ${image.url}`)
     }
@@ -189,7 +189,7 @@ export class ProductImages {
       { path, value: size?.value, ifVersion: size?.version ?? 0 },
     ])
 
-    return this.#require(id)
+    return this.#describeOrThrow(id)
   }
 
   /**
@@ -226,7 +226,7 @@ export class ProductImages {
     ])
   }
 
-  #require(id: string): ListingImage {
+  #describeOrThrow(id: string): ListingImage {
     const image = this.describe(id)
     if (image === null) throw new BazaarError('ROUTE_NOT_FOUND', `image ${JSON.stringify(id)} doesn't exist`)
     return image
