@@ -8,7 +8,7 @@ export type CartItemDeps = Pick<StoreServices, 'store' | 'listings'> & {
 
 /** Describes products for the cart, in the order of `names`. Null stands for one that customers can't see. */
 export async function findCartItems(deps: CartItemDeps, names: readonly string[]): Promise<(CartItem | null)[]> {
-  // A link from another website may spell its one SKU differently. Longer lists never send unknown names to a catalog.
+  // A link from another website may name its one product by title. Longer lists never send unknown names to a catalog.
   const [onlyName] = names.length === 1 ? names : []
   const product = onlyName === undefined ? null : await deps.cache.getProduct(onlyName)
 

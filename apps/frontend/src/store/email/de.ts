@@ -49,6 +49,7 @@ export const germanWording: Wording = {
   taxAdded: 'Zuzüglich der beim Bezahlen angezeigten Steuer.',
   adjustmentTitles: new Map([
     ['Discount', 'Rabatt'],
+    ['Pickup', 'Abholung'],
     ['Tax', 'Steuer'],
     ['Payment difference', 'Zahlungsdifferenz'],
   ]),

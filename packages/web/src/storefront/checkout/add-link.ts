@@ -1,9 +1,12 @@
 import { namePattern } from '@bazaar/contract/limits'
+import { signal } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
-import { cartMessage } from './begin-checkout.ts'
 import { addToCart, countUnits, readStoredCart } from './cart.ts'
 import { cartItems, formatItemTitle, getMaxQuantity, loadCartItems } from './cart-items.ts'
 import { describeShortage } from './checkout-errors.ts'
+
+/** Why the link added less than it asked for. */
+export const addLinkProblem = signal('')
 
 export const hasAddLink = (): boolean => new URLSearchParams(location.search).has('add')
 
@@ -25,15 +28,15 @@ export async function followAddLink(): Promise<void> {
   history.replaceState(history.state, '', url)
 
   if (item === null) {
-    cartMessage.value = t('We couldn’t find the product from your link. It may no longer be available.')
+    addLinkProblem.value = t('We couldn’t find the product from your link. It may no longer be available.')
     return
   }
 
-  // The link may spell the name differently.
+  // The link may name the product by its title.
   cartItems.value = new Map(cartItems.value).set(item.name, item)
 
   const max = getMaxQuantity(item)
   const room = Math.max(0, max - countUnits(readStoredCart().units, item.name))
   if (room > 0) addToCart(item.name, Math.min(quantity, room))
-  if (quantity > room) cartMessage.value = describeShortage({ item, title: formatItemTitle(item), max })
+  if (quantity > room) addLinkProblem.value = describeShortage({ item, title: formatItemTitle(item), max })
 }

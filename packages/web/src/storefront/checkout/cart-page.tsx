@@ -4,7 +4,7 @@ import { t } from '../../shared/i18n.ts'
 import { pollWhileVisible } from '../live-data.ts'
 import { Picture } from '../picture.tsx'
 import { formatStorePrice, toStoreUrl } from '../store-info.ts'
-import { followAddLink, hasAddLink } from './add-link.ts'
+import { addLinkProblem, followAddLink, hasAddLink } from './add-link.ts'
 import { cartMessage, checkoutStatus } from './begin-checkout.ts'
 import { cart, countUnits, setCartQuantities, type UnitsByName } from './cart.ts'
 import { type CartLine, cartLines, isCartLoaded, loadCartItems } from './cart-items.ts'
@@ -15,7 +15,11 @@ import { checkPreviousCheckout } from './order-data.ts'
 export function CartPage() {
   const lines = cartLines.value
   const isLoaded = isCartLoaded.value
-  const message = cartMessage.value
+  const linkNotice = addLinkProblem.value && (
+    <p class="notice problem" role="alert">
+      {addLinkProblem.value}
+    </p>
+  )
 
   useEffect(() => {
     // A cart that was paid in the meantime leads to its order, unless the customer has come to buy something else.
@@ -38,15 +42,7 @@ export function CartPage() {
   }
 
   if (lines.length === 0) {
-    return (
-      <MessagePage title={t('Your cart is empty')}>
-        {message && (
-          <p class="notice problem" role="alert">
-            {message}
-          </p>
-        )}
-      </MessagePage>
-    )
+    return <MessagePage title={t('Your cart is empty')}>{linkNotice}</MessagePage>
   }
 
   return (
@@ -57,6 +53,7 @@ export function CartPage() {
           {t('Continue shopping')}
         </a>
       </div>
+      {linkNotice}
       <div class="columns cart">
         <ul class="lines">
           {lines.map(line => (
@@ -75,6 +72,7 @@ function changeQuantities(changes: UnitsByName): void {
 
   setCartQuantities(changes)
   cartMessage.value = ''
+  addLinkProblem.value = ''
 }
 
 function CartLineRow({ line }: { line: CartLine }) {

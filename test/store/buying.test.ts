@@ -1,0 +1,452 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { BrowserContextOptions, Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { liveKey, startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+// Tests the cart, the order page and withdrawals in real browsers, against real processes and a mock of Stripe.
+const browser = await launchBrowser()
+const stripe = await startStripe(t)
+const mailServer = await startMockSmtpServer()
+t.teardown(() => mailServer.stop())
+
+const store = new TestStore(t, stripe)
+await store.start()
+
+const setStore = (settings: object) => store.requestOrThrow('PUT', '/store', settings)
+const putProduct = (name: string, title: string, price: number, quantity: number) =>
+  store.requestOrThrow('PUT', `/products/${name}`, { title, price, quantity })
+const createListing = (name: string, members: object) =>
+  store.requestOrThrow('POST', '/listings', { variants: [{ name, values: [] }], ...members })
+
+async function uploadImage(method: string, path: string): Promise<{ id: string; url: string }> {
+  const page = await browser.newPage({ viewport: { width: 300, height: 200 } })
+  const body = await page.screenshot().finally(() => page.close())
+
+  const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/png' }
+  const response = await fetch(store.url + path, { method, headers, body })
+  return JSON.parse(await response.text()).data
+}
+
+const delivery = [
+  { title: 'Standard', text: '2 to 3 days', countries: ['DE', 'AT'], price: 4.9, extraItemPrice: 1.5 },
+  { title: 'Overseas', countries: ['US'], price: 18 },
+  { title: 'Pick up at a concert', countries: [], price: 0 },
+]
+
+await store.open({
+  delivery,
+  key: 'sk_test_51TheKeyThatNobodyReads',
+  paymentMethods: 'Visa, <b>PayPal</b>',
+  contactEmail: 'merch@example.org',
+  mail: mailServer.account,
+})
+
+const drumTitle = 'Hand-Painted Bass Drum Head from the Winter Tour, Signed by the Whole Band'
+await Promise.all([
+  putProduct('LP-01', 'Night Trains', 34, 300),
+  putProduct('PO-01', 'Poster', 15, 1),
+  putProduct('TS-M', 'Tour shirt - M', 29, 20),
+  putProduct('TS-L', 'Tour shirt - L', 29, 20),
+  putProduct('constructor', 'Sticker', 0.2, 100),
+  putProduct('DRUM', drumTitle, 12_500, 1),
+  putProduct('TICKET', 'Ticket', 20, 50),
+  putProduct('SECRET', 'Next album', 30, 50),
+])
+
+const shirtVariants = ['M', 'L'].map(size => ({ name: `TS-${size}`, values: [size] }))
+const shirt = await createListing('TS-M', {
+  title: 'Tour shirt',
+  options: [{ name: 'Size', values: ['M', 'L'] }],
+  variants: shirtVariants,
+})
+await createListing('DRUM', { title: drumTitle, delivery: 'pickup' })
+await createListing('TICKET', { title: 'Ticket', delivery: 'none' })
+await createListing('SECRET', { title: 'Next album', isDraft: true })
+
+const phone = { viewport: { width: 390, height: 844 }, locale: 'en-DE' }
+const open = (t: Pick<Test, 'teardown'>, path: string, options: BrowserContextOptions = phone): Promise<Page> =>
+  openPage(t, browser, store.url + path, options)
+
+const getButton = (page: Page, name: string | RegExp) => page.getByRole('button', { name })
+const waitForHeading = (page: Page, name: string | RegExp) => page.getByRole('heading', { name }).waitFor()
+const waitForAlert = (page: Page, text: string) => page.getByRole('alert').getByText(text).waitFor()
+const listTitles = (page: Page) => page.locator('.lines b').allTextContents()
+
+async function addByLink(page: Page, query: string): Promise<void> {
+  await page.goto(`${store.url}/cart?add=${query}`)
+  await page.waitForURL(`${store.url}/cart`)
+}
+
+async function openCart(t: Pick<Test, 'teardown'>, first: string, ...others: string[]): Promise<Page> {
+  const page = await open(t, `/cart?add=${first}`)
+  await page.waitForURL(`${store.url}/cart`)
+  for (const query of others) await addByLink(page, query)
+
+  return page
+}
+
+/** Keeps the page from learning of a change by itself, so that its checkout runs into it. */
+async function stopPolling(page: Page): Promise<void> {
+  await getButton(page, 'Order and pay').waitFor()
+  await page.evaluate(`Object.defineProperty(document, 'hidden', { value: true })`)
+}
+
+/** Clicks the order button, and returns the Checkout Session that it leads to. */
+async function checkOut(page: Page, label = 'Order and pay') {
+  await getButton(page, label).click()
+  await page.waitForURL(`${stripe.url}/**`)
+
+  const session = stripe.all('checkout.session').find(({ url }) => url === page.url())
+  if (session === undefined) throw new Error(`${page.url()} is no Checkout Session`)
+  return session
+}
+
+async function pay(page: Page): Promise<void> {
+  await page.getByRole('button', { name: 'Pay', exact: true }).click()
+  await waitForHeading(page, /^Thank you/)
+}
+
+t.test('a customer buys using only the keyboard, sees that the order has shipped, and withdraws', async t => {
+  const page = await openCart(t, 'LP-01')
+  const { keyboard } = page
+
+  /** Presses Tab until the focused control matches the selector. */
+  const tabTo = async (selector: string) => {
+    for (let steps = 0; steps < 30; steps++) {
+      await keyboard.press('Tab')
+      if ((await page.locator(`${selector}:focus`).count()) > 0) return
+    }
+
+    throw new Error(`${selector} can't be reached with the keyboard`)
+  }
+
+  await page.goto(`${store.url}/${shirt.link}`)
+  await tabTo('.choice')
+  await keyboard.press('Enter')
+  await tabTo('button:text("Add to cart")')
+  await keyboard.press('Enter')
+
+  await page.getByText('Ways to pay: Visa, <b>PayPal</b>').waitFor()
+  await tabTo('select')
+  await keyboard.press('ArrowUp')
+  await tabTo('button:text("Order and pay €69.40")')
+  await keyboard.press('Enter')
+
+  await page.waitForURL(`${stripe.url}/**`)
+  const { id, metadata, shipping_address_collection } = stripe.all('checkout.session').at(-1) ?? {}
+  t.same(shipping_address_collection?.allowed_countries, ['AT'])
+
+  await keyboard.press('Tab')
+  await keyboard.press('Enter')
+  await waitForHeading(page, 'Thank you! We got your order.')
+  await page.getByText('M · Qty 1').waitFor()
+  t.same(await listTitles(page), ['Night Trains', 'Tour shirt'])
+
+  const number = Number(metadata?.order)
+  await store.requestOrThrow('PATCH', `/orders/${number}`, {
+    packed: true,
+    tracking: { carrier: 'UPS', number: '1Z9' },
+  })
+  await page.goto(`${store.url}/?paid=${id}`)
+  await waitForHeading(page, 'Your order is on its way')
+  await waitForHeading(page, 'Shipping address')
+
+  const trackingLink = page.getByRole('link', { name: 'Track package' })
+  t.equal(await trackingLink.getAttribute('href'), 'https://www.ups.com/track?tracknum=1Z9')
+
+  // Emails from older releases have this link.
+  await page.goto(`${store.url}/?paid=${id}#withdraw`)
+  await page.getByLabel('Name').fill('Mara Example')
+  await keyboard.press('Enter')
+  await page.getByText(`You withdrew from the contract for order #${number}.`).waitFor()
+
+  await page.goto(`${store.url}/cart`)
+  await waitForHeading(page, 'Your cart is empty')
+})
+
+t.test('when two customers want the last unit, one pays and the other continues without being charged', async t => {
+  const [first, second] = await Promise.all([openCart(t, 'PO-01'), openCart(t, 'PO-01', 'LP-01')])
+  await stopPolling(second)
+
+  // Drop the first response, so the storefront retries the same order.
+  let attempts = 0
+  await first.route('**/checkout', async route => {
+    await route.fetch()
+    attempts++
+    return attempts === 1 ? route.abort() : route.continue()
+  })
+  await getButton(first, 'Order and pay €19.90').dblclick()
+  await first.waitForURL(`${stripe.url}/**`)
+
+  await getButton(second, 'Order and pay €55.40').click()
+  await waitForAlert(second, '“Poster” is')
+  await getButton(second, 'Continue with what’s available').click()
+  await getButton(second, 'Order and pay €38.90').waitFor()
+
+  await waitFor('the reserved unit to show', async () => {
+    return (await store.requestAsBuyer('GET', '/page/cart?name=PO-01')).data[0].inCarts === 1
+  })
+  await addByLink(second, 'PO-01')
+  await waitForAlert(second, '“Poster” is in other customers’ carts.')
+
+  // A customer who leaves Stripe Checkout keeps the reserved unit for their next order.
+  await first.goto(stripe.all('checkout.session').find(({ url }) => url === first.url())?.cancel_url ?? '')
+  await first.getByLabel('Pick up at a concert').check()
+  await checkOut(first, 'Order and pay €15.00')
+  await pay(first)
+
+  const orders: { state: string; lines: { name: string }[] }[] = await store.requestOrThrow('GET', '/orders')
+  const posterOrders = orders.filter(({ lines }) => lines.some(({ name }) => name === 'PO-01'))
+  t.same(posterOrders.map(({ state }) => state).sort(), ['cancelled', 'placed'])
+})
+
+t.test('a link from another website adds its product once, or says why it can’t', async t => {
+  const page = await openCart(t, 'Night+Trains&quantity=2')
+  await page.reload()
+  await getButton(page, 'Order and pay €74.40').waitFor()
+
+  for (const [query, message] of [
+    ['NOPE', 'We couldn’t find the product from your link.'],
+    ['SECRET', 'We couldn’t find the product from your link.'],
+    ['PO-01', '“Poster” is'],
+    ['LP-01&quantity=99', 'You can buy at most 10 of “Night Trains” at a time.'],
+  ] as const) {
+    await addByLink(page, query)
+    await waitForAlert(page, message)
+  }
+
+  t.same(await listTitles(page), ['Night Trains'])
+  t.equal((await store.tryCheckout({ lines: [{ name: 'Next album', quantity: 1 }] })).error.reason, 'PRODUCT_NOT_FOUND')
+})
+
+t.test('a cart from an older release opens, and two tabs share it', async t => {
+  const page = await open(t, '/cart', { ...phone, locale: 'en-GB' })
+  const stored = JSON.stringify({ units: { 'LP-01': 1, GONE: 1 }, delivery: 'Overseas' })
+  await page.evaluate(`localStorage.setItem('bazaar-store /', ${JSON.stringify(stored)})`)
+  await page.goto(`${store.url}/#basket`)
+
+  await waitForAlert(page, '“GONE” is no longer available.')
+  await getButton(page, 'Remove GONE').click()
+  await getButton(page, 'Order and pay €52.00').waitFor()
+
+  const otherTab = await page.context().newPage()
+  await addByLink(otherTab, 'TS-L')
+  await getButton(page, 'Order and pay €81.00').waitFor()
+})
+
+t.test('the country decides the shipping methods, and is remembered', async t => {
+  const page = await open(t, '/cart?add=LP-01', { ...phone, locale: 'en-GB' })
+  await page.getByText('We don’t ship to this country: United Kingdom.').waitFor()
+  t.ok(await getButton(page, 'Order and pay').isDisabled(), 'pickup is not chosen for the customer')
+
+  await page.getByLabel('Ship to').selectOption('United States')
+  await page.reload()
+  await getButton(page, 'Order and pay €52.00').waitFor()
+  t.same(await page.locator('.method').allTextContents(), ['Overseas€18.00', 'Pick up at a concertFree'])
+})
+
+t.test('tickets need no shipping, and a pickup-only item makes the whole order a pickup', async t => {
+  const page = await openCart(t, 'TICKET&quantity=3')
+  await page.getByText('Nothing in your cart needs shipping.').waitFor()
+  const session = await checkOut(page, 'Order and pay €60.00')
+  t.equal(session.shipping_address_collection, null)
+
+  await pay(page)
+  const toShip: { number: number }[] = await store.requestOrThrow('GET', '/orders?packed=false')
+  t.notOk(toShip.some(({ number }) => number === Number(session.metadata.order)))
+
+  for (const name of ['TICKET', 'LP-01']) await addByLink(page, name)
+  await getButton(page, 'Order and pay €58.90').waitFor()
+
+  await addByLink(page, 'DRUM')
+  await page.getByText('To have the rest shipped, order it separately.').waitFor()
+  t.same(await page.locator('.method').allTextContents(), ['Pick up at a concertFree'])
+})
+
+t.test('a customer who picks up their order is told when it’s ready, in the language of the storefront', async t => {
+  const page = await open(t, '/cart?add=LP-01', { ...phone, locale: 'de-DE' })
+  await page.getByText('Pick up at a concert').click()
+
+  const { metadata } = await checkOut(page, 'Zahlungspflichtig bestellen')
+  t.equal(metadata.language, 'de')
+  await page.keyboard.press('Tab')
+  await page.keyboard.press('Enter')
+  await waitForHeading(page, 'Abholung')
+
+  await store.requestOrThrow('PATCH', `/orders/${metadata.order}`, { packed: true })
+  await page.reload()
+  await waitForHeading(page, 'Ihre Bestellung ist abholbereit')
+})
+
+t.test('a failed checkout says why', async t => {
+  const page = await openCart(t, 'TS-M')
+  await stopPolling(page)
+
+  const expectFailure = async (message: string) => {
+    await page.mouse.move(0, 0)
+    await getButton(page, 'Order and pay').press('Enter')
+    await waitForAlert(page, message)
+  }
+
+  await store.requestOrThrow('PUT', '/products/TS-M', { price: 31 })
+  await expectFailure('The price of “Tour shirt - M” has changed to €31.00.')
+
+  await setStore({ delivery: delivery.with(0, { title: 'Standard', countries: ['DE'], price: 6 }) })
+  await expectFailure('The shipping cost has changed.')
+
+  await getButton(page, 'Order and pay €37.00').waitFor()
+  await setStore({ delivery: delivery.with(0, { title: 'Tracked', countries: ['DE'], price: 7 }) })
+  await expectFailure('The shipping options have changed.')
+
+  const lines = Array.from({ length: 101 }, (_, index) => ({ name: `P-${index}`, quantity: 1 }))
+  await page.route('**/checkout', route => route.continue({ postData: JSON.stringify({ lines }) }), { times: 1 })
+  await expectFailure('Your cart has too many different products.')
+
+  await setStore({ delivery, isOpen: false })
+  await expectFailure('The store is closed right now.')
+  await setStore({ isOpen: true })
+})
+
+t.test('a size that sells out can be swapped for the next one', async t => {
+  const page = await openCart(t, 'TS-L')
+  await store.requestOrThrow('POST', '/products/TS-L/stock', { quantity: -20, reason: 'damaged' })
+  await page.reload()
+
+  await waitForAlert(page, '“Tour shirt - L” is sold out.')
+  await getButton(page, 'Take M instead').click()
+  await getButton(page, 'Order and pay €35.90').waitFor()
+})
+
+t.test('a buyer withdraws from two items one after the other, and their words stay out of the log', async t => {
+  const email = 'mara@example.org'
+  const { number, page: sessionId } = await store.buy({ lines: [{ name: 'LP-01', quantity: 3 }] }, { email })
+  const waitForReceipt = (items: string) =>
+    waitFor(`the receipt for ${items}`, () => mailServer.listEmailsTo(email).some(({ text }) => text.includes(items)))
+
+  const page = await open(t, '/withdraw')
+  await page.getByLabel('Name').fill('Mara Example')
+  await page.getByLabel('Order number').fill(`#${number}`)
+  await page.getByLabel('Email').fill(email)
+  await page.getByLabel('Which items?').fill('The <b>scratched</b> one')
+  await getButton(page, 'Confirm withdrawal').click()
+  await page.getByText(`You withdrew from part of order #${number}: The <b>scratched</b> one`).waitFor()
+  await waitForReceipt('The <b>scratched</b> one')
+
+  const admin = await open(t, `/shop#token=${store.adminToken}`, { locale: 'en-US' })
+  await admin.goto(`${store.url}/shop#orders/${number}`)
+  await admin.getByText(/withdrew from part of the order on .*: “The <b>scratched<\/b> one”/).waitFor()
+  await getButton(admin, 'Choose items to refund').waitFor()
+  await getButton(admin, 'Mark as resolved').click()
+
+  const findAlert = async () => (await store.listAlerts()).find(({ order }) => order === number)
+  await waitFor('the alert to end', async () => (await findAlert()) === undefined)
+
+  const second = { page: sessionId, items: 'The warped one' }
+  const withdraw = () =>
+    waitFor('a turn', async () => (await store.requestAsBuyer('POST', '/withdrawals', second)).data ?? null)
+  t.same(await withdraw(), await withdraw(), 'a retry gets the same receipt')
+  t.match(await findAlert(), { kind: 'withdrawal', cause: 'partial' })
+  await waitForReceipt('The warped one')
+
+  const logFiles = globSync(join(store.dataDirectory, '**/log.jsonl'))
+  const logs = logFiles.map(path => readFileSync(path, 'utf8')).join()
+  t.match(logs, '"isPartial":true')
+  t.notMatch(logs, /scratched|warped/)
+})
+
+t.test('every view passes axe and fits the screen width, in both languages', async t => {
+  await uploadImage('PUT', '/store/guarantee')
+  const { page: sessionId } = await store.buy({ lines: [{ name: 'TS-M', quantity: 2 }] })
+
+  for (const [locale, width] of [
+    ['en-GB', 390],
+    ['de-AT', 1440],
+  ] as const) {
+    const page = await open(t, '/cart', { locale, viewport: { width, height: 900 } })
+
+    for (const [view, selector] of [
+      ['cart?add=TS-M', '.guarantee ~ div [type=submit]'],
+      ['cart?add=DRUM', '.notice'],
+      [`order?paid=${sessionId}`, '.progress'],
+      ['withdraw', 'form input'],
+      ['?paid=cs_test_unknown', '.narrow h1'],
+    ] as const) {
+      await page.goto(`${store.url}/${view}`)
+      await page.locator(`main ${selector}`).first().waitFor()
+      t.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${view} fits into ${width} px`)
+
+      // Dark mode only changes colors.
+      for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
+        await page.emulateMedia({ colorScheme })
+        t.same(await findAccessibilityViolations(page, rules), [], `${view}, ${locale}, ${colorScheme}`)
+      }
+    }
+  }
+})
+
+t.test('the cart explains Stripe’s minimum, the quantity limit, shipping, tax, and discount codes', async t => {
+  await setStore({ promotionCodes: true, stripeTax: 'exclusive', maxItemsPerProduct: 3 })
+
+  const page = await openCart(t, 'constructor')
+  await page.getByText('You can enter a discount code at checkout.').waitFor()
+  t.notMatch(await page.locator('main').textContent(), /VAT|NaN/)
+
+  await page.getByLabel('Pick up at a concert').check()
+  await getButton(page, 'Order and pay €0.20 plus tax').click()
+  await waitForAlert(page, 'Your total is below the minimum')
+
+  const addOne = getButton(page, 'Increase quantity of Sticker')
+  await addOne.click()
+  await addOne.click()
+  t.ok(await addOne.isDisabled())
+
+  // The owner lowers the limit while the cart is open.
+  await stopPolling(page)
+  await setStore({ maxItemsPerProduct: 2 })
+  await page.getByLabel('Standard').check()
+  await getButton(page, 'Order and pay €8.50 plus tax').click()
+  await waitForAlert(page, 'You can buy at most 2 of “Sticker” at a time.')
+  await getButton(page, 'Continue with what’s available').click()
+
+  const { id } = await checkOut(page, 'Order and pay €6.80 plus tax')
+  stripe.pay(id, { discount: 10, tax: 67 })
+  await page.goto(`${store.url}/?paid=${id}&lang=de`)
+  await page.getByText('Rabatt').waitFor()
+
+  const rows = await page.locator('.sums > div').allTextContents()
+  t.match(rows, [/^Zwischensumme0,40/, /^Standard6,40/, /^Rabatt.0,10/, /^Steuer0,67/, /7,37/])
+})
+
+t.test('Stripe Checkout gets the product’s image if the store is served over HTTPS', async t => {
+  const image = await uploadImage('POST', '/images')
+  await store.requestOrThrow('PUT', `/listings/${shirt.id}`, { images: [image.id] })
+
+  const home = `${store.url.replace('http:', 'https:')}/north/order`
+  await store.requestAsBuyer('POST', '/checkout', { lines: [{ name: 'TS-M', quantity: 1 }], home })
+  t.match(JSON.stringify(stripe.requests), new URL(image.url, home).href)
+})
+
+t.test('a checkout that was left open in test mode doesn’t block an order once the store is live', async t => {
+  const page = await openCart(t, 'LP-01')
+  await checkOut(page)
+
+  await setStore({ key: liveKey })
+  await page.goto(`${store.url}/cart`)
+  t.match((await checkOut(page)).id, 'cs_live_')
+})
+
+t.test('a customer is told when Stripe can’t take payments', async t => {
+  const page = await openCart(t, 'LP-01')
+  await stopPolling(page)
+
+  stripe.rule = () => refusal(401, 'Invalid API key.')
+  await getButton(page, 'Order and pay').click()
+  await waitForAlert(page, 'We can’t take payments right now.')
+})
+
+t.test('the browsers logged no errors', async t => t.same(browserErrors, []))
