@@ -99,6 +99,10 @@ async function stopPolling(page: Page): Promise<void> {
 /** Clicks the order button, and returns the Checkout Session that it leads to. */
 async function checkOut(page: Page, label = 'Order and pay') {
   await getButton(page, label).click()
+  return waitForStripe(page)
+}
+
+async function waitForStripe(page: Page) {
   await page.waitForURL(`${stripe.url}/**`)
 
   const session = stripe.all('checkout.session').find(({ url }) => url === page.url())
@@ -137,8 +141,7 @@ t.test('a customer buys using only the keyboard, sees that the order has shipped
   await tabTo('button:text("Order and pay €69.40")')
   await keyboard.press('Enter')
 
-  await page.waitForURL(`${stripe.url}/**`)
-  const { id, metadata, shipping_address_collection } = stripe.all('checkout.session').at(-1) ?? {}
+  const { id, metadata, shipping_address_collection } = await waitForStripe(page)
   t.same(shipping_address_collection?.allowed_countries, ['AT'])
 
   await keyboard.press('Tab')
@@ -147,7 +150,7 @@ t.test('a customer buys using only the keyboard, sees that the order has shipped
   await page.getByText('M · Qty 1').waitFor()
   t.same(await listTitles(page), ['Night Trains', 'Tour shirt'])
 
-  const number = Number(metadata?.order)
+  const number = Number(metadata.order)
   await store.requestOrThrow('PATCH', `/orders/${number}`, {
     packed: true,
     tracking: { carrier: 'UPS', number: '1Z9' },
@@ -181,7 +184,7 @@ t.test('when two customers want the last unit, one pays and the other continues 
     return attempts === 1 ? route.abort() : route.continue()
   })
   await getButton(first, 'Order and pay €19.90').dblclick()
-  await first.waitForURL(`${stripe.url}/**`)
+  const firstSession = await waitForStripe(first)
 
   await getButton(second, 'Order and pay €55.40').click()
   await waitForAlert(second, '“Poster” is')
@@ -195,7 +198,7 @@ t.test('when two customers want the last unit, one pays and the other continues 
   await waitForAlert(second, '“Poster” is in other customers’ carts.')
 
   // A customer who leaves Stripe Checkout keeps the reserved unit for their next order.
-  await first.goto(stripe.all('checkout.session').find(({ url }) => url === first.url())?.cancel_url ?? '')
+  await first.goto(firstSession.cancel_url ?? '')
   await first.getByLabel('Pick up at a concert').check()
   await checkOut(first, 'Order and pay €15.00')
   await pay(first)

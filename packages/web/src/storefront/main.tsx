@@ -4,7 +4,7 @@ import { hydrate } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
-import { addToCart, cartCount } from './checkout/cart.ts'
+import { addToStoreCart, cartCount } from './checkout/cart.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
 import { checkPreviousCheckout } from './checkout/order-data.ts'
 import { findLegacyRedirect } from './legacy-urls.ts'
@@ -18,7 +18,7 @@ const { kind } = data.content
 const checkoutKind = kind === 'cart' || kind === 'order' || kind === 'withdraw' ? kind : null
 
 function addAndShowCart(name: string): void {
-  addToCart(name, 1)
+  addToStoreCart(name, 1)
   location.assign(toStoreUrl('cart'))
 }
 

@@ -1,7 +1,7 @@
 import { namePattern } from '@bazaar/contract/limits'
 import { signal } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
-import { addToCart, countUnits, readStoredCart } from './cart.ts'
+import { addToStoreCart, countUnits, readStoredCart } from './cart.ts'
 import { cartItems, formatItemTitle, getMaxQuantity, loadCartItems } from './cart-items.ts'
 import { describeShortage } from './checkout-errors.ts'
 
@@ -37,6 +37,6 @@ export async function followAddLink(): Promise<void> {
 
   const max = getMaxQuantity(item)
   const room = Math.max(0, max - countUnits(readStoredCart().units, item.name))
-  if (room > 0) addToCart(item.name, Math.min(quantity, room))
+  if (room > 0) addToStoreCart(item.name, Math.min(quantity, room))
   if (quantity > room) addLinkProblem.value = describeShortage({ item, title: formatItemTitle(item), max })
 }

@@ -48,7 +48,7 @@ export function setCartQuantities(changes: UnitsByName): void {
 }
 
 /** The cart page says so if this is more than the customer can have. */
-export function addToCart(name: string, quantity: number): void {
+export function addToStoreCart(name: string, quantity: number): void {
   setCartQuantities({ [name]: countUnits(readStoredCart().units, name) + quantity })
 }
 

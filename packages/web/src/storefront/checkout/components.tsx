@@ -43,4 +43,4 @@ export const translateMethodTitle = (title: string): string => (title === 'Picku
 
 const regionNames = new Intl.DisplayNames(language, { type: 'region' })
 
-export const getCountryName = (code: string): string => regionNames.of(code) ?? code
+export const formatCountry = (code: string): string => regionNames.of(code) ?? code

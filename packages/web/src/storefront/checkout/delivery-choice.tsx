@@ -11,7 +11,7 @@ import {
   selectedDelivery,
   shippingCountries,
 } from './cart-totals.ts'
-import { formatShippingPrice, getCountryName, translateMethodTitle } from './components.tsx'
+import { formatCountry, formatShippingPrice, translateMethodTitle } from './components.tsx'
 
 /** Asks for the country, and then offers the methods that serve it. */
 export function DeliveryChoice() {
@@ -58,7 +58,7 @@ function CountrySelect() {
   const selected = cartCountry.value
   const codes = [...new Set([...shippingCountries.value, selected])].filter(code => code !== otherCountry)
   const collator = new Intl.Collator(language)
-  const countries = codes.map(code => ({ code, name: getCountryName(code) }))
+  const countries = codes.map(code => ({ code, name: formatCountry(code) }))
 
   return (
     <label class="field">
@@ -96,7 +96,7 @@ function describeRestriction(): string {
   const problem =
     country === otherCountry
       ? t('We ship only to the countries in this list.')
-      : t('We don’t ship to this country: {country}.', { country: getCountryName(country) })
+      : t('We don’t ship to this country: {country}.', { country: formatCountry(country) })
   const fix = deliveryOptions.value.length > 0 ? t('Choose another country, or pick up your order.') : ''
 
   return `${problem} ${fix}`.trim()

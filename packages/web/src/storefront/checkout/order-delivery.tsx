@@ -1,6 +1,6 @@
 import { t } from '../../shared/i18n.ts'
 import { storefrontInfo } from '../store-info.ts'
-import { getCountryName, translateMethodTitle } from './components.tsx'
+import { formatCountry, translateMethodTitle } from './components.tsx'
 import type { CheckoutOrder } from './order-data.ts'
 
 /** These countries write the postal code after the city. */
@@ -57,7 +57,7 @@ function formatAddress(address: NonNullable<CheckoutOrder['shippingAddress']>): 
   const { name, line1, line2, postal_code: postalCode, city, state, country } = address
   const place = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
 
-  return joinLines([name, line1, line2, place.filter(Boolean).join(' '), country && getCountryName(country)])
+  return joinLines([name, line1, line2, place.filter(Boolean).join(' '), country && formatCountry(country)])
 }
 
 const joinLines = (lines: readonly (string | null | undefined)[]): string => lines.filter(Boolean).join('\n')

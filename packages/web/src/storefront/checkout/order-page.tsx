@@ -12,9 +12,9 @@ import {
 } from './order-data.ts'
 import { OrderDelivery } from './order-delivery.tsx'
 import { OrderSummary } from './order-summary.tsx'
-import { describeOrderStatus, describeWithdrawalReceipt, formatLongDate, isWhollyWithdrawn } from './order-wording.ts'
+import { describeOrderStatus, describeWithdrawalReceipt, formatOrderDate, isWhollyWithdrawn } from './order-wording.ts'
 
-export function OrderPage() {
+export function BuyerOrderPage() {
   useEffect(() => void pollCheckoutOrder(getCheckoutSessionId()), [])
 
   const order = checkoutOrder.value
@@ -33,7 +33,7 @@ export function OrderPage() {
 
   return (
     <div class="page">
-      <p class="quiet">{t('Order #{number} · {date}', { number, date: formatLongDate(createdAt) })}</p>
+      <p class="quiet">{t('Order #{number} · {date}', { number, date: formatOrderDate(createdAt) })}</p>
       <div role="status">
         <h1>{heading}</h1>
       </div>
@@ -65,11 +65,11 @@ function OrderProgress({ order: { state, createdAt, shippedAt, delivery } }: { o
     <ol class="progress">
       <li class="done">
         {t('Confirmed')}
-        <small>{formatLongDate(createdAt)}</small>
+        <small>{formatOrderDate(createdAt)}</small>
       </li>
       <li class={isDone ? 'done' : undefined}>
         {delivery?.isPickup ? t('Ready for pickup') : t('Shipped')}
-        <small>{isDone ? shippedAt && formatLongDate(shippedAt) : t('Not yet')}</small>
+        <small>{isDone ? shippedAt && formatOrderDate(shippedAt) : t('Not yet')}</small>
       </li>
     </ol>
   )

@@ -3,7 +3,7 @@ import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatStorePrice } from '../store-info.ts'
 import { type CheckoutOrder, wasPaidTooLate } from './order-data.ts'
 
-export const formatLongDate = (timestamp: string): string =>
+export const formatOrderDate = (timestamp: string): string =>
   new Date(timestamp).toLocaleDateString(dateLocale, { dateStyle: 'long' })
 
 export const isWhollyWithdrawn = ({ withdrawals }: CheckoutOrder): boolean =>
