@@ -19,12 +19,10 @@ const phone = { viewport: { width: 412, height: 823 }, deviceScaleFactor: 1.75, 
 const slow4G = { offline: false, latency: Number(flags.latency), downloadThroughput: 200_000, uploadThroughput: 93_750 }
 
 /** The sizes that the admin gives to uploads. */
-const photoFormats = [maxImageSidePx, maxThumbnailSidePx].map(side => ({
-  width: side,
-  height: side,
-  type: 'image/jpeg',
-  quality: 0.85,
-}))
+const photoFormats = [
+  { width: maxImageSidePx, height: maxImageSidePx, type: 'image/jpeg', quality: 0.8 },
+  { width: maxThumbnailSidePx, height: maxThumbnailSidePx, type: 'image/webp', quality: 0.78 },
+]
 const headerFormat = { width: 1440, height: 360, type: 'image/jpeg', quality: 0.75 }
 
 /** Enough for every tile of a page to have its own. */
