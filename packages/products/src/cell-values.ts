@@ -1,8 +1,21 @@
 import { normalizeProductName } from '@bazaar/contract/product-name'
+import { parseAmount } from './amount.ts'
 
 /** Yes and no in seven languages, because spreadsheets may translate them. */
-export const yesPattern = /^(?:1|y|yes|true|ja|wahr|oui|vrai|s[iíì]|verdadero|vero|waar|sim|verdadeiro)$/i
+export const yesPattern = /^(?:1(?:[.,]0+)?|y|yes|true|ja|wahr|oui|vrai|s[iíì]|verdadero|vero|waar|sim|verdadeiro)$/i
 export const noPattern = /^(?:n|no|false|nein|falsch|non|faux|falso|nee|onwaar|n[aã]o)$/i
+
+/** Whether a cell says no, also as a number. */
+export const isNoOrZero = (text: string): boolean => noPattern.test(text) || /^0(?:[.,]0+)?$/.test(text)
+
+/** Reads a whole number, in which `1.200` and `1,200` can only mean 1200. Returns NaN for any other text. */
+export function parseWholeNumber(text: string): number {
+  const value = parseAmount(
+    text.replace(/^[1-9]\d{0,2}[.,]\d{3}$/, number => number.replace(/\D/, '')),
+    null,
+  )?.value
+  return Number.isInteger(value) ? (value as number) : Number.NaN
+}
 
 /** Turns a cell into a single line of visible text, as titles, categories, and option values need it. */
 export function toSingleLine(text: string): string {

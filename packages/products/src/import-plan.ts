@@ -84,7 +84,7 @@ export function planImport(
     if (matchedProducts.has(existing)) continue
 
     if (removeOthers) plan.gone.push(existing.name)
-    const label = removeOthers ? 'deactivated' : 'still sold, though the file leaves them out'
+    const label = removeOthers ? 'deactivated' : 'not in the file, but still for sale'
     notes.push([label, quoteValue(getDisplayTitle(existing))])
   }
 

@@ -1,8 +1,8 @@
 import { maxProducts, nameLengthMax } from '@bazaar/contract/limits'
 import { formatVariantTitle } from '@bazaar/contract/listing-rules'
 import { parseAmount } from './amount.ts'
-import { noPattern, yesPattern } from './cell-values.ts'
-import { getRowValues, groupRows, isVariationRow, type RowGroup } from './listings/groups.ts'
+import { isNoOrZero, noPattern, yesPattern } from './cell-values.ts'
+import { getRowValues, groupRows, isVariationRow, normalizeHandle, type RowGroup } from './listings/groups.ts'
 import { phrase } from './phrase.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 import { type ImportNote, quoteValue } from './validation.ts'
@@ -55,7 +55,7 @@ function collectRows({ rows }: ProductTable): { allRows: ProductRow[]; productRo
   const handles = new Set<string>()
 
   for (const row of rows) {
-    const handle = row.get('group')
+    const handle = normalizeHandle(row.get('group'))
     const isImageRow = handle !== '' && handles.has(handle) && row.get('variant') === ''
     handles.add(handle)
     allRows.push(row)
@@ -104,7 +104,7 @@ class StatusReader {
     if (format === 'woocommerce') {
       const hasDraftHead = isUnpublished(group.head.get('published'))
       // A variation can be switched off by itself, with 0. Those of a draft have -1.
-      const isSwitchedOff = isVariationRow(row) && isUnpublishedRow && (!hasDraftHead || published[0] === '0')
+      const isSwitchedOff = isVariationRow(row) && isUnpublishedRow && (!hasDraftHead || isNoOrZero(published[0] ?? ''))
       if (isSwitchedOff) return 'inactive'
       if (hasDraftHead) return 'draft'
     }
@@ -117,7 +117,7 @@ class StatusReader {
     if (this.#table.columns.draft.length === 0) return false
 
     // Any mark but "no" counts, because publishing a product by mistake is worse than hiding it.
-    const isMark = (text: string) => text !== '' && text !== '0' && !noPattern.test(text)
+    const isMark = (text: string) => text !== '' && !isNoOrZero(text)
     const isDraft = this.#draftGroups.get(group) ?? group.rows.some(row => isMark(row.get('draft')))
     this.#draftGroups.set(group, isDraft)
 
@@ -128,7 +128,14 @@ class StatusReader {
 /** Whether a product isn't for sale. WooCommerce writes 1 for a published product and other numbers for drafts. */
 function isUnpublished(text: string): boolean {
   const number = parseAmount(text, '.')?.value
-  return noPattern.test(text) || unpublishedPattern.test(text) || (number !== undefined && number !== 1)
+  const isAccountingNegative = /^(?:\(\d+\)|\d+-)$/.test(text)
+
+  return (
+    noPattern.test(text) ||
+    unpublishedPattern.test(text) ||
+    isAccountingNegative ||
+    (number !== undefined && number !== 1)
+  )
 }
 
 /** Finds the rows that share a title and differ only in columns such as "Size". An order couldn't tell them apart. */

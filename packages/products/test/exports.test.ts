@@ -29,9 +29,9 @@ old,Old tee,,Acme,Shirts,,false,Title,Default Title,,,OLD,shopify,5,deny,2.00,,,
     ],
     expectedNotes: [
       /^not used/,
-      /^more of them .* none: "TEE-M-R"$/,
-      /^without a stock .*: "Wrapping"$/,
-      /^left out, .*"OLD"$/,
+      /^negative stock set to 0: "TEE-M-R"$/,
+      /^no quantity in the file.*: "Wrapping"$/,
+      /^skipped .*"OLD"$/,
     ],
   },
   'Shopify since 2025': {
@@ -62,14 +62,20 @@ Candle,candle,,Home,TRUE,active,C-S,,Size,Small,12.00,,shopify,10,DENY
       { name: 'TS-RED', title: 'T-Shirt - Red', price: 19.9, quantity: 3 },
       { name: '1984', title: 'T-Shirt - Blue', price: 19.9, quantity: 0 },
     ],
-    expectedNotes: [/^not used/, /a sale: "Green tea"$/, /^without a stock .*"TEA-08"$/, /^left out, .*"OLD"$/],
+    expectedNotes: [
+      /^not used/,
+      /the sale price: "Green tea"$/,
+      /^no quantity in the file.*"TEA-08"$/,
+      /^skipped .*"OLD"$/,
+      /^attributes skipped .*"Material"/,
+    ],
   },
   'WooCommerce in German': {
     file: `ID,Typ,Artikelnummer,Name,Veröffentlicht,"Datum, an dem Angebotspreis beginnt","Datum, an dem Angebotspreis endet",Vorrätig?,Lager,"Geringe Lagermenge",Angebotspreis,"Regulärer Preis",Position,"Attribut 1 Name","Attribut 1 Wert(e)"
 11,simple,MUG-01,"Blaue Tasse, 0,3 l",1,,,1,12,,"12,90","14,90",0,,
 `,
     products: [{ name: 'MUG-01', title: 'Blaue Tasse, 0,3 l', price: 12.9, quantity: 12 }],
-    expectedNotes: [/^not used/, /a sale/],
+    expectedNotes: [/^not used/, /the sale price/],
   },
   PrestaShop: {
     file: `"Product ID";Image;Name;Reference;Category;"Price (tax excl.)";"Price (tax incl.)";Quantity;Status;Position
@@ -89,7 +95,7 @@ Candle,candle,,Home,TRUE,active,C-S,,Size,Small,12.00,,shopify,10,DENY
       { name: 'C-L', title: 'Coffee - Large', price: 4.5, quantity: 4 },
       { name: 'Tee - Red, L', price: 20 },
     ],
-    expectedNotes: [/^not used/, /^without a stock .*"Tee - Red, L"$/],
+    expectedNotes: [/^not used/, /^no quantity in the file.*"Tee - Red, L"$/],
   },
   Etsy: {
     file: `TITLE,DESCRIPTION,PRICE,CURRENCY_CODE,QUANTITY,TAGS,IMAGE1,VARIATION 1 TYPE,VARIATION 1 NAME,VARIATION 1 VALUES,SKU
@@ -100,7 +106,7 @@ Ring,Silver,35.00,EUR,12,ring,,Ring size,Size,"52,54,56","R-52,R-54,R-56"
       { name: 'Q-1', title: "Grandma's quilt, red & blue", price: 120, quantity: 1 },
       { name: 'Ring', price: 35, quantity: 12 },
     ],
-    expectedNotes: [/^not used/, /^one product, .*"Ring"$/],
+    expectedNotes: [/^not used/, /^imported without variants .*"Ring"$/],
   },
   Odoo: {
     file: `"Internal Reference","Name","Variant Values","Sales Price","Cost","Quantity On Hand","Forecasted Quantity"
@@ -122,7 +128,7 @@ A-2	Tea	Green	https://shop.example/t	https://shop.example/t.jpg	out_of_stock	7.0
       { name: 'A-1', title: 'Mug', price: 19.9 },
       { name: 'A-2', title: 'Tea', price: 5.5, quantity: 0 },
     ],
-    expectedNotes: [/^not used/, /^without a stock .*"A-1"$/, /a sale/],
+    expectedNotes: [/^not used/, /^no quantity in the file.*"A-1"$/, /the sale price/],
   },
 }
 
@@ -138,14 +144,17 @@ for (const [system, { file, products, expectedNotes }] of Object.entries(exports
 t.test('an ambiguous export is rejected with the row and the value', async t => {
   const woo = 'Type,SKU,Name,In stock?,Stock,Sale price,Date sale price ends,Regular price\n'
   const refusals: [string, RegExp][] = [
-    [`${woo}simple,A,One,1,2,,,5\nsimple,A,Two,1,2,,,5\n`, /^row 3: "A" stands in row 2 already: remove one$/],
-    [`${woo}variation,A,One,1,parent,,,5\n`, /^row 2: its stock is shared with other variations/],
+    [`${woo}simple,A,One,1,2,,,5\nsimple,A,Two,1,2,,,5\n`, /^row 3: "A" is also in row 2; remove one of them$/],
+    [`${woo}variation,A,One,1,parent,,,5\n`, /^row 2: this variant shares its stock with other variants/],
     [
       `${woo}simple,A,One,1,2,4,24.12.2026,5\n`,
-      /^row 2: the day "24.12.2026" of its sale must be written as 2026-12-21$/,
+      /^row 2: the sale date "24.12.2026" has the wrong format; write it like 2026-12-21$/,
     ],
     ['Handle,Title,Variant Inventory Tracker,Variant Price\ntee,Tee,shopify,5\n', /^row 2: the quantity is missing$/],
-    ['Title,Price,Currency code,Quantity\nA,1,EUR,1\nB,2,USD,1\n', /^row 3: the price "2" is not in €, as others are/],
+    [
+      'Title,Price,Currency code,Quantity\nA,1,EUR,1\nB,2,USD,1\n',
+      /^row 3: the price "2" isn't in €; all prices must use the same currency/,
+    ],
   ]
 
   for (const [file, reason] of refusals) t.match(await getErrorMessage(file), reason)
@@ -166,7 +175,7 @@ t.test('an export can be imported again unchanged, and text stays text in a spre
   t.strictSame(notes, [])
 
   const { lines, ...plan } = planImport(products, shop, { counted: true, removeOthers: true })
-  t.strictSame([lines, plan], [[], { changes: [], counts: [], gone: [] }])
+  t.strictSame([lines, plan], [[], { changes: [], counts: [], gone: [], listings: [], downloads: [] }])
   t.match(exportProductsCsv(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
 })
 
@@ -215,13 +224,15 @@ t.test('an import applies changes, updates stock only if counted, and creates no
     ],
     counts: [],
     gone: [],
+    listings: [],
+    downloads: [],
     lines: [
       'new prices: "Green tea" 5.5 → 6',
       'new titles: "Green tea" → "Green tea, 100 g"',
       'quantities ignored (use --counted to apply them): "Green tea" 40 → 39, "Mar 5" 1 → 5',
       'new SKUs: "Mar 5" BOOK',
       'new: "Mug"',
-      `still sold, though the file leaves them out: ${JSON.stringify(shop[1]?.title)}, "'=1+1", "Old tea"`,
+      `not in the file, but still for sale: ${JSON.stringify(shop[1]?.title)}, "'=1+1", "Old tea"`,
     ],
   })
 

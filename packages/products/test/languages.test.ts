@@ -50,12 +50,7 @@ for (const [language, headings] of Object.entries(wooCommerce)) {
       { name: 'LATE', price: 3, title: 'On its way', quantity: 0 },
       { name: 'FREE', price: 3, title: 'Not counted' },
     ])
-    t.match(notes, [
-      /^not used: "[^"]+"$/,
-      /a sale: "Green tea"$/,
-      /"FREE"$/,
-      /^left out, .*: "DRAFT", "PRIVATE", "REVIEW"$/,
-    ])
+    t.match(notes, [/the sale price: "Green tea"$/, /"FREE"$/, /^skipped .*: "DRAFT", "PRIVATE", "REVIEW"$/])
   })
 }
 

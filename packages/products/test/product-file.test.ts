@@ -76,12 +76,12 @@ t.test('a product file gives the same products in every format and encoding', as
 
 t.test("notes report anything that wasn't imported as written", async t => {
   t.strictSame((await read(clean)).notes, [])
-  t.match((await read(fileVariants['in windows-1252'] as Buffer)).notes, [/^read as windows-1252, .* "Füchsin"/])
-  t.match((await read('name,price,quantity,colour\nTux,1,2,x')).notes, ['not used: "colour"'])
+  t.match((await read(fileVariants['in windows-1252'] as Buffer)).notes, [/^read as windows-1252; if "Füchsin"/])
+  t.match((await read('name,price,quantity,shelf\nTux,1,2,x')).notes, ['not used: "shelf"'])
 
   const odd = await read('name,price,quantity,a\u009b2Jb\u202ec\nTux,1,2,x')
   t.match(odd.notes, ['not used: "a\\u009b2Jb\\u202ec"'], 'a terminal obeys none of it')
-  t.match((await read('SKU,Name,Price,Colour,Pack\nC-1,A chair,13,white,4\n')).notes, ['not used: "Colour", "Pack"'])
+  t.match((await read('SKU,Name,Price,Shelf,Pack\nC-1,A chair,13,white,4\n')).notes, ['not used: "Shelf", "Pack"'])
   t.match(await read('name;price\nTux;1\n'), { products: [{ name: 'Tux', price: 1 }], notes: [] })
 })
 
@@ -152,16 +152,16 @@ Robot,12,50,3
 `
   t.equal(
     await getErrors(table),
-    `row 4: the price "1.234" can be read in two ways: write it with two decimals, such as 1234.00
+    `row 4: the price "1.234" is ambiguous; write it with two decimals, such as 1234.00
   row 5: the price "about 3" is not a number
-  row 5: the quantity must be a whole number 0..1000000, got 1.5
-  row 6: the name must be 1..255 characters without control characters, got "a\\u0007b"
-  row 6: the price must be a number 0..1000000 with at most two decimals, got -1
+  row 5: the quantity must be a whole number from 0 to 1000000, got 1.5
+  row 6: the name must have 1 to 255 characters and no control characters, got "a\\u0007b"
+  row 6: the price must be a number from 0 to 1000000 with at most two decimals, got -1
   row 6: the quantity is missing
   row 7: the name is missing
-  row 7: the price "2.505" can be read in two ways: write it with two decimals, such as 1234.00
-  row 8: the name must be 1..255 characters without control characters, got "Two\\nlines"
-  row 8: the quantity must be a whole number 0..1000000, got 1000001
+  row 7: the price "2.505" is ambiguous; write it with two decimals, such as 1234.00
+  row 8: the name must have 1 to 255 characters and no control characters, got "Two\\nlines"
+  row 8: the quantity must be a whole number from 0 to 1000000, got 1000001
   and 3 more`,
   )
 
@@ -174,50 +174,56 @@ Robot,12,50,3
   ]
   t.equal(
     await getErrors(JSON.stringify(list)),
-    `product 1: the price must be a number 0..1000000 with at most two decimals, got "1"
-  product 2: "color" is none of name, title, price, quantity, perCustomer
-  product 2: "Tux" stands in product 1 already: remove one
+    `product 1: the price must be a number from 0 to 1000000 with at most two decimals, got "1"
+  product 2: unknown field "color"; use name, title, price, quantity, or perCustomer
+  product 2: "Tux" is also in product 1; remove one of them
   product 3: the name is missing
   product 3: the price is missing
-  product 4: the name must be 1..255 characters without control characters, got "${'x'.repeat(59)}…
-  product 5: the price must be a number 0..1000000 with at most two decimals, got 9.999`,
+  product 4: the name must have 1 to 255 characters and no control characters, got "${'x'.repeat(59)}…
+  product 5: the price must be a number from 0 to 1000000 with at most two decimals, got 9.999`,
   )
 })
 
 t.test('a file that would be misread is rejected with a reason', async t => {
   const heads = 'name,price,quantity\n'
   const refusals: [content: string | Buffer, reason: RegExp, name?: string][] = [
-    ['', /^it is empty$/],
-    [heads, /^it has no products$/],
-    ['Tux,1,2\n', /^no row has the headings of a table of products: name, price and quantity$/],
-    [`Tux,1,2\n${heads}Fox,1,2\n`, /^row 1: it stands above the headings of row 2/],
-    ['Nazwa;Cena;Sztuk\nTux;1;2\n', /^row 1: none .* the title: "Nazwa", "Cena", "Sztuk"; .* --column "Nazwa=title"$/],
-    ['Naam;Cena\nTux;1\n', /^row 1: none of its columns is known to be the price: "Cena"; .* --column "Cena=price"$/],
+    ['', /^the file is empty$/],
+    [heads, /^the file has no products$/],
+    ['Tux,1,2\n', /^the file has no header row; add one with columns such as name, price, and quantity$/],
+    [`Tux,1,2\n${heads}Fox,1,2\n`, /^row 1: this product is above the header row \(row 2\)/],
+    [
+      'Nazwa;Cena;Sztuk\nTux;1;2\n',
+      /^row 1: no title column found among "Nazwa", "Cena", "Sztuk"; .* --column "Nazwa=title"$/,
+    ],
+    ['Naam;Cena\nTux;1\n', /^row 1: no price column found among "Cena"; .* --column "Cena=price"$/],
     [
       'name,price,sale price\nTux,5,4\n',
-      /^the column "sale price" has prices of a sale, and none .* its days: .* is on$/,
+      /^the column "sale price" has sale prices, but the file has no sale dates; if the sale is on, .*=sale price"$/,
     ],
     [
       'SKU;Name;Price\n4,00638E+12;Pen;2\n',
-      /^row 2: the number "4,00638E\+12" has lost its last digits: make its column/,
+      /^row 2: the SKU "4,00638E\+12" has lost its last digits; widen the column/,
     ],
     ['name,price,qty,stock\nTux,1,2,3\n', /^the columns "qty" and "stock" could both be the quantity/],
-    [`${heads}Tux,1,2\nFox,2,3\nTotal,3,5\n`, /^row 4: "Total" seems to be the sum of the rows above it: remove it$/],
-    [`${heads}Tux,1,2\n"Fox,2,3\n`, /^row 3: a quotation mark is missing or too many/],
-    [`${heads}Tux,$1,2\nFox,2 €,3\n`, /^row 3: the price "2 €" is not in \$, as others are/],
-    [`${heads}F\ufffdchsin,1,2\n`, /^row 2: the name "F\ufffdchsin" has lost a letter/],
-    [Buffer.from(`${heads}F\xfcchsin,1,2\nB\xc3\xa4r,1,2\n`, 'latin1'), /^line 3 has letters that are not UTF-8/],
-    [Buffer.from(`${heads}\xca\xf3\xea\xeb\xe0,1,2\n`, 'latin1'), /^line 2 has letters that are not UTF-8/],
-    [Buffer.from(`${heads}\xaf\xf3\xb3w,1,2\n`, 'latin1'), /^line 2 has letters that are not UTF-8/],
-    [Buffer.from('PK\x03\x04…'), /^its workbook cannot be read: invalid zip data: save it once more, or as CSV$/],
-    [Buffer.from('\xd0\xcf\x11\xe0…', 'latin1'), /^it is a workbook of Excel before 2007: save it as .xlsx$/],
-    ['{"data":[]}', /^it must be a list such as \[.*\], got {"data":\[\]}$/],
-    [`{"a":`.repeat(100_000) + 1 + '}'.repeat(100_000), /^it must be a list such as \[.*\], got {"…$/],
+    [`${heads}Tux,1,2\nFox,2,3\nTotal,3,5\n`, /^row 4: "Total" looks like a totals row; delete it$/],
+    [`${heads}Tux,1,2\n"Fox,2,3\n`, /^row 3: unbalanced quotation marks/],
+    [`${heads}Tux,$1,2\nFox,2 €,3\n`, /^row 3: the price "2 €" isn't in \$; all prices/],
+    [`${heads}F\ufffdchsin,1,2\n`, /^row 2: the name "F\ufffdchsin" has an unreadable character/],
+    [Buffer.from(`${heads}F\xfcchsin,1,2\nB\xc3\xa4r,1,2\n`, 'latin1'), /^line 3 has characters that are not UTF-8/],
+    [Buffer.from(`${heads}\xca\xf3\xea\xeb\xe0,1,2\n`, 'latin1'), /^line 2 has characters that are not UTF-8/],
+    [Buffer.from(`${heads}\xaf\xf3\xb3w,1,2\n`, 'latin1'), /^line 2 has characters that are not UTF-8/],
+    [
+      Buffer.from('PK\x03\x04…'),
+      /^the workbook can't be read \(invalid zip data\); save it again, or export it as CSV$/,
+    ],
+    [Buffer.from('\xd0\xcf\x11\xe0…', 'latin1'), /^the file is in the old Excel format \(.xls\); save it as .xlsx$/],
+    ['{"data":[]}', /^the file must contain a list such as \[.*\], got {"data":\[\]}$/],
+    [`{"a":`.repeat(100_000) + 1 + '}'.repeat(100_000), /^the file must contain a list such as \[.*\], got {"…$/],
     ['[{\n]', /^[^\n]*JSON[^\n]*$/],
     ['// mine\n[]', /JSON/, 'products.json'],
     [
       JSON.stringify(Array(100_001).fill({ name: 'Tux', price: 1 })),
-      /^it has 100001 products, and a shop takes 100000$/,
+      /^the file has 100001 products, and the limit is 100000$/,
     ],
   ]
 
@@ -282,19 +288,22 @@ t.test('the first sheet with products is read, and oversized sheets are rejected
   const long = '<row r="200001"><c r="A200001"><v>1</v></c></row>'
   t.match(
     await getErrors(createWorkbook(headerRow + cells(productRow) + long)),
-    /it has 200001 rows, and may have 200000/,
+    /it has 200001 rows, and the limit is 200000/,
   )
   const stray = '<row r="1048576"><c r="XFD1048576"><v>1</v></c></row>'
   t.match(
     await getErrors(createWorkbook(headerRow + cells(productRow) + stray)),
-    /a cell stands far from all others, at XFD1048576: delete/,
+    /cell XFD1048576 is far outside the table/,
   )
 
   const bomb = zipSync({ 'xl/workbook.xml': Buffer.alloc(257 * 2 ** 20) })
-  t.match(await getErrors(bomb), /it unpacks to more than 256 MiB/)
+  t.match(await getErrors(bomb), /larger than 256 MiB when unpacked/)
 })
 
 t.test('a file with far too many rows is rejected early', async t => {
   const rows = Array.from({ length: 300_000 }, (_, index) => `Product ${index},1,2\n`)
-  t.match(await getErrors(`name,price,quantity\n${rows.join('')}"never closed`), /^it has more than 100000 products/)
+  t.match(
+    await getErrors(`name,price,quantity\n${rows.join('')}"never closed`),
+    /^the file has more than 100000 products/,
+  )
 })

@@ -1,4 +1,4 @@
-import { escapeHtmlEntities } from '../csv.ts'
+import { escapeHtmlEntities, unescapeSpreadsheetText } from '../csv.ts'
 import type { ShopProduct } from '../import-plan.ts'
 import { indexListingsBySku } from '../listings/match-listings.ts'
 import type { ShopListing } from '../listings/types.ts'
@@ -27,7 +27,12 @@ export interface ExportGroup {
 /** One row of an export, by header. A cell that it doesn't name is empty. */
 export type ExportRow<Header extends string> = Partial<Record<Header, string | number>>
 
-export const getExportSku = ({ name, sku = name }: ShopProduct): string => escapeHtmlEntities(sku)
+export const getExportSku = ({ name, sku = name }: ShopProduct): string => sku
+
+/** Escapes only what an import would otherwise change: HTML entities, and the apostrophe in text such as `'90`. */
+export function escapeForPlatform(text: string): string {
+  return escapeHtmlEntities(unescapeSpreadsheetText(text) === text ? text : `'${text}`)
+}
 
 /** Groups the products by listing. Each group takes the place of its first product. */
 export function groupForExport(products: readonly ShopProduct[], exported?: ExportedListings): ExportGroup[] {

@@ -1,8 +1,14 @@
 import { formatAmount } from '@bazaar/contract/money'
-import { escapeHtmlEntities } from '../csv.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import { ListingIdAllocator, toListingId } from '../listings/ids.ts'
-import { type ExportGroup, type ExportRow, getExportSku, numberCells, toTable } from './export-rows.ts'
+import {
+  type ExportGroup,
+  type ExportRow,
+  escapeForPlatform,
+  getExportSku,
+  numberCells,
+  toTable,
+} from './export-rows.ts'
 
 export const shopifyProductHeaders = [
   'Title',
@@ -56,9 +62,9 @@ function buildRows(group: ExportGroup, handle: string): ExportRow<string>[] {
       ...(index === 0 && getListingCells(group)),
       ...(imageUrl !== undefined && { 'Product image URL': imageUrl, 'Image position': index + 1 }),
       ...(variant !== undefined && {
-        SKU: getExportSku(variant.product),
+        SKU: escapeForPlatform(getExportSku(variant.product)),
         'Option1 value': 'Default Title',
-        ...numberCells('Option# value', variant.values.map(escapeHtmlEntities)),
+        ...numberCells('Option# value', variant.values.map(escapeForPlatform)),
         Price: formatAmount(variant.product.price),
         'Inventory tracker': 'shopify',
         'Inventory quantity': variant.product.quantity,
@@ -72,12 +78,12 @@ function buildRows(group: ExportGroup, handle: string): ExportRow<string>[] {
 
 function getListingCells({ listing, title }: ExportGroup): ExportRow<string> {
   return {
-    Title: escapeHtmlEntities(title),
+    Title: escapeForPlatform(title),
     'Published on online store': listing?.isDraft ? 'FALSE' : 'TRUE',
     Status: listing?.isDraft ? 'Draft' : 'Active',
     'Option1 name': 'Title',
-    ...numberCells('Option# name', listing?.options.map(({ name }) => escapeHtmlEntities(name)) ?? []),
+    ...numberCells('Option# name', listing?.options.map(({ name }) => escapeForPlatform(name)) ?? []),
     Description: markdownToHtml(listing?.description ?? ''),
-    Type: escapeHtmlEntities(listing?.category ?? ''),
+    Type: escapeForPlatform(listing?.category ?? ''),
   }
 }

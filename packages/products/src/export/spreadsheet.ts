@@ -37,7 +37,7 @@ export function buildSpreadsheet(groups: readonly ExportGroup[]): (string | numb
   const rows = groups.flatMap(group =>
     group.variants.map(
       ({ product, values, imageUrl }, index): ExportRow<string> => ({
-        name: escapeSpreadsheetText(getExportSku(product)),
+        name: toCell(getExportSku(product)),
         title: toCell(product.title ?? product.name),
         price: product.price,
         // The units on hand include those that are reserved, or sold but not yet shipped.

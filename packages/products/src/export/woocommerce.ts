@@ -1,11 +1,17 @@
 import { formatAmount } from '@bazaar/contract/money'
 import { joinWooCommerceList } from '../cell-values.ts'
-import { escapeHtmlEntities } from '../csv.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import type { ShopProduct } from '../import-plan.ts'
 import { ListingIdAllocator } from '../listings/ids.ts'
 import type { ShopListing } from '../listings/types.ts'
-import { type ExportGroup, type ExportRow, getExportSku, numberCells, toTable } from './export-rows.ts'
+import {
+  type ExportGroup,
+  type ExportRow,
+  escapeForPlatform,
+  getExportSku,
+  numberCells,
+  toTable,
+} from './export-rows.ts'
 
 export const wooCommerceProductHeaders = ['Type', 'SKU', 'Name', 'Published', 'In stock?', 'Stock', 'Regular price']
 
@@ -21,7 +27,7 @@ export const wooCommerceListingHeaders = [
 
 /** Text that looks like a formula gets an apostrophe, which WooCommerce removes on import. */
 const escapeFormula = (text: string) => (/^[=+\-@\t\r]/.test(text) ? `'${text}` : text)
-const toCell = (text: string) => escapeFormula(escapeHtmlEntities(text))
+const toCell = (text: string) => escapeFormula(escapeForPlatform(text))
 const toListCell = (items: readonly string[]) => toCell(joinWooCommerceList(items))
 
 export function buildWooCommerceTable(groups: readonly ExportGroup[]): (string | number)[][] {
@@ -93,7 +99,7 @@ function getListingCells({ listing, title, imageUrls }: ExportGroup): ExportRow<
 function getProductCells(product: ShopProduct, type: string, listing: ShopListing | undefined): ExportRow<string> {
   return {
     Type: listing?.delivery === 'none' ? `${type}, virtual` : type,
-    SKU: escapeFormula(getExportSku(product)),
+    SKU: toCell(getExportSku(product)),
     'In stock?': product.quantity > 0 ? 1 : 0,
     Stock: product.quantity,
     'Regular price': formatAmount(product.price),

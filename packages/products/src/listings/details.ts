@@ -4,8 +4,7 @@ import {
   maxListingNoticeLength,
   maxListingPosition,
 } from '@bazaar/contract/listing-rules'
-import { parseAmount } from '../amount.ts'
-import { noPattern, splitWooCommerceList, toMultiline, toSingleLine } from '../cell-values.ts'
+import { isNoOrZero, parseWholeNumber, splitWooCommerceList, toMultiline, toSingleLine } from '../cell-values.ts'
 import { decodeHtmlEntities } from '../csv.ts'
 import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
 import { plainTextToMarkdown } from '../descriptions/markdown.ts'
@@ -131,9 +130,7 @@ export class DetailsReader {
     if (this.#table.format !== 'woocommerce' && !this.#has('requiresShipping')) return undefined
 
     const isVirtual = ({ row }: SelectedRow) =>
-      /\bvirtual\b/i.test(row.get('type')) ||
-      noPattern.test(row.get('requiresShipping')) ||
-      row.get('requiresShipping') === '0'
+      /\bvirtual\b/i.test(row.get('type')) || isNoOrZero(row.get('requiresShipping'))
     if (variants.every(isVirtual)) return 'none'
 
     const virtual = variants.find(isVirtual)
@@ -151,9 +148,9 @@ export class DetailsReader {
     const isWooCommerce = this.#table.format === 'woocommerce'
     const row = (!isWooCommerce && group.rows.find(row => row.get('position') !== '')) || group.head
     const text = row.get('position')
-    const position = text === '' ? 0 : (parseAmount(text, null)?.value ?? Number.NaN)
+    const position = text === '' ? 0 : parseWholeNumber(text)
     if (isWooCommerce && position === 0) return undefined
-    if (Number.isInteger(position) && position >= 0 && position <= maxListingPosition) return position
+    if (position >= 0 && position <= maxListingPosition) return position
 
     const label = phrase("position ignored because it isn't a whole number from 0 to {max}", {
       max: maxListingPosition,

@@ -1,4 +1,4 @@
-import { splitWooCommerceList, toSingleLine } from '../cell-values.ts'
+import { parseWholeNumber, splitWooCommerceList, toSingleLine } from '../cell-values.ts'
 import type { ProductRow, ProductTable } from '../table.ts'
 
 /** The rows that describe one listing. */
@@ -13,9 +13,12 @@ export interface RowGroup {
 
 export const isVariationRow = (row: ProductRow): boolean => /^variation\b/i.test(row.get('type'))
 
-/** Returns the columns that hold the values of options, from left to right. */
-export function getOptionColumns({ columns }: ProductTable): number[] {
-  return [...columns.variant, ...columns.attribute, ...columns.optionValue].sort((a, b) => a - b)
+/** Returns the columns that hold the values of options: by the number in their headers, or else from left to right. */
+export function getOptionColumns({ columns, headers }: ProductTable): number[] {
+  const getNumber = (column: number) => Number(/\d+/.exec(headers[column] ?? '')?.[0] ?? 0)
+  return [...columns.variant, ...columns.attribute, ...columns.optionValue].sort(
+    (a, b) => getNumber(a) - getNumber(b) || a - b,
+  )
 }
 
 /** Returns each row's group. */
@@ -40,9 +43,14 @@ export function groupRows(table: ProductTable, rows: readonly ProductRow[]): Map
   return groups
 }
 
+/** Handles that people type or correct by hand may differ in case or in a final period. */
+export function normalizeHandle(handle: string): string {
+  return toSingleLine(handle).normalize('NFKC').toLowerCase().replace(/\.$/, '')
+}
+
 /** Rows without a handle belong together if they have options and the same title. Null: the row stands alone. */
 function getGroupKey(row: ProductRow, handle: string): string | null {
-  if (handle !== '') return `handle ${handle}`
+  if (handle !== '') return `handle ${normalizeHandle(handle)}`
 
   const title = getBaseTitle(row)
   return title !== '' && getRowValues(row).length > 0 ? `title ${title}` : null
@@ -55,7 +63,9 @@ function groupByParent(rows: readonly ProductRow[]): Map<ProductRow, RowGroup> {
 
   for (const [row, group] of groups) {
     if (!/^variable\b/i.test(row.get('type'))) continue
-    for (const key of [row.get('id'), `id:${row.get('id')}`]) if (!parents.has(key)) parents.set(key, group)
+
+    const id = parseWholeNumber(row.get('id'))
+    for (const key of [String(id), `id:${id}`]) if (!parents.has(key)) parents.set(key, group)
     parents.set(row.get('sku'), group)
   }
 

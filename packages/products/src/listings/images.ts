@@ -1,4 +1,5 @@
 import { maxListingImages } from '@bazaar/contract/listing-rules'
+import { parseWholeNumber } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
 import type { ProductRow, ProductTable } from '../table.ts'
 import type { RowGroup } from './groups.ts'
@@ -20,7 +21,7 @@ export function readImageUrls(
 ): ListingImageUrls {
   const readUrls = (row: ProductRow, field: 'images' | 'variantImage') =>
     row.getAll(field).flatMap(text => parseUrls(text, row, remarks))
-  const getPosition = (row: ProductRow) => Number(row.get('imagePosition')) || Number.MAX_SAFE_INTEGER
+  const getPosition = (row: ProductRow) => parseWholeNumber(row.get('imagePosition')) || Number.MAX_SAFE_INTEGER
 
   const sortedRows = rows.toSorted((a, b) => getPosition(a) - getPosition(b))
   const galleries = new Map(sortedRows.map(row => [row, readUrls(row, 'images')]))

@@ -142,7 +142,7 @@ export class OptionReader {
   #shorten({ name, order, values }: FileOption, head: ProductRow): FileOption {
     return {
       name: this.#remarks.shorten(name, maxListingLabelLength, head),
-      order,
+      order: order.filter(value => [...value].length <= nameLengthMax),
       values: new Map([...values].map(([row, value]) => [row, this.#remarks.shorten(value, nameLengthMax, row)])),
     }
   }

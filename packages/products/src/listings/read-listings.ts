@@ -1,12 +1,12 @@
 import { nameLengthMax } from '@bazaar/contract/limits'
 import { maxListingVariants, slugify } from '@bazaar/contract/listing-rules'
-import { toSingleLine } from '../cell-values.ts'
+import { parseWholeNumber, toSingleLine } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
 import type { SelectedRow } from '../select-rows.ts'
 import type { ProductRow, ProductTable } from '../table.ts'
 import type { ImportedProduct, ImportNote } from '../validation.ts'
 import { DetailsReader } from './details.ts'
-import { getBaseTitle, getOptionColumns, type RowGroup } from './groups.ts'
+import { getBaseTitle, getOptionColumns, isVariationRow, type RowGroup } from './groups.ts'
 import { listingFields } from './headers.ts'
 import { ListingIdAllocator, toListingId } from './ids.ts'
 import { readImageUrls } from './images.ts'
@@ -54,7 +54,7 @@ class ListingReader {
   /** Returns more than one listing only if the group's variants don't fit into one. */
   read(group: RowGroup, validRows: readonly ValidRow[]): ImportedListing[] {
     const { format } = this.#table
-    const getPosition = ({ row }: ValidRow) => (format === 'woocommerce' && Number(row.get('position'))) || 0
+    const getPosition = ({ row }: ValidRow) => (format === 'woocommerce' && parseWholeNumber(row.get('position'))) || 0
     const rows = validRows.toSorted((a, b) => getPosition(a) - getPosition(b))
 
     const title = this.#readTitle(group, rows)
@@ -82,8 +82,12 @@ class ListingReader {
         title,
         ...details,
         options: options.map(({ name, order }, position) => {
+          // WooCommerce also lists values that no variation has, often all of the shop's sizes.
           const used = new Set(variants.map(({ values }) => values[position] as string))
-          return { name, values: [...new Set([...order.filter(value => used.has(value)), ...used])] }
+          const all = [...new Set([...order, ...used])]
+          const keepsUnused = format === 'bazaar' && all.length <= maxListingVariants
+
+          return { name, values: keepsUnused ? all : all.filter(value => used.has(value)) }
         }),
         variants,
         imageUrls,
@@ -98,6 +102,9 @@ class ListingReader {
     const isPlatform = format === 'shopify' || format === 'woocommerce'
 
     const title = stated ?? (isPlatform ? head.get('title') : findSharedTitle(rows.map(({ row }) => row)))
+    const hasLostItsProduct = format === 'shopify' ? title === '' : isVariationRow(head) && head.get('parent') !== ''
+    if (hasLostItsProduct) this.remarks.add(phrase("variants whose main product row isn't in the file"), head, name)
+
     return this.remarks.shorten(toSingleLine(title) || productTitle, nameLengthMax, head)
   }
 

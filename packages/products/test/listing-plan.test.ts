@@ -1,0 +1,117 @@
+import t from 'tap'
+import { type ImportOptions, openProductFile, planImport, readProducts, type ShopListing } from '../src/index.ts'
+
+const products = [
+  { name: 'TEE-S', title: 'Tee - S', price: 20, quantity: 1 },
+  { name: 'TEE-M', title: 'Tee - M', price: 20, quantity: 1 },
+  { name: 'Old mug', sku: 'MUG', price: 9, quantity: 1 },
+]
+
+const details = {
+  description: 'Soft',
+  category: null,
+  isDraft: false,
+  delivery: 'pickup',
+  position: 0,
+  manufacturer: '',
+  safety: '',
+} as const
+
+const tee: ShopListing = {
+  ...details,
+  id: 'tee',
+  title: 'Tee',
+  options: [{ name: 'Size', values: ['S', 'M'] }],
+  variants: [
+    { name: 'TEE-S', values: ['S'], image: 'a' },
+    { name: 'TEE-M', values: ['M'] },
+  ],
+  images: [{ id: 'a', url: 'images/a' }],
+}
+
+const mug: ShopListing = {
+  ...details,
+  id: 'mug',
+  title: 'Big mug',
+  options: [],
+  variants: [{ name: 'Old mug', values: [] }],
+  images: [],
+}
+
+async function plan(text: string, options: ImportOptions = {}) {
+  const file = readProducts(await openProductFile(Buffer.from(text), 'products.csv'), { includeDrafts: true })
+  const { listings: fileListings, isPriceList } = file
+  return planImport(file.products, products, { fileListings, shopListings: [tee, mug], isPriceList, ...options })
+}
+
+t.test('rows without options change the details of a listing, but not its variants or title', async t => {
+  const { listings } = await plan(
+    'SKU,Price,Category,Description\nTEE-S,20,,\nTEE-M,20,Shirts,\nMUG,9,Kitchen,Soft\nNEW,1,Other,\n',
+  )
+  t.strictSame(listings, [
+    {
+      id: 'tee',
+      isNew: false,
+      title: 'Tee',
+      category: 'Shirts',
+      options: tee.options,
+      variants: [
+        { name: 'TEE-S', values: ['S'], image: { id: 'a' } },
+        { name: 'TEE-M', values: ['M'] },
+      ],
+    },
+    { id: 'mug', isNew: false, title: 'Big mug', category: 'Kitchen', options: [], variants: mug.variants },
+  ])
+})
+
+t.test('a file with only a new variant adds it to the listing', async t => {
+  const { listings, lines } = await plan(
+    'Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\ntee,Tee,Size,L,TEE-L,20\n',
+  )
+  t.strictSame(listings[0]?.options, [{ name: 'Size', values: ['S', 'M', 'L'] }])
+  t.strictSame(
+    listings[0]?.variants.map(({ name }) => name),
+    ['TEE-S', 'TEE-M', 'TEE-L'],
+  )
+  t.equal(lines.at(-1), 'new options or variants: "Tee"')
+})
+
+t.test("an unrelated product with a listing's ID gets another ID", async t => {
+  const { listings } = await plan(
+    'Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\nmug,Mug,Title,Default Title,CUP,5\n',
+  )
+  t.strictSame(
+    listings.map(({ id, isNew }) => [id, isNew]),
+    [['mug-2', true]],
+  )
+})
+
+t.test('changing the listing column splits a listing', async t => {
+  const { listings } = await plan('SKU,Name,Price,Listing,Size\nTEE-M,Tee - M,20,tee-m,M\nTEE-S,Tee - S,20,tee,S\n')
+  t.strictSame(
+    listings.map(({ id, variants }) => [id, variants.map(({ name }) => name)]),
+    [
+      ['tee-m', ['TEE-M']],
+      ['tee', ['TEE-S']],
+    ],
+  )
+})
+
+t.test('images are downloaded once, and replace existing ones only on request', async t => {
+  const url = 'https://cdn.example/1.jpg'
+  const file = `SKU,Name,Price,Size,Image\nTEE-S,Tee - S,20,S,${url}\nTEE-M,Tee - M,20,M,${url}\nMUG,Old mug,9,,${url}\n`
+
+  const kept = await plan(file)
+  t.strictSame(
+    kept.listings.map(({ id, images }) => [id, images]),
+    [['mug', [{ url }]]],
+  )
+  t.ok(kept.lines.includes('existing images kept (use --replace-images to replace them): "Tee"'))
+
+  const replaced = await plan(file, { replaceImages: true })
+  t.strictSame(replaced.downloads, [url])
+  t.strictSame(replaced.listings[0]?.variants[0], { name: 'TEE-S', values: ['S'] }, 'its old image is gone')
+
+  const own = await plan('SKU,Price,Image\nMUG,9,http://localhost:8080/shop/images/a\n')
+  t.strictSame([own.listings[0]?.images, own.downloads], [[{ id: 'a' }], []])
+})
