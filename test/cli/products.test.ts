@@ -101,7 +101,7 @@ t.test("a shop sells the products from another platform's export, and imports up
     'not used: "Colour"',
     'new prices: "Sencha" 6 → 6.5',
     'not in the shop, and skipped because the file has only prices: "NEW-1"',
-    /^still sold, though the file leaves them out: /,
+    /^not in the file, but still for sale: /,
     'changed: 1 of 1',
   ])
   t.match(

@@ -11,7 +11,7 @@ export interface CatalogProduct extends Product {
   /** The units that are sold but not shipped yet. */
   toPack?: number
   /** The price and title from the last import of a product list. Null if the product was only ever entered by hand. */
-  listed: ImportedListing | null
+  listed: LastImport | null
   /** True if the product is inactive. */
   isOffSale?: boolean
 }
@@ -31,7 +31,7 @@ export function toApiProduct(product: CatalogProduct, forStaff: boolean, inactiv
 /**
  * The price and title that a product last got from an imported product list. `index` is the log index of that import.
  */
-export interface ImportedListing {
+export interface LastImport {
   price: number
   title?: string
   index: number
@@ -50,22 +50,19 @@ export const seedKeyPrefix = 'seed'
  * 42 is the log index of the product's previous import, so that a new import is not mistaken for a retry of that
  * import.
  */
-export function priceImportKeyPrefix(previous: ImportedListing | null): string {
+export function priceImportKeyPrefix(previous: LastImport | null): string {
   return `list:${previous?.index ?? 0}`
 }
 
-export function titleImportKeyPrefix(previous: ImportedListing): string {
+export function titleImportKeyPrefix(previous: LastImport): string {
   return `title:${previous.index}`
 }
 
 /**
- * Applies a log entry to a product's `ImportedListing`. The entry's idempotency key shows whether it is an import or a
+ * Applies a log entry to a product's `LastImport`. The entry's idempotency key shows whether it is an import or a
  * manual edit.
  */
-export function updateListing(
-  entry: LogEntry & { type: 'product' },
-  previous: ImportedListing | null,
-): ImportedListing | null {
+export function updateListing(entry: LogEntry & { type: 'product' }, previous: LastImport | null): LastImport | null {
   const { index, price, key } = entry
   const title = entry.title ?? previous?.title
 

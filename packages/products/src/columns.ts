@@ -207,7 +207,9 @@ class HeaderMapper {
 
       // A platform that has columns for its variants uses "Color" or "Material" only to describe a product.
       const hasVariantColumns = format === 'woocommerce' || this.#isMapped('variant') || this.#isMapped('choices')
-      if (field === 'optionValue' && hasVariantColumns) continue
+      // A price list has neither titles nor handles, so nothing says which of its rows belong together.
+      const canGroup = this.#isMapped('title') || this.#isMapped('listing') || this.#isMapped('group')
+      if (field === 'optionValue' && (hasVariantColumns || !canGroup)) continue
 
       // Shopify's "Type" is the seller's own category. Its "Product category" comes from a fixed list.
       if (field === 'category' && format === 'shopify') this.#assign(field, findColumns('type customproducttype'))

@@ -174,6 +174,11 @@ t.test('titles that already tell the variants apart stay as they are', async t =
   )
 })
 
+t.test('a price list gives its products no options', async t => {
+  const { listings, notes } = await read('SKU,Price,Color\nTEA,6,Green\n')
+  t.strictSame([listings, notes], [[], ['not used: "Color"']])
+})
+
 t.test('what a listing has no room for gets a remark with its row, and the import goes on', async t => {
   const options = await read('Name,Price,Size,Color,Material,Style\nTee,1,S,Red,Wool,Slim\nTee,1,S,Red,Wool,Wide\n')
   t.strictSame(options.listings[0]?.options[2], { name: 'Material / Style', values: ['Wool / Slim', 'Wool / Wide'] })

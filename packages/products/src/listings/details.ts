@@ -1,3 +1,4 @@
+import type { ListingDelivery } from '@bazaar/contract'
 import {
   maxListingDescriptionLength,
   maxListingLabelLength,
@@ -14,7 +15,7 @@ import type { SelectedRow } from '../select-rows.ts'
 import type { ProductRow, ProductTable } from '../table.ts'
 import type { RowGroup } from './groups.ts'
 import type { ListingRemarks } from './remarks.ts'
-import type { FileFormat, ListingDelivery, ListingDetails } from './types.ts'
+import type { FileFormat, ListingDetails } from './types.ts'
 
 const deliveryPatterns: Record<ListingDelivery, RegExp> = {
   ship: /^(?:ship(?:ping|ped)?|versand|livraison|expédition|env[ií]o|spedizione|verzending)?$/i,

@@ -1,7 +1,7 @@
+import type { ListingDelivery } from '@bazaar/contract'
+
 /** Who wrote a file. `bazaar` is the spreadsheet export, and `spreadsheet` is any other table. */
 export type FileFormat = 'bazaar' | 'shopify' | 'woocommerce' | 'spreadsheet'
-
-export type ListingDelivery = 'ship' | 'pickup' | 'none'
 
 export interface ListingOptionValues {
   name: string
