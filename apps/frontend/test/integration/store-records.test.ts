@@ -93,7 +93,8 @@ t.test('an import that is interrupted after each write loses nothing, and serves
 
   // The first poll and reconciliation save their progress too.
   const paymentPaths: string[] = [recordPaths.buyerBackfill, recordPaths.stripeFeed, recordPaths.reconciliation]
-  const imported = log.entries.filter(writes => !writes.some(({ path }) => paymentPaths.includes(path)))
+  const isFromJob = (path: string) => paymentPaths.includes(path) || path.startsWith(recordPaths.imageSizes)
+  const imported = log.entries.filter(writes => !writes.some(({ path }) => isFromJob(path)))
   t.equal(imported.length, 5, 'the location, descriptions, image, encryption key and settings are written once')
   t.match(imported.at(-1), [{ path: recordPaths.storeSettings }])
 
