@@ -96,9 +96,9 @@ t.test("a shop sells the products from another platform's export, and imports up
   t.equal((await client.product('TS-0/R')).product, null)
   t.strictSame(await runProducts('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
 
-  writeFileSync(join(directory, 'prices.csv'), 'SKU,Price,Colour\nTEA-07,6.5,green\nNEW-1,3,\n')
+  writeFileSync(join(directory, 'prices.csv'), 'SKU,Price,Shelf\nTEA-07,6.5,top\nNEW-1,3,\n')
   t.match(await runProducts('import', 'prices.csv', '--yes'), [
-    'not used: "Colour"',
+    'not used: "Shelf"',
     'new prices: "Sencha" 6 → 6.5',
     'not in the shop, and skipped because the file has only prices: "NEW-1"',
     /^not in the file, but still for sale: /,

@@ -27,7 +27,7 @@ t.test('a plain file saves no listing and leaves the log format alone', async t 
 t.test('nothing is saved or downloaded until the seller confirms', async t => {
   const preview = await runImport('shopify.csv', '--dry-run', '--yes', '--allow-private-urls')
   t.match(preview, `to download: 4 images from ${shopify.host}\n`)
-  t.match(preview, '"Tour Shirt"')
+  t.match(preview, 'product pages: "Tour Shirt" (4 variants by Color and Size; 3 images), ')
 
   const unconfirmed = await shop.run('products', 'import', 'shopify.csv', '--allow-private-urls')
   t.match(unconfirmed.stderr, 'rerun with --yes')
@@ -91,7 +91,7 @@ t.test('the export has become a finished store', async t => {
   t.equal((await fetch(`${shop.url}/p/next-album`)).status, 404, 'the draft is hidden')
 
   await shop.buy({ lines: [{ name: 'TS-Black-Large', quantity: 1 }] })
-  t.match(await shop.getOrder(1), { lines: [{ title: 'Tour Shirt - Black / Large', price: 27 }] })
+  t.match(await shop.getOrder(1), { lines: [{ title: 'Tour Shirt - Black, Large', price: 27 }] })
   t.equal(await shop.getStock('TS-Black-Large'), 4)
 })
 
@@ -112,10 +112,10 @@ t.test('a price list and a re-imported export leave the listings as they are', a
 })
 
 t.test("an export restores a deleted listing with the shop's own images", async t => {
-  const { version: _, imageSources: __, ...shirt } = await getShirt()
+  const { title, description, category, options, variants, images } = await getShirt()
   await shop.runOrThrow('products', 'export', 'export.csv')
   await shop.request('DELETE', '/listings/tour-shirt')
 
   t.notMatch(await runImport('export.csv', '--yes'), 'image failed')
-  t.has(await getShirt(), shirt)
+  t.hasStrict(await getShirt(), { title, description, category, options, variants, images })
 })

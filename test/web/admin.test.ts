@@ -228,10 +228,10 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
   const file = { name: 'list.csv', mimeType: 'text/csv', buffer: Buffer.from(csv, 'latin1') }
   await page.getByLabel('Choose a file').setInputFiles(file)
 
-  await page.getByRole('button', { name: 'Save products' }).click()
-  await page.getByRole('heading', { name: 'Products added' }).waitFor()
+  await page.getByRole('button', { name: 'Import 2 products' }).click()
+  await page.getByRole('heading', { name: 'Import complete' }).waitFor()
 
-  await page.getByRole('link', { name: 'Sell something' }).click()
+  await page.getByRole('link', { name: 'Sell in person' }).click()
   await stockLabel(page, 'Käsemesser').filter({ hasText: '4' }).waitFor()
   t.equal(await stockLabel(page, 'Kite').textContent(), '7', 'the stock of the sample with the same name is replaced')
 
@@ -249,8 +249,8 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
   await page.getByRole('link', { name: 'Import', exact: true }).click()
   const prices = { name: 'prices.csv', mimeType: 'text/csv', buffer: Buffer.from('name,title,price\nKite,Kite,2.50\n') }
   await page.getByLabel('Choose a file').setInputFiles(prices)
-  await page.getByRole('button', { name: 'Save 1 change' }).click()
-  await page.getByRole('link', { name: 'Sell something' }).click()
+  await page.getByRole('button', { name: 'Import 1 product' }).click()
+  await page.getByRole('link', { name: 'Sell in person' }).click()
   await stockLabel(page, 'Kite').filter({ hasText: '3' }).waitFor()
 })
 

@@ -478,7 +478,8 @@ t.test('after switching to German, an exported file can be imported and import e
   await owner.locator('button.account').click()
   await owner.getByLabel('Language').selectOption('de')
   const downloadStarted = owner.waitForEvent('download')
-  await owner.getByRole('button', { name: 'Als Datei speichern' }).click()
+  await owner.getByRole('button', { name: 'Exportieren' }).click()
+  await owner.getByRole('button', { name: 'CSV herunterladen' }).click()
 
   const download = await downloadStarted
   const file = readFileSync(await download.path(), 'utf8')
@@ -492,12 +493,12 @@ t.test('after switching to German, an exported file can be imported and import e
   }
 
   await importCsv(file)
-  await owner.getByRole('heading', { name: toGerman('There is nothing to change.') }).waitFor()
+  await owner.getByRole('heading', { name: toGerman('Your products already match this file') }).waitFor()
 
-  await importCsv('Artikelnummer;Bezeichnung;Preis;Farbe\nA;Tasse;3,5O;rot\nB;Teller;;blau\nC;Kanne;9;\n')
+  await importCsv('Artikelnummer;Bezeichnung;Preis;Regal\nA;Tasse;3,5O;oben\nB;Teller;;unten\nC;Kanne;9;\n')
   await owner.getByText('Zeile 3: Preis fehlt').waitFor()
   await owner.getByText('Zeile 2: Preis "3,5O" ist keine Zahl').waitFor()
-  t.equal(await owner.getByLabel('Farbe').locator(':checked').textContent(), 'Nicht verwendet')
+  t.equal(await owner.getByLabel('Regal').locator(':checked').textContent(), 'Nicht verwendet')
 })
 
 const toGerman = createGermanLookup('admin')

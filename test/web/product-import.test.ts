@@ -38,7 +38,10 @@ t.test('the review shows options and images, and the server never downloads from
 
   await clickButton('Import 3 products')
   await waitForHeading('Import complete')
-  t.match(await page.getByRole('alert').textContent(), /4 images couldn’t be downloaded.*Tour Shirt: .*private network/s)
+  t.match(
+    await page.getByRole('alert').textContent(),
+    /4 images couldn’t be downloaded.*Tour Shirt: .*private network/s,
+  )
   await assertAccessible(t, 'the result')
 
   t.strictSame(shopify.requests, [])

@@ -1,6 +1,13 @@
 import { fetchLogFormat } from '@bazaar/cluster'
 import { getCurrencyDecimals } from '@bazaar/contract'
-import { type ImportPlan, planImport, quoteValue, type ShopListing } from '@bazaar/products'
+import {
+  formatTruncatedList,
+  type ImportPlan,
+  type PlannedListing,
+  planImport,
+  quoteValue,
+  type ShopListing,
+} from '@bazaar/products'
 import {
   applyImport,
   countPlannedChanges,
@@ -92,15 +99,26 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   })
 
   for (const line of [...file.notes, ...plan.lines]) console.log(line)
+  if (plan.listings.length > 0) console.log(`product pages: ${formatTruncatedList(plan.listings.map(describeListing))}`)
   if (plan.downloads.length > 0) console.log(`to download: ${describeDownloads(plan)}`)
 
   return { plan, shopListings }
 }
 
+function describeListing({ title, options, variants, images = [] }: PlannedListing): string {
+  const optionNames = new Intl.ListFormat('en').format(options.map(({ name }) => name))
+  const details = [
+    ...(variants.length > 1 ? [`${variants.length} variants by ${optionNames}`] : []),
+    ...(images.length > 0 ? [formatImageCount(images.length)] : []),
+  ]
+  return details.length === 0 ? quoteValue(title) : `${quoteValue(title)} (${details.join('; ')})`
+}
+
+const formatImageCount = (count: number): string => (count === 1 ? '1 image' : `${count} images`)
+
 /** Every host is named, because the user is agreeing to contact them. */
 function describeDownloads({ downloads }: ImportPlan): string {
-  const images = downloads.length === 1 ? '1 image' : `${downloads.length} images`
-  return `${images} from ${listImageHosts(downloads).join(', ')}`
+  return `${formatImageCount(downloads.length)} from ${listImageHosts(downloads).join(', ')}`
 }
 
 async function confirmChanges(plan: ImportPlan): Promise<boolean> {
