@@ -2,13 +2,13 @@ import type { Listing, Product } from '@bazaar/contract'
 import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
 import { apiGetAll } from '../../shared/api.ts'
 
-export interface CatalogSnapshot {
+export interface ProductsAndListings {
   products: Product[]
   listings: Listing[]
 }
 
 /** Loads everything that an import is compared with, or that an export contains. */
-export async function fetchCatalogSnapshot(): Promise<CatalogSnapshot> {
+export async function fetchProductsAndListings(): Promise<ProductsAndListings> {
   const [products, listings] = await Promise.all([
     apiGetAll<Product>('/products?limit=1000'),
     apiGetAll<Listing>(`/listings?limit=${maxListingsPerRequest}`),

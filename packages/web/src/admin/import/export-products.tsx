@@ -8,7 +8,7 @@ import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
-import { fetchCatalogSnapshot } from './catalog.ts'
+import { fetchProductsAndListings } from './catalog.ts'
 
 const targetLabels: Record<ExportTarget, { title: string; hint: string }> = {
   spreadsheet: { title: t('Spreadsheet'), hint: t('Edit it and import it again. Quantities are the units on hand.') },
@@ -33,7 +33,7 @@ function ExportProductsDialog({ onClose }: { onClose: () => void }) {
   const isSpreadsheet = target === 'spreadsheet'
 
   const download = async () => {
-    const { products, listings } = await fetchCatalogSnapshot()
+    const { products, listings } = await fetchProductsAndListings()
     const shopUrl = externalUrl.peek() ?? baseUrl
     const csv = exportProductsCsv(products, target, isSpreadsheet ? decimalSeparator : undefined, { listings, shopUrl })
 

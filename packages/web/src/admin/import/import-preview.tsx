@@ -11,7 +11,7 @@ import { Button, ButtonLink } from '../ui/button.tsx'
 import { Toggle } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Figures, Notice, PageHeader } from '../ui/layout.tsx'
-import { type CatalogSnapshot, fetchCatalogSnapshot } from './catalog.ts'
+import { fetchProductsAndListings, type ProductsAndListings } from './catalog.ts'
 import { ColumnMapping } from './column-mapping.tsx'
 import { buildPreviewRows, type PreviewRow } from './preview-rows.ts'
 import { PreviewTable } from './preview-table.tsx'
@@ -28,10 +28,10 @@ interface Choices {
 /** Shows what a file would change, and imports it once the user confirms. */
 export function ImportPreview({ upload }: { upload: Upload }) {
   const { run, error } = useAction()
-  const [loaded, setLoaded] = useState<{ contents: Upload['contents']; catalog: CatalogSnapshot } | null>(null)
+  const [loaded, setLoaded] = useState<{ contents: Upload['contents']; catalog: ProductsAndListings } | null>(null)
 
   const { contents } = upload
-  const load = () => run(async () => setLoaded({ contents, catalog: await fetchCatalogSnapshot() }))
+  const load = () => run(async () => setLoaded({ contents, catalog: await fetchProductsAndListings() }))
   useEffect(() => void load(), [contents])
 
   if (loaded?.contents === contents) return <Review upload={upload} catalog={loaded.catalog} />
@@ -46,7 +46,7 @@ export function ImportPreview({ upload }: { upload: Upload }) {
   )
 }
 
-function Review({ upload, catalog }: { upload: Upload; catalog: CatalogSnapshot }) {
+function Review({ upload, catalog }: { upload: Upload; catalog: ProductsAndListings }) {
   const [choices, setChoices] = useState<Choices>({
     shouldDownloadImages: true,
     shouldReplaceImages: false,
@@ -97,7 +97,7 @@ function Review({ upload, catalog }: { upload: Upload; catalog: CatalogSnapshot 
   )
 }
 
-function planUpload(file: ParsedUpload, catalog: CatalogSnapshot, choices: Choices) {
+function planUpload(file: ParsedUpload, catalog: ProductsAndListings, choices: Choices) {
   const replacesSamples = choices.shouldRemoveSamples && hasOnlySampleProducts.peek()
   const shopProducts = replacesSamples ? [] : catalog.products
 
@@ -150,7 +150,7 @@ function PlanFigures({ plan, rows }: { plan: ImportPlan; rows: readonly PreviewR
 interface ImportChoicesProps {
   file: ParsedUpload
   plan: ImportPlan
-  catalog: CatalogSnapshot
+  catalog: ProductsAndListings
   choices: Choices
   onChange: (choices: Choices) => void
 }
