@@ -1,15 +1,16 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { BazaarClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { createTranslator } from '../../bin/translate.js'
+import { drawPhoto } from '../support/benchmarks/sample-photos.ts'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
-import { drawSamplePhoto, sendSamplePhoto, uploadSamplePhoto } from '../support/store/sample-photos.ts'
 import { startStripe } from '../support/test-store.ts'
 
-// Tests browsing the storefront in a real browser, against a shop of real processes. `buying.test.ts` takes over at the cart.
+// Tests browsing the storefront in a real browser, against a shop of real processes.
 const browser = await launchBrowser()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-store-page-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
@@ -29,7 +30,7 @@ const products = [
   })),
   { name: 'DRUM', title: longTitle, price: 12_500, quantity: 1 },
   ...Array.from({ length: 25 }, (_, index) => ({
-    name: `PIN-${index}`,
+    name: `pin-${index}`,
     title: `Pin ${index}`,
     price: 4.5,
     quantity: 9,
@@ -38,10 +39,16 @@ const products = [
 
 const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
+const shop = new BazaarClient(cluster.url, { token: cluster.adminToken })
+t.teardown(() => shop.close())
 
 async function send(method: string, path: string, body: object): Promise<void> {
   const headers = { authorization: `Bearer ${cluster.adminToken}`, 'idempotency-key': crypto.randomUUID() }
-  const response = await fetch(cluster.url + path, { method, headers, body: JSON.stringify(body) })
+  const content = Buffer.isBuffer(body)
+    ? { headers: { ...headers, 'content-type': 'image/jpeg' }, body: new Uint8Array(body) }
+    : { headers, body: JSON.stringify(body) }
+
+  const response = await fetch(cluster.url + path, { method, ...content })
   if (!response.ok) throw new Error(await response.text())
 }
 
@@ -76,11 +83,16 @@ t.test('the seller opens a store', async t => {
     key: 'sk_test_51TheKeyThatNobodyReads',
   })
 
-  const shop = { url: cluster.url, token: cluster.adminToken }
   const canvas = await browser.newPage()
-  const images = [await uploadSamplePhoto(shop, canvas, 210), await uploadSamplePhoto(shop, canvas, 20)]
-  await sendSamplePhoto(shop, 'PUT', '/store/logo', await drawSamplePhoto(canvas, 0, 96, 96))
-  await sendSamplePhoto(shop, 'PUT', '/store/header', await drawSamplePhoto(canvas, 240, 1200, 300))
+  const draw = async (seed: number, width: number, height: number) => {
+    const [photo] = await drawPhoto(canvas, seed, [{ width, height, type: 'image/jpeg', quality: 0.7 }])
+    return photo as Buffer
+  }
+
+  const images: string[] = []
+  for (const seed of [1, 2]) images.push((await shop.uploadImage(await draw(seed, 800, 640))).id)
+  await send('PUT', '/store/logo', await draw(3, 96, 96))
+  await send('PUT', '/store/header', await draw(4, 1200, 300))
   await canvas.close()
 
   await send('POST', '/listings', {
@@ -132,7 +144,7 @@ t.test('a customer selects a variant by keyboard, while another buys it', async 
   t.ok(await page.getByRole('button', { name: 'Select Color' }).isDisabled())
 
   await getLink(page, 'Natural').press('Enter')
-  await page.locator('.thumbs [aria-current]').getByAltText('Photo 2').waitFor()
+  await page.locator('[aria-current][aria-label="Photo 2"] img').waitFor()
   await getLink(page, 'Black').press('Enter')
   await getLink(page, 'XL, Sold out').waitFor()
   for (const key of ['Tab', 'Tab', 'Tab', 'Enter']) await page.keyboard.press(key)
@@ -192,11 +204,6 @@ t.test('every page passes axe and fits the screen, in both languages', async t =
       for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
         await page.emulateMedia({ colorScheme })
         t.same(await findAccessibilityViolations(page, rules), [], `${path}, ${locale}, ${colorScheme}`)
-        if (process.env.SHOTS)
-          await page.screenshot({
-            path: `${process.env.SHOTS}/${path.slice(1, 6).replace('/', '')}-${width}-${colorScheme}.png`,
-            fullPage: path !== '/',
-          }) // SHOTS
       }
     }
   }

@@ -70,7 +70,7 @@ t.test('the home page has 24 tiles, whatever the size of the catalog', async t =
   t.equal(body.match(/class="tile"/g)?.length, 24)
   t.ok(large.body.length - body.length < 10)
   t.equal(body.match(/fetchpriority="high"/g)?.length, 1)
-  t.equal(body.match(/loading="lazy"/g)?.length, 20)
+  t.equal(body.match(/loading="lazy"/g)?.length, 22)
   t.match(body, 'srcset="images/item-0/thumbnail 600w, images/item-0 1600w"')
   t.match(body, 'rel="next" href="./?page=2"')
   t.match((await get('/?page=13')).body, 'href="p/item-299"')
@@ -137,7 +137,7 @@ t.test('a page follows the state of the store', async t => {
 
   Object.assign(sources.store, { state: 'closed', isTest: true })
   const closed = readVisibleText((await get('/p/pin', { 'if-none-match': etag })).body)
-  t.match(closed, /test mode.*The store is closed right now\./)
+  t.match(closed, /Test mode.*The store is closed right now\./)
   t.notMatch(closed, 'Add to cart')
 
   Object.assign(sources.store, { state: 'soon', settings: { ...sources.store.settings, opens: '2099-03-01T18:00Z' } })

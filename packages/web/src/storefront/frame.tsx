@@ -16,7 +16,7 @@ export function StoreFrame({ link, cartCount, children }: FrameProps) {
   return (
     <>
       <header>
-        {isTest && <p class="test-mode">{t('This store is in test mode. No real payments are made.')}</p>}
+        {isTest && <p class="test-mode">{t('Test mode. No real payments are made.')}</p>}
         <div class="masthead row between">
           <a class="row" href={toStoreUrl('')}>
             {logo && <img class="logo" src={logo.url} width={logo.width} height={logo.height} alt="" />}

@@ -13,6 +13,9 @@ import { StockWatcher } from './live-stock.ts'
 import { setPageData, toStoreUrl } from './store-info.ts'
 import { Storefront } from './storefront.tsx'
 
+/** How long the other images wait for a page's first ones, which can be large if they have no thumbnails. */
+const maxImageDeferralMs = 1500
+
 const data: StorefrontPageData = JSON.parse(document.getElementById('page-data')?.textContent ?? '')
 const { kind } = data.content
 const checkoutKind = kind === 'cart' || kind === 'order' || kind === 'withdraw' ? kind : null
@@ -47,6 +50,13 @@ function followLegacyUrl(): boolean {
   if (url !== null) location.replace(url)
   return url !== null
 }
+
+function showDeferredImages(): void {
+  document.documentElement.classList.add('loaded')
+}
+
+addEventListener('load', showDeferredImages)
+setTimeout(showDeferredImages, maxImageDeferralMs)
 
 setPageData(data)
 addEventListener('hashchange', followLegacyUrl)

@@ -1,13 +1,18 @@
 import type { ListingImage } from '@bazaar/contract'
 import { maxThumbnailSidePx } from '@bazaar/contract/image-rules'
 
+/**
+ * `high` is for a page's main image, and `eager` for others at its top. Browsers start `lazy` images up to several
+ * screens early, which slows the main image on a phone's connection, so `deferred` ones also wait for the page to load.
+ */
+export type PicturePriority = 'high' | 'eager' | 'lazy' | 'deferred'
+
 interface PictureProps {
   image: ListingImage | null
   /** The width at which the picture is shown, as in `<img sizes>`. */
   sizes: string
   alt?: string
-  /** `high` is for the page's main image, and `eager` for others that are visible without scrolling. */
-  priority?: 'high' | 'eager' | 'lazy'
+  priority?: PicturePriority
 }
 
 /** A product photo, uncropped in a square that has its size before the photo loads. */
@@ -22,10 +27,11 @@ export function Picture({ image, sizes, alt = '', priority = 'lazy' }: PicturePr
     )
   }
 
-  return (
+  const isDeferred = priority === 'deferred'
+  const photo = (
     <img
-      class="picture"
-      loading={priority === 'lazy' ? 'lazy' : undefined}
+      class={isDeferred ? undefined : 'picture'}
+      loading={isDeferred || priority === 'lazy' ? 'lazy' : undefined}
       fetchpriority={priority === 'high' ? 'high' : undefined}
       sizes={sizes}
       srcset={getSourceSet(image)}
@@ -35,6 +41,8 @@ export function Picture({ image, sizes, alt = '', priority = 'lazy' }: PicturePr
       alt={alt}
     />
   )
+
+  return isDeferred ? <span class="picture deferred">{photo}</span> : photo
 }
 
 /** Each photo fills a square with its longer side, so that side counts as its width. */

@@ -1,13 +1,16 @@
 import type { BrowseContent, ProductTile } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
 import { useLiveTiles } from '../live-stock.ts'
-import { Picture } from '../picture.tsx'
+import { Picture, type PicturePriority } from '../picture.tsx'
 import { formatPriceFrom, isOutOfStock, StockBadge } from '../stock-text.tsx'
 import { getLanguageQuery, storefrontInfo, toStoreUrl } from '../store-info.ts'
 import { StoreStatus } from '../store-status.tsx'
 
-/** The first row on a wide screen, and the first two on a phone. */
-const tilesAboveFold = 4
+/** The first row on a phone. */
+const eagerTileCount = 2
+
+/** With no more products than this, the tiles are larger. */
+const maxLargeTiles = 3
 
 /** A longer introduction is set as body text. */
 const maxHeadlineLength = 140
@@ -18,11 +21,13 @@ export function BrowsePage({ content }: { content: BrowseContent }) {
   const tiles = useLiveTiles(content.tiles)
   const banner = content.kind === 'home' && content.page === 1 ? header : null
   const heading = getBrowseHeading(content)
-  const isFew = content.categories === null && tiles.length < tilesAboveFold
+  const isFew = content.categories === null && tiles.length <= maxLargeTiles
 
   const getPriority = (index: number) => {
+    // The header image takes the place of one tile among the first downloads.
+    if (banner !== null) return index < eagerTileCount - 1 ? 'eager' : 'deferred'
     if (index === 0) return 'high'
-    return index < tilesAboveFold ? 'eager' : 'lazy'
+    return index < eagerTileCount ? 'eager' : 'deferred'
   }
 
   return (
@@ -87,7 +92,7 @@ function BrowseBar({ content: { kind, subject, link, categories } }: { content: 
   )
 }
 
-function Tile({ tile, priority }: { tile: ProductTile; priority: 'high' | 'eager' | 'lazy' }) {
+function Tile({ tile, priority }: { tile: ProductTile; priority: PicturePriority }) {
   return (
     <a class={isOutOfStock(tile) ? 'tile out' : 'tile'} href={toStoreUrl(tile.link)}>
       <Picture image={tile.image} sizes="(max-width: 600px) 45vw, (max-width: 900px) 30vw, 300px" priority={priority} />

@@ -3,6 +3,10 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { Picture } from '../picture.tsx'
 
+/** As `sizes`, this makes every screen choose the thumbnail, which is a fraction of the large photo's bytes. */
+const previewSize = '150px'
+const fullSize = '(max-width: 900px) 92vw, 700px'
+
 interface GalleryProps {
   title: string
   images: readonly ListingImage[]
@@ -14,6 +18,7 @@ interface GalleryProps {
 export function Gallery({ title, images, selectedId }: GalleryProps) {
   const strip = useRef<HTMLElement>(null)
   const [shownIndex, setShownIndex] = useState(0)
+  const isPageLoaded = usePageLoaded()
 
   const show = (index: number) => strip.current?.scrollTo({ left: index * strip.current.clientWidth })
   const trackScroll = () =>
@@ -24,6 +29,12 @@ export function Gallery({ title, images, selectedId }: GalleryProps) {
     if (index >= 0) show(index)
   }, [selectedId])
 
+  // A phone shows the thumbnail first and sharpens it once the page has loaded. Other photos wait until they're shown.
+  const getSizes = (index: number) => {
+    if (isPageLoaded && index === shownIndex) return fullSize
+    return index === 0 ? `(max-width: 600px) ${previewSize}, ${fullSize}` : previewSize
+  }
+
   const renderThumbnail = (image: ListingImage, index: number) => {
     const onClick = (event: Event) => {
       event.preventDefault()
@@ -31,8 +42,14 @@ export function Gallery({ title, images, selectedId }: GalleryProps) {
     }
 
     return (
-      <a key={image.id} href={image.url} aria-current={index === shownIndex ? 'true' : undefined} onClick={onClick}>
-        <Picture image={image} sizes="76px" alt={t('Photo {number}', { number: index + 1 })} />
+      <a
+        key={image.id}
+        href={image.url}
+        aria-label={t('Photo {number}', { number: index + 1 })}
+        aria-current={index === shownIndex ? 'true' : undefined}
+        onClick={onClick}
+      >
+        <Picture image={image} sizes="76px" priority="deferred" />
       </a>
     )
   }
@@ -52,12 +69,23 @@ export function Gallery({ title, images, selectedId }: GalleryProps) {
           <Picture
             key={image.id}
             image={image}
-            sizes="(max-width: 900px) 92vw, 700px"
+            sizes={getSizes(index)}
             alt={title}
-            priority={index === 0 ? 'high' : 'lazy'}
+            priority={index === 0 ? 'high' : 'deferred'}
           />
         ))}
       </section>
     </div>
   )
+}
+
+function usePageLoaded(): boolean {
+  const [isLoaded, setIsLoaded] = useState(false)
+
+  useEffect(() => {
+    if (document.readyState === 'complete') setIsLoaded(true)
+    else addEventListener('load', () => setIsLoaded(true), { once: true })
+  }, [])
+
+  return isLoaded
 }

@@ -62,7 +62,7 @@ export function OptionPicker({ product, optionIndex, onSelect }: OptionPickerPro
         aria-label={isOut ? `${value}, ${matches.length === 0 ? t('Unavailable') : t('Sold out')}` : undefined}
         onClick={onClick}
       >
-        {image && <Picture image={image} sizes="28px" />}
+        {image && <Picture image={image} sizes="28px" priority="deferred" />}
         {value}
       </a>
     )
