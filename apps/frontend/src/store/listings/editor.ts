@@ -36,8 +36,8 @@ export interface ListingEditorDeps extends Omit<ListingChangeContext, 'transacti
 }
 
 /**
- * Changes listings. Every write also rewrites one shared record, on the condition that it hasn't changed. So the changes
- * of all servers happen one after the other, and no SKU or id can be claimed twice.
+ * Changes listings. Every write also rewrites one shared record, on the condition that it hasn't changed. So the
+ * changes of all servers happen one after the other, and no SKU or id can be claimed twice.
  */
 export class ListingEditor {
   readonly #deps: ListingEditorDeps

@@ -8,8 +8,8 @@ const suffixLength = 8
 const fallbackSlug = 'product'
 
 /**
- * Returns an id for the listing of a SKU that is in no saved listing. It depends only on the product's name, which never
- * changes, so all servers agree on it without storing anything. Later attempts are for when an id is taken.
+ * Returns an id for the listing of a SKU that is in no saved listing. It depends only on the product's name, which
+ * never changes, so all servers agree on it without storing anything. Later attempts are for when an id is taken.
  */
 function getImplicitListingId(name: string, attempt: number): string {
   const slug = slugify(name)

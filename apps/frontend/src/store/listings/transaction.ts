@@ -15,7 +15,7 @@ const fullEntryBytes = maxLogLineBytes / 4
 /** The most that one listing may add to the entry, including the listings that it takes SKUs from. */
 const maxListingEntryBytes = (maxLogLineBytes * 5) / 8
 
-/** A transaction takes no more listings once their texts have this many characters, so that its bodies fit one write. */
+/** A transaction takes no more listings once their texts have this many characters, so its bodies fit one write. */
 const fullTextLength = 500_000
 
 /** What a record adds to a log entry besides its id and value, including the deletion of a text pack. */
