@@ -109,8 +109,8 @@ t.test('there are no import cycles between files', async t => {
 
 t.test('imports use string literals, so that none escapes these rules', async t => {
   assertNoViolations(t, ({ path, code }) => {
-    // The CLI loads the lab's commands by path.
-    if (path === 'packages/cli/src/main.ts') return []
+    // The CLI loads the lab's commands by path, and the frontend loads the storefront's server bundles.
+    if (path === 'packages/cli/src/main.ts' || path === 'apps/frontend/src/storefront/bundles.ts') return []
     return code.match(/\bimport\((?!\s*').*|\b(?:createRequire|require)\(.*/g) ?? []
   })
 })
