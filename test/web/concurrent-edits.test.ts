@@ -263,7 +263,7 @@ t.test('editing the stock doesn’t overwrite a sale made in the meantime', asyn
   await onHandField.fill('490')
   await callApi('POST', '/orders', { name: 'SKU-1', quantity: 3 })
   await onHandField.press('Enter')
-  await getRow(anna, 'Crab kite').getByText('Saved. There were 500.').waitFor()
+  await getRow(anna, 'Crab kite').getByText('Saved. Stock was 500.').waitFor()
   t.equal((await callApi<{ quantity: number }>('GET', '/products/SKU-1')).quantity, 487)
 
   await onHandField.fill('12x')

@@ -53,7 +53,9 @@ export function ReorderView({ onClose }: { onClose: () => void }) {
   // These events must not reach the window, which would take them for a dropped file.
   const getDragProps = (key: string, index: number) => ({
     draggable: true,
-    onDragStart: () => {
+    onDragStart: (event: DragEvent) => {
+      // Safari starts no drag without data.
+      event.dataTransfer?.setData('application/x-product', key)
       draggedKey.current = key
     },
     onDragOver: (event: DragEvent) => {

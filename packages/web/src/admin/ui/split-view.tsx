@@ -1,8 +1,7 @@
-import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
-import { buildHref, closePanel, openPanel, route } from '../router.ts'
+import { closePanel, openPanel, route } from '../router.ts'
 import { Button } from './button.tsx'
 
 /** Whether the next panel to open takes the focus: yes after a click or Enter, no while browsing with arrow keys. */
@@ -65,21 +64,6 @@ export function DetailPanel({
       </header>
       {children}
     </>
-  )
-}
-
-/** The link that lets keyboard users open a row. Mouse users can click anywhere in the row. */
-export function RowLink({ itemId, children }: { itemId: string; children: ComponentChildren }) {
-  const { view, itemId: openItemId } = route.value
-  return (
-    <a
-      href={buildHref(view, itemId)}
-      data-at={itemId}
-      aria-current={itemId === openItemId ? 'true' : undefined}
-      onClick={event => handleRowClick(event, itemId)}
-    >
-      {children}
-    </a>
   )
 }
 

@@ -16,7 +16,7 @@ export function listCombinations(options: readonly OptionForm[]): string[][] {
   return combinations
 }
 
-export const moveListItem = <Item>(items: readonly Item[], from: number, to: number): Item[] =>
+const moveListItem = <Item>(items: readonly Item[], from: number, to: number): Item[] =>
   items.toSpliced(from, 1).toSpliced(to, 0, ...items.slice(from, from + 1))
 
 export const addOption = (form: ProductForm): ProductForm => ({
