@@ -77,7 +77,7 @@ t.test("a shop sells the products from another platform's export, and imports up
   t.strictSame(await runProducts('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
 
   const exported = readFileSync(join(directory, 'shop.csv'), 'utf8')
-  t.match(exported, /\r\nTEA-07,"Green tea, 100 g",5.5,38\r\n/)
+  t.match(exported, /\r\nTEA-07,"Green tea, 100 g",5.5,38,tea-07[\w-]*,/)
 
   const edited = exported.replace('"Green tea, 100 g",5.5,38', 'Sencha,6,37').replace(/\r\nTS-0\/R.*/, '')
   writeFileSync(join(directory, 'shop.csv'), `${edited}MUG,Mug,"14,90 €",5\r\n`)
@@ -113,7 +113,7 @@ t.test("a shop sells the products from another platform's export, and imports up
 
   writeFileSync(join(directory, 'lista.csv'), 'Kod;Cena\nMUG;"15,00"\n')
   await t.rejects(runProducts('import', 'lista.csv', '--yes'), {
-    stderr: /none of its columns .* --column "Kod=title"/,
+    stderr: /no title column found .* --column "Kod=title"/,
   })
   t.match(await runProducts('import', 'lista.csv', '--yes', '--column', 'Kod=SKU', '--column', 'Cena=price'), [
     'new prices: "Mug" 14.9 → 15',

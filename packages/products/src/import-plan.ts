@@ -88,7 +88,9 @@ export function planImport(
     notes.push([label, quoteValue(getDisplayTitle(existing))])
   }
 
-  const retitled = new Set(plan.changes.filter(({ title }) => title !== undefined).map(({ name }) => name))
+  const existingNames = new Set(shopProducts.map(({ name }) => name))
+  const titleChanges = plan.changes.filter(({ name, title }) => title !== undefined || !existingNames.has(name))
+  const retitled = new Map(titleChanges.map(({ name, title = name }) => [name, title]))
   const listingOptions = { retitled, gone: new Set(plan.gone), replaceImages }
   const listingPlan = planListings(fileListings, shopListings, listingOptions, notes)
 

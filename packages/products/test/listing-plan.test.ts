@@ -115,3 +115,14 @@ t.test('images are downloaded once, and replace existing ones only on request', 
   const own = await plan('SKU,Price,Image\nMUG,9,http://localhost:8080/shop/images/a\n')
   t.strictSame([own.listings[0]?.images, own.downloads], [[{ id: 'a' }], []])
 })
+
+t.test('a SKU that only gets a title needs no saved listing', async t => {
+  const file = 'SKU,Name,Price,Category\nMUG,Blue mug,9,\nCAP,Cap,5,\n'
+  t.strictSame((await plan(file, { shopListings: [{ ...mug, version: 0 }] })).listings, [])
+
+  const saved = await plan(file, { shopListings: [{ ...mug, version: 7 }] })
+  t.strictSame(
+    saved.listings.map(({ id, title }) => [id, title]),
+    [['mug', 'Blue mug']],
+  )
+})

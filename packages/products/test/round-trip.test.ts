@@ -99,7 +99,11 @@ const shops = fc.array(listingSeed, { minLength: 1, maxLength: 4 }).map(seeds =>
     })
 
     const images = ids.map(id => ({ id, url: `images/${id}` }))
-    shop.listings.push({ id: `2026-${number}`, ...details, options, variants, images })
+
+    // WooCommerce's file has no listing IDs, so a SKU with nothing but a title would rightly get no saved listing.
+    const isBare = options.length === 0 && imageCount === 0
+    const position = isBare ? details.position || 1 : details.position
+    shop.listings.push({ id: `2026-${number}`, ...details, position, options, variants, images })
   }
 
   return shop

@@ -9,7 +9,7 @@ export interface ExportedListings {
   shopUrl: string
 }
 
-export interface ExportVariant {
+interface ExportVariant {
   product: ShopProduct
   values: readonly string[]
   /** '' if the variant has no image of its own. */

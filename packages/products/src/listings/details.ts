@@ -169,7 +169,7 @@ export class DetailsReader {
 }
 
 /** Converts a description from the way that the file's platform writes it to Markdown. */
-export function convertDescription(source: string, format: FileFormat): ConvertedHtml {
+function convertDescription(source: string, format: FileFormat): ConvertedHtml {
   if (format === 'woocommerce') {
     // WooCommerce writes a line break as `\n`, and those two characters themselves as `\\n`.
     const html = source.replaceAll(/\\\\n|\n?\\n/g, escaped => (escaped === '\\\\n' ? '\\n' : '\n'))

@@ -28,7 +28,7 @@ export function indexListingsBySku(listings: readonly ShopListing[]): Map<string
 export function matchListings(
   fileListings: readonly ImportedListing[],
   shopListings: readonly ShopListing[],
-  retitled: ReadonlySet<string>,
+  retitled: ReadonlyMap<string, string>,
 ): ListingMatch[] {
   const byId = new Map(shopListings.map(listing => [listing.id, listing]))
   const bySku = indexListingsBySku(shopListings)
@@ -82,7 +82,7 @@ function isLooseRow({ hasOwnHandle, variants, options }: ImportedListing, owner:
 function combineLooseRows(
   rows: ImportedListing[],
   existing: ShopListing,
-  retitled: ReadonlySet<string>,
+  retitled: ReadonlyMap<string, string>,
 ): ImportedListing {
   const first = rows[0] as ImportedListing
   const isGroup = existing.variants.length > 1

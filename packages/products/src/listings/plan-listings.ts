@@ -10,8 +10,8 @@ import { ImagePlanner } from './plan-images.ts'
 import type { ImportedListing, ListingDetails, ListingPlan, PlannedListing, ShopListing } from './types.ts'
 
 export interface ListingPlanOptions {
-  /** The SKUs that get a new title in the same import. */
-  retitled: ReadonlySet<string>
+  /** The titles of the SKUs that the same import creates or retitles. */
+  retitled: ReadonlyMap<string, string>
   /** The SKUs that the same import deactivates. */
   gone: ReadonlySet<string>
   replaceImages: boolean
@@ -43,7 +43,13 @@ export function planListings(
   const listings: PlannedListing[] = []
 
   for (const { imported, existing } of matches) {
+    // The shop lists a lone SKU under its title by itself. Saving that listing would stop it from following.
+    const followsItsSku =
+      imported.options.length === 0 && retitled.get(imported.variants[0]?.name ?? '') === imported.title
+
     if (existing === undefined) {
+      if (followsItsSku && !hasOwnContent(imported)) continue
+
       const { handle, title, options } = imported
       const details = pickDetails(imported, () => true)
       listings.push({ id: ids.take(handle), isNew: true, title, ...details, options, ...images.plan(imported) })
@@ -61,13 +67,21 @@ export function planListings(
       ...images.plan(merged, existing),
     }
 
-    const labels = describeChanges(planned, existing)
+    const isTitleAutomatic = followsItsSku && existing.version === 0
+    const labels = describeChanges(isTitleAutomatic ? { ...planned, title: existing.title } : planned, existing)
     if (labels.length > 0) listings.push(planned)
     for (const label of labels) notes.push([label, quoteValue(existing.title)])
   }
 
   const plannedImages = listings.flatMap(listing => listing.images ?? [])
   return { listings, downloads: [...new Set(plannedImages.flatMap(image => ('url' in image ? image.url : [])))] }
+}
+
+function hasOwnContent(imported: ImportedListing): boolean {
+  const hasDetails = detailFields.some(
+    field => imported[field] && !(field === 'delivery' && imported[field] === 'ship'),
+  )
+  return hasDetails || imported.hasOwnHandle || imported.imageUrls.length > 0
 }
 
 function pickDetails(imported: ImportedListing, isWanted: (field: keyof ListingDetails) => boolean): ListingDetails {

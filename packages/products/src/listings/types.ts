@@ -3,7 +3,7 @@ import type { ListingDelivery } from '@bazaar/contract'
 /** Who wrote a file. `bazaar` is the spreadsheet export, and `spreadsheet` is any other table. */
 export type FileFormat = 'bazaar' | 'shopify' | 'woocommerce' | 'spreadsheet'
 
-export interface ListingOptionValues {
+interface ListingOptionValues {
   name: string
   values: string[]
 }
@@ -46,6 +46,8 @@ export interface ImportedListing extends ListingDetails {
 /** The members of `GET /listings` that imports and exports use. */
 export interface ShopListing extends Required<ListingDetails> {
   id: string
+  /** 0 if the listing has never been saved, so that it only mirrors its SKUs. */
+  version?: number
   title: string
   options: readonly ListingOptionValues[]
   variants: readonly { name: string; values: readonly string[]; image?: string }[]
