@@ -88,7 +88,7 @@ t.test('an export has the listings, and importing it changes nothing', async t =
 })
 
 t.test('pasted rows are imported once their columns are chosen', async t => {
-  await page.getByRole('link', { name: 'Choose another file' }).click()
+  await page.getByRole('link', { name: 'Change file' }).click()
   await assertAccessible(t, 'the start')
   await page.getByLabel('Rows, starting with').fill('Title\tCena\tQuantity\nTote Bag\t14\t8')
   await clickButton('Review rows')

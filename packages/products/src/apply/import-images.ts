@@ -69,6 +69,7 @@ export async function importImages(
     }
   })
 
+  imageFailures.sort((a, b) => a.title.localeCompare(b.title))
   return { imageCount: addedUrls.size, imageFailures }
 }
 

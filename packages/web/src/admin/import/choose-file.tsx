@@ -11,7 +11,6 @@ import { Field } from '../ui/fields.tsx'
 import { ErrorAlert, Form, type GetFormField } from '../ui/form.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { PageHeader } from '../ui/layout.tsx'
-import { ExportProductsButton } from './export-products.tsx'
 import { runImport } from './run-import.ts'
 import { openUpload } from './upload.ts'
 
@@ -25,9 +24,7 @@ export const ChooseFile = () => (
       subtitle={t(
         'Use a spreadsheet or an export from Shopify or WooCommerce. You’ll review everything before it’s saved.',
       )}
-    >
-      {!hasOnlySampleProducts.value && <ExportProductsButton />}
-    </PageHeader>
+    />
     <div class="stack">
       <FileDropZone />
       <div class="import-alternatives">

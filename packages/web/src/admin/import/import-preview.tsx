@@ -74,7 +74,7 @@ function Review({ upload, catalog }: { upload: Upload; catalog: ProductsAndListi
         title={getReviewTitle(file, rows.length + plan.counts.length)}
         subtitle={t('Nothing from <b>{file}</b> has been saved yet.', { file: upload.fileName })}
       >
-        <ButtonLink href={buildHref('import')} label={t('Choose another file')} />
+        <ButtonLink href={buildHref('import')} label={t('Change file')} />
         {productCount > 0 && (
           <Button variant="primary" onClick={confirm} label={t('Import {count} products', { count: productCount })} />
         )}

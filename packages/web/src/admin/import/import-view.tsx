@@ -1,8 +1,9 @@
+import { useLayoutEffect } from 'preact/hooks'
 import { route } from '../router.ts'
 import { ChooseFile } from './choose-file.tsx'
 import { ImportPreview } from './import-preview.tsx'
 import { ImportOutcome, ImportProgressCard } from './import-status.tsx'
-import { importRun } from './run-import.ts'
+import { importRun, showUnseenOutcome } from './run-import.ts'
 import { currentUpload } from './upload.ts'
 
 /** Adds products from a file, from pasted rows, or by hand. */
@@ -13,6 +14,8 @@ export const ImportView = () => (
 )
 
 function ImportStep() {
+  useLayoutEffect(showUnseenOutcome, [])
+
   const { itemId } = route.value
   const run = importRun.value
 

@@ -2,10 +2,12 @@ import type { ImportPlan, ShopListing } from '@bazaar/products'
 import { applyImport, type ImportProgress, type ImportResult } from '@bazaar/products/apply'
 import { signal } from '@preact/signals'
 import { ApiRequestError } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
 import { createMissingThumbnails } from '../images/thumbnails.ts'
 import { getStockCorrections } from '../products/product-api.ts'
-import { buildHref, navigate, route } from '../router.ts'
+import { buildHref, navigate, replaceRoute, route } from '../router.ts'
 import { remainingSampleProducts } from '../shop-state.ts'
+import { showToast } from '../ui/toast.tsx'
 import { adminImportTarget } from './import-target.ts'
 
 export interface RunningImport {
@@ -20,6 +22,8 @@ export type EndedImport =
 
 /** The latest import in this tab. It lives outside the view, so it continues while the user looks at other screens. */
 export const importRun = signal<RunningImport | EndedImport | null>(null)
+
+let hasUnseenOutcome = false
 
 export interface ConfirmedImport {
   plan: Pick<ImportPlan, 'changes' | 'counts' | 'listings' | 'downloads'>
@@ -49,9 +53,18 @@ export async function runImport(confirmed: ConfirmedImport): Promise<void> {
     outcome = { state: 'interrupted', error }
   } finally {
     removeEventListener('beforeunload', warnBeforeLeaving)
-    if (route.peek().view === 'import') navigate(buildHref('import', 'open'))
     importRun.value = outcome
   }
+
+  hasUnseenOutcome = route.peek().view !== 'import'
+  if (hasUnseenOutcome) showToast(t('The import has ended. To see the result, select Import in Products.'))
+  else navigate(buildHref('import', 'open'))
+}
+
+/** Opens the result of an import that ended while the user was on another screen. */
+export function showUnseenOutcome(): void {
+  if (hasUnseenOutcome && route.peek().itemId === null) replaceRoute(buildHref('import', 'open'))
+  hasUnseenOutcome = false
 }
 
 const warnBeforeLeaving = (event: Event): void => event.preventDefault()
