@@ -7,6 +7,7 @@ import {
   exportTargets,
   salesLookbackDays,
 } from '@bazaar/products'
+import { selectExportedListings } from '@bazaar/products/apply'
 import { fetchAllListings, fetchAllProducts } from '../products/catalog.ts'
 import { runProductImport } from '../products/import-products.ts'
 import { columnOption } from '../products/product-file.ts'
@@ -92,7 +93,7 @@ async function exportProducts(shop: ShopConnection, target: ExportTarget): Promi
   const { data: shopInfo } = await shop.requester.get<{ data: { address?: string } }>('/page/shop')
   const shopUrl = shopInfo.address ?? shop.status.url
   const [products, listings] = await Promise.all([fetchAllProducts(shop), fetchAllListings(shop)])
-  return exportProductsCsv(products, target, undefined, { listings, shopUrl })
+  return exportProductsCsv(products, target, undefined, { listings: selectExportedListings(listings), shopUrl })
 }
 
 /** Prints the products that will sell out within `maxDays`. Silent if there are none, so cron sends no email. */

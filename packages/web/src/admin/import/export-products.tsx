@@ -1,4 +1,5 @@
 import { type ExportTarget, exportProductsCsv, exportTargets } from '@bazaar/products'
+import { selectExportedListings } from '@bazaar/products/apply'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
@@ -35,7 +36,8 @@ function ExportProductsDialog({ onClose }: { onClose: () => void }) {
   const download = async () => {
     const { products, listings } = await fetchProductsAndListings()
     const shopUrl = externalUrl.peek() ?? baseUrl
-    const csv = exportProductsCsv(products, target, isSpreadsheet ? decimalSeparator : undefined, { listings, shopUrl })
+    const details = { listings: selectExportedListings(listings), shopUrl }
+    const csv = exportProductsCsv(products, target, isSpreadsheet ? decimalSeparator : undefined, details)
 
     downloadCsv(isSpreadsheet ? 'products.csv' : `products-${target}.csv`, csv)
     onClose()

@@ -1,0 +1,13 @@
+import type { ShopListing } from '../listings/types.ts'
+
+/**
+ * Returns the listings that an export needs: none, if every one is just a SKU. The file then has only the plain
+ * columns, so that editing and importing it saves no listing and leaves the log format alone.
+ */
+export function selectExportedListings<Listing extends ShopListing & { version: number }>(
+  listings: readonly Listing[],
+): readonly Listing[] {
+  const hasDetails = ({ version, description, images, options }: Listing) =>
+    version > 0 || description !== '' || images.length > 0 || options.length > 0
+  return listings.some(hasDetails) ? listings : []
+}
