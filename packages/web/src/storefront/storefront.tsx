@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { t } from '../shared/i18n.ts'
 import { StoreFrame } from './frame.tsx'
 import { BrowsePage, getBrowseHeading } from './pages/browse-page.tsx'
-import { ProductPage } from './pages/product-page.tsx'
+import { StoreProductPage } from './pages/product-page.tsx'
 import { RichText } from './rich-text.tsx'
 import { storefrontInfo, toStoreUrl } from './store-info.ts'
 
@@ -31,7 +31,7 @@ function PageContent({ data: { content }, checkoutPage, onAddToCart }: Storefron
     case 'search':
       return <BrowsePage content={content} />
     case 'product':
-      return <ProductPage content={content} onAddToCart={onAddToCart} />
+      return <StoreProductPage content={content} onAddToCart={onAddToCart} />
     case 'policy':
       return (
         <main>

@@ -25,7 +25,7 @@ interface ProductPageProps {
   onAddToCart: ((name: string) => void) | undefined
 }
 
-export function ProductPage({ content, onAddToCart }: ProductPageProps) {
+export function StoreProductPage({ content, onAddToCart }: ProductPageProps) {
   const { title, category, options, description } = content
   const variants = useLiveVariants(content)
   const [selection, setSelection] = useState(content.selection)
