@@ -19,7 +19,7 @@ type MatchableListing = Pick<Listing, 'id' | 'title' | 'variants' | 'images'>
 type Target<L> = { readonly listing: L; readonly sku?: string }
 
 /** `sku` is set if the file is named after one of several variants. */
-export type MatchedFile<F> = { readonly file: F; readonly sku?: string | undefined }
+type MatchedFile<F> = { readonly file: F; readonly sku?: string | undefined }
 
 export interface FileMatches<F, L> {
   readonly matches: readonly { readonly listing: L; readonly files: readonly MatchedFile<F>[] }[]
