@@ -56,7 +56,7 @@ export interface CheckoutAccount extends PaymentAccount {
 }
 
 /** What a checkout needs to know about a product's listing. */
-export interface ItemFacts {
+interface ItemFacts {
   readonly isDraft: boolean
   readonly delivery: DeliveryLine['delivery']
   /** Relative to the shop's URL. */
