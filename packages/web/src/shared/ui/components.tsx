@@ -12,23 +12,10 @@ export const PlainButton = ({ label, children, ...props }: ButtonProps) => (
   </button>
 )
 
-export const Link = ({ to, label, class: className = 'link' }: { to: string; label: string; class?: string }) => (
-  <a class={className} href={to}>
-    {label}
-  </a>
-)
-
 export type InputProps = ComponentProps<'input'> & { onValueChange?: (text: string) => void }
 
 export const Input = ({ onValueChange, ...inputProps }: InputProps) => (
   <input autocomplete="off" onInput={event => onValueChange?.(event.currentTarget.value)} {...inputProps} />
-)
-
-export const PlainTextField = ({ label, class: className, ...inputProps }: InputProps & Slots<'label'>) => (
-  <label class={className}>
-    {label}
-    <Input {...inputProps} />
-  </label>
 )
 
 /** Optional props that each take any renderable content. */
