@@ -59,7 +59,7 @@ async function measureKeystrokeMs(text: string, field = search): Promise<number>
 
 t.test('words in any order find one of 5,000 products, using less than 50 ms of CPU per keystroke', async t => {
   await openView('Products')
-  await page.getByText('5,000 products, none nearly sold out.').waitFor()
+  await page.getByText('5,000 products', { exact: true }).first().waitFor()
 
   const keystrokeMs = await measureKeystrokeMs('red 120')
   const rows = page.locator('main tbody tr')

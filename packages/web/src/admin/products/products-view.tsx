@@ -142,7 +142,7 @@ function summarize(groups: readonly ProductGroup[], getDaysOfStock: (sku: Produc
   const lowCount = groups.filter(({ skus }) => skus.some(isLow)).length
 
   const count = groups.length
-  if (lowCount === 0) return t('{count} products, none nearly sold out.', { count })
+  if (lowCount === 0) return t('{count} products', { count })
   return t('{count} products, {low} nearly sold out.', { count, low: formatInteger(lowCount) })
 }
 
