@@ -25,11 +25,19 @@ const listAll = async (shop: TestShop, headers = {}): Promise<Alert[]> =>
 const listKinds = async (shop: TestShop, headers = {}) => (await listAll(shop, headers)).map(({ kind }) => kind)
 const findAlert = async (number: number) => (await listAll(store)).find(({ order }) => order === number)
 
+// A source that takes over a second contributes what it last reported, so the list can lag on a busy machine.
+const waitForAlert = (number: number) =>
+  waitFor(`the alert for order ${number}`, async () => (await findAlert(number)) ?? null)
+const waitForNoAlert = (number: number) =>
+  waitFor(`the alert for order ${number} to end`, async () => (await findAlert(number)) === undefined)
+const waitForKinds = (shop: TestShop, kinds: string) =>
+  waitFor(`the alerts to be "${kinds}"`, async () => (await listKinds(shop)).join() === kinds)
+
 /** Buys a new product for 33.90, ships it, and withdraws. */
 async function buyAndWithdraw(): Promise<number> {
   const { number, page } = await store.buy((await store.addProduct()).cart)
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
-  await store.requestAsBuyer('POST', '/withdrawals', { page })
+  await store.withdraw({ page })
   return number
 }
 
@@ -47,11 +55,11 @@ t.test('an idle store reports a revoked API key to the first person who looks', 
 
 t.test('a withdrawal after shipping is listed everywhere with its deadline, until it is refunded', async t => {
   const number = await buyAndWithdraw()
-  const alert = await findAlert(number)
+  const alert = await waitForAlert(number)
   t.match(alert, { kind: 'withdrawal', cause: 'shipped', amount: 33.9 })
   t.equal(Date.parse(alert?.deadline ?? '') - Date.parse(alert?.since ?? ''), 14 * dayMs)
 
-  await waitFor('the missing backup', async () => (await listKinds(store)).join() === 'withdrawal,backup-missing')
+  await waitForKinds(store, 'withdrawal,backup-missing')
   t.match(await store.runOrThrow('status'), `needs attention:\n  withdrawal: ${alert?.message}\n  backup-missing: `)
   t.match(JSON.parse(await store.runOrThrow('status', '--json')).alerts, [alert, { kind: 'backup-missing' }])
 
@@ -63,7 +71,7 @@ t.test('a withdrawal after shipping is listed everywhere with its deadline, unti
   t.strictSame(await listKinds(store, await store.addOrdersToken('packer')), ['withdrawal'])
 
   await store.refund(number, { total: 33.9 })
-  t.equal(await findAlert(number), undefined)
+  await waitForNoAlert(number)
 })
 
 t.test('a withdrawal that is settled by a partial refund can be resolved, and reopened', async t => {
@@ -72,14 +80,15 @@ t.test('a withdrawal that is settled by a partial refund can be resolved, and re
 
   const number = await buyAndWithdraw()
   await store.refund(number, { total: 20 })
+  await waitFor('the partial refund to show', async () => (await waitForAlert(number)).amount !== 33.9)
   t.match(await client.alerts(), [{ order: number, amount: 13.9 }])
 
   const [first, second] = await Promise.all([client.resolveWithdrawal(number), client.resolveWithdrawal(number)])
   t.equal(first.payment?.withdrawalResolvedAt, second.payment?.withdrawalResolvedAt)
-  t.equal(await findAlert(number), undefined)
+  await waitForNoAlert(number)
 
   await client.resolveWithdrawal(number, false)
-  t.match(await findAlert(number), { kind: 'withdrawal' })
+  t.match(await waitForAlert(number), { kind: 'withdrawal' })
   await t.rejects(client.resolveWithdrawal(999), { reason: 'ORDER_NOT_FOUND' })
 })
 
@@ -88,6 +97,7 @@ t.test("a dispute has Stripe's deadline", async t => {
   const dueBy = Math.floor((Date.now() + 7 * dayMs) / 1000)
   stripe.openDispute(page, { dueBy, amount: 1000 })
   await store.reconcile()
+  await waitForAlert(number)
 
   const deadline = new Date(dueBy * 1000).toISOString()
   t.match((await listAll(store))[0], { kind: 'dispute', order: number, amount: 10, deadline })
@@ -120,15 +130,16 @@ t.test('a plain shop is warned once it has its own products, and a backup keeps 
   t.strictSame(await listKinds(shop), [], 'the sample shop has nothing to lose')
 
   await shop.request('PUT', '/products/LP', { price: 29, quantity: 5 })
-  await waitFor('both alerts', async () => (await listKinds(shop)).join() === 'open-ordering,backup-missing')
+  await waitForKinds(shop, 'open-ordering,backup-missing')
 
   t.match(await shop.request('POST', '/backups'), { status: 200 })
-  t.strictSame(await listKinds(shop), ['open-ordering'])
+  await waitForKinds(shop, 'open-ordering')
   utimesSync(join(shop.dataDirectory, 'last-copy'), new Date(), new Date(Date.now() - 9.5 * dayMs))
+  await waitForKinds(shop, 'open-ordering,backup-missing')
   t.match((await listAll(shop))[1], { kind: 'backup-missing', message: '9 days old' })
 
   await shop.runOrThrow('backup', join(shop.directory, 'backup'))
-  t.strictSame(await listKinds(shop), ['open-ordering'])
+  await waitForKinds(shop, 'open-ordering')
   t.type((await shop.request('GET', '/page/backup')).data.lastAt, 'string')
   t.ok((await getFormat()) < recordsLogFormat)
 })
@@ -146,5 +157,5 @@ t.test('a webhook that has stopped is listed until it is removed', async t => {
   t.match(await waitFor('the alert', findStuck), { cause: 'stopped', subject: host })
 
   await store.runOrThrow('hooks', 'remove', `http://${host}/orders`)
-  t.equal(await findStuck(), null)
+  await waitFor('the alert to end', async () => (await findStuck()) === null)
 })

@@ -353,7 +353,10 @@ t.test('a buyer withdraws from two items one after the other, and their words st
   const withdraw = () =>
     waitFor('a turn', async () => (await store.requestAsBuyer('POST', '/withdrawals', second)).data ?? null)
   t.same(await withdraw(), await withdraw(), 'a retry gets the same receipt')
-  t.match(await findAlert(), { kind: 'withdrawal', cause: 'partial' })
+  t.match(await waitFor('the new alert', async () => (await findAlert()) ?? null), {
+    kind: 'withdrawal',
+    cause: 'partial',
+  })
   await waitForReceipt('The warped one')
 
   const logFiles = globSync(join(store.dataDirectory, '**/log.jsonl'))

@@ -51,6 +51,10 @@ async function listEmailAlerts() {
   return (await store.listAlerts()).filter(({ kind }) => kind === 'email-failed')
 }
 
+async function waitForNoEmailAlerts(): Promise<void> {
+  await waitFor('the email alerts to end', async () => (await listEmailAlerts()).length === 0)
+}
+
 t.test('setting up email mails nothing that is past, but what happens to old orders from then on', async t => {
   const { number } = await store.buy(cart, { email: 'old@example.org' })
   await store.refund(number, { total: 10 })
@@ -94,7 +98,7 @@ t.test('a buyer hears of each step once, and the seller of the first order and t
   advanceMinutes(1)
   t.match((await waitForEmail(to, /shipped/)).text, /Track package: https:.*RIGHT2/)
 
-  for (const name of ['Mara Typed', 'Again']) await store.requestAsBuyer('POST', '/withdrawals', { page, name })
+  for (const name of ['Mara Typed', 'Again']) await store.withdraw({ page, name })
   await waitForEmail(seller, /Needs attention: .*Withdrawal/)
   await store.refund(number, { total: 33.9 })
 
@@ -111,6 +115,7 @@ t.test('a rejected address fails at once, and can be fixed and resent; a slow em
   const slow = await store.buy(cart, { email: 'slow@example.org' })
   const { number } = await store.buy({ ...cart, delivery: 'At the show' }, { email: 'typo@example.org' })
   await waitForOutbox(number, 'confirmation failed')
+  await waitFor('the alert', async () => (await listEmailAlerts()).length > 0)
   t.match(await listEmailAlerts(), [{ order: number, cause: 'recipient-rejected' }])
 
   await store.requestOrThrow('PUT', `/orders/${number}/address`, { email: 'fixed@example.org' })
@@ -119,7 +124,7 @@ t.test('a rejected address fails at once, and can be fixed and resent; a slow em
   advanceMinutes(1)
   await waitForOutbox(number, 'confirmation sent, pickup sent')
   t.match(server.listEmailsTo('fixed@example.org')[1], { subject: 'ready for pickup', text: 'At the merch table' })
-  t.strictSame(await listEmailAlerts(), [])
+  await waitForNoEmailAlerts()
 
   acknowledgment.resolve()
   await waitForOutbox(slow.number, 'confirmation sent')
@@ -165,7 +170,7 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
     t.equal(new Set(messageIds).size, 1)
   }
   t.strictSame(server.listEmailsTo('erased@example.org'), [])
-  t.strictSame(await listEmailAlerts(), [])
+  await waitForNoEmailAlerts()
 })
 
 t.test('the seller gets further orders as one digest, and no alert twice', async t => {

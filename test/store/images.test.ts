@@ -95,7 +95,7 @@ t.test("a SKU's picture and its listing's images follow each other", async t => 
   await send('PUT', '/products/LP/picture', red)
   const listing = await waitFor('the listing', async () => {
     const listings: Listing[] = await store.requestOrThrow('GET', '/listings')
-    return listings.find(({ variants }) => variants[0]?.name === 'LP')
+    return listings.find(({ variants }) => variants[0]?.name === 'LP') ?? null
   })
   t.strictSame(await downloadImages(listing.id), [red])
 

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { findMatchingFiles } from '../support/store/plain-text.ts'
 import { createImage } from '../support/store/store-setup.ts'
 import { getRefundedCents, liveKey, startStripe, storeSettings, TestStore } from '../support/test-store.ts'
 import { waitFor } from '../support/wait.ts'
@@ -220,12 +221,11 @@ t.test('of several images that are saved for a product at once, buyers see one w
 })
 
 t.test("no file or response has the API key, and only record bodies have a buyer's address", async t => {
-  const search = await store.exec('grep', '-rli', liveKey, store.directory)
-  t.match(search, { status: 1, stdout: /^$/ })
+  t.strictSame(findMatchingFiles(store.directory, new RegExp(liveKey, 'i')), [])
 
-  const buyerPattern = 'mara@example|Example Street'
-  const buyerSearch = await store.exec('grep', '-rliE', '--exclude-dir=bodies', buyerPattern, store.directory)
-  t.match(buyerSearch, { status: 1, stdout: /^$/ })
+  const filesWithBuyer = findMatchingFiles(store.directory, /mara@example|Example Street/i)
+  const outsideBodies = filesWithBuyer.filter(path => !/(^|\/)bodies\//.test(path))
+  t.strictSame(outsideBodies, [])
 
   const invalidBodies = [
     { key: `${liveKey}!` },

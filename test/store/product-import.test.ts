@@ -21,7 +21,7 @@ writeFile('shopify.csv', shopify.csv)
 t.test('a plain file saves no listing and leaves the log format alone', async t => {
   writeFile('plain.csv', 'name,price,quantity\nSticker,2,10\n')
   t.notMatch(await runImport('plain.csv', '--yes'), /now uses format/)
-  t.match(await waitFor('the sticker', async () => (await listListings())[0]), { title: 'Sticker', version: 0 })
+  t.match(await waitFor('the sticker', async () => (await listListings())[0] ?? null), { title: 'Sticker', version: 0 })
 })
 
 t.test('nothing is saved or downloaded until the seller confirms', async t => {

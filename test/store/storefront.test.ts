@@ -59,9 +59,9 @@ const open = (t: Pick<Test, 'teardown'>, path = '/', options: BrowserContextOpti
 const getLink = (page: Page, name: string) => page.getByRole('link', { name, exact: true })
 const waitForHeading = (page: Page, name: string) => page.getByRole('heading', { name, level: 1 }).waitFor()
 
-/** The first poll shows that the page has been hydrated. */
+/** Opens a product page. Its first poll shows that it has been hydrated, unlike a late poll of the home page. */
 async function visit(page: Page, url: string): Promise<void> {
-  await Promise.all([page.waitForResponse(/store\/stock/), page.goto(url)])
+  await Promise.all([page.waitForResponse(/store\/stock\?variants=/), page.goto(url)])
 }
 
 t.test('until there is a store, `/` is the admin and there are no other pages', async t => {

@@ -88,6 +88,14 @@ export class TestStore extends TestShop {
     return checkout
   }
 
+  /** Withdraws as a buyer. It waits for its turn, because each client may send one withdrawal per second. */
+  withdraw(body: object) {
+    return waitFor('a turn to withdraw', async () => {
+      const response = await this.requestAsBuyer('POST', '/withdrawals', body)
+      return response.status !== 429 && response
+    })
+  }
+
   async getBuyerOrder(sessionId: string) {
     return (await this.requestAsBuyer('GET', `/checkout/${sessionId}`)).data
   }

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
@@ -7,6 +7,7 @@ import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
+import { readFilesBelow } from '../support/store/plain-text.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests the admin in a real browser, against a shop of real processes.
@@ -68,6 +69,7 @@ t.test('a cart is reserved and paid, and another browser sees the stock drop', a
 
   await reservation.getByRole('button', { name: 'Mark €37.99 as paid' }).click()
   await page.getByText(/^Order #\d+ is paid/).waitFor()
+  await stockLabel(page, 'Tux').filter({ hasText: '99' }).waitFor()
   t.equal(await stockLabel(page, 'Tux').textContent(), '99')
 })
 
@@ -131,10 +133,8 @@ t.test('a name and a note from the Register survive being offline and a reload, 
   })
   t.match(order, { state: 'held', buyer: { name }, note })
 
-  const logFiles = readdirSync(dataDirectory, { recursive: true, encoding: 'utf8' }).filter(path =>
-    /log\.(jsonl|ring)$/.test(path),
-  )
-  const log = logFiles.map(path => readFileSync(join(dataDirectory, path), 'latin1')).join('')
+  const logFiles = [...readFilesBelow(dataDirectory)].filter(([path]) => /log\.(jsonl|ring)$/.test(path))
+  const log = logFiles.map(([, content]) => content.toString('latin1')).join('')
   t.ok(log.includes(order.key ?? name), 'the order is in the log')
   t.notOk(log.includes(name) || log.includes(note), 'the name and the note are not')
 
@@ -233,6 +233,7 @@ t.test('importing a spreadsheet opens the shop, and each product gets the import
 
   await page.getByRole('link', { name: 'Sell in person' }).click()
   await stockLabel(page, 'Käsemesser').filter({ hasText: '4' }).waitFor()
+  await stockLabel(page, 'Kite').filter({ hasText: '7' }).waitFor()
   t.equal(await stockLabel(page, 'Kite').textContent(), '7', 'the stock of the sample with the same name is replaced')
 
   await addProduct('Kite', '2', '3')

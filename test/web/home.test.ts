@@ -3,6 +3,7 @@ import type { Page } from 'playwright-core'
 import t from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startStripe, storeSettings, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
 
@@ -57,7 +58,7 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
   const name = '<b>Lena</b> & Co'
   const { number, page: sessionId } = await store.buy((await store.addProduct({ quantity: 3 })).cart)
   await store.requestOrThrow('PUT', `/orders/${number}/address`, { name })
-  await store.requestAsBuyer('POST', '/withdrawals', { page: sessionId })
+  await store.withdraw({ page: sessionId })
 
   await owner.reload()
   const row = getAttention(owner).getByRole('link', { name: `Withdrawal by ${name}` })
@@ -73,7 +74,7 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
   await owner.getByRole('dialog').getByRole('button', { name: 'Cancel' }).click()
   await owner.getByRole('button', { name: 'Mark as resolved' }).click()
   await owner.getByText('Withdrawal marked as resolved.').waitFor()
-  t.strictSame(await store.listAlerts(), [])
+  await waitFor('the alert to end', async () => (await store.listAlerts()).length === 0)
 
   const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'counter', may: ['stock'] })
   const staff = await openHome(t, token)
@@ -94,7 +95,7 @@ t.test('refunds that are due, missing products and disputes are listed, each ord
 
   await store.requestOrThrow('PATCH', `/orders/${canceled.number}`, { state: 'cancelled' })
   await store.requestOrThrow('PATCH', `/orders/${waiting.number}`, { data: { missing: lines[0].name } })
-  await store.requestAsBuyer('POST', '/withdrawals', { page: disputed.page })
+  await store.withdraw({ page: disputed.page })
   stripe.openDispute(disputed.page)
   stripe.closeDispute(stripe.openDispute(lost.page).id, 'lost')
   await store.reconcile()

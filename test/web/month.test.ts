@@ -7,6 +7,7 @@ import { FakeClock } from '../support/fake-clock.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { scan } from '../support/scanner.ts'
 import { isSoak } from '../support/soak.ts'
+import { findMatchingFiles } from '../support/store/plain-text.ts'
 import { getRefundedCents, startStripe, TestStore } from '../support/test-store.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -209,10 +210,10 @@ t.test("the seller erases a buyer's data", async t => {
   await confirm('Erase data')
 
   t.strictSame(await store.requestOrThrow('GET', `/orders?search=${erased.email}`), [])
-  await waitFor('the data to leave every replica', async () => {
-    const { status } = await store.exec('grep', '-rqF', erased.email, store.dataDirectory)
-    return status === 1
-  })
+  await waitFor(
+    'the data to leave every replica',
+    () => findMatchingFiles(store.dataDirectory, erased.email).length === 0,
+  )
 })
 
 t.test('every email arrived, and only those in flight at the kill arrived twice', async t => {
@@ -245,10 +246,17 @@ t.test('parcels, stock and money agree', async t => {
   const { charged, refunded } = await store.getSales()
   t.equal(Math.round((charged - refunded) * 100), stripeCents)
 
+  // This year's report ends today, and the admin doesn't notice that the shop's clock has jumped.
+  await seller.reload()
+
   // The month may cross into a new year.
   const rows: string[] = []
   for (const year of new Set(orders.flatMap(order => [order.createdAt, order.updatedAt]).map(at => at?.slice(0, 4)))) {
     await goTo(seller, `sales/${year}`)
+    await waitFor(
+      `the report for ${year}`,
+      async () => (await seller.getByRole('combobox', { name: 'Period' }).inputValue()) === year,
+    )
     await seller.getByRole('heading', { name: 'Sales by month' }).waitFor()
     rows.push(...(await download('Export')))
   }

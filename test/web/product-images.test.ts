@@ -41,14 +41,23 @@ function readImage(url: string | null | undefined): Promise<unknown> {
 async function dropFiles(files: Record<string, Buffer>): Promise<void> {
   const entries = Object.entries(files).map(([name, bytes]) => [name, bytes.toString('base64')])
 
-  await page.evaluate(`{
+  // A view takes drops only after it is painted. It captures them, so a drop that reaches `main` was too early.
+  const dropScript = `(() => {
     const dataTransfer = new DataTransfer()
     for (const [name, base64] of ${JSON.stringify(entries)}) {
       const bytes = Uint8Array.from(atob(base64), character => character.charCodeAt(0))
       dataTransfer.items.add(new File([bytes], name, { type: 'image/' + name.split('.').at(-1) }))
     }
-    document.querySelector('main').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }))
-  }`)
+
+    const main = document.querySelector('main')
+    const drop = new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true })
+    main.ondrop = event => event.stopPropagation()
+    main.dispatchEvent(drop)
+    main.ondrop = null
+    return drop.defaultPrevented
+  })()`
+
+  await waitFor('the view to take the files', () => page.evaluate<boolean>(dropScript))
 }
 
 await t.test('the admin makes the thumbnail of an image from the API', async t => {

@@ -4,7 +4,6 @@ import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { scan } from '../support/scanner.ts'
 import { startStripe, TestStore } from '../support/test-store.ts'
-import { waitFor } from '../support/wait.ts'
 
 // Tests the Ship screen of an online store, from the address export to the tracking import.
 const browser = await launchBrowser()
@@ -23,8 +22,7 @@ const lines = [
   { name: 'TEE', quantity: 2 },
 ]
 const buy = (name: string, delivery = 'To Germany') => store.buy({ lines, delivery }, { name, address })
-const withdraw = ({ page }: CheckoutResponse) =>
-  waitFor('the rate limit to pass', async () => (await store.requestAsBuyer('POST', '/withdrawals', { page })).data)
+const withdraw = ({ page }: CheckoutResponse) => store.withdraw({ page })
 
 const [first, second, third] = [await buy('Buyer One'), await buy('=1+1 <b>Two</b>'), await buy('Buyer Three')]
 const [withdrawn, disputed] = [await buy('Buyer Four'), await buy('Buyer Five')]

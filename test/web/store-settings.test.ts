@@ -294,6 +294,7 @@ t.test('an online order shows its shipping address and can be refunded in part o
   await dialog.getByLabel(/^Reason/).fill('scratched')
   await click('Refund €3.90')
   await page.getByText('Reason for the refund: scratched').waitFor()
+  await waitFor('the partial refund', () => getRefundedCents(order) !== 0)
   t.equal(getRefundedCents(order), 390)
 
   await click('Cancel order')
@@ -484,6 +485,7 @@ t.test('staff can mark an unpaid store order as paid, which closes its checkout'
   await openAdmin(`orders/${number}`)
   await click('Mark as paid')
   await page.getByText('Paid outside Stripe').first().waitFor()
+  await waitFor('the checkout to close', () => stripe.get(sessionId).status !== 'open')
   t.equal(stripe.get(sessionId).status, 'expired')
 })
 

@@ -170,6 +170,7 @@ t.test(
 t.test('after a rush, the oldest 500 orders are shipped first', async t => {
   await openView('Ship')
   await getShipTab(orderCount).waitFor()
+  await page.locator('.parcels .who').nth(499).waitFor()
   t.equal(await page.locator('.parcels .who').count(), 500)
 
   const keystrokeMs = await measureKeystrokeMs('1Z999AA101', page.getByPlaceholder('Tracking number').first())
