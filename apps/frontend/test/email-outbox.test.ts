@@ -22,7 +22,12 @@ function queueConfirmation(number: number) {
 }
 
 /** Logs one order's steps, follows those after `firstIndex`, and returns what is queued for the buyer. */
-async function follow(steps: readonly Step[], firstIndex = 0, outbox = openOutbox()): Promise<string[]> {
+async function follow(
+  steps: readonly Step[],
+  firstIndex = 0,
+  outbox = openOutbox(),
+  isUpgrade = false,
+): Promise<string[]> {
   const entries = steps.map(({ payment, ...step }, offset) => ({
     ...({ type: 'order', number: 1, state: 'placed', key: 'store 1', packed: false, term: 1 } as const),
     ...{ until: 0, at: 1, created: 1, held: 0, expired: 0, returned: 0, lines: [], change: {} },
@@ -36,14 +41,16 @@ async function follow(steps: readonly Step[], firstIndex = 0, outbox = openOutbo
     outbox,
     positions: new PositionMap(),
     now: () => 1,
-    orders: { listActive: () => entries.slice(-1).map(toLoggedOrder) },
+    orders: { listSince: () => entries.slice(-1).map(toLoggedOrder) },
     orderEvents: {
       async *readAfter(index: number) {
         for (const entry of entries.slice(index)) yield { changes: [{ entry }], lastIndex: entry.index }
       },
     },
   }
-  await new EventFollower(deps as unknown as EventFollowerDeps).run(firstIndex, new AbortController().signal)
+  await new EventFollower(deps as unknown as EventFollowerDeps).run(firstIndex, new AbortController().signal, {
+    isUpgrade,
+  })
 
   const emails = (await outbox.list(1)).filter(({ kind }) => kind !== 'new-order')
   return emails.map(({ kind, refund }) => (refund ? `${kind} ${refund.amount}` : kind))
@@ -79,14 +86,16 @@ t.test(
   },
 )
 
-t.test("an order's past isn't mailed after an upgrade or a rebuild, except a pending confirmation", async t => {
+t.test("an order's past isn't mailed after an upgrade or a rebuild, except an unsent confirmation", async t => {
   const past = { withdrawnAt: 'last week', emailStatus: 'sent' }
   const legacyRefund: Step = { refunded: 10, payment: past }
   const firstSync: Step = { refunded: 10, payment: { ...past, refunded: 10 } }
 
   t.strictSame(await follow([reserve, pay, legacyRefund, firstSync], 3), [])
   t.strictSame(await follow([{ change: undefined }, withPayment({ refunded: 10 })]), [], 'a rebuilt order')
-  t.strictSame(await follow([reserve, { ...pay, payment: { emailStatus: 'pending' } }], 2), ['confirmation'])
+  t.strictSame(await follow([reserve, pay, legacyRefund], 3, openOutbox(), true), [])
+  t.strictSame(await follow([reserve, pay], 2, openOutbox(), true), ['confirmation'])
+  t.strictSame(await follow([reserve, pay], 2), [], 'email was off when the order was paid')
 })
 
 t.test('the next job runner goes on from the saved position', async t => {

@@ -89,6 +89,20 @@ t.test('an email that breaks the connection or is deferred holds up no other', a
   t.equal(await runRounds(3), 'queued queued sent sent sent sent')
 })
 
+t.test('a server that keeps deferring everything is reported, until it takes an email', async t => {
+  const { server, mailer, runRounds } = await setUp(t, 2)
+  server.rejectRecipient = () => '451 4.3.0 Try again later'
+
+  await runRounds(1)
+  t.strictSame(mailer.problems.get(), {}, 'greylisting is no problem')
+  t.equal(await runRounds(4), 'queued queued')
+  t.match(mailer.problems.get(), { account: { reason: 'deferred' } })
+
+  server.rejectRecipient = () => null
+  t.equal(await runRounds(1), 'sent sent')
+  t.strictSame(mailer.problems.get(), {})
+})
+
 t.test("an email isn't sent again because the outbox couldn't be written", async t => {
   const { server, records, runRounds } = await setUp(t, 1)
   const { write } = records

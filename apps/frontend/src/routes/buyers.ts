@@ -60,13 +60,16 @@ function registerEditRoutes(app: Service, deps: AppDeps): void {
         'a new email address': { email: 'buyer@example.com' },
       },
       response: dataEnvelope(Buyer),
-      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING'],
+      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING', 'PAYMENT_DOWN'],
     }),
     async request => {
       const { number } = await requireOrder(deps, request.params.number)
 
       // A partial address needs the rest from Stripe, if the backfill hasn't reached this order.
-      await findBuyer(deps, number).catch(rethrowUnexpected)
+      const { address } = request.body
+      const isPartial = address && ['line1', 'postal_code', 'city', 'country'].some(member => !(member in address))
+      const earlierBuyer = findBuyer(deps, number)
+      await (isPartial ? earlierBuyer : earlierBuyer.catch(rethrowUnexpected))
 
       const { buyer } = await buyers.correct(number, request.body, access.getCaller(request).tokenName)
       return { data: buyer }

@@ -100,7 +100,10 @@ export class EmailJob {
     const unsubscribe = shared.records.subscribe(recordPaths.emailOutbox, () => void this.#buyerRound.run())
     this.#isSending = true
 
-    const tasks = [this.#follower.run(firstIndex, signal), this.#tickWhileEmailIsOn(signal)]
+    const tasks = [
+      this.#follower.run(firstIndex, signal, { isUpgrade: !this.#hasSeenEmailOff }),
+      this.#tickWhileEmailIsOn(signal),
+    ]
     try {
       await Promise.race(tasks)
     } finally {

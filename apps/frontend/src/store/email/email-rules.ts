@@ -77,7 +77,7 @@ export function isWaitingForUndo(email: OutboxEmail, now: number): boolean {
 }
 
 /** Whether a queued email would now tell the buyer something that is no longer so. */
-export function isOutdated(email: OutboxEmail, { state, packed, payment }: StoreOrder): boolean {
+export function isOutdated(email: OutboxEmail, { state, packed, payment, data }: StoreOrder): boolean {
   if (payment.isVoid) return true
 
   switch (email.kind) {
@@ -87,7 +87,7 @@ export function isOutdated(email: OutboxEmail, { state, packed, payment }: Store
       return state !== 'placed'
     case 'shipped':
     case 'pickup':
-      return state !== 'placed' || packed !== true
+      return state !== 'placed' || packed !== true || data?.pickedUpAt !== undefined
     case 'refunded':
       return (payment.refunded ?? 0) < (email.refund?.amount ?? 0)
     default:

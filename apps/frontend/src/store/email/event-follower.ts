@@ -7,11 +7,14 @@ import type { Outbox, OutboxEdit } from './outbox.ts'
 /** The position is also saved after this many log entries without an email, which bounds the replay after a restart. */
 const maxUnsavedEntries = 10_000
 
+/** Older releases retried a confirmation for this long, and noted it in the order only once that had ended. */
+const legacyRetryWindowMs = 25 * 60 * 60_000
+
 export interface EventFollowerDeps {
   readonly outbox: Outbox
   readonly orderEvents: Pick<OrderEventReader, 'readAfter'>
   readonly positions: PositionMap
-  readonly orders: Pick<StoreOrders, 'listActive'>
+  readonly orders: Pick<StoreOrders, 'listSince'>
   /** In ms since 1970. */
   readonly now: () => number
 }
@@ -24,14 +27,17 @@ export class EventFollower {
     this.#deps = deps
   }
 
-  /** Runs until `signal` aborts. If no position is saved yet, it begins after the log index `firstIndex`. */
-  async run(firstIndex: number, signal: AbortSignal): Promise<void> {
+  /**
+   * Runs until `signal` aborts. If no position is saved yet, it begins after the log index `firstIndex`. `isUpgrade`
+   * means that email was already on before then.
+   */
+  async run(firstIndex: number, signal: AbortSignal, { isUpgrade = false } = {}): Promise<void> {
     const { outbox, orderEvents, positions } = this.#deps
     const { position } = outbox
     let savedIndex = position === null ? firstIndex : positions.toIndex(position)
 
-    const pendingConfirmations = await this.#findPendingConfirmations()
-    await outbox.update(pendingConfirmations, position === null ? positions.toPosition(savedIndex) : undefined)
+    const unsent = position === null && isUpgrade ? await this.#findUnsentConfirmations() : []
+    await outbox.update(unsent, position === null ? positions.toPosition(savedIndex) : undefined)
 
     for await (const { changes, lastIndex } of orderEvents.readAfter(savedIndex, signal)) {
       const edits: OutboxEdit[] = []
@@ -46,15 +52,16 @@ export class EventFollower {
     }
   }
 
-  /** Older releases kept unsent confirmations in the orders. */
-  async #findPendingConfirmations(): Promise<OutboxEdit[]> {
+  /** Finds the recent paid orders that an older release was still trying to confirm. */
+  async #findUnsentConfirmations(): Promise<OutboxEdit[]> {
     const { orders, now } = this.#deps
     const confirmation = createQueuedEmail('confirmation', now())
     const edits: OutboxEdit[] = []
 
-    for await (const order of orders.listActive()) {
-      if (withPayment(order)?.payment.emailStatus !== 'pending') continue
-      edits.push({ number: order.number, edit: emails => addEmails(emails, [confirmation]) })
+    for await (const order of orders.listSince(now() - legacyRetryWindowMs)) {
+      const payment = withPayment(order)?.payment
+      const isUnsent = order.state === 'placed' && payment?.status === 'paid' && payment.emailStatus === undefined
+      if (isUnsent) edits.push({ number: order.number, edit: emails => addEmails(emails, [confirmation]) })
     }
 
     return edits

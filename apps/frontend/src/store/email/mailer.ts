@@ -13,6 +13,9 @@ export const retryBackoff = { initialMs: 1000, maxMs: 5 * 60_000 }
 /** A connection that drops this often in a row is a problem. Servers also close idle ones, which isn't. */
 const maxUnreportedFailures = 2
 
+/** Greylisting defers an email once or twice. More deferrals than this in a row are a problem. */
+const maxUnreportedDeferrals = 6
+
 /** A problem that hasn't come up for this long is over, because a waiting email would have run into it again. */
 const problemLifetimeMs = 3 * retryBackoff.maxMs
 
@@ -42,6 +45,7 @@ export class Mailer {
   readonly #deps: MailerDeps
   #connection: { account: MailAccount; transporter: Transporter } | null = null
   #failureCount = 0
+  #deferralCount = 0
   #blockedUntil = Number.NEGATIVE_INFINITY
   #lastFailureAt: number
   #retryCause: string | null = null
@@ -66,7 +70,10 @@ export class Mailer {
     const isFixed = this.#retryCause !== null && cause !== this.#retryCause
     this.#retryCause = cause
 
-    if (isFixed) this.#endBackoff()
+    if (isFixed) {
+      this.#endBackoff()
+      await this.setProblem('contact', null)
+    }
     if (isFixed || clock.now() - this.#lastFailureAt > problemLifetimeMs) await this.setProblem('account', null)
     return isFixed
   }
@@ -87,7 +94,10 @@ export class Mailer {
     // A late failure of the previous account says nothing about the new one.
     if (mailAccount !== account.mailAccount) return failure && { reason: 'deferred' }
 
+    this.#deferralCount = failure?.reason === 'deferred' ? this.#deferralCount + 1 : 0
+
     if (failure !== null && isAccountFailure(failure)) this.#backOff(failure, failureCount + 1)
+    else if (failure !== null && this.#deferralCount > maxUnreportedDeferrals) this.#reportDeferrals(failure)
     else this.#recover()
     return failure
   }
@@ -115,6 +125,13 @@ export class Mailer {
 
     if (failure.reason === 'unreachable' && failureCount < maxUnreportedFailures) return
     if (this.problems.get().account === undefined) warn(`emails can't be sent, and stay queued: ${failure.reason}`)
+    void this.setProblem('account', failure)
+  }
+
+  /** Each deferred email has its own backoff, so the others can still be tried. */
+  #reportDeferrals(failure: EmailFailure): void {
+    this.#endBackoff()
+    this.#lastFailureAt = this.#deps.clock.now()
     void this.setProblem('account', failure)
   }
 
