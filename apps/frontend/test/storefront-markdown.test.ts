@@ -20,6 +20,12 @@ t.test('Markdown becomes paragraphs, lists, headings, and links', async t => {
   t.equal(flattenRichText(parseMarkdown('A**b**\n\n- c\n- d')), 'Ab c d')
 })
 
+t.test('plain text keeps its numbers and asterisks', async t => {
+  const dates = [{ attributes: { value: 12 } }, { attributes: { value: 15 } }]
+  t.match(parseMarkdown('12. Mai Berlin\n15. Mai Hamburg'), [{ tag: 'ol', children: dates }])
+  t.equal(parse('30*40*2 cm for Kund*innen und Händler*innen'), 'p(30*40*2 cm for Kund*innen und Händler*innen)')
+})
+
 t.test('HTML and unsafe links stay text', async t => {
   const links = ['javascript:alert(1)', 'JaVa&#115;cript:x', 'data:text/html,x', '//example.org', 'file:///x']
   for (const link of links) t.notMatch(parse(`[a](${link})`), /a=(?!https?:)/, link)

@@ -23,7 +23,7 @@ export type RichTextNode = string | RichTextElement
 
 export interface RichTextElement {
   readonly tag: string
-  readonly attributes?: { readonly href?: string; readonly start?: number }
+  readonly attributes?: { readonly href?: string; readonly start?: number; readonly value?: number }
   readonly children: RichTextNode[]
 }
 

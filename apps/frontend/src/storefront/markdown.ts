@@ -6,6 +6,9 @@ const maxNesting = 20
 
 const safeLinkPattern = /^(https?:\/\/|mailto:|tel:)/i
 
+/** An asterisk between letters or digits is text, as in `30*40 cm` or the German `Kund*innen`. */
+const asteriskInWordPattern = /(?<=[\p{L}\p{N}])\*(?=[\p{L}\p{N}])/gu
+
 let parser: Parser | undefined
 
 /** HTML and images are off. So is indented code, because policies written as plain text often indent lines. */
@@ -21,7 +24,7 @@ function createParser(): Parser {
 /** Parses the seller's Markdown into elements and text. A line break stays a line break, as in an address. */
 export function parseMarkdown(text: string): RichTextNode[] {
   parser ??= createParser()
-  const tokens = parser.parse(text, {})
+  const tokens = parser.parse(text.replace(asteriskInWordPattern, '\\*'), {})
   const topHeading = tokens.flatMap(({ type, tag }) => (type === 'heading_open' ? [tag] : [])).sort()[0]
 
   const root: RichTextNode[] = []
@@ -52,6 +55,12 @@ function toElement(token: Token, topHeading: string | undefined): RichTextElemen
   // The page's title is its only `h1`.
   if (type === 'heading_open') return { tag: tag === topHeading ? 'h2' : 'h3', children: [] }
   if (type === 'link_open') return { tag, attributes: { href: String(token.attrGet('href')) }, children: [] }
+
+  // The seller's numbers may be dates, or clauses with gaps.
+  if (type === 'list_item_open' && token.info !== '') {
+    return { tag, attributes: { value: Number(token.info) }, children: [] }
+  }
+
   return start === null ? { tag, children: [] } : { tag, attributes: { start: Number(start) }, children: [] }
 }
 

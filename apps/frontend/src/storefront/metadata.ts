@@ -65,7 +65,7 @@ function findPreviewImage({ store, content }: StorefrontPageData): BrandImage | 
 function toSchema(product: ProductContent, { store }: StorefrontPageData, shopUrl: string): object {
   const url = shopUrl + product.link
 
-  const offers = product.variants.map(({ name, values, price, available }) => {
+  const offers = product.variants.map(({ name, values, price, available, inCarts }) => {
     const query = new URLSearchParams(values.map((value, index): [string, string] => [`option${index + 1}`, value]))
     return {
       '@type': 'Offer',
@@ -74,7 +74,7 @@ function toSchema(product: ProductContent, { store }: StorefrontPageData, shopUr
       url: query.size === 0 ? url : `${url}?${query}`,
       price,
       priceCurrency: store.currency,
-      availability: `https://schema.org/${available > 0 ? 'InStock' : 'OutOfStock'}`,
+      availability: `https://schema.org/${available + inCarts > 0 ? 'InStock' : 'OutOfStock'}`,
       availabilityStarts: store.state === 'soon' ? store.opens : undefined,
     }
   })

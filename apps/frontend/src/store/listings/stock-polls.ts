@@ -52,5 +52,7 @@ export class StockPolls {
 }
 
 function encodeResponse(json: string): StockResponse {
-  return { json, etag: `W/"${hashToDigits(json)}"`, gzipped: json.length < minCompressedBytes ? null : gzipSync(json) }
+  // The result of `gzipSync` is a slice of a much larger buffer, which the cache would keep alive.
+  const gzipped = json.length < minCompressedBytes ? null : Buffer.from(new Uint8Array(gzipSync(json)).buffer)
+  return { json, etag: `W/"${hashToDigits(json)}"`, gzipped }
 }

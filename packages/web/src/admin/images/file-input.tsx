@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 
 /** Some systems report no type for these formats. */
 const imageExtensionPattern = /\.(?:heic|heif|avif|webp|tiff?)$/i
@@ -45,7 +45,7 @@ export function useImageDrop(onFiles: (files: File[]) => void): void {
   const latestOnFiles = useRef(onFiles)
   latestOnFiles.current = onFiles
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     const takeDrop = (event: DragEvent) => {
       const files = [...(event.dataTransfer?.files ?? [])]
       if (!files.some(({ type, name }) => type.startsWith('image/') || imageExtensionPattern.test(name))) return

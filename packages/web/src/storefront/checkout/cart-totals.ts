@@ -58,7 +58,9 @@ export const isCountryUnserved = computed(
 export const selectedDelivery = computed(() => {
   const { delivery, deliveryIndex } = cart.value
   const chosen = findDeliveryOption(deliveryOptions.value, delivery, deliveryIndex)
-  return chosen ?? (isCountryUnserved.value ? undefined : deliveryOptions.value[0])
+  if (chosen !== undefined || isCountryUnserved.value) return chosen
+
+  return deliveryOptions.value.find(option => !isPickupMethod(option)) ?? deliveryOptions.value[0]
 })
 
 export const cartSubtotal = computed(() =>

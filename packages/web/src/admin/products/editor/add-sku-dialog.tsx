@@ -1,5 +1,5 @@
-import type { Product } from '@bazaar/contract'
-import { maxListingLabelLength } from '@bazaar/contract/listing-rules'
+import type { ListingImage, Product } from '@bazaar/contract'
+import { maxListingImages, maxListingLabelLength } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
@@ -9,6 +9,7 @@ import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { SearchField, TextField } from '../../ui/fields.tsx'
 import { Notice } from '../../ui/layout.tsx'
+import { listingsBySku } from '../listing-state.ts'
 import { ProductTitle, productSearchProps, useProductSearch } from '../product-search.tsx'
 import type { EditorProps } from './editor-state.ts'
 import { findVariantByValues, insertVariant, updateOption } from './option-edits.ts'
@@ -60,7 +61,11 @@ export function AddSkuDialog({ form, edit, onClose }: EditorProps & { onClose: (
 
   return (
     <Dialog key="values" title={product.title ?? product.name} onClose={onClose}>
-      <p class="quiet">{t('It becomes a variant of this product, and keeps its SKU, price, and stock.')}</p>
+      <p class="quiet">
+        {t(
+          'It becomes a variant of this product, and keeps its SKU, price, stock, and images. This product’s description replaces its own.',
+        )}
+      </p>
       {form.options.map(
         (option, index) =>
           option.values.length > 0 && (
@@ -90,5 +95,20 @@ function addSku(form: ProductForm, product: Product, values: string[]): ProductF
 
   const { name, title = name } = product
   const sku = describeSku({ product, isActive: true }, title, form.price, formatPlainAmount)
-  return insertVariant(extended, { ...createVariant(values), key: name, name, ...sku })
+
+  const { cover, others } = findSkuImages(name)
+  const newImages = [cover ?? [], others].flat().filter(({ id }) => !form.images.some(image => image.id === id))
+  const images = [...form.images, ...newImages].slice(0, maxListingImages)
+
+  const variant = { ...createVariant(values), key: name, name, ...sku, image: cover?.id ?? null }
+  return insertVariant({ ...extended, images }, variant)
+}
+
+/** A product brings all of its images along, and a variant of another product only its own. */
+function findSkuImages(name: string): { cover: ListingImage | undefined; others: ListingImage[] } {
+  const { images = [], variants = [] } = listingsBySku.peek().get(name) ?? {}
+  const ownImageId = variants.find(variant => variant.name === name)?.image
+  const cover = images.find(({ id }) => id === ownImageId) ?? images[0]
+
+  return { cover, others: variants.length === 1 ? images.filter(image => image !== cover) : [] }
 }

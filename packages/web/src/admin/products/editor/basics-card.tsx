@@ -39,7 +39,7 @@ export function BasicsCard({ form, errors, edit, onUploadingChange }: BasicsCard
         {t('Images')}
         <ImageListEditor
           images={form.images}
-          onChange={images => set({ images: [...images] })}
+          onChange={images => edit(current => replaceImages(current, images))}
           onBusyChange={onUploadingChange}
         />
       </div>
@@ -67,4 +67,14 @@ function pasteLink(event: ClipboardEvent): void {
 
   // Unlike setting the value, `execCommand` keeps the browser's undo history.
   if (link !== null && document.execCommand('insertText', false, link)) event.preventDefault()
+}
+
+/** An image that is removed from the gallery is also removed from the variants that show it. */
+function replaceImages(form: ProductForm, images: Readonly<ProductForm['images']>): ProductForm {
+  const removedIds = form.images.map(({ id }) => id).filter(id => !images.some(image => image.id === id))
+  const variants = form.variants.map(variant =>
+    variant.image !== null && removedIds.includes(variant.image) ? { ...variant, image: null } : variant,
+  )
+
+  return { ...form, images: [...images], variants }
 }

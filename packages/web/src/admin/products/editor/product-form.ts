@@ -147,7 +147,7 @@ export function toListingFields(form: ProductForm): ListingFields {
   const variants = form.variants.flatMap(variant => {
     const { name, image } = variant
     if (name === null) return []
-    return { name, values: getChosenValues(variant), ...(image !== null && images.includes(image) && { image }) }
+    return { name, values: getChosenValues(variant), ...(image !== null && { image }) }
   })
 
   return {

@@ -1,5 +1,5 @@
 import type { Listing } from '@bazaar/contract'
-import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { formatVariantTitle, maxListingImages } from '@bazaar/contract/listing-rules'
 import { fetchListingBySku, findKnownSku, loadListings, writeListing } from '../listing-state.ts'
 
 type ListedVariant = Listing['variants'][number]
@@ -13,7 +13,11 @@ export async function splitOffVariant(listing: Listing, name: string): Promise<L
   const imagesOf = (variants: readonly ListedVariant[]) => {
     const isUnrelated = (id: string) =>
       listing.variants.some(({ image }) => image === id) && !variants.some(({ image }) => image === id)
-    return listing.images.map(({ id }) => id).filter(id => !isUnrelated(id))
+    const galleryIds = listing.images.map(({ id }) => id).filter(id => !isUnrelated(id))
+
+    // A large group from an earlier release has more variant images than fit in its gallery.
+    const ids = new Set([...galleryIds, ...variants.flatMap(({ image }) => image ?? [])])
+    return [...ids].slice(0, maxListingImages)
   }
 
   const toOwnProduct = (single: ListedVariant) => ({
@@ -35,6 +39,7 @@ export async function splitOffVariant(listing: Listing, name: string): Promise<L
   const [first] = remaining
   const rest = first && (await fetchListingBySku(first.name))
   if (rest?.variants.length === 1 && first) await writeListing(rest, toOwnProduct(first))
+  else if (rest) await writeListing(rest, { images: imagesOf(remaining) })
 
   await loadListings()
   return created
