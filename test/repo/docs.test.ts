@@ -111,7 +111,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/Hold items while a customer pays/, /minutes/, readFrontendConstant('payMinutes')],
   [/at most/, /shipping methods/, readContractConstant('maxShippingMethods')],
   [/shipping methods/, /policies/, readContractConstant('maxPolicies')],
-  [/admin scales images/, /Mi?B/, readFrontendConstant('maxImageBytes') / MiB],
+  [/GIF file of up to/, /Mi?B/, readContractConstant('maxImageBytes') / MiB],
   [/restore.* skips/, /numbers/, readContractConstant('minOrderNumberGap')],
   [/leader writes nothing/, /s\b/, readOrderConstant('leaderLeaseMs') / 1000],
 ]

@@ -86,7 +86,7 @@ export const OrderNote = strictObject({
 export type OrderNote = Static<typeof OrderNote>
 
 /** What a buyer wrote to withdraw from part of an order. `at` matches an entry of the order's `payment.withdrawals`. */
-const WithdrawnItems = Type.Object({ at: Type.String(), items: Type.String() })
+export const WithdrawnItems = Type.Object({ at: Type.String(), items: Type.String() })
 
 export type WithdrawnItems = Static<typeof WithdrawnItems>
 
