@@ -15,6 +15,9 @@ import {
 } from './buyer-entry.ts'
 import { BuyerPages, type BuyerRecords } from './buyer-pages.ts'
 
+/** How many pages one list of orders reads at once. Search results can be spread over a hundred. */
+const maxConcurrentReads = 8
+
 export interface BuyerDirectoryDeps {
   readonly records: BuyerRecords
   /** For timers. */
@@ -47,15 +50,20 @@ export class BuyerDirectory {
     const found = new Map<number, BuyerRecord>()
     if (numbersByPath.size > 0) await this.pages.refresh()
 
-    for (const [path, pageNumbers] of numbersByPath) {
-      const { entries } = await this.pages.read(path)
+    // The readers share one iterator, so each page is read once.
+    const queue = numbersByPath.entries()
+    const readPages = async () => {
+      for (const [path, pageNumbers] of queue) {
+        const { entries } = await this.pages.read(path)
 
-      for (const number of pageNumbers) {
-        const entry = entries.get(number)
-        if (entry !== undefined) found.set(number, toBuyerRecord(entry))
+        for (const number of pageNumbers) {
+          const entry = entries.get(number)
+          if (entry !== undefined) found.set(number, toBuyerRecord(entry))
+        }
       }
     }
 
+    await Promise.all(Array.from({ length: Math.min(numbersByPath.size, maxConcurrentReads) }, readPages))
     return found
   }
 

@@ -14,8 +14,8 @@ import {
 import { LRUCache } from 'lru-cache'
 import type { RecordStore } from '../records/record-store.ts'
 
-/** How many pages stay in memory. Each takes about 80 KB. */
-const maxCachedPages = 50
+/** How many pages stay in memory, at about 80 KB each. That covers 100 search results that are all far apart. */
+const maxCachedPages = 128
 
 /** The most edits that wait to be written. More are rejected. */
 export const maxPendingEdits = 5000
