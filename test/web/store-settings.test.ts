@@ -277,7 +277,12 @@ async function buyAndPay(quantity = 1, options: PaymentOptions = {}): Promise<Or
   stripe.pay(data.page, options)
   await waitFor('the payment', async () => (await read<{ state: string }>(`/checkout/${data.page}`)).state === 'paid')
 
-  return read(`/orders/${data.number}`)
+  // Recording the confirmation changes the order, and a dialog that was opened before would ask again.
+  const { mail } = await read<{ mail: object | null }>('/store')
+  return waitFor('the confirmation', async () => {
+    const order = await read<OrderDetails>(`/orders/${data.number}`)
+    return (mail === null || order.payment?.emailStatus !== undefined) && order
+  })
 }
 
 const getRefundedCents = ({ payment }: OrderDetails) =>
@@ -513,7 +518,7 @@ t.test('going live asks first, voids the test orders, and leaves a closed store 
   t.match(await read('/store'), { isTest: true })
 
   await click('Go live', dialog)
-  await page.getByText('Stripe is connected in live mode.').waitFor()
+  await page.getByLabel(/^Secret key/).waitFor({ state: 'detached' })
   t.match(await read('/store'), { isTest: false, state: 'closed' })
 
   await openAdmin('orders/1')

@@ -285,7 +285,7 @@ t.test('an invitation signs in a staff member, who is told when they’re remove
   t.equal(await staffPage.getByLabel('Reason').inputValue(), 'damaged')
 
   await staffPage.getByRole('button', { name: 'Adjust', exact: true }).click()
-  await staffPage.getByText('49,997 to sell').waitFor()
+  await staffPage.getByRole('row', { name: /damaged.*49,997/ }).waitFor()
 })
 
 const shipmentCount = isSoak ? 150 : 30

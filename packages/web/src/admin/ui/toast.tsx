@@ -32,7 +32,10 @@ export function ToastRegion() {
   // A toast stays for as long as the pointer or the focus is on it.
   useEffect(() => {
     if (toast === null || isHeld) return
-    const timer = setTimeout(hideToast, toast.durationMs ?? (toast.onUndo ? undoToastDurationMs : toastDurationMs))
+
+    // Effects are cleaned up late, so this timer can fire after the next toast has appeared.
+    const hideIfCurrent = () => currentToast.peek() === toast && hideToast()
+    const timer = setTimeout(hideIfCurrent, toast.durationMs ?? (toast.onUndo ? undoToastDurationMs : toastDurationMs))
     return () => clearTimeout(timer)
   }, [toast, isHeld])
 
