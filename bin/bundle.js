@@ -17,6 +17,9 @@ const root = join(import.meta.dirname, '..')
 const stagingDirectory = join(root, '.bazaar/next')
 const isPackageBuild = process.argv.includes('--package')
 
+// esbuild inherits this soft limit. Without it, a build beside a running shop takes more memory than a t2.micro has.
+process.env.GOMEMLIMIT ??= '256MiB'
+
 /** Bundled CommonJS packages expect these variables. */
 const commonJsShim = `import { createRequire as requireFrom } from 'node:module'
 const require = requireFrom(import.meta.url)
