@@ -175,7 +175,7 @@ t.test('a shortage that two people count is deducted once, and tabs share their 
   for (const page of [ben, anna]) {
     await page.getByRole('link', { name: page === ben ? 'Finish, 1 counted' : 'Finish, 2 counted' }).click()
     await page.getByRole('button', { name: /^Save \d counts?$/ }).click()
-    await page.getByText(/^\d+ products, /).waitFor()
+    await page.getByText(/^\d+ products(,|$)/).waitFor()
   }
 
   t.equal((await callApi<{ onShelf: number }>('GET', '/products/SKU-2')).onShelf, onShelf - 3)
