@@ -90,6 +90,20 @@ export const frontendSettings = {
     expected: 'networks such as 10.0.0.0/8',
     tryParseItem: parseNetwork,
   }),
+  publicUrl: defineSetting({
+    hint: 'URL',
+    help: 'URL at which customers reach the shop, such as https://shop.example; used in every link to the shop',
+    defaultValue: '',
+    expected: 'a URL such as https://shop.example',
+    tryParse: input => (input === '*' ? undefined : parseOrigin(input)),
+  }),
+  backupTo: defineSetting({
+    hint: 'DIR|s3://BUCKET/PREFIX',
+    help: 'back up every night to this directory or S3 bucket',
+    defaultValue: '',
+    expected: 'a directory or a URL such as s3://bucket/shop',
+    tryParse: input => (input.startsWith('s3://') ? input : parsePath(input)),
+  }),
   tlsCert: fileSetting('certificate for HTTPS; reloaded when it changes'),
   tlsKey: fileSetting("the certificate's private key"),
 }
