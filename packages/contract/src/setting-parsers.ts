@@ -7,8 +7,13 @@ import { getCurrencyDecimals } from './money.ts'
 /** TCP port numbers have 16 bits. */
 export const maxPort = 65_535
 
+/** The longest public URL. A checkout's return URL begins with it, and is limited too. */
+const maxPublicUrlLength = 500
+
 const msPerUnit: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 const nodeAddressPattern = /^([\w-]+)=(?:\[([\da-f:]+)\]|([\w.-]+)):(\d+)$/i
+const hostnamePattern = /^([\w-]+(\.[\w-]+)*\.?|\[[\da-f:]+\])$/
+const urlPathPattern = /^(\/([\w.~-]|%[\da-f]{2})+)*$/i
 
 /** Rejects the empty string, which is what a shell passes for an unset variable. */
 export function parseNonEmpty(input: string): string | undefined {
@@ -55,6 +60,31 @@ export function parseOrigin(input: string): string | undefined {
 
   const isBareOrigin = url.href === `${url.origin}/` && !/[?#]/.test(input)
   return isBareOrigin ? url.origin : undefined
+}
+
+/**
+ * Normalizes a URL to what browsers use: a lowercase ASCII host, no default port, and no trailing slash.
+ *
+ * @throws Error that says what is wrong with it
+ */
+export function parsePublicUrl(input: string): string {
+  // This error doesn't quote the input, because it may contain a password.
+  if (input.includes('@')) throw new Error('must not contain a user name or password')
+
+  const reject = (rule: string) => new Error(`must ${rule}, got ${JSON.stringify(input)}`)
+  const url = /^https?:\/\/\S+$/i.test(input.trim()) ? URL.parse(input.trim()) : null
+  if (url === null || !hostnamePattern.test(url.hostname)) throw reject('be a full URL such as https://shop.example')
+  if (/[?#]/.test(input)) throw reject('not contain ? or #')
+
+  const isListenAddress = url.hostname === '0.0.0.0' || url.hostname === '[::]' || url.port === '0'
+  if (isListenAddress) throw reject('be a URL that customers can open, not an address to listen on')
+
+  const path = url.pathname.replace(/\/+$/, '')
+  if (!urlPathPattern.test(path)) throw reject('have a path of letters, digits and hyphens, such as /store')
+
+  const publicUrl = url.origin + path
+  if (publicUrl.length > maxPublicUrlLength) throw reject(`have at most ${maxPublicUrlLength} characters`)
+  return publicUrl
 }
 
 /** Accepts an IP address or a CIDR range such as `10.0.0.0/8`. */

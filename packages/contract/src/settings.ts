@@ -11,6 +11,7 @@ import {
   parseNonEmpty,
   parseOrigin,
   parsePath,
+  parsePublicUrl,
 } from './setting-parsers.ts'
 
 /** An upper bound for `--replicas`. Each additional replica lengthens the worst-case leader election. */
@@ -90,13 +91,13 @@ export const frontendSettings = {
     expected: 'networks such as 10.0.0.0/8',
     tryParseItem: parseNetwork,
   }),
-  publicUrl: defineSetting({
+  /** Has no trailing slash, and may have a path. It's '' if the flag is omitted. */
+  publicUrl: {
     hint: 'URL',
     help: 'URL at which customers reach the shop, such as https://shop.example; used in every link to the shop',
     defaultValue: '',
-    expected: 'a URL such as https://shop.example',
-    tryParse: input => (input === '*' ? undefined : parseOrigin(input)),
-  }),
+    parse: parsePublicUrl,
+  },
   backupTo: defineSetting({
     hint: 'DIR|s3://BUCKET/PREFIX',
     help: 'back up every night to this directory or S3 bucket',
