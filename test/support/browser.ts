@@ -1,5 +1,5 @@
 import axe from 'axe-core'
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
+import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { startChromium } from './chromium.ts'
 
@@ -45,6 +45,12 @@ export async function openPage(
   await page.getByRole('navigation').first().waitFor()
 
   return page
+}
+
+/** Presses a button by keyboard. Unlike `click`, Playwright's `press` doesn't wait until the button is enabled. */
+export function pressButton(button: Locator): Promise<void> {
+  const enabled = button.page().locator(':enabled:not([aria-disabled=true])')
+  return button.and(enabled).press('Enter')
 }
 
 /** Runs axe on the page. Injecting it with `evaluate` works despite the page's Content Security Policy. */

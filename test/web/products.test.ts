@@ -1,6 +1,6 @@
 import type { Listing } from '@bazaar/contract'
 import t from 'tap'
-import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { startStripe, TestStore } from '../support/test-store.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -13,7 +13,7 @@ const browser = await launchBrowser()
 const page = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`)
 
 const getField = (label: string) => page.getByRole('textbox', { name: new RegExp(`^${label}(?! of)`) })
-const click = (name: string) => page.getByRole('button', { name, exact: true }).press('Enter')
+const click = (name: string) => pressButton(page.getByRole('button', { name, exact: true }))
 const getProduct = (name: string) => store.requestOrThrow('GET', `/products/${encodeURIComponent(name)}`)
 
 async function getListing(sku: string): Promise<Listing> {
@@ -157,6 +157,8 @@ t.test('a variant can be split off, and added again', async t => {
   })
 
   await openEditor('A')
+  t.ok(await getField('Title').isEnabled(), 'a product that someone else has just created doesn’t look archived')
+
   await click('Manage')
   await click('Split off Second')
   await page.getByRole('heading', { name: 'Artist - First' }).waitFor()

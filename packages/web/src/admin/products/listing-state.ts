@@ -8,7 +8,7 @@ import { setMapEntry } from '../../shared/storage.ts'
 import { sendMutation } from '../outbox.ts'
 import { applyProductChanges, indexByName, products } from '../shop-state.ts'
 import type { KnownSku } from './editor/product-form.ts'
-import { fetchInactiveProducts, getProductPath } from './product-api.ts'
+import { fetchInactiveProducts, fetchProductsByName, getProductPath } from './product-api.ts'
 
 /** The listings that are more than one bare SKU, or null until they have loaded. A large shop may have none. */
 export const customListings = signal<readonly Listing[] | null>(null)
@@ -44,6 +44,15 @@ export function findKnownSku(name: string): KnownSku | undefined {
   const active = products.value.get(name)
   const product = active ?? archivedProducts.value.get(name)
   return product && { product, isActive: active !== undefined }
+}
+
+/** Change events arrive up to a second late. Until then, the SKUs of a new listing would look archived. */
+export async function loadUnknownSkus({ variants }: Listing): Promise<void> {
+  const unknownNames = variants.map(({ name }) => name).filter(name => findKnownSku(name) === undefined)
+  const found = await fetchProductsByName(unknownNames)
+
+  // A SKU whose event arrived in the meantime is already up to date.
+  applyProductChanges([...found.values()].filter(({ name }) => findKnownSku(name) === undefined))
 }
 
 export async function fetchListingBySku(name: string): Promise<Listing | null> {

@@ -10,7 +10,13 @@ import { SaveBar } from '../../ui/fields.tsx'
 import { getErrorMessages } from '../../ui/form.tsx'
 import { EmptyState, Notice, PageHeader } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast.tsx'
-import { fetchListingBySku, findKnownSku, loadArchivedProducts, loadListings } from '../listing-state.ts'
+import {
+  fetchListingBySku,
+  findKnownSku,
+  loadArchivedProducts,
+  loadListings,
+  loadUnknownSkus,
+} from '../listing-state.ts'
 import { getEditorHref } from '../product-api.ts'
 import { BasicsCard } from './basics-card.tsx'
 import { ConflictDialog, RemoveVariantsDialog } from './editor-dialogs.tsx'
@@ -34,6 +40,7 @@ export function ProductEditor({ skuName }: { skuName: string }) {
 
   const reload = async () => {
     const [latest] = await Promise.all([isNew ? null : fetchListingBySku(skuName), loadArchivedProducts()])
+    if (latest !== null) await loadUnknownSkus(latest)
     setListing(latest)
   }
 
