@@ -17,10 +17,12 @@ const allowedImports: Record<string, readonly string[]> = {
   'packages/data-directory': ['packages/contract'],
   'packages/products': ['packages/contract'],
   'packages/client': ['packages/contract'],
+  'packages/backup': ['packages/data-directory', 'packages/client', 'packages/contract'],
   'packages/service': ['packages/data-directory', 'packages/client', 'packages/contract'],
   'packages/web': ['packages/client', 'packages/products', 'packages/contract'],
   'packages/cluster': ['packages/data-directory', 'packages/client', 'packages/contract'],
   'packages/cli': [
+    'packages/backup',
     'packages/data-directory',
     'packages/cluster',
     'packages/client',
@@ -35,7 +37,13 @@ const allowedImports: Record<string, readonly string[]> = {
     'packages/raft',
   ],
   'apps/catalog': ['packages/data-directory', 'packages/service', 'packages/client', 'packages/contract'],
-  'apps/frontend': ['packages/data-directory', 'packages/service', 'packages/client', 'packages/contract'],
+  'apps/frontend': [
+    'packages/backup',
+    'packages/data-directory',
+    'packages/service',
+    'packages/client',
+    'packages/contract',
+  ],
   'packages/lab': [
     'packages/data-directory',
     'apps/order',
