@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import {
   type Alert,
+  type BackupBucketChange,
+  type BackupStatus,
   type BasketRequest,
   BazaarError,
   type BulkListingChange,
@@ -127,6 +129,9 @@ const maxPaidAttempts = 5
 
 /** The default timeout for sending or importing an image. It outlasts the shop's limit on a download. */
 const imageTimeoutMs = 45_000
+
+/** The default timeout for saving a bucket. It outlasts the shop's limit on testing one. */
+const bucketTestTimeoutMs = 45_000
 
 /** A string is short for `{ token }`. */
 type TokenOrOptions = string | CallOptions | undefined
@@ -405,6 +410,28 @@ export class BazaarClient {
   /** `POST /backups`: records a backup that was made without `bazaar backup`, such as a disk snapshot. */
   recordBackup(options?: CallOptions): Promise<{ lastAt: string }> {
     return this.#requestData('POST', '/backups', undefined, options)
+  }
+
+  /** `GET /backups`: where the nightly backups go, and how they have gone. */
+  backups(options?: CallOptions): Promise<BackupStatus> {
+    return this.#requestData('GET', '/backups', undefined, options)
+  }
+
+  /** `PUT /backups/destination`: tests an S3-compatible bucket, saves it, and starts its first backup. */
+  async setBackupBucket(bucket: BackupBucketChange, options?: CallOptions): Promise<BackupStatus> {
+    const requestOptions = { ...mergeRequestOptions({ timeoutMs: bucketTestTimeoutMs }, options), isSlow: true }
+    const response = await this.#requester.call('PUT', '/backups/destination', JSON.stringify(bucket), requestOptions)
+    return (response.body as { data: BackupStatus }).data
+  }
+
+  /** `DELETE /backups/destination`: stops backing up to the bucket. The backups in it stay. */
+  removeBackupBucket(options?: CallOptions): Promise<BackupStatus> {
+    return this.#requestData('DELETE', '/backups/destination', undefined, options)
+  }
+
+  /** `POST /backups/run`: starts a backup to every destination. Poll `backups` for the outcome. */
+  startBackup(options?: CallOptions): Promise<BackupStatus> {
+    return this.#requestData('POST', '/backups/run', undefined, options)
   }
 
   /** `GET /orders/:number/emails`: the emails to an order's buyer, and what became of them. */

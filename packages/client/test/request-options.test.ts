@@ -76,6 +76,10 @@ const methods = {
   alerts: (shop, options) => shop.alerts(options) satisfies Promise<Alert[]>,
   resolveWithdrawal: (shop, options) => shop.resolveWithdrawal(7, true, options),
   recordBackup: (shop, options) => shop.recordBackup(options),
+  backups: (shop, options) => shop.backups(options),
+  setBackupBucket: (shop, options) => shop.setBackupBucket({ bucket: 'shop', accessKeyId: 'id' }, options),
+  removeBackupBucket: (shop, options) => shop.removeBackupBucket(options),
+  startBackup: (shop, options) => shop.startBackup(options),
   cluster: (shop, options) => shop.cluster(options) satisfies Promise<ClusterStatus>,
   ready: (shop, options) => shop.ready(options) satisfies Promise<boolean>,
 } satisfies Record<
@@ -106,6 +110,9 @@ const mutatingMethods = [
   'sendTestEmail',
   'resolveWithdrawal',
   'recordBackup',
+  'setBackupBucket',
+  'removeBackupBucket',
+  'startBackup',
 ]
 
 async function readFirstEvent(events: AsyncGenerator<unknown>): Promise<void> {

@@ -2,6 +2,7 @@
 
 export * from './alerts.ts'
 export * from './api.ts'
+export * from './backups.ts'
 export * from './buyer.ts'
 export * from './buyer-page.ts'
 export * from './cart-delivery.ts'

@@ -25,6 +25,10 @@ export const recordPaths = {
   location: 'location',
   /** Value: when the shop was last backed up, in ms since 1970. */
   lastBackup: 'last-backup',
+  /** Encrypted body: the bucket for nightly backups, with its credentials. Value: the bucket's `s3://` URL. */
+  backupBucket: 'secret/backup-bucket',
+  /** Body: how the nightly backups have gone. */
+  backupProgress: 'backup-progress',
   /** Value: who may order. */
   orderAccess: 'order-access',
   /** Values: the digests and permissions of API tokens. */
