@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { UnusableBackupError } from '@bazaar/backup/errors'
 import { ClusterError } from '@bazaar/cluster'
 import { BazaarError, ConnectionError } from '@bazaar/contract'
 import { SocketPathError } from '@bazaar/data-directory'
@@ -117,15 +118,23 @@ function reportError(error: unknown): number {
 
   console.error(isExpectedError(error) ? `bazaar: ${formatErrorForTerminal(error)}` : error)
 
+  const isUnusableBackup = error instanceof UnusableBackupError
   const isUnknownProcess = error instanceof ClusterError && error.reason === 'UNKNOWN_PROCESS'
-  return error instanceof CommandLineError || isUnknownProcess ? exitCodes.usage : exitCodes.failed
+  return error instanceof CommandLineError || isUnusableBackup || isUnknownProcess ? exitCodes.usage : exitCodes.failed
 }
 
 function isExpectedError(error: unknown): boolean {
   // A failed system call, on a full disk for example, isn't a bug. Its message names the call and the file.
   if (error instanceof Error && 'syscall' in error) return true
 
-  const errorClasses = [CommandLineError, ClusterError, ConnectionError, BazaarError, SocketPathError]
+  const errorClasses = [
+    CommandLineError,
+    ClusterError,
+    ConnectionError,
+    BazaarError,
+    SocketPathError,
+    UnusableBackupError,
+  ]
   return errorClasses.some(errorClass => error instanceof errorClass)
 }
 

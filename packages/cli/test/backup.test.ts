@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { BackupLog, BackupWriter, copyBodies, readBackup } from '@bazaar/backup'
 import type { OrderClient } from '@bazaar/client'
 import {
   type BodyRef,
@@ -18,9 +19,6 @@ import {
 import { hashBody } from '@bazaar/data-directory'
 import t from 'tap'
 import { archiveOrdersBefore } from '../src/backup/archive.ts'
-import { BackupWriter, readBackup } from '../src/backup/backup-file.ts'
-import { BackupLog } from '../src/backup/backup-log.ts'
-import { copyBodies } from '../src/backup/copy-bodies.ts'
 import { OverwriteGuard } from '../src/backup/overwrite-guard.ts'
 
 const file = join(t.testdir(), 'shop.copy')

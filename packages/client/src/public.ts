@@ -2,6 +2,8 @@
 
 export type {
   Alert,
+  BackupBucketChange,
+  BackupStatus,
   BulkListingChange,
   BulkListingResult,
   CatalogStatus,

@@ -15,6 +15,7 @@ import { jsonChecksum } from '@bazaar/contract'
 import {
   generateToken,
   localFilePath,
+  readOrderAccess,
   readOrderAccessRequest,
   saveOrderAccessRequest,
   syncDirectory,
@@ -146,15 +147,14 @@ export async function resolveOrderAccess(
   requested: 'open' | 'token' | null,
 ): Promise<'open' | 'token'> {
   const path = localFilePath(dataDir, 'orderAccess')
-  const stored = existsSync(path) ? readFileSync(path, 'utf8').trim() : 'open'
+  const stored = readOrderAccess(dataDir)
   if (requested !== null) {
     const isChange = requested !== stored || (await readOrderAccessRequest(dataDir))?.reason === 'changed'
     await saveOrderAccessRequest(dataDir, { access: requested, reason: isChange ? 'changed' : 'repeated' })
   }
   if (requested !== null && requested !== stored) await writeFileAtomic(path, `${requested}\n`)
 
-  // An unrecognized stored value falls back to `token`, the safer choice.
-  return requested ?? (stored === 'open' ? 'open' : 'token')
+  return requested ?? stored
 }
 
 export function seedProductsPath(dataDir: string): string {

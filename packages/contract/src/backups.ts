@@ -67,8 +67,12 @@ export const BackupListEntry = Type.Object({
 
 /** A place that gets a backup every night. */
 export const BackupDestinationStatus = Type.Object({
-  source: Type.Enum(['admin', 'option'], { description: 'Set with `PUT /backups/destination`, or with `--backup-to`.' }),
-  location: Type.String({ description: 'A directory, or a URL such as `s3://bucket/shop`, as `bazaar restore` takes it.' }),
+  source: Type.Enum(['admin', 'option'], {
+    description: 'Set with `PUT /backups/destination`, or with `--backup-to`.',
+  }),
+  location: Type.String({
+    description: 'A directory, or a URL such as `s3://bucket/shop`, as `bazaar restore` takes it.',
+  }),
   bucket: orNull(BackupBucket),
   isRunning: Type.Boolean({ description: 'True while a backup is being made, or is about to start.' }),
   lastSuccessAt: orNull(timestamp('When the last verified backup was made')),

@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { readJsonFile, writeFileAtomic } from './files.ts'
 import { localFilePath } from './local-files.ts'
@@ -13,6 +14,12 @@ export interface OrderAccessRequest {
    * `inherited`: there was no flag, but another node is closed. That counts only as long as there is no record.
    */
   readonly reason: 'changed' | 'repeated' | 'inherited'
+}
+
+/** Reads this server's setting. An unrecognized value counts as `token`, the safer choice. */
+export function readOrderAccess(dataDirectory: string): OrderAccess {
+  const path = localFilePath(dataDirectory, 'orderAccess')
+  return !existsSync(path) || readFileSync(path, 'utf8').trim() === 'open' ? 'open' : 'token'
 }
 
 export function readOrderAccessRequest(dataDirectory: string): Promise<OrderAccessRequest | null> {

@@ -1,26 +1,8 @@
 import { existsSync } from 'node:fs'
-import { gunzipSync, gzipSync } from 'node:zlib'
+import { gunzipSync } from 'node:zlib'
+import type { BackupAccessSettings } from '@bazaar/backup'
 import { resolveOrderAccess } from '@bazaar/cluster'
-import { readTokens, tokenFilePath, writeFileAtomic } from '@bazaar/data-directory'
-import { hasStoreFiles } from './store-files.ts'
-
-/** A backup's access settings and API tokens. They go in the trailer, where older releases ignore unknown fields. */
-export interface BackupAccessSettings {
-  /** True if only customers with a token may order. */
-  readonly isClosed: boolean
-  readonly hasStore: boolean
-  /** The contents of `tokens.json` (no secrets), gzipped and Base64-encoded so that 1,000 tokens fit on one line. */
-  readonly tokens?: string
-}
-
-export async function readAccessSettings(dataDirectory: string): Promise<BackupAccessSettings> {
-  const tokens = await readTokens(dataDirectory)
-  return {
-    isClosed: (await resolveOrderAccess(dataDirectory, null)) === 'token',
-    hasStore: hasStoreFiles(dataDirectory),
-    tokens: tokens.length === 0 ? undefined : gzipSync(JSON.stringify({ tokens })).toString('base64'),
-  }
-}
+import { tokenFilePath, writeFileAtomic } from '@bazaar/data-directory'
 
 export const legacyBackupWarning =
   'this backup is from an older release and has no access settings; to require a token, start with --orders token'

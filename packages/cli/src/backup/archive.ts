@@ -1,5 +1,6 @@
 import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { type BackupSink, isLogLine, type LiveRecords } from '@bazaar/backup'
 import {
   createFormatEvent,
   decodeLogLine,
@@ -18,8 +19,6 @@ import {
 } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
 import { copyBodiesWithoutArchivedBuyers, withReplacedBody } from './archived-buyers.ts'
-import { type BackupSink, isLogLine } from './backup-file.ts'
-import type { LiveRecords } from './live-records.ts'
 
 /** Orders younger than this stay in the log, because a client may still retry them with the same idempotency key. */
 const idempotencyWindowMs = 24 * 60 * 60 * 1000

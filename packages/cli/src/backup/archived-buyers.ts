@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { BackupLog, type BackupSink, type LiveRecords, readBackup } from '@bazaar/backup'
 import {
   type BodyRef,
   bodySaltBytes,
@@ -8,9 +9,6 @@ import {
   recordPaths,
 } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
-import { type BackupSink, readBackup } from './backup-file.ts'
-import { BackupLog } from './backup-log.ts'
-import type { LiveRecords } from './live-records.ts'
 
 /** By body id: what a body has become without the archived buyers, or null if nothing is left of it. */
 export type ReplacedBodies = ReadonlyMap<string, BodyRef | null>

@@ -1,9 +1,9 @@
 import { statSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
+import { type BackupTrailer, isLogLine, parseTrailer } from '@bazaar/backup'
 import { shellQuote } from '@bazaar/cluster'
 import { decodeLogLine, getStockChanges, LineCursor, type LogEntry, maxLogLineBytes } from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
-import { type BackupTrailer, isLogLine, parseTrailer } from './backup-file.ts'
 
 /** How much of an existing backup is read at a time, from its end. It holds the longest log line or trailer. */
 const readBackwardBytes = 2 * maxLogLineBytes

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs'
+import { type BackupTrailer, describeLostImages, type LiveRecords } from '@bazaar/backup'
 import { type RecordChange, recordPaths } from '@bazaar/contract'
 import { localFilePath, minBackupTokenLength, readSecretKeys, unconfirmedLocation } from '@bazaar/data-directory'
-import type { BackupTrailer } from './backup-file.ts'
-import type { LiveRecords } from './live-records.ts'
 
 /** How a restored shop differs from its backup, and what its owner has to do about that. */
 export interface RestorePlan {
@@ -35,10 +34,6 @@ export async function planRestore(
   if (lostImages.length > 0) messages.push(describeLostImages(lostImages))
 
   return { recordChanges, isPaused, messages }
-}
-
-export function describeLostImages(paths: readonly string[]): string {
-  return `damaged product images left out of the backup: ${paths.length}; upload the missing ones again`
 }
 
 /** Only the shop's own data directory has its secrets in plain text. Archiving restores into that directory. */

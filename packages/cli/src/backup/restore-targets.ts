@@ -4,12 +4,12 @@ import { copyFileSync, existsSync, mkdirSync, renameSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import type { BackupSink } from '@bazaar/backup'
 import { getProcessNames } from '@bazaar/cluster'
 import { bodiesDirectoryPath, encodeBodyLine, localFilePath, syncDirectory } from '@bazaar/data-directory'
 import { projectRoot } from '../project-root.ts'
 import { type ChunkWriter, writeOutputAtomically } from '../terminal/atomic-output.ts'
 import { CommandLineError } from '../terminal/index.ts'
-import type { BackupSink } from './backup-file.ts'
 
 /** Where a restored shop's bodies and log go. The bodies come first. */
 export type RestoreTarget = Pick<BackupSink, 'writeBody' | 'writeLog'>

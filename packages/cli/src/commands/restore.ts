@@ -1,17 +1,23 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import {
+  appendRecordChanges,
+  BackupLog,
+  type BackupTrailer,
+  buildPostRestoreEntries,
+  hasStoreFiles,
+  readBackup,
+  restoreSecrets,
+  StagedStore,
+} from '@bazaar/backup'
 import { formatShopCommand, prepareDataDirectory } from '@bazaar/cluster'
 import { isDateOrTimestamp, shopSettings } from '@bazaar/contract'
 import { localFilePath, saveLocation, unconfirmedLocation } from '@bazaar/data-directory'
 import { legacyBackupWarning, restoreAccessSettings } from '../backup/access-settings.ts'
 import { archiveOrdersBefore } from '../backup/archive.ts'
-import { type BackupTrailer, readBackup } from '../backup/backup-file.ts'
-import { appendRecordChanges, BackupLog, buildPostRestoreEntries } from '../backup/backup-log.ts'
-import { restoreSecrets } from '../backup/local-secrets.ts'
 import { pauseMessage, planRestore } from '../backup/restore-plan.ts'
 import { fillDatabase, fillReplicaDirectories, type RestoreTarget } from '../backup/restore-targets.ts'
-import { hasStoreFiles, StagedStore } from '../backup/store-files.ts'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
 import {
   CommandLineError,

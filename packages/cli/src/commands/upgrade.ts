@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { hasStoreFiles } from '@bazaar/backup'
 import { newestFormat } from '@bazaar/client'
 import {
   bazaarCommand,
@@ -12,7 +13,6 @@ import {
   type SupervisorStatus,
 } from '@bazaar/cluster'
 import { keepFormatFile } from '@bazaar/data-directory'
-import { hasStoreFiles } from '../backup/store-files.ts'
 import { exchangeBundles } from '../exchange-bundles.ts'
 import { projectRoot, requireSourceCheckout } from '../project-root.ts'
 import { updateInstalledUnit } from '../systemd/service-unit.ts'

@@ -11,10 +11,9 @@ import {
   recordsLogFormat,
 } from '@bazaar/contract'
 import { decodeBodyLine, encodeBodyLine, hashBody, isBodyLine } from '@bazaar/data-directory'
-import type { ChunkWriter } from '../terminal/atomic-output.ts'
-import { CommandLineError } from '../terminal/index.ts'
 import type { BackupAccessSettings } from './access-settings.ts'
 import { type BackupLog, InvalidLogLineError } from './backup-log.ts'
+import { UnusableBackupError } from './errors.ts'
 import type { BackupSecrets } from './local-secrets.ts'
 
 /**
@@ -42,6 +41,15 @@ export interface BackupTrailer {
   readonly lostImages?: readonly string[]
 }
 
+/** Where a backup is written. Resolves once it is ready for more. */
+export type BackupOutput = (bytes: Uint8Array | string) => Promise<void>
+
+/** A backup that isn't a local file. `name` is for error messages. */
+export interface BackupStream {
+  readonly name: string
+  readonly chunks: AsyncIterable<Buffer>
+}
+
 /** Where `readBackup` sends the parts of a backup. Damage may only show at the end, so discard them on error. */
 export interface BackupSink {
   writeBody(id: string, salted: Buffer): Promise<void>
@@ -65,12 +73,12 @@ const storeFileLinePattern = /^\{"index":\d+,"term":\d+,"type":"noop","file":/
 
 /** Writes the parts of a backup. Call its methods in the order of the parts. */
 export class BackupWriter {
-  readonly #output: ChunkWriter
+  readonly #output: BackupOutput
   readonly #hash = createHash('sha256')
   #hasFormatMarker = false
   #storeFileLineCount = 0
 
-  constructor(output: ChunkWriter) {
+  constructor(output: BackupOutput) {
     this.#output = output
   }
 
@@ -124,13 +132,22 @@ export function isLogLine(line: string): boolean {
   return line.startsWith('{"index":') && line !== formatMarker && !storeFileLinePattern.test(line)
 }
 
-/** Streams a backup to `sink`, and its entries through `log`. Throws if anything is damaged or missing. */
-export async function readBackup(file: string, log: BackupLog, sink: BackupSink): Promise<BackupTrailer> {
-  const reader = new BackupReader(file, log, sink)
+/**
+ * Streams a backup to `sink`, and its entries through `log`. A string as `source` is the path of a file.
+ *
+ * @throws UnusableBackupError if anything is damaged or missing
+ */
+export async function readBackup(
+  source: string | BackupStream,
+  log: BackupLog,
+  sink: BackupSink,
+): Promise<BackupTrailer> {
+  const { name, chunks } = typeof source === 'string' ? { name: source, chunks: createReadStream(source) } : source
+  const reader = new BackupReader(name, log, sink)
   const splitter = new LineSplitter(maxBackupLineBytes)
 
   try {
-    for await (const chunk of createReadStream(file)) await reader.readLines(splitter.pushBytes(chunk as Buffer))
+    for await (const chunk of chunks) await reader.readLines(splitter.pushBytes(chunk as Buffer))
   } catch (error) {
     const { message } = error as Error
     const isLineTooLong = message.startsWith('a line of the stream')
@@ -194,9 +211,11 @@ class BackupReader {
     return trailer
   }
 
-  createError(problem: string): CommandLineError {
+  createError(problem: string): UnusableBackupError {
     const isBackup = this.#hasFormatMarker || this.#log.lastIndex > 0
-    return new CommandLineError(`${this.#file} ${isBackup ? problem : 'is not a Bazaar backup'}; nothing was restored`)
+    return new UnusableBackupError(
+      `${this.#file} ${isBackup ? problem : 'is not a Bazaar backup'}; nothing was restored`,
+    )
   }
 
   async #readLog(lines: Buffer): Promise<void> {

@@ -3,7 +3,7 @@ import { appendFile, cp, mkdir, open, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { BazaarError } from '@bazaar/contract'
 import { localFilePath } from '@bazaar/data-directory'
-import { CommandLineError } from '../terminal/index.ts'
+import { UnusableBackupError } from './errors.ts'
 
 /** Older releases keep the online store in the directory `store/`. It stays there until it is imported into records. */
 
@@ -45,7 +45,7 @@ export class StagedStore {
   }
 
   async append(name: string, bytes: Buffer): Promise<void> {
-    if (!backedUpFilePattern.test(name)) throw new CommandLineError(`unexpected file ${JSON.stringify(name)}`)
+    if (!backedUpFilePattern.test(name)) throw new UnusableBackupError(`unexpected file ${JSON.stringify(name)}`)
 
     const path = join(this.#directory, name)
     await mkdir(dirname(path), { recursive: true, mode: 0o700 })

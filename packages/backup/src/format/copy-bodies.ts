@@ -9,7 +9,6 @@ import {
   sleep,
   systemClock,
 } from '@bazaar/contract'
-import { progress } from '../terminal/progress-bar.ts'
 import type { BackupWriter } from './backup-file.ts'
 import { LiveRecords } from './live-records.ts'
 
@@ -33,6 +32,12 @@ const readAheadBytes = 8 * 1024 * 1024
 
 type RecordSource = Pick<OrderClient, 'records' | 'status'>
 
+/** Is told how far a backup has come. */
+export interface BackupProgressListener {
+  startStage(label: string, total: number): void
+  increment(count?: number): void
+}
+
 export interface CopiedBodies {
   /** The backup has the bodies of the records at this log index, so its log must end exactly here. */
   readonly index: number
@@ -48,12 +53,14 @@ export function copyBodies(
   replicas: readonly RecordSource[],
   minIndex: number,
   writer: Pick<BackupWriter, 'writeBody'>,
+  progress?: BackupProgressListener,
 ): Promise<CopiedBodies> {
-  return new BodyCopier(replicas, writer).run(minIndex)
+  return new BodyCopier(replicas, writer, progress).run(minIndex)
 }
 
 class BodyCopier {
   readonly #writer: Pick<BackupWriter, 'writeBody'>
+  readonly #progress: BackupProgressListener | undefined
   readonly #records = new LiveRecords()
   readonly #copiedIds = new Set<string>()
   readonly #failedRoundsById = new Map<string, number>()
@@ -62,7 +69,12 @@ class BodyCopier {
   #replicas: readonly RecordSource[]
   #index = 0
 
-  constructor(replicas: readonly RecordSource[], writer: Pick<BackupWriter, 'writeBody'>) {
+  constructor(
+    replicas: readonly RecordSource[],
+    writer: Pick<BackupWriter, 'writeBody'>,
+    progress?: BackupProgressListener,
+  ) {
+    this.#progress = progress
     this.#replicas = replicas
     this.#writer = writer
   }
@@ -107,11 +119,11 @@ class BodyCopier {
       .filter(hasBody)
       .filter(({ body }) => !this.#copiedIds.has(body.id))
       .sort((a, b) => b.version - a.version)
-    if (pending.length > 0) progress.startStage('copying images and settings', pending.length)
+    if (pending.length > 0) this.#progress?.startStage('copying images and settings', pending.length)
 
     for (const { body } of pending) {
       await this.#copyBody(body)
-      progress.increment()
+      this.#progress?.increment()
     }
     await this.#flush()
 

@@ -9,7 +9,7 @@ import {
   nextOrderNumberAfterDataLoss,
   type RecordChange,
 } from '@bazaar/contract'
-import { CommandLineError } from '../terminal/index.ts'
+import { UnusableBackupError } from './errors.ts'
 import { LiveRecords } from './live-records.ts'
 
 /** With paths of a few hundred characters, this many changes still fit one log line. */
@@ -76,7 +76,7 @@ export class BackupLog {
     }
 
     const formatError = getUnsupportedFormatMessage(entry)
-    if (formatError !== null) throw new CommandLineError(formatError)
+    if (formatError !== null) throw new UnusableBackupError(formatError)
 
     if (entry.type === 'format') this.format = entry.version
     if (entry.type === 'records') {
@@ -113,7 +113,7 @@ export function buildPostRestoreEntries(
   const nextOrder = requestedNextOrder ?? getDefaultNextOrder(lastOrderNumber, trailer)
   if (nextOrder <= lastOrderNumber) {
     const rule = `--next-number must be above ${lastOrderNumber}, the last order number in the backup`
-    throw new CommandLineError(`${rule}, got ${nextOrder}; nothing was restored`)
+    throw new UnusableBackupError(`${rule}, got ${nextOrder}; nothing was restored`)
   }
   if (nextOrder === lastOrderNumber + 1) return { lines: Buffer.alloc(0), nextOrder }
 

@@ -1,0 +1,21 @@
+import { gzipSync } from 'node:zlib'
+import { readOrderAccess, readTokens } from '@bazaar/data-directory'
+import { hasStoreFiles } from './store-files.ts'
+
+/** A backup's access settings and API tokens. They go in the trailer, where older releases ignore unknown fields. */
+export interface BackupAccessSettings {
+  /** True if only customers with a token may order. */
+  readonly isClosed: boolean
+  readonly hasStore: boolean
+  /** The contents of `tokens.json` (no secrets), gzipped and Base64-encoded so that 1,000 tokens fit on one line. */
+  readonly tokens?: string
+}
+
+export async function readAccessSettings(dataDirectory: string): Promise<BackupAccessSettings> {
+  const tokens = await readTokens(dataDirectory)
+  return {
+    isClosed: readOrderAccess(dataDirectory) === 'token',
+    hasStore: hasStoreFiles(dataDirectory),
+    tokens: tokens.length === 0 ? undefined : gzipSync(JSON.stringify({ tokens })).toString('base64'),
+  }
+}
