@@ -2,6 +2,8 @@
 
 export * from './backup-names.ts'
 export * from './destinations/destination.ts'
+export * from './destinations/destination-settings.ts'
+export * from './destinations/open-destination.ts'
 export type { BackupAccessSettings } from './format/access-settings.ts'
 export * from './format/backup-file.ts'
 export * from './format/backup-log.ts'

@@ -68,3 +68,10 @@ export class DestinationError extends Error {
     this.problem = problem
   }
 }
+
+/** Keeps a name from reaching outside its destination. */
+export function assertPlainFileName(name: string): void {
+  if (/^\.{0,2}$|[/\0]/.test(name)) {
+    throw new DestinationError('invalid-settings', `${JSON.stringify(name)} isn't a valid file name`)
+  }
+}

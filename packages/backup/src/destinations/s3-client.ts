@@ -1,0 +1,90 @@
+import type { LookupAddress } from 'node:dns'
+import type { LookupFunction } from 'node:net'
+import { S3Client } from '@aws-sdk/client-s3'
+import { createPinnedLookup, resolveGuardedHost } from '@bazaar/client/address-guard'
+import { DestinationError, type DestinationOptions, type S3Config } from './destination.ts'
+
+/** A server that is silent for this long has hung. With three attempts, a failure shows within two minutes. */
+const defaultS3IdleTimeoutMs = 30_000
+
+/** How often a request is sent before it fails. The SDK also corrects a wrong clock between attempts. */
+const maxS3Attempts = 3
+
+/** The SDK keeps every response except a download in memory. A page of 1,000 long names takes a third of this. */
+const maxS3ResponseBytes = 4 * 1024 * 1024
+
+/** Sets every option that the SDK would otherwise take from the environment, `~/.aws`, or the metadata service. */
+export async function createS3Client(config: S3Config, options: DestinationOptions): Promise<S3Client> {
+  const { endpoint, region, accessKeyId, secretAccessKey, sessionToken } = config
+  const { isPublicOnly = false, idleTimeoutMs = defaultS3IdleTimeoutMs } = options
+  if (isPublicOnly && endpoint !== '') await assertPublicEndpoint(endpoint)
+
+  // The warning is about future versions of the SDK, which the shop's owner has no say in.
+  process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = 'true'
+
+  // Without keep-alive, nothing has to be closed, and each request's address is checked again.
+  const agent = { keepAlive: false, ...(isPublicOnly && { lookup: lookUpPublicHost }) }
+
+  return new S3Client({
+    ...(endpoint !== '' && { endpoint, forcePathStyle: true }),
+    ignoreConfiguredEndpointUrls: true,
+    useDualstackEndpoint: false,
+    useFipsEndpoint: false,
+    region,
+    // This only changes the region. The SDK never follows a redirect's URL.
+    followRegionRedirects: true,
+    credentials: { accessKeyId, secretAccessKey, sessionToken },
+    defaultsMode: 'standard',
+    retryMode: 'standard',
+    maxAttempts: maxS3Attempts,
+    // Many compatible servers reject the SDK's newer checksums. All of them accept Content-MD5.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    expectContinueHeader: false,
+    streamCollector: collectResponse,
+    requestHandler: {
+      connectionTimeout: idleTimeoutMs,
+      socketTimeout: idleTimeoutMs,
+      httpAgent: agent,
+      httpsAgent: agent,
+    },
+  })
+}
+
+/** Node.js doesn't call `lookup` for an IP address, so the endpoint is also checked once up front. */
+async function assertPublicEndpoint(endpoint: string): Promise<void> {
+  await resolvePublicHost(endpoint)
+
+  if (endpoint.startsWith('http:')) {
+    const problem = "an http:// endpoint would send your customers' data unencrypted"
+    throw new DestinationError('invalid-settings', `${problem}; use https://`)
+  }
+}
+
+const lookUpPublicHost: LookupFunction = (host, options, callback) => {
+  resolvePublicHost(`https://${host}`).then(
+    addresses => createPinnedLookup(addresses)(host, options, callback),
+    error => callback(error, []),
+  )
+}
+
+async function resolvePublicHost(url: string): Promise<LookupAddress[]> {
+  const { all, privateAddress } = await resolveGuardedHost(url)
+  if (privateAddress === undefined) return all
+
+  const problem = `${new URL(url).hostname} is on this server's private network`
+  throw new DestinationError('private-address', `${problem}; use a public endpoint, or start the shop with --backup-to`)
+}
+
+async function collectResponse(body: AsyncIterable<Buffer>): Promise<Uint8Array> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+
+  for await (const chunk of body) {
+    bytes += chunk.length
+    if (bytes > maxS3ResponseBytes) throw new Error('the response is too large')
+    chunks.push(chunk)
+  }
+
+  return Buffer.concat(chunks)
+}
