@@ -23,6 +23,7 @@ import { registerImageRoutes } from './routes/images.ts'
 import { registerListingRoutes } from './routes/listings.ts'
 import { registerOrderCountsRoute } from './routes/order-counts.ts'
 import { registerOrderRoutes } from './routes/orders.ts'
+import { registerOwnerLinkRoute } from './routes/owner-links.ts'
 import { registerPaymentRoutes } from './routes/payments.ts'
 import { registerPictureRoutes } from './routes/pictures.ts'
 import { registerProcessRoutes } from './routes/processes.ts'
@@ -115,12 +116,14 @@ function registerWebRoutes(app: Service, deps: AppDeps): void {
 
 /** Builds the server on the internal socket, where other local processes read this frontend's status and metrics. */
 export function buildInternalApp(
-  { name, alerts, shopWatch, cache, commands, events, webhooks, requestDurations }: Omit<AppDeps, 'metrics'>,
+  deps: Omit<AppDeps, 'metrics'>,
   getStatus: () => FrontendStatus,
   certificate: CertificateState | null,
 ): Service {
+  const { name, alerts, shopWatch, cache, commands, events, webhooks, requestDurations } = deps
   const app = buildService({ name })
   registerHealthRoute(app)
+  registerOwnerLinkRoute(app, deps)
   app.get('/status', async () => ({ ...getStatus(), trouble: certificate?.reloadError }))
   app.get('/alerts', () => shopWatch.listForVisitor({ canSeeStripe: true }))
 

@@ -26,6 +26,7 @@ const commands: Record<string, CommandLoader> = {
   upgrade: async () => (await import('./commands/upgrade.ts')).upgradeCommand,
   logs: async () => (await import('./commands/logs.ts')).logsCommand,
   status: async () => (await import('./commands/status.ts')).statusCommand,
+  login: async () => (await import('./commands/login.ts')).loginCommand,
   orders: async () => (await import('./commands/orders.ts')).ordersCommand,
   products: async () => (await import('./commands/products.ts')).productsCommand,
   history: async () => (await import('./commands/history.ts')).historyCommand,

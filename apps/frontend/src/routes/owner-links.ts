@@ -1,0 +1,30 @@
+import { strictObject } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import Type from 'typebox'
+import type { AppDeps } from '../app-deps.ts'
+import { DurationSeconds } from '../auth/schemas.ts'
+import { SessionStore } from '../auth/session-store.ts'
+
+const OwnerLinkRequest = strictObject({ validFor: DurationSeconds, isRoutine: Type.Boolean() })
+
+/**
+ * Adds the route behind `bazaar login`. It takes no token, so it belongs only on the internal socket: anyone who can
+ * open that socket can also edit the shop's files.
+ */
+export function registerOwnerLinkRoute(
+  internalApp: Service,
+  { dataDirectory, access }: Pick<AppDeps, 'dataDirectory' | 'access'>,
+): void {
+  const sessions = new SessionStore(dataDirectory)
+
+  internalApp.post('/owner-links', { schema: { body: OwnerLinkRequest } }, async ({ body }) => {
+    // The owner's token may have just been renewed.
+    await access.reload()
+
+    const invitation = { of: access.ownerTokenHash, name: null, until: Date.now() + body.validFor * 1000 }
+    const code = await sessions.createInvitation(invitation, { isRoutine: body.isRoutine })
+    await access.publish()
+
+    return { data: { code } }
+  })
+}

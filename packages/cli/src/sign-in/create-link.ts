@@ -1,0 +1,140 @@
+import { once } from 'node:events'
+import { existsSync, fstatSync } from 'node:fs'
+import { connect } from 'node:tls'
+import { type Requester, RetryingRequester } from '@bazaar/client'
+import { ClusterError, connectCluster, formatShopCommand, getServiceName, type SupervisorStatus } from '@bazaar/cluster'
+import { BazaarError } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
+import { formatErrorForTerminal } from '../terminal/command.ts'
+import { enterDataDirectory } from '../terminal/options.ts'
+import { buildSignInLink, introduceSignInLink, linkLifetimeMinutes, type SignInLink } from './link-text.ts'
+
+/** How long each request is retried. This outlasts a restart of the frontend. */
+const retryTimeoutMs = 15_000
+
+/** Docker creates the first of these files in every container, and Podman the second. */
+const containerMarkers = ['/.dockerenv', '/run/.containerenv']
+
+interface LocalLinkOptions {
+  /** True if nobody has asked for the link. It then never writes the shop's first record, which prevents a rollback. */
+  isRoutine?: boolean
+  validForSeconds?: number
+}
+
+/** Ends a command that has started a shop with a sign-in link. Never throws, because the shop runs either way. */
+export async function printSignInLink(dataDirectory: string): Promise<void> {
+  const hint = `To sign in, run: ${formatShopCommand(dataDirectory, 'login')}`
+
+  if (isStdoutJournal()) return console.log(`\n${hint}`)
+
+  try {
+    const link = await createLocalSignInLink(dataDirectory, { isRoutine: true })
+    console.log(`\n${introduceSignInLink(link)}\n${link.url}`)
+  } catch (error) {
+    console.error(`bazaar: can't create a sign-in link: ${formatErrorForTerminal(error)}\n${hint}`)
+  }
+}
+
+/** Creates a link for the shop that runs in a data directory, and changes into that directory. Needs no token. */
+export async function createLocalSignInLink(
+  dataPath: string,
+  { isRoutine = false, validForSeconds = linkLifetimeMinutes * 60 }: LocalLinkOptions = {},
+): Promise<SignInLink> {
+  const status = await connectCluster(enterDataDirectory(dataPath)).status()
+  const code = await requestLocalCode(status, { validFor: validForSeconds, isRoutine })
+  const { publicUrl, address } = await withRequester(status.url, undefined, shop => fetchShopUrls(shop, ''))
+  const needsCertificateUrl = publicUrl === undefined && status.url.startsWith('https:')
+
+  return buildSignInLink(code, {
+    url: status.url,
+    publicUrl,
+    networkUrl: address,
+    certificateUrl: needsCertificateUrl ? await findCertificateUrl(status.url) : undefined,
+    isInContainer: containerMarkers.some(marker => existsSync(marker)),
+    isOverSsh: process.env.SSH_CONNECTION !== undefined,
+  })
+}
+
+/** Creates a link through the public API. `url` may have a path, but doesn't end with a slash. */
+export function createRemoteSignInLink(url: string, ownerToken: string): Promise<SignInLink> {
+  const { origin } = new URL(url)
+  const basePath = url.slice(origin.length)
+
+  return withRequester(origin, ownerToken, async shop => {
+    const code = await requestCode(shop, `${basePath}/invitations`, { validFor: linkLifetimeMinutes * 60 })
+    const { publicUrl } = await fetchShopUrls(shop, basePath)
+    return buildSignInLink(code, { url, publicUrl })
+  })
+}
+
+/** Other people may read the journal. systemd names its stream in a variable, which child processes inherit. */
+function isStdoutJournal(): boolean {
+  const { dev, ino } = fstatSync(process.stdout.fd)
+  return process.env.JOURNAL_STREAM === `${dev}:${ino}`
+}
+
+async function requestLocalCode(status: SupervisorStatus, body: object): Promise<string> {
+  const { data: dataDirectory, processes } = status
+  const [frontend] = processes.filter(
+    ({ name, machine }) => getServiceName(name) === 'frontend' && machine === status.machine,
+  )
+  const { name = 'frontend', state } = frontend ?? {}
+
+  try {
+    const socket = socketPath(dataDirectory, name)
+    return await withRequester(socket, undefined, internalApi => requestCode(internalApi, '/owner-links', body))
+  } catch (error) {
+    if (!(error instanceof BazaarError)) {
+      const advice = `check it with: ${formatShopCommand(dataDirectory, 'status')}`
+      throw new ClusterError('WRONG_STATE', `${name} (${state}) isn't responding; ${advice}`)
+    }
+    if (error.code !== 404) throw error
+
+    const advice = `upgrade it with: ${formatShopCommand(dataDirectory, 'upgrade')}`
+    throw new ClusterError('OLDER_RELEASE', `the shop runs an older release without this command; ${advice}`)
+  }
+}
+
+async function requestCode(requester: Requester, path: string, body: object): Promise<string> {
+  const response = await requester.call('POST', path, JSON.stringify(body), { isSlow: true })
+  return (response.body as { data: { code: string } }).data.code
+}
+
+type ShopUrls = { publicUrl?: string; address?: string }
+
+async function fetchShopUrls(requester: Requester, basePath: string): Promise<ShopUrls> {
+  const { data } = await requester.get<{ data: ShopUrls }>(`${basePath}/page/shop`)
+  return data
+}
+
+async function withRequester<Result>(
+  target: string,
+  token: string | undefined,
+  send: (requester: Requester) => Promise<Result>,
+): Promise<Result> {
+  const requester = new RetryingRequester(target, { token, connections: 1, timeoutMs: retryTimeoutMs })
+  return send(requester).finally(() => requester.close())
+}
+
+/** Returns the shop's URL with the first domain on its certificate, since browsers reject it under any other name. */
+async function findCertificateUrl(localUrl: string): Promise<string | undefined> {
+  const url = new URL(localUrl)
+  const host = url.hostname.replace(/^\[|\]$/g, '')
+
+  // This connection stays on this server and sends nothing, so the certificate needn't be trusted.
+  const socket = connect({ host, port: Number(url.port || 443), rejectUnauthorized: false })
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(retryTimeoutMs) })
+    const names = socket.getPeerCertificate().subjectaltname ?? ''
+    const domain = /(?:^|, )DNS:([\w.-]+)(?:,|$)/.exec(names)?.[1]
+    if (domain === undefined) return undefined
+
+    url.hostname = domain
+    return url.origin
+  } catch {
+    // The link still works under the IP address, after a warning from the browser.
+    return undefined
+  } finally {
+    socket.destroy()
+  }
+}
