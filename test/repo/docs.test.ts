@@ -232,8 +232,8 @@ const outsidePathPattern = /[ =](\/(?!mnt\/)|~|\.\.)/
 const remoteHostPattern = /:\/\/(?!127\.0\.0\.1|localhost)|\b(?!127\.0\.0\.1|0\.0\.0\.0)\d+(\.\d+){3}|\.example\b/
 
 function isSafeToRun(line: string): boolean {
-  // The shop only compares the values of these options. It never connects to them.
-  const withoutAllowlists = line.replaceAll(/--(cors|trust-proxy) \S+/g, '')
+  // The shop only compares or prints the values of these options. It never connects to them.
+  const withoutAllowlists = line.replaceAll(/--(cors|trust-proxy|public-url) \S+/g, '')
   return (
     allowedProgramPattern.test(line) && !outsidePathPattern.test(line) && !remoteHostPattern.test(withoutAllowlists)
   )

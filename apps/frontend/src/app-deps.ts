@@ -2,6 +2,7 @@ import type { CoalescedCall, frontendSettings, SettingValues } from '@bazaar/con
 import type { KeyPairFiles } from '@bazaar/data-directory'
 import type { RequestDurationMetrics } from '@bazaar/service'
 import type { AlertCenter } from './alerts/alert-center.ts'
+import type { ProxyWatch } from './alerts/proxy-watch.ts'
 import type { ShopWatch } from './alerts/shop-watch.ts'
 import type { AccessControl } from './auth/access-control.ts'
 import type { BuyerDirectory } from './buyers/buyer-directory.ts'
@@ -10,6 +11,7 @@ import type { ClusterMonitor } from './cluster/monitor.ts'
 import type { EventBroadcaster } from './events/broadcaster.ts'
 import type { OrderEventReader } from './events/order-event-reader.ts'
 import type { IdempotencyKeyWrapper } from './http/idempotency-key.ts'
+import type { PublicUrl } from './http/public-url.ts'
 import type { CommandSender } from './orders/command-sender.ts'
 import type { OrderQueries } from './orders/queries.ts'
 import type { ProductCache } from './products/cache.ts'
@@ -41,6 +43,8 @@ export interface AppDeps extends FrontendSettings {
   shared: SharedState
   alerts: AlertCenter
   shopWatch: ShopWatch
+  proxyWatch: ProxyWatch
+  publicUrl: PublicUrl
   /** The ISO 4217 currency code, or '' if the shop hasn't set one. Opening the online store can set it at any time. */
   getCurrency: () => string
   getPriceDecimals: () => number

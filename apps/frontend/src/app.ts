@@ -40,22 +40,22 @@ import { registerTokenRoutes } from './routes/tokens.ts'
 export const maxPublicConnections = 10_000
 
 export function buildPublicApp(deps: AppDeps): Service {
-  const { name, commands, access } = deps
+  const { name, commands, access, publicUrl, proxyWatch } = deps
   const { keyPair = null, trustProxy = [], cors = [], rateLimit = 0 } = deps.http
   const app = buildService({
     name,
     hasCapacity: commands.hasCapacity,
     keyPair,
     trustedProxies: trustProxy,
-    isHostAllowed: createHostValidator(cors),
+    isHostAllowed: createHostValidator(cors, publicUrl.base),
   })
 
   limitConnections(app.server, maxPublicConnections, trustProxy)
   deps.requestDurations.attach(app)
   disableCachingByDefault(app)
   if (cors.length > 0) enableCors(app, cors)
-  if (rateLimit > 0) registerRateLimit(app, rateLimit, access)
-  registerJsonBodyParser(app)
+  if (rateLimit > 0) registerRateLimit(app, rateLimit, access, request => proxyWatch.observeRateLimited(request))
+  registerJsonBodyParser(app, publicUrl)
   access.protectRoutes(app)
   registerQueryParser(app)
 
@@ -109,7 +109,7 @@ function registerWebRoutes(app: Service, deps: AppDeps): void {
   if (supervisorSocket !== null) {
     const supervisor = new SupervisorClient(supervisorSocket)
     app.addHook('onClose', () => supervisor.close())
-    registerProcessRoutes(app, supervisor)
+    registerProcessRoutes(app, supervisor, deps.publicUrl)
     if (getClassroomUrl !== null) registerClassroomRoutes(app, deps, supervisor, getClassroomUrl)
   }
 }

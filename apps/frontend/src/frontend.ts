@@ -4,6 +4,7 @@ import { type Clock, CoalescedCall, type FrontendStatus, getCurrencyDecimals, re
 import { readWebhooks } from '@bazaar/data-directory'
 import { getRssMiB, RequestDurationMetrics, type Service } from '@bazaar/service'
 import { AlertCenter } from './alerts/alert-center.ts'
+import { ProxyWatch } from './alerts/proxy-watch.ts'
 import { ShopWatch } from './alerts/shop-watch.ts'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-deps.ts'
@@ -19,6 +20,7 @@ import { OrderEventReader } from './events/order-event-reader.ts'
 import { PositionTracker } from './events/position-tracker.ts'
 import { watchCertificate } from './http/certificate.ts'
 import { createIdempotencyKeyWrapper } from './http/idempotency-key.ts'
+import { PublicUrl } from './http/public-url.ts'
 import { CommandSender, type OrderLimits } from './orders/command-sender.ts'
 import { OrderQueries } from './orders/queries.ts'
 import { type CacheLimits, defaultCacheLimits, ProductCache, productListTimeoutMs } from './products/cache.ts'
@@ -118,6 +120,11 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const erasure = new AutomaticErasure({ buyers, records, queries, getMonths, clock, now: Date.now })
 
   const alerts = new AlertCenter({ clock, warn })
+  const publicUrl = new PublicUrl(deps.http)
+  const hasOnlineStore = () => deps.access.hasOnlineStore()
+  const proxyWatch = new ProxyWatch({ publicUrl, rateLimit: deps.http.rateLimit ?? 0, hasOnlineStore, now: Date.now })
+  alerts.addSource(() => proxyWatch.listAlerts())
+
   const accessSync = new AccessSync({ shared, access: deps.access, dataDirectory: deps.dataDirectory, warn })
   const onlineStore = deps.store
     ? createStoreServices({
@@ -134,6 +141,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
         getArchiveDate: () => positions.since,
         getTimeZone: () => cluster.getTimeZone(),
         listAlerts: () => alerts.list(),
+        publicUrl,
         clock,
         warn,
       })
@@ -161,6 +169,8 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     shared,
     alerts,
     shopWatch,
+    proxyWatch,
+    publicUrl,
     onlineStore,
     getCurrency,
     getPriceDecimals: createDecimalsGetter(getCurrency),

@@ -51,7 +51,9 @@ await runMain(async () => {
     currency: config.currency,
     store,
     supervisorSocket: config.BAZAAR_SUPERVISOR === '' ? null : getSocketPath(config.BAZAAR_SUPERVISOR),
-    getClassroomUrl: isClassroom ? () => getNetworkUrls(host, port, keyPair !== null)[0] ?? '' : null,
+    getClassroomUrl: isClassroom
+      ? () => config.publicUrl || (getNetworkUrls(host, port, keyPair !== null)[0] ?? '')
+      : null,
     http: config,
     cacheLimits: { maxEntries: config.cache },
   })

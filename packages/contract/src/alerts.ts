@@ -7,6 +7,7 @@ export const alertKinds = [
   'dispute',
   'payment-mismatch',
   'paused',
+  'proxy-misconfigured',
   'checkout-rejected',
   'stripe-unreachable',
   'open-ordering',

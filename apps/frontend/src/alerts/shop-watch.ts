@@ -46,7 +46,7 @@ export interface ShopWatchDeps {
   readonly onlineStore: StoreServices | null
   readonly dataDirectory: string
   readonly nodeNumber?: number | undefined
-  readonly http: { readonly host?: string; readonly trustProxy?: readonly string[] }
+  readonly http: { readonly host?: string; readonly trustProxy?: readonly string[]; readonly publicUrl?: string }
   readonly getClassroomUrl: (() => string) | null
   readonly replicas: ReplicaClients<'disk'>
   readonly clock: Clock
@@ -197,14 +197,18 @@ export class ShopWatch {
   #isOnNetwork(): boolean {
     const { http, getListenAddress } = this.#deps
     if (http.trustProxy?.length) return true
+    if (http.publicUrl && !isLoopbackHost(new URL(http.publicUrl).hostname.replace(/^\[|\]$/g, ''))) return true
 
     // Only a proxy would connect to a Unix socket.
     const listening = getListenAddress()
     if (typeof listening === 'string') return true
 
-    const host = listening?.address ?? http.host ?? 'localhost'
-    return host !== 'localhost' && !loopbackAddresses.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4')
+    return !isLoopbackHost(listening?.address ?? http.host ?? 'localhost')
   }
+}
+
+function isLoopbackHost(host: string): boolean {
+  return host === 'localhost' || loopbackAddresses.check(host, isIP(host) === 6 ? 'ipv6' : 'ipv4')
 }
 
 /** Returns since when a condition has held, in ISO 8601, or null if it doesn't. */

@@ -11,6 +11,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   'checkout-rejected': 'orders',
   'stripe-unreachable': 'orders',
   paused: 'read',
+  'proxy-misconfigured': 'owner',
   'open-ordering': 'owner',
   'disk-low': 'owner',
   'replica-down': 'owner',

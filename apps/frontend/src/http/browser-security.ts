@@ -13,16 +13,22 @@ const loopbackAddressPattern = /^(127\.|::1$|::ffff:127\.)/
  * rejects a `Host` header with an unknown domain and this server's port. Any other port implies a reverse proxy.
  *
  * @param origins other origins whose pages may use the shop, or `*` for all
+ * @param publicUrl the `--public-url` option, if it was given
  */
-export function createHostValidator(origins: readonly string[]): (host: string, socket: Socket) => boolean {
+export function createHostValidator(
+  origins: readonly string[],
+  publicUrl: URL | null = null,
+): (host: string, socket: Socket) => boolean {
+  // A shop with a domain is no secret of this computer, and its proxy may send any `Host`.
+  if (publicUrl !== null && !isLocalHost(publicUrl.host)) return () => true
+
   const allowedHosts = new Set(origins.map(origin => origin.replace(/^https?:\/\//, '')))
   const ownHostname = hostname().toLowerCase()
 
   const isUnknownHost = (host: string): boolean => {
     if (allowedHosts.has(host) || allowedHosts.has('*')) return false
 
-    const name = host.replace(/:\d+$/, '')
-    return !ipAddressPattern.test(name) && !localNamePattern.test(name) && name !== ownHostname
+    return !isLocalHost(host) && removePort(host) !== ownHostname
   }
 
   // Most requests have the same `Host` as the last allowed one, so they need no further check.
@@ -40,6 +46,16 @@ export function createHostValidator(origins: readonly string[]): (host: string, 
     lastAllowedHost = hostHeader
     return true
   }
+}
+
+/** Whether a host, with or without its port, is an IP address or a name that isn't in the public DNS. */
+export function isLocalHost(host: string): boolean {
+  const name = removePort(host).toLowerCase()
+  return ipAddressPattern.test(name) || localNamePattern.test(name)
+}
+
+function removePort(host: string): string {
+  return host.replace(/:\d+$/, '')
 }
 
 const preflightHeaders = {

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import type { IncomingHttpHeaders } from 'node:http'
 import { BazaarError } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
+import type { PublicUrl } from './public-url.ts'
 
 const jsonContentType = 'application/json'
 
@@ -20,7 +21,7 @@ const colonPattern = /:/g
  * Parses every body as JSON, because many clients send the wrong `Content-Type`. Cross-origin pages are the exception:
  * they must send `application/json`, which makes the browser do a CORS preflight first (Fetch Standard, 2.2.2).
  */
-export function registerJsonBodyParser(app: Service): void {
+export function registerJsonBodyParser(app: Service, publicUrl: PublicUrl): void {
   useStrictJsonParser(app)
   app.addHook('onRequest', (request, _reply, done) => {
     // Skip GET requests, which have no body. This saves time, because Node only builds `request.headers` on first use.
@@ -32,7 +33,7 @@ export function registerJsonBodyParser(app: Service): void {
 
     // A JSON content type or an `Idempotency-Key` header makes a browser send a CORS preflight.
     const wasPreflighted = jsonContentTypePattern.test(type ?? '') || headers['idempotency-key'] !== undefined
-    if (headers.origin !== undefined && !wasPreflighted && hasBody(headers) && isCrossOrigin(headers)) {
+    if (!wasPreflighted && hasBody(headers) && publicUrl.isCrossOrigin(headers)) {
       const rule = `content-type must be ${jsonContentType} for requests from ${headers.origin}`
       return done(new BazaarError('UNSUPPORTED_MEDIA_TYPE', `${rule}, got ${JSON.stringify(type ?? null)}`))
     }
@@ -44,11 +45,6 @@ export function registerJsonBodyParser(app: Service): void {
 
 function hasBody(headers: IncomingHttpHeaders): boolean {
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0'
-}
-
-/** Whether `Origin` names a different host than `Host`. An origin without a host, like a local file, counts too. */
-function isCrossOrigin({ origin = '', host }: IncomingHttpHeaders): boolean {
-  return URL.parse(origin)?.host !== host?.toLowerCase()
 }
 
 /** Rejects JSON that two parsers could read differently: duplicate fields (RFC 8259, 4) or invalid UTF-8 (8.1). */

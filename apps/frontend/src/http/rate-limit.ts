@@ -1,6 +1,7 @@
 import { isIPv4, type Server, type Socket } from 'node:net'
 import { BazaarError } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
+import type { FastifyRequest } from 'fastify'
 import ipaddr from 'ipaddr.js'
 import { LRUCache } from 'lru-cache'
 import type { AccessControl } from '../auth/access-control.ts'
@@ -14,6 +15,9 @@ const windowMs = 1000
 
 /** The tolerance for floating-point rounding errors when times are compared. */
 const roundingToleranceMs = 0.001
+
+/** The kinds of address that a proxy in front of the shop has. */
+const privateRanges = new Set(['loopback', 'private', 'uniqueLocal', 'linkLocal', 'carrierGradeNat', 'unspecified'])
 
 /** Limits each client's requests per second, storing only one number per client (GCRA, ITU-T I.371). */
 export class RateLimiter {
@@ -40,12 +44,18 @@ export class RateLimiter {
 }
 
 /** Adds a rate limit per IP address. Callers with a token are exempt, since they may order for many customers. */
-export function registerRateLimit(app: Service, perSecond: number, access: AccessControl): void {
+export function registerRateLimit(
+  app: Service,
+  perSecond: number,
+  access: AccessControl,
+  onLimited: (request: FastifyRequest) => void,
+): void {
   const limiter = new RateLimiter(perSecond)
   app.addHook('onRequest', (request, _reply, done) => {
     const hasToken = access.getCaller(request).permissions.length > 0
     if (hasToken || limiter.tryAcquire(getClientKey(request.ip), performance.now())) return done()
 
+    onLimited(request)
     done(new BazaarError('TOO_MANY_REQUESTS', `the limit is ${perSecond} requests per second for each IP address`))
   })
 }
@@ -82,6 +92,12 @@ export function getClientKey(address = ''): string {
   if (parsed === null) return ''
 
   return parsed.kind() === 'ipv4' ? parsed.toString() : parsed.toByteArray().slice(0, 8).join('.')
+}
+
+/** Whether an address is private or unknown. It may then be that of a proxy, which many buyers share. */
+export function isPrivateClient(address = ''): boolean {
+  const parsed = parseClientAddress(address)
+  return parsed === null || privateRanges.has(parsed.range())
 }
 
 /** Ignores the port, which some proxies append to the address. Returns null if the text is no IP address. */

@@ -16,7 +16,7 @@ const sampleNames = sampleProducts.map(({ name }) => name)
 /** Adds the internal routes that the admin calls. They can change with any release. */
 export function registerAdminRoutes(app: Service, deps: AppDeps): void {
   const { access, cluster, queries, getCurrency } = deps
-  const { host = '127.0.0.1', port = 0, keyPair = null } = deps.http
+  const { host = '127.0.0.1', port = 0, keyPair = null, publicUrl } = deps.http
 
   // The cached cluster status, keyed by whether the caller has a token.
   const statusCache = new Map<boolean, { atMs: number; json: Promise<string> }>()
@@ -35,12 +35,15 @@ export function registerAdminRoutes(app: Service, deps: AppDeps): void {
       hasControl,
     }
 
-    const address = getNetworkUrls(host, port, keyPair !== null)[0]
+    if (permissions.length > 0) deps.proxyWatch.observeAdmin(request)
+
+    const address = publicUrl || getNetworkUrls(host, port, keyPair !== null)[0]
     const hasStore = deps.onlineStore?.store.exists === true
     const shop = {
       now: Date.now(),
       currency: getCurrency(),
       address,
+      publicUrl: publicUrl || undefined,
       ordersNeedToken: access.ordersRequireToken,
       hasStore,
       // Until the records are loaded, the members about orders, the store and the pause are only defaults.

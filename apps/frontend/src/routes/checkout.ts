@@ -18,7 +18,7 @@ import Type, { type Static } from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import type { BuyerRecord } from '../buyers/buyer-entry.ts'
 import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
-import { getClientKey, parseClientAddress, RateLimiter } from '../http/rate-limit.ts'
+import { getClientKey, isPrivateClient, parseClientAddress, RateLimiter } from '../http/rate-limit.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
 import { toTrackingDetails } from '../orders/order-details.ts'
@@ -30,10 +30,7 @@ import type { StoreServices } from '../store/services.ts'
 /** Someone could withdraw from another buyer's order by guessing its number and email address. */
 const maxWithdrawalsPerSecond = 1
 
-/** The kinds of address that a proxy in front of the shop has. */
-const privateRanges = new Set(['loopback', 'private', 'uniqueLocal', 'linkLocal', 'carrierGradeNat', 'unspecified'])
-
-type CheckoutRouteDeps = Pick<AppDeps, 'http' | 'buyers' | 'cache'>
+type CheckoutRouteDeps = Pick<AppDeps, 'publicUrl' | 'proxyWatch' | 'buyers' | 'cache'>
 
 /** Adds the routes that buyers use. */
 export function registerCheckoutRoutes(app: Service, deps: CheckoutRouteDeps, services: StoreServices): void {
@@ -59,7 +56,7 @@ function registerCartRoute(app: Service, { cache }: CheckoutRouteDeps, { store, 
   )
 }
 
-function registerBeginRoute(app: Service, { http }: CheckoutRouteDeps, services: StoreServices): void {
+function registerBeginRoute(app: Service, deps: CheckoutRouteDeps, services: StoreServices): void {
   const { store, listings } = services
   const { checkout } = services.payments
 
@@ -81,16 +78,16 @@ function registerBeginRoute(app: Service, { http }: CheckoutRouteDeps, services:
       await Promise.all([store.waitUntilLoaded(), listings.waitUntilLoaded()])
 
       const { cancelUrl } = request.body
-      const home = resolveReturnUrl(request, 'home', http.cors)
+      const home = requireReturnUrl(request, 'home', deps)
 
       const data = await checkout.begin({
         ...request.body,
         key: parseIdempotencyKey(request.headers['idempotency-key']) ?? randomUUID(),
         home,
-        cancelUrl: cancelUrl === undefined ? home : resolveReturnUrl(request, 'cancelUrl', http.cors),
-        imageBaseUrl: getImageBaseUrl(request, home),
+        cancelUrl: cancelUrl === undefined ? home : requireReturnUrl(request, 'cancelUrl', deps),
+        imageBaseUrl: deps.publicUrl.getImageBaseUrl(request, home),
         clientAddress: parseClientAddress(request.ip)?.toString() ?? '',
-        network: getPublicNetwork(request),
+        network: isPrivateClient(request.ip) ? '' : getClientKey(request.ip),
         language: chooseLanguage(request.body.language ?? request.headers['accept-language']),
       })
       return { data }
@@ -178,33 +175,21 @@ function chooseLanguage(requested = ''): 'de' | 'en' {
   return /^\s*de\b/i.test(requested) ? 'de' : 'en'
 }
 
-/** The URL to which buyers return after paying. Rejects other sites, which would be an open redirect. */
-function resolveReturnUrl(
-  { protocol, host, body }: FastifyRequest<{ Body: Static<typeof CheckoutBody> }>,
+/** The URL to which buyers return from Stripe Checkout. */
+function requireReturnUrl(
+  request: FastifyRequest<{ Body: Static<typeof CheckoutBody> }>,
   member: 'home' | 'cancelUrl',
-  allowedOrigins: readonly string[] = [],
+  { publicUrl, proxyWatch }: CheckoutRouteDeps,
 ): string {
-  const requested = body[member]
-  const url = URL.parse(requested ?? `${protocol}://${host}/`)
-  const isHttp = url !== null && /^https?:$/.test(url.protocol)
-  if (!isHttp || (url.host !== host && !allowedOrigins.includes(url.origin))) {
-    const rule = `${member} must be a page of this shop or of a site in --cors`
-    throw new BazaarError('INVALID', `${rule}, got ${JSON.stringify(requested)}`)
-  }
+  const requested = request.body[member]
+  const url = publicUrl.resolveReturnUrl(request, requested)
+  if (url !== null) return url
 
-  url.searchParams.delete('paid')
-  url.hash = ''
-  return url.href
-}
+  const rule = `${member} must be a page of this shop or of a site in --cors`
+  const problem = `${rule}, got ${JSON.stringify(requested)}`
+  const isBehindProxy = publicUrl.base === null && proxyWatch.observeRejectedReturn(request, requested ?? '')
+  if (!isBehindProxy) throw new BazaarError('INVALID', problem)
 
-/** Stripe Checkout shows only images that are served over HTTPS. `home` also has the prefix that a proxy may add. */
-function getImageBaseUrl({ protocol, host }: FastifyRequest, home: string): string | undefined {
-  const url = new URL(home).host === host ? home : `${protocol}://${host}/`
-  return url.startsWith('https:') ? url : undefined
-}
-
-/** Returns '' for a private address, which may be a proxy that many buyers share. */
-function getPublicNetwork({ ip }: FastifyRequest): string {
-  const address = parseClientAddress(ip)
-  return address === null || privateRanges.has(address.range()) ? '' : getClientKey(ip)
+  const fix = 'if a proxy serves the shop at that URL, restart the shop with --public-url'
+  throw new BazaarError('INVALID', `${problem}; ${fix}`, undefined, { cause: 'public-url' })
 }

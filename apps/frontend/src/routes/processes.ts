@@ -2,12 +2,18 @@ import { BazaarError } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyRequest } from 'fastify'
 import type { SupervisorClient } from '../cluster/supervisor-client.ts'
+import type { PublicUrl } from '../http/public-url.ts'
 import { routeOptions } from '../http/route-options.ts'
 
 type ProcessActionRoute = { Params: { name: string; action: string } }
 
 /** Adds the routes that let the admin kill, pause, and start processes. Only demo shops and classrooms have them. */
-export function registerProcessRoutes(app: Service, supervisor: SupervisorClient): void {
+export function registerProcessRoutes(app: Service, supervisor: SupervisorClient, publicUrl: PublicUrl): void {
+  // Other websites' pages are rejected even if they have the owner's token.
+  const rejectCrossOrigin = async ({ headers }: FastifyRequest): Promise<void> => {
+    if (!publicUrl.isCrossOrigin(headers)) return
+    throw new BazaarError('UNAUTHORIZED', `Origin must be this shop's own, got ${JSON.stringify(headers.origin)}`)
+  }
   const options = { preValidation: rejectCrossOrigin, ...routeOptions({ requires: 'owner' }) }
 
   app.get('/page/processes', options, async () => {
@@ -26,10 +32,4 @@ export function registerProcessRoutes(app: Service, supervisor: SupervisorClient
     const keepDown = action === 'kill' && !isFrontend
     return { data: await supervisor.controlProcess(name, action, { keepDown }) }
   })
-}
-
-/** Rejects requests from other websites' pages, even if they have the owner's token. */
-async function rejectCrossOrigin({ headers: { origin, host } }: FastifyRequest): Promise<void> {
-  if (origin === undefined || URL.parse(origin)?.host === host) return
-  throw new BazaarError('UNAUTHORIZED', `Origin must be this shop's own, got ${JSON.stringify(origin)}`)
 }

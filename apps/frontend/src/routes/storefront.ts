@@ -5,7 +5,7 @@ import type { AppDeps } from '../app-deps.ts'
 import { createPageHandler, createRouteNotFoundError, requireHtml } from '../http/pages.ts'
 import { routeOptions } from '../http/route-options.ts'
 import type { StoreServices } from '../store/services.ts'
-import { getPublicShopUrl, type StorefrontRoute } from '../storefront/page-request.ts'
+import type { StorefrontRoute } from '../storefront/page-request.ts'
 import { renderRobotsFile } from '../storefront/sitemap.ts'
 import { StorefrontPages } from '../storefront/storefront-pages.ts'
 
@@ -24,9 +24,9 @@ const pageKindsByUrl = {
 } as const
 
 /** Adds the storefront's pages. Until the shop has an online store, `/` is the admin and the others don't exist. */
-export function registerStorefrontRoutes(app: Service, { shared }: AppDeps, services: StoreServices): void {
+export function registerStorefrontRoutes(app: Service, { shared, publicUrl }: AppDeps, services: StoreServices): void {
   const { store, listings } = services
-  const pages = new StorefrontPages(services)
+  const pages = new StorefrontPages(services, publicUrl)
   const sendAdmin = createPageHandler('page')
   const publicRoute = routeOptions({ requires: 'nothing' })
 
@@ -68,7 +68,7 @@ export function registerStorefrontRoutes(app: Service, { shared }: AppDeps, serv
 
   app.get('/robots.txt', publicRoute, async (request, reply) => {
     await requireStore(request)
-    return reply.type('text/plain; charset=utf-8').send(renderRobotsFile(getPublicShopUrl(request)))
+    return reply.type('text/plain; charset=utf-8').send(renderRobotsFile(publicUrl.getShopUrl(request)))
   })
 
   app.get('/assets/:name', publicRoute, async (request, reply) => {

@@ -28,7 +28,7 @@ export interface StoreOptions {
 
 export interface StoreServicesDeps
   extends StoreOptions,
-    Pick<EmailSystemDeps, 'orderEvents' | 'positions' | 'getTimeZone' | 'listAlerts'>,
+    Pick<EmailSystemDeps, 'orderEvents' | 'positions' | 'getTimeZone' | 'listAlerts' | 'publicUrl'>,
     Pick<PaymentSystemDeps, 'commands' | 'queries' | 'cache' | 'getArchiveDate'> {
   readonly shared: SharedState
   readonly buyers: BuyerDirectory

@@ -4,8 +4,6 @@ import type { FastifyRequest } from 'fastify'
 /** A longer search is cut off. It's the limit of a listing's category and option names, too. */
 const maxSearchLength = 100
 
-const pathPrefixPattern = /^(\/[\w~%-][\w.~%-]*)+\/?$/
-
 export type StorefrontRoute =
   | { readonly kind: 'home' | 'category' | 'search'; readonly subject: string; readonly page: number }
   | { readonly kind: 'product'; readonly id: string; readonly selection: readonly string[] }
@@ -56,12 +54,6 @@ export function readQueryText({ query }: FastifyRequest, name: string): string {
 function readPageNumber(request: FastifyRequest): number {
   const text = readQueryText(request, 'page')
   return /^[1-9]\d{0,8}$/.test(text) ? Number(text) : 1
-}
-
-/** A proxy that serves the shop under a path names that path in `X-Forwarded-Prefix`. */
-export function getPublicShopUrl({ protocol, host, headers }: FastifyRequest): string {
-  const prefix = String(headers['x-forwarded-prefix'] ?? '')
-  return `${protocol}://${host}${pathPrefixPattern.test(prefix) ? prefix.replace(/\/$/, '') : ''}/`
 }
 
 export function getBasePath({ url }: FastifyRequest): string {

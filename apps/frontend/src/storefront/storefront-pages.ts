@@ -1,12 +1,12 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { pickLanguage, sendBuiltPage } from '../http/pages.ts'
+import type { PublicUrl } from '../http/public-url.ts'
 import { loadStorefrontBundles, type StorefrontBundle } from './bundles.ts'
 import { renderStorefrontDocument } from './document.ts'
 import { PageCache, type RenderedPage } from './page-cache.ts'
 import { loadPageData } from './page-data.ts'
 import {
   getBasePath,
-  getPublicShopUrl,
   type PageRequest,
   parseStorefrontRoute,
   readQueryText,
@@ -20,11 +20,13 @@ const errorStatuses: Readonly<Record<string, number>> = { 'not-found': 404, unav
 /** Renders, caches, and sends the storefront. */
 export class StorefrontPages {
   readonly #sources: StorefrontSources
+  readonly #publicUrl: PublicUrl
   readonly #cache: PageCache
   #loadedBundles: ReadonlyMap<string, StorefrontBundle> | undefined
 
-  constructor(sources: StorefrontSources) {
+  constructor(sources: StorefrontSources, publicUrl: PublicUrl) {
     this.#sources = sources
+    this.#publicUrl = publicUrl
     this.#cache = new PageCache(sources)
   }
 
@@ -35,7 +37,7 @@ export class StorefrontPages {
       route: parseStorefrontRoute(kind, request),
       language,
       keepsLanguage: chosenLanguage.toLowerCase().startsWith(language),
-      shopUrl: getPublicShopUrl(request),
+      shopUrl: this.#publicUrl.getShopUrl(request),
       basePath: getBasePath(request),
     }
 
@@ -49,7 +51,7 @@ export class StorefrontPages {
   }
 
   async sendSitemap(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
-    const shopUrl = getPublicShopUrl(request)
+    const shopUrl = this.#publicUrl.getShopUrl(request)
     const render = async () => ({
       status: 200,
       text: renderSitemap(this.#sources, shopUrl),

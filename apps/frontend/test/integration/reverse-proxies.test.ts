@@ -1,50 +1,12 @@
-import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
-import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import tap, { type Test } from 'tap'
+import { getProxySkipReason, startNginx, startProxy } from '../../../../test/support/reverse-proxy.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { ownerHeaders, setUpFrontend } from '../fixtures/frontend.ts'
 
-/** Debian installs both proxies in directories that are only on root's PATH. */
-const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` }
-const getSkipReason = (program: string) =>
-  spawnSync(program, ['-V'], { env }).error === undefined ? false : `${program} is not installed`
-
 const responseTimeoutMs = 60_000
-
-/** Starts a proxy with its default settings, listening on a socket in its own directory. */
-async function start(t: Test, program: string, args: (directory: string, socket: string) => string[]): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), `bazaar-${program}-`))
-  // When started by root, the proxies run their workers as another user.
-  chmodSync(directory, 0o755)
-  const socket = join(directory, 'socket')
-  const child = spawn(program, args(directory, socket), { env, stdio: ['ignore', 'ignore', 'pipe'] })
-  const stderr = text(child.stderr)
-  t.teardown(async () => {
-    if (child.exitCode === null) {
-      child.kill('SIGTERM')
-      await once(child, 'exit')
-    }
-
-    rmSync(directory, { recursive: true, force: true })
-  })
-
-  await waitFor(`${program}, or its end`, async () => child.exitCode !== null || (await isOpen(socket)))
-  return child.exitCode === null ? socket : Promise.reject(new Error(await stderr))
-}
-
-async function isOpen(path: string): Promise<boolean> {
-  const socket = connect(path)
-  return once(socket, 'connect').then(
-    () => socket.destroy() !== null,
-    () => false,
-  )
-}
 
 async function open(socketPath: string, path: string, headers = {}, body?: object): Promise<IncomingMessage> {
   const clientRequest = request({
@@ -71,10 +33,10 @@ async function shop(t: Test) {
 
 tap.test(
   'a caching proxy serves no stale stock and finds every existing order',
-  { skip: getSkipReason('varnishd') },
+  { skip: getProxySkipReason('varnishd') },
   async t => {
     const { port } = await shop(t)
-    const socket = await start(t, 'varnishd', (directory, listen) => [
+    const socket = await startProxy(t, 'varnishd', (directory, listen) => [
       ...['-F', '-n', directory, '-a', listen, '-b', `127.0.0.1:${port}`],
     ])
 
@@ -93,21 +55,9 @@ tap.test(
   },
 )
 
-tap.test('a reverse proxy forwards events immediately', { skip: getSkipReason('nginx') }, async t => {
+tap.test('a reverse proxy forwards events immediately', { skip: getProxySkipReason('nginx') }, async t => {
   const { cluster, port } = await shop(t)
-  const socket = await start(t, 'nginx', (directory, listen) => {
-    const file = join(directory, 'nginx.conf')
-    const places = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-      name => `${name}_temp_path ${directory}/${name};`,
-    )
-    const server = `server { listen unix:${listen}; location / { proxy_pass http://127.0.0.1:${port}; } }`
-    writeFileSync(
-      file,
-      `daemon off; pid ${directory}/pid; events {} http { access_log off; ${places.join(' ')} ${server} }`,
-    )
-
-    return ['-e', 'stderr', '-c', file]
-  })
+  const socket = await startNginx(t, `proxy_pass http://127.0.0.1:${port};`)
 
   for (const path of ['/events?orders', '/events']) {
     const response = await open(socket, path, ownerHeaders)

@@ -27,6 +27,8 @@ import {
 interface ShopInfo {
   currency: string
   address: string
+  /** The `--public-url` option, if the shop has it. */
+  publicUrl?: string
   ordersNeedToken: boolean
   /** True if the shop has an online store. The storefront is then served at `/`, and the admin at `/shop`. */
   hasStore: boolean
@@ -87,9 +89,11 @@ export const baseUrl = new URL('.', location.href).href
 const isLoopbackUrl = (url: string): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(url)
 
 /** The URL at which other devices can reach the shop, or null if it's only reachable from this computer. */
-export const externalUrl = computed(
-  () => [baseUrl, `${shopInfo.value?.address}/`].find(url => !isLoopbackUrl(url)) ?? null,
-)
+export const externalUrl = computed(() => {
+  const { publicUrl, address } = shopInfo.value ?? {}
+  const urls = publicUrl === undefined ? [baseUrl, `${address}/`] : [`${publicUrl}/`, baseUrl]
+  return urls.find(url => !isLoopbackUrl(url)) ?? null
+})
 
 export const isOwner = computed(() => shopInfo.value?.isOwner === true)
 export const userCan = (permission: TokenPermission): boolean => shopInfo.value?.may.includes(permission) === true

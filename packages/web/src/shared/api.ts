@@ -163,7 +163,15 @@ export async function requestOnce<T>(
       headers,
       signal: AbortSignal.timeout(timeoutMs),
       body: encodeBody(body),
+      // From the page's origin, the shop can tell whether a proxy has replaced the `Host` header.
+      referrerPolicy: 'origin',
     })
+
+    const isJson = response.headers.get('content-type')?.includes('json')
+    if (response.status === 413 && !isJson) {
+      trackServerActivity()
+      return new ApiRequestError('PROXY_BODY_LIMIT', response.statusText, {}, response.status)
+    }
 
     const responseBody = await response.json()
     trackServerActivity()

@@ -19,6 +19,8 @@ export interface BuyerEmailInput {
   readonly refund?: OutboxEmail['refund']
   readonly order: StoreOrder
   readonly record: EmailBuyer
+  /** The shop's public URL. Without one, links are relative to the buyer's order page. */
+  readonly shopUrl?: string | undefined
   readonly settings: Pick<StoreSettings, 'name' | 'pages' | 'delivery'> & TaxSettings
   readonly currency: string
   readonly timeZone: string
@@ -150,11 +152,8 @@ function describeTracking(context: Context): Block[] {
 }
 
 /** With prices, it lists what was bought. Without, it lists what the buyer gets, which leaves out refunded items. */
-function listItems(
-  { order, record, wording, formatMoney, getImagePath }: Context,
-  title: string,
-  hasPrices: boolean,
-): Block {
+function listItems(context: Context, title: string, hasPrices: boolean): Block {
+  const { order, wording, formatMoney, getImagePath } = context
   const items = order.lines.flatMap(({ name, title = name, quantity, returned, price }) => {
     const count = hasPrices ? quantity : quantity - returned
     if (count === 0) return []
@@ -164,7 +163,7 @@ function listItems(
       title,
       detail: wording.quantity(count),
       amount: hasPrices ? formatMoney(count * price) : undefined,
-      imageUrl: imagePath && resolveUrl(imagePath, record),
+      imageUrl: imagePath && resolveUrl(imagePath, context),
     }
   })
 
@@ -241,18 +240,20 @@ function describeRefund({ order, refund, wording, formatMoney }: Context): Block
   return sentences.length === 0 ? [] : [{ type: 'paragraph', text: sentences.join(' ') }]
 }
 
-function createFooterLinks({ kind, order, record, settings, wording }: Context): EmailLink[] {
+function createFooterLinks(context: Context): EmailLink[] {
+  const { kind, order, record, settings, wording } = context
   const { orderUrl } = record
   if (!orderUrl) return []
 
   const links = getPolicyLinks(settings.pages).flatMap(({ title, link }) => {
-    const url = resolveUrl(link, record)
+    const url = resolveUrl(link, context)
     return url ? { label: title, url } : []
   })
   const canWithdraw = (kind !== 'withdrawal' || isPartlyWithdrawn(order.payment)) && order.state !== 'cancelled'
   return canWithdraw ? [...links, { label: wording.labels.withdraw, url: `${orderUrl}#withdraw` }] : links
 }
 
-function resolveUrl(path: string, { orderUrl }: EmailBuyer): string | undefined {
-  return orderUrl && URL.canParse(path, orderUrl) ? new URL(path, orderUrl).href : undefined
+function resolveUrl(path: string, { shopUrl, record }: Context): string | undefined {
+  const baseUrl = shopUrl ?? record.orderUrl
+  return baseUrl ? URL.parse(path, baseUrl)?.href : undefined
 }

@@ -1,4 +1,5 @@
 import type { Alert, EmailKind } from '@bazaar/contract'
+import type { PublicUrl } from '../../http/public-url.ts'
 import type { BrandImages } from '../brand-images.ts'
 import type { SkuPictures } from '../images/sku-pictures.ts'
 import type { OnlineStore } from '../online-store.ts'
@@ -15,6 +16,7 @@ export interface EmailComposerDeps {
   readonly brandImages: Pick<BrandImages, 'read'>
   readonly images: Pick<SkuPictures, 'getVersion'>
   readonly getTimeZone: () => Promise<string>
+  readonly publicUrl: PublicUrl
 }
 
 /** Gathers what an email shows, as it is at that moment, and renders it. */
@@ -30,7 +32,7 @@ export class EmailComposer {
     order: StoreOrder,
     record: EmailBuyer,
   ): Promise<RenderedEmail> {
-    const { account, brandImages, images, getTimeZone } = this.#deps
+    const { account, brandImages, images, getTimeZone, publicUrl } = this.#deps
 
     const getImagePath = (name: string) => {
       const version = images.getVersion(name)
@@ -41,7 +43,8 @@ export class EmailComposer {
       kind: kind as EmailKind,
       refund,
       order,
-      record,
+      record: { ...record, orderUrl: record.orderUrl && publicUrl.updateOrderUrl(record.orderUrl) },
+      shopUrl: publicUrl.base?.href,
       settings: account.settings,
       currency: order.payment.currency ?? account.currency,
       timeZone: await getTimeZone(),
@@ -52,7 +55,7 @@ export class EmailComposer {
 
   /** Returns null if all of the orders have been archived, or voided as test orders. */
   async composeNewOrders(numbers: readonly number[]): Promise<RenderedEmail | null> {
-    const { account, orders } = this.#deps
+    const { account, orders, publicUrl } = this.#deps
     const listed: StoreOrder[] = []
     let count = numbers.length
 
@@ -63,16 +66,19 @@ export class EmailComposer {
       if (listed.length === maxDigestRows) break
     }
 
-    return count === 0 ? null : this.#render(createNewOrdersEmail(listed, count, account.currency))
+    if (count === 0) return null
+    return this.#render(createNewOrdersEmail(listed, count, account.currency, publicUrl.adminUrl))
   }
 
   async composeAlerts(alerts: readonly Alert[]): Promise<RenderedEmail> {
-    const { account, getTimeZone } = this.#deps
-    return this.#render(createAlertsEmail(alerts, { currency: account.currency, timeZone: await getTimeZone() }))
+    const { account, getTimeZone, publicUrl } = this.#deps
+    const format = { currency: account.currency, timeZone: await getTimeZone() }
+
+    return this.#render(createAlertsEmail(alerts, format, publicUrl.adminUrl))
   }
 
   composeTest(): Promise<RenderedEmail> {
-    return this.#render(createTestEmail())
+    return this.#render(createTestEmail(this.#deps.publicUrl.adminUrl))
   }
 
   async #render(document: EmailDocument, header: EmailBrand['header'] = null): Promise<RenderedEmail> {

@@ -15,6 +15,7 @@ const alertTitles: Record<AlertKind, string> = {
   dispute: 'Payment disputed',
   'payment-mismatch': 'Payment to check',
   paused: 'Shop paused',
+  'proxy-misconfigured': 'Problem with your proxy',
   'checkout-rejected': 'Checkout isn’t working',
   'stripe-unreachable': 'Problem with Stripe',
   'open-ordering': 'Anyone can order without paying',
@@ -27,9 +28,14 @@ const alertTitles: Record<AlertKind, string> = {
 
 /**
  * `orders` are the first of `count` new orders. The email names no buyer, because erasing a buyer can't reach the
- * seller's mailbox. It has no link to the admin, because the shop only knows its URL from buyers' requests.
+ * seller's mailbox.
  */
-export function createNewOrdersEmail(orders: readonly StoreOrder[], count: number, currency: string): EmailDocument {
+export function createNewOrdersEmail(
+  orders: readonly StoreOrder[],
+  count: number,
+  currency: string,
+  adminUrl?: string,
+): EmailDocument {
   const money = new Intl.NumberFormat('en', { style: 'currency', currency })
   const items = orders.map(order => ({
     title: `#${order.number}${order.payment.isTest ? ' (test order)' : ''}`,
@@ -46,6 +52,7 @@ export function createNewOrdersEmail(orders: readonly StoreOrder[], count: numbe
     heading,
     blocks: [
       { type: 'paragraph', text: `Open Ship in your admin to pack ${count === 1 ? 'it' : 'them'}.` },
+      ...linkToAdmin(adminUrl && `${adminUrl}#ship`, 'Open Ship'),
       { type: 'items', title: 'Paid', items },
       ...mentionRest(count - orders.length),
       { type: 'note', text: `You get at most one email about new orders every ${digestMinutes} minutes.` },
@@ -53,7 +60,7 @@ export function createNewOrdersEmail(orders: readonly StoreOrder[], count: numbe
   }
 }
 
-export function createAlertsEmail(alerts: readonly Alert[], format: AlertFormat): EmailDocument {
+export function createAlertsEmail(alerts: readonly Alert[], format: AlertFormat, adminUrl?: string): EmailDocument {
   const listed = alerts.slice(0, maxDigestRows)
   const kindTitles = [...new Set(alerts.map(({ kind }) => alertTitles[kind]))]
   const sections = listed.map(
@@ -69,23 +76,29 @@ export function createAlertsEmail(alerts: readonly Alert[], format: AlertFormat)
       ...sections,
       ...mentionRest(alerts.length - listed.length),
       { type: 'paragraph', text: 'To take care of this, open your admin and look under Needs attention on Home.' },
+      ...linkToAdmin(adminUrl && `${adminUrl}#home`, 'Open your admin'),
     ],
   }
 }
 
-export function createTestEmail(): EmailDocument {
+export function createTestEmail(adminUrl?: string): EmailDocument {
   const text = 'Your store can send email. New orders, alerts, and customers’ replies will arrive at this address.'
 
   return {
     language: 'en',
     subject: 'Test email from your store',
     heading: 'Email is working',
-    blocks: [{ type: 'paragraph', text }],
+    blocks: [{ type: 'paragraph', text }, ...linkToAdmin(adminUrl, 'Open your admin')],
   }
 }
 
 function getAlertTitle({ kind, order }: Alert): string {
   return order === undefined ? alertTitles[kind] : `${alertTitles[kind]} (#${order})`
+}
+
+/** Only `--public-url` is safe to link to. A URL from a buyer's request could lead the seller to a fake sign-in page. */
+function linkToAdmin(url: string | undefined, label: string): Block[] {
+  return url === undefined ? [] : [{ type: 'links', links: [{ label, url }] }]
 }
 
 function mentionRest(count: number): Block[] {

@@ -4,6 +4,7 @@ import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { refreshAlerts } from '../alerts.ts'
 import { buildHref, replaceRoute } from '../router.ts'
+import { baseUrl, externalUrl } from '../shop-state.ts'
 import { storeInfo } from '../store-info.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
@@ -22,6 +23,8 @@ export function AlertHelp({ alert }: { alert: Alert }) {
       {text && <p>{text}</p>}
       {alert.kind === 'open-ordering' && <OpenOrderingHelp />}
       {alert.kind === 'webhook-stuck' && <WebhookHelp alert={alert} />}
+      {alert.cause === 'host-rewritten' && <PublicUrlHelp />}
+      {alert.cause === 'shared-address' && <TrustProxyHelp />}
       {alert.kind === 'disk-low' && <DiskHelp />}
       {alert.kind === 'payment-mismatch' && <LostPaymentHelp alert={alert} />}
     </Dialog>
@@ -36,6 +39,29 @@ const OpenOrderingHelp = () => (
     <DialogActions onCancel={close}>
       <ButtonLink variant="primary" href={buildHref('home', 'setup')} label={t('Open an online store')} />
     </DialogActions>
+  </>
+)
+
+function PublicUrlHelp() {
+  // The URL comes from this browser, never from a customer's request.
+  const url = externalUrl.value === baseUrl ? baseUrl.replace(/\/$/, '') : 'https://shop.example'
+
+  return (
+    <>
+      <p>{t('Restart the shop with the URL that your customers use:')}</p>
+      <code class="command">bazaar up --public-url {url}</code>
+      <DialogActions onCancel={close} />
+    </>
+  )
+}
+
+const TrustProxyHelp = () => (
+  <>
+    <p>{t('Have your proxy pass on each customer’s IP address. Caddy already does. In nginx, add this line:')}</p>
+    <code class="command">proxy_set_header X-Forwarded-For $remote_addr;</code>
+    <p>{t('Then restart the shop with your proxy’s IP address. For a proxy on the same server:')}</p>
+    <code class="command">bazaar up --trust-proxy 127.0.0.1</code>
+    <DialogActions onCancel={close} />
   </>
 )
 

@@ -44,6 +44,7 @@ const describers: Record<AlertKind, Describe> = {
   'stripe-unreachable': describeStripeProblem,
   'replica-down': describeOutage,
   'disk-low': describeDisk,
+  'proxy-misconfigured': describeProxyProblem,
   'checkout-rejected': ({ detail }) => ({
     icon: 'register',
     isUrgent: true,
@@ -194,6 +195,18 @@ function describeStripeProblem({ cause, subject = '' }: Alert): AlertWording {
     text: t('Customers may be unable to pay. Check the server’s internet connection.'),
     action: toSettings(t('View payments'), 'payments'),
   }
+}
+
+function describeProxyProblem(alert: Alert): AlertWording {
+  const common = { icon: 'system', isUrgent: true, action: toHelp(t('Fix proxy'), alert) } as const
+
+  if (alert.cause === 'host-rewritten') {
+    const text = t('Your proxy doesn’t tell the shop its public URL.')
+    return { ...common, title: t('Customers can’t check out'), text }
+  }
+
+  const text = t('The shop sees only your proxy’s IP address, so its limits can turn customers away.')
+  return { ...common, title: t('All customers share one IP address'), text }
 }
 
 function describeOutage({ cause, subject }: Alert): AlertWording {

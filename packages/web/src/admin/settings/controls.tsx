@@ -77,7 +77,7 @@ export function CopyableText({ text, children }: { text: string; children?: Comp
 export const LocalOnlyNotice = () => (
   <Notice>
     {t(
-      'This link works only on this computer, because the shop isn’t on a network yet. Whoever installed it can change that by following the guide <code>docs/operate.md</code>.',
+      'This link works only on this computer, because the shop doesn’t know its public URL. Once the shop is online, start it with <code>--public-url</code>. The guide <code>docs/operations/https.md</code> explains how.',
     )}
   </Notice>
 )

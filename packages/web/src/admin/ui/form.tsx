@@ -108,6 +108,9 @@ const messagesByReason: Readonly<Record<string, string>> = {
   WRONG_STATE: t('This order’s status has changed. Review it and try again.'),
   CHANGED: t('Someone else changed this. Review it and try again.'),
   BODY_TOO_LARGE: t('This is too large to send at once.'),
+  PROXY_BODY_LIMIT: t(
+    'Your proxy rejected this as too large. Raise its limit to 4 MB. In nginx, set client_max_body_size to 4m.',
+  ),
   TOO_MANY_REQUESTS: t('The server is busy. Try again in a moment.'),
 }
 

@@ -44,6 +44,10 @@ export function describeCheckoutError(error: ApiRequestError): string {
       return t('Your network reserved “{title}” and didn’t pay, so others get a turn first. Try again later.', {
         title,
       })
+    case 'public-url':
+      return t(
+        'This store’s checkout isn’t set up for this web address. Your cart is saved. If you run the store, restart it with --public-url.',
+      )
     case 'PAYMENT_DOWN':
       return paymentDownMessage
     case 'ALREADY_PAID':
