@@ -13,7 +13,10 @@ const waitingForNodesHint =
   'the shop opens once a majority of nodes are running; a new shop, or a node without data, needs all of them once\n' +
   '  to move an existing shop here, give each node a copy of its data directory'
 
-type BannerOptions = Pick<ClusterSettings, 'host' | 'isClassroom' | 'adminToken' | 'tlsCert' | 'products' | 'machine'>
+type BannerOptions = Pick<
+  ClusterSettings,
+  'host' | 'isClassroom' | 'adminToken' | 'tlsCert' | 'products' | 'machine' | 'publicUrl'
+>
 
 /** Prints how to use the shop and how to stop it. Scripts wait for the `ready` or `standby` line. */
 export async function printStartupBanner(cluster: Cluster, options: BannerOptions): Promise<void> {
@@ -68,7 +71,7 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   if (process.stdout.isTTY) console.log(`  page:  ${url}/#code=${await createSignInCode(cluster)}`)
 
   if (hasStore) {
-    console.log(`  store: ${url}`)
+    console.log(`  store: ${options.publicUrl || url}`)
   } else if (productName === undefined) {
     console.log('  sell:  no products yet; add some with --products FILE or in the admin')
   } else {
@@ -77,16 +80,17 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   }
 
   console.log(`  admin: the token is ${isTokenFromEnv ? 'ADMIN_TOKEN' : `in ${tokenFile}`}`)
-  if (orders === 'open' && !hasStore && !isLoopback(options.host)) {
+  if (orders === 'open' && !hasStore && (options.publicUrl !== '' || !isLoopback(options.host))) {
     console.log('  open:  anyone who can reach this port can place orders; use --orders token to require a token')
   }
 
   if (isPaused) for (const line of describePause(url, tokenExpression)) console.log(`  ${line}`)
 }
 
-async function printClassroomBanner(cluster: Cluster, { host, tlsCert }: BannerOptions): Promise<void> {
+async function printClassroomBanner(cluster: Cluster, { host, tlsCert, publicUrl }: BannerOptions): Promise<void> {
   const { url } = cluster
-  const [phoneUrl, ...otherUrls] = getNetworkUrls(host, Number(new URL(url).port), tlsCert !== '')
+  const networkUrls = getNetworkUrls(host, Number(new URL(url).port), tlsCert !== '')
+  const [phoneUrl, ...otherUrls] = publicUrl === '' ? networkUrls : [publicUrl]
   const alternatives = otherUrls.length === 0 ? '' : `, or ${otherUrls.join(', ')}; choose one with --host`
 
   console.log(`ready ${url}`)
