@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { DestinationError } from '@bazaar/backup/destination'
 import { UnusableBackupError } from '@bazaar/backup/errors'
 import { ClusterError } from '@bazaar/cluster'
 import { BazaarError, ConnectionError } from '@bazaar/contract'
@@ -135,6 +136,7 @@ function isExpectedError(error: unknown): boolean {
     BazaarError,
     SocketPathError,
     UnusableBackupError,
+    DestinationError,
   ]
   return errorClasses.some(errorClass => error instanceof errorClass)
 }

@@ -41,7 +41,7 @@ export async function encryptSecrets(secrets: LocalSecrets, dataDirectory: strin
   if (secrets.webhooks.length === 0 && secrets.store === null) return undefined
 
   const webhookHosts = secrets.webhooks.map(({ url }) => new URL(url).host)
-  const token = await readOwnerToken(dataDirectory)
+  const token = await readBackupOwnerToken(dataDirectory)
   if (token.length < minBackupTokenLength) return { webhookHosts }
 
   const encrypted = await encryptWithToken(token, Buffer.from(JSON.stringify(secrets)), encryptionContext)
@@ -52,11 +52,11 @@ export async function encryptSecrets(secrets: LocalSecrets, dataDirectory: strin
 export async function restoreSecrets(
   backup: BackupSecrets | undefined,
   dataDirectory: string,
-  { isStoreInstalled }: { isStoreInstalled: boolean },
+  { isStoreInstalled, ownerToken }: { isStoreInstalled: boolean; ownerToken: string | null },
 ): Promise<string[]> {
   const webhooksPath = localFilePath(dataDirectory, 'webhooks')
   const webhookHosts = existsSync(webhooksPath) ? [] : (backup?.webhookHosts ?? [])
-  const secrets = await decryptSecrets(backup, dataDirectory)
+  const secrets = await decryptLocalSecrets(backup, ownerToken ?? (await readBackupOwnerToken(dataDirectory)))
   const messages: string[] = []
 
   if (webhookHosts.length > 0) {
@@ -75,16 +75,19 @@ export async function restoreSecrets(
   return messages
 }
 
-async function decryptSecrets(backup: BackupSecrets | undefined, dataDirectory: string): Promise<LocalSecrets | null> {
+/** Returns null if the backup has no secrets, or the token is wrong. */
+export async function decryptLocalSecrets(
+  backup: BackupSecrets | undefined,
+  token: string,
+): Promise<LocalSecrets | null> {
   if (backup?.encrypted === undefined) return null
 
-  const token = await readOwnerToken(dataDirectory)
   const plaintext = await decryptWithToken(token, Buffer.from(backup.encrypted, 'base64'), encryptionContext)
   return plaintext && JSON.parse(plaintext.toString())
 }
 
 /** Returns '' if the token is unknown. Doesn't follow a symlink, because root may run this in the shop's directory. */
-async function readOwnerToken(dataDirectory: string): Promise<string> {
+export async function readBackupOwnerToken(dataDirectory: string): Promise<string> {
   if (process.env.ADMIN_TOKEN) return process.env.ADMIN_TOKEN
 
   const flag = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK

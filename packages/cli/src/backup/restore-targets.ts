@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, renameSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -16,7 +16,7 @@ export type RestoreTarget = Pick<BackupSink, 'writeBody' | 'writeLog'>
 
 /**
  * Gives every replica's directory the log that `produce` writes, and the first one the bodies, which recovery then
- * shares with the others. If `produce` throws, creates no replica.
+ * shares with the others. After an error, there is no replica.
  */
 export async function fillReplicaDirectories<Result>(
   dataDirectory: string,
@@ -26,7 +26,7 @@ export async function fillReplicaDirectories<Result>(
   const stagingDirectory = localFilePath(dataDirectory, 'restoreStaging')
   const stagedBodies = join(stagingDirectory, 'bodies')
   const stagedLog = join(stagingDirectory, 'log.jsonl')
-  await mkdir(stagingDirectory)
+  await mkdir(stagingDirectory, { recursive: true })
 
   const writeBody = async (id: string, salted: Buffer) => {
     await mkdir(stagedBodies, { recursive: true })
@@ -34,13 +34,22 @@ export async function fillReplicaDirectories<Result>(
   }
   const result = await writeOutputAtomically(stagedLog, writeLog => produce({ writeBody, writeLog }))
 
-  for (const name of getProcessNames('order', replicas)) {
-    mkdirSync(join(dataDirectory, name))
-    if (existsSync(stagedBodies)) {
-      await syncDirectory(stagedBodies)
-      renameSync(stagedBodies, bodiesDirectoryPath(dataDirectory, name))
+  if (existsSync(stagedBodies)) await syncDirectory(stagedBodies)
+
+  // Nothing here is asynchronous, so Ctrl-C can't leave only some of the replicas.
+  const createdDirectories: string[] = []
+  try {
+    for (const name of getProcessNames('order', replicas)) {
+      const directory = join(dataDirectory, name)
+      mkdirSync(directory)
+      createdDirectories.push(directory)
+
+      if (existsSync(stagedBodies)) renameSync(stagedBodies, bodiesDirectoryPath(dataDirectory, name))
+      copyFileSync(stagedLog, join(directory, 'log.jsonl'))
     }
-    copyFileSync(stagedLog, join(dataDirectory, name, 'log.jsonl'))
+  } catch (error) {
+    for (const directory of createdDirectories) rmSync(directory, { recursive: true, force: true })
+    throw error
   }
 
   return result

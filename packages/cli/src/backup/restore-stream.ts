@@ -1,0 +1,144 @@
+import { createReadStream, existsSync } from 'node:fs'
+import {
+  appendRecordChanges,
+  BackupLog,
+  type BackupSink,
+  type BackupTrailer,
+  buildPostRestoreEntries,
+  readBackup,
+  StagedStore,
+  UnusableBackupError,
+} from '@bazaar/backup'
+import { localFilePath } from '@bazaar/data-directory'
+import { progress } from '../terminal/progress-bar.ts'
+import { archiveOrdersBefore } from './archive.ts'
+import { planRestore } from './restore-plan.ts'
+import { BackupSecretsCheck } from './restore-secrets.ts'
+import { formatBackupTime, type RestoreSource } from './restore-source.ts'
+import type { RestoreTarget } from './restore-targets.ts'
+
+export interface RestoreRequest {
+  readonly source: RestoreSource
+  readonly nextOrder: number | null
+  /** Orders finished before `since` are left out of the restored shop. That takes several passes over `file`. */
+  readonly archive: { readonly since: string; readonly file: string } | null
+}
+
+/** What `streamBackup` has found out, and what it leaves to be done in the data directory. */
+export interface RestoredBackup {
+  readonly messages: string[]
+  readonly trailer: BackupTrailer
+  readonly store: StagedStore
+  /** Whether the shop had an online store that isn't in its records. */
+  readonly needsStoreFiles: boolean
+  readonly isPaused: boolean
+  /** The old owner's token, if it has unlocked secrets. */
+  readonly ownerToken: string | null
+}
+
+/** Streams the restored log and its bodies to `target`, and stages the files of the online store. */
+export async function streamBackup(
+  request: RestoreRequest,
+  dataDirectory: string,
+  target: RestoreTarget,
+  destinationSuffix: string,
+): Promise<RestoredBackup> {
+  const { source, archive } = request
+  const store = new StagedStore(localFilePath(dataDirectory, 'restoreStaging'))
+  const secretsCheck = new BackupSecretsCheck()
+
+  // When archiving, this first read only validates the backup.
+  const fullLog = new BackupLog()
+  const trailer = await readSource(request, fullLog, {
+    async writeBody(id, salted) {
+      secretsCheck.addBody(id, salted)
+      if (archive === null) await target.writeBody(id, salted)
+    },
+    writeLog: archive === null ? target.writeLog : async () => {},
+    appendToStoreFile: (name, bytes) => store.append(name, bytes),
+  })
+
+  const legacyStoreFile = `${source.file}.store`
+  const hasLegacyStore = !trailer.isSelfContained && source.file !== null && existsSync(legacyStoreFile)
+  const storeMessages = hasLegacyStore ? await store.readLegacyFile(legacyStoreFile) : []
+  const needsStoreFiles = hasLegacyStore || (trailer.access?.hasStore === true && !fullLog.records.hasStoreSettings)
+
+  const log = archive === null ? fullLog : await writeArchivedLog(archive.file, archive.since, fullLog, target)
+  const plan = await planRestore(log.records, trailer, { dataDirectory, hasStoreFiles: store.isComplete })
+  await target.writeLog(appendRecordChanges(log, plan.recordChanges))
+
+  const { lines, nextOrder } = buildPostRestoreEntries(log, trailer, request.nextOrder)
+  await target.writeLog(lines)
+
+  const secrets = plan.isOriginal ? null : await secretsCheck.unlock(log.records, trailer, dataDirectory)
+
+  const numberingHint = request.nextOrder === null ? explainDefaultNumbering(log, nextOrder) : ''
+  const messages = [
+    ...(source.stored === null ? [] : [`used the backup from ${formatBackupTime(source.stored)}: ${source.name}`]),
+    describeRestoredOrders(log) + destinationSuffix,
+    `the next order gets number ${nextOrder}${numberingHint}`,
+  ]
+  if (archive !== null) {
+    const archivedCount = fullLog.orders - log.orders
+    messages.push(`orders archived: ${archivedCount}; keep the backup, which has the sales before ${archive.since}`)
+  }
+  messages.push(...storeMessages, ...(secrets?.messages ?? []), ...plan.messages)
+
+  return { messages, trailer, store, needsStoreFiles, isPaused: plan.isPaused, ownerToken: secrets?.ownerToken ?? null }
+}
+
+/** Shows how much of a backup has been read, because a download can take minutes. */
+export async function* withReadProgress(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  progress.startStage('reading the backup, bytes:', null)
+
+  try {
+    for await (const chunk of chunks) {
+      progress.increment(chunk.length)
+      yield chunk
+    }
+  } finally {
+    progress.clear()
+  }
+}
+
+async function readSource(
+  { source, archive }: RestoreRequest,
+  log: BackupLog,
+  sink: BackupSink,
+): Promise<BackupTrailer> {
+  const chunks = withReadProgress(archive === null ? source.read() : createReadStream(archive.file))
+
+  try {
+    return await readBackup({ name: source.name, chunks }, log, sink)
+  } catch (error) {
+    const suggestion = error instanceof UnusableBackupError ? await source.suggestPrevious() : null
+    if (suggestion === null) throw error
+    throw new UnusableBackupError(`${(error as Error).message}\n${suggestion}`)
+  }
+}
+
+async function writeArchivedLog(
+  file: string,
+  since: string,
+  fullLog: BackupLog,
+  target: RestoreTarget,
+): Promise<BackupLog> {
+  const log = new BackupLog()
+  const archivedLog = archiveOrdersBefore(file, since, fullLog.records, target.writeBody)
+  for await (const lines of archivedLog) await target.writeLog(log.consume(lines))
+
+  return log
+}
+
+function describeRestoredOrders({ orders, lastOrderAt }: BackupLog): string {
+  const hasTimestamp = lastOrderAt !== 0
+  const latest = hasTimestamp ? ` (latest: ${new Date(lastOrderAt).toISOString()})` : ''
+  return `restored ${orders} ${orders === 1 ? 'order' : 'orders'}${latest}`
+}
+
+function explainDefaultNumbering(log: BackupLog, nextOrder: number): string {
+  const skipsNumbers = nextOrder > log.lastOrderNumber + 1
+  return skipsNumbers
+    ? ', because orders placed after the backup may have used lower numbers; override with --next-number N'
+    : '; if orders were placed after the backup, restore it again with a higher --next-number N'
+}
