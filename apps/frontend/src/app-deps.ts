@@ -1,4 +1,4 @@
-import type { CoalescedCall, frontendSettings, SettingValues } from '@bazaar/contract'
+import type { CoalescedCall, frontendSettings, SettingValues, SignInDigest } from '@bazaar/contract'
 import type { KeyPairFiles } from '@bazaar/data-directory'
 import type { RequestDurationMetrics } from '@bazaar/service'
 import type { AlertCenter } from './alerts/alert-center.ts'
@@ -29,6 +29,8 @@ export interface FrontendSettings {
   getClassroomUrl: (() => string) | null
   /** This node's number in a multi-node cluster. Node 2 runs `order-2`, `catalog-2`, and so on. */
   nodeNumber?: number | undefined
+  /** The one-time link that a deployment has given to the owner, if any. */
+  signInDigest?: SignInDigest | null
   http: Partial<HttpSettings>
 }
 

@@ -13,6 +13,8 @@ const Environment = Type.Object({
   /** 1 for a classroom demo, in which students take part with their phones and may kill replicas. */
   BAZAAR_CLASS: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),
   BAZAAR_STRIPE_URL: Type.String({ default: 'https://api.stripe.com' }),
+  /** A one-time sign-in link for the owner, in the format of `formatSignInDigest`. Empty if there is none. */
+  BAZAAR_SIGN_IN_DIGEST: Type.String({ default: '' }),
   /** The owner's token, if they chose one. Otherwise, it's read from the `admin-token` file. */
   ADMIN_TOKEN: Type.Optional(
     Type.String({ pattern: '^[\\x21-\\x7e]+$', description: 'visible ASCII characters', writeOnly: true }),

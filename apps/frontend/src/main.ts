@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { CatalogClient, getNetworkUrls, OrderClient } from '@bazaar/client'
-import { systemClock } from '@bazaar/contract'
+import { parseSignInDigest, systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { runMain, startService } from '@bazaar/service'
 import { AccessControl } from './auth/access-control.ts'
@@ -47,6 +47,7 @@ await runMain(async () => {
     clock: systemClock,
     generateIdempotencyKey: randomUUID,
     access,
+    signInDigest: parseSignInDigest(config.BAZAAR_SIGN_IN_DIGEST),
     dataDirectory: config.BAZAAR_DATA,
     currency: config.currency,
     store,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { addToken, removeToken, rotateToken, tokenFilePath } from '@bazaar/data-directory'
+import { addToken, hashToken, removeToken, rotateToken, tokenFilePath } from '@bazaar/data-directory'
 import tap from 'tap'
 import { isSoak } from '../../../test/support/soak.ts'
 import { waitFor } from '../../../test/support/wait.ts'
@@ -357,6 +357,29 @@ tap.test('a sign-in link works once, and its session ends with its token', async
   await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: ownerHeaders })
   t.match((await get('/products', { authorization: `Bearer ${newSession.token}` })).json(), { error: { ended: /^20/ } })
   t.match((await post('/invitations', { name: 'anna' }, ownerHeaders)).json(), { error: { reason: 'TOKEN_NOT_FOUND' } })
+})
+
+tap.test("a deployment's sign-in link works once", async t => {
+  const signInDigest = { digest: hashToken('deployed'), expiresAt: Date.now() + 86_400_000 }
+  const { app, get, post } = await setUpShopWithTokens(t, {}, { signInDigest })
+  const signIn = (code: string, key: string) => post('/sessions', { code }, { 'idempotency-key': key })
+  t.equal((await signIn(signInDigest.digest, 'digest')).statusCode, 401, "the digest doesn't sign in")
+
+  const [first, second] = await Promise.all([signIn('deployed', 'one'), signIn('deployed', 'two')])
+  t.same([first.statusCode, second.statusCode].sort(), [200, 401])
+  const [winner, key] = first.statusCode === 200 ? [first, 'one'] : [second, 'two']
+  const { token } = winner.json().data
+  t.equal((await signIn('deployed', key)).json().data.token, token, 'a retry gets the same session')
+  t.match((await get('/sessions', { authorization: `Bearer ${token}` })).json().data, [{ name: null }])
+
+  await app.inject({ method: 'DELETE', url: '/sessions/this', headers: { authorization: `Bearer ${token}` } })
+  t.equal((await signIn('deployed', key)).statusCode, 401, 'signing out leaves the link used')
+})
+
+tap.test("a deployment's sign-in link expires", async t => {
+  const signInDigest = { digest: hashToken('deployed'), expiresAt: Date.now() - 1 }
+  const { post } = await setUpShopWithTokens(t, {}, { signInDigest })
+  t.match((await post('/sessions', { code: 'deployed' })).json(), { error: { reason: 'UNAUTHORIZED' } })
 })
 
 tap.test('an unused sign-in link stops working along with its token', async t => {

@@ -37,6 +37,7 @@ export { maxPort, parseDurationMs, parseNodeAddress, parsePublicUrl } from './se
 export * from './settings.ts'
 export * from './shipping.ts'
 export * from './shop-timeline.ts'
+export * from './sign-in-digest.ts'
 export * from './status.ts'
 export * from './store-api.ts'
 export * from './store-listing.ts'

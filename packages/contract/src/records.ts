@@ -37,6 +37,8 @@ export const recordPaths = {
   secretKeys: 'secret-key/',
   /** Encrypted bodies: sessions and sign-in links. */
   sessions: 'secret/session/',
+  /** Values: that a deployment's sign-in link, whose digest ends the path, was used. Backups have these. */
+  usedSignInLinks: 'used-sign-in-link/',
   /** Encrypted bodies: each webhook's URL and signing secret. */
   webhooks: 'secret/webhook/',
   /** Values: how far each webhook has been delivered. */

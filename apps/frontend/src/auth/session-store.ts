@@ -6,6 +6,9 @@ import { generateToken, hashToken, localFilePath, readJsonFile, updateJsonFile }
 const maxSessions = 1000
 const sessionIdLength = 8
 
+/** How many used links of deployments are remembered. Each takes a restart to replace, and expires within a day. */
+const maxUsedDigests = 100
+
 /** How long an ended session is kept, so that the 401 response can say when the user was signed out. */
 const endedSessionRetentionMs = 30 * 24 * 60 * 60 * 1000
 
@@ -43,6 +46,8 @@ export interface Invitation extends Pick<StoredSession, 'digest' | 'of' | 'name'
 export interface SessionFile {
   sessions: StoredSession[]
   invitations: Invitation[]
+  /** The digests of the deployments' sign-in links that were used. The settings would otherwise bring them back. */
+  usedDigests?: string[]
   /** True after a change that other servers need to know, which is a reason to write the shop's first record. */
   hasChanged?: true
 }
@@ -76,19 +81,20 @@ export class SessionStore {
   /**
    * Redeems the `code` of a sign-in link and returns the new session's secret. A retry with the same `key` returns the
    * same secret. Throws UNAUTHORIZED if the code is used, expired, or wrong.
+   *
+   * @param preconfigured the link from the shop's settings, which isn't in the file
    */
-  redeemInvitation(code: string, key: string, device?: string): Promise<string> {
+  redeemInvitation(code: string, key: string, device?: string, preconfigured?: Invitation): Promise<string> {
     const secret = hash('sha256', `${code} ${key}`, 'base64url')
     const secretHash = hashToken(secret)
 
     return this.update(file => {
-      const { sessions, invitations } = file
+      const { sessions } = file
       if (sessions.some(session => session.digest === secretHash && session.endedAt === undefined)) return secret
 
-      const index = invitations.findIndex(invitation => invitation.digest === hashToken(code))
-      const invitation = invitations[index]
+      const invitation =
+        preconfigured?.digest === hashToken(code) ? takePreconfigured(file, preconfigured) : takeInvitation(file, code)
       if (invitation === undefined) throw new BazaarError('UNAUTHORIZED', 'this link was used already or has expired')
-      invitations.splice(index, 1)
 
       const { until: _, digest: linkDigest, ...grant } = invitation
       const id = generateToken().slice(0, sessionIdLength)
@@ -122,6 +128,19 @@ export class SessionStore {
       },
     )
   }
+}
+
+function takeInvitation({ invitations }: SessionFile, code: string): Invitation | undefined {
+  const index = invitations.findIndex(({ digest }) => digest === hashToken(code))
+  return index === -1 ? undefined : invitations.splice(index, 1)[0]
+}
+
+function takePreconfigured(file: SessionFile, invitation: Invitation): Invitation | undefined {
+  const { usedDigests = [] } = file
+  if (invitation.until <= Date.now() || usedDigests.includes(invitation.digest)) return undefined
+
+  file.usedDigests = [...usedDigests, invitation.digest].slice(-maxUsedDigests)
+  return invitation
 }
 
 /** Drops expired invitations, sessions that ended long ago, and sessions beyond the limit. */

@@ -45,6 +45,7 @@ export class SessionSync {
     const { records } = this.#shared
     if (records.isEmpty && !(records.isMultiServer && (await this.#store.read()).hasChanged)) return
 
+    await this.#shareUsedLinks()
     await this.pull()
     const file = await this.#store.read()
     const decrypted = this.#decrypted
@@ -56,6 +57,17 @@ export class SessionSync {
         ifVersion: decrypted.get(path)?.version ?? 0,
       }))
       await records.write(await Promise.all(writes))
+    }
+  }
+
+  /** Backups leave out sessions, so without these records a restore would make a deployment's link work again. */
+  async #shareUsedLinks(): Promise<void> {
+    const { records } = this.#shared
+    const { usedDigests = [] } = await this.#store.read()
+    const paths = usedDigests.map(digest => recordPaths.usedSignInLinks + digest)
+
+    for (const path of paths) {
+      if (records.get(path) === undefined) await records.write([{ path, value: 'used' }])
     }
   }
 

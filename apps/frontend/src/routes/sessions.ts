@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
-import { BazaarError, maxGracePeriodSeconds, strictObject } from '@bazaar/contract'
+import { BazaarError, maxGracePeriodSeconds, recordPaths, strictObject } from '@bazaar/contract'
 import { addToken, getTokenByName, hashToken } from '@bazaar/data-directory'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
 import type { AppDeps } from '../app-deps.ts'
 import { DurationSeconds, Permissions } from '../auth/schemas.ts'
-import { SessionStore } from '../auth/session-store.ts'
+import { SessionStore, type Invitation as StoredInvitation } from '../auth/session-store.ts'
 import { idempotencyKeyHeader, parseIdempotencyKey } from '../http/idempotency-key.ts'
 import { routeOptions } from '../http/route-options.ts'
 import { dataEnvelope } from '../openapi/responses.ts'
@@ -40,8 +40,17 @@ const SessionSummary = Type.Object({
 const toIsoString = (ms: number): string => new Date(ms).toISOString()
 
 /** Adds the routes for sign-in links and sessions. Each change is in effect before the response. */
-export function registerSessionRoutes(app: Service, { dataDirectory, access }: AppDeps): void {
+export function registerSessionRoutes(app: Service, { dataDirectory, access, shared, signInDigest }: AppDeps): void {
   const sessions = new SessionStore(dataDirectory)
+
+  /** Returns the deployment's link if `code` belongs to it, unless the records say that it was used. */
+  const findPreconfiguredLink = async (code: string): Promise<StoredInvitation | undefined> => {
+    if (signInDigest?.digest !== hashToken(code)) return undefined
+
+    await shared.waitUntilLoaded()
+    if (shared.records.get(recordPaths.usedSignInLinks + signInDigest.digest) !== undefined) return undefined
+    return { digest: signInDigest.digest, until: signInDigest.expiresAt, of: access.ownerTokenHash, name: null }
+  }
 
   app.post(
     '/invitations',
@@ -114,7 +123,7 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access }: A
         throw new BazaarError('UNAUTHORIZED', 'this link is no longer valid: its token was removed or renewed')
       }
 
-      const token = await sessions.redeemInvitation(code, key, device)
+      const token = await sessions.redeemInvitation(code, key, device, await findPreconfiguredLink(code))
       await access.publish()
 
       // Another server may have redeemed the link at the same moment.

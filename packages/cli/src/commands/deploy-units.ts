@@ -5,9 +5,11 @@ import {
   buildTopology,
   defaultClusterSettings,
   getOrCreateAdminToken,
+  getServiceName,
+  type ProcessSpec,
   resolveOrderAccess,
 } from '@bazaar/cluster'
-import { shopSettings } from '@bazaar/contract'
+import { formatSignInDigest, parseSignInDigest, shopSettings } from '@bazaar/contract'
 import { writeFileAtomic } from '@bazaar/data-directory'
 import { renderUnitFiles } from '../systemd/units.ts'
 import { createSettingOptions, defineCommand, parseSettingOptions, stringOption } from '../terminal/command.ts'
@@ -39,7 +41,7 @@ export const deployUnitsCommand = defineCommand({
     await getOrCreateAdminToken(dataDirectory)
     const orders = await resolveOrderAccess(dataDirectory, settings.orders)
     const clusterSettings = { ...defaultClusterSettings, ...settings, orders, host: '0.0.0.0', products: null }
-    const processes = buildTopology(clusterSettings, dataDirectory)
+    const processes = buildTopology(clusterSettings, dataDirectory).map(addSignInDigest)
 
     const secrets = `BAZAAR_DATABASE="${settings.database.replace(/["\\$`]/g, '\\$&')}"\n`
     const secretsChanged = usesDatabase && (await writeIfChanged(secretsPath, secrets, 0o600))
@@ -52,6 +54,14 @@ export const deployUnitsCommand = defineCommand({
     }
   },
 })
+
+/** Passes the deployer's sign-in link to the frontend. It isn't an option, because older releases would reject that. */
+function addSignInDigest(spec: ProcessSpec): ProcessSpec {
+  const signInDigest = parseSignInDigest(process.env.BAZAAR_SIGN_IN_DIGEST)
+  if (signInDigest === null || getServiceName(spec.name) !== 'frontend') return spec
+
+  return { ...spec, env: { ...spec.env, BAZAAR_SIGN_IN_DIGEST: formatSignInDigest(signInDigest) } }
+}
 
 /** Returns whether the file was written. */
 async function writeIfChanged(path: string, text: string, mode: number): Promise<boolean> {
