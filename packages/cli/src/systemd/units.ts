@@ -19,6 +19,12 @@ const defaultMemoryLimits = { high: '18%', max: '23%' }
 /** The frontend needs more memory, because it may hold 10,000 connections at 17 KB each. */
 const frontendMemoryLimits = { high: '28%', max: '33%' }
 
+/**
+ * The frontend backs up in a child process at low priority. If that runs out of memory, the frontend keeps running.
+ * Without CAP_SYS_NICE, `setpriority` can only lower a priority.
+ */
+const backupDirectives = 'SystemCallFilter=setpriority\nOOMPolicy=continue\n'
+
 const targetUnit = 'bazaar.target'
 
 /** Renders a shop's systemd units. Unit files are world-readable, so they must not contain secrets. */
@@ -46,7 +52,8 @@ function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUn
   const { BAZAAR_DATABASE: databaseUrl, ...publicEnv } = env
   const variables = Object.entries(publicEnv).map(([key, value]) => `Environment="${key}=${value}"`)
   if (databaseUrl) variables.push(`EnvironmentFile=${secretsPath}`)
-  const memory = getServiceName(name) === 'frontend' ? frontendMemoryLimits : defaultMemoryLimits
+  const isFrontend = getServiceName(name) === 'frontend'
+  const memory = isFrontend ? frontendMemoryLimits : defaultMemoryLimits
 
   return `[Unit]
 Description=Bazaar: ${name}
@@ -77,7 +84,7 @@ MemoryMax=${memory.max}
 TasksMax=64
 ${renderNetworkDirectives(env)}
 ${hardeningDirectives}
-ReadWritePaths=${dataDirectory}
+${isFrontend ? backupDirectives : ''}ReadWritePaths=${dataDirectory}
 `
 }
 
