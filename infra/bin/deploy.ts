@@ -1,11 +1,15 @@
+import { type DeployOptions, parseDeployOptions } from '@bazaar/cli/deploy'
 import { CommandLineError, exitCodes, promptUser } from '@bazaar/cli/terminal'
+import { deploy } from '../lib/deploy/deploy.ts'
+import { loadDeployment } from '../lib/deploy/deployment.ts'
+import { destroy } from '../lib/deploy/destroy.ts'
 import { DeployError } from '../lib/deploy/error.ts'
-import { type DeployOptions, deployHelpText, parseDeployOptions } from '../lib/deploy/options.ts'
+import { createSignInLink } from '../lib/deploy/login.ts'
+import { backUpToSnapshot, restoreFromSnapshot } from '../lib/deploy/snapshots.ts'
+import { benchmarkDeployment, printDeploymentStatus, printInstanceLogs } from '../lib/deploy/status.ts'
 
 try {
-  const options = parseDeployOptions(process.argv.slice(2))
-  if (options.help) console.log(deployHelpText)
-  else process.exitCode = await runCommand(options)
+  process.exitCode = await runCommand(parseDeployOptions(process.argv.slice(2)))
 } catch (error) {
   const isUsageError = error instanceof CommandLineError
   // Expected errors are printed as their message. Any other error is a bug, and is printed with its stack trace.
@@ -13,20 +17,14 @@ try {
   process.exitCode = isUsageError ? exitCodes.usage : exitCodes.failed
 }
 
-/** Runs a deploy command. The imports are dynamic, because the AWS SDK loads slowly and `--help` doesn't need it. */
 async function runCommand(options: DeployOptions): Promise<number> {
-  const { loadDeployment } = await import('../lib/deploy/deployment.ts')
-  const { deploy } = await import('../lib/deploy/deploy.ts')
-  const { destroy } = await import('../lib/deploy/destroy.ts')
-  const { backUpToSnapshot, restoreFromSnapshot } = await import('../lib/deploy/snapshots.ts')
-  const { benchmarkDeployment, printInstanceLogs, printDeploymentStatus } = await import('../lib/deploy/status.ts')
-
   const deployment = await loadDeployment(options)
   const prompt: typeof promptUser = options.yes ? async () => null : promptUser
   const commands = {
     deploy: () => deploy(deployment, 'any', prompt),
     update: () => deploy(deployment, 'existing', prompt),
     status: () => printDeploymentStatus(deployment),
+    login: () => createSignInLink(deployment, prompt),
     logs: () => printInstanceLogs(deployment, options.lines),
     backup: () => backUpToSnapshot(deployment),
     restore: () => restoreFromSnapshot(deployment, options.commandArgs[0], prompt),

@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto'
+import { formatSignInDigest } from '@bazaar/contract'
 import * as cdk from 'aws-cdk-lib'
 import { Construct } from 'constructs'
 import { missingRepositoryMessage, type StackSettings } from './settings.ts'
 import { DataVolume, ShopInstance, withGenerationSuffix } from './shop-instance.ts'
+import { getSignInResourceName, signInPath } from './sign-in.ts'
 import { renderUserData } from './user-data.ts'
 
 /** How long an instance may take from boot until it takes orders. Ten minutes is typical, more with a long log. */
@@ -24,13 +26,17 @@ export class BazaarStack extends cdk.Stack {
     const repository = this.#resolveRepository(settings)
 
     // A WaitCondition makes CloudFormation wait until the instance reports success, but it runs only once per resource
-    // name. So its name includes a hash of the boot script, which changes with each commit.
+    // name. So its name includes a hash of the boot script, which changes with each commit. The sign-in link is a
+    // separate part of the name, so that `bazaar deploy login` can replace it in a deployed template.
     const scriptHash = createHash('sha256')
-      .update(renderUserData(settings, withGenerationSuffix('', settings)))
+      .update(renderUserData({ ...settings, signIn: null }, withGenerationSuffix('', settings)))
       .digest('hex')
       .slice(0, 12)
     const readiness = new Construct(this, 'Opening')
-    const signalUrl = new cdk.CfnWaitConditionHandle(readiness, `Handle${scriptHash}`).ref
+    const nameSuffix = scriptHash + (settings.signIn === null ? '' : getSignInResourceName(settings.signIn))
+    const signalHandle = new cdk.CfnWaitConditionHandle(readiness, 'Handle')
+    signalHandle.overrideLogicalId(`OpeningHandle${nameSuffix}`)
+    const signalUrl = signalHandle.ref
 
     const server = new ShopInstance(this, 'Machine', {
       ...settings,
@@ -39,7 +45,8 @@ export class BazaarStack extends cdk.Stack {
     const volume = new DataVolume(this, withGenerationSuffix('Data', settings), server.instance, settings.dataVolume)
 
     const waitProps = { handle: signalUrl, timeout: String(readyTimeoutSeconds), count: 1 }
-    const waitCondition = new cdk.CfnWaitCondition(readiness, `Sale${scriptHash}`, waitProps)
+    const waitCondition = new cdk.CfnWaitCondition(readiness, 'Sale', waitProps)
+    waitCondition.overrideLogicalId(`OpeningSale${nameSuffix}`)
 
     // Start waiting for the success signal only when the instance, its IP address and its volume exist.
     for (const resource of [server.instance, server.elasticIp, volume.attachment])
@@ -87,6 +94,13 @@ export class BazaarStack extends cdk.Stack {
     addOutput('InstanceId', 'The EC2 instance', server.instance.ref)
     addOutput('DataVolumeId', 'The data volume, which outlives the stack', volume.id)
     addOutput('Commit', 'The deployed commit', settings.commit)
+
+    if (settings.signIn !== null) {
+      const instructions = 'add your sign-in code to the end of SignInUrl, or get the whole link: bazaar deploy status'
+      addOutput('SignInUrl', "The owner's one-time sign-in link, without its code", url + signInPath)
+      addOutput('SignInUsage', 'How to sign in', instructions)
+      addOutput('SignInDigest', "The code's SHA-256 digest, and when it expires", formatSignInDigest(settings.signIn))
+    }
 
     // The next deployment reads the following stack outputs, to learn this deployment's settings.
     const { database, variables, generation, dataVolume } = settings

@@ -1,48 +1,11 @@
-import { parseSettings, shopSettings, toEnvVarName } from '@bazaar/contract'
+import { type ContextKey, envSettings, forwardedSettings, httpPort } from '@bazaar/cli/deploy'
+import { parseSettings, type SignInDigest, toEnvVarName } from '@bazaar/contract'
 import type { GitCheckout } from './git-checkout.ts'
 
 export type StackSettings = ReturnType<typeof parseStackSettings>
 
 /** Default values for settings, taken from the AWS credentials and from this git checkout. */
 type SettingDefaults = GitCheckout & Record<'account' | 'region', string | undefined>
-
-const httpPort = 80
-const port = { ...shopSettings.port, help: `public port (${httpPort})`, defaultValue: httpPort }
-const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
-
-/** The settings that are passed to the shop on the instance as command-line options. */
-const optionSettings = { port, cache, replicas, restock }
-
-/** These are passed as environment variables, because the deployed commit may be too old to accept them as options. */
-const envSettings = { orders, rateLimit, currency, cors, stock, timeZone }
-const forwardedSettings = { ...optionSettings, ...envSettings }
-
-const forwardedHelp = Object.fromEntries(
-  Object.entries(forwardedSettings).map(([key, { help }]) => [key, help]),
-) as Record<keyof typeof forwardedSettings, string>
-
-/** A deployment's settings and their help texts. Each is an option of `bazaar deploy` and a CDK context key. */
-export const contextKeyDescriptions = {
-  stack: 'CloudFormation stack name (Bazaar)',
-  region: 'AWS region (from your AWS configuration)',
-  instanceType: 'EC2 instance type, x86 only (t2.micro)',
-  ami: 'image id (the newest Ubuntu 24.04 at the first deployment)',
-  domain: 'domain for HTTPS, such as shop.example (HTTP only)',
-  repository: "git URL to clone (this checkout's origin)",
-  repositoryKey: "SSM parameter with a private repository's deploy key or token",
-  commit: "commit to deploy (this checkout's HEAD)",
-  registry: 'npm registry (from your npm configuration)',
-  database: 'SSM parameter with the URL of a PostgreSQL database for the shop (stored on the volume)',
-  adminToken: 'SSM parameter with the admin token, which then outlives the volume (generated on the instance)',
-  ...forwardedHelp,
-  instanceProfile: 'name or ARN of an instance profile for Session Manager (none)',
-  keyPair: 'key pair for SSH; needs --ssh-from (none)',
-  sshFrom: 'CIDR block that may connect with SSH (none)',
-  dataVolume: 'existing data volume to reuse; needs --zone (a new volume)',
-  zone: "that volume's availability zone",
-} as const
-
-export type ContextKey = keyof typeof contextKeyDescriptions
 
 /** The shortest CIDR prefix allowed in `sshFrom`. A shorter one would open SSH to too many addresses. */
 const minSshPrefixLength = 8
@@ -84,6 +47,8 @@ export function parseStackSettings(context: (key: string) => unknown, defaults: 
     port,
     /** The domain for HTTPS. The instance gets a certificate for it. Null means HTTP only. */
     domain,
+    /** True if the user has neither set a domain nor turned it off. An existing shop then keeps its domain. */
+    isDomainOmitted: context('domain') === undefined,
     /** The URL from which the instance clones the code; empty if it is unknown. */
     repository: parseRepository(reader, defaults, repositoryKey !== null),
     /** The name of the SSM parameter with the repository's key or token. Null for a public repository. */
@@ -93,6 +58,8 @@ export function parseStackSettings(context: (key: string) => unknown, defaults: 
     adminToken: reader.parameterName('adminToken'),
     /** Starts at 1. `mergePreviousDeployment` increments it each time a lost instance is replaced. */
     generation: 1,
+    /** The owner's one-time sign-in link. `mergePreviousDeployment` keeps that of an existing instance. */
+    signIn: null as SignInDigest | null,
     commit: reader.required('commit', defaults.commit ?? '', /^[0-9a-f]{40}$/, 'a full commit id of 40 hex digits'),
     registry: reader.required('registry', defaults.registry, /^https?:\/\/[^\s'@]+[^/\s'@]$/, 'a URL'),
     cache,

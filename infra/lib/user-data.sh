@@ -272,7 +272,7 @@ services() {
   # --secrets: a commit that can't keep the database URL secret should fail. With a domain, requests come through
   # Caddy, which forwards the client's IP address.
   changed_units=$(BAZAAR_DATABASE=${database_url-} BAZAAR_TRUST_PROXY=${DOMAIN:+127.0.0.1} \
-    bazaar deploy units ${database_url:+--secrets /etc/bazaar-secrets} \
+    BAZAAR_PUBLIC_URL=${DOMAIN:+https://$DOMAIN} bazaar deploy units ${database_url:+--secrets /etc/bazaar-secrets} \
     --to /etc/systemd/system --data "$data_dir" --user bazaar \
     --port "$PORT" --cache "$CACHE" --replicas "$REPLICAS" ${RESTOCK:+--restock "$RESTOCK"})
   systemctl daemon-reload

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { deflateSync } from 'node:zlib'
+import { formatSignInDigest } from '@bazaar/contract'
 import { MultipartBody, MultipartUserData } from 'aws-cdk-lib/aws-ec2'
 import type { StackSettings } from './settings.ts'
 
@@ -36,6 +37,10 @@ export function renderUserData(settings: StackSettings, signalUrl: string): stri
     '#!/bin/bash',
     ...formatAssignments('readonly', variables),
     ...formatAssignments('export', settings.variables),
+    ...formatAssignments(
+      'export',
+      settings.signIn ? { BAZAAR_SIGN_IN_DIGEST: formatSignInDigest(settings.signIn) } : {},
+    ),
     ...renderPythonPrograms(),
     minifyShell(readSource('user-data.sh')),
   ].join('\n')

@@ -184,6 +184,13 @@ t.test("a deployment keeps the previous deployment's orders, or is rejected", as
 
   const [database, Database] = ['/shop', '/shop']
   t.match(await merge({}, {}, 'i-1', 'vol-1'), { generation: 1, dataVolume: null })
+
+  const fromFreshClone = { domain: null, isDomainOmitted: true, port: 80 }
+  const httpsOutputs = { Url: 'https://shop.example', SignInDigest: `${'a'.repeat(64)}@2026-03-01T12:00:00.000Z` }
+  const signIn = { digest: 'a'.repeat(64), expiresAt: Date.UTC(2026, 2, 1, 12) }
+  t.match(await merge(fromFreshClone, httpsOutputs, 'i-1'), { domain: 'shop.example', signIn })
+  t.match(await merge({ ...fromFreshClone, isDomainOmitted: false }, httpsOutputs, 'i-1'), { domain: null })
+
   t.match(await merge({}, {}, 'vol-1'), { generation: 2, dataVolume: original }, 'a remaining volume is reused')
   t.match(await merge({}, { Generation: '2', DataVolumeZone: 'us-east-1a' }, 'i-1'), {
     generation: 2,

@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as ec2 from '@aws-sdk/client-ec2'
@@ -8,6 +8,7 @@ import t from 'tap'
 import { TestRepository } from '../../test/support/deploy/repository.ts'
 import { isSoak, skipUnlessSoak } from '../../test/support/soak.ts'
 import { copyBuiltRepo } from '../../test/support/test-shop.ts'
+import { waitFor } from '../../test/support/wait.ts'
 import {
   findFreeLoopbackPort,
   hasMoto,
@@ -19,6 +20,7 @@ import {
   runToCompletion,
   spawnTiedToParent,
 } from './mock-aws.ts'
+import { bootFromUserData } from './unit-processes.ts'
 
 if (!hasMoto()) {
   t.pass('deployments', { skip: 'needs moto (python3 -m moto.server)' })
@@ -50,6 +52,8 @@ if (!hasMoto()) {
   // test/deploy/ec2-instance.test.ts covers a full build.
   await clone.addBuildOutput()
   const infra = join(clone.directory, 'infra')
+  const main = join(repositoryRoot, 'packages/cli/dist/main.js')
+  const contextFile = join(infra, 'cdk.context.json')
   const port = await findFreeLoopbackPort()
   const settings = ['--repository', `file://${repository}`, '--port', String(port)]
   const environment = aws.getEnv()
@@ -71,6 +75,15 @@ if (!hasMoto()) {
     const { Reservations = [] } = await client.send(new ec2.DescribeInstancesCommand({ Filters: liveFilter }))
     return Reservations.flatMap(({ Instances = [] }) => Instances)
   }
+
+  const getUserData = async (InstanceId: string | undefined) => {
+    const { UserData } = await client.send(
+      new ec2.DescribeInstanceAttributeCommand({ InstanceId, Attribute: 'userData' }),
+    )
+    return Buffer.from(UserData?.Value ?? '', 'base64').toString('utf8')
+  }
+
+  const findSignInLink = ({ stdout }: ProcessResult) => /^sign in +(http:\S+#code=\S+)$/m.exec(stdout)?.[1] ?? ''
 
   const listVolumes = async () => (await client.send(new ec2.DescribeVolumesCommand({}))).Volumes ?? []
   const failureOutput = ({ status, stdout, stderr }: ProcessResult) => (status === 0 ? '' : `${stdout}\n${stderr}`)
@@ -134,6 +147,7 @@ if (!hasMoto()) {
     t.same(await listVolumes(), [])
   })
 
+  let firstLink = ''
   await t.test('bazaar deploy creates one t2.micro with the user data, and waits for the shop', async t => {
     const shop = startShop()
     t.teardown(() => stopShop(shop))
@@ -144,17 +158,21 @@ if (!hasMoto()) {
     t.same(await aws.getTemplate('Bazaar'), synthesized, "the template matches plain cdk's")
     t.match(stdout, /^encryption +none: .* --domain shop\.example$/m)
 
+    firstLink = findSignInLink({ status, stdout, stderr })
+    t.match(firstLink, new RegExp(`^http://[0-9.]+:${port}/shop#code=[\\w-]{32}$`))
+    t.match(stdout, /warning: without a domain, the link travels over plain HTTP/)
+
     const [instance, ...others] = await listInstances()
     t.same(others, [])
     t.match(instance, { InstanceType: 't2.micro', ImageId: mockImageId, State: { Name: 'running' } })
 
-    const request = { InstanceId: instance?.InstanceId, Attribute: 'userData' } as const
-    const { UserData } = await client.send(new ec2.DescribeInstanceAttributeCommand(request))
-    const userData = Buffer.from(UserData?.Value ?? '', 'base64').toString('utf8')
+    const userData = await getUserData(instance?.InstanceId)
     t.match(userData, `readonly COMMIT='${first}'`)
     t.match(userData, '[scripts-user, always]')
 
-    const replicas = (await deploy('status')).stdout.matchAll(/order-\d +(\w+) +at \d+, 0 behind/g)
+    const statusResult = await deploy('status')
+    t.equal(findSignInLink(statusResult), firstLink)
+    const replicas = statusResult.stdout.matchAll(/order-\d +(\w+) +at \d+, 0 behind/g)
     t.same(Array.from(replicas, ([, role]) => role).sort(), ['follower', 'follower', 'leader'])
   })
 
@@ -166,7 +184,7 @@ if (!hasMoto()) {
     t.equal(failureOutput(same as ProcessResult), '')
     t.equal(other?.status, 1)
 
-    const savedContext = JSON.parse(readFileSync(join(infra, 'cdk.context.json'), 'utf8'))
+    const { 'signIn:Bazaar': _, ...savedContext } = JSON.parse(readFileSync(contextFile, 'utf8'))
     const expectedValues = new Set([String(port), `file://${repository}`, mockImageId])
     t.same(new Set(Object.values(savedContext)), expectedValues, 'settings and image are remembered')
   })
@@ -220,7 +238,7 @@ if (!hasMoto()) {
       ['default'],
     )
 
-    const savedContext = readFileSync(join(infra, 'cdk.context.json'), 'utf8')
+    const savedContext = readFileSync(contextFile, 'utf8')
     t.notMatch(savedContext, mockImageId, 'the next instance gets the newest image')
   })
 
@@ -229,7 +247,13 @@ if (!hasMoto()) {
     t.match(await deploy('restore', 'vol-1'), { status: 2, stderr: /restore needs a snapshot id/ })
     const shop = startShop()
     t.teardown(() => stopShop(shop))
-    t.equal(failureOutput(await deploy('restore', snapshot, '--commit', first)), '')
+    const restored = await deploy('restore', snapshot, '--commit', first)
+    t.equal(failureOutput(restored), '')
+    t.not(
+      new URL(findSignInLink(restored)).hash,
+      new URL(firstLink).hash,
+      'the snapshot may predate the use of the link',
+    )
     t.equal((await countDataVolumes())[0], 2)
 
     const volumes = await listVolumes()
@@ -241,7 +265,6 @@ if (!hasMoto()) {
   })
 
   await t.test('destroy --with-data also deletes the volumes and their saved settings', async t => {
-    const contextFile = join(infra, 'cdk.context.json')
     const { dataVolume, zone, ...savedContext } = JSON.parse(readFileSync(contextFile, 'utf8'))
     t.match([dataVolume, zone], [/^vol-/, /^us-east-1/])
     t.equal(failureOutput(await deploy('destroy', '--yes', '--with-data')), '')
@@ -251,16 +274,100 @@ if (!hasMoto()) {
     t.same(JSON.parse(readFileSync(contextFile, 'utf8')), Object.fromEntries(kept))
   })
 
-  const soak = { skip: skipUnlessSoak }
+  const deployFirstCommit = [...deployNow, '--context', `commit=${first}`]
+
+  /** Does what the admin does with a link. Returns the status, and the session's token if that is 200. */
+  const openLink = async (link: string) => {
+    const body = JSON.stringify({ code: link.split('#code=')[1] })
+    const response = await fetch(new URL('/sessions', link), { method: 'POST', body })
+    return { status: response.status, token: JSON.parse(await response.text()).data?.token }
+  }
+
+  const boot = async () => bootFromUserData(await getUserData((await listInstances())[0]?.InstanceId), tempDir)
+
+  let cdkLink = ''
+  await t.test('cdk deploy ends with a link that signs in once, and deploying again changes nothing', async t => {
+    const env = { ...environment, npm_config_cache: join(tempDir, 'npm') }
+    const deployed = await runToCompletion('npx', ['cdk', ...deployFirstCommit], infra, env)
+    t.equal(failureOutput(deployed), '')
+    cdkLink = findSignInLink(deployed)
+
+    const [, code = ''] = /Your sign-in code: ([\w-]+)/.exec(deployed.stderr) ?? []
+    const [, linkStart = ''] = /^Bazaar\.SignInUrl = (\S+)/m.exec(deployed.stderr) ?? []
+    t.equal(linkStart + code, cdkLink, 'a cdk that was installed elsewhere prints the link in two parts')
+
+    const template = await aws.getTemplate('Bazaar')
+    t.notMatch(JSON.stringify(template), code)
+    t.match(readFileSync(contextFile, 'utf8'), code)
+    t.equal(statSync(contextFile).mode & 0o777, 0o600)
+
+    let instance = await boot()
+    t.teardown(() => instance.kill())
+    t.equal((await fetch(cdkLink)).status, 200)
+    const { token } = await openLink(cdkLink)
+    t.equal((await openLink(cdkLink)).status, 401)
+
+    await instance.kill()
+    instance = await boot()
+    t.equal((await openLink(cdkLink)).status, 401, 'the link stays used after a reboot')
+    const sessions = await fetch(new URL('/sessions', cdkLink), { headers: { authorization: `Bearer ${token}` } })
+    t.match(await sessions.json(), { data: [{ name: null }] }, 'the deployer is signed in as the owner')
+
+    t.match(await cdk(...deployFirstCommit), { status: 0, stderr: /no changes/ })
+    t.same(await aws.getTemplate('Bazaar'), template)
+  })
+
+  let loginLink = ''
   // This comes after the destroy tests, because the mock loses track of an updated instance and can't destroy it.
+  await t.test('a fresh clone keeps the deployed link, and deploy login replaces only the link', async t => {
+    rmSync(contextFile)
+    const savedSettings = ['--context', `repository=file://${repository}`, '--context', `port=${port}`]
+    const diffFirstCommit = () => cdk(...diff, ...savedSettings, '--context', `commit=${first}`)
+    t.equal(failureOutput(await diffFirstCommit()), '')
+
+    const login = await deploy('login')
+    t.equal(failureOutput(login), '')
+    t.match(login.stdout, /^a new link restarts i-/)
+    t.equal(failureOutput(await diffFirstCommit()), '')
+
+    const instance = await boot()
+    t.teardown(() => instance.kill())
+    loginLink = findSignInLink(login)
+    t.equal((await openLink(loginLink)).status, 200)
+    t.equal((await openLink(cdkLink)).status, 401)
+  })
+
+  await t.test("a link stays used after a store's backup is restored to an empty volume", async t => {
+    const volume = join(tempDir, 'volume')
+    const readLog = () => readFileSync(join(volume, 'order-1/log.jsonl'), 'utf8')
+    const bazaar = (...args: string[]) =>
+      runToCompletion(process.execPath, [main, ...args, '--data', volume], tempDir, environment)
+
+    let instance = await boot()
+    t.teardown(() => instance.kill())
+    t.notMatch(readLog(), '"records"', 'signing in has left a rollback possible')
+
+    const headers = { authorization: `Bearer ${readFileSync(join(volume, 'admin-token'), 'utf8').trim()}` }
+    const saveStore = () => fetch(new URL('/store', loginLink), { method: 'PUT', headers, body: '{"name":"Toys"}' })
+    await waitFor('the store is saved', async () => (await saveStore()).ok)
+    await waitFor('both links are recorded', () => new Set(readLog().match(/used-sign-in-link\/\w{64}/g)).size === 2)
+    t.equal(failureOutput(await bazaar('backup', 'shop.backup')), '')
+
+    await instance.kill()
+    rmSync(volume, { recursive: true })
+    t.equal(failureOutput(await bazaar('restore', 'shop.backup')), '')
+    instance = await boot()
+    t.equal((await openLink(loginLink)).status, 401)
+  })
+
+  const soak = { skip: skipUnlessSoak }
   await t.test('deploying another commit updates the same instance and volume', soak, async t => {
-    t.equal(failureOutput(await cdk(...deployNow, '--context', `commit=${first}`)), '')
     const [before] = await listInstances()
     const [, volume] = await countDataVolumes()
     const shop = startShop()
     t.teardown(() => stopShop(shop))
 
-    const { status, stderr } = await deploy('update', second)
+    const { status, stderr } = await deploy('update', second, ...settings)
     t.equal(status, 0, stderr)
     t.match(stderr, `Bazaar.Commit = ${second}`)
     t.same(
@@ -331,11 +438,7 @@ if (!hasMoto()) {
   /** The mock assigns loopback addresses, so a local shop responds on any of them. */
   function startShop(): ChildProcess {
     const args = ['up', '--host', '0.0.0.0', '--port', String(port), '--data', join(tempDir, 'data')]
-    return spawnTiedToParent(
-      process.execPath,
-      [join(repositoryRoot, 'packages/cli/dist/main.js'), ...args],
-      process.env,
-    )
+    return spawnTiedToParent(process.execPath, [main, ...args], process.env)
   }
 
   async function stopShop(shop: ChildProcess): Promise<void> {

@@ -3,14 +3,16 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type ContextKey, parseDeployOptions } from '@bazaar/cli/deploy'
 import { App, Aspects } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag'
 import t, { type Test } from 'tap'
 import { BazaarStack } from '../lib/bazaar-stack.ts'
-import { parseDeployOptions } from '../lib/deploy/options.ts'
+import { replaceSignInDigest } from '../lib/deploy/login.ts'
 import { toPublicRepositoryUrl } from '../lib/git-checkout.ts'
-import { type ContextKey, parseStackSettings, type StackSettings } from '../lib/settings.ts'
+import { parseStackSettings, type StackSettings } from '../lib/settings.ts'
+import { generateSignInCode, toSignInDigest } from '../lib/sign-in.ts'
 import { renderUserData } from '../lib/user-data.ts'
 import { repositoryRoot } from './mock-aws.ts'
 
@@ -75,6 +77,8 @@ function synthesize(context: Context, overrides: Partial<StackSettings>): Templa
   const { stackName } = new BazaarStack(app, { ...buildSettings(context), ...overrides })
   return app.synth().getStackByName(stackName).template as Template
 }
+
+const createSignInDigest = () => toSignInDigest(generateSignInCode(Date.now()))
 
 function getOnlyResource(template: Template, type: string): Resource {
   const resources = Object.values(template.Resources).filter(({ Type }) => Type === type)
@@ -196,6 +200,16 @@ t.test('a change to the user data creates a new wait condition, but keeps the in
   }
 })
 
+t.test('`deploy login` makes the template that the next deployment makes, and waits for the instance', async t => {
+  const [previous, next] = [createSignInDigest(), createSignInDigest()]
+  const [original, updated] = [getTemplate({}, { signIn: previous }), getTemplate({}, { signIn: next })]
+  t.strictSame(JSON.parse(replaceSignInDigest(JSON.stringify(original), previous, next)), updated)
+
+  for (const type of ['AWS::CloudFormation::WaitCondition', 'AWS::CloudFormation::WaitConditionHandle']) {
+    t.not(getLogicalId(original, type), getLogicalId(updated, type))
+  }
+})
+
 t.test('the user data fits, runs on every boot, and starts with the settings', async t => {
   const text = getUserData(getTemplate({ cache: 'off', replicas: '5', domain: 'shop.example', rateLimit: '20' }))
   t.ok(Buffer.byteLength(text) < maxUserDataBytes, `${Buffer.byteLength(text)} bytes`)
@@ -231,7 +245,7 @@ t.test('the user data also fits with every setting at a long value', async t => 
   })
   const signalUrl = `https://example.com/${'s'.repeat(1000)}`
 
-  const bytes = Buffer.byteLength(renderUserData(settings, signalUrl))
+  const bytes = Buffer.byteLength(renderUserData({ ...settings, signIn: createSignInDigest() }, signalUrl))
   t.ok(bytes < maxUserDataBytes, `${bytes} bytes`)
 })
 
@@ -357,7 +371,7 @@ t.test('deploy parses its arguments and rejects unknown ones', async t => {
     commandArgs: ['--clients', '9'],
     context: {},
   })
-  t.throws(() => parseDeployOptions(['statsu']), /unknown command "deploy statsu": use one of status, logs/)
+  t.throws(() => parseDeployOptions(['statsu']), /unknown command "deploy statsu": use one of status, login, logs/)
   t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; valid options: --stack/)
   t.throws(() => parseDeployOptions(['logs', '--lines', '0']), /--lines must be an integer 1..10000, got "0"/)
 })
@@ -396,6 +410,11 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
     AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
   }
 
+  // With a code in its context, the app leaves this checkout's context file alone.
+  const home = mkdtempSync(join(tempDir, 'home-'))
+  const context = { 'signIn:Bazaar': generateSignInCode(Date.now()) }
+  writeFileSync(join(home, '.cdk.json'), JSON.stringify({ context }))
+
   const synth = [
     'node_modules/.bin/cdk',
     'synth',
@@ -408,7 +427,11 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
 
   const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
   const [program = '', ...args] = [...offline, ...synth]
-  const { status, stderr } = spawnSync(program, args, { cwd: join(repositoryRoot, 'infra'), env, encoding: 'utf8' })
+  const { status, stderr } = spawnSync(program, args, {
+    cwd: join(repositoryRoot, 'infra'),
+    env: { ...env, HOME: home },
+    encoding: 'utf8',
+  })
   t.equal(status, 0, stderr)
 
   const file = join(tempDir, 'Bazaar.template.json')

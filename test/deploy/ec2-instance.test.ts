@@ -12,7 +12,7 @@ import {
   signalUrl,
 } from '../support/deploy/mock-ec2-instance.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
-import { extractUserData, getCdkSkipReason, synthesizeTemplate } from '../support/deploy/template.ts'
+import { extractUserData, getCdkSkipReason, signInCode, synthesizeTemplate } from '../support/deploy/template.ts'
 import { repoRoot } from '../support/exec.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
@@ -109,6 +109,14 @@ async function testDeployments(image: BaseImage): Promise<void> {
     return order
   }
 
+  const signIn = async () =>
+    JSON.parse(await curl('-d', JSON.stringify({ code: signInCode.code }), `${shopUrl}/sessions`))
+  const usedLinkError = { error: { reason: 'UNAUTHORIZED' } }
+
+  let sessionToken = ''
+  const requestAsDeployer = async (path: string, ...args: string[]) =>
+    JSON.parse(await curl('-H', `authorization: Bearer ${sessionToken}`, ...args, shopUrl + path))
+
   const placedOrders: Order[] = []
   const fetchPlacedOrders = () => Promise.all(placedOrders.map(({ number }) => getOrder(number)))
 
@@ -140,6 +148,18 @@ async function testDeployments(image: BaseImage): Promise<void> {
     if (isSoak) t.ok(elapsedMs < firstBootGoalMs, `the first boot took ${elapsedMs} ms`)
 
     placedOrders.push(await placeOrder())
+  })
+
+  await step("the deployer's link signs in as the owner, once, and the instance never has its code", async t => {
+    const responses = await Promise.all([signIn(), signIn()])
+    t.match(
+      responses.filter(({ error }) => error),
+      { length: 1, 0: usedLinkError },
+    )
+
+    sessionToken = responses.find(({ data }) => data).data.token
+    t.match(await requestAsDeployer('/sessions'), { data: [{ name: null }] })
+    t.notMatch(JSON.stringify(httpTemplate) + instance.console(), signInCode.code)
   })
 
   await step('every process runs unprivileged, and only the frontend may bind a low port', async t => {
@@ -248,10 +268,13 @@ async function testDeployments(image: BaseImage): Promise<void> {
     if (image.hasCaddy) {
       await switchToHttps()
       await checkPlainHttp(t)
+      t.match(await getUnitProperty('frontend-1', 'Environment'), `BAZAAR_PUBLIC_URL=${shopUrl} `)
     } else {
       t.pass('HTTPS', { skip: 'needs a Caddy package' })
     }
 
+    t.match(await signIn(), usedLinkError, 'the link stays used after the reboots')
+    t.match(await requestAsDeployer('/sessions'), { data: [{ name: null }] }, 'the deployer stays signed in')
     t.same(await fetchPlacedOrders(), placedOrders)
     placedOrders.push(await placeOrder())
   })

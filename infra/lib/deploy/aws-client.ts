@@ -1,4 +1,4 @@
-import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation'
+import * as cloudFormation from '@aws-sdk/client-cloudformation'
 import * as ec2 from '@aws-sdk/client-ec2'
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import { dataDeviceName } from '../settings.ts'
@@ -6,6 +6,7 @@ import { DeployError } from './error.ts'
 
 export type DeployedInstance = NonNullable<Awaited<ReturnType<AwsClient['findInstance']>>>
 export type DataVolumeInfo = Awaited<ReturnType<AwsClient['listDataVolumes']>>[number]
+export type StackOutputs = Record<string, string | undefined>
 
 const notTerminatedFilter: ec2.Filter = {
   Name: 'instance-state-name',
@@ -15,6 +16,10 @@ const notTerminatedFilter: ec2.Filter = {
 /** How long EC2 may take to start an instance or detach a volume. */
 const maxWaitSeconds = 300
 
+/** How long a stack update may take, which is a little longer than the stack waits for its instance. */
+const maxUpdateSeconds = 3900
+const updatePollSeconds = 5
+
 /** The tags that all resources of a stack have. `bazaar deploy` finds the resources by these tags. */
 const buildStackTags = (stack: string): ec2.Tag[] => ['Name', 'bazaar:stack'].map(Key => ({ Key, Value: stack }))
 const buildStackFilter = (stack: string): ec2.Filter => ({ Name: 'tag:bazaar:stack', Values: [stack] })
@@ -22,10 +27,12 @@ const buildStackFilter = (stack: string): ec2.Filter => ({ Name: 'tag:bazaar:sta
 export class AwsClient {
   readonly client: ec2.EC2Client
   readonly region: string
+  readonly #cloudFormation: cloudFormation.CloudFormationClient
 
   constructor(client: ec2.EC2Client, region: string) {
     this.client = client
     this.region = region
+    this.#cloudFormation = new cloudFormation.CloudFormationClient({ region, credentials: client.config.credentials })
   }
 
   /** @param region if undefined, the region comes from the environment or from the AWS CLI's profile */
@@ -59,15 +66,38 @@ export class AwsClient {
   }
 
   /** Returns the outputs of the stack's last successful deployment, or none if the stack doesn't exist. */
-  async getStackOutputs(StackName: string): Promise<Record<string, string | undefined>> {
-    const client = new CloudFormationClient({ region: this.region, credentials: this.client.config.credentials })
-    const { Stacks } = await client.send(new DescribeStacksCommand({ StackName })).catch((error: Error) => {
+  async getStackOutputs(StackName: string): Promise<StackOutputs> {
+    const request = new cloudFormation.DescribeStacksCommand({ StackName })
+    const { Stacks } = await this.#cloudFormation.send(request).catch((error: Error) => {
       if (!error.message.includes('does not exist')) throw error
       return { Stacks: [] }
     })
 
     const outputs = Stacks?.[0]?.Outputs ?? []
     return Object.fromEntries(outputs.map(({ OutputKey, OutputValue }) => [OutputKey, OutputValue]))
+  }
+
+  /** Returns the deployed template, as JSON or YAML. */
+  async getTemplate(StackName: string): Promise<string> {
+    const { TemplateBody = '' } = await this.#cloudFormation.send(new cloudFormation.GetTemplateCommand({ StackName }))
+    return TemplateBody
+  }
+
+  /** Deploys a template to an existing stack, with the same parameters, and waits until that is complete. */
+  async updateStack(StackName: string, TemplateBody: string): Promise<void> {
+    const client = this.#cloudFormation
+    const { Stacks } = await client.send(new cloudFormation.DescribeStacksCommand({ StackName }))
+    const Parameters = Stacks?.[0]?.Parameters?.map(({ ParameterKey }) => ({ ParameterKey, UsePreviousValue: true }))
+
+    const update = { StackName, TemplateBody, Parameters, Capabilities: ['CAPABILITY_IAM' as const] }
+    await client.send(new cloudFormation.UpdateStackCommand(update)).catch((error: Error) => {
+      throw new DeployError(`CloudFormation won't update ${StackName}: ${error.message}`)
+    })
+
+    const polling = { client, maxWaitTime: maxUpdateSeconds, minDelay: updatePollSeconds, maxDelay: updatePollSeconds }
+    await cloudFormation.waitUntilStackUpdateComplete(polling, { StackName }).catch(() => {
+      throw new DeployError(`the update of ${StackName} didn't complete: see its events in the CloudFormation console`)
+    })
   }
 
   /** Finds the stack's instance, or the instance with this id. Null if there is none, or it was terminated. */

@@ -17,6 +17,8 @@ export async function runCdk(
     ...process.env,
     PATH: [join(projectRoot, 'node_modules/.bin'), process.env.PATH].join(delimiter),
     AWS_REGION: region,
+    // Tells the CDK app not to print the sign-in code, because `bazaar deploy` ends with the whole link.
+    BAZAAR_DEPLOY: '1',
   }
 
   const contextArgs = Object.entries(context).flatMap(([key, value]) => ['--context', `${key}=${value}`])

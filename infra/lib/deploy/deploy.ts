@@ -2,7 +2,9 @@ import { lookup } from 'node:dns/promises'
 import * as ec2 from '@aws-sdk/client-ec2'
 import type { promptUser } from '@bazaar/cli/terminal'
 import type { StackSettings } from '../settings.ts'
-import type { AwsClient, DeployedInstance } from './aws-client.ts'
+import { markSignInCodeDeployed } from '../sign-in.ts'
+import { printSignInLink } from '../sign-in-messages.ts'
+import type { AwsClient, DeployedInstance, StackOutputs } from './aws-client.ts'
 import { runBazaar, runCdk } from './cdk.ts'
 import { cachedImageKeyPattern, type Deployment, requireInstance, saveCdkContext } from './deployment.ts'
 import { formatRetainedVolumeNotice } from './destroy.ts'
@@ -36,6 +38,7 @@ export async function deploy(
   }
 
   await deployStack(deployment, instance)
+  markSignInCodeDeployed(settings.stackName)
 
   const outputs = await aws.getStackOutputs(settings.stackName)
   const status = await runBazaar('deploy', 'check', '--url', outputs.PlainUrl ?? '', '--wait', readyTimeout)
@@ -64,8 +67,9 @@ async function deployStack({ aws, settings, context }: Deployment, instance: Dep
   }
 }
 
-async function printSummary({ domain }: StackSettings, outputs: Record<string, string | undefined>): Promise<void> {
+async function printSummary({ stackName }: StackSettings, outputs: StackOutputs): Promise<void> {
   const { Url = '', PlainUrl = '', Session = '' } = outputs
+  const domain = Url.startsWith('https://') ? new URL(Url).hostname : null
   console.log(`\nthe shop     ${Url}`)
   console.log(`a session    ${Session}`)
   console.log('lookups      bazaar deploy bench --p 0')
@@ -75,6 +79,7 @@ async function printSummary({ domain }: StackSettings, outputs: Record<string, s
       ? 'none: orders and the admin token can be read in transit; for HTTPS, pass --domain shop.example'
       : await describeDnsStatus(domain, new URL(PlainUrl).hostname)
   console.log(`encryption   ${encryption}`)
+  printSignInLink('sign in      ', stackName, outputs)
 }
 
 /** Picks an EC2 instance type if the user didn't: the existing instance's type, or else a default. */

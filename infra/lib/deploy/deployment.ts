@@ -1,11 +1,10 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { type ContextKey, contextKeyDescriptions, type DeployOptions } from '@bazaar/cli/deploy'
 import { CommandLineError } from '@bazaar/cli/terminal'
+import { readCdkContext, writeCdkContext } from '../context-file.ts'
 import { readGitCheckout, resolveCommit } from '../git-checkout.ts'
-import { type ContextKey, contextKeyDescriptions, parseStackSettings, type StackSettings } from '../settings.ts'
+import { parseStackSettings, type StackSettings } from '../settings.ts'
 import { AwsClient, type DeployedInstance } from './aws-client.ts'
 import { DeployError } from './error.ts'
-import type { DeployOptions } from './options.ts'
 
 export interface Deployment {
   aws: AwsClient
@@ -50,9 +49,6 @@ export async function requireInstance({ aws, settings: { stackName } }: Deployme
   return instance
 }
 
-/** The CDK's context file. Our settings are saved in it too, so that `cdk deploy` and `cdk diff` use them. */
-const contextFile = fileURLToPath(new URL('../../cdk.context.json', import.meta.url))
-
 export const volumeKeyPattern = /^(dataVolume|zone)$/
 
 /** Matches the key of the cached Ubuntu image id. A new instance needs a fresh one, because old images get removed. */
@@ -61,9 +57,5 @@ export const cachedImageKeyPattern = /^ami:/
 /** Saves the settings, except the commit, so that later commands reuse them. Deletes keys that match `keysToDelete`. */
 export function saveCdkContext({ commit: _, ...settings }: Deployment['context'], keysToDelete?: RegExp): void {
   const entries = Object.entries({ ...readCdkContext(), ...settings }).filter(([key]) => !keysToDelete?.test(key))
-  writeFileSync(contextFile, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`)
-}
-
-function readCdkContext(): Record<string, unknown> {
-  return existsSync(contextFile) ? (JSON.parse(readFileSync(contextFile, 'utf8')) as Record<string, unknown>) : {}
+  writeCdkContext(Object.fromEntries(entries))
 }

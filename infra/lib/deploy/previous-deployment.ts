@@ -1,3 +1,5 @@
+import { httpPort } from '@bazaar/cli/deploy'
+import { parseSignInDigest } from '@bazaar/contract'
 import type { StackSettings } from '../settings.ts'
 import type { AwsClient } from './aws-client.ts'
 import { DeployError } from './error.ts'
@@ -17,12 +19,17 @@ export async function mergePreviousDeployment(requested: StackSettings, aws: Aws
 
   // Keep the last deployment's setting for who may place orders, so a private shop doesn't become public by accident.
   const variables = { ...(Orders && { BAZAAR_ORDERS: Orders }), ...requested.variables }
-  const settings = { ...requested, variables, generation: Number(Generation) }
+  const domain = chooseDomain(requested, outputs.Url)
+  const settings = { ...requested, variables, domain, generation: Number(Generation) }
 
-  if ((await aws.findInstance(requested.stackName, InstanceId)) !== null) {
+  const instance = await aws.findInstance(requested.stackName, InstanceId)
+  if (instance !== null) {
     const reusedVolume = DataVolumeZone === undefined ? null : { id: DataVolumeId, zone: DataVolumeZone }
     return {
       ...settings,
+      // Another image would replace the instance, and another link would restart it.
+      ami: requested.ami ?? instance.imageId,
+      signIn: parseSignInDigest(outputs.SignInDigest),
       dataVolume: settings.generation === 1 ? (requested.dataVolume ?? reusedVolume) : reusedVolume,
     }
   }
@@ -37,6 +44,12 @@ export async function mergePreviousDeployment(requested: StackSettings, aws: Aws
   throw new DeployError(
     `${InstanceId} and its data volume ${DataVolumeId} are gone: run bazaar deploy restore SNAPSHOT, or destroy the stack and deploy an empty shop`,
   )
+}
+
+/** A fresh clone has no saved settings, and deploying from it must not turn HTTPS off by accident. */
+function chooseDomain({ domain, isDomainOmitted, port }: StackSettings, previousUrl = ''): string | null {
+  const keepsDomain = isDomainOmitted && port === httpPort && previousUrl.startsWith('https://')
+  return keepsDomain ? new URL(previousUrl).hostname : domain
 }
 
 function createDatabaseChangedError(stackName: string, previousDatabase: string | null): DeployError {

@@ -1,3 +1,4 @@
+import { printSignInLink } from '../sign-in-messages.ts'
 import { runBazaar } from './cdk.ts'
 import { type Deployment, requireInstance } from './deployment.ts'
 import { DeployError } from './error.ts'
@@ -19,6 +20,9 @@ export async function printDeploymentStatus(deployment: Deployment): Promise<num
 
   const { replicas, catalogs } = await fetchRemoteClusterStatus(instance.httpUrl)
   for (const status of [...replicas, ...catalogs]) console.log(`         ${formatProcessStatus(status)}`)
+
+  const { stackName } = deployment.settings
+  printSignInLink('sign in  ', stackName, await deployment.aws.getStackOutputs(stackName))
 
   return readyResponse?.ok === true ? 0 : 1
 }

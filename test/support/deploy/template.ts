@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isExecutable, repoRoot, run } from '../exec.ts'
@@ -5,6 +6,9 @@ import { mockAwsUrl } from './mock-aws-config.ts'
 
 const infraDirectory = join(repoRoot, 'infra')
 const cdk = join(infraDirectory, 'node_modules/.bin/cdk')
+
+/** The code of every template's sign-in link. With it, the app leaves this checkout's context file alone. */
+export const signInCode = { code: randomUUID(), expiresAt: Date.now() + 24 * 60 * 60 * 1000 }
 
 /** Returns a skip reason if the CDK isn't installed, and null otherwise. */
 export function getCdkSkipReason(): string | null {
@@ -20,7 +24,7 @@ export async function synthesizeTemplate(context: Record<string, string>, output
   const env = {
     PATH: process.env.PATH,
     CDK_OUTDIR: outputDirectory,
-    CDK_CONTEXT_JSON: JSON.stringify(context),
+    CDK_CONTEXT_JSON: JSON.stringify({ ...context, 'signIn:Bazaar': signInCode }),
     // Validation is slow, and infra/test/template.test.ts already covers it.
     CDK_VALIDATION: 'false',
     NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,

@@ -12,6 +12,7 @@ import {
   runProgram,
   stringOption,
 } from '../terminal/index.ts'
+import { deployHelpText, parseDeployOptions } from './deploy-options.ts'
 import { deployUnitsCommand } from './deploy-units.ts'
 import { installOptionalTools } from './install.ts'
 
@@ -29,8 +30,16 @@ export async function runDeploy(argv: readonly string[]): Promise<number> {
   if (subcommand === 'units') return runCommand(deployUnitsCommand, subcommandArgs)
   if (subcommand === 'check') return runCommand(deployCheckCommand, subcommandArgs)
 
+  if (subcommand === 'help' || argv.includes('--help') || argv.includes('-h')) {
+    console.log(deployHelpText)
+    return exitCodes.ok
+  }
+
+  // Reject a mistyped command before the AWS tools are installed for it.
   requireSourceCheckout('deploy')
-  if (!argv.includes('--help') && !argv.includes('-h')) installOptionalTools('infra')
+  parseDeployOptions(argv)
+
+  installOptionalTools('infra')
   return runProgram(process.execPath, [join(projectRoot, 'infra/bin/deploy.ts'), ...argv])
 }
 

@@ -598,8 +598,11 @@ t.test('deploy check waits for the shop and changes neither stock nor prices', a
 t.test('deploy --help needs neither the AWS tools nor a deployment', async t => {
   const main = fileURLToPath(new URL('../../dist/main.js', import.meta.url))
   const args = ['deploy', 'bench', '--clients', '9', '-h']
-  const { stdout, stderr } = spawnSync(process.execPath, [main, ...args], { encoding: 'utf8' })
-  t.match({ stdout, stderr }, { stdout: /^Usage: bazaar deploy /m, stderr: /^$/ })
+
+  // With these options, Node can neither start another program nor run the TypeScript in infra/.
+  const restrictions = ['--permission', '--allow-fs-read=*', '--no-experimental-strip-types']
+  const { stdout, stderr } = spawnSync(process.execPath, [...restrictions, main, ...args], { encoding: 'utf8' })
+  t.match({ stdout, stderr }, { stdout: /^Usage: bazaar deploy .*^ +login .*--domain .*--yes /ms, stderr: /^$/ })
 })
 
 t.test('the service unit survives a Node upgrade and lets the supervisor stop the other processes', async t => {

@@ -1,19 +1,52 @@
-import {
-  booleanOption,
-  CommandLineError,
-  formatHelpTable,
-  parseArguments,
-  parseIntegerOption,
-  stringOption,
-} from '@bazaar/cli/terminal'
-import { toFlagName } from '@bazaar/contract'
-import { type ContextKey, contextKeyDescriptions } from '../settings.ts'
+/** The command line of `bazaar deploy`. It is defined here, not in infra/, so that help needs no AWS tools. */
+import { shopSettings, toFlagName } from '@bazaar/contract'
+import { booleanOption, CommandLineError, formatHelpTable, parseArguments, stringOption } from '../terminal/command.ts'
+import { parseIntegerOption } from '../terminal/options.ts'
 
 export type DeployOptions = ReturnType<typeof parseDeployOptions>
 
+export const httpPort = 80
+const port = { ...shopSettings.port, help: `public port (${httpPort})`, defaultValue: httpPort }
+const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
+
+/** The settings that are passed to the shop on the instance as command-line options. */
+const optionSettings = { port, cache, replicas, restock }
+
+/** These are passed as environment variables, because the deployed commit may be too old to accept them as options. */
+export const envSettings = { orders, rateLimit, currency, cors, stock, timeZone }
+export const forwardedSettings = { ...optionSettings, ...envSettings }
+
+const forwardedHelp = Object.fromEntries(
+  Object.entries(forwardedSettings).map(([key, { help }]) => [key, help]),
+) as Record<keyof typeof forwardedSettings, string>
+
+/** A deployment's settings and their help texts. Each is an option of `bazaar deploy` and a CDK context key. */
+export const contextKeyDescriptions = {
+  stack: 'CloudFormation stack name (Bazaar)',
+  region: 'AWS region (from your AWS configuration)',
+  instanceType: 'EC2 instance type, x86 only (t2.micro)',
+  ami: 'image id (the newest Ubuntu 24.04 at the first deployment)',
+  domain: 'domain for HTTPS, such as shop.example (HTTP only)',
+  repository: "git URL to clone (this checkout's origin)",
+  repositoryKey: "SSM parameter with a private repository's deploy key or token",
+  commit: "commit to deploy (this checkout's HEAD)",
+  registry: 'npm registry (from your npm configuration)',
+  database: 'SSM parameter with the URL of a PostgreSQL database for the shop (stored on the volume)',
+  adminToken: "SSM parameter with the owner's token, which then outlives the volume (generated on the instance)",
+  ...forwardedHelp,
+  instanceProfile: 'name or ARN of an instance profile for Session Manager (none)',
+  keyPair: 'key pair for SSH; needs --ssh-from (none)',
+  sshFrom: 'CIDR block that may connect with SSH (none)',
+  dataVolume: 'existing data volume to reuse; needs --zone (a new volume)',
+  zone: "that volume's availability zone",
+} as const
+
+export type ContextKey = keyof typeof contextKeyDescriptions
+
 const commands = {
   deploy: ['(none)', 'deploy this commit and wait until the shop is ready'],
-  status: ['status', 'show the instance, its volume and its processes'],
+  status: ['status', 'show the instance, its volume, its processes and the sign-in link'],
+  login: ['login', 'print a new one-time sign-in link; restarts the instance'],
   logs: ['logs', "show the instance's console output"],
   update: ['update [COMMIT]', 'deploy another commit to the instance, keeping all orders'],
   backup: ['backup', 'take a snapshot of the data volume'],
@@ -46,11 +79,10 @@ export function parseDeployOptions(args: readonly string[]) {
   }
 
   const commandLine = hasCommand ? rest : [...args]
-  const help = commandLine.includes('--help') || commandLine.includes('-h')
   const takesPositional = command === 'update' || command === 'restore'
 
   // `bazaar deploy bench` passes its arguments on to `bazaar bench`, so they are not parsed here.
-  const argsToParse = help || command === 'bench' ? [] : commandLine
+  const argsToParse = command === 'bench' ? [] : commandLine
   const { lines, withData, yes, ...values } = parseArguments(
     takesPositional ? { ...definitions, word: positionalArgument } : definitions,
     argsToParse,
@@ -71,7 +103,6 @@ export function parseDeployOptions(args: readonly string[]) {
     yes,
     withData,
     lines: parseIntegerOption('lines', lines, 1, maxLogLines),
-    help,
   }
 }
 
@@ -90,5 +121,5 @@ ${formatHelpTable([
   ['--yes', definitions.yes.description],
 ])}
 
-The settings are saved in infra/cdk.context.json, which cdk deploy, cdk diff
-and cdk destroy also read.`
+The settings and the sign-in code are saved in infra/cdk.context.json, which
+cdk deploy, cdk diff and cdk destroy also read.`

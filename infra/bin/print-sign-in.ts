@@ -1,0 +1,12 @@
+// Prints the sign-in link after `npx cdk deploy`. The argument is the file that the CDK wrote the stack's outputs to.
+import { readFileSync } from 'node:fs'
+import type { StackOutputs } from '../lib/deploy/aws-client.ts'
+import { markSignInCodeDeployed } from '../lib/sign-in.ts'
+import { printSignInLink } from '../lib/sign-in-messages.ts'
+
+const outputsByStack: Record<string, StackOutputs> = JSON.parse(readFileSync(process.argv[2] ?? '', 'utf8'))
+
+for (const [stackName, outputs] of Object.entries(outputsByStack)) {
+  markSignInCodeDeployed(stackName)
+  printSignInLink('sign in  ', stackName, outputs)
+}

@@ -1,0 +1,49 @@
+import type { promptUser } from '@bazaar/cli/terminal'
+import { formatSignInDigest, parseSignInDigest, type SignInDigest } from '@bazaar/contract'
+import { generateSignInCode, getSignInResourceName, saveSignInCode, toSignInDigest } from '../sign-in.ts'
+import { printSignInLink } from '../sign-in-messages.ts'
+import { type Deployment, requireInstance } from './deployment.ts'
+import { DeployError } from './error.ts'
+
+/**
+ * Replaces the instance's sign-in link. It edits the deployed template instead of synthesizing one, so the commit and
+ * the settings stay as they are, whatever this checkout has.
+ */
+export async function createSignInLink(deployment: Deployment, prompt: typeof promptUser): Promise<number> {
+  const { aws, settings } = deployment
+  const { stackName } = settings
+  const instance = await requireInstance(deployment)
+  const previous = parseSignInDigest((await aws.getStackOutputs(stackName)).SignInDigest)
+  if (previous === null) {
+    throw new DeployError(`${stackName} is from a release without sign-in links: run bazaar deploy update to get one`)
+  }
+
+  console.log(`a new link restarts ${instance.id}, so the shop will be offline for a few minutes`)
+  if (/^n/i.test((await prompt('Continue? (Y/n) ')) ?? '')) {
+    console.log('nothing was changed')
+    return 1
+  }
+
+  if (instance.state === 'stopped') {
+    console.log(`${instance.id} is stopped; starting it`)
+    await aws.startInstance(instance.id)
+  }
+
+  // The code is saved first, so that `bazaar deploy status` can print the link if this command is interrupted.
+  const code = { ...generateSignInCode(Date.now()), wasDeployed: true }
+  const template = replaceSignInDigest(await aws.getTemplate(stackName), previous, toSignInDigest(code))
+  saveSignInCode(stackName, code)
+
+  console.log('updating the stack; this finishes when the shop is ready')
+  await aws.updateStack(stackName, template)
+
+  printSignInLink('sign in  ', stackName, await aws.getStackOutputs(stackName))
+  return 0
+}
+
+/** Returns the template that the stack would have had with the `next` link. */
+export function replaceSignInDigest(template: string, previous: SignInDigest, next: SignInDigest): string {
+  return template
+    .replaceAll(formatSignInDigest(previous), formatSignInDigest(next))
+    .replaceAll(getSignInResourceName(previous), getSignInResourceName(next))
+}

@@ -1,0 +1,52 @@
+import { parseSignInDigest, type SignInDigest } from '@bazaar/contract'
+import type { StackOutputs } from './deploy/aws-client.ts'
+import type { StackSettings } from './settings.ts'
+import { readSignInCode, type SignInCode, type SignInPlan, signInPath, toSignInDigest } from './sign-in.ts'
+
+const plainHttpWarning =
+  'warning: without a domain, the link travels over plain HTTP, so others on the network can read it and your session'
+
+export function printSignInLink(label: string, stackName: string, outputs: StackOutputs): void {
+  const lines = describeSignInLink(outputs, readSignInCode(stackName), Date.now())
+  console.log(label + lines.join(`\n${' '.repeat(label.length)}`))
+}
+
+/** Returns the stack's link with its terms, or else how to get a link. */
+export function describeSignInLink(outputs: StackOutputs, saved: SignInCode | null, now: number): string[] {
+  const { SignInUrl = '' } = outputs
+  const deployed = parseSignInDigest(outputs.SignInDigest)
+  const advice = 'for a new link, run bazaar deploy login, which restarts the instance'
+
+  if (deployed === null) return ['no link yet: run bazaar deploy update to get one']
+  if (deployed.expiresAt <= now) return [`the link expired at ${formatExpiry(deployed)}; ${advice}`]
+  if (saved === null || toSignInDigest(saved).digest !== deployed.digest) {
+    return [`this checkout doesn't have the link's code; ${advice}`]
+  }
+
+  const warnings = SignInUrl.startsWith('https:') ? [] : [plainHttpWarning]
+  return [SignInUrl + saved.code, `works once, until ${formatExpiry(deployed)}; ${advice}`, ...warnings]
+}
+
+/** Without a domain, the shop's address is known only after the deployment, so the link comes in two parts. */
+export function describeSignInPlan(
+  { signIn, saved, isNew }: SignInPlan,
+  { stackName, domain }: StackSettings,
+): string[] {
+  if (!isNew || saved === null) {
+    return ['The sign-in link stays the same. bazaar deploy status prints it, and bazaar deploy login replaces it.']
+  }
+
+  const terms = `It works once, until ${formatExpiry(signIn)}. After deploying, bazaar deploy status prints it too.`
+  if (domain !== null) return [`Your sign-in link: https://${domain}${signInPath}${saved.code}`, terms]
+
+  return [
+    `Your sign-in code: ${saved.code}`,
+    `To get your sign-in link, add the code to the end of the output ${stackName}.SignInUrl.`,
+    terms,
+    plainHttpWarning,
+  ]
+}
+
+function formatExpiry({ expiresAt }: SignInDigest): string {
+  return `${new Date(expiresAt).toISOString().slice(0, 'YYYY-MM-DDThh:mm'.length).replace('T', ' ')} UTC`
+}
