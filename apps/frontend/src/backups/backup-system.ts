@@ -1,0 +1,156 @@
+import {
+  type Alert,
+  type BackupBucketChange,
+  type BackupDestinationStatus,
+  type BackupFailure,
+  type BackupStatus,
+  BazaarError,
+  type Clock,
+} from '@bazaar/contract'
+import type { BackupTracker } from '../alerts/backup-tracker.ts'
+import type { SharedState } from '../records/shared-state.ts'
+import { BackupDestinations, type ConfiguredDestination } from './destinations.ts'
+import { BackupDownloads } from './downloads.ts'
+import { NightlyBackupJob } from './nightly-job.ts'
+import { BackupProgressRecord } from './progress-record.ts'
+import { type DestinationProgress, getNextBackupTime } from './schedule.ts'
+import type { BackupTaskRunner } from './worker-process.ts'
+
+export interface BackupSystemDeps {
+  readonly shared: SharedState
+  readonly tracker: Pick<BackupTracker, 'record' | 'getLastBackupTime'>
+  readonly dataDirectory: string
+  readonly replicaNames: readonly string[]
+  /** The `--backup-to` option, or ''. */
+  readonly backupTo: string
+  readonly runTask: BackupTaskRunner
+  readonly isStandby: () => boolean
+  readonly getTimeZone: () => Promise<string>
+  readonly clock: Clock
+  readonly now: () => number
+  readonly warn: (message: string) => void
+}
+
+/** The shop's own backups: the nightly job, its settings and alerts, and downloads. */
+export class BackupSystem {
+  readonly downloads: BackupDownloads
+  readonly #deps: BackupSystemDeps
+  readonly #destinations: BackupDestinations
+  readonly #progress: BackupProgressRecord
+  readonly #job: NightlyBackupJob
+
+  constructor(deps: BackupSystemDeps) {
+    const { shared, tracker, dataDirectory, replicaNames } = deps
+    const common = { ...deps, shop: { dataDirectory, replicaNames }, onBackedUp: () => tracker.record() }
+
+    this.#deps = deps
+    this.#destinations = new BackupDestinations(deps)
+    this.#progress = new BackupProgressRecord(shared)
+    this.#job = new NightlyBackupJob({
+      ...common,
+      records: shared.records,
+      destinations: this.#destinations,
+      progress: this.#progress,
+    })
+    this.downloads = new BackupDownloads(common)
+  }
+
+  run(signal: AbortSignal): Promise<void> {
+    signal.addEventListener('abort', () => this.downloads.cancel())
+    return this.#deps.shared.jobs.run(jobSignal => this.#job.run(jobSignal), signal)
+  }
+
+  async getStatus(): Promise<BackupStatus> {
+    const { shared, tracker, now } = this.#deps
+    await shared.waitUntilLoaded()
+
+    const destinations = await Promise.all((await this.#destinations.list()).map(each => this.#describe(each)))
+    return { lastAt: toTimestamp(await tracker.getLastBackupTime(now())), isPaused: shared.pause.isPaused, destinations }
+  }
+
+  /** Tests and saves the bucket, and starts a backup to it. */
+  async saveBucket(change: BackupBucketChange): Promise<void> {
+    await this.#assertNotPaused()
+    const { key } = await this.#destinations.saveBucket(change)
+
+    // A bucket that is new, or whose backup was just canceled, may have been started already.
+    await this.#progress.update(key, current => ({ ...current, failure: null, isRequested: current.state !== 'started' }))
+  }
+
+  async removeBucket(): Promise<void> {
+    await this.#deps.shared.waitUntilLoaded()
+    await this.#destinations.removeBucket()
+  }
+
+  /** Asks the server that runs the jobs for a backup to every destination. */
+  async requestBackup(): Promise<void> {
+    await this.#assertNotPaused()
+
+    const destinations = await this.#destinations.list()
+    if (destinations.length === 0) {
+      const fix = 'enter a bucket in Settings > Backups, or start the shop with --backup-to'
+      throw new BazaarError('WRONG_STATE', `backups have no destination; ${fix}`)
+    }
+
+    for (const { key } of destinations) await this.#progress.update(key, current => ({ ...current, isRequested: true }))
+  }
+
+  async listAlerts(): Promise<Alert[]> {
+    const { shared } = this.#deps
+    if (!shared.isLoaded || shared.pause.isPaused) return []
+
+    const alerts: Alert[] = []
+    for (const { key, location } of await this.#destinations.list()) {
+      const { failure } = await this.#progress.get(key)
+      if (failure === null) continue
+
+      const { cause, message, detail } = describeFailure(failure, location)
+      const since = new Date(failure.since).toISOString()
+      alerts.push({ kind: 'backup-failed', since, cause, subject: location, message, ...(detail && { detail }) })
+    }
+
+    return alerts
+  }
+
+  async #describe({ key, source, location, bucket }: ConfiguredDestination): Promise<BackupDestinationStatus> {
+    const { shared, getTimeZone, now } = this.#deps
+    const [progress, zone] = await Promise.all([this.#progress.get(key), getTimeZone()])
+    const { state, lastSuccessAt, failure, backups } = progress
+
+    const time = now()
+    const nextAt = shared.pause.isPaused ? null : getNextBackupTime(progress, time, zone)
+    const isRunning = nextAt !== null && (state === 'started' || nextAt <= time)
+
+    return {
+      source,
+      location,
+      bucket,
+      isRunning,
+      lastSuccessAt: toTimestamp(lastSuccessAt),
+      lastError: failure && describeFailure(failure, location),
+      nextAt: toTimestamp(nextAt),
+      backups,
+    }
+  }
+
+  async #assertNotPaused(): Promise<void> {
+    const { shared } = this.#deps
+    await shared.waitUntilLoaded()
+    if (!shared.pause.isPaused) return
+
+    const fix = 'if it is the real one, confirm that in the admin first'
+    throw new BazaarError('WRONG_STATE', `this shop was restored or copied, so its backups are paused; ${fix}`)
+  }
+}
+
+function describeFailure(failure: NonNullable<DestinationProgress['failure']>, location: string): BackupFailure {
+  const { at, cause, message, detail } = failure
+  const problem =
+    cause === 'cleanup-failed' ? `Old backups in ${location} couldn't be deleted` : `The backup to ${location} failed`
+
+  return { at: new Date(at).toISOString(), cause, message: `${problem}: ${message}`, detail }
+}
+
+function toTimestamp(time: number | null): string | null {
+  return time === null ? null : new Date(time).toISOString()
+}

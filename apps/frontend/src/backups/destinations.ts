@@ -1,0 +1,124 @@
+import type { BackupTarget, BucketSettings } from '@bazaar/backup'
+import {
+  type BackupBucket,
+  type BackupBucketChange,
+  type BackupDestinationStatus,
+  BazaarError,
+  recordPaths,
+} from '@bazaar/contract'
+import type { SharedState } from '../records/shared-state.ts'
+import type { BackupTaskRunner } from './worker-process.ts'
+
+export interface ConfiguredDestination extends Pick<BackupDestinationStatus, 'source' | 'location' | 'bucket'> {
+  /** Identifies the place, whatever credentials lead to it. */
+  readonly key: string
+  /** Null if the credentials were saved with another owner's token. */
+  readonly target: BackupTarget | null
+}
+
+/** Where a bucket is. It's saved in plain text, so that a shop that is restored without its token can still show it. */
+type BucketAddress = Omit<BackupBucket, 'accessKeyId'>
+
+export interface BackupDestinationsDeps {
+  readonly shared: Pick<SharedState, 'records' | 'vault' | 'pause'>
+  /** The `--backup-to` option, or ''. */
+  readonly backupTo: string
+  readonly runTask: BackupTaskRunner
+}
+
+/** The places that get backups: the bucket that the owner has entered in the admin, and `--backup-to`. */
+export class BackupDestinations {
+  readonly #deps: BackupDestinationsDeps
+  #saved: { version: number; settings: BucketSettings } | null = null
+  #isChecking = false
+
+  constructor(deps: BackupDestinationsDeps) {
+    this.#deps = deps
+  }
+
+  async list(): Promise<ConfiguredDestination[]> {
+    const { shared, backupTo } = this.#deps
+    const destinations: ConfiguredDestination[] = []
+
+    const address = shared.records.get(recordPaths.backupBucket)?.value
+    if (address !== undefined) destinations.push(describeBucket(JSON.parse(address), await this.#readSettings()))
+    if (backupTo !== '') {
+      destinations.push({ source: 'option', location: backupTo, bucket: null, key: backupTo, target: { backupTo } })
+    }
+
+    return destinations
+  }
+
+  /** Writes, reads and deletes a test object, and saves the bucket if all of that works. */
+  async saveBucket(change: BackupBucketChange): Promise<ConfiguredDestination> {
+    const { records, vault, pause } = this.#deps.shared
+    const settings = await this.#check(await this.#complete(change))
+
+    const { endpoint, region, bucket, prefix } = settings
+    const address: BucketAddress = { endpoint, region, bucket, prefix }
+    const secret = await vault.encrypt(recordPaths.backupBucket, settings)
+    await records.write([{ ...secret, value: JSON.stringify(address) }, ...pause.createLocationWrites()])
+
+    return describeBucket(address, settings)
+  }
+
+  async removeBucket(): Promise<void> {
+    const { records } = this.#deps.shared
+    await records.refresh()
+    if (records.get(recordPaths.backupBucket) !== undefined) await records.write([{ path: recordPaths.backupBucket }])
+  }
+
+  async #complete(change: BackupBucketChange): Promise<BucketSettings> {
+    const { endpoint = '', region = '', bucket, prefix = '', accessKeyId } = change
+
+    // The saved secret never signs requests to another server than the one that it was entered for.
+    const saved = await this.#readSettings()
+    const isSameAccount = saved?.endpoint === endpoint && saved.accessKeyId === accessKeyId
+    const secretAccessKey = change.secretAccessKey ?? (isSameAccount ? saved.secretAccessKey : undefined)
+    if (secretAccessKey === undefined) {
+      throw new BazaarError('INVALID', 'secretAccessKey is required for a new endpoint or access key; enter it too')
+    }
+
+    return { endpoint, region, bucket, prefix, accessKeyId, secretAccessKey }
+  }
+
+  async #check(bucket: BucketSettings): Promise<BucketSettings> {
+    // Each test takes a process.
+    if (this.#isChecking) throw new BazaarError('TOO_MANY_REQUESTS', 'another bucket is being tested; try again shortly')
+
+    this.#isChecking = true
+    try {
+      const outcome = await this.#deps.runTask({ type: 'check', bucket }).outcome
+      if ('result' in outcome) return outcome.result
+
+      const { cause, message } = outcome.problem
+      throw new BazaarError('INVALID', `the test of the bucket failed: ${message}`, undefined, { cause })
+    } finally {
+      this.#isChecking = false
+    }
+  }
+
+  /** Returns null if there is no bucket, or its credentials are locked. */
+  async #readSettings(): Promise<BucketSettings | null> {
+    const { records, vault } = this.#deps.shared
+    const version = records.get(recordPaths.backupBucket)?.version
+
+    if (version !== this.#saved?.version) {
+      const secret = await vault.read<BucketSettings>(recordPaths.backupBucket)
+      this.#saved = secret === null || secret.isLocked ? null : { version: secret.version, settings: secret.data }
+    }
+    return this.#saved?.settings ?? null
+  }
+}
+
+function describeBucket(address: BucketAddress, settings: BucketSettings | null): ConfiguredDestination {
+  const location = `s3://${[address.bucket, address.prefix].filter(Boolean).join('/')}`
+
+  return {
+    source: 'admin',
+    location,
+    bucket: { ...address, accessKeyId: settings?.accessKeyId ?? '' },
+    key: `${address.endpoint} ${location}`,
+    target: settings && { bucket: settings },
+  }
+}

@@ -1,0 +1,68 @@
+import { createBackupShopId } from '@bazaar/backup/names'
+import { BazaarError, recordPaths } from '@bazaar/contract'
+import type { SharedState } from '../records/shared-state.ts'
+import { type DestinationProgress, initialProgress } from './schedule.ts'
+
+/** How many destinations are remembered. Each server of a shop may have its own, and the owner may change them. */
+const maxRememberedDestinations = 12
+
+/** How often a change is tried while other servers or requests change the record, too. */
+const maxUpdateAttempts = 5
+
+interface BackupProgress {
+  /** Is part of the backups' names. A restored shop has the same one, so it continues the series. */
+  readonly shopId: string
+  /** By the destination's key. The most recently changed one comes last. */
+  readonly destinations: Readonly<Record<string, DestinationProgress>>
+}
+
+/** Keeps the progress of the backups in a record, so that it survives restarts and every server sees it. */
+export class BackupProgressRecord {
+  readonly #shared: Pick<SharedState, 'records' | 'pause'>
+  #cached: { version: number; progress: BackupProgress | null } = { version: 0, progress: null }
+
+  constructor(shared: Pick<SharedState, 'records' | 'pause'>) {
+    this.#shared = shared
+  }
+
+  async get(key: string): Promise<DestinationProgress> {
+    const { progress } = await this.#load()
+    return progress?.destinations[key] ?? initialProgress
+  }
+
+  /**
+   * Changes the progress of one destination. Returns the shop's ID.
+   *
+   * @throws BazaarError like `RecordStore.write`
+   */
+  async update(key: string, change: (progress: DestinationProgress) => DestinationProgress): Promise<string> {
+    const { records, pause } = this.#shared
+
+    for (let attempt = 1; ; attempt++) {
+      const { version, progress } = await this.#load()
+      const { [key]: current = initialProgress, ...others } = progress?.destinations ?? {}
+      const entries = [...Object.entries(others), [key, change(current)] as const].slice(-maxRememberedDestinations)
+      const shopId = progress?.shopId ?? createBackupShopId()
+      const body = Buffer.from(JSON.stringify({ shopId, destinations: Object.fromEntries(entries) }))
+
+      try {
+        await records.write([{ path: recordPaths.backupProgress, body, ifVersion: version }, ...pause.createLocationWrites()])
+        return shopId
+      } catch (error) {
+        const isConflict = error instanceof BazaarError && error.reason === 'CHANGED'
+        if (!isConflict || attempt === maxUpdateAttempts) throw error
+        await records.refresh()
+      }
+    }
+  }
+
+  async #load(): Promise<{ version: number; progress: BackupProgress | null }> {
+    const { records } = this.#shared
+    const version = records.get(recordPaths.backupProgress)?.version ?? 0
+    if (version === this.#cached.version) return this.#cached
+
+    const body = await records.readBody(recordPaths.backupProgress)
+    this.#cached = { version: body?.version ?? 0, progress: body && JSON.parse(body.bytes.toString()) }
+    return this.#cached
+  }
+}

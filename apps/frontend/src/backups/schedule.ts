@@ -1,0 +1,86 @@
+/** When backups are due. Times are in ms since 1970, and a night is named by the date on which its backup starts. */
+import type { BackupProblem } from '@bazaar/backup'
+import { type BackupListEntry, startOfDay, toLocalDate } from '@bazaar/contract'
+
+const hourMs = 60 * 60 * 1000
+
+/** The nightly backup starts this long after midnight. Unlike a time of day, that happens once on every date. */
+const nightlyDelayMs = 3 * hourMs
+
+/** The pauses before the retries of a failed backup. After the last retry, the next attempt is the next night's. */
+const backupRetryDelaysMs = [hourMs / 12, hourMs / 2, 2 * hourMs, 6 * hourMs]
+
+/** How the backups to one destination have gone. */
+export interface DestinationProgress {
+  /** The night of the last attempt, and how many attempts it has had. Null before the first one. */
+  readonly night: string | null
+  readonly attempts: number
+  /** An attempt stays `started` if its server stops, so only the server that runs the jobs knows that it has ended. */
+  readonly state: 'started' | 'succeeded' | 'failed'
+  /** When `state` last changed. */
+  readonly changedAt: number
+  /** Whether the owner has asked for a backup that hasn't started yet. */
+  readonly isRequested: boolean
+  readonly lastSuccessAt: number | null
+  /** What went wrong last, and since when backups have been failing. A successful backup clears it. */
+  readonly failure: (BackupProblem & { readonly at: number; readonly since: number }) | null
+  readonly backups: BackupListEntry[]
+}
+
+export const initialProgress: DestinationProgress = {
+  night: null,
+  attempts: 0,
+  state: 'succeeded',
+  changedAt: 0,
+  isRequested: false,
+  lastSuccessAt: null,
+  failure: null,
+  backups: [],
+}
+
+/** Returns when the next attempt should start, which is `now` if it is due. */
+export function getNextBackupTime(progress: DestinationProgress, now: number, zone: string): number {
+  const { night, state, attempts, changedAt } = progress
+  if (night === null || startsNewSeries(progress, now, zone)) return now
+
+  const nextNightAt = getNightStart(addDays(night, 1), zone)
+  const retryDelayMs = backupRetryDelaysMs[attempts - 1]
+  if (state === 'succeeded' || retryDelayMs === undefined) return nextNightAt
+
+  // If the clock was turned back, it's unknown how long ago the attempt failed.
+  if (state === 'started' || now < changedAt) return now
+  return Math.max(now, Math.min(changedAt + retryDelayMs, nextNightAt))
+}
+
+/** The attempt is counted before it starts, so that a backup that crashes the server isn't repeated forever. */
+export function startAttempt(progress: DestinationProgress, now: number, zone: string): DestinationProgress {
+  const series = startsNewSeries(progress, now, zone)
+    ? { night: getNight(now, zone), attempts: 1 }
+    : { attempts: progress.attempts + 1 }
+
+  return { ...progress, ...series, state: 'started', changedAt: now, isRequested: false }
+}
+
+export function failAttempt(progress: DestinationProgress, problem: BackupProblem, now: number): DestinationProgress {
+  const failure = { ...problem, at: now, since: progress.failure?.since ?? now }
+  return { ...progress, state: 'failed', changedAt: now, failure }
+}
+
+function startsNewSeries({ night, isRequested }: DestinationProgress, now: number, zone: string): boolean {
+  // A clock correction or a new time zone can bring back the previous night. A later date comes from a wrong clock.
+  const current = getNight(now, zone)
+  return isRequested || (night !== current && night !== addDays(current, 1))
+}
+
+function getNight(now: number, zone: string): string {
+  const today = toLocalDate(now, zone)
+  return now >= getNightStart(today, zone) ? today : addDays(today, -1)
+}
+
+function getNightStart(night: string, zone: string): number {
+  return startOfDay(night, zone) + nightlyDelayMs
+}
+
+function addDays(date: string, days: number): string {
+  return new Date(Date.parse(date) + days * 24 * hourMs).toISOString().slice(0, 10)
+}

@@ -1,0 +1,138 @@
+import type { ServerResponse } from 'node:http'
+import { Readable } from 'node:stream'
+import { BackupBucketChange, BackupStatus } from '@bazaar/contract'
+import type { Service } from '@bazaar/service'
+import Type from 'typebox'
+import type { AppDeps } from '../app-deps.ts'
+import { routeOptions } from '../http/route-options.ts'
+import { dataEnvelope } from '../openapi/responses.ts'
+
+const backupContentType = 'application/x-ndjson'
+
+/** Adds the owner's routes for backups. */
+export function registerBackupRoutes(app: Service, deps: AppDeps): void {
+  registerNightlyRoutes(app, deps)
+  registerDownloadRoute(app, deps)
+  registerLastBackupRoutes(app, deps)
+}
+
+function registerNightlyRoutes(app: Service, { backups }: AppDeps): void {
+  const response = dataEnvelope(BackupStatus)
+  const describeBackups = async () => ({ data: await backups.getStatus() })
+
+  app.get(
+    '/backups',
+    routeOptions({
+      requires: 'owner',
+      id: 'getBackups',
+      summary: 'Show where the nightly backups go, and how they have gone',
+      response,
+      errors: ['NO_QUORUM'],
+    }),
+    describeBackups,
+  )
+
+  app.put(
+    '/backups/destination',
+    routeOptions({
+      schema: { body: BackupBucketChange },
+      requires: 'owner',
+      id: 'setBackupBucket',
+      summary: 'Back up to an S3-compatible bucket every night',
+      description:
+        "Writes, reads and deletes a test object first. If that fails, nothing is saved, and the error's `cause` says why. Otherwise the first backup starts at once. The secret is never returned.",
+      requestExamples: {
+        'Amazon S3': { region: 'eu-central-1', bucket: 'my-shop-backups', accessKeyId: 'AKIA…', secretAccessKey: '…' },
+      },
+      response,
+      errors: ['WRONG_STATE', 'NO_QUORUM', 'UPGRADING'],
+    }),
+    async ({ body }) => {
+      await backups.saveBucket(body)
+      return describeBackups()
+    },
+  )
+
+  app.delete(
+    '/backups/destination',
+    routeOptions({
+      requires: 'owner',
+      id: 'removeBackupBucket',
+      summary: 'Stop backing up to the bucket',
+      description: 'The backups in the bucket stay. `--backup-to` is not affected.',
+      response,
+      errors: ['NO_QUORUM'],
+    }),
+    async () => {
+      await backups.removeBucket()
+      return describeBackups()
+    },
+  )
+
+  app.post(
+    '/backups/run',
+    routeOptions({
+      requires: 'owner',
+      id: 'startBackup',
+      summary: 'Back up to every destination now',
+      description: 'Responds before the backups are done. Poll `GET /backups` until `isRunning` is false.',
+      response,
+      errors: ['WRONG_STATE', 'NO_QUORUM', 'UPGRADING'],
+    }),
+    async () => {
+      await backups.requestBackup()
+      return describeBackups()
+    },
+  )
+}
+
+/** A client that stops reading is disconnected by the server's idle timeout, which also ends its backup. */
+function registerDownloadRoute(app: Service, { backups }: AppDeps): void {
+  app.get(
+    '/backup',
+    routeOptions({
+      requires: 'owner',
+      id: 'downloadBackup',
+      summary: 'Download a new backup',
+      description:
+        'The file is the same as that of `bazaar backup`. If the backup fails midway, the connection breaks. Only one download runs at a time.',
+      response: Type.String(),
+      responseContentType: backupContentType,
+      errors: ['NO_QUORUM', 'OVERLOADED', 'STANDBY'],
+    }),
+    async (request, reply) => {
+      const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '')
+      const headers = {
+        'content-type': backupContentType,
+        'content-disposition': `attachment; filename="bazaar-${time}.jsonl"`,
+        // Otherwise nginx would copy the backup to its own disk.
+        'x-accel-buffering': 'no',
+      }
+      if (request.method === 'HEAD') return reply.headers(headers).send()
+
+      const download = new AbortController()
+      reply.raw.once('close', () => download.abort())
+      if (request.socket.destroyed) download.abort()
+
+      // Until the first bytes exist, a failure can still be an error response.
+      const chunks = backups.downloads.stream(download)
+      const first = await chunks.next()
+
+      return reply.headers(headers).send(Readable.from(resetOnFailure(first.value, chunks, reply.raw), { objectMode: false }))
+    },
+  )
+}
+
+/** In HTTP/1.0, which nginx speaks to the shop by default, an orderly close would look like the end of the file. */
+async function* resetOnFailure(first: Buffer, rest: AsyncIterable<Buffer>, response: ServerResponse) {
+  try {
+    yield first
+    yield* rest
+  } catch (error) {
+    const { socket } = response
+    const isPlainTcp = socket?.remotePort !== undefined && !('encrypted' in socket)
+    if (isPlainTcp) socket.resetAndDestroy()
+    throw error
+  }
+}
+

@@ -1,0 +1,73 @@
+/**
+ * The process in which the frontend runs one backup task. It keeps the work, and the memory of the S3 client, away from
+ * the requests. The task arrives as a message, because other users can see a process's arguments.
+ */
+import { writeFileSync } from 'node:fs'
+import { OrderClient } from '@bazaar/client'
+import { socketPath } from '@bazaar/data-directory'
+import { checkDestination, openDestination, parseDestination, parseS3Settings } from '../index.ts'
+import type { BackupOutput } from '../format/backup-file.ts'
+import { lowerProcessPriority } from '../format/priority.ts'
+import { type BackupSummary, writeBackup } from '../format/write-backup.ts'
+import type { BackupDestination } from '../destinations/destination.ts'
+import { createDiskGuard } from './disk-guard.ts'
+import { describeBackupProblem } from './problems.ts'
+import { storeBackup } from './store-backup.ts'
+import type { BackupTask, BackupTaskOutcome, BackupTaskResults, BucketSettings, ShopToBackUp } from './tasks.ts'
+
+// The channel closes however the frontend ends, so this process never outlives it.
+process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'))
+
+process.once('message', async (task: BackupTask) => {
+  const outcome: BackupTaskOutcome<unknown> = await runTask(task).then(
+    result => ({ result }),
+    error => ({ problem: describeBackupProblem(error) }),
+  )
+  process.send?.(outcome)
+})
+
+async function runTask(task: BackupTask): Promise<BackupTaskResults[BackupTask['type']]> {
+  if (task.type === 'check') {
+    await checkDestination(await openBucket(task.bucket))
+    const { endpoint, region, bucket, prefix, accessKeyId, secretAccessKey } = parseS3Settings(task.bucket)
+    return { endpoint, region, bucket, prefix, accessKeyId, secretAccessKey }
+  }
+
+  yieldToShop()
+  if (task.type === 'download') return backUp(task.shop, writeToStdout)
+
+  const { shop, shopId, target } = task
+  if ('bucket' in target) return storeBackup(await openBucket(target.bucket), shopId, output => backUp(shop, output))
+
+  const config = parseDestination(target.backupTo, process.env)
+  const guard = config.kind === 'directory' ? createDiskGuard(config.path) : (output: BackupOutput) => output
+  return storeBackup(await openDestination(config), shopId, output => backUp(shop, guard(output)))
+}
+
+/** A web session may choose an endpoint on a private network only if the shop's environment names it, too. */
+function openBucket(settings: BucketSettings): Promise<BackupDestination> {
+  const config = parseS3Settings(settings)
+  const trustedEndpoint = process.env.AWS_ENDPOINT_URL_S3 || process.env.AWS_ENDPOINT_URL || ''
+  const isTrusted = URL.canParse(trustedEndpoint) && new URL(trustedEndpoint).href.replace(/\/+$/, '') === config.endpoint
+
+  return openDestination(config, { isPublicOnly: !isTrusted })
+}
+
+function backUp({ dataDirectory, replicaNames }: ShopToBackUp, output: BackupOutput): Promise<BackupSummary> {
+  const replicas = new Map(replicaNames.map(name => [name, new OrderClient(socketPath(dataDirectory, name))]))
+  return writeBackup(dataDirectory, replicas, output)
+}
+
+function writeToStdout(bytes: Uint8Array | string): Promise<void> {
+  return new Promise((resolve, reject) => process.stdout.write(bytes, error => (error ? reject(error) : resolve())))
+}
+
+/** Gives the shop the CPU first, and makes Linux end this process rather than the shop's when memory runs out. */
+function yieldToShop(): void {
+  lowerProcessPriority()
+  try {
+    writeFileSync('/proc/self/oom_score_adj', '1000')
+  } catch {
+    // Other systems don't have this file, and the backup works without it.
+  }
+}

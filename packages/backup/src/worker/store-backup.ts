@@ -1,0 +1,108 @@
+import { createHash, type Hash } from 'node:crypto'
+import { PassThrough } from 'node:stream'
+import { createBackupName, getBackupNamePrefix, listStoredBackups, type StoredBackup } from '../backup-names.ts'
+import { type BackupDestination, DestinationError } from '../destinations/destination.ts'
+import { type BackupOutput, type BackupSink, readBackup } from '../format/backup-file.ts'
+import { BackupLog } from '../format/backup-log.ts'
+import { UnusableBackupError } from '../format/errors.ts'
+import { CpuThrottle } from '../format/priority.ts'
+import type { BackupSummary } from '../format/write-backup.ts'
+import { selectExpiredBackups } from '../retention.ts'
+import { describeCleanupProblem } from './problems.ts'
+import type { BackupProblem, StoreResult } from './tasks.ts'
+
+/** The most backups in a result. Retention keeps far fewer, unless the destination forbids deleting. */
+const maxListedBackups = 100
+
+type BackupProducer = (output: BackupOutput) => Promise<Pick<BackupSummary, 'warnings'>>
+
+/** Stores a new backup and reads it back. Only if it is intact are the shop's expired backups deleted. */
+export async function storeBackup(
+  destination: BackupDestination,
+  shopId: string,
+  produce: BackupProducer,
+): Promise<StoreResult> {
+  const earlier = await listStoredBackups(destination)
+  const name = createBackupName(shopId, earlier, Date.now())
+
+  // This comes first, because the leftovers may take the space that the new backup needs.
+  const discardProblem = await tryCleanup(() => destination.discardIncomplete(getBackupNamePrefix(shopId)))
+
+  const { warnings, sha256 } = await upload(destination, name, produce)
+  await verify(destination, name, sha256).catch(async error => {
+    // A restore takes the newest backup, so a damaged one must not stay.
+    if (error instanceof UnusableBackupError) await tryCleanup(() => destination.delete(name))
+    throw error
+  })
+
+  const kept = new Set((await listStoredBackups(destination)).filter(backup => backup.shopId === shopId))
+  const cleanupProblem = await tryCleanup(async () => {
+    for (const expired of selectExpiredBackups([...kept], name)) {
+      await destination.delete(expired.name)
+      kept.delete(expired)
+    }
+  })
+
+  return {
+    backups: [...kept].slice(0, maxListedBackups).map(toListEntry),
+    warnings: discardProblem === null ? warnings : [...warnings, `unfinished uploads remain: ${discardProblem.detail}`],
+    cleanupProblem,
+  }
+}
+
+async function upload(
+  destination: BackupDestination,
+  name: string,
+  produce: BackupProducer,
+): Promise<{ warnings: readonly string[]; sha256: string }> {
+  const hash = createHash('sha256')
+  // `put` gets an error when it reads the stream, which may be later than the event.
+  const stream = new PassThrough().on('error', () => {})
+
+  const output: BackupOutput = bytes => {
+    hash.update(bytes)
+    return new Promise((resolve, reject) => stream.write(bytes, error => (error ? reject(error) : resolve())))
+  }
+  const producing = produce(output)
+  producing.then(
+    () => stream.end(),
+    error => stream.destroy(error),
+  )
+
+  await destination.put(name, stream).finally(() => stream.destroy())
+  return { warnings: (await producing).warnings, sha256: hash.digest('hex') }
+}
+
+/** Checks the stored backup as a restore would. The hash also covers the trailer, which has no checksum of its own. */
+async function verify(destination: BackupDestination, name: string, sha256: string): Promise<void> {
+  const discard = async () => {}
+  const sink: BackupSink = { writeBody: discard, writeLog: discard, appendToStoreFile: discard }
+  const hash = createHash('sha256')
+
+  await readBackup({ name, chunks: hashSlowly(destination.get(name), hash) }, new BackupLog(), sink)
+  if (hash.digest('hex') !== sha256) throw new UnusableBackupError(`${name} differs from what was written`)
+}
+
+async function* hashSlowly(chunks: AsyncIterable<Buffer>, hash: Hash): AsyncIterable<Buffer> {
+  const throttle = new CpuThrottle()
+  for await (const chunk of chunks) {
+    hash.update(chunk)
+    yield chunk
+    await throttle.pauseIfDue()
+  }
+}
+
+/** A destination that forbids deleting must still get its backups. */
+async function tryCleanup(cleanUp: () => Promise<void>): Promise<BackupProblem | null> {
+  try {
+    await cleanUp()
+    return null
+  } catch (error) {
+    if (!(error instanceof DestinationError)) throw error
+    return describeCleanupProblem(error)
+  }
+}
+
+function toListEntry({ name, madeAt, bytes }: StoredBackup): StoreResult['backups'][number] {
+  return { name, madeAt: new Date(madeAt).toISOString(), size: bytes }
+}

@@ -1,0 +1,39 @@
+/** The messages between the frontend and the process that makes a backup for it. */
+import type { BackupFailure, BackupListEntry } from '@bazaar/contract'
+import type { S3Config } from '../destinations/destination.ts'
+
+export interface ShopToBackUp {
+  readonly dataDirectory: string
+  readonly replicaNames: readonly string[]
+}
+
+/** A bucket as the owner entered it. */
+export type BucketSettings = Omit<S3Config, 'kind' | 'sessionToken'>
+
+/** The bucket from the admin, or the value of `--backup-to`. */
+export type BackupTarget = { readonly bucket: BucketSettings } | { readonly backupTo: string }
+
+export type BackupTask =
+  | { readonly type: 'check'; readonly bucket: BucketSettings }
+  | { readonly type: 'store'; readonly shop: ShopToBackUp; readonly shopId: string; readonly target: BackupTarget }
+  | { readonly type: 'download'; readonly shop: ShopToBackUp }
+
+export type BackupProblem = Omit<BackupFailure, 'at'>
+
+export interface StoreResult {
+  /** The shop's backups at the destination, newest first. */
+  readonly backups: BackupListEntry[]
+  readonly warnings: readonly string[]
+  /** Set if the new backup is intact, but expired ones couldn't be deleted. */
+  readonly cleanupProblem: BackupProblem | null
+}
+
+export interface BackupTaskResults {
+  /** The settings as they were tested, without what pasting them may have added. */
+  readonly check: BucketSettings
+  readonly store: StoreResult
+  /** The backup itself goes to standard output. */
+  readonly download: { readonly warnings: readonly string[] }
+}
+
+export type BackupTaskOutcome<Result> = { readonly result: Result } | { readonly problem: BackupProblem }
