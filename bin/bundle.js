@@ -94,6 +94,9 @@ const labEntries = [
   'bench/comparison/reference-service',
 ].map(module => ({ in: `packages/lab/dist/${module}.js`, out: `packages/lab/bundle/${module}` }))
 
+/** The process in which the frontend makes backups. */
+const backupWorkerEntry = { in: 'packages/backup/dist/worker/main.js', out: 'apps/frontend/dist/backup-worker' }
+
 const cliEntry = { in: 'packages/cli/dist/main.js', out: 'packages/cli/bundle/main' }
 
 /** Large packages that only the benchmark charts need. They're optional dependencies of the npm package. */
@@ -103,7 +106,7 @@ rmSync(stagingDirectory, { recursive: true, force: true })
 
 const { metafile: programMetafile } = await build({
   ...sharedOptions,
-  entryPoints: [...serviceEntries, ...toolEntries, cliEntry, ...(isPackageBuild ? labEntries : [])],
+  entryPoints: [...serviceEntries, ...toolEntries, backupWorkerEntry, cliEntry, ...(isPackageBuild ? labEntries : [])],
   external: [...unusedPackages, ...chartPackages],
   // In the npm package, shared code goes into separate chunks instead of being duplicated.
   splitting: isPackageBuild,

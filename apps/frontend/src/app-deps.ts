@@ -5,6 +5,7 @@ import type { AlertCenter } from './alerts/alert-center.ts'
 import type { ProxyWatch } from './alerts/proxy-watch.ts'
 import type { ShopWatch } from './alerts/shop-watch.ts'
 import type { AccessControl } from './auth/access-control.ts'
+import type { BackupSystem } from './backups/backup-system.ts'
 import type { BuyerDirectory } from './buyers/buyer-directory.ts'
 import type { OrderSearch } from './buyers/order-search.ts'
 import type { ClusterMonitor } from './cluster/monitor.ts'
@@ -45,6 +46,7 @@ export interface AppDeps extends FrontendSettings {
   shared: SharedState
   alerts: AlertCenter
   shopWatch: ShopWatch
+  backups: BackupSystem
   proxyWatch: ProxyWatch
   publicUrl: PublicUrl
   /** The ISO 4217 currency code, or '' if the shop hasn't set one. Opening the online store can set it at any time. */

@@ -11,6 +11,7 @@ import { registerQueryParser } from './http/query-string.ts'
 import { limitConnections, registerRateLimit } from './http/rate-limit.ts'
 import { registerAdminRoutes } from './routes/admin.ts'
 import { registerAlertRoutes } from './routes/alerts.ts'
+import { registerBackupRoutes } from './routes/backups.ts'
 import { registerBulkProductRoutes } from './routes/bulk-products.ts'
 import { registerBuyerRoutes } from './routes/buyers.ts'
 import { registerCheckoutRoutes } from './routes/checkout.ts'
@@ -76,6 +77,7 @@ function registerApiRoutes(app: Service, deps: AppDeps): void {
   registerSalesRoute(app, deps)
   registerClusterRoutes(app, deps)
   registerAlertRoutes(app, deps)
+  registerBackupRoutes(app, deps)
   registerEventRoutes(app, deps)
   registerTokenRoutes(app, deps)
   registerSessionRoutes(app, deps)

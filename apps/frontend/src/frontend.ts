@@ -9,6 +9,8 @@ import { ShopWatch } from './alerts/shop-watch.ts'
 import { buildInternalApp, buildPublicApp } from './app.ts'
 import type { FrontendSettings } from './app-deps.ts'
 import { AccessSync } from './auth/access-sync.ts'
+import { BackupSystem, hasBackups } from './backups/backup-system.ts'
+import { runInBackupWorker } from './backups/worker-process.ts'
 import { AutomaticErasure } from './buyers/automatic-erasure.ts'
 import { BuyerDirectory } from './buyers/buyer-directory.ts'
 import { OrderSearch } from './buyers/order-search.ts'
@@ -109,7 +111,8 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     clock,
     dataDirectory: deps.dataDirectory,
     getOwnerToken: () => deps.access.ownerToken,
-    hasIntegrations: async () => deps.access.hasOnlineStore() || hasWebhooks(shared, deps.dataDirectory),
+    hasIntegrations: async () =>
+      deps.access.hasOnlineStore() || hasBackups(shared) || hasWebhooks(shared, deps.dataDirectory),
     warn,
   })
 
@@ -164,11 +167,27 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   const getListenAddress = () => publicApp.server.address()
   const shopWatch: ShopWatch = new ShopWatch({ ...deps, alerts, shared, cluster, cache, onlineStore, getListenAddress })
 
+  const backups = new BackupSystem({
+    shared,
+    tracker: shopWatch.backups,
+    dataDirectory: deps.dataDirectory,
+    replicaNames: [...replicas.keys()],
+    backupTo: deps.http.backupTo ?? '',
+    runTask: runInBackupWorker,
+    isStandby: () => leader.isRemote,
+    getTimeZone: () => cluster.getTimeZone(),
+    clock,
+    now: Date.now,
+    warn,
+  })
+  alerts.addSource(() => backups.listAlerts())
+
   const appDeps = {
     ...deps,
     shared,
     alerts,
     shopWatch,
+    backups,
     proxyWatch,
     publicUrl,
     onlineStore,
@@ -242,6 +261,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
       await Promise.all([
         followRecords(signal),
         shopWatch.run(signal),
+        backups.run(signal),
         accessSync.run(signal),
         onlineStore?.run(signal),
         orderSearch.run(signal),

@@ -120,6 +120,11 @@ const permissionsTable = `
   POST   /store/reconcile                           a
   GET    /alerts                              o s r a
   PUT    /orders/1/withdrawal                 o     a
+  GET    /backup                                    a
+  GET    /backups                                   a
+  PUT    /backups/destination                       a
+  DELETE /backups/destination                       a
+  POST   /backups/run                               a
   POST   /backups                                   a
   GET    /page/backup                               a
 `
@@ -176,7 +181,8 @@ for (const requiresToken of [false, true]) {
         const allowed = requiresToken ? callers.replaceAll(/\(.*?\)/g, '') : callers
         for (const [sign, headers] of Object.entries(tokenHeaders)) {
           // Event streams never end, but HEAD returns immediately. None of the bodies is valid, so nothing is executed.
-          const requestMethod = url.startsWith('/events') ? 'HEAD' : method
+          // HEAD also starts no backup.
+          const requestMethod = url.startsWith('/events') || url === '/backup' ? 'HEAD' : method
           const response = await app.inject({ method: requestMethod as 'GET', url, headers })
 
           // On this route, it's the link's code that gets rejected.

@@ -15,6 +15,7 @@ export const alertKinds = [
   'replica-down',
   'email-failed',
   'webhook-stuck',
+  'backup-failed',
   'backup-missing',
 ] as const
 

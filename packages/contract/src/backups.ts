@@ -31,7 +31,10 @@ const bucketMembers = {
 }
 
 /** An S3-compatible bucket, without its secret. */
-export const BackupBucket = Type.Object(bucketMembers)
+export const BackupBucket = Type.Object({
+  ...bucketMembers,
+  accessKeyId: Type.String({ description: "Empty if it was saved with another owner's token." }),
+})
 
 /** The body of `PUT /backups/destination`. */
 export const BackupBucketChange = Type.Object(

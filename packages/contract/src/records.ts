@@ -25,9 +25,9 @@ export const recordPaths = {
   location: 'location',
   /** Value: when the shop was last backed up, in ms since 1970. */
   lastBackup: 'last-backup',
-  /** Encrypted body: the bucket for nightly backups, with its credentials. Value: the bucket's `s3://` URL. */
+  /** Encrypted body: the bucket for nightly backups, with its credentials. Value: where the bucket is. */
   backupBucket: 'secret/backup-bucket',
-  /** Body: how the nightly backups have gone. */
+  /** Body: the ID in the names of the shop's backups, and how the nightly backups have gone. */
   backupProgress: 'backup-progress',
   /** Value: who may order. */
   orderAccess: 'order-access',

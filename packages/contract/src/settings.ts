@@ -103,7 +103,10 @@ export const frontendSettings = {
     help: 'back up every night to this directory or S3 bucket',
     defaultValue: '',
     expected: 'a directory or a URL such as s3://bucket/shop',
-    tryParse: input => (input.startsWith('s3://') ? input : parsePath(input)),
+    tryParse(input) {
+      if (/^s3:\/\//i.test(input)) return input
+      return /^(?:\w+:\/\/|s3:)/i.test(input) ? undefined : parsePath(input)
+    },
   }),
   tlsCert: fileSetting('certificate for HTTPS; reloaded when it changes'),
   tlsKey: fileSetting("the certificate's private key"),

@@ -60,7 +60,7 @@ export class BackupTracker {
 /** For a shop that has something to lose. `noticedAt` is when this server first knew that it does. */
 export function getBackupAlerts(lastBackupAt: number | null, noticedAt: number, now: number): Alert[] {
   const kind = 'backup-missing'
-  const fix = 'Run bazaar backup FILE every night, and keep the file on another computer.'
+  const fix = 'Set up nightly backups under Settings > Backups in the admin, or start the shop with --backup-to.'
 
   if (lastBackupAt === null) {
     const since = new Date(noticedAt).toISOString()

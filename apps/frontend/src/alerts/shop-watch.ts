@@ -23,7 +23,7 @@ const watchIntervalMs = 5000
 const preparationTimeoutMs = 700
 
 const pausedMessage =
-  'This shop was restored or copied, so checkout, refunds, email and webhooks are paused. If it is the real one, confirm it in the admin, or send PUT /store {"oldIsGone":true}.'
+  'This shop was restored or copied, so checkout, refunds, email, webhooks and backups are paused. If it is the real one, confirm it in the admin, or send PUT /store {"oldIsGone":true}.'
 
 const lockedMessage =
   "The store is closed, because its Stripe API key was saved with a different owner's token. Enter the key again in Settings."

@@ -16,6 +16,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   'disk-low': 'owner',
   'replica-down': 'owner',
   'webhook-stuck': 'owner',
+  'backup-failed': 'owner',
   'backup-missing': 'owner',
 }
 

@@ -6,6 +6,7 @@ import {
   type BackupStatus,
   BazaarError,
   type Clock,
+  recordPaths,
 } from '@bazaar/contract'
 import type { BackupTracker } from '../alerts/backup-tracker.ts'
 import type { SharedState } from '../records/shared-state.ts'
@@ -65,16 +66,18 @@ export class BackupSystem {
     await shared.waitUntilLoaded()
 
     const destinations = await Promise.all((await this.#destinations.list()).map(each => this.#describe(each)))
-    return { lastAt: toTimestamp(await tracker.getLastBackupTime(now())), isPaused: shared.pause.isPaused, destinations }
+    return {
+      lastAt: toTimestamp(await tracker.getLastBackupTime(now())),
+      isPaused: shared.pause.isPaused,
+      destinations,
+    }
   }
 
   /** Tests and saves the bucket, and starts a backup to it. */
   async saveBucket(change: BackupBucketChange): Promise<void> {
     await this.#assertNotPaused()
-    const { key } = await this.#destinations.saveBucket(change)
-
-    // A bucket that is new, or whose backup was just canceled, may have been started already.
-    await this.#progress.update(key, current => ({ ...current, failure: null, isRequested: current.state !== 'started' }))
+    const { key, write } = await this.#destinations.prepareBucket(change)
+    await this.#progress.update(key, current => ({ ...current, failure: null, isRequested: true }), [write])
   }
 
   async removeBucket(): Promise<void> {
@@ -141,6 +144,11 @@ export class BackupSystem {
     const fix = 'if it is the real one, confirm that in the admin first'
     throw new BazaarError('WRONG_STATE', `this shop was restored or copied, so its backups are paused; ${fix}`)
   }
+}
+
+/** Whether the shop has a series of backups, which a copy of it would continue and prune. */
+export function hasBackups({ records }: SharedState): boolean {
+  return records.get(recordPaths.backupProgress) !== undefined
 }
 
 function describeFailure(failure: NonNullable<DestinationProgress['failure']>, location: string): BackupFailure {

@@ -4,6 +4,7 @@ import {
   type BackupBucketChange,
   type BackupDestinationStatus,
   BazaarError,
+  type RecordWrite,
   recordPaths,
 } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
@@ -20,7 +21,7 @@ export interface ConfiguredDestination extends Pick<BackupDestinationStatus, 'so
 type BucketAddress = Omit<BackupBucket, 'accessKeyId'>
 
 export interface BackupDestinationsDeps {
-  readonly shared: Pick<SharedState, 'records' | 'vault' | 'pause'>
+  readonly shared: Pick<SharedState, 'records' | 'vault'>
   /** The `--backup-to` option, or ''. */
   readonly backupTo: string
   readonly runTask: BackupTaskRunner
@@ -49,17 +50,15 @@ export class BackupDestinations {
     return destinations
   }
 
-  /** Writes, reads and deletes a test object, and saves the bucket if all of that works. */
-  async saveBucket(change: BackupBucketChange): Promise<ConfiguredDestination> {
-    const { records, vault, pause } = this.#deps.shared
+  /** Writes, reads and deletes a test object, and then returns the write that saves the bucket. */
+  async prepareBucket(change: BackupBucketChange): Promise<{ key: string; write: RecordWrite }> {
     const settings = await this.#check(await this.#complete(change))
 
     const { endpoint, region, bucket, prefix } = settings
     const address: BucketAddress = { endpoint, region, bucket, prefix }
-    const secret = await vault.encrypt(recordPaths.backupBucket, settings)
-    await records.write([{ ...secret, value: JSON.stringify(address) }, ...pause.createLocationWrites()])
+    const secret = await this.#deps.shared.vault.encrypt(recordPaths.backupBucket, settings)
 
-    return describeBucket(address, settings)
+    return { key: describeBucket(address, settings).key, write: { ...secret, value: JSON.stringify(address) } }
   }
 
   async removeBucket(): Promise<void> {
@@ -84,7 +83,8 @@ export class BackupDestinations {
 
   async #check(bucket: BucketSettings): Promise<BucketSettings> {
     // Each test takes a process.
-    if (this.#isChecking) throw new BazaarError('TOO_MANY_REQUESTS', 'another bucket is being tested; try again shortly')
+    if (this.#isChecking)
+      throw new BazaarError('TOO_MANY_REQUESTS', 'another bucket is being tested; try again shortly')
 
     this.#isChecking = true
     try {

@@ -9,6 +9,9 @@ import { type BackupTaskRunner, describeInterruption } from './worker-process.ts
 /** How often the job looks at the time. One long timer would miss a clock correction or a new time zone. */
 const scheduleCheckIntervalMs = 30_000
 
+/** The pause after the records couldn't be read or written, as during an election. */
+const errorPauseMs = 3000
+
 const lockedProblem: BackupProblem = {
   cause: 'credentials-locked',
   message: "its access key was saved with a different owner's token; enter the key again in Settings > Backups",
@@ -49,30 +52,31 @@ export class NightlyBackupJob {
       signal.addEventListener('abort', wake)
 
       try {
-        await this.#makeDueBackup(signal)
+        await this.#makeDueBackup(signal, wakeUp.signal)
         lastProblem = ''
+        await sleep(clock, scheduleCheckIntervalMs, wakeUp.signal)
       } catch (error) {
         rethrowUnexpected(error)
         const { message } = error as Error
         if (message !== lastProblem) warn(`backups are delayed: ${message}`)
         lastProblem = message
+        await sleep(clock, errorPauseMs, signal)
       } finally {
-        await sleep(clock, scheduleCheckIntervalMs, wakeUp.signal)
         signal.removeEventListener('abort', wake)
         for (const unsubscribe of subscriptions) unsubscribe()
       }
     }
   }
 
-  /** Makes at most one. Saving its progress wakes the job for the next. */
-  async #makeDueBackup(signal: AbortSignal): Promise<void> {
+  /** Makes at most one. Saving its progress wakes the job for the next. `outdated` aborts when the records change. */
+  async #makeDueBackup(signal: AbortSignal, outdated: AbortSignal): Promise<void> {
     const { destinations, progress, getTimeZone, now } = this.#deps
 
     for (const destination of await destinations.list()) {
       const zone = await getTimeZone()
       const current = await progress.get(destination.key)
       const time = now()
-      if (signal.aborted) return
+      if (outdated.aborted) return
 
       if (getNextBackupTime(current, time, zone) <= time) return this.#attempt(destination, zone, signal)
 

@@ -1,5 +1,5 @@
 import { createBackupShopId } from '@bazaar/backup/names'
-import { BazaarError, recordPaths } from '@bazaar/contract'
+import { BazaarError, type RecordWrite, recordPaths } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
 import { type DestinationProgress, initialProgress } from './schedule.ts'
 
@@ -31,11 +31,15 @@ export class BackupProgressRecord {
   }
 
   /**
-   * Changes the progress of one destination. Returns the shop's ID.
+   * Changes the progress of one destination, together with any `otherWrites`. Returns the shop's ID.
    *
    * @throws BazaarError like `RecordStore.write`
    */
-  async update(key: string, change: (progress: DestinationProgress) => DestinationProgress): Promise<string> {
+  async update(
+    key: string,
+    change: (progress: DestinationProgress) => DestinationProgress,
+    otherWrites: readonly RecordWrite[] = [],
+  ): Promise<string> {
     const { records, pause } = this.#shared
 
     for (let attempt = 1; ; attempt++) {
@@ -44,9 +48,10 @@ export class BackupProgressRecord {
       const entries = [...Object.entries(others), [key, change(current)] as const].slice(-maxRememberedDestinations)
       const shopId = progress?.shopId ?? createBackupShopId()
       const body = Buffer.from(JSON.stringify({ shopId, destinations: Object.fromEntries(entries) }))
+      const write = { path: recordPaths.backupProgress, body, ifVersion: version }
 
       try {
-        await records.write([{ path: recordPaths.backupProgress, body, ifVersion: version }, ...pause.createLocationWrites()])
+        await records.write([write, ...otherWrites, ...pause.createLocationWrites()])
         return shopId
       } catch (error) {
         const isConflict = error instanceof BazaarError && error.reason === 'CHANGED'

@@ -17,7 +17,7 @@ const maxStderrLength = 4096
 const workerNodeOptions = ['--max-semi-space-size=2', '--max-old-space-size=192']
 
 export interface RunningBackupTask<Result> {
-  /** What a `download` task writes. It also ends if the task fails, so check `outcome`. */
+  /** What a `download` task writes. Start reading it at once. It also ends if the task fails, so check `outcome`. */
   readonly output: AsyncIterable<Buffer>
   /** Resolves once the process has ended. Never rejects. */
   readonly outcome: Promise<BackupTaskOutcome<Result>>
@@ -34,7 +34,7 @@ export const runInBackupWorker: BackupTaskRunner = (task, signal) => {
 
   const child = fork(join(frontendDistDirectory, 'backup-worker.js'), {
     execArgv: workerNodeOptions,
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    stdio: ['ignore', task.type === 'download' ? 'pipe' : 'ignore', 'pipe', 'ipc'],
   })
 
   let reported: Outcome | undefined
@@ -47,6 +47,7 @@ export const runInBackupWorker: BackupTaskRunner = (task, signal) => {
   const timeoutMs = task.type === 'check' ? bucketCheckTimeoutMs : backupTimeoutMs
   const timer = setTimeout(() => finish({ problem: timeoutProblem }), timeoutMs)
   signal?.addEventListener('abort', abort)
+  signal?.addEventListener('abort', () => child.stdout?.destroy())
   if (signal?.aborted) abort()
 
   let stderr = ''
@@ -66,7 +67,7 @@ export const runInBackupWorker: BackupTaskRunner = (task, signal) => {
     return reported ?? { problem: describeInterruption(/^.*error.*$/im.exec(stderr)?.[0] ?? reason) }
   })
 
-  return { output: keepUntilRead(child.stdout), outcome }
+  return { output: readOutput(child.stdout), outcome }
 }
 
 export function describeInterruption(detail: string): BackupProblem {
@@ -80,13 +81,10 @@ const timeoutProblem: BackupProblem = {
   detail: 'timed out',
 }
 
-/** Node discards the output of a process that has exited, unless something is already listening for it. */
-function keepUntilRead(stdout: Readable | null): AsyncIterable<Buffer> {
-  stdout?.on('readable', () => {})
-
-  return {
-    async *[Symbol.asyncIterator]() {
-      if (stdout) yield* stdout
-    },
+async function* readOutput(stdout: Readable | null): AsyncIterable<Buffer> {
+  try {
+    if (stdout) yield* stdout
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error
   }
 }

@@ -5,7 +5,7 @@ import type { RecordStore } from './record-store.ts'
 export interface PauseGuardDeps {
   readonly records: Pick<RecordStore, 'get' | 'write' | 'location' | 'isEmpty'>
   readonly dataDirectory: string
-  /** Whether the shop has an online store or webhooks, through which a copy would act on the real world. */
+  /** Whether the shop has an online store, webhooks or backups, through which a copy would act on the real world. */
   readonly hasIntegrations: () => Promise<boolean>
 }
 

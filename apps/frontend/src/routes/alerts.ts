@@ -31,33 +31,7 @@ export function registerAlertRoutes(app: Service, deps: AppDeps): void {
     },
   )
 
-  registerBackupRoutes(app, deps)
   if (onlineStore !== null) registerWithdrawalRoute(app, deps, onlineStore)
-}
-
-function registerBackupRoutes(app: Service, { shopWatch: { backups } }: AppDeps): void {
-  const describeLastBackup = async () => {
-    const time = await backups.getLastBackupTime(Date.now())
-    return { data: { lastAt: time === null ? null : new Date(time).toISOString() } }
-  }
-
-  app.get('/page/backup', routeOptions({ requires: 'owner' }), describeLastBackup)
-
-  app.post(
-    '/backups',
-    routeOptions({
-      requires: 'owner',
-      id: 'recordBackup',
-      summary: 'Record a backup that was made another way',
-      description:
-        'Call this after a disk snapshot or a database dump, to end the `backup-missing` alert. It makes no backup. `bazaar backup` records its own.',
-      response: dataEnvelope(Type.Object({ lastAt: Type.String({ description: 'In ISO 8601.' }) })),
-    }),
-    async () => {
-      await backups.record()
-      return describeLastBackup()
-    },
-  )
 }
 
 function registerWithdrawalRoute(app: Service, { access }: AppDeps, { store, payments }: StoreServices): void {

@@ -118,7 +118,9 @@ function registerDownloadRoute(app: Service, { backups }: AppDeps): void {
       const chunks = backups.downloads.stream(download)
       const first = await chunks.next()
 
-      return reply.headers(headers).send(Readable.from(resetOnFailure(first.value, chunks, reply.raw), { objectMode: false }))
+      return reply
+        .headers(headers)
+        .send(Readable.from(resetOnFailure(first.value, chunks, reply.raw), { objectMode: false }))
     },
   )
 }
@@ -136,3 +138,27 @@ async function* resetOnFailure(first: Buffer, rest: AsyncIterable<Buffer>, respo
   }
 }
 
+function registerLastBackupRoutes(app: Service, { shopWatch: { backups } }: AppDeps): void {
+  const describeLastBackup = async () => {
+    const time = await backups.getLastBackupTime(Date.now())
+    return { data: { lastAt: time === null ? null : new Date(time).toISOString() } }
+  }
+
+  app.get('/page/backup', routeOptions({ requires: 'owner' }), describeLastBackup)
+
+  app.post(
+    '/backups',
+    routeOptions({
+      requires: 'owner',
+      id: 'recordBackup',
+      summary: 'Record a backup that was made another way',
+      description:
+        'Call this after a disk snapshot or a database dump, to end the `backup-missing` alert. It makes no backup. `bazaar backup` records its own.',
+      response: dataEnvelope(Type.Object({ lastAt: Type.String({ description: 'In ISO 8601.' }) })),
+    }),
+    async () => {
+      await backups.record()
+      return describeLastBackup()
+    },
+  )
+}

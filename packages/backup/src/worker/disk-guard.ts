@@ -9,11 +9,11 @@ const reservedShare = 0.05
 /** The free space is measured again after this much has been written. */
 const bytesPerMeasurement = 1024 * 1024
 
-/** Returns a wrapper for a backup's output, which fails before the backup fills the disk that `directory` is on. */
-export function createDiskGuard(directory: string): (output: BackupOutput) => BackupOutput {
+/** Wraps a backup's output, so that it fails before the backup fills the disk that `directory` is on. */
+export function guardFreeSpace(directory: string, output: BackupOutput): BackupOutput {
   let unmeasuredBytes = bytesPerMeasurement
 
-  return output => async bytes => {
+  return async bytes => {
     unmeasuredBytes += bytes.length
     if (unmeasuredBytes >= bytesPerMeasurement) {
       unmeasuredBytes = 0

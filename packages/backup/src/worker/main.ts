@@ -5,12 +5,13 @@
 import { writeFileSync } from 'node:fs'
 import { OrderClient } from '@bazaar/client'
 import { socketPath } from '@bazaar/data-directory'
-import { checkDestination, openDestination, parseDestination, parseS3Settings } from '../index.ts'
+import type { BackupDestination } from '../destinations/destination.ts'
+import { isS3Url, parseDestination, parseS3Settings, readS3Variables } from '../destinations/destination-settings.ts'
+import { checkDestination, openDestination } from '../destinations/open-destination.ts'
 import type { BackupOutput } from '../format/backup-file.ts'
 import { lowerProcessPriority } from '../format/priority.ts'
 import { type BackupSummary, writeBackup } from '../format/write-backup.ts'
-import type { BackupDestination } from '../destinations/destination.ts'
-import { createDiskGuard } from './disk-guard.ts'
+import { guardFreeSpace } from './disk-guard.ts'
 import { describeBackupProblem } from './problems.ts'
 import { storeBackup } from './store-backup.ts'
 import type { BackupTask, BackupTaskOutcome, BackupTaskResults, BucketSettings, ShopToBackUp } from './tasks.ts'
@@ -18,10 +19,14 @@ import type { BackupTask, BackupTaskOutcome, BackupTaskResults, BucketSettings, 
 // The channel closes however the frontend ends, so this process never outlives it.
 process.once('disconnect', () => process.kill(process.pid, 'SIGKILL'))
 
+// systemd signals all processes of a unit at once. Ending before the frontend would count as a failed backup.
+process.on('SIGTERM', () => {})
+
 process.once('message', async (task: BackupTask) => {
+  const isDirectory = task.type === 'store' && 'backupTo' in task.target && !isS3Url(task.target.backupTo)
   const outcome: BackupTaskOutcome<unknown> = await runTask(task).then(
     result => ({ result }),
-    error => ({ problem: describeBackupProblem(error) }),
+    error => ({ problem: describeBackupProblem(error, { isDirectory }) }),
   )
   process.send?.(outcome)
 })
@@ -40,15 +45,16 @@ async function runTask(task: BackupTask): Promise<BackupTaskResults[BackupTask['
   if ('bucket' in target) return storeBackup(await openBucket(target.bucket), shopId, output => backUp(shop, output))
 
   const config = parseDestination(target.backupTo, process.env)
-  const guard = config.kind === 'directory' ? createDiskGuard(config.path) : (output: BackupOutput) => output
+  const guard = (output: BackupOutput) => (config.kind === 'directory' ? guardFreeSpace(config.path, output) : output)
   return storeBackup(await openDestination(config), shopId, output => backUp(shop, guard(output)))
 }
 
 /** A web session may choose an endpoint on a private network only if the shop's environment names it, too. */
 function openBucket(settings: BucketSettings): Promise<BackupDestination> {
   const config = parseS3Settings(settings)
-  const trustedEndpoint = process.env.AWS_ENDPOINT_URL_S3 || process.env.AWS_ENDPOINT_URL || ''
-  const isTrusted = URL.canParse(trustedEndpoint) && new URL(trustedEndpoint).href.replace(/\/+$/, '') === config.endpoint
+  const trustedEndpoint = readS3Variables(process.env).endpoint
+  const isTrusted =
+    URL.canParse(trustedEndpoint) && new URL(trustedEndpoint).href.replace(/\/+$/, '') === config.endpoint
 
   return openDestination(config, { isPublicOnly: !isTrusted })
 }

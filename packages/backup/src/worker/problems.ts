@@ -1,4 +1,4 @@
-import { BazaarError, type BackupFailureCause, ConnectionError } from '@bazaar/contract'
+import { type BackupFailureCause, BazaarError, ConnectionError } from '@bazaar/contract'
 import { DestinationError, type DestinationProblem } from '../destinations/destination.ts'
 import { InvalidLogLineError } from '../format/backup-log.ts'
 import { UnusableBackupError } from '../format/errors.ts'
@@ -14,11 +14,12 @@ const causeByDestinationProblem: Partial<Record<DestinationProblem, BackupFailur
 }
 
 /** Words an error for the owner: what went wrong, and what to do about it. */
-export function describeBackupProblem(error: unknown): BackupProblem {
+export function describeBackupProblem(error: unknown, { isDirectory }: { isDirectory: boolean }): BackupProblem {
   const detail = error instanceof Error ? error.message : String(error)
 
   if (error instanceof DestinationError) {
-    return { cause: causeByDestinationProblem[error.problem] ?? 'other', message: detail, detail }
+    const cause = causeByDestinationProblem[error.problem] ?? 'other'
+    return { cause: isDirectory && cause !== 'disk-full' ? 'not-writable' : cause, message: detail, detail }
   }
   if (error instanceof UnusableBackupError) {
     const message = "it was damaged when it was read back; check the destination's storage, or choose another one"

@@ -17,6 +17,7 @@ import {
   readProductFile,
   saveColumnMappings,
 } from '../products/product-file.ts'
+import { checkBackupOption } from '../startup/backup-option.ts'
 import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
 import { startDetached } from '../startup/detach.ts'
 import { checkEnvironmentVariables } from '../startup/environment.ts'
@@ -66,6 +67,8 @@ export const upCommand = defineCommand({
     process.umask(0o077)
     if (options.isClassroom) assertClassroomDirectory(options.data)
     if (args.detach) return startDetached(await prepareDataDirectory(options.data))
+
+    await checkBackupOption(options.backupTo, options.data)
 
     // Read the product file before changing directories, because its path may be relative.
     const columnOverrides = parseColumnOptions(args.column)

@@ -23,6 +23,7 @@ const alertTitles: Record<AlertKind, string> = {
   'replica-down': 'Replica down',
   'email-failed': 'Email not delivered',
   'webhook-stuck': 'Webhook stuck',
+  'backup-failed': 'Backup failed',
   'backup-missing': 'No recent backup',
 }
 

@@ -74,6 +74,12 @@ const describers: Record<AlertKind, Describe> = {
     text: t('That integration isn’t receiving your orders.'),
     action: toHelp(t('Fix webhook'), alert),
   }),
+  'backup-failed': ({ cause, subject }) => ({
+    icon: 'backup',
+    title: cause === 'cleanup-failed' ? t('Old backups can’t be deleted') : t('The last backup failed'),
+    text: subject,
+    action: toSettings(t('Fix backups'), 'backups'),
+  }),
   'backup-missing': ({ count }) => ({
     icon: 'backup',
     title: count === undefined ? t('No backup yet') : t('No backup for {count} days', { count }),
