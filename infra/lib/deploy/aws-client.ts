@@ -27,12 +27,10 @@ const buildStackFilter = (stack: string): ec2.Filter => ({ Name: 'tag:bazaar:sta
 export class AwsClient {
   readonly client: ec2.EC2Client
   readonly region: string
-  readonly #cloudFormation: cloudFormation.CloudFormationClient
 
   constructor(client: ec2.EC2Client, region: string) {
     this.client = client
     this.region = region
-    this.#cloudFormation = new cloudFormation.CloudFormationClient({ region, credentials: client.config.credentials })
   }
 
   /** @param region if undefined, the region comes from the environment or from the AWS CLI's profile */
@@ -68,10 +66,12 @@ export class AwsClient {
   /** Returns the outputs of the stack's last successful deployment, or none if the stack doesn't exist. */
   async getStackOutputs(StackName: string): Promise<StackOutputs> {
     const request = new cloudFormation.DescribeStacksCommand({ StackName })
-    const { Stacks } = await this.#cloudFormation.send(request).catch((error: Error) => {
-      if (!error.message.includes('does not exist')) throw error
-      return { Stacks: [] }
-    })
+    const { Stacks } = await this.#createStackClient()
+      .send(request)
+      .catch((error: Error) => {
+        if (!error.message.includes('does not exist')) throw error
+        return { Stacks: [] }
+      })
 
     const outputs = Stacks?.[0]?.Outputs ?? []
     return Object.fromEntries(outputs.map(({ OutputKey, OutputValue }) => [OutputKey, OutputValue]))
@@ -79,13 +79,14 @@ export class AwsClient {
 
   /** Returns the deployed template, as JSON or YAML. */
   async getTemplate(StackName: string): Promise<string> {
-    const { TemplateBody = '' } = await this.#cloudFormation.send(new cloudFormation.GetTemplateCommand({ StackName }))
+    const request = new cloudFormation.GetTemplateCommand({ StackName })
+    const { TemplateBody = '' } = await this.#createStackClient().send(request)
     return TemplateBody
   }
 
   /** Deploys a template to an existing stack, with the same parameters, and waits until that is complete. */
   async updateStack(StackName: string, TemplateBody: string): Promise<void> {
-    const client = this.#cloudFormation
+    const client = this.#createStackClient()
     const { Stacks } = await client.send(new cloudFormation.DescribeStacksCommand({ StackName }))
     const Parameters = Stacks?.[0]?.Parameters?.map(({ ParameterKey }) => ({ ParameterKey, UsePreviousValue: true }))
 
@@ -195,6 +196,10 @@ export class AwsClient {
   async deleteVolume(id: string): Promise<void> {
     await ec2.waitUntilVolumeAvailable({ client: this.client, maxWaitTime: maxWaitSeconds }, { VolumeIds: [id] })
     await this.client.send(new ec2.DeleteVolumeCommand({ VolumeId: id }))
+  }
+
+  #createStackClient(): cloudFormation.CloudFormationClient {
+    return new cloudFormation.CloudFormationClient({ region: this.region, credentials: this.client.config.credentials })
   }
 
   /** Returns the public IP address. EC2 omits it for a stopped instance, so the Elastic IP is looked up instead. */
