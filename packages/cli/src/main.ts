@@ -8,6 +8,7 @@ import { ClusterError } from '@bazaar/cluster'
 import { BazaarError, ConnectionError } from '@bazaar/contract'
 import { SocketPathError } from '@bazaar/data-directory'
 import { projectRoot, requireSourceCheckout, resolveLabModule } from './project-root.ts'
+import { withServiceShop } from './systemd/service-shop.ts'
 import {
   type CommandDefinition,
   CommandLineError,
@@ -81,7 +82,7 @@ async function main([name, ...args]: readonly string[]): Promise<number> {
     throw new CommandLineError(`unknown command ${JSON.stringify(name)}; available commands: ${names.join(', ')}`)
   }
 
-  return runCommand(await loadCommand(), args)
+  return runCommand(withServiceShop(await loadCommand(), args), args)
 }
 
 function cleanUpEnvironment(): void {

@@ -1,56 +1,138 @@
-import { execFileSync } from 'node:child_process'
-import { existsSync, writeFileSync } from 'node:fs'
-import { userInfo } from 'node:os'
-import { listReplicaDirectories } from '@bazaar/cluster'
-import { maxPort } from '@bazaar/contract'
-import { renderServiceUnit, serviceEnvironmentFile } from '../systemd/service-unit.ts'
-import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
-import { dataOption, parseIntegerOption, resolveDataDirectory } from '../terminal/options.ts'
+import { existsSync } from 'node:fs'
+import { bazaarCommand } from '@bazaar/cluster'
+import { maxPort, toFlagName } from '@bazaar/contract'
+import { parseColumnOptions } from '../products/product-file.ts'
+import { printSignInLink } from '../sign-in/create-link.ts'
+import { readSiteDomain } from '../systemd/caddy.ts'
+import {
+  parseEnvironmentFile,
+  readEnvironmentFile,
+  serviceEnvironmentFile,
+  type Variables,
+} from '../systemd/environment-file.ts'
+import { installService, type ServicePlan } from '../systemd/install-service.ts'
+import {
+  applySettingChanges,
+  assertFitsBehindProxy,
+  assertFitsInUnit,
+  parseDomainOption,
+  planSecretChanges,
+  planSettingChanges,
+  readSettingVariables,
+  toSettingVariables,
+} from '../systemd/service-options.ts'
+import { readInstalledUnit, renderServiceUnit } from '../systemd/service-unit.ts'
+import { chooseServiceUser } from '../systemd/service-user.ts'
+import {
+  type ArgumentValues,
+  booleanOption,
+  CommandLineError,
+  defineCommand,
+  stringOption,
+} from '../terminal/command.ts'
+import { enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
+import { resolveUpOptions, upCommand } from './up.ts'
 
-const unitPath = '/etc/systemd/system/bazaar.service'
+/** The unit sets these variables itself. The environment file has them only if someone has put them there. */
+const unitVariables = ['BAZAAR_DATA', 'BAZAAR_HOST', 'BAZAAR_PORT']
+
+const serviceArguments = {
+  action: { type: 'positional', description: 'install' },
+  domain: stringOption('NAME', 'serve the shop at https://NAME behind Caddy, which gets the certificate'),
+  user: stringOption('USER', 'user to run the shop as (default: the user who ran sudo)'),
+  print: booleanOption('print the systemd unit instead of installing it'),
+  ...upCommand.args,
+  // Without a default, leaving the flag out differs from --no-class.
+  class: { type: 'boolean', description: upCommand.args.class.description },
+  detach: { ...upCommand.args.detach, description: 'has no effect, because a service always runs in the background' },
+} as const
+
+type ServiceArguments = ArgumentValues<typeof serviceArguments>
 
 export const serviceCommand = defineCommand({
   meta: {
     name: 'service',
     description:
-      'Install a systemd service that starts the shop now and at boot.\n' +
-      `Requires root. Set other bazaar up options as variables in ${serviceEnvironmentFile},\n` +
-      'for example BAZAAR_CURRENCY=EUR.',
+      'Install a systemd service that starts the shop now and at boot. Requires root.\n' +
+      `Takes every option of bazaar up, and saves them in ${serviceEnvironmentFile}.\n` +
+      "Run it again to change an option; the others stay. To reset one: --cors ''",
   },
-  args: {
-    action: { type: 'positional', description: 'install' },
-    ...dataOption,
-    port: stringOption('N', 'TCP port; use 443 if you have a TLS certificate', '8080'),
-    host: stringOption('ADDRESS', 'IP address to listen on', '127.0.0.1'),
-    user: stringOption('USER', 'user to run the shop as (default: the user who ran sudo)'),
-    print: booleanOption('print the systemd unit instead of installing it'),
-  },
-  run({ args }) {
+  args: serviceArguments,
+  async run({ args }) {
     if (args.action !== 'install') throw new CommandLineError(`unknown action "${args.action}"; expected install`)
+    if (args.print) return printService(planService(args))
 
-    const user = args.user ?? process.env.SUDO_USER ?? userInfo().username
-    const port = parseIntegerOption('port', args.port, 1, maxPort)
-    const dataDirectory = resolveDataDirectory(args.data)
-    const unitText = renderServiceUnit({ user, port, host: args.host, dataDirectory })
+    if (!existsSync('/run/systemd/system')) throw new CommandLineError("this server doesn't run systemd")
+    if (process.getuid?.() !== 0) {
+      throw new CommandLineError(`installing a service requires root; use sudo ${bazaarCommand} service install`)
+    }
 
-    if (args.print) process.stdout.write(unitText)
-    else installService(unitText, dataDirectory, user)
+    const plan = planService(args)
+    await installService(plan)
+    await printSignInLink(plan.unit.dataDirectory)
   },
 })
 
-function installService(unitText: string, dataDirectory: string, user: string): void {
-  if (!existsSync('/run/systemd/system')) throw new CommandLineError("this server doesn't run systemd")
+/** Combines the arguments with the installed service's options, and validates the result as `bazaar up` would. */
+function planService(args: ServiceArguments): ServicePlan {
+  const installed = readInstalledUnit()
+  const variables = parseEnvironmentFile(readEnvironmentFile())
+  const savedDomain = readSiteDomain()
+  const domain = parseDomainOption(args.domain ?? savedDomain)
 
-  // The service's user must own the shop's files, even if root or another user created them.
-  execFileSync('install', ['--directory', '--mode=700', `--owner=${user}`, dataDirectory])
-  if (listReplicaDirectories(dataDirectory).length > 0) execFileSync('chown', ['-R', `${user}:`, `${dataDirectory}/`])
+  // A practice shop and a real one share neither their data directory nor their address.
+  const isClassroom = args.class ?? installed?.isClassroom ?? false
+  const previous = installed?.isClassroom === isClassroom ? installed : null
 
-  // Only root may read the environment file, because it may contain a database password.
-  if (!existsSync(serviceEnvironmentFile)) writeFileSync(serviceEnvironmentFile, '', { mode: 0o600 })
-  writeFileSync(unitPath, unitText)
+  // The environment file overrides the unit.
+  const unitInputs = previous === null ? {} : { host: previous.host, port: String(previous.port) }
+  const saved = { ...unitInputs, ...readSettingVariables(variables) }
+  const changes = planSettingChanges({ passed: args, saved, domain, savedDomain })
+  const inputs = applySettingChanges(saved, changes)
+  const secrets = planSecretChanges(changes.backupTo, process.env, variables)
 
-  execFileSync('systemctl', ['daemon-reload'])
-  execFileSync('systemctl', ['enable', '--quiet', 'bazaar'])
-  execFileSync('systemctl', ['restart', 'bazaar'], { stdio: 'inherit' })
-  console.log('the shop is running as bazaar.service; view its logs with: journalctl -u bazaar')
+  if (domain !== '' && isClassroom) throw new CommandLineError('--class cannot be used with --domain')
+  if (domain !== '') assertFitsBehindProxy(inputs)
+  if (inputs.port !== undefined) parseIntegerOption('port', inputs.port, 1, maxPort)
+
+  // Relative paths that someone wrote into the environment file start in the service's working directory.
+  const data = args.data ?? (variables.BAZAAR_DATA || previous?.dataDirectory)
+  const dataDirectory = data === undefined ? undefined : enterDataDirectory(data)
+  const options = resolveUpOptions({ ...args, ...inputs, data: dataDirectory, class: isClassroom }, '')
+
+  const { host, port, backupTo, products, tlsCert, tlsKey, clusterKey } = options
+  const unit = {
+    user: args.user ?? installed?.user ?? chooseServiceUser(),
+    dataDirectory: options.data,
+    host,
+    port,
+    isClassroom,
+    backupDirectory: backupTo === '' || backupTo.startsWith('s3://') ? null : backupTo,
+  }
+  assertFitsInUnit(unit)
+
+  const files = Object.entries({ products, tlsCert, tlsKey, clusterKey })
+    .filter(([, path]) => path.startsWith('/'))
+    .map(([name, path]) => [`--${toFlagName(name)}`, path])
+
+  return {
+    unit,
+    installed,
+    domain,
+    savedDomain,
+    variables: omitUnitVariables({ ...toSettingVariables(changes), ...secrets, BAZAAR_DATA: options.data }, variables),
+    files: Object.fromEntries(files),
+    columns: parseColumnOptions(args.column),
+  }
+}
+
+function omitUnitVariables(changes: Variables, saved: Variables): Variables {
+  return Object.fromEntries(Object.entries(changes).filter(([name]) => name in saved || !unitVariables.includes(name)))
+}
+
+function printService({ unit, variables }: ServicePlan): void {
+  process.stdout.write(renderServiceUnit(unit))
+
+  const names = Object.keys(variables).filter(name => variables[name] !== '')
+  if (names.length > 0) console.error(`bazaar: installing also sets ${names.join(', ')} in ${serviceEnvironmentFile}`)
 }

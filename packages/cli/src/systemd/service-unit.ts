@@ -4,31 +4,71 @@ import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { formatShopCommand, shellQuote } from '@bazaar/cluster'
 import { projectRoot } from '../project-root.ts'
+import { serviceEnvironmentFile } from './environment-file.ts'
 import { readUnitProperty } from './systemctl.ts'
 import { hardeningDirectives, renderCapabilityDirectives } from './units.ts'
 
-export const serviceEnvironmentFile = '/etc/bazaar.env'
+export const serviceUnitPath = '/etc/systemd/system/bazaar.service'
 
-interface ServiceUnitOptions {
+/** What the unit itself says. It's world-readable, so all other options are in the environment file. */
+export interface ServiceUnitOptions {
   user: string
   dataDirectory: string
   host: string
   port: number
+  isClassroom: boolean
+  /** The directory for nightly backups, which the shop may write to, or null. */
+  backupDirectory: string | null
 }
 
-interface InstalledUnit extends ServiceUnitOptions {
+export interface InstalledUnit extends ServiceUnitOptions {
   path: string
   text: string
 }
 
-/** Returns the installed unit and the options it was written with, or null if no unit runs this data directory. */
+/** Returns the installed unit and the options it was written with, or null if there is none. */
+export function readInstalledUnit(): InstalledUnit | null {
+  // Without D-Bus, only root can ask systemd.
+  const path = readUnitProperty('bazaar', 'FragmentPath') || serviceUnitPath
+  const text = readUnitFile(path)
+  const options = parseServiceUnit(text)
+
+  return options && { ...options, path, text }
+}
+
+/** Returns the installed unit if it runs this data directory, and null otherwise. */
 export function findInstalledUnit(dataDirectory: string): InstalledUnit | null {
-  const path = readUnitProperty('bazaar', 'FragmentPath')
-  const text = existsSync(path) ? readFileSync(path, 'utf8') : ''
-  if (!text.includes(quoteUnitValue(`BAZAAR_DATA=${dataDirectory}`))) return null
+  const unit = readInstalledUnit()
+  return unit?.dataDirectory === dataDirectory ? unit : null
+}
+
+/** Reads the options back from a unit that this release or an older one wrote. */
+export function parseServiceUnit(text: string): ServiceUnitOptions | null {
+  const dataDirectory = /"BAZAAR_DATA=((?:\\.|[^"\\])*)"/.exec(text)?.[1]
+  if (dataDirectory === undefined) return null
 
   const [, host = '', port, user = 'root'] = / BAZAAR_HOST=(\S+) BAZAAR_PORT=(\d+).*^User=(\S+)/ms.exec(text) ?? []
-  return { path, text, dataDirectory, host, port: Number(port), user }
+  const backupDirectory = /^# Nightly backups.*\nReadWritePaths="-(.*)"$/m.exec(text)?.[1]
+
+  return {
+    user,
+    dataDirectory: unescapeUnitValue(dataDirectory),
+    host,
+    port: Number(port),
+    isClassroom: /^ExecStart=.* up --class$/m.test(text),
+    backupDirectory: backupDirectory === undefined ? null : unescapeUnitValue(backupDirectory),
+  }
+}
+
+/** Older releases left the unit's mode to root's umask, so other users may be unable to read it. */
+function readUnitFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'EACCES') return ''
+    throw error
+  }
 }
 
 /** Updates the unit for this release. Without root, or if someone edited the unit, prints instructions instead. */
@@ -43,7 +83,7 @@ export function updateInstalledUnit(dataDirectory: string): void {
 
   // The paths in ExecStart may differ between releases, so a different one doesn't count as a manual edit.
   const customDirectives = oldDirectives.filter(
-    line => !newDirectives.includes(line) && !/^ExecStart=.*" up$/.test(line),
+    line => !newDirectives.includes(line) && !/^ExecStart=.*" up(?: --class)?$/.test(line),
   )
   if (process.getuid?.() === 0 && customDirectives.length === 0) {
     writeFileSync(installed.path, newText)
@@ -71,7 +111,18 @@ function printUpdateInstructions(unit: InstalledUnit, customDirectives: readonly
 }
 
 /** Renders the unit. Older releases parse it too, so keep the order of BAZAAR_HOST, BAZAAR_PORT, and User. */
-export function renderServiceUnit({ user, dataDirectory, host, port }: ServiceUnitOptions): string {
+export function renderServiceUnit(options: ServiceUnitOptions): string {
+  const { user, dataDirectory, host, port, isClassroom, backupDirectory } = options
+
+  // systemd expands `$` in the arguments of a command, and nowhere else.
+  const entryPoint = quoteUnitValue((process.argv[1] as string).replaceAll('$', '$$$$'))
+  const backupDirectives =
+    backupDirectory === null
+      ? ''
+      : `# Nightly backups. The shop starts even if their disk is missing.
+ReadWritePaths=${quoteUnitValue(`-${backupDirectory}`)}
+`
+
   return `[Unit]
 Description=Bazaar, the stock and orders of a shop
 Wants=network-online.target
@@ -83,7 +134,7 @@ StartLimitIntervalSec=0
 [Service]
 Type=notify
 NotifyAccess=all
-ExecStart=${quoteUnitValue(findStableNodePath())} ${quoteUnitValue(process.argv[1] as string)} up
+ExecStart=${quoteUnitValue(findStableNodePath())} ${entryPoint} up${isClassroom ? ' --class' : ''}
 Environment=${quoteUnitValue(`BAZAAR_DATA=${dataDirectory}`)} BAZAAR_HOST=${host} BAZAAR_PORT=${port} BAZAAR_LOGS=stdout
 EnvironmentFile=-${serviceEnvironmentFile}
 User=${user}
@@ -103,7 +154,7 @@ RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
 ${renderCapabilityDirectives(port)}
 ${hardeningDirectives.replace('ProtectHome=yes', 'ProtectHome=read-only')}
 ReadWritePaths=${quoteUnitValue(dataDirectory)}
-
+${backupDirectives}
 [Install]
 WantedBy=multi-user.target
 `
@@ -121,4 +172,8 @@ function findStableNodePath(): string {
 /** Quotes a value for a unit file. Doubles each `%`, which systemd would otherwise read as a specifier. */
 function quoteUnitValue(text: string): string {
   return `"${text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%')}"`
+}
+
+function unescapeUnitValue(text: string): string {
+  return text.replace(/\\(.)/g, '$1').replaceAll('%%', '%')
 }

@@ -1,5 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
+import { ClusterError } from '@bazaar/cluster'
+
+/** How many lines of the journal to show when a unit fails to start. */
+const maxJournalLines = 12
 
 /** Reads one property of a systemd unit. Returns an empty string if systemd isn't installed. */
 export function readUnitProperty(unit: string, property: string): string {
@@ -16,4 +20,26 @@ export function findUnitByPid(pid: number): string | null {
   if (unit === undefined) return null
 
   return Number(readUnitProperty(unit, 'MainPID')) === pid ? unit : null
+}
+
+export function isUnitActive(unit: string): boolean {
+  return readUnitProperty(unit, 'ActiveState') === 'active'
+}
+
+export function runSystemctl(...args: string[]): void {
+  const { status, stderr } = spawnSync('systemctl', args, { encoding: 'utf8' })
+  if (status !== 0) throw new ClusterError('WRONG_STATE', `systemctl ${args.join(' ')} failed: ${stderr?.trim()}`)
+}
+
+/** Waits until the unit is ready. If it fails, the error includes what it logged. */
+export function startUnit(unit: string, action: 'start' | 'restart' | 'reload-or-restart'): void {
+  const since = `--since=@${Math.floor(Date.now() / 1000)}`
+  if (spawnSync('systemctl', [action, unit]).status === 0) return
+
+  spawnSync('journalctl', ['--sync'])
+  const options = [`--unit=${unit}`, since, `--lines=${maxJournalLines}`, '--output=cat', '--no-pager', '--quiet']
+  const { stdout } = spawnSync('journalctl', options, { encoding: 'utf8' })
+  const lines = (stdout ?? '').trim().split('\n')
+
+  throw new ClusterError('NOT_READY', `${unit}.service failed to start; its log ends with:\n  ${lines.join('\n  ')}`)
 }
