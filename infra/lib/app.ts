@@ -66,7 +66,8 @@ async function applyPreviousDeployment(requested: StackSettings): Promise<Resolv
   if (credentialsAccount === account) {
     const settings = await mergePreviousDeployment(requested, aws)
     const previous = parseSignInDigest((await aws.getStackOutputs(settings.stackName)).SignInDigest)
-    return { settings, target: { name: `${account}/${region}`, previous, hasInstance: settings.signIn !== null } }
+    const hasInstance = (await aws.findInstance(settings.stackName)) !== null
+    return { settings, target: { name: `${account}/${region}`, previous, hasInstance } }
   }
 
   // Without credentials for this AWS account, we can't see which database the last deployment used. Deploying with a

@@ -58,7 +58,7 @@ export function parseStackSettings(context: (key: string) => unknown, defaults: 
     adminToken: reader.parameterName('adminToken'),
     /** Starts at 1. `mergePreviousDeployment` increments it each time a lost instance is replaced. */
     generation: 1,
-    /** The owner's one-time sign-in link. `mergePreviousDeployment` keeps that of an existing instance. */
+    /** The owner's one-time sign-in link, which `planSignIn` chooses. */
     signIn: null as SignInDigest | null,
     commit: reader.required('commit', defaults.commit ?? '', /^[0-9a-f]{40}$/, 'a full commit id of 40 hex digits'),
     registry: reader.required('registry', defaults.registry, /^https?:\/\/[^\s'@]+[^/\s'@]$/, 'a URL'),

@@ -186,9 +186,8 @@ t.test("a deployment keeps the previous deployment's orders, or is rejected", as
   t.match(await merge({}, {}, 'i-1', 'vol-1'), { generation: 1, dataVolume: null })
 
   const fromFreshClone = { domain: null, isDomainOmitted: true, port: 80 }
-  const httpsOutputs = { Url: 'https://shop.example', SignInDigest: `${'a'.repeat(64)}@2026-03-01T12:00:00.000Z` }
-  const signIn = { digest: 'a'.repeat(64), expiresAt: Date.UTC(2026, 2, 1, 12) }
-  t.match(await merge(fromFreshClone, httpsOutputs, 'i-1'), { domain: 'shop.example', signIn })
+  const httpsOutputs = { Url: 'https://shop.example' }
+  t.match(await merge(fromFreshClone, httpsOutputs, 'i-1'), { domain: 'shop.example' })
   t.match(await merge({ ...fromFreshClone, isDomainOmitted: false }, httpsOutputs, 'i-1'), { domain: null })
 
   t.match(await merge({}, {}, 'vol-1'), { generation: 2, dataVolume: original }, 'a remaining volume is reused')

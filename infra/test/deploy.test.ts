@@ -6,6 +6,7 @@ import * as ec2 from '@aws-sdk/client-ec2'
 import { PutParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
 import { TestRepository } from '../../test/support/deploy/repository.ts'
+import { extractUserData, type Template } from '../../test/support/deploy/template.ts'
 import { isSoak, skipUnlessSoak } from '../../test/support/soak.ts'
 import { copyBuiltRepo } from '../../test/support/test-shop.ts'
 import { waitFor } from '../../test/support/wait.ts'
@@ -74,13 +75,6 @@ if (!hasMoto()) {
   const listInstances = async () => {
     const { Reservations = [] } = await client.send(new ec2.DescribeInstancesCommand({ Filters: liveFilter }))
     return Reservations.flatMap(({ Instances = [] }) => Instances)
-  }
-
-  const getUserData = async (InstanceId: string | undefined) => {
-    const { UserData } = await client.send(
-      new ec2.DescribeInstanceAttributeCommand({ InstanceId, Attribute: 'userData' }),
-    )
-    return Buffer.from(UserData?.Value ?? '', 'base64').toString('utf8')
   }
 
   const findSignInLink = ({ stdout }: ProcessResult) => /^sign in +(http:\S+#code=\S+)$/m.exec(stdout)?.[1] ?? ''
@@ -166,7 +160,9 @@ if (!hasMoto()) {
     t.same(others, [])
     t.match(instance, { InstanceType: 't2.micro', ImageId: mockImageId, State: { Name: 'running' } })
 
-    const userData = await getUserData(instance?.InstanceId)
+    const request = { InstanceId: instance?.InstanceId, Attribute: 'userData' } as const
+    const { UserData } = await client.send(new ec2.DescribeInstanceAttributeCommand(request))
+    const userData = Buffer.from(UserData?.Value ?? '', 'base64').toString('utf8')
     t.match(userData, `readonly COMMIT='${first}'`)
     t.match(userData, '[scripts-user, always]')
 
@@ -283,7 +279,8 @@ if (!hasMoto()) {
     return { status: response.status, token: JSON.parse(await response.text()).data?.token }
   }
 
-  const boot = async () => bootFromUserData(await getUserData((await listInstances())[0]?.InstanceId), tempDir)
+  // The mock doesn't update an instance's user data, so this takes it from the stack's template.
+  const boot = async () => bootFromUserData(extractUserData((await aws.getTemplate('Bazaar')) as Template, ''), tempDir)
 
   let cdkLink = ''
   await t.test('cdk deploy ends with a link that signs in once, and deploying again changes nothing', async t => {

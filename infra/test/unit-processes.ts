@@ -27,7 +27,7 @@ export async function bootFromUserData(userData: string, directory: string): Pro
     return { child, exit: once(child, 'exit') }
   })
 
-  const isReady = async () => (await fetch(`http://127.0.0.1:${port}/ready`).catch(() => null))?.ok
+  const isReady = async () => (await fetch(`http://127.0.0.1:${port}/ready`).catch(() => null))?.ok === true
   await waitFor('the shop is ready', isReady)
 
   return {

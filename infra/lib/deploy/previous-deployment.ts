@@ -1,5 +1,4 @@
 import { httpPort } from '@bazaar/cli/deploy'
-import { parseSignInDigest } from '@bazaar/contract'
 import type { StackSettings } from '../settings.ts'
 import type { AwsClient } from './aws-client.ts'
 import { DeployError } from './error.ts'
@@ -27,9 +26,8 @@ export async function mergePreviousDeployment(requested: StackSettings, aws: Aws
     const reusedVolume = DataVolumeZone === undefined ? null : { id: DataVolumeId, zone: DataVolumeZone }
     return {
       ...settings,
-      // Another image would replace the instance, and another link would restart it.
+      // Another image would make CloudFormation replace the instance.
       ami: requested.ami ?? instance.imageId,
-      signIn: parseSignInDigest(outputs.SignInDigest),
       dataVolume: settings.generation === 1 ? (requested.dataVolume ?? reusedVolume) : reusedVolume,
     }
   }
