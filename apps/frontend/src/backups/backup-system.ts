@@ -10,7 +10,7 @@ import {
 } from '@bazaar/contract'
 import type { BackupTracker } from '../alerts/backup-tracker.ts'
 import type { SharedState } from '../records/shared-state.ts'
-import { BackupDestinations, type ConfiguredDestination } from './destinations.ts'
+import { BackupDestinations, type ConfiguredDestination, lockedBucketProblem } from './destinations.ts'
 import { BackupDownloads } from './downloads.ts'
 import { NightlyBackupJob } from './nightly-job.ts'
 import { BackupProgressRecord } from './progress-record.ts'
@@ -39,12 +39,14 @@ export class BackupSystem {
   readonly #destinations: BackupDestinations
   readonly #progress: BackupProgressRecord
   readonly #job: NightlyBackupJob
+  readonly #startedAt: number
 
   constructor(deps: BackupSystemDeps) {
     const { shared, tracker, dataDirectory, replicaNames } = deps
     const common = { ...deps, shop: { dataDirectory, replicaNames }, onBackedUp: () => tracker.record() }
 
     this.#deps = deps
+    this.#startedAt = deps.now()
     this.#destinations = new BackupDestinations(deps)
     this.#progress = new BackupProgressRecord(shared)
     this.#job = new NightlyBackupJob({
@@ -103,8 +105,9 @@ export class BackupSystem {
     if (!shared.isLoaded || shared.pause.isPaused) return []
 
     const alerts: Alert[] = []
-    for (const { key, location } of await this.#destinations.list()) {
-      const { failure } = await this.#progress.get(key)
+    for (const destination of await this.#destinations.list()) {
+      const { location } = destination
+      const failure = this.#findFailure(destination, await this.#progress.get(destination.key))
       if (failure === null) continue
 
       const { cause, message, detail } = describeFailure(failure, location)
@@ -115,10 +118,12 @@ export class BackupSystem {
     return alerts
   }
 
-  async #describe({ key, source, location, bucket }: ConfiguredDestination): Promise<BackupDestinationStatus> {
+  async #describe(destination: ConfiguredDestination): Promise<BackupDestinationStatus> {
+    const { key, source, location, bucket } = destination
     const { shared, getTimeZone, now } = this.#deps
     const [progress, zone] = await Promise.all([this.#progress.get(key), getTimeZone()])
-    const { state, lastSuccessAt, failure, backups } = progress
+    const { state, lastSuccessAt, backups } = progress
+    const failure = this.#findFailure(destination, progress)
 
     const time = now()
     const nextAt = shared.pause.isPaused ? null : getNextBackupTime(progress, time, zone)
@@ -134,6 +139,12 @@ export class BackupSystem {
       nextAt: toTimestamp(nextAt),
       backups,
     }
+  }
+
+  /** Locked credentials are reported at once, rather than after the next backup has failed. */
+  #findFailure({ target }: ConfiguredDestination, { failure }: DestinationProgress): DestinationProgress['failure'] {
+    if (target !== null || failure?.cause === lockedBucketProblem.cause) return failure
+    return { ...lockedBucketProblem, at: this.#startedAt, since: this.#startedAt }
   }
 
   async #assertNotPaused(): Promise<void> {

@@ -1,4 +1,4 @@
-import type { BackupTarget, BucketSettings } from '@bazaar/backup'
+import type { BackupProblem, BackupTarget, BucketSettings } from '@bazaar/backup'
 import {
   type BackupBucket,
   type BackupBucketChange,
@@ -9,6 +9,12 @@ import {
 } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
 import type { BackupTaskRunner } from './worker-process.ts'
+
+export const lockedBucketProblem: BackupProblem = {
+  cause: 'credentials-locked',
+  message: "its access key was saved with a different owner's token; enter the key again in Settings > Backups",
+  detail: '',
+}
 
 export interface ConfiguredDestination extends Pick<BackupDestinationStatus, 'source' | 'location' | 'bucket'> {
   /** Identifies the place, whatever credentials lead to it. */

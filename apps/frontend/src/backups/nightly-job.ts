@@ -1,7 +1,7 @@
 import type { BackupProblem, BackupTaskOutcome, ShopToBackUp, StoreResult } from '@bazaar/backup'
 import { type Clock, recordPaths, rethrowUnexpected, sleep } from '@bazaar/contract'
 import type { RecordStore } from '../records/record-store.ts'
-import type { BackupDestinations, ConfiguredDestination } from './destinations.ts'
+import { type BackupDestinations, type ConfiguredDestination, lockedBucketProblem } from './destinations.ts'
 import type { BackupProgressRecord } from './progress-record.ts'
 import { type DestinationProgress, failAttempt, getNextBackupTime, startAttempt } from './schedule.ts'
 import { type BackupTaskRunner, describeInterruption } from './worker-process.ts'
@@ -11,12 +11,6 @@ const scheduleCheckIntervalMs = 30_000
 
 /** The pause after the records couldn't be read or written, as during an election. */
 const errorPauseMs = 3000
-
-const lockedProblem: BackupProblem = {
-  cause: 'credentials-locked',
-  message: "its access key was saved with a different owner's token; enter the key again in Settings > Backups",
-  detail: '',
-}
 
 export interface NightlyBackupDeps {
   readonly shop: ShopToBackUp
@@ -109,7 +103,7 @@ export class NightlyBackupJob {
 
     try {
       const shopId = await progress.update(key, current => startAttempt(current, now(), zone))
-      if (target === null) return { problem: lockedProblem }
+      if (target === null) return { problem: lockedBucketProblem }
 
       const outcome = await runTask({ type: 'store', shop, shopId, target }, canceled).outcome
       return canceled.aborted ? null : outcome
