@@ -21,10 +21,11 @@ export class S3Server {
   endpoint = ''
   #process: ChildProcess | null = null
 
-  static async start(): Promise<S3Server> {
+  /** @param commandPrefix goes in front of the server's command, for example to run it in another network */
+  static async start(commandPrefix: readonly string[] = []): Promise<S3Server> {
     const server = new S3Server()
     mkdirSync(server.bucketDirectory)
-    await server.#listen()
+    await server.#listen(commandPrefix)
     return server
   }
 
@@ -51,10 +52,11 @@ export class S3Server {
     rmSync(this.#root, { recursive: true, force: true })
   }
 
-  async #listen(): Promise<void> {
+  async #listen(commandPrefix: readonly string[]): Promise<void> {
     const args = ['serve', 's3', this.#root, '--addr=127.0.0.1:0', '--config=/dev/null', '--dir-cache-time=0s']
     const env = { PATH: process.env.PATH, RCLONE_AUTH_KEY: `"${this.accessKeyId},${this.secretAccessKey}"` }
-    const child = spawn('rclone', [...args, `--cache-dir=${this.#root}/.cache`], { env })
+    const [program = '', ...rest] = [...commandPrefix, 'rclone', ...args, `--cache-dir=${this.#root}/.cache`]
+    const child = spawn(program, rest, { env })
     this.#process = child
     process.once('exit', () => child.kill('SIGKILL'))
 

@@ -165,7 +165,13 @@ export class MockEc2Instance {
 
   /** Runs one of the host's programs in the instance's network. */
   execInNetwork(...args: string[]): Promise<string> {
-    return run('nsenter', ['--target', String(this.#mockAws?.pid), '--net', '--', ...args])
+    const [program, ...prefixArgs] = this.networkPrefix
+    return run(program, [...prefixArgs, ...args])
+  }
+
+  /** The command prefix that runs one of the host's programs in the instance's network. */
+  get networkPrefix(): [string, ...string[]] {
+    return ['nsenter', '--target', String(this.#mockAws?.pid), '--net', '--']
   }
 
   /** Shuts down cleanly, as EC2 does when it stops an instance. */
