@@ -175,7 +175,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
     stderr: /127.0.0.1 is a private network address; rerun with --yes/,
   })
 
-  const urls = [healthy.url, failing.url, hanging.url, gone.url.replace('//', '//anna:her-password@'), healthy.url]
+  const urls = [healthy.url, failing.url, hanging.url, gone.url.replace('//', '//anna:her-password#1% ä@'), healthy.url]
   const added = await Promise.allSettled(urls.map(url => bazaar(['hooks', 'add', url, '--yes'])))
   t.match(
     added.filter(({ status }) => status === 'rejected'),
@@ -240,7 +240,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
   )
   t.match(list, /answered 410\n {2}No events were lost/)
   t.match(list, `${healthy.url}: sent up to position ${expectedEvents.at(-1)?.position}`)
-  t.equal(gone.received[0]?.headers.authorization, `Basic ${btoa('anna:her-password')}`)
+  t.equal(gone.received[0]?.headers.authorization, `Basic ${Buffer.from('anna:her-password#1% ä').toString('base64')}`)
 
   const metrics = await fetch(`${cluster.url}/metrics`, { headers: { authorization: `Bearer ${cluster.adminToken}` } })
   t.match(await metrics.text(), /^bazaar_hooks_stuck\S* [12]$/m)
@@ -312,6 +312,27 @@ await t.test('receivers get every change, signed and in order, while the leader 
   })
 
   t.match(await bazaar(['hooks', 'remove', healthy.url]), /^removed after position \d+$/)
+})
+
+await t.test('hooks explains a URL whose password it cannot read, without printing the password', async t => {
+  const data = mkdtempSync(join(directory, 'misread-'))
+  for (const urlParts of [
+    ['https://anna:12/secret@erp.test/'],
+    ['ftp://anna:secret@erp.test'],
+    ['http://a:b', 'secret@c'],
+  ]) {
+    const stderr = /^(?!.*secret).*(%2F|must begin with https|single quotes)/s
+    await t.rejects(bazaar(['hooks', 'add', ...urlParts], data), { code: 2, stderr })
+  }
+
+  // An older release accepted this URL, and took `anna` for its host.
+  const typedUrl = 'https://anna:12#secret@erp.test/hook'
+  const stuck = { position: 8, order: 1, since: 0, attempts: 1, reason: 'ENOTFOUND', isStopped: false }
+  const webhook = { id: 'old', url: new URL(typedUrl).href, secret: 'whsec_', edition: 'old', mayBeInside: false }
+  await updateLocalWebhooks(data, ({ webhooks }) => webhooks.push({ ...webhook, after: 7, stuck }))
+
+  t.match(await bazaar(['hooks'], data), /^(?!.*secret).*%23.*hooks remove old\n.*hooks add 'URL' --after 7$/s)
+  t.equal(await bazaar(['hooks', 'remove', typedUrl], data), 'removed after position 7')
 })
 
 /** Starts a webhook sender in this process. It reads the shop's order log, and the test controls its clock. */

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { get as httpGet, type IncomingMessage } from 'node:http'
 import { get as httpsGet } from 'node:https'
-import { BazaarError, imageDownloadTimeoutMs, maxImageBytes } from '@bazaar/contract'
+import { BazaarError, extractBasicAuth, imageDownloadTimeoutMs, maxImageBytes } from '@bazaar/contract'
 import { createPinnedLookup, resolveGuardedHost } from './address-guard.ts'
 
 /** Enough for a link shortener, a switch to HTTPS and a CDN. More is most likely a loop. */
@@ -69,10 +69,13 @@ async function request(url: URL, options: ImageDownloadOptions, signal: AbortSig
     throw createError(`${url.hostname} is a private address; use a public URL, or upload the file`)
   }
 
+  const { url: bareUrl, headers: authHeader } = extractBasicAuth(url)
+  const headers = { ...requestHeaders, ...authHeader }
+
   // Without an agent, the request can't reuse a connection that was opened to an address that nobody checked.
-  const requestOptions = { headers: requestHeaders, signal, agent: false, lookup: createPinnedLookup(addresses) }
+  const requestOptions = { headers, signal, agent: false, lookup: createPinnedLookup(addresses) }
   const get = url.protocol === 'https:' ? httpsGet : httpGet
-  return new Promise((resolve, reject) => get(url, requestOptions, resolve).on('error', reject))
+  return new Promise((resolve, reject) => get(bareUrl, requestOptions, resolve).on('error', reject))
 }
 
 async function readBody(response: IncomingMessage, { host }: URL): Promise<Buffer> {

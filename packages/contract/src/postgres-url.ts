@@ -3,19 +3,20 @@ const exampleUrl = 'postgres://user:password@host:5432/name'
 /** Splits a PostgreSQL URL into a prefix (scheme and credentials), the hosts, and a suffix (database and options). */
 const urlPattern = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:\/[^?#@]*)?(?:\?\w+=[^#]*)?)$/
 const hostPattern = /^(\[[^\]]*\]|[^:]*)(:\d+)?$/
-const strayPercentPattern = /%(?![0-9a-f]{2})/i
 
 /** Matches the user and password even if the password isn't percent-encoded: it ends at the last `@`. */
 const rawCredentialsPattern = /^(postgres(?:ql)?:\/\/[^/?#@:]+:)(.+)(?=@[^@]*$)/
 
 /** Splits a multi-host URL into one URL per host, for node-postgres. Error messages never include the password. */
 export function splitPostgresUrl(url: string): string[] {
-  const match = urlPattern.exec(url) ?? urlPattern.exec(encodePassword(url))
+  // If node-postgres finds a space, it encodes the whole URL again, which garbles what was already encoded.
+  const spaceless = url.replaceAll(' ', '%20')
+  const match = urlPattern.exec(spaceless) ?? urlPattern.exec(encodePassword(spaceless))
   const [, prefix = '', hostList = '', suffix] = match ?? []
   const hosts = hostList.split(',')
   const urls = hosts.map(host => `${prefix}${host}${suffix}`)
 
-  const isPrefixValid = prefix !== '' && !strayPercentPattern.test(prefix)
+  const isPrefixValid = prefix !== '' && isValidPercentEncoding(prefix)
   const areHostsValid = hosts.every(host => hostPattern.test(host)) && urls.every(canParseUrl)
   if (!isPrefixValid || !areHostsValid) {
     throw new Error(
@@ -36,6 +37,15 @@ function encodePassword(url: string): string {
     rawCredentialsPattern,
     (_, prefix, password) => prefix + password.replace(/[/?#@]/g, encodeURIComponent),
   )
+}
+
+function isValidPercentEncoding(text: string): boolean {
+  try {
+    decodeURIComponent(text)
+    return true
+  } catch {
+    return false
+  }
 }
 
 /** PostgreSQL allows credentials without a host, but `URL` doesn't, so a placeholder fills the gap. */

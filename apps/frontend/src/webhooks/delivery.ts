@@ -3,7 +3,7 @@ import { request as httpRequest, type RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { OrderEvent } from '@bazaar/client'
 import { createPinnedLookup, resolveGuardedHost } from '@bazaar/client/address-guard'
-import type { Clock } from '@bazaar/contract'
+import { type Clock, extractBasicAuth } from '@bazaar/contract'
 import type { StoredWebhook } from '@bazaar/data-directory'
 
 /** The timeout for a delivery. Later changes queue up behind a receiver that hangs, so the wait must end. */
@@ -25,14 +25,15 @@ export async function postWebhookEvent(
   }
 
   const body = JSON.stringify({ type: 'order.changed', timestamp: event.updatedAt, data: event })
+  const { url, headers: authHeader } = extractBasicAuth(webhook.url)
   const options: RequestOptions = {
     method: 'POST',
-    headers: createSignedHeaders(webhook.secret, event, body),
+    headers: { ...authHeader, ...createSignedHeaders(webhook.secret, event, body) },
     signal,
     lookup: createPinnedLookup(addresses),
   }
 
-  return sendRequest(webhook.url, options, body, clock)
+  return sendRequest(url.href, options, body, clock)
 }
 
 function createSignedHeaders(secret: string, event: OrderEvent, body: string) {

@@ -1,7 +1,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { resolveGuardedHost } from '@bazaar/client/address-guard'
 import { connectCluster } from '@bazaar/cluster'
-import { pollUntil } from '@bazaar/contract'
+import { isPasswordMisread, parseUrlWithCredentials, pollUntil, redactUrl, urlEncodingAdvice } from '@bazaar/contract'
 import {
   hashWebhookUrl,
   type LocalWebhooks,
@@ -36,7 +36,7 @@ export const hooksCommand = defineCommand({
     url: {
       type: 'positional',
       optional: true,
-      description: 'URL of the webhook endpoint, or the ID of a locked webhook',
+      description: 'URL of the webhook endpoint, or the ID that list shows for a webhook',
     },
     after: stringOption('POSITION', 'with add or resume: send the events after this position; 0 sends all'),
     yes: booleanOption('with add: allow http:// and private network addresses'),
@@ -56,9 +56,20 @@ export const hooksCommand = defineCommand({
 })
 
 function parseWebhookUrl(text: string | undefined): string {
-  const url = URL.parse(text ?? '')
-  if (url?.protocol === 'https:' || url?.protocol === 'http:') return url.href
-  throw new CommandLineError(`URL must begin with https://, got ${text ?? 'none'}`)
+  if (text === undefined || !/^\s*https?:\/\//i.test(text)) {
+    throw new CommandLineError(`URL must begin with https://, got ${redactUrl(text ?? 'none')}`)
+  }
+
+  const url = parseUrlWithCredentials(text)
+  if (url !== null) return url.href
+
+  const advice = text.includes('@') ? urlEncodingAdvice : 'check its host and port'
+  throw new CommandLineError(`can't read the URL ${redactUrl(text)}; ${advice}`)
+}
+
+/** Leaves out the credentials, even if an older release took them for the host and path. */
+function formatWebhookUrl(url: string): string {
+  return isPasswordMisread(new URL(url)) ? redactUrl(url) : stripUrlCredentials(url)
 }
 
 async function listWebhooks(dataDirectory: string): Promise<void> {
@@ -79,15 +90,33 @@ function describeLockedWebhook({ id, after }: LocalWebhooks['locked'][number]): 
   ].join('\n')
 }
 
-function describeWebhook({ url, after, stuck }: StoredWebhook): string {
-  if (stuck === undefined) return `${stripUrlCredentials(url)}: sent up to position ${after}`
+function describeWebhook(webhook: StoredWebhook): string {
+  const summary = `${formatWebhookUrl(webhook.url)}: ${describeDelivery(webhook)}`
+  return [summary, ...listWebhookHints(webhook)].join('\n  ')
+}
+
+function describeDelivery({ after, stuck }: StoredWebhook): string {
+  if (stuck === undefined) return `sent up to position ${after}`
 
   const { position, order, since, attempts, reason, isStopped } = stuck
-  const state = isStopped ? 'stopped' : 'stuck'
   const details = `at position ${position} (order ${order}) since ${new Date(since).toISOString()}`
-  const hint = isStopped ? '\n  No events were lost. Send them with: bazaar hooks resume URL' : ''
+  return `${isStopped ? 'stopped' : 'stuck'} ${details}; attempt ${attempts}: ${reason}`
+}
 
-  return `${stripUrlCredentials(url)}: ${state} ${details}; attempt ${attempts}: ${reason}${hint}`
+function listWebhookHints({ id, url, after, stuck }: StoredWebhook): string[] {
+  if (stuck === undefined) return []
+
+  const parsedUrl = new URL(url)
+  const isPasswordRejected = parsedUrl.password !== '' && stuck.reason === 'answered 401'
+  const resumeHint = stuck.isStopped ? ['No events were lost. Send them with: bazaar hooks resume URL'] : []
+  if (!isPasswordRejected && !isPasswordMisread(parsedUrl)) return resumeHint
+
+  return [
+    ...resumeHint,
+    `The URL's password may be wrong; ${urlEncodingAdvice}. To replace the webhook, run:`,
+    `  bazaar hooks remove ${id}`,
+    `  bazaar hooks add 'URL' --after ${after}`,
+  ]
 }
 
 async function addWebhook(
@@ -108,7 +137,7 @@ async function addWebhook(
 
     await updateLocalWebhooks(dataDirectory, ({ webhooks }) => {
       if (webhooks.some(webhook => hasUrl(webhook, url))) {
-        throw new CommandLineError(`a webhook for ${stripUrlCredentials(url)} already exists`)
+        throw new CommandLineError(`a webhook for ${formatWebhookUrl(url)} already exists`)
       }
       if (webhooks.length >= maxWebhooks) throw new CommandLineError(`a shop can have at most ${maxWebhooks} webhooks`)
 
@@ -170,7 +199,7 @@ async function resume(dataDirectory: string, urlText: string | undefined, after:
   const isForShopOnly = pause !== null && urlText === undefined && after === null
 
   // The webhook goes first, so that the confirmed shop doesn't send events that `--after` skips.
-  if (!isForShopOnly) await resumeWebhook(dataDirectory, parseWebhookUrl(urlText), after)
+  if (!isForShopOnly) await resumeWebhook(dataDirectory, urlText, after)
   if (pause === null) return
 
   // Confirming a shop with a store lets it move money, which is more than this command should decide.
@@ -180,9 +209,9 @@ async function resume(dataDirectory: string, urlText: string | undefined, after:
   console.log('confirmed that this is the real shop; it is no longer paused, and calls all of its webhooks')
 }
 
-async function resumeWebhook(dataDirectory: string, url: string, after: number | null): Promise<void> {
+async function resumeWebhook(dataDirectory: string, urlOrId: string | undefined, after: number | null): Promise<void> {
   const position = await updateLocalWebhooks(dataDirectory, ({ webhooks }) => {
-    const webhook = requireWebhook(webhooks, url)
+    const webhook = requireWebhook(webhooks, urlOrId)
     const resumedAt = Math.max(Date.now(), (webhook.resumedAt ?? 0) + 1)
 
     // A new edition makes the running shop restart delivery.
@@ -203,7 +232,7 @@ async function removeWebhook(dataDirectory: string, urlOrId: string | undefined)
       return { ...locked, isShared: true }
     }
 
-    const webhook = requireWebhook(local.webhooks, parseWebhookUrl(urlOrId))
+    const webhook = requireWebhook(local.webhooks, urlOrId)
     local.webhooks.splice(local.webhooks.indexOf(webhook), 1)
     local.removals.push({ id: webhook.id, urlHash: hashWebhookUrl(webhook.url) })
     return webhook
@@ -217,10 +246,16 @@ async function removeWebhook(dataDirectory: string, urlOrId: string | undefined)
   )
 }
 
-function requireWebhook(webhooks: readonly StoredWebhook[], url: string): StoredWebhook {
+function requireWebhook(webhooks: readonly StoredWebhook[], urlOrId: string | undefined): StoredWebhook {
+  // Older releases stored a URL as the standard parser reads it, even if that misreads the password.
+  const storedUrl = URL.parse(urlOrId ?? '')?.href
+  const exactMatch = webhooks.find(({ id, url }) => id === urlOrId || url === storedUrl)
+  if (exactMatch !== undefined) return exactMatch
+
+  const url = parseWebhookUrl(urlOrId)
   const webhook = webhooks.find(candidate => hasUrl(candidate, url))
   if (webhook !== undefined) return webhook
-  throw new CommandLineError(`no webhook for ${stripUrlCredentials(url)}; list them with: bazaar hooks`)
+  throw new CommandLineError(`no webhook for ${formatWebhookUrl(url)}; list them with: bazaar hooks`)
 }
 
 function hasUrl(webhook: StoredWebhook, url: string): boolean {

@@ -1,5 +1,5 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
-import { parseSettings, type Setting, type SettingValues, toEnvVarName, toFlagName } from '@bazaar/contract'
+import { parseSettings, redactUrl, type Setting, type SettingValues, toEnvVarName, toFlagName } from '@bazaar/contract'
 
 export const exitCodes = { ok: 0, failed: 1, usage: 2 } as const
 
@@ -127,8 +127,16 @@ export function parseArguments<Definitions extends ArgumentDefinitions>(
     }
   }
 
-  if (positionals.length > 0) throw new CommandLineError(`unexpected argument ${JSON.stringify(positionals[0])}`)
+  if (positionals.length > 0) throw new CommandLineError(describeUnexpectedArguments(positionals))
   return parsed as ArgumentValues<Definitions>
+}
+
+function describeUnexpectedArguments(extras: readonly string[]): string {
+  const text = extras.join(' ')
+  if (!text.includes('@')) return `unexpected argument ${JSON.stringify(extras[0])}`
+
+  // The shell may have split a URL at a space in its password.
+  return `unexpected argument ${JSON.stringify(redactUrl(text))}; if a URL contains spaces, put it in single quotes`
 }
 
 function isPositional(definition: ArgumentDefinition): boolean {

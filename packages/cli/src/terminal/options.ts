@@ -1,7 +1,7 @@
 import { accessSync, constants, statSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { detectReplicaCount } from '@bazaar/cluster'
-import { parseDurationMs, toFlagName } from '@bazaar/contract'
+import { parseDurationMs, redactUrl, toFlagName } from '@bazaar/contract'
 import { CommandLineError } from './command.ts'
 
 export const dataOption = {
@@ -72,7 +72,7 @@ export function parseChoiceOption<Choice extends string>(
 ): Choice {
   const match = choices.find(choice => choice === text)
   if (match !== undefined) return match
-  throw new CommandLineError(`--${option} must be one of ${choices.join(', ')}, got ${JSON.stringify(text)}`)
+  throw new CommandLineError(`--${option} must be one of ${choices.join(', ')}, got ${JSON.stringify(redactUrl(text))}`)
 }
 
 export function parseDurationOption(option: string, text: string, maxMs: number): number {

@@ -238,13 +238,20 @@ t.test('a database URL is accepted unchanged, or rejected without revealing its 
 
   const parse = (database: string) => parseSettingOptions({ database: shopSettings.database }, { database }).database
   for (const url of validUrls) t.equal(parse(url), url)
-  for (const secret of ['se#cret', 'se/cret', 'se?cret', '12#cret', '12?cret', 'se@c:r/et+=']) {
+  for (const secret of ['se#cret', 'se/cret', 'se?cret', '12#cret', '12?cret', 'se@c:r/et+=', 'sé cr/et']) {
     const url = `postgres://shop:${secret}@one,two:5433/shop`
     t.equal(parse(url), url)
     for (const server of splitPostgresUrl(url)) t.equal(decodeURIComponent(new URL(server).password), secret)
   }
 
-  for (const invalidUrl of ['shop:se%cret@db/shop', 'sh/op:secret@db/shop', 'shop:secret@db:port/shop']) {
+  t.strictSame(splitPostgresUrl('postgres://shop:a b%2F@db/shop'), ['postgres://shop:a%20b%2F@db/shop'])
+
+  for (const invalidUrl of [
+    'shop:se%cret@db/shop',
+    'shop:%abcret@db/shop',
+    'sh/op:secret@db/shop',
+    'shop:secret@db:port/shop',
+  ]) {
     const message = /^(?!.*cret).* # .*%23/
     t.throws(() => parse(`postgres://${invalidUrl}`), { name: 'CommandLineError', message }, invalidUrl)
   }

@@ -141,7 +141,9 @@ function parseCacheModes(args: BenchArguments): CacheMode[] {
 function parseShopUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null
   if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return url.origin
-  throw new CommandLineError(`--url must be an http or https URL without a path, got ${JSON.stringify(text)}`)
+
+  const got = text.includes('@') ? ', user name or password' : `, got ${JSON.stringify(text)}`
+  throw new CommandLineError(`--url must be an http or https URL without a path${got}`)
 }
 
 function requireExtension(extensions: readonly string[], name: string, file: string | undefined): string | undefined {
