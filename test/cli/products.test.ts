@@ -59,9 +59,15 @@ t.test("a shop sells the products from another platform's export, and imports up
       /^sold on \d{4}-\d\d-\d\d: charged \d+\.\d\d\n.*Green tea, 100 g +2 /s,
       zone,
     )
-    t.match(await runInTimeZone(zone, 'sales'), [/^nothing was sold on \d{4}-\d\d-\d\d$/])
+    t.match(
+      (await runInTimeZone(zone, 'sales')).join('\n'),
+      /^nothing was sold on \d{4}-\d\d-\d\d\n\nthat was yesterday; .* sales --day today --data \S+$/,
+    )
     t.match(await runInTimeZone(zone, 'orders'), [new RegExp(`^number  time \\(${getSystemTimeZone()}\\) `)])
   }
+
+  t.match(await runInTimeZone(undefined, 'sales', '--json'), { length: 1, 0: /^\{.*\}$/ }, 'JSON gets no hint')
+  t.equal((await runInTimeZone(undefined, 'sales', '--day', 'yesterday')).length, 1, 'nor does a chosen day')
 
   t.strictSame(await runProducts('--low', '7'), [''], 'nothing is low on stock, so cron has no output to email')
   await client.order({ name: 'TS-4/B', quantity: 3 })

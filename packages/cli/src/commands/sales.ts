@@ -1,4 +1,5 @@
 import type { Sales } from '@bazaar/client'
+import { formatShopCommand } from '@bazaar/cluster'
 import { formatAmount, type Payment, toLocalDate } from '@bazaar/contract'
 import { escapeSpreadsheetText, exportPaymentsCsv, formatCsv } from '@bazaar/products'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
@@ -52,9 +53,25 @@ export const salesCommand = defineCommand({
       const sales = await shop.client.sales({ from, to })
       if (csvFile !== null) writeOutput(csvFile, formatSalesCsv(sales))
       else console.log(args.json ? JSON.stringify(sales) : formatSalesTable(sales))
+
+      const isDefaultDay = args.day === undefined && args.from === undefined
+      if (isDefaultDay && csvFile === null && !args.json) await mentionSalesToday(addDays(from, 1), shop)
     })
   },
 })
+
+/** Someone who has just made a sale would otherwise read only that nothing was sold yesterday. */
+async function mentionSalesToday(today: string, { client, dataDirectory }: ShopConnection): Promise<void> {
+  const sales = await client.sales({ from: today, to: today })
+  if (isEmptyReport(sales)) return
+
+  const command = formatShopCommand(dataDirectory, 'sales --day today')
+  console.log(`\nthat was yesterday; to see today's sales, run: ${command}`)
+}
+
+function isEmptyReport({ data, total, charged = total }: Sales): boolean {
+  return data.length === 0 && charged === 0
+}
 
 /** Resolves `today` and `yesterday` in the shop's time zone. Anything else is returned unchanged. */
 async function resolveDate(text: string, shop: ShopConnection): Promise<string> {
@@ -113,7 +130,7 @@ function formatSalesTable(sales: Sales): string {
   const { data, total, refund, charged = total, currency, from, to } = sales
   const period = from === to ? `on ${from}` : `from ${from} to ${to}`
   const otherTotals = formatOtherTotals(sales)
-  if (data.length === 0 && charged === 0) return `nothing was sold ${period}${otherTotals}`
+  if (isEmptyReport(sales)) return `nothing was sold ${period}${otherTotals}`
 
   const productRows = data.map(({ name, title = name, sold, returned, total, refund }) => {
     return [title, String(sold), String(returned), formatAmount(total), formatAmount(refund)]
