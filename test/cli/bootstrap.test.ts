@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process'
 import {
   chmodSync,
-  copyFileSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -61,7 +61,7 @@ ln -sf "$([ -e "${projectPath('alpine')}" ] && echo "${projectPath('tools/foreig
 cp "${projectPath('compiler.js')}" "${projectPath('node_modules/typescript/bin/tsc')}"
 `
 
-writeProjectFile('package.json', '{ "packageManager": "pnpm@1.2.3+sha512.abc" }')
+writeProjectFile('package.json', '{\n  "version": "4.5.6",\n  "packageManager": "pnpm@1.2.3+sha512.abc"\n}')
 writeProjectFile('pnpm-lock.yaml', 'lockfile: 1')
 writeProjectFile('packages/cli/src/main.ts', '')
 writeProjectFile('apps/order/src/main.ts', '')
@@ -70,8 +70,8 @@ writeProjectFile('bin/bundle.js', mockBundler)
 writeProjectFile('tools/npx', mockNpx, 0o755)
 writeProjectFile('bin/bazaar', '', 0o755)
 
-for (const name of ['bin/bazaar', 'bin/help.txt']) {
-  copyFileSync(fileURLToPath(new URL(`../../${name}`, import.meta.url)), projectPath(name))
+for (const name of ['bin/bazaar', 'bin/help.txt', 'bin/help']) {
+  cpSync(fileURLToPath(new URL(`../../${name}`, import.meta.url)), projectPath(name), { recursive: true })
 }
 
 symlinkSync('a project/bin/bazaar', join(root, 'link'))
@@ -112,6 +112,30 @@ t.test('help works before anything is installed', async t => {
   t.strictSame(takeCalls(), [])
 })
 
+t.test("a command's help, the version, and an unknown command neither install nor build", async t => {
+  const cases: [args: string, file: string][] = [
+    ['up --help', 'up'],
+    ['up --port 1 -h', 'up'],
+    ['help up', 'up'],
+    ['hooks add --help', 'hooks'],
+    ['deploy status -h', 'deploy'],
+    ['help deploy check', 'deploy.check'],
+  ]
+  for (const [args, file] of cases) {
+    const stdout = readFileSync(projectPath(`bin/help/${file}.txt`), 'utf8')
+    t.strictSame(await runBazaar(...args.split(' ')), { status: 0, stdout, stderr: '' }, args)
+  }
+
+  t.strictSame(await runBazaar('--version'), { status: 0, stdout: '4.5.6\n', stderr: '' })
+  for (const args of [['upp'], ['help', 'upp'], ['deploy.check', '-h'], ['u*'], ['--port', '1']]) {
+    const stderr = /^bazaar: unknown command ".+"; available commands: up, down, .*, deploy\n$/
+    t.match(await runBazaar(...args), { status: 2, stdout: /^$/, stderr }, args.join(' '))
+  }
+
+  t.strictSame(takeCalls(), [])
+  t.notOk(existsSync(projectPath('.bazaar')))
+})
+
 t.test('a step that finishes instantly does not hang, however late its progress dots start', async t => {
   // The step is a shell builtin, so the ticker is stopped right after it is forked.
   const launcher = readFileSync(projectPath('bin/bazaar'), 'utf8')
@@ -125,13 +149,13 @@ t.test('a step that finishes instantly does not hang, however late its progress 
 })
 
 t.test('concurrent first starts install and build only once, and all of them run', async t => {
-  const results = await Promise.all([runBazaar('one', 'a b'), runBazaar('two'), runBazaar('three')])
+  const results = await Promise.all([runBazaar('logs', 'a b'), runBazaar('status'), runBazaar('orders')])
   t.strictSame(
     results.map(({ status, stdout }) => [status, stdout]),
     [
-      [0, 'ran one a b\n'],
-      [0, 'ran two\n'],
-      [0, 'ran three\n'],
+      [0, 'ran logs a b\n'],
+      [0, 'ran status\n'],
+      [0, 'ran orders\n'],
     ],
   )
 
