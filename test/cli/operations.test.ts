@@ -51,7 +51,10 @@ t.teardown(async () => {
 })
 
 t.test('up -d starts a shop in the background, or explains why it could not', async t => {
-  t.match(upResult, { status: 0, stdout: /\n {2}stop: {2}\S*\/bin\/bazaar down --data '.*shop'\n$/ })
+  t.match(upResult, {
+    status: 0,
+    stdout: /\n {2}stop: {2}\S*\/bin\/bazaar down --data '.*shop'\n\n.* expires in .*\nhttp\S+\n$/,
+  })
   t.ok((await buyOneUnit(url)) > 0)
 
   t.match(await run(['up', '-d']), { status: 1, stdout: /a shop is already running in / })
@@ -60,6 +63,30 @@ t.test('up -d starts a shop in the background, or explains why it could not', as
   t.match(await run(['logs', 'up']), { status: 0, stdout: /ready http/ })
   t.match(await run(['logs', 'nobody']), { status: 2, stderr: /available logs: catalog-1, frontend-1, order-1/ })
   t.match(await run(['help', 'backup']), { status: 0, stdout: /^Back up a running shop's orders/ })
+})
+
+t.test('up -d and login print links that sign the owner in once, and that stay out of the logs', async t => {
+  const ownerToken = readFileSync(join(env.BAZAAR_DATA, 'admin-token'), 'utf8').trim()
+  const local = await run(['login'], { ADMIN_TOKEN: 'not needed on the server' })
+  const remote = await run(['login', '--url', `${url}/`, '--data', 'none'], { ADMIN_TOKEN: ownerToken })
+  t.match(local, { status: 0, stdout: /^http\S+\n$/, stderr: /works once and expires in 60 minutes/ })
+
+  for (const { stdout } of [upResult, local, remote]) {
+    const [page, code = ''] = stdout.trimEnd().split('\n').at(-1)?.split('#code=') ?? []
+    t.equal(page, `${url}/shop`)
+
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ code }) }
+    const { data } = (await (await fetch(`${url}/sessions`, request)).json()) as { data: { token: string } }
+    const shopInfo = await fetch(`${url}/page/shop`, { headers: { authorization: `Bearer ${data.token}` } })
+    t.match(await shopInfo.json(), { data: { isOwner: true } })
+    t.equal((await fetch(`${url}/sessions`, request)).status, 401)
+    t.notMatch(readFileSync(join(env.BAZAAR_DATA, 'logs/up.log'), 'utf8'), code)
+  }
+
+  t.equal((await fetch(`${url}/owner-links`, { method: 'POST' })).status, 404, 'the public port has no such route')
+  t.match(await run(['login', '--url', url]), { status: 2, stderr: /set it in ADMIN_TOKEN/ })
+  t.match(await run(['login', '--url', url], { ADMIN_TOKEN: 'wrong' }), { status: 1, stderr: /isn't the owner's/ })
+  t.match(await run(['login', '--data', 'none']), { status: 1, stderr: /no shop is running in .*none; start it/ })
 })
 
 t.test('restart replaces every process without failing a request, even with a paused replica', async t => {

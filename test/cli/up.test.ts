@@ -181,6 +181,26 @@ t.test('recover reopens a shop whose replicas lost their state files or logs', a
   for (const name of ['order-1', 'order-3']) rmSync(replicaPath(name), { recursive: true })
   t.match(await runBazaar('recover', '--data', 'shop'), { status: 1, stderr: /has 5 orders.* 1 of 3 are known to be/ })
 
+  await t.test('up -d says what a damaged shop is waiting for, and Ctrl-C stops the shop', async t => {
+    cpSync(join(directory, 'shop'), join(directory, 'damaged'), { recursive: true })
+    const up = spawn(bazaar, ['up', '-d', '--port', '0', '--data', 'damaged'], { cwd: directory, env })
+    const closed = once(up, 'close')
+    t.teardown(() => up.kill('SIGTERM'))
+
+    let output = ''
+    for (const stream of [up.stdout, up.stderr]) {
+      stream.on('data', chunk => {
+        output += chunk
+      })
+    }
+    await waitFor('the reason for the wait', () => /after \d+ s, waiting for a leader: .* recover --data/.test(output))
+
+    up.kill('SIGINT')
+    t.strictSame(await closed, [1, null])
+    t.match(output, /^stopped$/m)
+    t.match(await runBazaar('status', '--data', 'damaged'), { status: 1, stderr: /no shop is running/ })
+  })
+
   // A directory in place of the incoming log makes the first attempt fail after it has repaired order-1.
   mkdirSync(replicaPath('order-3', 'incoming.jsonl'), { recursive: true })
   t.match(await runBazaar('recover', '--data', 'shop', '--accept-loss'), { status: 1 })
@@ -284,7 +304,7 @@ t.test('pausing the terminal with Ctrl-S does not block the shop', { skip: skipW
     screen += chunk
   })
   await waitFor('the banner is complete', () => screen.includes('stop:'))
-  t.match(screen, /page: +http:\/\/127\.0\.0\.1:\d+\/#code=[\w-]{32}\s/, 'the banner has a one-time sign-in link')
+  t.match(screen, /page: +http:\/\/127\.0\.0\.1:\d+\/shop#code=[\w-]{32}\s/, 'the banner has a one-time sign-in link')
 
   const getCatalogPid = async () => {
     const catalog = (await fetchStatus()).processes.find(({ name }) => name === 'catalog-1')

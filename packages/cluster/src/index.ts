@@ -18,7 +18,7 @@ export { ClusterError, type ClusterErrorReason } from './errors.ts'
 export type { ProcessState, SupervisorNotice } from './managed-process.ts'
 export { bazaarCommand, formatShopCommand, shellQuote } from './shell.ts'
 export { readProcStat } from './startup-timeout.ts'
-export { fetchLogFormat, type ProcessStatus, type SupervisorStatus } from './status.ts'
+export { fetchLogFormat, type ProcessStatus, type SupervisorStatus, sendProcessRequest } from './status.ts'
 export {
   buildTopology,
   type ClusterSettings,
@@ -27,3 +27,4 @@ export {
   getServiceName,
   type ProcessSpec,
 } from './topology.ts'
+export { getRecoveryAdvice } from './wait-until-ready.ts'

@@ -70,7 +70,7 @@ function describeState({ name, state, lastError }: ManagedProcess): string {
 }
 
 /** Recovery advice if most replicas are non-voting, so that no leader can be elected; otherwise null. */
-function getRecoveryAdvice({ data: dataDir, processes }: SupervisorStatus): string | null {
+export function getRecoveryAdvice({ data: dataDir, processes }: SupervisorStatus): string | null {
   const replicas = processes.filter(({ name }) => getServiceName(name) === 'order')
   const learners = replicas.filter(({ role }) => role === 'learner')
 

@@ -61,7 +61,7 @@ export const localFiles = {
   keepFormat: { path: 'keep-format', isSecret: false, isBackedUp: false },
   /** What `restore` has read so far. It is moved into place once the whole backup has proved intact. */
   restoreStaging: { path: 'restoring', isSecret: false, isBackedUp: false },
-  /** The output of the processes. That of `up` has a sign-in link. */
+  /** The output of the processes. That of `up --class` has a sign-in link. */
   processLogs: { path: 'logs', isSecret: true, isBackedUp: false },
   sockets: { path: '*.sock', isSecret: false, isBackedUp: false },
 } as const satisfies Record<string, LocalFile>

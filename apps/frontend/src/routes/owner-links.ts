@@ -5,7 +5,11 @@ import type { AppDeps } from '../app-deps.ts'
 import { DurationSeconds } from '../auth/schemas.ts'
 import { SessionStore } from '../auth/session-store.ts'
 
-const OwnerLinkRequest = strictObject({ validFor: DurationSeconds, isRoutine: Type.Boolean() })
+const OwnerLinkRequest = strictObject({
+  validFor: DurationSeconds,
+  isRoutine: Type.Boolean(),
+  isForProjector: Type.Optional(Type.Literal(true)),
+})
 
 /**
  * Adds the route behind `bazaar login`. It takes no token, so it belongs only on the internal socket: anyone who can
@@ -21,7 +25,8 @@ export function registerOwnerLinkRoute(
     // The owner's token may have just been renewed.
     await access.reload()
 
-    const invitation = { of: access.ownerTokenHash, name: null, until: Date.now() + body.validFor * 1000 }
+    const until = Date.now() + body.validFor * 1000
+    const invitation = { of: access.ownerTokenHash, name: null, until, isWall: body.isForProjector }
     const code = await sessions.createInvitation(invitation, { isRoutine: body.isRoutine })
     await access.publish()
 

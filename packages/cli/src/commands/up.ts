@@ -22,6 +22,7 @@ import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup
 import { startDetached } from '../startup/detach.ts'
 import { checkEnvironmentVariables } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
+import { reportStartupProgress } from '../startup/progress.ts'
 import {
   type ArgumentValues,
   booleanOption,
@@ -162,8 +163,13 @@ async function runShop(options: ClusterSettings & { data: string }, productNotes
   console.log(`starting ${describeProcesses(options)} on ${options.data}`)
   for (const note of productNotes) console.log(`  products: ${note}`)
 
+  // `up --detach` reports progress from its foreground process, and a log has no use for it.
+  const progress = new AbortController()
+  if (process.stderr.isTTY)
+    void reportStartupProgress({ dataDirectory: options.data, pid: process.pid }, progress.signal)
+
   try {
-    const cluster = await startCluster({ ...options, onNotice, onOutput, signal })
+    const cluster = await startCluster({ ...options, onNotice, onOutput, signal }).finally(() => progress.abort())
     hasStarted = true
 
     await printStartupBanner(cluster, options).catch(async error => {

@@ -4,7 +4,7 @@ import { connect } from 'node:tls'
 import { type Requester, RetryingRequester } from '@bazaar/client'
 import { ClusterError, connectCluster, formatShopCommand, getServiceName, type SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
-import { socketPath } from '@bazaar/data-directory'
+import { isClassroomShop, socketPath } from '@bazaar/data-directory'
 import { formatErrorForTerminal } from '../terminal/command.ts'
 import { enterDataDirectory } from '../terminal/options.ts'
 import { buildSignInLink, introduceSignInLink, linkLifetimeMinutes, type SignInLink } from './link-text.ts'
@@ -19,16 +19,18 @@ interface LocalLinkOptions {
   /** True if nobody has asked for the link. It then never writes the shop's first record, which prevents a rollback. */
   isRoutine?: boolean
   validForSeconds?: number
+  /** Whether a classroom shop also gets a link for its projector view. */
+  includesProjector?: boolean
 }
 
 /** Ends a command that has started a shop with a sign-in link. Never throws, because the shop runs either way. */
-export async function printSignInLink(dataDirectory: string): Promise<void> {
+export async function printSignInLink(dataDirectory: string, options: LocalLinkOptions = {}): Promise<void> {
   const hint = `To sign in, run: ${formatShopCommand(dataDirectory, 'login')}`
 
   if (isStdoutJournal()) return console.log(`\n${hint}`)
 
   try {
-    const link = await createLocalSignInLink(dataDirectory, { isRoutine: true })
+    const link = await createLocalSignInLink(dataDirectory, { isRoutine: true, ...options })
     console.log(`\n${introduceSignInLink(link)}\n${link.url}`)
   } catch (error) {
     console.error(`bazaar: can't create a sign-in link: ${formatErrorForTerminal(error)}\n${hint}`)
@@ -38,14 +40,15 @@ export async function printSignInLink(dataDirectory: string): Promise<void> {
 /** Creates a link for the shop that runs in a data directory, and changes into that directory. Needs no token. */
 export async function createLocalSignInLink(
   dataPath: string,
-  { isRoutine = false, validForSeconds = linkLifetimeMinutes * 60 }: LocalLinkOptions = {},
+  { isRoutine = false, validForSeconds = linkLifetimeMinutes * 60, includesProjector = true }: LocalLinkOptions = {},
 ): Promise<SignInLink> {
   const status = await connectCluster(enterDataDirectory(dataPath)).status()
-  const code = await requestLocalCode(status, { validFor: validForSeconds, isRoutine })
+  const request = { validFor: validForSeconds, isRoutine }
+  const code = await requestLocalCode(status, request)
   const { publicUrl, address } = await withRequester(status.url, undefined, shop => fetchShopUrls(shop, ''))
   const needsCertificateUrl = publicUrl === undefined && status.url.startsWith('https:')
 
-  return buildSignInLink(code, {
+  const link = buildSignInLink(code, {
     url: status.url,
     publicUrl,
     networkUrl: address,
@@ -53,6 +56,13 @@ export async function createLocalSignInLink(
     isInContainer: containerMarkers.some(marker => existsSync(marker)),
     isOverSsh: process.env.SSH_CONNECTION !== undefined,
   })
+
+  if (includesProjector && isClassroomShop(status.data)) {
+    const projectorCode = await requestLocalCode(status, { ...request, isForProjector: true })
+    link.notes.push(`Projector view: ${link.url.replace(/shop#.*/, `class#code=${projectorCode}`)}`)
+  }
+
+  return link
 }
 
 /** Creates a link through the public API. `url` may have a path, but doesn't end with a slash. */
@@ -68,7 +78,7 @@ export function createRemoteSignInLink(url: string, ownerToken: string): Promise
 }
 
 /** Other people may read the journal. systemd names its stream in a variable, which child processes inherit. */
-function isStdoutJournal(): boolean {
+export function isStdoutJournal(): boolean {
   const { dev, ino } = fstatSync(process.stdout.fd)
   return process.env.JOURNAL_STREAM === `${dev}:${ino}`
 }

@@ -2,6 +2,7 @@ import { FrontendClient, getNetworkUrls, Requester } from '@bazaar/client'
 import { type Cluster, type ClusterSettings, formatShopCommand } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
 import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop-summary.ts'
+import { createLocalSignInLink, isStdoutJournal } from '../sign-in/create-link.ts'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { isDetached } from './detach.ts'
 import { describeSeedChanges } from './seed-changes.ts'
@@ -68,7 +69,7 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   console.log(`ready ${url}`)
 
   // This link signs in as the owner, so keep it out of logs that other people may read.
-  if (process.stdout.isTTY) console.log(`  page:  ${url}/#code=${await createSignInCode(cluster)}`)
+  if (process.stdout.isTTY) await printOwnerLink('  page:  ', cluster)
 
   if (hasStore) {
     console.log(`  store: ${options.publicUrl || url}`)
@@ -80,6 +81,7 @@ async function printShopBanner(cluster: Cluster, options: BannerOptions): Promis
   }
 
   console.log(`  admin: the token is ${isTokenFromEnv ? 'ADMIN_TOKEN' : `in ${tokenFile}`}`)
+  console.log(`  login: ${formatShopCommand(cluster.data, 'login')}`)
   if (orders === 'open' && !hasStore && (options.publicUrl !== '' || !isLoopback(options.host))) {
     console.log('  open:  anyone who can reach this port can place orders; use --orders token to require a token')
   }
@@ -94,10 +96,24 @@ async function printClassroomBanner(cluster: Cluster, { host, tlsCert, publicUrl
   const alternatives = otherUrls.length === 0 ? '' : `, or ${otherUrls.join(', ')}; choose one with --host`
 
   console.log(`ready ${url}`)
-  console.log(`  wall:   ${url}/class#code=${await createSignInCode(cluster, { isForProjector: true })}`)
-  console.log('          the projector view; this link works once and allows killing processes')
+  if (isStdoutJournal()) {
+    console.log(`  wall:   for a link to the projector view, run: ${formatShopCommand(cluster.data, 'login')}`)
+  } else {
+    console.log(`  wall:   ${url}/class#code=${await createProjectorCode(cluster)}`)
+    console.log('          the projector view; this link works once and allows killing processes')
+  }
+
   console.log(`  phones: ${phoneUrl}${alternatives}`)
-  if (process.stdout.isTTY) console.log(`  page:   ${url}/shop#code=${await createSignInCode(cluster)}`)
+  if (process.stdout.isTTY) await printOwnerLink('  page:   ', cluster)
+}
+
+/** This link lasts as long as a link can, because the terminal may stay open for days before anyone looks at it. */
+async function printOwnerLink(label: string, { data: dataDirectory }: Cluster): Promise<void> {
+  const options = { isRoutine: true, validForSeconds: maxGracePeriodSeconds, includesProjector: false }
+  const { url, notes } = await createLocalSignInLink(dataDirectory, options)
+
+  console.log(label + url)
+  for (const note of notes) console.log(' '.repeat(label.length) + note)
 }
 
 async function fetchFirstProductName({ url, adminToken }: Cluster): Promise<string | undefined> {
@@ -107,11 +123,11 @@ async function fetchFirstProductName({ url, adminToken }: Cluster): Promise<stri
   return product?.name
 }
 
-/** Creates a one-time sign-in code for the owner or for the projector view, which the API calls `wall`. */
-async function createSignInCode({ url, adminToken }: Cluster, { isForProjector = false } = {}): Promise<string> {
+/** Creates a one-time sign-in code for the projector view, which the API calls `wall`. */
+async function createProjectorCode({ url, adminToken }: Cluster): Promise<string> {
   const requester = new Requester(url, 1)
   const headers = { authorization: `Bearer ${adminToken}` }
-  const body = JSON.stringify({ validFor: maxGracePeriodSeconds, wall: isForProjector })
+  const body = JSON.stringify({ validFor: maxGracePeriodSeconds, wall: true })
   const response = await requester.call('POST', '/invitations', body, { headers }).finally(() => requester.close())
 
   return (response.body as { data: { code: string } }).data.code

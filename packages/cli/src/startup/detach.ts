@@ -1,9 +1,11 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { localFilePath } from '@bazaar/data-directory'
-import { exitCodes } from '../terminal/index.ts'
+import { printSignInLink } from '../sign-in/create-link.ts'
+import { enterDataDirectory, exitCodes } from '../terminal/index.ts'
+import { reportStartupProgress } from './progress.ts'
 
 const detachedVariable = 'BAZAAR_DETACHED'
 
@@ -15,7 +17,10 @@ delete process.env[detachedVariable]
 const bannerPattern = /^[\s\S]*?^ {2}stop: .*\n/m
 const pollIntervalMs = 100
 
-/** Reruns this command in the background, waits until the shop is ready, and prints its startup banner. */
+/** These cancel the start. SIGHUP doesn't, because the shop should outlive a lost SSH connection. */
+const cancelSignals = ['SIGINT', 'SIGTERM'] as const
+
+/** Reruns this command in the background, and prints its output until the shop is ready, and then a sign-in link. */
 export async function startDetached(dataDirectory: string): Promise<void> {
   mkdirSync(localFilePath(dataDirectory, 'processLogs'), { recursive: true })
   const logPath = join(dataDirectory, 'logs/up.log')
@@ -29,12 +34,51 @@ export async function startDetached(dataDirectory: string): Promise<void> {
     env: { ...process.env, [detachedVariable]: '1' },
   })
   closeSync(logFd)
+  enterDataDirectory(dataDirectory)
 
-  const hasExited = () => child.exitCode !== null || child.signalCode !== null
-  const readOutput = () => readFileSync(logPath).subarray(startOffset).toString()
-  while (!hasExited() && !bannerPattern.test(readOutput())) await sleep(pollIntervalMs)
-
-  process.stdout.write(bannerPattern.exec(readOutput())?.[0] ?? readOutput())
-  if (hasExited()) process.exitCode = child.exitCode ?? exitCodes.failed
+  const outcome = await followStartup(child, dataDirectory, () =>
+    readFileSync(logPath).subarray(startOffset).toString(),
+  )
   child.unref()
+
+  // The background process must not create the link, because everything that it prints ends up in the log.
+  if (outcome === 'started') await printSignInLink(dataDirectory, { includesProjector: false })
+  else process.exitCode = child.exitCode || exitCodes.failed
+}
+
+/** Copies the child's output to stdout until its banner ends or it exits. Ctrl-C stops the child. */
+async function followStartup(
+  child: ChildProcess,
+  dataDirectory: string,
+  readOutput: () => string,
+): Promise<'started' | 'exited'> {
+  const progress = new AbortController()
+  void reportStartupProgress({ dataDirectory, pid: child.pid }, progress.signal)
+
+  // Like `bazaar up` in the foreground, the child stops gracefully on the first signal, and at once on the second.
+  const cancel = () => {
+    if (!child.killed) console.error('bazaar: interrupted; stopping the shop')
+    progress.abort()
+    child.kill('SIGTERM')
+  }
+  for (const signal of cancelSignals) process.on(signal, cancel)
+
+  try {
+    for (let printedLength = 0; ; await sleep(pollIntervalMs)) {
+      const hasExited = child.exitCode !== null || child.signalCode !== null
+      const output = readOutput()
+      const banner = hasExited || child.killed ? undefined : bannerPattern.exec(output)?.[0]
+
+      // A line that is still being written may end in half a character.
+      const printable = banner ?? (hasExited ? output : output.slice(0, output.lastIndexOf('\n') + 1))
+      process.stdout.write(printable.slice(printedLength))
+      printedLength = printable.length
+
+      if (hasExited) return 'exited'
+      if (banner !== undefined) return 'started'
+    }
+  } finally {
+    progress.abort()
+    for (const signal of cancelSignals) process.off(signal, cancel)
+  }
 }

@@ -182,7 +182,12 @@ export async function acceptInvitation({ code, key: idempotencyKey }: PendingInv
   // A sign-in link works only once. If a user who is already signed in opens it again, ignore the rejection.
   if (error && (error.reason === 'UNREACHABLE' || accessToken.peek() === null)) {
     throw error.status === 401
-      ? new ApiRequestError('UNREACHABLE', t('This link has expired or was already used. Ask the owner for a new one.'))
+      ? new ApiRequestError(
+          'UNREACHABLE',
+          t(
+            'This link has expired or was already used. Ask the owner for a new one. If you’re the owner, run “bazaar login” on the server (on AWS, “bazaar deploy login”).',
+          ),
+        )
       : error
   }
 

@@ -35,7 +35,7 @@ export function SignInForm({ title, isPage = false }: { title: string; isPage?: 
       )}
       <p class="quiet">
         {t(
-          'Ask the owner for an invitation link. If you’re the owner, open the link that <code>bazaar up</code> prints.',
+          'Ask the owner for an invitation link. If you’re the owner, run <code>bazaar login</code> on the server (on AWS, <code>bazaar deploy login</code>) and open the link that it prints.',
         )}
       </p>
       <TextField label={t('Or enter an access token')} name="token" type="password" required />
