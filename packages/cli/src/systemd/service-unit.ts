@@ -153,6 +153,8 @@ MemoryMax=80%
 RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
 ${renderCapabilityDirectives(port)}
 ${hardeningDirectives.replace('ProtectHome=yes', 'ProtectHome=read-only')}
+# Backups run at a low priority.
+SystemCallFilter=setpriority
 ReadWritePaths=${quoteUnitValue(dataDirectory)}
 ${backupDirectives}
 [Install]
