@@ -1,0 +1,84 @@
+import t from 'tap'
+import {
+  type DestinationProgress,
+  failAttempt,
+  getNextBackupTime,
+  initialProgress,
+  startAttempt,
+} from '../src/backups/schedule.ts'
+
+const minuteMs = 60_000
+const problem = { cause: 'unreachable', message: 'no answer', detail: '' } as const
+
+/** Runs the schedule against a clock that a test sets. */
+class Schedule {
+  progress: DestinationProgress = initialProgress
+  zone = 'Europe/Berlin'
+  outcome: DestinationProgress['state'] = 'succeeded'
+
+  /** Lets the time pass in steps of five minutes, and returns when backups were started, in UTC. */
+  run(from: string, to: string): string[] {
+    const starts: string[] = []
+
+    for (let now = Date.parse(`${from}Z`); now <= Date.parse(`${to}Z`); now += 5 * minuteMs) {
+      if (getNextBackupTime(this.progress, now, this.zone) > now) continue
+
+      starts.push(new Date(now).toISOString().slice(5, 16))
+      const started = startAttempt(this.progress, now, this.zone)
+      this.progress =
+        this.outcome === 'failed' ? failAttempt(started, problem, now) : { ...started, state: this.outcome }
+    }
+
+    return starts
+  }
+}
+
+t.test('a new destination gets a backup at once, and then one every night, however long that is', async t => {
+  t.same(new Schedule().run('2026-03-27T12:00', '2026-03-30T03:00'), [
+    '03-27T12:00',
+    '03-28T02:00',
+    '03-29T02:00',
+    '03-30T01:00',
+  ])
+  t.same(new Schedule().run('2026-10-24T12:00', '2026-10-26T03:00'), ['10-24T12:00', '10-25T01:00', '10-26T02:00'])
+})
+
+t.test('missed nights are caught up with one backup', async t => {
+  const schedule = new Schedule()
+  schedule.run('2026-01-01T12:00', '2026-01-01T12:00')
+  t.same(schedule.run('2026-01-09T10:00', '2026-01-10T03:00'), ['01-09T10:00', '01-10T02:00'])
+})
+
+t.test('neither a clock correction nor another time zone repeats a night', async t => {
+  const schedule = new Schedule()
+  schedule.run('2026-01-02T02:00', '2026-01-02T02:00')
+  t.same(schedule.run('2026-01-02T01:00', '2026-01-02T04:00'), [])
+
+  schedule.zone = 'America/New_York'
+  t.same(schedule.run('2026-01-02T04:00', '2026-01-03T09:00'), ['01-03T08:00'])
+})
+
+t.test("a clock that was years ahead doesn't stop the backups once it is corrected", async t => {
+  const schedule = new Schedule()
+  schedule.run('2040-06-01T12:00', '2040-06-01T12:00')
+  t.same(schedule.run('2026-01-01T12:00', '2026-01-02T03:00'), ['01-01T12:00', '01-02T02:00'])
+})
+
+t.test('a failed backup is retried four times, and then the next night', async t => {
+  const schedule = new Schedule()
+  schedule.outcome = 'failed'
+
+  const starts = schedule.run('2026-01-01T02:00', '2026-01-02T02:00')
+  t.same(starts, ['01-01T02:00', '01-01T02:05', '01-01T02:35', '01-01T04:35', '01-01T10:35', '01-02T02:00'])
+  t.equal(schedule.progress.failure?.since, Date.parse('2026-01-01T02:00Z'))
+})
+
+t.test('a backup that stops the server every time is tried five times, unless the owner asks for more', async t => {
+  const schedule = new Schedule()
+  schedule.outcome = 'started'
+  t.equal(schedule.run('2026-01-01T02:00', '2026-01-01T12:00').length, 5)
+
+  schedule.progress = { ...schedule.progress, isRequested: true }
+  schedule.outcome = 'succeeded'
+  t.same(schedule.run('2026-01-01T12:00', '2026-01-01T13:00'), ['01-01T12:00'])
+})
