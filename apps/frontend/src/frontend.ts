@@ -1,6 +1,13 @@
 import { setMaxListeners } from 'node:events'
-import { type CatalogClient, fetchReadIndex, LeaderTracker, type OrderClient } from '@bazaar/client'
-import { type Clock, CoalescedCall, type FrontendStatus, getCurrencyDecimals, recordPaths } from '@bazaar/contract'
+import { type CatalogClient, type ClusterStatus, fetchReadIndex, LeaderTracker, type OrderClient } from '@bazaar/client'
+import {
+  type Clock,
+  CoalescedCall,
+  type FrontendStatus,
+  getCurrencyDecimals,
+  recordPaths,
+  remoteLeaderName,
+} from '@bazaar/contract'
 import { readWebhooks } from '@bazaar/data-directory'
 import { getRssMiB, RequestDurationMetrics, type Service } from '@bazaar/service'
 import { AlertCenter } from './alerts/alert-center.ts'
@@ -174,7 +181,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     replicaNames: [...replicas.keys()],
     backupTo: deps.http.backupTo ?? '',
     runTask: runInBackupWorker,
-    isStandby: () => leader.isRemote,
+    isStandby: async () => (await cluster.status()).replicas.some(isStandbyReplica),
     getTimeZone: () => cluster.getTimeZone(),
     clock,
     now: Date.now,
@@ -286,6 +293,10 @@ function createDecimalsGetter(getCurrency: () => string): () => number {
     if (known?.currency !== currency) known = { currency, decimals: getCurrencyDecimals(currency) ?? 2 }
     return known.decimals
   }
+}
+
+function isStandbyReplica(replica: ClusterStatus['replicas'][number]): boolean {
+  return replica.role !== 'down' && replica.leader === remoteLeaderName
 }
 
 /** Whether the shop has webhooks, in its records or in a file that has yet to be imported. */

@@ -25,7 +25,7 @@ export interface BackupSystemDeps {
   /** The `--backup-to` option, or ''. */
   readonly backupTo: string
   readonly runTask: BackupTaskRunner
-  readonly isStandby: () => boolean
+  readonly isStandby: () => Promise<boolean>
   readonly getTimeZone: () => Promise<string>
   readonly clock: Clock
   readonly now: () => number

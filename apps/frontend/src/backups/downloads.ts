@@ -5,7 +5,7 @@ import type { BackupTaskRunner } from './worker-process.ts'
 export interface BackupDownloadsDeps {
   readonly shop: ShopToBackUp
   readonly runTask: BackupTaskRunner
-  readonly isStandby: () => boolean
+  readonly isStandby: () => Promise<boolean>
   readonly onBackedUp: () => Promise<void>
   readonly warn: (message: string) => void
 }
@@ -26,7 +26,7 @@ export class BackupDownloads {
    */
   async *stream(download: AbortController): AsyncGenerator<Buffer> {
     const { shop, runTask, isStandby, onBackedUp, warn } = this.#deps
-    if (isStandby()) throw new BazaarError('STANDBY', 'this server is on standby; download from the active one')
+    if (await isStandby()) throw new BazaarError('STANDBY', 'this server is on standby; download from the active one')
     if (this.#current?.signal.aborted === false) {
       throw new BazaarError('TOO_MANY_REQUESTS', 'another backup is being downloaded; try again when it has finished')
     }
