@@ -58,7 +58,7 @@ groups:
         expr: bazaar_certificate_unusable == 1
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} cannot start again: its certificate and key do not fit." }
+        annotations: { summary: "{{ $labels.instance }} still serves its old certificate: the new files are unusable." }
       - alert: BazaarBackupOld
         expr: time() - bazaar_last_backup_timestamp_seconds > 2 * 86400
         for: 5m

@@ -1,12 +1,13 @@
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { get } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
+import { localFilePath, readKeyPair, readKeyPairOrSaved, saveKeyPair } from '@bazaar/data-directory'
 import t from 'tap'
 import { HttpConnection } from '../../packages/lab/src/workload/http-connection.ts'
 import { createSelfSignedCertificate, opensslSkipReason } from '../support/certificate.ts'
@@ -64,7 +65,7 @@ t.test(
 )
 
 t.test(
-  'an incomplete certificate renewal shows up in the logs, metrics, and status, and blocks restarts',
+  'an incomplete certificate renewal shows up in the logs, metrics, and status, and survives restarts',
   { skip: opensslSkipReason },
   async t => {
     const shop = new TestShop(t)
@@ -72,7 +73,8 @@ t.test(
     const renewed = createSelfSignedCertificate(shop.directory, 'new.example', 90)
     const oldExpiry = readExpirySeconds(live.cert)
     const newExpiry = readExpirySeconds(renewed.cert)
-    await shop.up('--replicas', '1', '--tls-cert', live.cert, '--tls-key', live.key)
+    const upOptions = ['--replicas', '1', '--tls-cert', live.cert, '--tls-key', live.key]
+    await shop.up(...upOptions)
 
     const client = new FrontendClient(shop.url)
     t.teardown(() => client.close())
@@ -96,23 +98,66 @@ t.test(
     t.strictSame(await fetchCertificateMetrics(), { end: oldExpiry, unusable: 1 })
     t.match(
       shop.readLog('frontend-1'),
-      /won't be able to restart; it still serves the old certificate for CN=old.example, which expires/,
+      /is not the key of \S+; it still serves the old certificate for CN=old.example, which expires/,
     )
     t.match(await shop.runOrThrow('status'), /^frontend-1: \S+ is not the key of /m)
-    t.match(await shop.run('restart', 'frontend-1'), {
-      status: 1,
-      stderr: /frontend-1 was not restarted: \S+ is not the key/,
-    })
+    t.match(await shop.run('restart', 'frontend-1'), { status: 0 })
+    t.strictSame(await fetchCertificateMetrics(), { end: oldExpiry, unusable: 1 }, 'after a restart of the frontend')
     t.match(await client.order({ name: 'Tux', quantity: 1 }), { number: 1 })
+
+    await shop.runOrThrow('down')
+    rmSync(live.key)
+    await shop.up(...upOptions)
+    t.strictSame(await fetchCertificateMetrics(), { end: oldExpiry, unusable: 1 }, 'after a restart of the shop')
+    t.match(shop.readLog('frontend-1'), /ENOENT.*; it still serves the old certificate for CN=old.example/)
 
     copyFileSync(renewed.key, live.key)
     await waitFor('the new certificate to be loaded', () =>
       shop.readLog('frontend-1').includes('now serves the certificate for CN=new.example'),
     )
     t.strictSame(await fetchCertificateMetrics(), { end: newExpiry, unusable: 0 })
-    t.match(await shop.run('restart', 'frontend-1'), { status: 0 })
+    t.match(
+      readFileSync(localFilePath(shop.dataDirectory, 'savedKeyPair'), 'utf8'),
+      JSON.stringify(readFileSync(renewed.cert, 'utf8')),
+    )
   },
 )
+
+t.test('the saved pair replaces unusable files, but only at the same paths', { skip: opensslSkipReason }, async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
+  t.teardown(() => rmSync(directory, { recursive: true }))
+  const files = createSelfSignedCertificate(directory, 'shop.example')
+  const pair = readKeyPair(files)
+  const savedPath = localFilePath(directory, 'savedKeyPair')
+
+  await saveKeyPair(files, pair, directory)
+  t.equal(statSync(savedPath).mode & 0o777, 0o600)
+  t.strictSame(readKeyPairOrSaved(files, directory), { pair, problem: null })
+
+  for (const [name, path, content] of [
+    ['an empty certificate', files.cert, ''],
+    ['half a certificate', files.cert, pair.cert.slice(0, 200)],
+    ['half a chain', files.cert, pair.cert + pair.cert.slice(0, 200)],
+    ['an empty key', files.key, ''],
+    ['half a key', files.key, pair.key.slice(0, 100)],
+  ] as const) {
+    writeFileSync(files.cert, pair.cert)
+    writeFileSync(path, content)
+    const result = readKeyPairOrSaved(files, directory)
+    t.strictSame(result.pair, pair, name)
+    t.match(result.problem, path, name)
+  }
+
+  t.throws(() => readKeyPairOrSaved({ ...files, cert: join(directory, 'other.pem') }, directory), /ENOENT/)
+  t.throws(() => readKeyPairOrSaved({ ...files, key: join(directory, 'other.key') }, directory), /ENOENT/)
+
+  truncateSync(savedPath, 100)
+  t.throws(
+    () => readKeyPairOrSaved(files, directory),
+    /has no unencrypted PEM private key/,
+    'a damaged copy is ignored',
+  )
+})
 
 function readExpirySeconds(certPath: string): number {
   return Date.parse(new X509Certificate(readFileSync(certPath)).validTo) / 1000

@@ -288,7 +288,7 @@ t.test('the totals are exact after a year of upgrades, restores, clock errors, a
       await waitFor('the metric', async () =>
         /^bazaar_certificate_unusable\S* 1$/m.test((await shop.request('GET', '/metrics')).text),
       )
-      t.match(await shop.run('restart'), { status: 1, stderr: /is not the key of/ })
+      t.match(await shop.run('status'), { stdout: /is not the key of/ })
 
       copyFileSync(renewedCertificate.key, liveCertificate.key)
       await waitFor('the log', () =>

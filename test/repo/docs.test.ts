@@ -103,7 +103,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, value: number][] = [
   [/Connections/, /in all/, readFrontendConstant('maxPublicConnections')],
   [/GET \/events/, /readers/, readFrontendConstant('maxEventSubscribers')],
   [/token/, /places/, readFrontendConstant('reservedTokenSlots')],
-  [/connection/, /waiting requests/, readServiceConstant('maxQueuedPerConnection')],
+  [/connection/, /waiting requests/, readServiceConstant('throttleThreshold')],
   [/unpaid/, /unpaid carts/, readFrontendConstant('maxUnpaidCartsPerNetwork')],
   [/per product/, /items/, readFrontendConstant('maxItemsPerProduct')],
   [/Stripe/, /requests per second/, readFrontendConstant('requestsPerSecond')],

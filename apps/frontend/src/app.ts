@@ -1,4 +1,5 @@
 import { alertKinds, type FrontendStatus } from '@bazaar/contract'
+import { readKeyPairOrSaved } from '@bazaar/data-directory'
 import { buildService, registerHealthRoute, registerMetricsRoute, type Service } from '@bazaar/service'
 import type { AppDeps } from './app-deps.ts'
 import { registerMaintenanceMetrics } from './cluster/metrics.ts'
@@ -46,7 +47,7 @@ export function buildPublicApp(deps: AppDeps): Service {
   const app = buildService({
     name,
     hasCapacity: commands.hasCapacity,
-    keyPair,
+    keyPair: keyPair && readKeyPairOrSaved(keyPair, deps.dataDirectory).pair,
     trustedProxies: trustProxy,
     isHostAllowed: createHostValidator(cors, publicUrl.base),
   })
@@ -126,7 +127,11 @@ export function buildInternalApp(
   const app = buildService({ name })
   registerHealthRoute(app)
   registerOwnerLinkRoute(app, deps)
-  app.get('/status', async () => ({ ...getStatus(), trouble: certificate?.reloadError }))
+  app.get('/status', async () => ({
+    ...getStatus(),
+    trouble: certificate?.reloadError,
+    canRestart: certificate?.isSaved,
+  }))
   app.get('/alerts', () => shopWatch.listForVisitor({ canSeeStripe: true }))
 
   const metrics = registerMetricsRoute(app)

@@ -223,7 +223,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
   setMaxListeners(0, shutdown.signal)
 
   const publicApp = buildPublicApp({ ...appDeps, metrics })
-  const certificate = deps.http.keyPair ? watchCertificate(publicApp, deps.http.keyPair) : null
+  const certificate = deps.http.keyPair ? watchCertificate(publicApp, deps.http.keyPair, deps.dataDirectory) : null
   const internalApp = buildInternalApp(appDeps, getStatus, certificate)
 
   /** Also runs on a standby server, which has to know the tokens and the store before it takes over. */

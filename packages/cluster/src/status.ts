@@ -24,6 +24,8 @@ export interface ProcessStatus {
   rssMiB: number | null
   /** A problem to show to the owner: a full disk, a database error, or the leader's warning that the clock is wrong. */
   trouble: string | null
+  /** Present only on a frontend that can restart despite its `trouble`, because it has saved its certificate. */
+  canRestart?: true
   /** How many record bodies a replica has yet to fetch from the others. Omitted if it has all of them. */
   missingBodies?: number
   /** Only in a multi-node shop: the name of the node that runs the process. */
@@ -77,6 +79,7 @@ export async function fetchProcessStatus(
     appliedIndex: reported.appliedIndex ?? null,
     rssMiB: reported.rssMiB ?? null,
     trouble: reported.trouble ?? findWarning(reported),
+    ...(reported.trouble && reported.canRestart ? { canRestart: true } : {}),
     ...(reported.missingBodies ? { missingBodies: reported.missingBodies } : {}),
   }
 }
@@ -86,11 +89,13 @@ function findWarning({ diskFull, role, clockWarning }: Partial<OrderStatus>): st
   return role === 'leader' ? (clockWarning ?? null) : null
 }
 
+type ReportedStatus = Partial<OrderStatus> & { canRestart?: boolean }
+
 /** A process's response to `GET /status`; null if there is none. Catalogs and frontends send only some fields. */
-async function requestStatus(dataDir: string, name: string): Promise<Partial<OrderStatus> | null> {
+async function requestStatus(dataDir: string, name: string): Promise<ReportedStatus | null> {
   const request = sendProcessRequest(socketPath(dataDir, name), '/status', { timeoutMs: statusTimeoutMs })
   const response = await request.catch(() => null)
-  return response?.status === 200 ? (response.body as Partial<OrderStatus>) : null
+  return response?.status === 200 ? (response.body as ReportedStatus) : null
 }
 
 export interface ProcessRequestOptions {

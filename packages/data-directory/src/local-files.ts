@@ -42,6 +42,8 @@ export const localFiles = {
   orderAccessRequest: { path: 'orders-request.json', isSecret: false, isBackedUp: false },
   webhooks: { path: 'hooks.json', isSecret: true, isBackedUp: true },
   webhookState: { path: 'hooks-state.json', isSecret: true, isBackedUp: false },
+  /** The last working certificate and key from `--tls-cert` and `--tls-key`, for a restart during a renewal. */
+  savedKeyPair: { path: 'last-certificate.json', isSecret: true, isBackedUp: false },
   classroom: { path: 'class.json', isSecret: true, isBackedUp: false },
 
   /** The online store of an older release, until it is imported into records. */

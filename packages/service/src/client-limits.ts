@@ -1,11 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import { ReadThrottle } from './read-throttle.ts'
 import { TimedResponse } from './request-durations.ts'
 
-/** How many pipelined requests may queue on one connection. Node keeps 8 KB of memory for each. */
-const maxQueuedPerConnection = 128
+/** With this many pipelined requests queued on all connections together, the server throttles its reading. */
+const throttleThreshold = 128
 
-/** How many pipelined requests may queue on all connections together. */
+/** How many pipelined requests may queue in total. The read that starts the throttling can hold 2,500. */
 const maxQueuedTotal = 4096
 
 /** How long a client may stop reading a large response before it is disconnected, to free the response's memory. */
@@ -14,55 +15,79 @@ const stallTimeoutMs = 5000
 /** `stallTimeoutMs` applies only to responses with more than this many bytes still buffered. */
 const stallThresholdBytes = 16 * 1024
 
-/** Tracks the pending requests of each connection, to limit HTTP pipelining. */
+interface PendingRequest {
+  readonly response: ServerResponse
+  readonly handle: () => void
+}
+
+/**
+ * Limits HTTP pipelining. The requests of a connection are handled one at a time, each once the previous response has
+ * been sent, so a client that reads nothing holds only one response in memory.
+ */
 export class PendingRequestTracker {
-  /** The pending responses of each connection, oldest first. The first is in progress, and the rest are queued. */
-  readonly #responsesBySocket = new WeakMap<Socket, ServerResponse[]>()
-  /** The queued responses of all connections together. */
+  /** The pending requests of each connection, oldest first. The first is in progress, and the rest are queued. */
+  readonly #requestsBySocket = new WeakMap<Socket, PendingRequest[]>()
+  readonly #throttle = new ReadThrottle(socket => this.#isReadyForInput(socket))
+  /** The queued requests of all connections together. */
   #queuedCount = 0
 
-  /** Registers a request. Returns false if too many pipelined requests are queued already. */
-  add({ socket }: IncomingMessage, response: ServerResponse): boolean {
-    const responses = this.#responsesBySocket.get(socket) ?? this.#trackConnection(socket)
-    const mustQueue = responses.length > 0
+  onConnection(socket: Socket): void {
+    const requests: PendingRequest[] = []
+    this.#requestsBySocket.set(socket, requests)
+    this.#throttle.onConnection(socket)
+
+    socket.once('close', () => {
+      this.#queuedCount -= countQueued(requests)
+      requests.length = 0
+    })
+  }
+
+  /** Calls `handle` when it's the request's turn. Returns false if too many requests are queued already. */
+  add({ socket }: IncomingMessage, response: ServerResponse, handle: () => void): boolean {
+    const requests = this.#requestsBySocket.get(socket) as PendingRequest[]
+    const mustQueue = requests.length > 0
     if (mustQueue) {
-      const isQueueFull = countQueued(responses) >= maxQueuedPerConnection || this.#queuedCount >= maxQueuedTotal
-      if (isQueueFull) return false
+      if (this.#queuedCount >= throttleThreshold) this.#throttle.activate()
+      if (this.#queuedCount >= maxQueuedTotal) return false
       this.#queuedCount++
     }
 
-    responses.push(response)
-    response.on('finish', () => this.#finishOldest(responses))
+    requests.push({ response, handle })
+    response.on('finish', () => this.#finishOldest(socket, requests))
+    if (!mustQueue) handle()
 
     return true
   }
 
   /** The last pending response on a connection. Skips incomplete requests, because they never get a response. */
   findLastPendingResponse(socket: Socket): ServerResponse | undefined {
-    return this.#responsesBySocket.get(socket)?.findLast(({ req }) => req.complete)
+    return this.#requestsBySocket.get(socket)?.findLast(({ response }) => response.req.complete)?.response
   }
 
-  /** Removes the response that was in progress. The next one, if any, leaves the queue to take its place. */
-  #finishOldest(responses: ServerResponse[]): void {
-    if (countQueued(responses) > 0) this.#queuedCount--
-    responses.shift()
+  /** Removes the request that was in progress. The next one, if any, leaves the queue to take its place. */
+  #finishOldest(socket: Socket, requests: PendingRequest[]): void {
+    requests.shift()
+
+    const next = requests[0]
+    if (next !== undefined) {
+      this.#queuedCount--
+      // Other connections get their turn first.
+      setImmediate(next.handle)
+    }
+
+    if (this.#isReadyForInput(socket)) this.#throttle.resume(socket)
   }
 
-  #trackConnection(socket: Socket): ServerResponse[] {
-    const responses: ServerResponse[] = []
-    this.#responsesBySocket.set(socket, responses)
-    socket.once('close', () => {
-      this.#queuedCount -= countQueued(responses)
-      responses.length = 0
-    })
-
-    return responses
+  /** Whether a connection is idle, or its only request is still receiving its body. */
+  #isReadyForInput(socket: Socket): boolean {
+    const requests = this.#requestsBySocket.get(socket) as PendingRequest[]
+    return requests.length === 0 || requests[0]?.response.req.complete === false
   }
 }
 
-/** How many of a connection's pending responses are waiting behind the one in progress. */
-function countQueued(responses: readonly ServerResponse[]): number {
-  return Math.max(0, responses.length - 1)
+/** How many of a connection's pending requests are waiting behind the one in progress. */
+function countQueued(requests: readonly PendingRequest[]): number {
+  return Math.max(0, requests.length - 1)
 }
 
 /** A response that closes its connection if the client stops reading it. */

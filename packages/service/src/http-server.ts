@@ -6,11 +6,12 @@ import {
   type RequestListener,
   type Server,
   type ServerOptions,
+  type ServerResponse,
 } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { BazaarError } from '@bazaar/contract'
-import { type KeyPairFiles, readKeyPair } from '@bazaar/data-directory'
+import type { KeyPair } from '@bazaar/data-directory'
 import { type PendingRequestTracker, StallGuardedResponse } from './client-limits.ts'
 import type { FairScheduler } from './fair-scheduler.ts'
 import type { GracefulShutdown } from './graceful-shutdown.ts'
@@ -35,8 +36,8 @@ export interface HttpServerOptions {
   scheduler: FairScheduler
   pendingRequests: PendingRequestTracker
   shutdown: GracefulShutdown
-  /** The certificate and key files. If this is null, the server speaks plain HTTP. */
-  keyPair: KeyPairFiles | null
+  /** The certificate and key. If this is null, the server speaks plain HTTP. */
+  keyPair: KeyPair | null
   /** Whether a client may name this host in its `Host` header. */
   isHostAllowed: HostFilter
 }
@@ -51,29 +52,38 @@ const closingSockets = new WeakSet<Socket>()
 export function createHttpServer(options: HttpServerOptions): Server {
   const { handler, timeouts, scheduler, pendingRequests, shutdown, keyPair, isHostAllowed } = options
 
-  const listener: RequestListener = (request, response) => {
+  const handleRequest = (request: IncomingMessage, response: ServerResponse): void => {
     const { socket } = request
-    if (socket.destroyed || closingSockets.has(socket)) return
-
-    // Drop a connection with too many pipelined requests. An error would be mistaken for an earlier request's response.
-    if (!pendingRequests.add(request, response)) {
-      socket.destroy()
-      return
-    }
+    if (!socket.writable || closingSockets.has(socket)) return
 
     scheduler.onRequest(request, response)
     const error = validateHost(request, isHostAllowed)
-    if (error === null) return shutdown.handleRequest(response, () => handler(request, response))
+    if (error === null) {
+      shutdown.handleRequest(response, () => handler(request, response))
+      return
+    }
 
     const { head, body } = buildErrorResponse(error, getRequestId(request.headers))
     closeAfterResponse(request)
     response.writeHead(error.code, head).end(body)
   }
 
+  const listener: RequestListener = (request, response) => {
+    const { socket } = request
+    if (socket.destroyed) return
+
+    // Drop a connection with too many pipelined requests. An error would be mistaken for an earlier request's response.
+    const isAccepted = pendingRequests.add(request, response, () => handleRequest(request, response))
+    if (!isAccepted) socket.destroy()
+  }
+
   const serverOptions = { ...timeouts, requireHostHeader: false, ServerResponse: StallGuardedResponse }
   const server =
     keyPair === null ? createServer(serverOptions, listener) : createSecureServer(serverOptions, keyPair, listener)
-  server.on(keyPair === null ? 'connection' : 'secureConnection', (socket: Socket) => scheduler.onConnection(socket))
+  server.on(keyPair === null ? 'connection' : 'secureConnection', (socket: Socket) => {
+    scheduler.onConnection(socket)
+    pendingRequests.onConnection(socket)
+  })
   server.on('checkExpectation', listener)
   server.on('connect', (_request, socket) => rejectConnect(socket))
 
@@ -164,12 +174,11 @@ export function getRequestId(headers: IncomingHttpHeaders = {}): string {
   return typeof clientId === 'string' && requestIdPattern.test(clientId) ? clientId : randomUUID()
 }
 
-/** Creates an HTTPS server. Throws if the certificate or its key is unusable. */
-function createSecureServer(options: ServerOptions, files: KeyPairFiles, listener: RequestListener): Server {
+function createSecureServer(options: ServerOptions, keyPair: KeyPair, listener: RequestListener): Server {
   // `node:https` is loaded lazily, because most processes speak plain HTTP and start faster without it.
   const { createServer } = process.getBuiltinModule('node:https')
   const handshakeTimeout = options.requestTimeout ?? 0
-  const server = createServer({ ...options, ...readKeyPair(files), handshakeTimeout }, listener)
+  const server = createServer({ ...options, ...keyPair, handshakeTimeout }, listener)
 
   // With half-open connections, a client that leaves during the TLS handshake would block the shutdown.
   server.prependListener('connection', (socket: Socket) => {

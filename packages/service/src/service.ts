@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { bodyBytesMax } from '@bazaar/contract'
-import type { KeyPairFiles } from '@bazaar/data-directory'
+import type { KeyPair } from '@bazaar/data-directory'
 import type { TypeBoxTypeProvider } from '@fastify/type-provider-typebox'
 import fastify, { type FastifyBaseLogger, type FastifyInstance, LogController } from 'fastify'
 import { pino } from 'pino'
@@ -32,8 +32,8 @@ export interface ServiceOptions {
   requestTimeoutMs?: number
   /** Whether the service can take more write requests, such as orders. While it cannot, writing clients are paused. */
   hasCapacity?: () => boolean
-  /** The certificate and key files. If set, the service speaks TLS. */
-  keyPair?: KeyPairFiles | null
+  /** The certificate and key. If set, the service speaks TLS. */
+  keyPair?: KeyPair | null
   isHostAllowed?: HostFilter
   /** The proxies, in CIDR notation, whose `X-Forwarded-For` is trusted to give `request.ip`. */
   trustedProxies?: readonly string[]

@@ -154,8 +154,10 @@ async function restartInOrder(cluster: ClusterControl, nodeName: string | undefi
 async function restartProcess(cluster: ClusterControl, name: string): Promise<void> {
   // A frontend that reports a problem, such as a bad TLS certificate, might not start again.
   const { processes } = await cluster.status()
-  const problem = processes.find(process => process.name === name)?.trouble
-  if (problem && getServiceName(name) === 'frontend') throw stateError(`${name} was not restarted: ${problem}`)
+  const status = processes.find(process => process.name === name)
+  if (status?.trouble && !status.canRestart && getServiceName(name) === 'frontend') {
+    throw stateError(`${name} was not restarted: ${status.trouble}`)
+  }
 
   const restartedName = await cluster.restart(name)
   await waitForReplicasToCatchUp(cluster)

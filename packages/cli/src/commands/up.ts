@@ -8,7 +8,7 @@ import {
   startCluster,
 } from '@bazaar/cluster'
 import { getCurrencyDecimals, shopSettings } from '@bazaar/contract'
-import { isClassroomShop, readKeyPair } from '@bazaar/data-directory'
+import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
 import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
 import {
   columnOption,
@@ -101,16 +101,20 @@ export function resolveUpOptions(args: ArgumentValues<typeof upArguments>, admin
   if (args.replicas === undefined && settings.machines.length > 2) settings.replicas = settings.machines.length
 
   validateReplicaCount(settings.replicas, dataDirectory)
-  validateTlsOptions(settings)
+  validateTlsOptions(settings, dataDirectory)
   return { ...settings, data: dataDirectory, isClassroom, adminToken }
 }
 
-export function validateTlsOptions({ tlsCert, tlsKey }: Pick<ClusterSettings, 'tlsCert' | 'tlsKey'>): void {
+/** Accepts unusable files if the shop has saved a pair from the same paths, because a renewal may be under way. */
+export function validateTlsOptions(
+  { tlsCert, tlsKey }: Pick<ClusterSettings, 'tlsCert' | 'tlsKey'>,
+  dataDirectory: string,
+): void {
   if (tlsCert === '' && tlsKey === '') return
   if (tlsCert === '' || tlsKey === '') throw new CommandLineError('--tls-cert and --tls-key must be used together')
 
   try {
-    readKeyPair({ cert: tlsCert, key: tlsKey })
+    readKeyPairOrSaved({ cert: tlsCert, key: tlsKey }, dataDirectory)
   } catch (error) {
     throw new CommandLineError(`--tls-cert and --tls-key cannot be used: ${(error as Error).message}`)
   }

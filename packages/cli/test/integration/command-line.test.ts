@@ -265,7 +265,7 @@ t.test('validates the TLS certificate and key before startup and explains any pr
   writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
   writeFileSync(cert, rootCertificates[0] as string)
 
-  const validate = (tlsCert: string, tlsKey: string) => () => validateTlsOptions({ tlsCert, tlsKey })
+  const validate = (tlsCert: string, tlsKey: string) => () => validateTlsOptions({ tlsCert, tlsKey }, directory)
   t.throws(validate(cert, key), {
     message: `--tls-cert and --tls-key cannot be used: ${key} is not the key of ${cert}`,
   })

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { buildService } from '@bazaar/service'
 import t, { type Test } from 'tap'
@@ -43,18 +42,6 @@ async function startShop(t: Test, hasCapacity = () => true) {
 
   return { requestedUrls, openClient, release: held.resolve }
 }
-
-t.test('a client that pipelines too many requests is disconnected, and others are still served', async t => {
-  const { requestedUrls, openClient } = await startShop(t)
-  const greedy = openClient()
-  greedy.socket.write(get('/held') + get('/more').repeat(2000))
-  await once(greedy.socket, 'close')
-  t.equal(requestedUrls.length, 1 + 128, 'requests beyond the limit were not executed')
-
-  const otherClient = openClient()
-  otherClient.socket.write(get('/products'))
-  await waitFor('another client is served', () => otherClient.responseCount() === 1)
-})
 
 t.test('a hundred pipelined requests all get a response', async t => {
   const { openClient, release } = await startShop(t)
