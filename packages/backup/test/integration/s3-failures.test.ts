@@ -1,0 +1,182 @@
+import dns from 'node:dns/promises'
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import { syncBuiltinESMExports } from 'node:module'
+import type { AddressInfo } from 'node:net'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import t, { type Test } from 'tap'
+import type { DestinationOptions } from '../../src/destinations/destination.ts'
+import { parseS3Settings } from '../../src/destinations/destination-settings.ts'
+import { checkDestination, openDestination } from '../../src/destinations/open-destination.ts'
+
+// A mock plays the faults that a real server doesn't have on demand.
+
+type Handler = (request: IncomingMessage, response: ServerResponse, body: Buffer) => void
+
+async function startMock(t: Test, handle: Handler) {
+  const mock = { requests: [] as string[], connectionCount: 0, endpoint: '', open }
+  const server = createServer(async (request, response) => {
+    const body = await buffer(request).catch(() => Buffer.alloc(0))
+    mock.requests.push(`${request.method} ${request.url?.replace(/[?&]x-id=\w+/, '')}`)
+    handle(request, response, body)
+  })
+  server.on('connection', () => mock.connectionCount++)
+  t.teardown(() => void server.close().closeAllConnections())
+
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  mock.endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+
+  function open(options: DestinationOptions = {}, endpoint: string = mock.endpoint) {
+    const settings = { endpoint, bucket: 'shop', accessKeyId: 'id', secretAccessKey: 'secret' }
+    return openDestination(parseS3Settings(settings), options)
+  }
+
+  return mock
+}
+
+function sendError(response: ServerResponse, status: number, code: string, more = '<Message>no</Message>'): void {
+  response.writeHead(status).end(`<Error><Code>${code}</Code>${more}</Error>`)
+}
+
+const emptyListing = '<ListBucketResult></ListBucketResult>'
+
+t.test("a server's errors are explained", async t => {
+  const wrongRegion = "<Message>the region 'us-east-1' is wrong</Message><Region>eu-west-1</Region>"
+  const cases: [status: number, code: string, more: string | undefined, problem: string, message: RegExp][] = [
+    [400, 'AuthorizationHeaderMalformed', wrongRegion, 'wrong-region', /set the region to eu-west-1$/],
+    [301, 'PermanentRedirect', undefined, 'wrong-region', /is in another region/],
+    [403, 'RequestTimeTooSkewed', undefined, 'wrong-clock', /this server's clock is wrong/],
+    [403, 'AccessDenied', undefined, 'no-permission', /no permission to list the bucket shop/],
+    [403, 'AccessDenied', '<Message>Storage cap exceeded.</Message>', 'full', /has reached its limit/],
+    [507, 'XMinioStorageFull', undefined, 'full', /free some space/],
+    [400, 'ExpiredToken', undefined, 'wrong-key', /has expired/],
+    [503, 'ServiceUnavailable', undefined, 'unreachable', /is unavailable \(status 503\)/],
+    [400, 'Odd', `<Message>a\n${'b'.repeat(999)}</Message>`, 'other', /rejected the request \(Odd: a b{193}\)/],
+  ]
+
+  for (const [status, code, more, problem, message] of cases) {
+    const mock = await startMock(t, (_request, response) => sendError(response, status, code, more))
+    await t.rejects((await mock.open()).list(), { problem, message }, code)
+  }
+})
+
+t.test("a wrong clock is corrected with the server's time", async t => {
+  const mock = await startMock(t, (request, response) => {
+    response.setHeader('date', 'Sat, 01 Jan 2000 12:00:00 GMT')
+    if (String(request.headers['x-amz-date']).startsWith('20000101')) response.end(emptyListing)
+    else sendError(response, 403, 'RequestTimeTooSkewed')
+  })
+
+  t.strictSame(await (await mock.open()).list(), [])
+})
+
+t.test("the check finds a key that can't delete, and sends only checksums that all providers know", async t => {
+  let stored = { name: '', body: Buffer.alloc(0) as Buffer, headers: [] as string[] }
+  const mock = await startMock(t, ({ method, url = '', headers }, response, body) => {
+    if (method === 'PUT') stored = { name: /[\w-]+\.txt/.exec(url)?.[0] ?? '', body, headers: Object.keys(headers) }
+
+    if (method === 'DELETE') sendError(response, 403, 'AccessDenied')
+    else if (!url.includes('list-type')) response.end(method === 'GET' ? stored.body : '')
+    else response.end(`<ListBucketResult><Contents><Key>${stored.name}</Key></Contents></ListBucketResult>`)
+  })
+
+  await t.rejects(checkDestination(await mock.open()), { message: /no permission to delete from the bucket shop/ })
+  t.strictSame(
+    stored.headers.filter(name => /checksum|md5|trailer|encoding|expect/.test(name)),
+    ['content-md5'],
+  )
+})
+
+t.test('a website is not mistaken for a bucket', async t => {
+  for (const status of [200, 404]) {
+    const mock = await startMock(t, (_request, response) => response.writeHead(status).end('<!doctype html><p>Hello'))
+    await t.rejects(checkDestination(await mock.open()), { message: /the endpoint is your provider's S3 endpoint/ })
+  }
+})
+
+t.test('a failed upload stops reading and is aborted', async t => {
+  const mock = await startMock(t, ({ method, url = '' }, response) => {
+    if (method === 'POST') response.end('<Result><UploadId>up</UploadId></Result>')
+    else if (url.includes('partNumber=2')) sendError(response, 403, 'QuotaExceeded')
+    else response.end()
+  })
+
+  let mebibytesRead = 0
+  async function* readForever(): AsyncIterable<Buffer> {
+    for (;;) {
+      mebibytesRead++
+      yield Buffer.alloc(2 ** 20)
+    }
+  }
+
+  await t.rejects((await mock.open()).put('file', readForever()), { problem: 'full' })
+  t.equal(mock.requests.at(-1), 'DELETE /shop/file?uploadId=up')
+  t.equal(mebibytesRead, 17, 'it reads no further than the part that is being sent')
+})
+
+t.test("a shop aborts its own killed uploads, and doesn't need permission to", async t => {
+  const uploads = ['mine-1', 'theirs-1'].map(key => `<Upload><Key>${key}</Key><UploadId>up</UploadId></Upload>`)
+  const mock = await startMock(t, (_request, response) => response.end(`<Result>${uploads.join('')}</Result>`))
+  await (await mock.open()).discardIncomplete('mine-')
+  t.strictSame(mock.requests.slice(1), ['DELETE /shop/mine-1?uploadId=up'])
+
+  const denying = await startMock(t, (_request, response) => sendError(response, 403, 'AccessDenied'))
+  await t.resolves((await denying.open()).discardIncomplete('mine-'))
+})
+
+t.test('no request waits or grows forever', async t => {
+  const timedOut = { problem: 'unreachable', message: /didn't respond in time/ }
+  const options = { idleTimeoutMs: 100 }
+
+  const silent = await startMock(t, () => {})
+  await t.rejects((await silent.open(options)).put('file', Readable.from([Buffer.alloc(1)])), timedOut)
+
+  const stalling = await startMock(t, (_request, response) => response.write('<'))
+  await t.rejects(buffer((await stalling.open(options)).get('file')), timedOut)
+  await t.rejects((await stalling.open(options)).list(), timedOut)
+
+  const flooding = await startMock(t, (_request, response) => response.write(Buffer.alloc(5 * 2 ** 20)))
+  await t.rejects((await flooding.open()).list(), { message: /didn't respond like an S3 server/ })
+
+  const endlessPage = '<Result><IsTruncated>true</IsTruncated></Result>'
+  const paging = await startMock(t, (_request, response) => response.end(endlessPage))
+  await t.rejects((await paging.open()).list(), { message: /has too many files/ })
+})
+
+t.test('a download that is cut off fails', async t => {
+  const mock = await startMock(t, (_request, response) => {
+    response.writeHead(200, { 'content-length': 100 }).write('half', () => response.destroy())
+  })
+
+  await t.rejects(buffer((await mock.open()).get('file')), { message: /closed the connection/ })
+})
+
+t.test('a redirect is not followed', async t => {
+  const target = await startMock(t, (_request, response) => response.end(emptyListing))
+  const mock = await startMock(t, (_request, response) => response.writeHead(307, { location: target.endpoint }).end())
+
+  await t.rejects((await mock.open()).list(), { message: /redirects to another address/ })
+  t.equal(target.connectionCount, 0)
+})
+
+t.test("a web session can't reach the private network", async t => {
+  const mock = await startMock(t, (_request, response) => response.end(emptyListing))
+  const byName = mock.endpoint.replace('http://127.0.0.1', 'https://localhost')
+  const rejection = { problem: 'private-address', message: /is on this server's private network/ }
+
+  await t.rejects(mock.open({ isPublicOnly: true }), rejection)
+  await t.rejects(mock.open({ isPublicOnly: true }, byName), rejection)
+
+  // The name has no private address while the destination is opened, and gets one later.
+  const { lookup } = dns
+  Object.assign(dns, { lookup: async () => [] })
+  syncBuiltinESMExports()
+  await t.rejects(mock.open({ isPublicOnly: true }, byName.replace('https', 'http')), { message: /use https:/ })
+  const destination = await mock.open({ isPublicOnly: true }, byName)
+  Object.assign(dns, { lookup })
+  syncBuiltinESMExports()
+
+  await t.rejects(destination.list(), rejection)
+  t.equal(mock.connectionCount, 0)
+})
