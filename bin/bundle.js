@@ -12,6 +12,7 @@ import { build } from 'esbuild'
 import { exchangeBundles } from '../packages/cli/dist/exchange-bundles.js'
 import { buildPages } from './build-pages.js'
 import { collectLicenses } from './licenses.js'
+import { trimAwsSdk } from './trim-aws-sdk.js'
 
 const root = join(import.meta.dirname, '..')
 const stagingDirectory = join(root, '.bazaar/next')
@@ -65,7 +66,7 @@ const sharedOptions = {
   target: 'node20',
   inject: ['bin/node-20.js'],
   external: unusedPackages,
-  plugins: [requireBuiltins, quietStripeSdk],
+  plugins: [requireBuiltins, quietStripeSdk, trimAwsSdk],
   banner: { js: commonJsShim },
   logLevel: 'warning',
   metafile: true,
