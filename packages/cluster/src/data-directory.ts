@@ -186,7 +186,7 @@ function readAndChownFile(path: string): string {
   const descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
   try {
     const { uid, gid } = statSync(dirname(path))
-    if (process.getuid?.() === 0) fchownSync(descriptor, uid, gid)
+    if (process.getuid?.() === 0 && uid !== 0) fchownSync(descriptor, uid, gid)
     return readFileSync(descriptor, 'utf8')
   } finally {
     closeSync(descriptor)

@@ -38,8 +38,9 @@ export const localFileStorage: FileStorage = {
 export async function chownToDirectoryOwner(path: string): Promise<void> {
   if (process.getuid?.() !== 0) return
 
+  // A shop that systemd runs as root may not call chown at all.
   const { uid, gid } = await stat(dirname(path))
-  await lchown(path, uid, gid)
+  if (uid !== 0) await lchown(path, uid, gid)
 }
 
 /**

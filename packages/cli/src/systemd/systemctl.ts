@@ -39,7 +39,11 @@ export function startUnit(unit: string, action: 'start' | 'restart' | 'reload-or
   spawnSync('journalctl', ['--sync'])
   const options = [`--unit=${unit}`, since, `--lines=${maxJournalLines}`, '--output=cat', '--no-pager', '--quiet']
   const { stdout } = spawnSync('journalctl', options, { encoding: 'utf8' })
-  const lines = (stdout ?? '').trim().split('\n')
+  const allLines = (stdout ?? '').trim().split('\n')
+
+  // Leave out what the previous run logged as it stopped.
+  const startIndex = allLines.findIndex(line => line.startsWith('Starting '))
+  const lines = allLines.slice(Math.max(0, startIndex))
 
   throw new ClusterError('NOT_READY', `${unit}.service failed to start; its log ends with:\n  ${lines.join('\n  ')}`)
 }
