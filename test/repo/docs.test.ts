@@ -200,6 +200,7 @@ t.test("the README's figures match the evaluation", async t => {
 const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/bazaar (deploy|install --aws)|^npx cdk|^cd infra/, 'infra/test/deploy.test.ts runs them against a mock of AWS'],
   [/^aws |^ssh-keygen /, 'these are third-party programs for use with an AWS account'],
+  [/^sudo /, 'they set up or use a service; test/deploy/own-server.test.ts follows the guides in a container'],
   [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.test.ts has'],
   [/^docker /, 'test/release/container.test.ts builds and runs the image with Podman'],
   [/^(npm|npx|echo allow-git)/, 'test/release/package.test.ts installs the package in a new project'],
