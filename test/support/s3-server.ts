@@ -53,7 +53,8 @@ export class S3Server {
   }
 
   async #listen(commandPrefix: readonly string[]): Promise<void> {
-    const args = ['serve', 's3', this.#root, '--addr=127.0.0.1:0', '--config=/dev/null', '--dir-cache-time=0s']
+    // The short cache shows a test's changes to the files at once. With no cache at all, rclone's cleanup timer spins.
+    const args = ['serve', 's3', this.#root, '--addr=127.0.0.1:0', '--config=/dev/null', '--dir-cache-time=1ms']
     const env = { PATH: process.env.PATH, RCLONE_AUTH_KEY: `"${this.accessKeyId},${this.secretAccessKey}"` }
     const [program = '', ...rest] = [...commandPrefix, 'rclone', ...args, `--cache-dir=${this.#root}/.cache`]
     const child = spawn(program, rest, { env })
