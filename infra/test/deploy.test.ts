@@ -346,8 +346,12 @@ if (!hasMoto()) {
 
     const headers = { authorization: `Bearer ${readFileSync(join(volume, 'admin-token'), 'utf8').trim()}` }
     const saveStore = () => fetch(new URL('/store', loginLink), { method: 'PUT', headers, body: '{"name":"Toys"}' })
+    const priceChange = { method: 'PUT', headers, body: '{"price":9}' }
     await waitFor('the store is saved', async () => (await saveStore()).ok)
     await waitFor('both links are recorded', () => new Set(readLog().match(/used-sign-in-link\/\w{64}/g)).size === 2)
+
+    // Once a later write is confirmed, the earlier entries are committed too.
+    await waitFor('another write', async () => (await fetch(new URL('/products/Tux', loginLink), priceChange)).ok)
     t.equal(failureOutput(await bazaar('backup', 'shop.backup')), '')
 
     await instance.kill()

@@ -14,6 +14,7 @@ import {
 import { TestRepository } from '../support/deploy/repository.ts'
 import { extractUserData, getCdkSkipReason, signInCode, synthesizeTemplate } from '../support/deploy/template.ts'
 import { repoRoot } from '../support/exec.ts'
+import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -98,6 +99,8 @@ async function testDeployments(image: BaseImage): Promise<void> {
 
   const curl = (...args: string[]) => instance.execInNetwork('curl', '-sS', '--max-time', '120', ...tlsArgs, ...args)
   const get = async (path: string) => JSON.parse(await curl(shopUrl + path))
+  const waitUntilReady = () =>
+    waitFor('the shop is ready', async () => (await get('/ready').catch(() => null))?.status === 'ready')
   const getOrder = async (number: number): Promise<Order> => (await get(`/orders/${number}`)).data
 
   const placeOrder = async (): Promise<Order> => {
@@ -303,6 +306,41 @@ async function testDeployments(image: BaseImage): Promise<void> {
     const output = await instance.execInNetwork(process.execPath, bazaar, 'deploy', 'check', '--url', httpUrl)
     t.match(output, /^ready, with \d+ products$/m, '`deploy check` still works over plain HTTP')
   }
+
+  await step('a bucket from the admin gets a backup, which restores as the guide describes', async t => {
+    if (s3SkipReason) return void t.pass('backups', { skip: s3SkipReason })
+
+    const s3 = await S3Server.start(instance.networkPrefix)
+    t.teardown(() => s3.stop())
+
+    // The admin accepts an endpoint on a private network only if the shop's environment names it.
+    await instance.exec('systemctl', 'set-environment', `AWS_ENDPOINT_URL_S3=${s3.endpoint}`)
+    await instance.exec('systemctl', 'restart', 'bazaar-frontend-1')
+    await waitUntilReady()
+
+    const bucket = JSON.stringify({ ...s3.settings, prefix: 'shop' })
+    await waitFor('the bucket is saved', async () => {
+      const { error } = await requestAsDeployer('/backups/destination', '-X', 'PUT', '-d', bucket)
+      if (error !== undefined && error.reason !== 'UPGRADING') throw new Error(error.message)
+      return error === undefined
+    })
+    const destination = await waitFor('the first backup has ended', async () => {
+      const [status] = (await requestAsDeployer('/backups')).data.destinations
+      return (status.lastSuccessAt ?? status.lastError) !== null && status
+    })
+    t.match(destination, { lastError: null, backups: { length: 1 } })
+
+    const guide = readFileSync(join(repoRoot, 'docs/operations/aws.md'), 'utf8')
+    const [, commands = ''] = /^### Restore from S3$.*?```sh\n(.*?)```/ms.exec(guide) ?? []
+    const variables = Object.entries(s3.env).map(([name, value]) => `${name}=${value}`)
+    await instance.exec('rm', '/var/lib/bazaar/sessions.json')
+    await instance.exec('env', ...variables, 'sh', '-ec', commands.replace('BUCKET/PREFIX', `${s3.bucket}/shop`))
+
+    await waitUntilReady()
+    t.same(await fetchPlacedOrders(), placedOrders)
+    t.match(await signIn(), usedLinkError, 'the link stays used after the restore')
+    placedOrders.push(await placeOrder())
+  })
 
   await soakStep("a commit that starts but can't take orders leaves the log readable by the previous one", async t => {
     const bug = "if (process.argv.includes('check')) throw new Error('not taking orders')\n"
