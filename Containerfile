@@ -11,7 +11,7 @@ RUN npm pack --pack-destination /tmp && mkdir /package && tar -xzf /tmp/*.tgz -C
 FROM ${NODE}
 COPY --from=build /package /opt/bazaar
 # A new volume inherits the owner of its mount point.
-RUN mkdir /data && chown 1000:1000 /data
+RUN mkdir /data /backups && chown 1000:1000 /data /backups
 ENV PATH=/opt/bazaar/bin:$PATH BAZAAR_DATA=/data BAZAAR_HOST=0.0.0.0 BAZAAR_PORT=8080 BAZAAR_LOGS=stdout NODE_COMPILE_CACHE=
 USER 1000
 VOLUME /data

@@ -1,10 +1,59 @@
-# Run the shop on its own:
+# Open a store on HTTPS, and sign in (see docs/operations/docker.md):
+#   DOMAIN=shop.example docker compose up -d
+#   docker compose exec store bazaar login
+# Try the shop with sample products on port 8080:
 #   BAZAAR_TIME_ZONE=Europe/Berlin docker compose up shop
 # Store orders in PostgreSQL, where both the primary and the standby have each order before it is confirmed:
 #   DATABASE_PASSWORD=secret docker compose up shop-on-postgres
 services:
+  store:
+    build: &build { context: ., dockerfile: Containerfile }
+    # Without DOMAIN, the tag is invalid, so Compose prints it and stops before it touches a container. Marking the
+    # variable as required would also stop the services that don't need it.
+    image: "bazaar-store:${DOMAIN:- DOMAIN is missing. Run DOMAIN=shop.example docker compose up -d}"
+    pull_policy: never
+    restart: unless-stopped
+    stop_grace_period: 20s
+    networks: [proxy]
+    volumes: ["store:/data", "${BACKUP_DIR:-backups}:/backups"]
+    environment:
+      BAZAAR_PUBLIC_URL: https://${DOMAIN:-}
+      BAZAAR_TRUST_PROXY: &proxy-subnet ${PROXY_SUBNET:-10.213.87.0/28}
+      BAZAAR_PRODUCTS: none
+      BAZAAR_ORDERS: token
+      BAZAAR_BACKUP_TO: ${BAZAAR_BACKUP_TO:-${BACKUP_DIR:+/backups}}
+      # These are passed on if they're set in the shell or in .env.
+      BAZAAR_TIME_ZONE:
+      ADMIN_TOKEN:
+      AWS_ACCESS_KEY_ID:
+      AWS_SECRET_ACCESS_KEY:
+      AWS_SESSION_TOKEN:
+      AWS_REGION:
+      AWS_ENDPOINT_URL:
+      AWS_ENDPOINT_URL_S3:
+    read_only: true
+    mem_limit: 512m
+    # Unlike Docker's default driver, this one rotates its files.
+    logging: &logging { driver: local }
+
+  caddy:
+    image: docker.io/library/caddy:2
+    restart: unless-stopped
+    networks: [proxy]
+    ports: ["80:80", "443:443", "443:443/udp"]
+    volumes: ["certificates:/data"]
+    environment:
+      DOMAIN: ${DOMAIN:-}
+    configs: [{ source: caddyfile, target: /etc/caddy/Caddyfile }]
+    depends_on:
+      store: { condition: service_healthy }
+    logging: *logging
+
   shop: &shop
-    build: { context: ., dockerfile: Containerfile }
+    # With DOMAIN, these services start only by name. Without it, the profile is empty, which is Compose's default, so
+    # a plain `docker compose down` or `logs` includes them.
+    profiles: &without-domain ["${DOMAIN:+without-domain}"]
+    build: *build
     restart: unless-stopped
     ports: ["8080:8080"]
     volumes: ["shop:/data"]
@@ -25,6 +74,7 @@ services:
       standby: { condition: service_healthy }
 
   database: &database
+    profiles: *without-domain
     image: docker.io/library/postgres:17
     restart: unless-stopped
     environment: &credentials
@@ -51,11 +101,30 @@ services:
         chmod 700 "$$PGDATA"
         exec postgres
 
+networks:
+  # The store trusts the client IP addresses that this network forwards, so only Caddy shares it.
+  proxy:
+    ipam: { config: [{ subnet: *proxy-subnet }] }
+
 configs:
+  caddyfile:
+    content: |
+      {
+        admin off
+        skip_install_trust
+      }
+
+      {$$DOMAIN} {
+        reverse_proxy store:8080 {
+          # Requests wait while the store restarts, instead of failing.
+          lb_try_duration 10s
+        }
+      }
+
   with-standby:
     # Makes commits wait for the standby. This takes effect when the server restarts after initialization.
     content: |
       echo 'host replication all all scram-sha-256' >>"$$PGDATA/pg_hba.conf"
       psql --username bazaar --command "ALTER SYSTEM SET synchronous_standby_names = '*'"
 
-volumes: { shop, shop-on-postgres, database, standby }
+volumes: { store, backups, certificates, shop, shop-on-postgres, database, standby }

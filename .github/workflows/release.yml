@@ -1,4 +1,5 @@
 # A tag such as v1.2.3 publishes the npm package as a file of a GitHub release, and the image as ghcr.io/OWNER/REPOSITORY:1.2.3.
+# The image is built and tested on x86-64 and on ARM, and both go under that one name.
 name: release
 on:
   push:
@@ -13,7 +14,14 @@ jobs:
     uses: ./.github/workflows/ci.yml
 
   build:
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          # Node 20 is the oldest that users may have. The package is also tried on the Node 24 that comes with the
+          # dependencies, but that one is only for x86-64.
+          - { arch: amd64, runner: ubuntu-24.04, node: 20 }
+          - { arch: arm64, runner: ubuntu-24.04-arm, node: 24 }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
@@ -21,7 +29,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 20 # the oldest that users may have; the package is also tried on Node 24
+          node-version: ${{ matrix.node }}
       - name: Refuse a tag that differs from the version
         run: |
           version=$(node -p 'require("./package.json").version')
@@ -46,7 +54,7 @@ jobs:
         run: sudo env "PATH=$PATH" "IMAGE_FILE=$RUNNER_TEMP/release/image.tar" ./bin/bazaar test test/release/container.test.ts
       - uses: actions/upload-artifact@v4
         with:
-          name: release
+          name: ${{ matrix.arch }}
           path: ${{ runner.temp }}/release
 
   # Only this job may write, and it runs no code of the project or its dependencies.
@@ -61,15 +69,17 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v4
-        with:
-          name: release
+      - uses: actions/download-artifact@v4 # puts each artifact in a directory of its name
       - name: Publish the image
         run: |
           image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
-          docker load --input image.tar
-          docker tag localhost/bazaar "$image"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          docker push "$image"
+          for arch in amd64 arm64; do
+            docker load --input "$arch/image.tar"
+            docker tag localhost/bazaar "$image-$arch"
+            docker push "$image-$arch"
+          done
+          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
       - name: Publish the package
-        run: gh release create "$GITHUB_REF_NAME" ./*.tgz --verify-tag --generate-notes
+        # The package has no native code, so one build serves every processor.
+        run: gh release create "$GITHUB_REF_NAME" amd64/*.tgz --verify-tag --generate-notes

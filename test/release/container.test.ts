@@ -1,17 +1,18 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pollUntil } from '@bazaar/contract'
-import t from 'tap'
+import t, { type Test } from 'tap'
+import { type ComposeService, resolveCompose, toRunOptions } from '../support/compose.ts'
 import { findMissingPrograms, repoRoot, run } from '../support/exec.ts'
 import { findFreePort } from '../support/free-port.ts'
 import { createPackageTarball } from '../support/npm-pack.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Runs the image from `Containerfile` the way Docker would: without root, with 512 MB of memory, and with a read-only
-// file system apart from its volume.
-
-type Podman = (...args: string[]) => Promise<string>
+// file system apart from its volumes. The tests run in order, and the first one builds the image.
 
 /** This timeout only ends a hang. On a busy computer, a container can take minutes to start. */
 const startupTimeoutMs = 300_000
@@ -20,8 +21,19 @@ const startupTimeoutMs = 300_000
 const imageFile = process.env.IMAGE_FILE
 const skip = imageFile === undefined && getSkipReason()
 
+const missingComposeTools = findMissingPrograms('docker-compose', 'caddy', 'curl', 'ip', 'nsenter')
+const skipCompose = missingComposeTools.length > 0 && `needs ${missingComposeTools.join(', ')}`
+
 const directory = mkdtempSync(join(tmpdir(), 'bazaar-container-'))
 t.teardown(() => rmSync(directory, { recursive: true }))
+
+const limits = ['--ulimit', 'nofile=8192:8192']
+const runLimits = [...limits, '--ulimit', 'nproc=4096:4096']
+const globalOptions = ['--runtime', 'runc', '--root', join(directory, 'images'), '--runroot', join(directory, 'run')]
+const podman = (...args: string[]): Promise<string> => run('podman', [...globalOptions, ...args])
+
+/** For a name under `.localhost`, Caddy uses its internal certificate authority. */
+const domain = 'shop.localhost'
 
 /** Archives Node.js and Debian's essential programs with their libraries, as a substitute for the Node.js image. */
 const archiveSystemScript = `
@@ -32,27 +44,15 @@ const archiveSystemScript = `
   cp --parents --dereference $programs /usr/bin/env $libraries system && tar -cf system.tar -C system .`
 
 t.test('a shop runs in a container and keeps its orders when the container is killed', { skip }, async t => {
-  const limits = ['--ulimit', 'nofile=8192:8192']
-  const globalOptions = ['--runtime', 'runc', '--root', join(directory, 'images'), '--runroot', join(directory, 'run')]
-  const podman: Podman = (...args) => run('podman', [...globalOptions, ...args])
-  t.teardown(() => removeContainer(podman))
+  t.teardown(removeContainer)
 
-  if (imageFile === undefined) await buildImage(podman, limits)
+  if (imageFile === undefined) await buildImage()
   else await podman('load', '--input', imageFile)
 
   const port = await findFreePort()
   const url = `http://127.0.0.1:${port}`
   const settings = ['--env', `BAZAAR_PORT=${port}`, '--env', 'BAZAAR_HOST=127.0.0.1', '--network', 'host']
-  const options = [
-    '--read-only',
-    '--memory',
-    '512m',
-    '--volume',
-    'data:/data',
-    ...limits,
-    '--ulimit',
-    'nproc=4096:4096',
-  ]
+  const options = ['--read-only', '--memory', '512m', '--volume', 'data:/data', ...runLimits]
 
   await podman('run', '--detach', '--name', 'shop', ...options, ...settings, 'bazaar')
 
@@ -79,6 +79,110 @@ t.test('a shop runs in a container and keeps its orders when the container is ki
   t.match(await orderResponse.json(), { data: { name: 'Tux' } }, 'the order is still there')
 })
 
+t.test('with DOMAIN, Compose starts only the store and Caddy', { skip: skipCompose }, async t => {
+  const { services, networks } = await resolveCompose({ DOMAIN: domain })
+  const { store, caddy } = services
+  t.strictSame(Object.keys(services).sort(), ['caddy', 'store'])
+
+  const publishedPorts = caddy?.ports?.map(({ published, protocol }) => `${published}/${protocol}`)
+  t.strictSame(publishedPorts, ['80/tcp', '443/tcp', '443/udp'])
+  t.equal(store?.ports, undefined, 'the store is reachable only through Caddy')
+  t.match(caddy?.volumes, [{ source: 'certificates', target: '/data' }])
+
+  t.strictSame([store?.networks, caddy?.networks], [{ proxy: null }, { proxy: null }])
+  t.strictSame(networks.proxy?.ipam.config, [{ subnet: store?.environment.BAZAAR_TRUST_PROXY }])
+  t.equal(store?.environment.BAZAAR_BACKUP_TO, '', 'backups are left to the admin')
+
+  const onDisk = await resolveCompose({ DOMAIN: domain, BACKUP_DIR: '/mnt/disk' })
+  t.match(onDisk.services.store, {
+    environment: { BAZAAR_BACKUP_TO: '/backups' },
+    volumes: [{ source: 'store' }, { source: '/mnt/disk', target: '/backups' }],
+  })
+
+  const bucket = { BAZAAR_BACKUP_TO: 's3://backups/shop', AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' }
+  t.has((await resolveCompose({ DOMAIN: domain, ...bucket })).services.store?.environment, bucket)
+})
+
+t.test('without DOMAIN, only the store is unusable', { skip: skipCompose }, async t => {
+  const { services } = await resolveCompose({})
+  t.match(services.store?.image, ': DOMAIN is missing')
+  t.ok(services.shop, 'a plain "down" includes the other services')
+
+  const simple = await resolveCompose({}, 'shop')
+  t.strictSame(Object.keys(simple.services), ['shop'])
+  t.match(simple.services.shop, { ports: [{ published: '8080' }], volumes: [{ source: 'shop', target: '/data' }] })
+
+  const onPostgres = await resolveCompose({ DATABASE_PASSWORD: 'secret' }, 'shop-on-postgres')
+  const volumes = Object.values(onPostgres.services).map(({ volumes }) => volumes[0]?.source)
+  t.strictSame(volumes.sort(), ['database', 'shop-on-postgres', 'standby'])
+})
+
+t.test("Compose's store sells behind Caddy, backs up, and is restored", { skip: skip || skipCompose }, async t => {
+  t.teardown(removeContainer)
+  const { services, configs } = await resolveCompose({ DOMAIN: domain, BAZAAR_BACKUP_TO: '/backups' })
+  const store = services.store as ComposeService
+  const options = [...toRunOptions(store), ...runLimits, '--network', 'none']
+
+  // Caddy and the client join the container's network, which has no route to anywhere else.
+  await podman('run', '--detach', '--name', 'shop', ...options, 'bazaar')
+  const inNetwork = ['--net', '--target', (await podman('inspect', '--format', '{{.State.Pid}}', 'shop')).trim()]
+  const storeAddress = String(store.environment.BAZAAR_TRUST_PROXY).replace(/0\/\d+$/, '2')
+  await run('nsenter', [...inNetwork, 'ip', 'address', 'add', storeAddress, 'dev', 'lo'])
+
+  const caddyfile = String(configs?.caddyfile?.content).replace('store:8080', `${storeAddress}:8080`)
+  const rootCertificate = startCaddy(t, inNetwork, caddyfile)
+  const curl = (path: string, ...args: string[]) => {
+    const connection = ['--noproxy', '*', '--cacert', rootCertificate, '--resolve', `${domain}:443:127.0.0.1`]
+    return run('nsenter', [...inNetwork, 'curl', '-sS', ...connection, ...args, `https://${domain}${path}`])
+  }
+
+  const isReady = async () => (await curl('/ready', '--fail').catch(() => null)) !== null
+  t.ok(await pollUntil(isReady, startupTimeoutMs), 'the store responds over HTTPS')
+
+  const link = (await podman('exec', 'shop', 'bazaar', 'login')).trim()
+  const [signInUrl, code = ''] = link.split('#code=')
+  t.equal(signInUrl, `https://${domain}/shop`)
+  t.notMatch(await podman('logs', 'shop'), '#code=', 'no sign-in link is in the logs')
+
+  const session = JSON.parse(await curl('/sessions', '--json', JSON.stringify({ code })))
+  const asOwner = async (path: string, ...args: string[]) =>
+    JSON.parse(await curl(path, '--oauth2-bearer', session.data.token, ...args)).data
+  t.strictSame(await asOwner('/products'), [], 'there are no sample products')
+
+  await asOwner('/products/LP', '-X', 'PUT', '--json', '{"price":24,"quantity":5}')
+  const order = ['--json', '{"name":"LP","quantity":1}']
+  t.match(await curl('/orders', ...order), 'UNAUTHORIZED')
+  t.match(await asOwner('/orders', ...order), { number: 1 })
+
+  const waitForBackup = () =>
+    waitFor('the backup', async () => {
+      const destination = (await asOwner('/backups'))?.destinations[0]
+      return destination?.isRunning === false ? destination : null
+    })
+  await waitForBackup()
+  await asOwner('/backups/run', '-X', 'POST')
+  t.has(await waitForBackup(), { location: '/backups', lastError: null })
+
+  await podman('rm', '--force', 'shop')
+  await podman('volume', 'rm', 'store')
+  t.match(await podman('run', '--name', 'shop', ...options, 'bazaar', 'restore', '/backups'), 'restored 1 order')
+})
+
+/** Runs Caddy until the test ends. Returns the path at which it will save its root certificate. */
+function startCaddy(t: Test, nsenterOptions: readonly string[], caddyfile: string): string {
+  const home = mkdtempSync(join(tmpdir(), 'bazaar-caddy-'))
+  writeFileSync(join(home, 'Caddyfile'), caddyfile)
+
+  const env = { PATH: process.env.PATH, HOME: home, XDG_DATA_HOME: home, DOMAIN: domain }
+  const caddy = spawn('nsenter', [...nsenterOptions, 'caddy', 'run'], { cwd: home, env, stdio: 'ignore' })
+  t.teardown(async () => {
+    if (caddy.kill('SIGKILL')) await once(caddy, 'exit')
+    rmSync(home, { recursive: true })
+  })
+
+  return join(home, 'caddy/pki/authorities/local/root.crt')
+}
+
 function getSkipReason(): string | false {
   if (process.getuid?.() !== 0) return 'needs root'
 
@@ -86,7 +190,7 @@ function getSkipReason(): string | false {
   return missingPrograms.length > 0 && `needs ${missingPrograms.join(', ')}`
 }
 
-async function buildImage(podman: Podman, limits: readonly string[]): Promise<void> {
+async function buildImage(): Promise<void> {
   const [tarball] = await Promise.all([
     createPackageTarball(directory),
     run('sh', ['-ec', archiveSystemScript, 'sh', process.execPath], { cwd: directory }),
@@ -111,7 +215,7 @@ async function buildImage(podman: Podman, limits: readonly string[]): Promise<vo
   await podman('build', ...buildOptions, ...imageOptions, '--file', join(context, 'Containerfile'), context)
 }
 
-async function removeContainer(podman: Podman): Promise<void> {
+async function removeContainer(): Promise<void> {
   await podman('rm', '--force', '--ignore', 'shop')
 
   // Podman's cleanup process runs a little longer, and it mounts the image storage again.
