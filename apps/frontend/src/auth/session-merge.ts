@@ -70,6 +70,8 @@ function listUpdates(signIns: readonly SignIn[], records: ReadonlyMap<string, Sh
   const kept = new Map(signIns.map(signIn => [getSignInPath(signIn), signIn]))
 
   for (const [path, signIn] of kept) {
+    if (!isSession(signIn) && signIn.isLocal) continue
+
     const shared = records.get(path)
     if (shared === undefined || (shared !== null && isAhead(signIn, shared))) updates.set(path, omitLocalFields(signIn))
   }

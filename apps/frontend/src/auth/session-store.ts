@@ -41,6 +41,8 @@ export interface StoredSession {
 export interface Invitation extends Pick<StoredSession, 'digest' | 'of' | 'name' | 'isWall' | 'isShared'> {
   /** When the link expires, in Unix milliseconds. */
   readonly until: number
+  /** True if the link stays out of the records, and so works only on this server. Its session is shared as usual. */
+  readonly isLocal?: true
 }
 
 export interface SessionFile {
@@ -96,7 +98,7 @@ export class SessionStore {
         preconfigured?.digest === hashToken(code) ? takePreconfigured(file, preconfigured) : takeInvitation(file, code)
       if (invitation === undefined) throw new BazaarError('UNAUTHORIZED', 'this link was used already or has expired')
 
-      const { until: _, digest: linkDigest, ...grant } = invitation
+      const { until: _, isLocal: __, digest: linkDigest, ...grant } = invitation
       const id = generateToken().slice(0, sessionIdLength)
       sessions.push({ ...grant, id, digest: secretHash, linkDigest, since: Date.now(), device })
       pruneSessions(file, Date.now())

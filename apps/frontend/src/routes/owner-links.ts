@@ -22,13 +22,17 @@ export function registerOwnerLinkRoute(
   const sessions = new SessionStore(dataDirectory)
 
   internalApp.post('/owner-links', { schema: { body: OwnerLinkRequest } }, async ({ body }) => {
+    const { validFor, isRoutine, isForProjector } = body
+
     // The owner's token may have just been renewed.
     await access.reload()
 
-    const until = Date.now() + body.validFor * 1000
-    const invitation = { of: access.ownerTokenHash, name: null, until, isWall: body.isForProjector }
-    const code = await sessions.createInvitation(invitation, { isRoutine: body.isRoutine })
-    await access.publish()
+    const until = Date.now() + validFor * 1000
+    const invitation = { of: access.ownerTokenHash, name: null, until, isWall: isForProjector }
+
+    // Every start asks for a routine link, and merely starting a shop must not write to its log.
+    const code = await sessions.createInvitation({ ...invitation, isLocal: isRoutine || undefined }, { isRoutine })
+    if (!isRoutine) await access.publish()
 
     return { data: { code } }
   })

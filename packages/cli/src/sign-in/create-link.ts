@@ -16,7 +16,7 @@ const retryTimeoutMs = 15_000
 const containerMarkers = ['/.dockerenv', '/run/.containerenv']
 
 interface LocalLinkOptions {
-  /** True if nobody has asked for the link. It then never writes the shop's first record, which prevents a rollback. */
+  /** True if nobody has asked for the link. It then works only on this server, and leaves a rollback possible. */
   isRoutine?: boolean
   validForSeconds?: number
   /** Whether a classroom shop also gets a link for its projector view. */
