@@ -88,6 +88,12 @@ t.test('two servers on PostgreSQL share who may do what', { skip: postgresSkipRe
     t.equal((await a.request('POST', '/sessions', { code: link.code })).status, 401)
   })
 
+  await t.test('a link from bazaar login on the standby works on the active server', async t => {
+    const code = /#code=(\S+)/.exec(await b.runOrThrow('login'))?.[1]
+    await waitFor('the link to be shared', async () => (await a.request('POST', '/sessions', { code })).status === 200)
+    t.equal((await a.request('POST', '/sessions', { code })).status, 401)
+  })
+
   await t.test('changes on a stopped server reach the other one when it starts', async t => {
     const removed = await b.addToken('removed')
     await b.runOrThrow('down')

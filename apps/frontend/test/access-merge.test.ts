@@ -104,6 +104,12 @@ tap.test("a session whose record was deleted doesn't come back, except in a rest
   t.strictSame(merge([shared], [], []).updates, new Map([[path, session]]))
 })
 
+tap.test('a local link stays out of the records, but its session is shared', async t => {
+  const { invitations, updates } = merge([], [{ ...link, isLocal: true }], [otherLink])
+  t.strictSame([invitations.length, updates.size], [2, 0])
+  t.strictSame(merge([session], [], [otherLink]).updates, new Map([[path, session]]))
+})
+
 tap.test('expired records are deleted, except for the last one', async t => {
   t.strictSame(merge([], [], [link, otherLink], link.until).updates, new Map([[path, null]]))
 })
