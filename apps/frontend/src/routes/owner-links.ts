@@ -8,7 +8,7 @@ import { SessionStore } from '../auth/session-store.ts'
 const OwnerLinkRequest = strictObject({
   validFor: DurationSeconds,
   isRoutine: Type.Boolean(),
-  isForProjector: Type.Optional(Type.Literal(true)),
+  includesProjector: Type.Boolean(),
 })
 
 /**
@@ -17,23 +17,25 @@ const OwnerLinkRequest = strictObject({
  */
 export function registerOwnerLinkRoute(
   internalApp: Service,
-  { dataDirectory, access }: Pick<AppDeps, 'dataDirectory' | 'access'>,
+  { dataDirectory, access, getClassroomUrl }: Pick<AppDeps, 'dataDirectory' | 'access' | 'getClassroomUrl'>,
 ): void {
   const sessions = new SessionStore(dataDirectory)
 
   internalApp.post('/owner-links', { schema: { body: OwnerLinkRequest } }, async ({ body }) => {
-    const { validFor, isRoutine, isForProjector } = body
+    const { validFor, isRoutine, includesProjector } = body
 
     // The owner's token may have just been renewed.
     await access.reload()
 
-    const until = Date.now() + validFor * 1000
-    const invitation = { of: access.ownerTokenHash, name: null, until, isWall: isForProjector }
-
     // Every start asks for a routine link, and merely starting a shop must not write to its log.
-    const code = await sessions.createInvitation({ ...invitation, isLocal: isRoutine || undefined }, { isRoutine })
+    const until = Date.now() + validFor * 1000
+    const invitation = { of: access.ownerTokenHash, name: null, until, isLocal: isRoutine || undefined }
+    const createCode = (isWall?: true) => sessions.createInvitation({ ...invitation, isWall }, { isRoutine })
+
+    const code = await createCode()
+    const projectorCode = includesProjector && getClassroomUrl !== null ? await createCode(true) : undefined
     if (!isRoutine) await access.publish()
 
-    return { data: { code } }
+    return { data: { code, projectorCode } }
   })
 }

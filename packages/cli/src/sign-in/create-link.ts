@@ -4,7 +4,7 @@ import { connect } from 'node:tls'
 import { type Requester, RetryingRequester } from '@bazaar/client'
 import { ClusterError, connectCluster, formatShopCommand, getServiceName, type SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
-import { isClassroomShop, socketPath } from '@bazaar/data-directory'
+import { socketPath } from '@bazaar/data-directory'
 import { formatErrorForTerminal } from '../terminal/command.ts'
 import { enterDataDirectory } from '../terminal/options.ts'
 import { buildSignInLink, introduceSignInLink, linkLifetimeMinutes, type SignInLink } from './link-text.ts'
@@ -14,6 +14,8 @@ const retryTimeoutMs = 15_000
 
 /** Docker creates the first of these files in every container, and Podman the second. */
 const containerMarkers = ['/.dockerenv', '/run/.containerenv']
+
+type SignInCodes = { code: string; projectorCode?: string }
 
 interface LocalLinkOptions {
   /** True if nobody has asked for the link. It then works only on this server, and leaves a rollback possible. */
@@ -43,8 +45,8 @@ export async function createLocalSignInLink(
   { isRoutine = false, validForSeconds = linkLifetimeMinutes * 60, includesProjector = true }: LocalLinkOptions = {},
 ): Promise<SignInLink> {
   const status = await connectCluster(enterDataDirectory(dataPath)).status()
-  const request = { validFor: validForSeconds, isRoutine }
-  const code = await requestLocalCode(status, request)
+  const request = { validFor: validForSeconds, isRoutine, includesProjector }
+  const { code, projectorCode } = await requestLocalCodes(status, request)
   const { publicUrl, address } = await withRequester(status.url, undefined, shop => fetchShopUrls(shop, ''))
   const needsCertificateUrl = publicUrl === undefined && status.url.startsWith('https:')
 
@@ -57,8 +59,7 @@ export async function createLocalSignInLink(
     isOverSsh: process.env.SSH_CONNECTION !== undefined,
   })
 
-  if (includesProjector && isClassroomShop(status.data)) {
-    const projectorCode = await requestLocalCode(status, { ...request, isForProjector: true })
+  if (projectorCode !== undefined) {
     link.notes.push(`Projector view: ${link.url.replace(/shop#.*/, `class#code=${projectorCode}`)}`)
   }
 
@@ -71,7 +72,7 @@ export function createRemoteSignInLink(url: string, ownerToken: string): Promise
   const basePath = url.slice(origin.length)
 
   return withRequester(origin, ownerToken, async shop => {
-    const code = await requestCode(shop, `${basePath}/invitations`, { validFor: linkLifetimeMinutes * 60 })
+    const { code } = await requestCodes(shop, `${basePath}/invitations`, { validFor: linkLifetimeMinutes * 60 })
     const { publicUrl } = await fetchShopUrls(shop, basePath)
     return buildSignInLink(code, { url, publicUrl })
   })
@@ -83,7 +84,7 @@ export function isStdoutJournal(): boolean {
   return process.env.JOURNAL_STREAM === `${dev}:${ino}`
 }
 
-async function requestLocalCode(status: SupervisorStatus, body: object): Promise<string> {
+async function requestLocalCodes(status: SupervisorStatus, body: object): Promise<SignInCodes> {
   const { data: dataDirectory, processes } = status
   const [frontend] = processes.filter(
     ({ name, machine }) => getServiceName(name) === 'frontend' && machine === status.machine,
@@ -92,7 +93,7 @@ async function requestLocalCode(status: SupervisorStatus, body: object): Promise
 
   try {
     const socket = socketPath(dataDirectory, name)
-    return await withRequester(socket, undefined, internalApi => requestCode(internalApi, '/owner-links', body))
+    return await withRequester(socket, undefined, internalApi => requestCodes(internalApi, '/owner-links', body))
   } catch (error) {
     if (!(error instanceof BazaarError)) {
       const advice = `check it with: ${formatShopCommand(dataDirectory, 'status')}`
@@ -105,9 +106,9 @@ async function requestLocalCode(status: SupervisorStatus, body: object): Promise
   }
 }
 
-async function requestCode(requester: Requester, path: string, body: object): Promise<string> {
+async function requestCodes(requester: Requester, path: string, body: object): Promise<SignInCodes> {
   const response = await requester.call('POST', path, JSON.stringify(body), { isSlow: true })
-  return (response.body as { data: { code: string } }).data.code
+  return (response.body as { data: SignInCodes }).data
 }
 
 type ShopUrls = { publicUrl?: string; address?: string }
