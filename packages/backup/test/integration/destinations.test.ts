@@ -103,12 +103,14 @@ t.test('a directory', async t => {
 
   const skip = spawnSync('unshare', ['--map-root-user', '--mount', 'true']).status !== 0 && 'no mount namespaces'
   await t.test('a full disk is explained, and gets its space back', { skip }, async t => {
+    const moduleUrl = new URL('../../src/destinations/directory-destination.ts', import.meta.url)
     const script = `
       import { readdirSync } from 'node:fs'
-      import { DirectoryDestination } from '${new URL('../../src/destinations/directory-destination.ts', import.meta.url)}'
+      import { DirectoryDestination } from '${moduleUrl}'
 
       const path = process.argv[1]
-      await new DirectoryDestination(path).put('large', [Buffer.alloc(${MiB})]).catch(error => console.log(error.message))
+      const destination = new DirectoryDestination(path)
+      await destination.put('large', [Buffer.alloc(${MiB})]).catch(error => console.log(error.message))
       console.log(readdirSync(path))`
     const command = 'mount -t tmpfs -o size=64k tmpfs "$0" && exec "$1" --input-type=module -e "$2" "$0"'
 

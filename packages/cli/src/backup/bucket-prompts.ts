@@ -1,7 +1,7 @@
 import { DestinationError, parseDestination, parseS3Settings, readS3Variables, type S3Config } from '@bazaar/backup'
 import { promptUser } from '../terminal/prompt.ts'
 
-/** Takes the bucket's settings from the environment. On a terminal, asks for missing keys, since sudo drops variables. */
+/** Reads the bucket's settings from variables. On a terminal, it asks for missing ones, because sudo drops them. */
 export async function resolveBucket(url: string): Promise<S3Config> {
   const known = readS3Variables(process.env)
   const hasKey = known.accessKeyId !== '' && known.secretAccessKey !== ''

@@ -29,6 +29,7 @@ export interface UnlockResult {
   readonly messages: string[]
 }
 
+/** Give it every body of a backup, and then call `unlock`. */
 export class BackupSecretsCheck {
   /** A backup has the bodies before the records that say what they are, so the start of each one is kept. */
   readonly #headsByBodyId = new Map<string, Buffer>()
@@ -43,7 +44,8 @@ export class BackupSecretsCheck {
     const keys = records.listBackedUp().filter(key => secrets.some(secret => this.#isEncryptedWith(secret, key)))
 
     if (keys.length === 0 && trailer.secrets?.encrypted === undefined) {
-      const reason = `the backup has no secrets, because the owner's token had fewer than ${minBackupTokenLength} characters`
+      const cause = `the owner's token had fewer than ${minBackupTokenLength} characters`
+      const reason = `the backup has no secrets, because ${cause}`
       return { ownerToken: null, messages: secrets.length === 0 ? [] : [`${reason}; ${describeSteps(secrets)}`] }
     }
 
