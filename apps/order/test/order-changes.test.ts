@@ -444,3 +444,27 @@ t.test('a cancellation frees up the purchase limit for the next order in the sam
   const batch = await execute({ type: 'change', key: 'b', number: 1, change: { state: 'cancelled' } }, order('c'))
   t.match(batch, [{ record: { state: 'cancelled' } }, { record: { number: 2 } }])
 })
+
+t.test('a batch counts purchase limits as if its commands had been committed one by one', async t => {
+  const order = (key: string, quantity: number): Command => {
+    return { type: 'order', key, lines: [{ name: 'Ticket', quantity }], customer: 'ann', hold: 60 }
+  }
+  const limit = (key: string, perCustomer: number | null): Command => {
+    return { type: 'product', key, name: 'Ticket', price: testPrice, perCustomer }
+  }
+  const cancel: Command = { type: 'change', key: 'cancel', number: 1, change: { state: 'cancelled' } }
+  const grow: Command = { type: 'change', key: 'grow', number: 1, change: { lines: [{ name: 'Ticket', quantity: 3 }] } }
+
+  const older = await createShop({ Ticket: 9 })
+  for (const command of [order('a', 2), limit('on', 2), grow]) await older.executeOne(command)
+  t.match(
+    await older.execute(cancel, order('b', 2)),
+    [{ record: { state: 'cancelled' } }, { record: { number: 2 } }],
+    'an order that is older than the limit frees the units that were added to it',
+  )
+
+  const lifted = await createShop({ Ticket: 9 })
+  await lifted.executeOne(limit('on', 2))
+  const results = await lifted.execute(limit('off', null), order('a', 2), limit('on again', 2), order('b', 1))
+  t.match(results[3], { error: { reason: 'CUSTOMER_LIMIT' } }, 'an order counts while the limit is lifted')
+})

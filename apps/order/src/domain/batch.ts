@@ -15,7 +15,7 @@ import {
 } from '@bazaar/contract'
 import { upgradingError } from './errors.ts'
 import type { Ledger } from './ledger.ts'
-import { BatchPurchaseLimits } from './purchase-limits.ts'
+import { PurchaseLimits } from './purchase-limits.ts'
 import { type InventoryItem, toPublicProduct } from './stock-table.ts'
 
 /** The size limit for a log entry's payload, in bytes. The rest of the line holds the index, term and checksum. */
@@ -51,7 +51,7 @@ export class Batch {
   readonly #formatPolicy: LogFormatPolicy
   readonly #products = new Map<string, Readonly<InventoryItem>>()
   readonly #orders = new Map<number, LoggedOrder>()
-  readonly purchaseLimits: BatchPurchaseLimits
+  readonly purchaseLimits: PurchaseLimits
   /** The versions of the records that this batch has written, by path. 0 for a deleted record. */
   readonly recordVersions = new Map<string, number>()
   /** The log indexes of this batch's `records` entries, by idempotency key. */
@@ -67,7 +67,7 @@ export class Batch {
     this.ledger = ledger
     this.now = now
     this.#formatPolicy = formatPolicy
-    this.purchaseLimits = new BatchPurchaseLimits(ledger.purchaseLimits)
+    this.purchaseLimits = new PurchaseLimits(ledger.purchaseLimits)
     this.format = ledger.format
     this.productCount = ledger.stock.size
     this.#lastOrderNumber = ledger.lastOrderNumber

@@ -74,7 +74,9 @@ function acceptProductEvent(batch: Batch, event: ProductLogEvent): Decision {
 
   if (existing === null) batch.productCount++
   batch.setProduct(event.name, product)
-  if (event.perCustomer !== undefined) batch.purchaseLimits.setLimit(event.name, event.perCustomer)
+  if (event.perCustomer !== undefined) {
+    batch.purchaseLimits.setLimit(event.name, event.perCustomer, batch.nextOrderNumber)
+  }
 
   return decision
 }

@@ -18,18 +18,20 @@ interface Limit {
 /** Holds purchase limits such as "2 per customer", and counts the units that each customer has reserved or bought. */
 export class PurchaseLimits {
   readonly #limits = new Map<string, Limit>()
+  readonly #committed: PurchaseLimits | null
 
-  getLimit(name: string): number | null {
-    return this.#limits.get(name)?.perCustomer ?? null
+  /** A batch passes the ledger's limits, and then stores only its own changes on top of them. */
+  constructor(committed: PurchaseLimits | null = null) {
+    this.#committed = committed
   }
 
-  appliesToOrder(name: string, orderNumber: number): boolean {
-    const limit = this.#limits.get(name)
-    return limit !== undefined && orderNumber >= limit.firstOrder
+  getLimit(name: string): number | null {
+    return this.#findLimit(name)?.perCustomer ?? null
   }
 
   getCustomerUnits(name: string, customer: string): number {
-    return this.#limits.get(name)?.unitsByCustomer.get(customer) ?? 0
+    const units = this.#limits.get(name)?.unitsByCustomer.get(customer)
+    return units ?? this.#committed?.getCustomerUnits(name, customer) ?? 0
   }
 
   /**
@@ -37,71 +39,9 @@ export class PurchaseLimits {
    * exempt.
    */
   setLimit(name: string, perCustomer: number | null, nextOrderNumber: number): void {
-    const limit = this.#limits.get(name)
-    if (limit !== undefined) {
-      limit.perCustomer = perCustomer
-    } else if (perCustomer !== null) {
-      this.#limits.set(name, {
-        perCustomer,
-        firstOrder: nextOrderNumber,
-        unitsByCustomer: new Map(),
-        unitsAddedToExemptOrders: new Map(),
-      })
-    }
-  }
-
-  /** Counts an order's units toward its customer's purchase limits. Returned items no longer count, even if damaged. */
-  recordOrder({ customer, number, lines, broken: damagedUnits }: OrderLogEvent): void {
-    if (customer === undefined) return
-    for (const [index, { name, stock }] of lines.entries()) {
-      const limit = this.#limits.get(name)
-      if (limit === undefined) continue
-      addCustomerUnits(limit, number, customer, getCustomerDelta(stock, damagedUnits?.[index]))
-    }
-  }
-}
-
-/** The change in a customer's units: what leaves the stock, minus damaged returns, which never reach the stock. */
-function getCustomerDelta(stockDelta: number, damagedUnits = 0): number {
-  return -stockDelta - damagedUnits
-}
-
-function addCustomerUnits(limit: Limit, orderNumber: number, customer: string, delta: number): void {
-  const { firstOrder, unitsByCustomer, unitsAddedToExemptOrders } = limit
-
-  // An exempt order can give back only as many units as were counted for it.
-  let countedDelta = delta
-  if (orderNumber < firstOrder) {
-    const addedUnits = unitsAddedToExemptOrders.get(orderNumber) ?? 0
-    countedDelta = Math.max(delta, -addedUnits)
-    unitsAddedToExemptOrders.set(orderNumber, addedUnits + countedDelta)
-  }
-
-  const total = (unitsByCustomer.get(customer) ?? 0) + countedDelta
-  if (total === 0) unitsByCustomer.delete(customer)
-  else unitsByCustomer.set(customer, total)
-}
-
-const toPendingKey = (name: string, customer: string | undefined): string => `${name}\n${customer}`
-
-/** Like `PurchaseLimits`, but also counts the commands of the current batch, which are not committed yet. */
-export class BatchPurchaseLimits {
-  readonly #committed: PurchaseLimits
-  readonly #limits = new Map<string, number | null>()
-  /** The units ordered by commands that are not committed yet, by product and customer. */
-  readonly #pendingUnits = new Map<string, number>()
-
-  constructor(committed: PurchaseLimits) {
-    this.#committed = committed
-  }
-
-  setLimit(name: string, perCustomer: number | null): void {
-    this.#limits.set(name, perCustomer)
-  }
-
-  getLimit(name: string): number | null {
-    const limit = this.#limits.get(name)
-    return limit === undefined ? this.#committed.getLimit(name) : limit
+    const limit = this.#findWritableLimit(name)
+    if (limit !== undefined) limit.perCustomer = perCustomer
+    else if (perCustomer !== null) this.#addLimit(name, perCustomer, nextOrderNumber)
   }
 
   /**
@@ -117,8 +57,7 @@ export class BatchPurchaseLimits {
       if (limit === null) continue
       if (customer === undefined) throw customerRequiredError(name, limit)
 
-      const pendingUnits = this.#pendingUnits.get(toPendingKey(name, customer)) ?? 0
-      const currentUnits = this.#committed.getCustomerUnits(name, customer) + pendingUnits
+      const currentUnits = this.getCustomerUnits(name, customer)
       const requestedUnits = -stock
       if (currentUnits + requestedUnits <= limit) continue
 
@@ -128,19 +67,51 @@ export class BatchPurchaseLimits {
     }
   }
 
-  /** Updates how much of each purchase limit the customer has used, after an order or a return was accepted. */
-  recordOrder({ customer, number: orderNumber, lines, broken: damagedUnits }: OrderLogEvent): void {
-    for (const [index, { name, stock: stockDelta }] of lines.entries()) {
-      const hasLimit = this.getLimit(name) !== null
-      if (!hasLimit) continue
+  /** Counts an order's units toward its customer's purchase limits. Returned items no longer count, even if damaged. */
+  recordOrder({ customer, number, lines, broken: damagedUnits }: OrderLogEvent): void {
+    if (customer === undefined) return
 
-      const delta = getCustomerDelta(stockDelta, damagedUnits?.[index])
-      const releasesUnits = delta < 0
-      // An order that is older than the limit didn't count toward it, so giving up its units frees nothing.
-      if (releasesUnits && !this.#committed.appliesToOrder(name, orderNumber)) continue
+    for (const [index, { name, stock }] of lines.entries()) {
+      const limit = this.#findWritableLimit(name)
+      if (limit === undefined) continue
 
-      const key = toPendingKey(name, customer)
-      this.#pendingUnits.set(key, (this.#pendingUnits.get(key) ?? 0) + delta)
+      // The customer gets what leaves the stock, and loses damaged returns too, although those never reach the stock.
+      let change = -stock - (damagedUnits?.[index] ?? 0)
+
+      // An exempt order can free only as many units as were counted for it.
+      if (number < limit.firstOrder) {
+        const addedUnits = this.#getUnitsAddedToExemptOrder(name, number)
+        change = Math.max(change, -addedUnits)
+        limit.unitsAddedToExemptOrders.set(number, addedUnits + change)
+      }
+
+      // A batch keeps a zero, which hides the committed count.
+      const total = this.getCustomerUnits(name, customer) + change
+      if (total === 0 && this.#committed === null) limit.unitsByCustomer.delete(customer)
+      else limit.unitsByCustomer.set(customer, total)
     }
+  }
+
+  #findLimit(name: string): Limit | undefined {
+    const limit = this.#limits.get(name)
+    return limit !== undefined || this.#committed === null ? limit : this.#committed.#findLimit(name)
+  }
+
+  #findWritableLimit(name: string): Limit | undefined {
+    const limit = this.#findLimit(name)
+    if (limit === undefined || this.#limits.has(name)) return limit
+    return this.#addLimit(name, limit.perCustomer, limit.firstOrder)
+  }
+
+  #addLimit(name: string, perCustomer: number | null, firstOrder: number): Limit {
+    const limit: Limit = { perCustomer, firstOrder, unitsByCustomer: new Map(), unitsAddedToExemptOrders: new Map() }
+    this.#limits.set(name, limit)
+    return limit
+  }
+
+  #getUnitsAddedToExemptOrder(name: string, orderNumber: number): number {
+    const units = this.#limits.get(name)?.unitsAddedToExemptOrders.get(orderNumber)
+    if (units !== undefined || this.#committed === null) return units ?? 0
+    return this.#committed.#getUnitsAddedToExemptOrder(name, orderNumber)
   }
 }
