@@ -10,11 +10,15 @@ const checkIntervalMs = 10
  */
 const maxLeaderlessMs = 4300
 
-/** A lossy network also loses votes, so elections may take this many times longer. The longest took 6,200 ms. */
+/** A lossy network loses votes and entries, so progress may be this much slower. The longest election took 6,200 ms. */
 const lossyNetworkFactor = 2
 
 /** A network that loses more than this share of its messages counts as lossy. */
 const lossyThreshold = 0.01
+
+/** How many times longer than usual the shop may take to make progress on this run's network. */
+export const getLivenessFactor = ({ network }: World): number =>
+  network.quality.lossRate > lossyThreshold ? lossyNetworkFactor : 1
 
 /** A leader that belongs to a healthy, connected majority, and since when it has. */
 export interface ActiveLeader {
@@ -39,7 +43,7 @@ export class LeaderMonitor {
   constructor(world: World, supervisor: SimulatedSupervisor) {
     this.#world = world
     this.#supervisor = supervisor
-    this.#limitMs = maxLeaderlessMs * (world.network.quality.lossRate > lossyThreshold ? lossyNetworkFactor : 1)
+    this.#limitMs = maxLeaderlessMs * getLivenessFactor(world)
     this.#majorities = combinations(world.replicas, Math.floor(world.replicas.length / 2) + 1)
     this.#lastUnhealthyAt = this.#majorities.map(() => 0)
   }

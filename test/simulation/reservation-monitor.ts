@@ -1,5 +1,5 @@
 import type { LogEntry } from '@bazaar/contract'
-import type { LeaderMonitor } from './leader-monitor.ts'
+import { getLivenessFactor, type LeaderMonitor } from './leader-monitor.ts'
 import type { World } from './world.ts'
 
 const checkIntervalMs = 10
@@ -52,7 +52,7 @@ export class ReservationMonitor {
     const canExpireSince = Math.max(activeLeader.since, wallClocks.lastAdjustedAt(activeLeader.leader))
     for (const [number, { until, seenAt }] of this.#reservations) {
       const overdueMs = Math.min(leaderTime - until, scheduler.now - Math.max(canExpireSince, seenAt))
-      if (overdueMs <= maxOverdueMs) continue
+      if (overdueMs <= maxOverdueMs * getLivenessFactor(this.#world)) continue
       safetyMonitor.reportViolation(
         `liveness: order ${number} is still reserved ${Math.round(overdueMs)} ms after its deadline, while ${activeLeader.leader} leads`,
       )
