@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { bazaarCommand } from '@bazaar/cluster'
 import { maxPort, toFlagName } from '@bazaar/contract'
 import { parseColumnOptions } from '../products/product-file.ts'
-import { printSignInLink } from '../sign-in/create-link.ts'
+import { printOwnerSignInLink } from '../sign-in/create-link.ts'
 import { readSiteDomain } from '../systemd/caddy.ts'
 import {
   parseEnvironmentFile,
@@ -69,7 +69,7 @@ export const serviceCommand = defineCommand({
 
     const plan = planService(args)
     await installService(plan)
-    await printSignInLink(plan.unit.dataDirectory)
+    await printOwnerSignInLink(plan.unit.dataDirectory)
   },
 })
 

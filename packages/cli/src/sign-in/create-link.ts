@@ -26,7 +26,7 @@ interface LocalLinkOptions {
 }
 
 /** Ends a command that has started a shop with a sign-in link. Never throws, because the shop runs either way. */
-export async function printSignInLink(dataDirectory: string, options: LocalLinkOptions = {}): Promise<void> {
+export async function printOwnerSignInLink(dataDirectory: string, options: LocalLinkOptions = {}): Promise<void> {
   const hint = `To sign in, run: ${formatShopCommand(dataDirectory, 'login')}`
 
   if (isStdoutJournal()) return console.log(`\n${hint}`)

@@ -3,7 +3,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { localFilePath } from '@bazaar/data-directory'
-import { printSignInLink } from '../sign-in/create-link.ts'
+import { printOwnerSignInLink } from '../sign-in/create-link.ts'
 import { enterDataDirectory, exitCodes } from '../terminal/index.ts'
 import { reportStartupProgress } from './progress.ts'
 
@@ -42,7 +42,7 @@ export async function startDetached(dataDirectory: string): Promise<void> {
   child.unref()
 
   // The background process must not create the link, because everything that it prints ends up in the log.
-  if (outcome === 'started') await printSignInLink(dataDirectory, { includesProjector: false })
+  if (outcome === 'started') await printOwnerSignInLink(dataDirectory, { includesProjector: false })
   else process.exitCode = child.exitCode || exitCodes.failed
 }
 
