@@ -4,7 +4,13 @@ import { repoRoot, run } from '../exec.ts'
 import { mockAwsUrl } from './mock-aws-config.ts'
 
 /** The packages that the system needs to boot, and those that the user data expects from Ubuntu's image. */
-const systemPackages = 'systemd,systemd-sysv,dbus,curl,git,openssh-server,e2fsprogs,procps,cloud-init,python3'
+const instancePackages = 'systemd,systemd-sysv,dbus,curl,git,openssh-server,e2fsprogs,procps,cloud-init,python3'
+
+/** What every Debian server has, and what the server guide installs first. */
+const serverPackages = 'systemd,systemd-sysv,dbus,curl,sudo,iproute2,ca-certificates,git,npm'
+
+/** An instance and a server both skip the large AWS tools and the test tools. */
+const pnpmFilters = ['--filter', '!@bazaar/infra', '--filter', '!@bazaar/test']
 
 /** Puts Caddy in apt's cache, if this release has it, so that the user data can install it without a network. */
 const downloadCaddyHook =
@@ -38,7 +44,7 @@ export interface BaseImage {
   rootfs: string
   /** A layer on top of `rootfs`: a pnpm store with all the dependencies that an instance installs. */
   packages: string
-  /** The directory with the npm tarballs of Node, the compiler, the bundler and pnpm. */
+  /** The directory with the npm tarballs of pnpm and, for an instance, of Node, the compiler and the bundler. */
   archives: string
   /** Whether an instance can install Caddy. */
   hasCaddy: boolean
@@ -49,18 +55,43 @@ export async function buildBaseImage(directory: string): Promise<BaseImage> {
   const rootfs = join(directory, 'base')
   const packages = join(directory, 'packages')
   const archives = join(directory, 'archives')
+  const store = join(packages, 'var/cache/bazaar/pnpm')
 
-  // Wait for every job even if one fails, so that the caller doesn't remove the directory while it's in use.
-  const results = await Promise.allSettled([
-    installSystem(rootfs),
-    downloadToolchain(archives).then(() => fillPnpmStore(packages, join(directory, 'checkout'))),
+  await finishAll([
+    installSystem(rootfs, instancePackages),
+    downloadArchives(archives, listToolchainSpecifiers()).then(() =>
+      fillPnpmStore(store, join(directory, 'checkout'), ['--no-optional']),
+    ),
   ])
-  for (const result of results) {
+  writeFileSync(join(rootfs, 'etc/cloud/cloud.cfg.d/99-test.cfg'), cloudInitConfig)
+
+  return { rootfs, packages, archives, hasCaddy: hasCachedCaddy(rootfs) }
+}
+
+/** Like `buildBaseImage`, but for a server with the distribution's own Node.js. The pnpm store is root's. */
+export async function buildServerImage(directory: string): Promise<BaseImage> {
+  const rootfs = join(directory, 'base')
+  const packages = join(directory, 'packages')
+  const archives = join(directory, 'archives')
+  const store = join(packages, 'root/.local/share/pnpm/store')
+
+  await finishAll([
+    installSystem(rootfs, serverPackages),
+    downloadArchives(archives, []).then(() => fillPnpmStore(store, join(directory, 'checkout'), [])),
+  ])
+
+  return { rootfs, packages, archives, hasCaddy: hasCachedCaddy(rootfs) }
+}
+
+/** Waits for every job even if one fails, so that the caller doesn't remove the directory while it's in use. */
+async function finishAll(jobs: readonly Promise<void>[]): Promise<void> {
+  for (const result of await Promise.allSettled(jobs)) {
     if (result.status === 'rejected') throw result.reason
   }
+}
 
-  const cachedPackages = readdirSync(join(rootfs, 'var/cache/apt/archives'))
-  return { rootfs, packages, archives, hasCaddy: cachedPackages.some(name => name.startsWith('caddy_')) }
+function hasCachedCaddy(rootfs: string): boolean {
+  return readdirSync(join(rootfs, 'var/cache/apt/archives')).some(name => name.startsWith('caddy_'))
 }
 
 /** Returns a skip reason if `buildBaseImage` failed for lack of a network or a privilege, and null otherwise. */
@@ -70,7 +101,7 @@ export function findMissingPrerequisite({ message }: Error): string | null {
   return null
 }
 
-async function installSystem(rootfs: string): Promise<void> {
+async function installSystem(rootfs: string, systemPackages: string): Promise<void> {
   const unusedDirectories = ['doc', 'man', 'locale', 'info', 'zoneinfo/right']
   await runStep('mmdebstrap', [
     '--variant=apt',
@@ -86,7 +117,6 @@ async function installSystem(rootfs: string): Promise<void> {
 
   // Fail early if this host can't run containers.
   await runStep('systemd-nspawn', ['--quiet', '--register=no', '--keep-unit', '--directory', rootfs, 'true'])
-  writeFileSync(join(rootfs, 'etc/cloud/cloud.cfg.d/99-test.cfg'), cloudInitConfig)
 }
 
 /** The image uses the same release as the host, because mmdebstrap is sure to have its signing keys. */
@@ -102,25 +132,27 @@ function getPnpmSpecifier(): string {
   return manifest.packageManager.replace(/\+.*/, '')
 }
 
-async function downloadToolchain(archives: string): Promise<void> {
+function listToolchainSpecifiers(): string[] {
   const lockfile = readFileSync(join(repoRoot, 'pnpm-lock.yaml'), 'utf8')
-  const specifiers = toolchainPackages.map(name => {
+  return toolchainPackages.map(name => {
     const version = new RegExp(`^  '?${name}@([0-9.]+)'?:$`, 'm').exec(lockfile)?.[1]
     return `${name}@${version}`
   })
+}
 
+/** Downloads the tarballs of pnpm and of these npm packages. */
+async function downloadArchives(archives: string, specifiers: readonly string[]): Promise<void> {
   mkdirSync(archives)
   await runStep('npm', ['pack', '--loglevel=error', '--pack-destination', archives, ...specifiers, getPnpmSpecifier()])
 }
 
-/** Fills the store by running the same install as the user data, in a temporary checkout. */
-async function fillPnpmStore(packages: string, checkout: string): Promise<void> {
+/** Fills the store by running the same install as the container will, in a temporary checkout. */
+async function fillPnpmStore(store: string, checkout: string, options: readonly string[]): Promise<void> {
   await runStep('git', ['clone', '--quiet', repoRoot, checkout])
 
   const pnpm = ['--yes', getPnpmSpecifier(), '--dir', checkout]
-  const install = ['install', '--frozen-lockfile', '--no-optional', '--ignore-scripts']
-  const filters = ['--filter', '!@bazaar/infra', '--filter', '!@bazaar/test']
-  await runStep('npx', [...pnpm, ...install, ...filters, '--store-dir', join(packages, 'var/cache/bazaar/pnpm')])
+  const install = ['install', '--frozen-lockfile', '--ignore-scripts', ...options]
+  await runStep('npx', [...pnpm, ...install, ...pnpmFilters, '--store-dir', store])
 
   rmSync(checkout, { recursive: true })
 }

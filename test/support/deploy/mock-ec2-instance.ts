@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findMissingPrograms, repoRoot, run } from '../exec.ts'
 import type { BaseImage } from './base-image.ts'
+import { Container } from './container.ts'
 import { DataDisk } from './data-disk.ts'
 import { MemoryLimit } from './memory-limit.ts'
 import { mockAwsUrl } from './mock-aws-config.ts'
@@ -13,9 +13,8 @@ import { mockAwsUrl } from './mock-aws-config.ts'
 /** A t2.micro has 1 GiB and no swap. This limit leaves some of it for the kernel and Ubuntu's own services. */
 const memoryBytes = 850 * 1024 * 1024
 
-/** These only end a hang. On a busy machine, a boot takes many times longer than on an idle one. */
+/** This only ends a hang. On a busy machine, a boot takes many times longer than on an idle one. */
 const bootTimeoutMs = 900_000
-const stopTimeoutMs = 300_000
 
 /** The result that an instance reports to CloudFormation. */
 export interface CloudFormationSignal {
@@ -32,8 +31,8 @@ export class MockEc2Instance {
   readonly #image: BaseImage
   readonly #repository: string
   readonly #parameters: Record<string, string>
+  readonly #container: Container
   #mockAws: ChildProcess | null = null
-  #container: ChildProcess | null = null
   #disk: DataDisk | null = null
   /** Null if this host can't limit memory. */
   memoryLimit: MemoryLimit | null = null
@@ -49,6 +48,7 @@ export class MockEc2Instance {
     this.#image = image
     this.#repository = repository
     this.#parameters = parameters
+    this.#container = new Container(directory, image)
   }
 
   get disk(): DataDisk {
@@ -86,22 +86,13 @@ export class MockEc2Instance {
   }
 
   async #createDisks(): Promise<void> {
-    for (const name of ['changes', 'work', 'rootfs']) {
-      rmSync(this.#path(name), { recursive: true, force: true })
-      mkdirSync(this.#path(name))
-    }
-
-    // pnpm hard-links files from its store. If the store were in a lower layer, overlayfs would copy each one first.
-    await run('cp', ['--archive', '--link', `${this.#image.packages}/.`, this.#path('changes')])
+    await this.#container.createDisk()
     this.#disk = await DataDisk.create(this.#path('data.img'))
   }
 
   /** Kills all of the instance's processes at once and wipes both disks, so the next `boot` starts a new instance. */
   async killAndWipeDisks(): Promise<void> {
-    const exit = once(this.#container as ChildProcess, 'exit')
-    process.kill(this.#getInitPid(), 'SIGKILL')
-    await exit
-    this.#container = null
+    await this.#container.kill()
 
     await this.disk.detach()
     rmSync(this.#path('data.img'))
@@ -111,32 +102,12 @@ export class MockEc2Instance {
   /** Boots with this user data and waits for the signal. On a timeout, the error includes the console's last lines. */
   async boot(userData: string): Promise<CloudFormationSignal> {
     writeFileSync(this.#path('user-data'), userData)
-    const consoleFd = openSync(this.#path('console'), 'w')
     this.#signals.length = 0
 
-    const layers = `lowerdir=${this.#image.rootfs},upperdir=${this.#path('changes')}`
-    const mountRoot = `mount -t overlay overlay -o ${layers},workdir=${this.#path('work')} ${this.#path('rootfs')}`
-    const joinCgroup = this.memoryLimit === null ? 'true' : `echo $$ >${this.memoryLimit.directory}/cgroup.procs`
-    const setUp = ['sh', '-c', `${mountRoot} && ${joinCgroup} && exec "$@"`, 'sh']
-    const nspawn = [
-      'systemd-nspawn',
-      '--quiet',
-      '--boot',
-      '--register=no',
-      '--keep-unit',
-      `--machine=${basename(this.#directory)}`,
-      `--directory=${this.#path('rootfs')}`,
-      '--resolv-conf=off',
-      '--link-journal=no',
-      '--console=read-only',
-      `--network-namespace-path=/proc/${this.#mockAws?.pid}/ns/net`,
-      `--bind=${this.disk.device}:/dev/xvdf`,
-      `--bind-ro=${this.#repository}:/srv/bazaar`,
-    ]
-
-    // If the test is killed, the container dies too, and its mount disappears along with its mount namespace.
-    this.#container = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', '--mount', '--', ...setUp, ...nspawn], {
-      stdio: ['ignore', consoleFd, consoleFd],
+    this.#container.boot({
+      networkPid: this.#mockAws?.pid,
+      nspawnOptions: [`--bind=${this.disk.device}:/dev/xvdf`, `--bind-ro=${this.#repository}:/srv/bazaar`],
+      cgroup: this.memoryLimit?.directory,
     })
 
     return this.#waitForSignal()
@@ -155,12 +126,12 @@ export class MockEc2Instance {
 
   /** Returns the console output since the last boot. */
   console(): string {
-    return readFileSync(this.#path('console'), 'utf8')
+    return this.#container.console()
   }
 
   /** Runs a program on the instance, as root. */
   exec(...args: string[]): Promise<string> {
-    return run('nsenter', ['--target', String(this.#getInitPid()), '--all', '--root', '--wd', '--', ...args])
+    return run(...this.#container.buildCommand(...args))
   }
 
   /** Runs one of the host's programs in the instance's network. */
@@ -175,16 +146,8 @@ export class MockEc2Instance {
   }
 
   /** Shuts down cleanly, as EC2 does when it stops an instance. */
-  async stop(): Promise<void> {
-    const container = this.#container
-    this.#container = null
-    if (container === null || container.exitCode !== null) return
-
-    const exit = new Promise(resolve => container.once('exit', resolve))
-    container.kill('SIGTERM')
-    const timer = setTimeout(() => container.kill('SIGKILL'), stopTimeoutMs)
-    await exit
-    clearTimeout(timer)
+  stop(): Promise<void> {
+    return this.#container.stop()
   }
 
   /** Stops all processes, and releases the loop device and the cgroup. */
@@ -193,13 +156,6 @@ export class MockEc2Instance {
     this.#mockAws?.stdin?.end()
     await this.#disk?.detach()
     this.memoryLimit?.remove()
-  }
-
-  /** Returns the host's pid for the container's init process, which is the only child of systemd-nspawn. */
-  #getInitPid(): number {
-    const { pid } = this.#container as ChildProcess
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')
-    return Number(children[0])
   }
 }
 

@@ -1,0 +1,220 @@
+import { randomUUID } from 'node:crypto'
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import type { BackupStatus, OrderDetails } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { type BaseImage, buildServerImage, findMissingPrerequisite } from '../support/deploy/base-image.ts'
+import { DebianServer } from '../support/deploy/debian-server.ts'
+import { createInstanceDirectory, getInstanceSkipReason } from '../support/deploy/mock-ec2-instance.ts'
+import { TestRepository } from '../support/deploy/repository.ts'
+import { extractCommands } from '../support/docs/markdown.ts'
+import { s3SkipReason } from '../support/s3-server.ts'
+import { liveKey, storeSettings } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+const shopUrl = 'https://shop.example'
+const otherSite = 'blog.example {\n\ttls internal\n\trespond "my blog"\n}'
+
+const listCommands = (document: string) => extractCommands(document).map(({ line }) => line)
+const guideCommands = listCommands('docs/operations/server.md')
+  .slice(0, 3)
+  .map(line => line.replace('REPOSITORY_URL', 'file:///srv/bazaar.git'))
+const [installTools = '', cloneRepository = '', installShop = ''] = guideCommands
+
+const directory = createInstanceDirectory()
+const removeDirectory = () => rmSync(directory, { recursive: true, force: true })
+t.teardown(removeDirectory)
+
+let skip = getInstanceSkipReason() ?? (s3SkipReason || null)
+let baseImage: BaseImage | null = null
+if (skip === null) {
+  try {
+    baseImage = await buildServerImage(directory)
+  } catch (error) {
+    // tap doesn't run teardowns after an error at the top level.
+    removeDirectory()
+
+    skip = findMissingPrerequisite(error as Error)
+    if (skip === null || process.env.CI === 'true') throw error
+  }
+}
+
+if (baseImage === null) t.pass('installing on your own server', { skip })
+else if (!baseImage.hasCaddy) t.pass('installing on your own server', { skip: 'needs a release that packages Caddy' })
+else await testOwnServer(baseImage)
+
+async function testOwnServer(image: BaseImage): Promise<void> {
+  const repository = new TestRepository(join(directory, 'repository'))
+  const server = new DebianServer(directory, image, repository.directory)
+  t.teardown(() => server.destroy())
+
+  /** The session of the owner's browser. */
+  let token = ''
+  const purchases: { sessionId: string; number: number }[] = []
+
+  /** Each step builds on the ones before it. */
+  const step = async (name: string, run: (t: Test) => Promise<void>) => {
+    if (t.passing()) await t.test(name, run)
+  }
+
+  const bazaar = (commandLine: string) => server.runAsSeller('cd bazaar', commandLine)
+  const reinstall = (options: string) => bazaar(`sudo ./bin/bazaar service install ${options}`)
+
+  async function callApi(method: string, path: string, body?: object) {
+    const { status, text, data } = await server.request(method, shopUrl + path, { token, ...(body && { body }) })
+    if (status >= 300) throw new Error(`${method} ${path} failed with status ${status}: ${text}`)
+    return data
+  }
+
+  /** Opens the link with which a command's output ends. Returns the status. */
+  async function signIn(output: string): Promise<number> {
+    const code = /^https:\/\/shop\.example\/shop#code=(\S+)$/.exec(output.trim().split('\n').at(-1) ?? '')?.[1]
+    if (code === undefined) throw new Error(`the output doesn't end with a sign-in link:\n${output}`)
+
+    const { status, data } = await server.request('POST', `${shopUrl}/sessions`, { body: { code, device: 'a phone' } })
+    token = data?.token ?? token
+    return status
+  }
+
+  async function getBuyerOrder(sessionId: string): Promise<{ state: string; number: number } | undefined> {
+    return (await server.request('GET', `${shopUrl}/checkout/${sessionId}`)).data
+  }
+
+  /** Checks out and pays as a customer. Returns the URL to which Stripe sends them back. */
+  async function buy(quantity: number): Promise<string> {
+    const { data, text } = await server.request('POST', `${shopUrl}/checkout`, {
+      body: { lines: [{ name: 'LP', quantity }] },
+      headers: { 'idempotency-key': randomUUID() },
+    })
+    if (data === undefined) throw new Error(`the checkout failed: ${text}`)
+
+    const { location } = await server.request('POST', `${server.providers.stripeUrl}/pay/${data.page}`)
+    await waitFor('the payment', async () => (await getBuyerOrder(data.page))?.state === 'paid')
+    purchases.push({ sessionId: data.page, number: data.number })
+
+    return location
+  }
+
+  /** Waits for the backup that is running, or about to start. */
+  function waitForBackup(source: 'admin' | 'option') {
+    return waitFor('a backup', async () => {
+      const { destinations }: BackupStatus = await callApi('GET', '/backups')
+      const destination = destinations.find(candidate => candidate.source === source)
+      if (destination?.lastError) throw new Error(JSON.stringify(destination.lastError))
+
+      return destination?.isRunning === false && destination.lastSuccessAt !== null && destination
+    })
+  }
+
+  await step("the guide's three commands give an empty shop on HTTPS, and a link that signs in once", async t => {
+    await Promise.all([repository.create(), server.startProviders()])
+    await server.create('alice')
+    const output = await server.runAsSeller(...guideCommands)
+
+    t.equal(await signIn(output), 200)
+    t.equal(await signIn(output), 401)
+    t.match(await server.request('GET', 'http://shop.example/shop'), { status: 308, location: `${shopUrl}/shop` })
+    t.strictSame(await callApi('GET', '/products'), [])
+
+    const order = { name: 'LP', quantity: 1 }
+    t.equal((await server.request('POST', `${shopUrl}/orders`, { body: order })).status, 401)
+
+    t.equal(await server.runAsRoot('find /home/alice -user root'), '')
+    t.equal(await server.runAsRoot('stat -c "%U %a" /etc/bazaar.env'), 'root 600\n')
+    t.notMatch(await server.runAsRoot('journalctl --no-pager'), '#code=')
+  })
+
+  await step('with only the admin, the shop takes a paid order and backs up to a bucket every night', async t => {
+    await callApi('PUT', '/products/LP', { price: 20, quantity: 10 })
+    await callApi('PUT', '/store', { ...storeSettings, currency: 'EUR', key: liveKey })
+    t.match(await buy(1), /^https:\/\/shop\.example\//)
+
+    await callApi('PUT', '/backups/destination', { ...server.providers.bucket, prefix: 'shop' })
+    const { nextAt, backups } = await waitForBackup('admin')
+    t.equal(backups.length, 1)
+    t.type(nextAt, 'string')
+  })
+
+  await step("installing again adds options, and keeps the products, the other options and Caddy's sites", async t => {
+    await server.runAsRoot(`echo '${otherSite}' >>/etc/caddy/Caddyfile`)
+    const backupDirectory = '/srv/100% "safe" $HOME'
+
+    t.equal(await signIn(await reinstall(`--port 8081 --backup-to '../../..${backupDirectory}'`)), 200)
+    t.match(await waitForBackup('option'), { location: backupDirectory })
+    t.match(await callApi('GET', '/products'), [{ name: 'LP', quantity: 9 }])
+    const blog = await waitFor('the other site', () => server.request('GET', 'https://blog.example/').catch(() => null))
+    t.equal(blog.text, 'my blog')
+    t.match(await server.runAsRoot('cat /etc/bazaar.env'), /^# Mocks\nBAZAAR_STRIPE_URL=http/)
+  })
+
+  await step('an installation that fails says why, and changes nothing', async t => {
+    const readConfig = () => server.runAsRoot('cat /etc/bazaar.env /etc/systemd/system/bazaar.service /etc/caddy/*')
+    const config = await readConfig()
+
+    await t.rejects(reinstall('--products missing.csv'), /can't read --products \/home\/alice/)
+    await t.rejects(reinstall('--domain blog.example'), /Caddy rejects .*ambiguous site definition/s)
+    await t.rejects(reinstall('--products LICENSE'), /failed to start.*cannot read products/s)
+    await t.rejects(bazaar('./bin/bazaar service install'), /requires root; use sudo/)
+
+    t.equal(await readConfig(), config)
+    t.match(await callApi('GET', '/products'), [{ name: 'LP' }])
+  })
+
+  await step("without --data, commands use the service's shop, and never advise starting a second one", async t => {
+    t.match(await server.runAsSeller('bazaar/bin/bazaar status'), /using the shop of bazaar.service.*order-1/s)
+
+    await bazaar('sudo ./bin/bazaar down')
+    await t.rejects(bazaar('./bin/bazaar status'), /isn't running; start it with: sudo systemctl start bazaar/)
+  })
+
+  await step('after a power failure, the shop is back on HTTPS', async t => {
+    await server.kill()
+    await server.boot()
+
+    t.equal(await signIn(await bazaar('sudo ./bin/bazaar login')), 200)
+  })
+
+  await step('a new server restores every order from the bucket, even one paid after the last backup', async t => {
+    const { backups } = await waitForBackup('admin')
+    await buy(2)
+    t.strictSame((await waitForBackup('admin')).backups, backups)
+
+    await server.kill()
+    await server.create('root')
+
+    // This provider only gives out a root login, and the owner's token was lost with the old server.
+    const { endpoint, bucket, accessKeyId, secretAccessKey } = server.providers.bucket
+    const restoreCommands = listCommands('docs/operations/restore.md')
+    const restore = restoreCommands.find(line => /^sudo .* restore s3:/.test(line)) ?? 'false'
+    const restoreOutput = await server.runInTerminal(
+      [installTools, cloneRepository, restore.replace('my-backups', bucket)],
+      [
+        ['Endpoint', endpoint],
+        ['Access key ID', accessKeyId],
+        ['Secret access key', secretAccessKey],
+        ["Old owner's token", ''],
+      ],
+    )
+    t.match(restoreOutput, 'restored 1 order')
+
+    // Another web server has to make way for Caddy.
+    await server.runAsRoot('systemd-run --unit=web -p Type=exec --socket-property=ListenStream=80 sleep infinity')
+    await t.rejects(bazaar(installShop), /port 80 is in use by \S+, but Caddy needs ports 80 and 443/)
+    await server.runAsRoot('systemctl stop web.socket')
+
+    t.ok(restoreCommands.includes(installShop))
+    t.equal(await signIn(await bazaar(installShop)), 200)
+    await callApi('PUT', '/store', { key: liveKey })
+    await callApi('PUT', '/store', { oldIsGone: true })
+
+    const listPaidOrders = async () =>
+      ((await callApi('GET', '/orders')) as OrderDetails[]).filter(({ state }) => state === 'placed')
+    await waitFor('the later order', async () => (await listPaidOrders()).length === purchases.length)
+
+    const [first, later] = purchases
+    t.match(await callApi('GET', `/orders/${first?.number}`), { state: 'placed', total: 24.9 })
+    const rebuilt = await getBuyerOrder(later?.sessionId ?? '')
+    t.match(await callApi('GET', `/orders/${rebuilt?.number}`), { reference: String(later?.number), total: 44.9 })
+    t.match(await callApi('GET', '/products/LP'), { quantity: 7 })
+  })
+}
