@@ -59,7 +59,6 @@ export class BackupSystem {
   }
 
   run(signal: AbortSignal): Promise<void> {
-    signal.addEventListener('abort', () => this.downloads.cancel())
     return this.#deps.shared.jobs.run(jobSignal => this.#job.run(jobSignal), signal)
   }
 

@@ -47,11 +47,6 @@ export class BackupDownloads {
     }
   }
 
-  /** Ends the download in progress, which would otherwise hold up a shutdown. */
-  cancel(): void {
-    this.#current?.abort()
-  }
-
   #report({ cause, message, detail }: BackupProblem): BazaarError {
     this.#deps.warn(`the download of a backup failed: ${detail}`)
     const reason = cause === 'shop-unavailable' ? 'NO_QUORUM' : 'OVERLOADED'

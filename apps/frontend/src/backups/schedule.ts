@@ -2,6 +2,7 @@
 import type { BackupProblem } from '@bazaar/backup'
 import { type BackupListEntry, startOfDay, toLocalDate } from '@bazaar/contract'
 
+/** The unit of the delays below. */
 const hourMs = 60 * 60 * 1000
 
 /** The nightly backup starts this long after midnight. Unlike a time of day, that happens once on every date. */

@@ -88,6 +88,10 @@ function registerNightlyRoutes(app: Service, { backups }: AppDeps): void {
 
 /** A client that stops reading is disconnected by the server's idle timeout, which also ends its backup. */
 function registerDownloadRoute(app: Service, { backups }: AppDeps): void {
+  // A download would hold up a shutdown.
+  const responses = new Set<ServerResponse>()
+  app.addHook('preClose', async () => responses.forEach(breakConnection))
+
   app.get(
     '/backup',
     routeOptions({
@@ -111,7 +115,11 @@ function registerDownloadRoute(app: Service, { backups }: AppDeps): void {
       if (request.method === 'HEAD') return reply.headers(headers).send()
 
       const download = new AbortController()
-      reply.raw.once('close', () => download.abort())
+      responses.add(reply.raw)
+      reply.raw.once('close', () => {
+        responses.delete(reply.raw)
+        download.abort()
+      })
       if (request.socket.destroyed) download.abort()
 
       // Until the first bytes exist, a failure can still be an error response.
@@ -125,17 +133,21 @@ function registerDownloadRoute(app: Service, { backups }: AppDeps): void {
   )
 }
 
-/** In HTTP/1.0, which nginx speaks to the shop by default, an orderly close would look like the end of the file. */
 async function* resetOnFailure(first: Buffer, rest: AsyncIterable<Buffer>, response: ServerResponse) {
   try {
     yield first
     yield* rest
   } catch (error) {
-    const { socket } = response
-    const isPlainTcp = socket?.remotePort !== undefined && !('encrypted' in socket)
-    if (isPlainTcp) socket.resetAndDestroy()
+    breakConnection(response)
     throw error
   }
+}
+
+/** In HTTP/1.0, which nginx speaks to the shop by default, an orderly close would look like the end of the file. */
+function breakConnection({ socket }: ServerResponse): void {
+  const isPlainTcp = socket?.remotePort !== undefined && !('encrypted' in socket)
+  if (isPlainTcp) socket.resetAndDestroy()
+  else socket?.destroy()
 }
 
 function registerLastBackupRoutes(app: Service, { shopWatch: { backups } }: AppDeps): void {

@@ -17,7 +17,7 @@ export function guardFreeSpace(directory: string, output: BackupOutput): BackupO
     unmeasuredBytes += bytes.length
     if (unmeasuredBytes >= bytesPerMeasurement) {
       unmeasuredBytes = 0
-      await assertSpaceLeft(directory, bytes.length)
+      await assertSpaceLeft(directory, bytes.length + bytesPerMeasurement)
     }
 
     await output(bytes)
