@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails } from '@bazaar/contract'
+import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/days'
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests that the admin stays accurate while two staff members and a checkout change the same orders and products.
@@ -22,6 +24,7 @@ const products = [
   { name: 'OCTO', title: 'Octopus 12', price: 1, quantity: 500 },
 ]
 
+useMiddayTimeZone()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-together-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
@@ -49,7 +52,8 @@ async function callApi<T = OrderDetails>(method: string, path: string, body?: ob
 /** Returns today's sales minus refunds. */
 async function fetchNetSalesToday(): Promise<number> {
   const headers = { authorization: `Bearer ${cluster.adminToken}` }
-  const response = await fetch(`${cluster.url}/sales?from=${new Date().toISOString().slice(0, 10)}`, { headers })
+  const today = toLocalDate(Date.now(), getSystemTimeZone())
+  const response = await fetch(`${cluster.url}/sales?from=${today}`, { headers })
   const { charged, refunded } = (await response.json()) as { charged: number; refunded: number }
 
   return charged - refunded
@@ -397,6 +401,9 @@ t.test('prices can be entered the way the admin formats them, in yen and dinars 
     ['KWD', '1.250'],
   ] as const) {
     await signInWithShopInfo(page, shop => ({ ...shop, currency }))
+
+    // A response from before the sign-in could still bring back the real currency.
+    await page.reload()
     await openView(page, 'Products')
     await page.getByLabel('Price of Pen 3', { exact: true }).fill(price)
     await page.getByLabel('Price of Pen 3', { exact: true }).press('Tab')

@@ -3,10 +3,12 @@ import type { Page } from 'playwright-core'
 import t from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startStripe, storeSettings, TestStore } from '../support/test-store.ts'
+import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
 
+useMiddayTimeZone()
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
 await store.start('--trust-proxy', '127.0.0.1')
@@ -62,7 +64,7 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
 
   await owner.reload()
   const row = getAttention(owner).getByRole('link', { name: `Withdrawal by ${name}` })
-  t.match(await row.textContent(), /Refund by .* \(14 days left\) · #\d+Refund €33\.90/)
+  await row.filter({ hasText: /Refund by .* \(14 days left\) · #\d+Refund €33\.90/ }).waitFor()
   t.equal(await row.getAttribute('href'), `#orders/${number}/refund`)
   await owner
     .getByRole('region', { name: 'Today' })
@@ -103,9 +105,14 @@ t.test('refunds that are due, missing products and disputes are listed, each ord
   await owner.goto(`${store.url}/shop#home`)
   await owner.reload()
   const getRow = ({ number }: { number: number }) => getAttention(owner).getByRole('link', { name: `#${number}` })
-  t.match(await getRow(canceled).textContent(), 'Canceled, but not refunded')
-  t.match(await getRow(disputed).textContent(), /Respond by .* · A customer withdrew/)
-  t.match(await getRow(lost).textContent(), /Lost dispute.*The bank returned €33\.90/)
+  await getRow(canceled).filter({ hasText: 'Canceled, but not refunded' }).waitFor()
+  await getRow(disputed)
+    .filter({ hasText: /Respond by .* · A customer withdrew/ })
+    .waitFor()
+  await getRow(lost)
+    .filter({ hasText: /Lost dispute.*The bank returned €33\.90/ })
+    .waitFor()
+  for (const order of [canceled, disputed, lost]) t.equal(await getRow(order).count(), 1)
   await getAttention(owner).getByRole('link', { name: 'was reported missing' }).waitFor()
   await owner.getByRole('region', { name: 'Today' }).getByText('€33.90 in lost disputes').waitFor()
 })

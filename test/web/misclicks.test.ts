@@ -9,6 +9,7 @@ import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { scan } from '../support/scanner.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
+import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { createGermanLookup } from '../support/translations.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -19,6 +20,7 @@ const products = [
   { name: 'FOX', title: 'Fox shirt, M', price: 25, quantity: 500 },
 ]
 
+useMiddayTimeZone()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-day-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()

@@ -3,11 +3,13 @@ import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { getRefundedCents, startStripe, TestStore } from '../support/test-store.ts'
+import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests what a seller does with online orders in the admin, and checks the result in the shop and at Stripe.
 t.setTimeout(300_000)
 
+useMiddayTimeZone()
 const stripe = await startStripe(t)
 const smtp = await startMockSmtpServer()
 t.teardown(() => smtp.stop())
@@ -206,7 +208,10 @@ t.test('an order is corrected, shipped and erased, and its note survives order e
   await panel.getByRole('button', { name: 'Erase personal data' }).click()
   await confirm('Erase data')
   await rows.filter({ hasText: 'Personal data erased' }).waitFor()
-  t.notMatch(await page.locator('main').innerHTML(), /Roux|sticker|Leipzig/i)
+  await waitFor(
+    'the data to leave the page',
+    async () => !/Roux|sticker|Leipzig/i.test(await page.locator('main').innerHTML()),
+  )
 })
 
 t.test('each tab lists the orders that the server finds for it', async t => {

@@ -1,6 +1,6 @@
 import { BazaarClient, type Listing } from '@bazaar/client'
 import t from 'tap'
-import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { createPng, turnJpeg } from '../support/images.ts'
 import { startStripe, TestStore } from '../support/test-store.ts'
 import { waitFor } from '../support/wait.ts'
@@ -91,10 +91,10 @@ await t.test('files that are dropped on Products are matched by name, turned, an
 
   // Someone else adds an image while the preview is open.
   await store.requestOrThrow('PUT', `/listings/${(await getListing('LP-01')).id}`, { images: [apiImage.id] })
-  await confirm.press('Enter')
+  await pressButton(confirm)
   await dialog.getByText('11 images added.').waitFor()
   t.match(await dialog.getByRole('alert').textContent(), /lp-01-10\.png.*can’t read this file.*cafe-3\.heic/s)
-  await dialog.getByRole('button', { name: 'Close' }).press('Enter')
+  await pressButton(dialog.getByRole('button', { name: 'Close' }))
 
   const [cover, back] = (await getListing('CAFE')).images
   t.strictSame(await readImage(cover?.url), [800, 1600, 255])
@@ -112,13 +112,13 @@ await t.test("a product's images are added, reordered and removed, by keyboard t
   await page.getByText('This product already has this image.').waitFor()
   t.strictSame(await findAccessibilityViolations(page), [])
 
-  await list.getByRole('button', { name: 'Move image 4 earlier' }).press('Enter')
+  await pressButton(list.getByRole('button', { name: 'Move image 4 earlier' }))
   await list.locator(':focus[aria-label="Move image 3 earlier"]').waitFor()
-  await list.getByRole('button', { name: 'Make cover: image 3' }).press('Enter')
-  await list.getByRole('button', { name: 'Remove image 2' }).press('Enter')
+  await pressButton(list.getByRole('button', { name: 'Make cover: image 3' }))
+  await pressButton(list.getByRole('button', { name: 'Remove image 2' }))
   await list.getByRole('listitem').nth(2).dragTo(list.getByRole('listitem').nth(1))
 
-  await page.getByRole('button', { name: 'Save', exact: true }).press('Enter')
+  await pressButton(page.getByRole('button', { name: 'Save', exact: true }))
   await waitFor('the listing to be saved', async () => (await getWidths('CAFE')).length === 3)
   t.strictSame(await getWidths('CAFE'), [40, 30, 800])
 })

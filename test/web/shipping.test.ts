@@ -4,8 +4,11 @@ import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { scan } from '../support/scanner.ts'
 import { startStripe, TestStore } from '../support/test-store.ts'
+import { useMiddayTimeZone } from '../support/time-zone.ts'
+import { waitFor } from '../support/wait.ts'
 
 // Tests the Ship screen of an online store, from the address export to the tracking import.
+useMiddayTimeZone()
 const browser = await launchBrowser()
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
@@ -146,7 +149,12 @@ t.test('shipping without tracking asks once, and Undo brings the tracking number
   t.match(await store.getOrder(first.number), { packed: true, tracking: { carrier: 'UPS' } })
 
   await clickButton('Undo')
-  t.equal(await getTrackingField(first).inputValue(), '1Z999AA10123456784')
+  await page.getByRole('link', { name: 'To ship 3' }).waitFor()
+  await store.waitForOrder(first.number, 'to be unshipped', order => order.packed === false)
+  await waitFor(
+    'the tracking number',
+    async () => (await getTrackingField(first).inputValue()) === '1Z999AA10123456784',
+  )
   t.match(await store.getOrder(first.number), { packed: false, tracking: undefined })
 })
 
@@ -263,7 +271,7 @@ t.test('a ready order stays in the Pickup tab until it is picked up', async t =>
 
   await clickButton('Undo')
   await page.getByRole('link', { name: 'Pickup 1' }).waitFor()
-  t.equal((await listWaiting()).length, 1)
+  await waitFor('the order to wait for pickup again', async () => (await listWaiting()).length === 1)
 })
 
 t.test('closing out shows cash and card after an undone sale, without the online orders', async t => {

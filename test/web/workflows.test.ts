@@ -5,6 +5,7 @@ import { startCluster } from '@bazaar/cluster'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
+import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests a working day in the admin, with many products, many orders, and several staff members.
@@ -20,6 +21,7 @@ const products = Array.from({ length: 5000 }, (_, index) => {
   return { name: `SKU-${index}`, title, price: 12.5, quantity: 50_000 }
 })
 
+useMiddayTimeZone()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-work-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()

@@ -212,7 +212,12 @@ export async function signOut(): Promise<void> {
 }
 
 export async function loadShopInfo(): Promise<void> {
+  const token = accessToken.peek()
   const { data } = await apiGet<{ data: ShopInfo }>('/page/shop')
+
+  // If the user has signed in or out in the meantime, the response describes someone else.
+  if (token !== accessToken.peek()) return loadShopInfo()
+
   const isTokenRejected = accessToken.value !== null && data.may.length === 0
   if (isTokenRejected && isSignedIn.value) {
     isSignedOut.value = true

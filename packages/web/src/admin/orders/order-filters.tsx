@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { buildHref } from '../router.ts'
 import { SearchField } from '../ui/fields.tsx'
@@ -56,8 +56,8 @@ export function OrderFilters() {
   const { text, period, channel } = orderQuery.value
   const [typedText, setTypedText] = useState(text)
 
-  // Choosing a tab ends the search.
-  useEffect(() => {
+  // Choosing a tab ends the search. `useEffect` runs later, and could erase the start of the next search.
+  useLayoutEffect(() => {
     if (text === '') setTypedText('')
   }, [text])
 

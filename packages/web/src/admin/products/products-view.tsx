@@ -1,7 +1,7 @@
 import type { Product } from '@bazaar/contract'
 import { toLocalDate } from '@bazaar/contract/days'
 import { estimateDaysOfStock, salesLookbackDays } from '@bazaar/products'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
@@ -60,7 +60,7 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
   const { run, error } = useAction()
 
   useEffect(pollOnHandStock, [])
-  useEffect(resetSaveStatuses, [])
+  useLayoutEffect(resetSaveStatuses, [])
   useEffect(() => void createMissingThumbnails(), [])
   useEffect(() => startPolling(listingPollIntervalMs, () => run(loadListings)), [activeSkus.size])
   useEffect(() => void loadArchivedProducts(), [activeSkus.size, isShowingArchived])

@@ -1,5 +1,5 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { getStorageKey, safeSessionStorage } from '../../shared/storage.ts'
@@ -36,7 +36,8 @@ export function Form({ onSubmit, shouldKeepValues = true, draftKey, children, ..
   const { run, isBusy, error } = useAction()
   const storageKey = draftKey && getDraftStorageKey(draftKey)
 
-  useEffect(() => {
+  // `useEffect` runs only after painting, so it could overwrite what the user has just typed.
+  useLayoutEffect(() => {
     if (storageKey && formRef.current) restoreDraft(formRef.current, storageKey)
   }, [storageKey])
 

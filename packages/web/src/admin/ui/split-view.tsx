@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { closePanel, openPanel, route } from '../router.ts'
@@ -14,7 +14,7 @@ export function SplitView({ label, hint, panel, children }: { label: string } & 
   const previousItemId = useRef(itemId)
 
   // When the panel closes, return the focus to the row that opened it.
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (itemId === null && previousItemId.current !== null) {
       containerRef.current?.querySelector<HTMLElement>(`a[data-at="${CSS.escape(previousItemId.current)}"]`)?.focus()
     }
@@ -45,7 +45,7 @@ export function DetailPanel({
   children,
 }: { title: string } & Slots<'state' | 'header' | 'children'>) {
   const headingRef = useRef<HTMLHeadingElement>(null)
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (shouldFocusPanel) headingRef.current?.focus({ preventScroll: true })
     shouldFocusPanel = false
   }, [title])
