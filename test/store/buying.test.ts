@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import { liveKey, startStripe, TestStore } from '../support/test-store.ts'
@@ -292,7 +292,7 @@ t.test('a failed checkout says why', async t => {
 
   const expectFailure = async (message: string) => {
     await page.mouse.move(0, 0)
-    await getButton(page, 'Order and pay').press('Enter')
+    await pressButton(getButton(page, 'Order and pay'))
     await waitForAlert(page, message)
   }
 

@@ -7,7 +7,7 @@ import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { createTranslator } from '../../bin/translate.js'
 import { drawPhoto } from '../support/benchmarks/sample-photos.ts'
-import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { startStripe } from '../support/test-store.ts'
 
 // Tests browsing the storefront in a real browser, against a shop of real processes.
@@ -160,7 +160,7 @@ t.test('a customer selects a variant by keyboard, while another buys it', async 
   await page.clock.fastForward(6000)
   await page.getByText('Only 2 left · 2 in other carts').waitFor()
 
-  await page.getByRole('button', { name: 'Add to cart' }).press('Enter')
+  await pressButton(page.getByRole('button', { name: 'Add to cart' }))
   await page.waitForURL('**/cart')
   await page.goto(`${cluster.url}/p/tour-shirt`)
   await getLink(page, 'Cart 1').waitFor()
