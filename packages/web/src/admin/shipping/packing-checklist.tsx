@@ -66,9 +66,11 @@ export function PackingChecklist({ order, onShipped }: { order: OrderWithBuyer; 
     checkedUnits.value = toggleInSet(checkedUnits.peek(), unitIds, isChecked)
     void run(() => renewOrderClaim(order))
   }
-  useBarcodeScanner((product, code) =>
-    setScanProblem(product === undefined ? scanPaper(order, code) : scanProduct(order, product, setChecked)),
-  )
+  useBarcodeScanner((knownSku, code) => {
+    // The order may have loaded before the products.
+    const sku = knownSku ?? order.lines.find(({ name }) => name === code)?.name
+    setScanProblem(sku === undefined ? scanPaper(order, code) : scanProduct(order, sku, setChecked))
+  })
 
   const finish = async () => {
     const shipments = await prepareShipments([order])
