@@ -133,6 +133,9 @@ function omitUnitVariables(changes: Variables, saved: Variables): Variables {
 function printService({ unit, variables }: ServicePlan): void {
   process.stdout.write(renderServiceUnit(unit))
 
+  // A script may save all of the output as the unit.
   const names = Object.keys(variables).filter(name => variables[name] !== '')
-  if (names.length > 0) console.error(`bazaar: installing also sets ${names.join(', ')} in ${serviceEnvironmentFile}`)
+  if (names.length > 0 && process.stderr.isTTY) {
+    console.error(`bazaar: installing also sets ${names.join(', ')} in ${serviceEnvironmentFile}`)
+  }
 }
