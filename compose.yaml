@@ -33,8 +33,8 @@ services:
       AWS_ENDPOINT_URL_S3:
     read_only: true
     mem_limit: 512m
-    # Unlike Docker's default driver, this one rotates its files.
-    logging: &logging { driver: local }
+    # By default, Docker keeps logs until the disk is full.
+    logging: &logging { driver: json-file, options: { max-size: 10m, max-file: "3" } }
 
   caddy:
     image: docker.io/library/caddy:2

@@ -55,7 +55,7 @@ const FailureNotice = ({ failure: { cause, message, at } }: { failure: BackupFai
   <Notice title={cause === 'cleanup-failed' ? t('Old backups can’t be deleted') : t('The last backup failed')}>
     {explainBackupFailure(cause)}
     <p>
-      <small>{t('Reported {time}: {message}', { time: formatBackupTime(at), message })}</small>
+      <small>{t('Details ({time}): {message}', { time: formatBackupTime(at), message })}</small>
     </p>
   </Notice>
 )
