@@ -16,7 +16,7 @@ const maxStderrLength = 4096
 /** A small young generation makes V8 collect the chunks of a backup early. */
 const workerNodeOptions = ['--max-semi-space-size=2', '--max-old-space-size=192']
 
-export interface RunningBackupTask<Result> {
+interface RunningBackupTask<Result> {
   /** What a `download` task writes. Start reading it at once. It also ends if the task fails, so check `outcome`. */
   readonly output: AsyncIterable<Buffer>
   /** Resolves once the process has ended. Never rejects. */

@@ -45,7 +45,7 @@ export async function resolveRestoreSource(location: string): Promise<RestoreSou
   return { ...createSource(directory, name), name: file, file, read: () => createReadStream(file) }
 }
 
-export function formatBackupTime({ madeAt }: StoredBackup): string {
+export function formatBackupDate({ madeAt }: StoredBackup): string {
   return `${new Date(madeAt).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }
 
@@ -92,7 +92,7 @@ function createSource(destination: BackupDestination, name: string): RestoreSour
     if (previous === undefined) return null
 
     const location = shellQuote(locate(destination, previous.name))
-    return `The backup before it is from ${formatBackupTime(previous)}. Run the same command with:\n  ${location}`
+    return `The backup before it is from ${formatBackupDate(previous)}. Run the same command with:\n  ${location}`
   }
 
   return { name: locate(destination, name), file: null, stored, read: () => destination.get(name), suggestPrevious }
@@ -112,7 +112,7 @@ async function chooseBackup(destination: BackupDestination, backups: readonly St
 
   const rows = newest.map((backup, index) => [
     String(index + 1),
-    formatBackupTime(backup),
+    formatBackupDate(backup),
     `${formatCount(Math.ceil(backup.bytes / 1000))} kB`,
     formatCount(backup.sequence),
     shellQuote(locate(destination, backup.name)),

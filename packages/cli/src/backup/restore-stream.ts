@@ -14,7 +14,7 @@ import { progress } from '../terminal/progress-bar.ts'
 import { archiveOrdersBefore } from './archive.ts'
 import { planRestore } from './restore-plan.ts'
 import { BackupSecretsCheck } from './restore-secrets.ts'
-import { formatBackupTime, type RestoreSource } from './restore-source.ts'
+import { formatBackupDate, type RestoreSource } from './restore-source.ts'
 import type { RestoreTarget } from './restore-targets.ts'
 
 export interface RestoreRequest {
@@ -74,7 +74,7 @@ export async function streamBackup(
 
   const numberingHint = request.nextOrder === null ? explainDefaultNumbering(log, nextOrder) : ''
   const messages = [
-    ...(source.stored === null ? [] : [`used the backup from ${formatBackupTime(source.stored)}: ${source.name}`]),
+    ...(source.stored === null ? [] : [`used the backup from ${formatBackupDate(source.stored)}: ${source.name}`]),
     describeRestoredOrders(log) + destinationSuffix,
     `the next order gets number ${nextOrder}${numberingHint}`,
   ]
