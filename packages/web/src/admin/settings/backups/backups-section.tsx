@@ -11,7 +11,7 @@ import { showToast } from '../../ui/toast.tsx'
 import { CopyableText } from '../controls.tsx'
 import { backupStatus, changeBackups, loadBackupStatus } from './backup-status.ts'
 import { BucketCard } from './bucket-card.tsx'
-import { DestinationCard, formatBackupTime } from './destination-card.tsx'
+import { DestinationCard, formatDayAndTime } from './destination-card.tsx'
 import { downloadBackup } from './download-backup.ts'
 
 /** Short enough that the owner sees a backup finish. */
@@ -58,7 +58,7 @@ function SummaryCard({ lastAt, destinations, isPaused }: BackupStatus) {
       <p>
         {lastAt === null
           ? t('No backup yet. If this server is lost, your orders are lost with it.')
-          : t('Last backup: {time}', { time: formatBackupTime(lastAt) })}
+          : t('Last backup: {time}', { time: formatDayAndTime(lastAt) })}
       </p>
       <ErrorAlert error={backup.error} />
       <ErrorAlert error={download.error} />

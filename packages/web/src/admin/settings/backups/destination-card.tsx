@@ -40,7 +40,7 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
           {bucket && <RemoveButton />}
         </ListRow>
         {nextAt !== null && !isRunning && (
-          <ListRow title={lastError ? t('Next attempt') : t('Next backup')} hint={formatBackupTime(nextAt)} />
+          <ListRow title={lastError ? t('Next attempt') : t('Next backup')} hint={formatDayAndTime(nextAt)} />
         )}
         <StoredBackups backups={backups} verifiedAt={destination.lastSuccessAt} />
       </Card>
@@ -48,14 +48,14 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
   )
 }
 
-export const formatBackupTime = (timestamp: string): string =>
+export const formatDayAndTime = (timestamp: string): string =>
   `${formatLongDate(toShopDate(timestamp))}, ${formatTimeOfDay(timestamp)}`
 
 const FailureNotice = ({ failure: { cause, message, at } }: { failure: BackupFailure }) => (
   <Notice title={cause === 'cleanup-failed' ? t('Old backups can’t be deleted') : t('The last backup failed')}>
     {explainBackupFailure(cause)}
     <p>
-      <small>{t('Details ({time}): {message}', { time: formatBackupTime(at), message })}</small>
+      <small>{t('Details ({time}): {message}', { time: formatDayAndTime(at), message })}</small>
     </p>
   </Notice>
 )
@@ -72,14 +72,14 @@ function StoredBackups({ backups, verifiedAt }: { backups: BackupListEntry[]; ve
 
   return (
     <>
-      <ListRow title={t('Last verified backup')} hint={verifiedAt ? formatBackupTime(verifiedAt) : t('None yet')} />
+      <ListRow title={t('Last verified backup')} hint={verifiedAt ? formatDayAndTime(verifiedAt) : t('None yet')} />
       {backups.length > 0 && (
         <div class="stack">
           <b>{t('Stored backups')}</b>
           <ul aria-label={t('Stored backups')}>
             {listed.map(({ name, madeAt, size }) => (
               <li key={name} class="row between">
-                <span>{formatBackupTime(madeAt)}</span>
+                <span>{formatDayAndTime(madeAt)}</span>
                 <span class="money quiet">{formatFileSize(size)}</span>
               </li>
             ))}
