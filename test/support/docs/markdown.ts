@@ -62,6 +62,13 @@ function parseShellBlock(language: string, code: string): string[] {
   return isShell ? lines.map(line => line.replace(/ +# .*/, '')) : []
 }
 
+/** Returns the anchors that GitHub generates for a document's headings. */
+export function listAnchors(document: string): string[] {
+  const prose = readRepoFile(document).replaceAll(codeBlockPattern, '')
+  const headings = Array.from(prose.matchAll(/^#+ (.+)$/gm), ([, heading = '']) => heading.toLowerCase())
+  return headings.map(heading => heading.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-'))
+}
+
 /** Splits a document into sentences. A table row, a list item, and a line of code each count as a sentence too. */
 export function extractSentences(document: string): string[] {
   const unwrapped = readRepoFile(document).replaceAll(/(?<=[\w,`])\n *(?=[a-z\d`(])/g, ' ')
@@ -80,7 +87,7 @@ export const parseNumber = (text = ''): number => Number.parseFloat(text.replace
 
 /**
  * Returns a function that reads a numeric constant, exported or not, from the sources of a package. The value may be a
- * multiplication such as `24 * 60`.
+ * multiplication such as `24 * 60`. The function throws unless exactly one constant has the name.
  */
 export function createConstantReader(packageDirectory: string): (name: string) => number {
   const source = globSync(`${packageDirectory}/src/**/*.ts`, { cwd: repoRoot }).map(readRepoFile).join('\n')
@@ -89,9 +96,7 @@ export function createConstantReader(packageDirectory: string): (name: string) =
     const definitions = [...source.matchAll(new RegExp(`\\b${name}(?: =|:) (\\d[\\d_ *.]*),?$`, 'gm'))]
     const expression = definitions[0]?.[1]
     if (expression === undefined || definitions.length > 1) {
-      throw new Error(
-        `expected one constant named ${name} in ${packageDirectory}, found ${definitions.length}; update the table in test/repo/docs.test.ts`,
-      )
+      throw new Error(`expected one constant named ${name} in ${packageDirectory}, found ${definitions.length}`)
     }
 
     return expression.split('*').reduce((product, factor) => product * Number(factor.replaceAll('_', '')), 1)

@@ -1,0 +1,71 @@
+import { shopSettings } from '@bazaar/contract'
+import t from 'tap'
+import { injectedBugs } from '../simulation/bug-catalog.ts'
+import { seedCounts } from '../simulation/seeds.ts'
+import { createConstantReader, docPaths, extractSentences, parseNumber } from '../support/docs/markdown.ts'
+
+const readContractConstant = createConstantReader('packages/contract')
+const readServiceConstant = createConstantReader('packages/service')
+const readFrontendConstant = createConstantReader('apps/frontend')
+const readOrderConstant = createConstantReader('apps/order')
+
+const secondsPerDay = 24 * 60 * 60
+const hourMs = 60 * 60 * 1000
+const KiB = 2 ** 10
+const MiB = 2 ** 20
+
+/**
+ * Numbers that appear in both the docs and the code. If a sentence matches `topic` and has numbers followed by `unit`,
+ * one of them must be `value`. This lets you reword a sentence or move it to another document.
+ */
+const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][] = [
+  [/mistakes|bugs/, /(planted )?(mistakes|bugs)/, () => Object.keys(injectedBugs).length],
+  [/--soak/, /known seeds|simulated runs/, () => seedCounts.knownInSoak],
+  [/--soak/, /(with )?new seeds/, () => seedCounts.fresh],
+  [/--soak/, /and \d/, () => seedCounts.known],
+  [/127\.0\.0\.1:\d+, until/, /, until/, () => shopSettings.port.defaultValue],
+  [/without a quantity/, /units/, () => shopSettings.stock.defaultValue],
+  [/\bcache[sd]?\b/, /products|of the 12/, () => shopSettings.cache.defaultValue],
+  [/^#+ .* products/, /products/, () => readContractConstant('maxProducts')],
+  [/\bhold\b.* lasts/, /days/, () => readContractConstant('holdSecondsMax') / secondsPerDay],
+  [/order has|at most/, /extras/, () => readContractConstant('extrasMax')],
+  [/`data`/, /texts/, () => readContractConstant('dataTextsMax')],
+  [/`data`/, /KiB/, () => readContractConstant('dataBytesMax') / KiB],
+  [/`reference`|It has 1–/, /characters/, () => readContractConstant('nameLengthMax')],
+  [/PUT \/products`/, /products/, () => readFrontendConstant('maxProductsPerRequest')],
+  [/\?name=/, /names/, () => readFrontendConstant('maxNamesPerRequest')],
+  [/`extras`/, /titles/, () => readFrontendConstant('maxListedAdjustments')],
+  [/get a 503 after|After \d+ s they get a 503/, /s\b/, () => readFrontendConstant('orderDeadlineMs') / 1000],
+  [/travel together/, /ms/, () => readFrontendConstant('minWindowMs')],
+  [/Connections/, /in all/, () => readFrontendConstant('maxPublicConnections')],
+  [/GET \/events/, /readers/, () => readFrontendConstant('maxEventSubscribers')],
+  [/token/, /places/, () => readFrontendConstant('reservedTokenSlots')],
+  [/connection/, /waiting requests/, () => readServiceConstant('throttleThreshold')],
+  [/unpaid/, /unpaid carts/, () => readFrontendConstant('maxUnpaidCartsPerNetwork')],
+  [/per product/, /items/, () => readFrontendConstant('maxItemsPerProduct')],
+  [/Stripe/, /requests per second/, () => readFrontendConstant('requestsPerSecond')],
+  [/refund/, /hours/, () => readContractConstant('refundRetryWindowMs') / hourMs],
+  [/Hold items while a customer pays/, /minutes/, () => readFrontendConstant('payMinutes')],
+  [/at most/, /shipping methods/, () => readContractConstant('maxShippingMethods')],
+  [/shipping methods/, /policies/, () => readContractConstant('maxPolicies')],
+  [/GIF file of up to/, /Mi?B/, () => readContractConstant('maxImageBytes') / MiB],
+  [/restore.* skips/, /numbers/, () => readContractConstant('minOrderNumberGap')],
+  [/leader writes nothing/, /s\b/, () => readOrderConstant('leaderLeaseMs') / 1000],
+]
+
+const sentences = docPaths.flatMap(document => extractSentences(document).map(sentence => ({ document, sentence })))
+
+// Each row is a test of its own, so that a renamed constant fails only its row.
+for (const [topic, unit, readValue] of documentedNumbers) {
+  t.test(`the numbers for ${topic} and ${unit} match the code`, async t => {
+    const value = readValue()
+    const numberPattern = new RegExp(`\\d[\\d,.]*(?= ?(?:${unit.source}))`, 'g')
+    const mentions = sentences.filter(({ sentence }) => topic.test(sentence) && sentence.match(numberPattern) !== null)
+    t.not(mentions.length, 0, `a sentence states ${value}; if it was reworded or removed, update or remove this row`)
+
+    for (const { document, sentence } of mentions) {
+      const numbers = sentence.match(numberPattern)?.map(parseNumber)
+      t.ok(numbers?.includes(value), `the code has ${value} where ${document} says: ${sentence}`)
+    }
+  })
+}

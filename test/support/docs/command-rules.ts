@@ -1,0 +1,100 @@
+import type { DocCommand } from './markdown.ts'
+
+/** Commands that the docs test doesn't run, each with the test that covers it or the reason why no test can. */
+const excludedCommands: [pattern: RegExp, reason: string][] = [
+  [/bazaar (deploy|install --aws)|^npx cdk|^cd infra/, 'infra/test/deploy.test.ts runs them against a mock of AWS'],
+  [/^aws |^ssh-keygen /, 'these are third-party programs for use with an AWS account'],
+  [/^sudo /, 'they set up or use a service; test/deploy/own-server.test.ts follows the guides in a container'],
+  [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.test.ts has'],
+  [/^(\w+=\S+ )*docker /, 'test/release/container.test.ts checks the compose file and runs the image with Podman'],
+  [/^(npm|npx|echo allow-git)/, 'test/release/package.test.ts installs the package in a new project'],
+  [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/release/upgrade.test.ts uses its own'],
+  [/BAZAAR_DATABASE=|--database /, 'the URL is on another host; test/cluster/postgres.test.ts has its own database'],
+  [/hooks \w+ https:/, 'the URL is on another host; test/api/webhooks.test.ts has its own receiver'],
+  [/hooks resume$/, 'it needs a paused shop, which test/api/webhooks.test.ts has'],
+  [/--machines /, 'it needs other hosts; test/cluster/three-nodes.test.ts has three'],
+  [/all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts runs them on a shop with old orders'],
+  [/orders --tracking |"tracking":/, 'they need orders to ship, which test/store/shipping.test.ts has'],
+  [/bazaar up .*--backup-to /, 'test/cli/nightly-backups.test.ts runs it and waits for the backups'],
+  [/restore s3:|--data \.\/trial/, 'they need nightly backups, which test/cli/restore-sources.test.ts has'],
+  [/bazaar test\b/, 'it runs this test'],
+  [/bazaar (bench|chaos)\b/, 'they use every CPU; test/cli/bench.test.ts runs shorter versions, some only in a soak'],
+  [/reliability\.ts/, 'it takes 15 minutes; test/simulation/simulation.test.ts runs fewer of the same simulations'],
+  [/^(GET|POST|PUT|PATCH|DELETE|→) /, 'these are HTTP requests, which test/support/scenarios/checkout.ts sends'],
+]
+
+/** A command that follows `cd` or `export` depends on it, so it is excluded for the same reason. */
+export function findExclusionReason({ line, precedingLines }: DocCommand): string | undefined {
+  const lines = [line, ...precedingLines.filter(precedingLine => /^(cd|export) /.test(precedingLine))]
+  return excludedCommands.find(([pattern]) => lines.some(line => pattern.test(line)))?.[1]
+}
+
+/** The test runs only the project's own commands, curl against localhost, and commands that copy or move files. */
+const allowedProgramPattern =
+  /^(\w+=\S+ )*(\.\/bin\/bazaar|(\.\/node_modules\/\.bin\/)?node|export|openssl rand|cp|mkdir|mv|curl .*(127\.0\.0\.1|localhost)\S*)( |$)/
+
+/** A path outside the sandbox's directories. */
+const outsidePathPattern = /[ =](\/(?!mnt\/)|~|\.\.)/
+
+const remoteHostPattern = /:\/\/(?!127\.0\.0\.1|localhost)|\b(?!127\.0\.0\.1|0\.0\.0\.0)\d+(\.\d+){3}|\.example\b/
+
+export function isSafeToRun(line: string): boolean {
+  // The shop only compares or prints the values of these options. It never connects to them.
+  const withoutAllowlists = line.replaceAll(/--(cors|trust-proxy|public-url) \S+/g, '')
+  return (
+    allowedProgramPattern.test(line) && !outsidePathPattern.test(line) && !remoteHostPattern.test(withoutAllowlists)
+  )
+}
+
+/** Commands that run until Ctrl-C, and what they print once they're ready. */
+const longRunningCommands: [pattern: RegExp, readyOutput: RegExp][] = [
+  [/bazaar up\b(?!.* -d\b)/, /Ctrl-C/],
+  [/bazaar logs.* -f\b/, /^/],
+  [/node (examples\/|test\/support\/mocks\/stripe)/, /http:\/\//],
+]
+
+/** Placeholders in the docs, and the values that the reader copies into them from the output of earlier commands. */
+const placeholders: [placeholder: RegExp, value: RegExp][] = [
+  [/(?<=TOKEN=)…/, /(?<=^|\s)[\w-]{32,}$/gm],
+  [/(?<=--today )\S+/, /(?<=today is )\S+/g],
+  [/c_…/, /c_[\w-]+/g],
+  [/(?<=pages\/)…/, /(?<=pages\/)[\w-]+/g],
+]
+
+/** Commands for which exit code 0 is either wrong or not enough. */
+const expectedResults: [pattern: RegExp, exitCode: number, output: RegExp][] = [
+  [/replay\.ts.* --bug 'leader is/, 1, /both lead in term \d/],
+  [/^curl .*8080\/orders/, 0, /^\{"data":\{"number":\d/],
+  [/^curl .*3000\/orders/, 0, /"placed"/],
+  [/^curl (?!.*4000000000000002)/, 0, /^(?!.*"error")./s],
+]
+
+/** Commands that stop the shared shop, need it stopped, or start another shop on its port run after the others. */
+export function getPhase({ line, precedingLines }: DocCommand) {
+  if (precedingLines.some(precedingLine => precedingLine.includes('bazaar down'))) return 'afterDown'
+  return (['down', 'recover', 'up'] as const).find(name => new RegExp(`bazaar ${name}\\b`).test(line)) ?? 'whileOpen'
+}
+
+export function fillPlaceholders(line: string, earlierOutput: string): string {
+  let filledLine = line
+  for (const [placeholder, valuePattern] of placeholders) {
+    const latestValue = earlierOutput.match(valuePattern)?.at(-1)
+    filledLine = filledLine.replace(placeholder, latestValue ?? '…')
+  }
+
+  return filledLine
+}
+
+/** The expected `exitCode` is null for a command that should still be running. */
+export function getExpectedResult(line: string) {
+  const readyOutput = longRunningCommands.find(([pattern]) => pattern.test(line))?.[1]
+
+  const expectedResult = expectedResults.find(([pattern]) => pattern.test(line))
+  if (expectedResult !== undefined) {
+    const [, exitCode, output] = expectedResult
+    return { readyOutput, exitCode, output }
+  }
+
+  if (readyOutput !== undefined) return { readyOutput, exitCode: null, output: readyOutput }
+  return { readyOutput, exitCode: 0, output: /^/ }
+}
