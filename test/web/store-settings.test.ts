@@ -346,7 +346,7 @@ t.test('the buy button in the docs matches the one in the admin, and works on an
   await openAdmin('settings/store')
   await page.getByText('Add a Buy button to your own website').click()
   buttonHtml = (await page.getByText('<a href').textContent()) ?? ''
-  const guide = readFileSync(new URL('../../docs/store.md', import.meta.url), 'utf8')
+  const guide = readFileSync(new URL('../../docs/selling/buy-button.md', import.meta.url), 'utf8')
   const documentedHtml = /```html\n(.*?)\n```/s.exec(guide)?.[1]
   t.equal(buttonHtml.replaceAll(`${cluster.url}/`, 'https://shop.example/'), documentedHtml)
 
