@@ -1,5 +1,6 @@
-# Alerts for a shop that Prometheus scrapes at /metrics of the front-end. Processes that die are started again within seconds,
-# so an alert is for what lasts. A machine that stands by for another one is well.
+# Alerting rules for a shop that Prometheus scrapes as the job "bazaar". See operations/monitoring.md.
+# The shop restarts a crashed process within seconds, so these rules fire only for problems that last.
+# A standby server counts as healthy.
 groups:
   - name: bazaar
     rules:
@@ -8,12 +9,12 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          { summary: "No metrics from {{ $labels.instance }}: the shop does not answer, or it refuses the token." }
+          { summary: "Can't scrape {{ $labels.instance }}: the shop is down, or it rejects the token." }
       - alert: BazaarNotReady
         expr: sum without (process) (bazaar_ready) == 0 unless sum without (process) (bazaar_standby) == 1
         for: 30s
         labels: { severity: critical }
-        annotations: { summary: "The shop at {{ $labels.instance }} does not take orders: GET /ready says why." }
+        annotations: { summary: "The shop at {{ $labels.instance }} isn't taking orders. GET /ready says why." }
       - alert: BazaarNoLeader
         expr: >-
           sum without (process) (bazaar_process_up{process=~"order-.+"})
@@ -22,87 +23,87 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          { summary: "No order replica leads, and {{ $value }} of them answer: orders wait, and then get a 503." }
+          { summary: "There is no leader, so orders fail with a 503. Replicas responding: {{ $value }}." }
       - alert: BazaarProcessDown
         expr: bazaar_process_up == 0
         for: 1m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.process }} is down. With two order replicas down nobody can order." }
+        annotations: { summary: "{{ $labels.process }} is down. Orders fail if most order replicas are down." }
       - alert: BazaarRestarting
         expr: resets(process_uptime_seconds[10m]) > 3
         labels: { severity: warning }
         annotations:
-          { summary: "{{ $labels.process }} was started {{ $value }} times in ten minutes: its log says why." }
+          { summary: "{{ $labels.process }} restarted {{ $value }} times in ten minutes. Check its log." }
       - alert: BazaarDiskFull
         expr: bazaar_disk_full == 1
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "The disk of {{ $labels.process }} is full." }
+        annotations: { summary: "The disk is full on {{ $labels.process }}, so it can't store orders." }
       - alert: BazaarDiskFilling
         expr: bazaar_disk_free_bytes / bazaar_disk_size_bytes < 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
           {
-            summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.process }} are left. Without room nobody can order.",
+            summary: "Only {{ $value | humanizePercentage }} of the disk is free on {{ $labels.process }}. Orders fail when it's full.",
           }
       - alert: BazaarCertificateEnds
-        # Certificates are renewed when a third of their time is left, be that for three months or for six days.
+        # Certificates are usually renewed with a third of their lifetime left, whether that is months or days.
         expr: >-
           bazaar_certificate_end_timestamp_seconds - time()
           < 0.2 * (bazaar_certificate_end_timestamp_seconds - bazaar_certificate_begin_timestamp_seconds)
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}." }
+        annotations: { summary: "The certificate for {{ $labels.instance }} expires in {{ $value | humanizeDuration }}." }
       - alert: BazaarCertificateUnusable
         expr: bazaar_certificate_unusable == 1
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} still serves its old certificate: the new files are unusable." }
+        annotations: { summary: "{{ $labels.instance }} can't use the new certificate files and still serves the old ones." }
       - alert: BazaarBackupOld
         expr: time() - bazaar_last_backup_timestamp_seconds > 2 * 86400
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The newest copy by bazaar backup is {{ $value | humanizeDuration }} old." }
-      # Leave this one out if something else copies your shop, such as snapshots of its disk or of its database.
+        annotations: { summary: "The last backup is {{ $value | humanizeDuration }} old." }
+      # Remove this rule if you back up the shop another way, such as with disk or database snapshots.
       - alert: BazaarNeverCopied
-        # The shop sells, and did so two days ago. With `for: 2d`, each restart would begin the two days again.
+        # The shop is ready now and was ready two days ago. With `for: 2d`, every restart would reset the timer.
         expr: >-
           sum without (process) (max_over_time(bazaar_ready[1h])) == 1
           and sum without (process) (max_over_time(bazaar_ready[5d] offset 2d)) == 1
           unless sum without (process) (last_over_time(bazaar_last_backup_timestamp_seconds[1h]))
         labels: { severity: warning }
-        annotations: { summary: "The shop at {{ $labels.instance }} was never copied by bazaar backup." }
+        annotations: { summary: "The shop at {{ $labels.instance }} has never been backed up." }
       - alert: BazaarClockBehind
         expr: bazaar_clock_behind_seconds > 60
         for: 1m
         labels: { severity: warning }
         annotations:
-          { summary: "The clock is {{ $value | humanizeDuration }} behind the newest order: run bazaar clock." }
+          { summary: "The clock is {{ $value | humanizeDuration }} behind the newest order. Run bazaar clock." }
       - alert: BazaarClockJumped
         expr: increase(bazaar_clock_jumps_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          { summary: "The clock of {{ $labels.process }} has jumped. If it is wrong now, sales get wrong days." }
+          { summary: "The clock jumped on {{ $labels.process }}. If it's wrong, sales get the wrong date." }
       - alert: BazaarBehind
         expr: bazaar_log_lag > 10000
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.process }} is {{ $value }} log entries behind, and does not catch up." }
+        annotations: { summary: "{{ $labels.process }} is {{ $value }} log entries behind and isn't catching up." }
       - alert: BazaarFailing
         expr: >-
           sum without (process, http_request_method, http_route, http_response_status_code)
           (rate(http_server_request_duration_seconds_count{http_response_status_code=~"5..",http_route!="/ready"}[5m])) > 0.1
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $value | humanize }} requests a second fail." }
+        annotations: { summary: "Requests are failing at a rate of {{ $value | humanize }} per second." }
       - alert: BazaarHookStuck
         expr: bazaar_hooks_stuck > 0 and on (instance) sum by (instance) (bazaar_leading) > 0
         for: 1h
         labels: { severity: warning }
-        annotations: { summary: "A receiver takes no changes of orders: bazaar hooks says why." }
+        annotations: { summary: "Webhook deliveries are failing. Run bazaar hooks for details." }
       - alert: BazaarNeedsAttention
-        # The kinds that are left out have rules of their own above.
+        # The excluded kinds have their own rules above.
         expr: >-
           max without (process) (bazaar_alerts{kind!~"backup-missing|disk-low|replica-down|webhook-stuck"}) > 0
         for: 5m

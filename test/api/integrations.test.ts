@@ -160,7 +160,7 @@ t.test('Prometheus scrapes the metrics and alerts when a replica is down', { ski
   t.ok(await waitFor('a healthy shop to have no alerts', hasNoAlerts))
 
   const { panels } = JSON.parse(readFileSync(join(root, 'docs/grafana.json'), 'utf8')) as Dashboard
-  for (const { title, targets } of panels.filter(({ title }) => title !== 'Requests that failed')) {
+  for (const { title, targets } of panels.filter(({ title }) => title !== 'Failed requests')) {
     for (const { expr } of targets) {
       const query = expr.replaceAll('$instance', '.*').replaceAll('$__rate_interval', '1m')
       const hasData = async () =>

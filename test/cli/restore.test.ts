@@ -38,7 +38,7 @@ t.test('moving a shop as documented keeps every acknowledged order', async t => 
   await waitFor('the clients have placed some orders', () => numbers.length > 50)
 
   const newDirectory = join(shop.directory, 'moved')
-  await shop.runDocCommands('docs/operate.md', '**To move a shop,**', { '/mnt/new/shop': newDirectory }).finally(stop)
+  await shop.runDocCommands('docs/operations/move-and-archive.md', 'To move a shop', { '/mnt/new/shop': newDirectory }).finally(stop)
   shop.dataDirectory = newDirectory
 
   t.equal(await buyOneUnit(shop.url), numbers.length + 1)
@@ -69,7 +69,7 @@ t.test('a restored shop still requires a token for orders, and its tokens work',
 
     // The colon turns `git checkout` into a no-op.
     const replacements = { 'git checkout': ': git checkout', ' data/': ` ${shop.dataDirectory}/` }
-    await shop.runDocCommands('docs/upgrade.md', 'You can then go back only with the copy', replacements)
+    await shop.runDocCommands('docs/operations/upgrade.md', 'restore the backup that you made', replacements)
 
     t.strictSame(
       await Promise.all([null, checkoutToken, renewedToken, ownerToken].map(getOrderStatus)),

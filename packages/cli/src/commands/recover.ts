@@ -23,7 +23,8 @@ export const recoverCommand = defineCommand({
     const dataDirectory = enterDataDirectory(args.data)
     if (existsSync(nodeFilePath(dataDirectory))) {
       throw new CommandLineError(
-        `${dataDirectory} belongs to one node of a cluster, and other nodes may have newer orders; see docs/machines.md`,
+        `${dataDirectory} belongs to one node of a cluster, and other nodes may have newer orders; ` +
+          'see docs/operations/cluster.md',
       )
     }
 
