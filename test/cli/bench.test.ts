@@ -77,7 +77,7 @@ async function startShop(t: Test, options: Partial<ClusterOptions> = {}): Promis
 const minOrders = isSoak ? 50 : 0
 
 /** The end of a successful report, which includes a warning if the machine was busy. */
-const successPattern = /, 0 differ\n\n(?:Disturbed: .*\n\n)?all checks passed\n$/
+const successPattern = /, 0 differ\n\n(?:Warning: .*\n\n)?all checks passed\n$/
 
 t.test('bench can measure the same shop repeatedly, and leaves its stock unchanged', async t => {
   const shop = await startShop(t)
@@ -179,7 +179,7 @@ t.test('a short evaluation writes the whole document and its charts', { skip: sk
   const { status, stdout, stderr } = await runBazaar(['bench', ...options])
   t.strictSame([status, stderr], [0, ''], stdout)
 
-  t.match(readFileSync(file, 'utf8'), /--seconds 0\.5 --preload 1000\n.*killed 10 times.*## Limits/s)
+  t.match(readFileSync(file, 'utf8'), /--seconds 0\.5 --preload 1000\n.*SIGKILL 10 times.*## Limitations/s)
   t.notMatch(readFileSync(file, 'utf8'), /NaN|undefined/)
   t.strictSame(readdirSync(join(directory, 'pictures')), ['failover.svg', 'latency.svg'])
 })

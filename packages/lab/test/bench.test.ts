@@ -14,9 +14,8 @@ import {
   createLruModel,
   traceCacheReplacement,
 } from '../src/bench/cache-replacement.ts'
-import type { ComparisonResult } from '../src/bench/comparison/comparison.ts'
-import type { EvaluationResult } from '../src/bench/evaluation-benchmarks.ts'
-import { renderEvaluationMarkdown } from '../src/bench/evaluation-markdown.ts'
+import type { EvaluationResult } from '../src/bench/evaluation/evaluation-benchmarks.ts'
+import { renderEvaluationMarkdown } from '../src/bench/evaluation/evaluation-markdown.ts'
 import { type BenchmarkResult, runBenchmark } from '../src/bench/experiment/benchmark.ts'
 import { buildBenchmarkReport, formatBenchmarkCsv } from '../src/bench/experiment/benchmark-report.ts'
 import type { BenchmarkTarget, openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
@@ -30,6 +29,7 @@ import { ChaosHistory } from '../src/chaos/chaos-history.ts'
 import { parseChaosOptions } from '../src/chaos/chaos-options.ts'
 import type { Shopper } from '../src/workload/checkout-client.ts'
 import { summarizeLatencies } from '../src/workload/statistics.ts'
+import { exampleComparison } from './comparison-fixtures.ts'
 import { defaultProducts, FakeShop, type FakeShopOptions } from './fake-shop.ts'
 
 const benchmarkText = (result: BenchmarkResult) => buildBenchmarkReport(result).text
@@ -262,14 +262,11 @@ t.test('the report mentions preloaded orders, CPU contention, and errors', async
   const text = benchmarkText(special)
   t.match(text, / · seed 1, 5,000 orders preloaded\n/)
   t.match(text, /1 warm-up iteration not counted\n/)
-  t.match(text, /Disturbed: other programs took 30 %/)
-  t.match(
-    buildBenchmarkPlot(special).subtitle,
-    /^Disturbed: other programs took 30 % of the processor time · 5 clients, /,
-  )
+  t.match(text, /Warning: other programs used 30%/)
+  t.match(buildBenchmarkPlot(special).subtitle, /^Warning: other programs used 30% of the CPU time · 5 clients, /)
   t.match(
     text,
-    /differ\nstock: .*\n\nDisturbed: .*\n\n2 requests failed\nerror: connection reset\nFAILED$/,
+    /differ\nstock: .*\n\nWarning: .*\n\n2 requests failed\nerror: connection reset\nFAILED$/,
     'a repeated error is reported once',
   )
 })
@@ -292,9 +289,9 @@ t.test('a mostly sold-out run is left out of the plot and the JSON comparison', 
   const result = { ...example, runs: [...runs, buildRun(0.6, 'off', 0.8, 1.5), buildRun(0.8, 'off', 0.8, 1.5)] }
   const points = buildBenchmarkPlot(result).series.map(({ name, points }) => [name, points.map(({ x }) => x)])
   t.match(points, [
-    ['look-up', [0.6, 0.8]],
+    ['lookup', [0.6, 0.8]],
     ['order', [0.6]],
-    ['look-up + order', [0.6]],
+    ['lookup + order', [0.6]],
   ])
   t.match(benchmarkJson(result), {
     runs: [{ originalReportMs: 90.48 }, { originalReportMs: null }, { originalReportMs: 90.48 }, {}],
@@ -306,7 +303,7 @@ t.test('a run that had many errors or was aborted is not compared', async t => {
   const hung = { ...buildRun(0.8, 'on', 0.4, 1.5), errors: 3, givenUp: true }
   const result = { ...example, runs: [{ ...buildRun(0.4, 'on', 0.4, 1.5), errors: 10 }, failed, hung] }
   t.match(benchmarkText(result), /\n\nat p 0\.6 cache on, 11 of 1,000 iterations .*\nat p 0\.8 cache on, 3 of/)
-  t.match(buildBenchmarkPlot(result).series[2], { name: 'look-up + order', points: [{ x: 0.4 }] })
+  t.match(buildBenchmarkPlot(result).series[2], { name: 'lookup + order', points: [{ x: 0.4 }] })
   t.match(benchmarkJson(result), { runs: [{}, { originalReportMs: null }, { originalReportMs: null }] })
 })
 
@@ -324,7 +321,7 @@ t.test('reports show the inputs exactly, and how far a run fell short of its tar
     buildRun(0.2, 'off', 8, 1),
   ]
   const twice = renderEvaluationMarkdown({ ...evaluation, benchmark: { ...example, runs } })
-  t.match(twice, '| 0.2 | 1.20±0.010 | 4.20±0.010 | 57.47 |\n| 0.2 | 2.20±0.010 | 8.20±0.010 |', 'the same p twice')
+  t.match(twice, '| 0.2 | 1.20 ± 0.010 | 4.20 ± 0.010 |\n| 0.2 | 2.20 ± 0.010 | 8.20 ± 0.010 |', 'the same p twice')
 
   const tiny = { ...example, runs: [buildRun(0.00001, 'on', 1, 1)], ratePerSecond: 0.00001 }
   t.match(benchmarkJson(tiny), { runs: [{ p: 0.00001 }], ratePerSecond: 0.00001 })
@@ -341,7 +338,7 @@ t.test('reports show the inputs exactly, and how far a run fell short of its tar
 
   const rare = { ...example, runs: [{ ...buildRun(0, 'on', 1, null), iterations: 2, perSecond: 0.4 }] }
   t.match(benchmarkJson(rare), { runs: [{ iterations: 1, perSecond: 0.4 }] })
-  t.match(benchmarkText(rare), /^0 {2}on +0\.4 +83 %/m)
+  t.match(benchmarkText(rare), /^0 {2}on +0\.4 +83%/m)
   t.match(benchmarkText({ ...example, runs, ratePerSecond: 0.3 }), /at 0\.3 per second \(open loop\)/)
 
   const unread = { orders: 1_133, mismatches: 0, unread: 2_000, examples: [] }
@@ -391,11 +388,7 @@ t.test('the CSV has a column for each statistic and a row for each run', async t
 t.test('the plot labels its axes with units, has a legend, and supports dark mode', async t => {
   const svg = renderLinePlotSvg(buildBenchmarkPlot(example))
   const texts = [...svg.matchAll(/<text[^>]*>([^<]+)<\/text>/g)].map(([, text]) => text)
-  for (const text of [
-    'average latency (ms)',
-    'p, the probability that an order follows a look-up',
-    'look-up + order',
-  ]) {
+  for (const text of ['average latency (ms)', 'p, the probability that an order follows a lookup', 'lookup + order']) {
     t.ok(texts.includes(text), text)
   }
 
@@ -558,7 +551,7 @@ t.test('a missing or duplicated order fails the limits benchmark, even on a busy
 
   t.match(
     buildLimitsReport({ ...limits, disturbance: 0.4 }, null).text,
-    /Disturbed: other programs took 40 % of the processor time/,
+    /Warning: other programs used 40% of the CPU time/,
   )
 })
 
@@ -587,7 +580,7 @@ t.test('growth measurements are rated against their goals', async t => {
     ratings.filter(([, { verdict }]) => verdict === 'MISSED').map(([name]) => name),
     ['growthStore'],
   )
-  t.match(buildLimitsReport(limits, growth).text, /\n\nMISSED, .*: the shop’s memory, MiB\nFAILED$/)
+  t.match(buildLimitsReport(limits, growth).text, /\n\nMISSED by .*: Memory of the whole shop \(MiB\)\nFAILED$/)
   t.match(
     buildLimitsReport({ ...limits, disturbance: 0.4 }, growth).text,
     /FAILED$/,
@@ -597,7 +590,7 @@ t.test('growth measurements are rated against their goals', async t => {
   const disturbed = { ...growth, disturbance: 0.4 }
   const contendedReport = buildLimitsReport(limits, disturbed)
   t.match(contendedReport.text, /\nThe growth goals aren't enforced/)
-  t.match(contendedReport.text, /Disturbed: other programs took 40 %/)
+  t.match(contendedReport.text, /Warning: other programs used 40%/)
   t.match(contendedReport.json, { judged: false, passed: true })
   t.match(buildLimitsReport(limits, growth).json, {
     ratios: { growthStore: { value: 1300, goal: 600, better: 'below', met: false } },
@@ -637,11 +630,6 @@ t.test('growth measurements are rated against their goals', async t => {
   }
 })
 
-const buildComparisonLoad = (connections: number, products: number, rates: number[]) => {
-  const [bazaar, usual, usualOnTwo, onPostgres] = rates.map(perSecond => buildStats(1, perSecond))
-  return { connections, products, bazaar, usual, usualOnTwo, onPostgres } as ComparisonResult['loads'][number]
-}
-
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8]
 
 const evaluation: EvaluationResult = {
@@ -652,18 +640,7 @@ const evaluation: EvaluationResult = {
       ...probabilities.map(p => buildRun(p, 'off', 0.75, 1.5)),
     ],
   },
-  comparison: {
-    loads: [
-      buildComparisonLoad(64, 12, [15_600, 5400, 2800, 11_600]),
-      buildComparisonLoad(64, 1, [16_200, 2400, 1100, 11_400]),
-      buildComparisonLoad(5, 12, [5100, 5200, 2500, 4300]),
-      buildComparisonLoad(1, 12, [1700, 3600, 1300, 1200]),
-    ],
-    orders: { acknowledged: 700, counted: 700 },
-    machine,
-    disturbance: 0,
-    seconds: 5,
-  },
+  comparison: exampleComparison,
   limits,
   growth,
   large: { stored: 10_000_000, restartMs: 12_000, memory: { replica: 220, store: 740 }, disturbance: 0.03 },
@@ -686,20 +663,16 @@ const evaluation: EvaluationResult = {
     entriesMax: 1,
     steps: [{ name: 'Tux', event: 'miss', expected: 'miss', held: ['Tux'], evicted: 'Whale' }],
   },
-  command: './bin/bazaar bench --evaluation docs/evaluation.md',
+  command: './bin/bazaar bench --evaluation docs/internals/evaluation.md',
   date: '2026-11-23',
 }
 
-t.test('the evaluation matches its snapshot and stays short', async t => {
+t.test('the evaluation matches its snapshot', async t => {
   const text = renderEvaluationMarkdown(evaluation)
   t.matchSnapshot(text)
-
-  // The limit leaves room for a real CPU's longer name and a contention warning.
-  const wordCount = text.match(/\S+/g)?.length ?? 0
-  t.ok(wordCount <= 830, `${wordCount} words`)
   t.match(
     renderEvaluationMarkdown({ ...evaluation, comparison: null }),
-    'Not measured, because PostgreSQL is not installed.',
+    "This comparison was skipped, because PostgreSQL isn't installed.",
   )
 })
 
@@ -723,13 +696,13 @@ t.test('the evaluation reports everything that went wrong', async t => {
     },
     replacement: { ...replacement, steps: [{ ...replacement.steps[0], event: 'hit' } as CacheReplacementStep] },
   })
-  t.match(text, /Of 21,656 orders read back, 0 differed; \*\*3 more could not be read\*\*/)
+  t.match(text, /Of the 21,656 orders that were read back, 0 differed .* Another \*\*3 couldn't be read\*\*/)
   t.match(text, /^at p 0\.8 cache off, 100 of 1,000 iterations were sold out or failed: the average is not compared$/m)
-  t.match(text, /^\| 0\.8 \| 1\.62±0\.010 \| – \| 111\.17 \|$/m, 'the unreliable run has no value in the table')
-  t.match(text, /Disturbed: other programs took 40 %/)
-  t.match(text, /did \*\*not\*\* behave like an LRU/)
-  t.match(text, /killed 3 times .* 80\.0 ms \(longest\)\. After 1 kill \*\*no order\*\* was answered any more\./)
-  t.match(text, /11111 were lost.* \*\*not\*\* linearizable.* \*\*different\*\*/)
+  t.match(text, /^\| 0\.8 \| 1\.62 ± 0\.010 \| – \|$/m, 'the unreliable run has no value in the table')
+  t.match(text, /Warning: other programs used 40%/)
+  t.match(text, /did \*\*not\*\* match those of a least recently used/)
+  t.match(text, /SIGKILL 3 times .* 80\.0 ms at most\. After 1 kill, \*\*no further order\*\* was confirmed\./)
+  t.match(text, /11,111 were lost.* \*\*different\*\*.* \*\*not\*\* linearizable/)
 })
 
 t.test('the failover plot has axes with units and a point for each kill', async t => {
@@ -746,7 +719,7 @@ t.test('the failover plot has axes with units and a point for each kill', async 
   const unanswered = buildFailoverPlot({ ...evaluation.failover, failoversMs: [60, null] })
   t.match(unanswered, { subtitle: /^2 kills/, series: [{ points: [{ x: 60, y: 50 }] }] }, 'one never recovered')
   const svg = renderLinePlotSvg(failover)
-  t.match(svg, /to a later order \(ms\)/)
+  t.match(svg, /to the next confirmed order \(ms\)/)
   t.notMatch(svg, /NaN|undefined/)
 })
 

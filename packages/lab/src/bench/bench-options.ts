@@ -66,7 +66,7 @@ export const benchArguments = {
   checkout: booleanOption('compare orders that are reserved and then paid with plain orders'),
   against: stringOption(
     'postgres',
-    'compare the shop with a conventional order service on PostgreSQL, which must be installed',
+    'compare latency and throughput with a conventional order service on PostgreSQL, which must be installed',
   ),
   replacement: booleanOption('show which products are cached after each lookup'),
 }

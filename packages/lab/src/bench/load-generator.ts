@@ -7,7 +7,7 @@ import { socketPath } from '@bazaar/data-directory'
 import { createCheckoutClient } from '../workload/checkout-client.ts'
 import type { CleanupStack } from '../workload/cleanup.ts'
 import { HttpConnection, type HttpRequest } from '../workload/http-connection.ts'
-import { LatencyRecorder } from '../workload/statistics.ts'
+import { LatencyRecorder, type Slice } from '../workload/statistics.ts'
 import { startTestCluster, type TestClusterOptions } from '../workload/test-cluster.ts'
 import { readCpuTimeMs } from './system-info.ts'
 
@@ -19,6 +19,7 @@ export class LoadGenerator {
   readonly #pids: readonly number[]
   readonly #recorder = new LatencyRecorder()
   #totals = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
+  #slices: Slice[] = []
 
   /** `pids` are the server's processes, whose CPU time is measured too. */
   constructor(workers: readonly (() => unknown)[], pids: readonly number[] = []) {
@@ -26,20 +27,30 @@ export class LoadGenerator {
     this.#pids = pids
   }
 
+  /** One entry for each call of `runFor` since the last reset. */
+  get slices(): readonly Slice[] {
+    return this.#slices
+  }
+
   async runFor(durationMs: number): Promise<void> {
     const cpuBeforeMs = readCpuTimeMs(...this.#pids)
     const clientCpuBefore = process.cpuUsage()
     const sliceStartedAt = performance.now()
+    const slice = { count: 0, totalMs: 0 }
 
     const runWorker = async (work: () => unknown): Promise<void> => {
       for (let startedAt = performance.now(); startedAt < sliceStartedAt + durationMs; startedAt = performance.now()) {
         await work()
-        this.#recorder.record(performance.now() - startedAt)
+        const latencyMs = performance.now() - startedAt
+        this.#recorder.record(latencyMs)
+        slice.count += 1
+        slice.totalMs += latencyMs
       }
     }
 
     await Promise.all(this.#workers.map(runWorker))
 
+    this.#slices.push(slice)
     this.#totals.elapsedMs += performance.now() - sliceStartedAt
     const { user, system } = process.cpuUsage(clientCpuBefore)
     this.#totals.clientCpuMs += (user + system) / 1000
@@ -48,6 +59,7 @@ export class LoadGenerator {
 
   reset(): void {
     this.#recorder.reset()
+    this.#slices = []
     this.#totals = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
   }
 
@@ -64,8 +76,8 @@ export class LoadGenerator {
   }
 }
 
-/** The workloads being compared run in alternating time slices. Each workload gets at least this many slices. */
-const minRounds = 10
+/** The workloads being compared run in alternating time slices. By default, each gets at least this many slices. */
+const defaultMinRounds = 10
 
 /** A workload's longest time slice. It's short so that the other workloads' idle connections don't time out. */
 const maxSliceMs = 1000
@@ -76,6 +88,11 @@ const maxWarmUpMs = 2000
 /** Runs several workloads in short, alternating time slices, so that a temporary slowdown affects them all equally. */
 export class InterleavedRunner {
   readonly #statsByGenerator = new Map<LoadGenerator, LoadStats>()
+  readonly #minRounds: number
+
+  constructor(minRounds = defaultMinRounds) {
+    this.#minRounds = minRounds
+  }
 
   /** Adds a workload to the comparison. Returns an object that `measure` later fills with the workload's results. */
   add(generator: LoadGenerator): LoadStats {
@@ -85,7 +102,7 @@ export class InterleavedRunner {
   }
 
   /** Warms up all workloads, then measures each for `seconds`. The caller's `recorders` are reset after the warm-up. */
-  async measure(seconds: number, recorders: readonly LatencyRecorder[] = []): Promise<void> {
+  async measure(seconds: number, recorders: readonly { reset(): void }[] = []): Promise<void> {
     const generators = [...this.#statsByGenerator.keys()]
 
     const runRounds = async (label: string, rounds: number, sliceMs: number): Promise<void> => {
@@ -102,7 +119,7 @@ export class InterleavedRunner {
     await runRounds('warming up', 1, Math.min(maxWarmUpMs, durationMs))
     for (const resettable of [...generators, ...recorders]) resettable.reset()
 
-    const rounds = Math.max(minRounds, Math.ceil(durationMs / maxSliceMs))
+    const rounds = Math.max(this.#minRounds, Math.ceil(durationMs / maxSliceMs))
     await runRounds('measuring', rounds, durationMs / rounds)
     for (const [generator, stats] of this.#statsByGenerator) Object.assign(stats, generator.getStats())
   }

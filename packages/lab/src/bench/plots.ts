@@ -6,24 +6,24 @@ import type { LinePlot, PlotSeries } from './line-plot.ts'
 import { hasCpuContention } from './system-info.ts'
 
 const seriesStyles = [
-  { key: 'lookup', name: 'look-up', color: 'blue' },
+  { key: 'lookup', name: 'lookup', color: 'blue' },
   { key: 'order', name: 'order', color: 'orange' },
-  { key: 'lookupAndOrder', name: 'look-up + order', color: 'green' },
+  { key: 'lookupAndOrder', name: 'lookup + order', color: 'green' },
 ] as const
 
 export function buildBenchmarkPlot({ runs, machine, seed, url, disturbance }: BenchmarkResult): LinePlot {
   const clients = pluralize(runs[0]?.clients ?? 0, 'client')
   const iterations = runs.reduce((sum, run) => sum + run.iterations, 0)
-  const warning = `Disturbed: other programs took ${formatPercent(disturbance)} of the processor time · `
+  const warning = `Warning: other programs used ${formatPercent(disturbance)} of the CPU time · `
   const environment = url ?? `${machine.cores} × ${machine.cpu}`
   const cacheModes = [...new Set(runs.map(run => run.cache))]
 
   return {
-    title: 'Average time of a look-up and an order',
+    title: 'Average latency of lookups and orders',
     subtitle:
       (hasCpuContention(disturbance) ? warning : '') +
-      `${clients}, ${pluralize(iterations, 'iteration')}, seed ${seed}, bars: 95 % confidence · ${environment}`,
-    xLabel: 'p, the probability that an order follows a look-up',
+      `${clients}, ${pluralize(iterations, 'iteration')}, seed ${seed}, bars: 95% confidence · ${environment}`,
+    xLabel: 'p, the probability that an order follows a lookup',
     yLabel: 'average latency (ms)',
     xTicks: [...new Set(runs.map(run => run.p))],
     series: cacheModes.flatMap(cache => buildSeries(runs, cache)),
@@ -53,10 +53,10 @@ export function buildFailoverPlot({ failoversMs, options }: ChaosResult): LinePl
   const times = failoversMs.filter(time => time !== null).sort((a, b) => a - b)
   const points = times.map((time, index) => ({ x: time, y: ((index + 1) / failoversMs.length) * 100 }))
   return {
-    title: 'Failover after a leader’s SIGKILL',
+    title: 'Failover time after the leader is killed',
     subtitle: `${pluralize(failoversMs.length, 'kill')}, ${pluralize(options.clients, 'client')} · seed ${options.seed}`,
-    xLabel: 'time from the kill to the answer to a later order (ms)',
-    yLabel: 'kills after which orders are answered again (%)',
-    series: [{ name: 'kills of the leader', color: 'orange', points }],
+    xLabel: 'time from the kill to the next confirmed order (ms)',
+    yLabel: 'failovers completed (%)',
+    series: [{ name: 'leader kills', color: 'orange', points }],
   }
 }

@@ -56,7 +56,7 @@ const latencyColumns: readonly (readonly [heading: string, format: (stats: Laten
   ['n', ({ count }) => formatCount(count)],
   ['per second', ({ perSecond }) => (perSecond ? formatCount(perSecond) : null)],
   ['average', ({ mean }) => formatMs(mean)],
-  ['± 95 %', ({ ci95 }) => formatMs(ci95)],
+  ['± 95%', ({ ci95 }) => formatMs(ci95)],
   ['p50', ({ p50 }) => formatMs(p50)],
   ['p99', ({ p99 }) => formatMs(p99)],
   ['max', ({ max }) => formatMs(max)],

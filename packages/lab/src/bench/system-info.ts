@@ -15,7 +15,7 @@ export function getSystemInfo() {
 }
 
 export function formatSystemInfo({ cpu, cores, memoryGiB, system, node }: SystemInfo): string {
-  return `${cores} × ${cpu}, ${memoryGiB} GiB, ${system}, Node ${node}`
+  return `${cores} × ${cpu}, ${memoryGiB} GiB, ${system}, Node.js ${node}`
 }
 
 /** If other programs use more than this share of the CPU time, a measurement is reported as unreliable. */
@@ -26,9 +26,7 @@ export const hasCpuContention = (contention: number | null): boolean =>
 
 export function formatCpuContentionWarning(contention: number | null): string[] {
   if (!hasCpuContention(contention)) return []
-  return [
-    `Disturbed: other programs took ${formatPercent(contention)} of the processor time, so these figures say little.`,
-  ]
+  return [`Warning: other programs used ${formatPercent(contention)} of the CPU time, so these results are unreliable.`]
 }
 
 /**

@@ -55,7 +55,7 @@ function buildChecks(result: ChaosResult): Check[] {
   const checks: Check[] = [
     {
       name: 'requests',
-      result: `${formatCount(requests - failed - retried)} answered, ${failed} failed`,
+      result: `${formatCount(requests - failed - retried)} completed, ${failed} failed`,
       passed: failed === 0,
     },
     { name: '  retried', result: `${retried}, while the frontend was down or the disk was full`, passed: true },

@@ -4,8 +4,9 @@ import { buildLimitsReport } from '../bench/baseline/limits-report.ts'
 import { type BenchArguments, type BenchOptions, benchArguments, parseBenchOptions } from '../bench/bench-options.ts'
 import { buildCacheReplacementReport, runCacheReplacement } from '../bench/cache-replacement.ts'
 import { runCheckoutBenchmark } from '../bench/checkout.ts'
-import { buildComparisonReport, runComparison } from '../bench/comparison/comparison.ts'
-import { runEvaluation } from '../bench/evaluation.ts'
+import { runComparison } from '../bench/comparison/comparison.ts'
+import { buildComparisonReport } from '../bench/comparison/comparison-report.ts'
+import { runEvaluation } from '../bench/evaluation/evaluation.ts'
 import { runBenchmark } from '../bench/experiment/benchmark.ts'
 import { buildBenchmarkReport, formatBenchmarkCsv } from '../bench/experiment/benchmark-report.ts'
 import { runGrowthBenchmark } from '../bench/growth/growth.ts'
@@ -15,7 +16,7 @@ import { type LabReport, loadPlotRenderer, writeLabReport } from '../bench/repor
 export const benchCommand = defineCommand({
   meta: {
     name: 'bench',
-    description: "Benchmarks lookups and orders, using the same method as the original\nproject's report.",
+    description: 'Measures how long product lookups and orders take, and verifies every\norder afterward.',
   },
   args: benchArguments,
   run: async ({ args }) => {
@@ -36,7 +37,7 @@ export const benchCommand = defineCommand({
 async function runSelectedBenchmark(args: BenchArguments, options: BenchOptions): Promise<LabReport> {
   const { seconds, preload } = options
   if (args.checkout) return runCheckoutBenchmark(seconds)
-  if (args.against !== undefined) return buildComparisonReport(await runComparison(seconds))
+  if (args.against !== undefined) return buildComparisonReport(await runComparison(options))
   if (args.replacement) return buildCacheReplacementReport(await runCacheReplacement(options))
   if (args.limits) {
     const limits = await runLimitsBenchmark(options)

@@ -53,6 +53,35 @@ export class LatencyRecorder {
   }
 }
 
+/** The calls that finished in one time slice of a benchmark, and the sum of their latencies. */
+export interface Slice {
+  count: number
+  totalMs: number
+}
+
+/** `estimateMeanFromSlices` needs at least this many slices. */
+export const minSlicesForCi95 = 20
+
+/** Student's t for a two-sided 95% interval from 20 samples. With more, the interval is up to 7% too wide. */
+const t95 = 2.093
+
+/**
+ * Returns the mean latency of all calls, with a confidence interval based on how much the slices differ (the method of
+ * batch means). An interval based on single calls would be too narrow, because one pause delays many calls at once.
+ */
+export function estimateMeanFromSlices(slices: readonly Slice[]): Pick<LatencySummary, 'mean' | 'ci95'> {
+  const sum = (getValue: (slice: Slice) => number): number => slices.reduce((sum, slice) => sum + getValue(slice), 0)
+  const callCount = sum(({ count }) => count)
+  if (callCount === 0) return { mean: null, ci95: null }
+
+  const mean = sum(({ totalMs }) => totalMs) / callCount
+  if (slices.length < minSlicesForCi95) return { mean, ci95: null }
+
+  // The mean is a ratio of two sums, so this is the standard error of a ratio estimator.
+  const variance = sum(({ count, totalMs }) => (totalMs - mean * count) ** 2) / (slices.length - 1)
+  return { mean, ci95: (t95 * Math.sqrt(variance * slices.length)) / callCount }
+}
+
 /** Computes the mean, percentiles and maximum of a list of times. Nulls are skipped. */
 export function summarizeLatencies(milliseconds: readonly (number | null)[]): LatencySummary {
   const recorder = new LatencyRecorder()

@@ -1,45 +1,10 @@
 import t from 'tap'
-import {
-  buildComparisonReport,
-  type ComparisonResult,
-  startReferenceServices,
-} from '../../src/bench/comparison/comparison.ts'
+import { startReferenceServices } from '../../src/bench/comparison/comparison.ts'
 import { findPostgresBinDirectory, PostgresServer } from '../../src/bench/comparison/postgres-server.ts'
-
-const buildStats = (perSecond: number) => {
-  const times = { count: 100, mean: 1, ci95: 0.1, p50: 1000 / perSecond, p90: 2, p99: 3, max: 4 }
-  return { ...times, perSecond, cpuMs: 1, clientCpuMs: 0.1 }
-}
-
-const result: ComparisonResult = {
-  loads: [
-    {
-      connections: 64,
-      products: 1,
-      usual: { ...buildStats(1000), poolSize: 4 },
-      usualOnTwo: { ...buildStats(500), poolSize: 4 },
-      bazaar: buildStats(9500),
-      onPostgres: buildStats(8000),
-    },
-  ],
-  orders: { acknowledged: 700, counted: 700 },
-  machine: { cpu: 'AMD EPYC', cores: 2, memoryGiB: 4, system: 'Linux', node: '24' },
-  disturbance: 0,
-  seconds: 5,
-}
-
-t.test("the report shows Bazaar's speedup over the reference service", async t => {
-  const { text, json } = buildComparisonReport(result)
-  t.match(text, /64 connections, one hot product +9,500 +1,000 +9\.5 +500 +19\.0 +8,000 +8\.0\n/)
-  t.match(json, { loads: [{ times: { bazaar: 9.5, bazaarOnTwo: 19, onPostgres: 8 } }], passed: true })
-  t.notMatch(JSON.stringify(json), /cpuMs/i, "the database's CPU time is unknown")
-
-  const doubled = { ...result, orders: { acknowledged: 700, counted: 701 } }
-  t.match(buildComparisonReport(doubled), { text: /FAILED$/, failures: [/didn't store each order exactly once/] })
-})
+import { createCheckoutClient } from '../../src/workload/checkout-client.ts'
 
 t.test(
-  'the reference service never oversells, and places each order once',
+  'the reference service never oversells, places each order once, and reports its stock and orders',
   { skip: findPostgresBinDirectory() === null && 'no PostgreSQL' },
   async t => {
     const database = await PostgresServer.create()
@@ -78,5 +43,15 @@ t.test(
 
     const sold = "SELECT (SELECT stock FROM products WHERE name = 'Whale'), count(*) FROM orders WHERE name = 'Whale'"
     t.equal(database.sql(sold, 'usual'), '0|20')
+
+    const client = createCheckoutClient(service?.url ?? '')
+    t.teardown(client.close)
+    database.sql("UPDATE products SET stock = 7 WHERE name = 'Tux'", 'usual')
+    const tux = { name: 'Tux', price: 25.99, quantity: 7 }
+    t.strictSame(await client.lookUp('Tux'), { product: tux, hit: null })
+    t.strictSame(new Set(await client.products()), new Set([tux, { ...tux, name: 'Whale', quantity: 0 }]))
+    t.strictSame(await client.findOrder(1), { number: 1, name: 'Tux', type: 'buy', quantity: 2, price: 25.99 })
+    await t.rejects(client.lookUp('Fox'), { reason: 'PRODUCT_NOT_FOUND' })
+    await t.rejects(client.findOrder(1000), { reason: 'ORDER_NOT_FOUND' })
   },
 )

@@ -20,7 +20,7 @@ Time to the next acknowledged order after 1 leader kill: p50 58.2, p99 58.2, max
 
 check            result
 ────────────────────────────────────────────────────────────────────────────
-requests         1,196 answered, 1 failed                             FAILED
+requests         1,196 completed, 1 failed                            FAILED
   retried        3, while the frontend was down or the disk was full  ok
 orders           2 acknowledged: 1 lost, 0 wrong, 0 duplicated        FAILED
 stock            11 units shown, 12 in the log, wrong for 1 product   FAILED
@@ -57,7 +57,7 @@ Time to the next acknowledged order after 1 leader kill: p50 58.2, p99 58.2, max
 
 check            result
 ────────────────────────────────────────────────────────────────────────
-requests         1,197 answered, 0 failed                             ok
+requests         1,197 completed, 0 failed                            ok
   retried        3, while the frontend was down or the disk was full  ok
 orders           2 acknowledged: 0 lost, 0 wrong, 0 duplicated        ok
 stock            12 units shown, 12 in the log                        ok

@@ -10,9 +10,9 @@ type Load = LimitsResult['loads']['lookups50' | 'order1']
 type Metric = 'perSecond' | 'p50' | 'mean' | 'cpuMs'
 
 const legend =
-  'Bare Fastify has the same requests and responses as Bazaar, but stores nothing.\n' +
+  'Bare Fastify accepts the same requests as Bazaar, but stores nothing.\n' +
   'The bare chain passes each order to two more processes, which both sync it to disk.\n' +
-  "It takes Bazaar's steps, but has no order log, stock, idempotency keys, or elections."
+  'It makes the same hops as Bazaar, but has no order log, stock, idempotency keys, or elections.'
 
 /** Builds the report of `bazaar bench --limits`. Its ratios to a bare server can be compared across machines. */
 export function buildLimitsReport(limits: LimitsResult, growth: GrowthResult | null): LabReport {

@@ -1,24 +1,15 @@
-import {
-  alignLeft,
-  formatCount,
-  formatMs,
-  formatTextTable,
-  pluralize,
-  progress,
-  roundDeep,
-  type Table,
-} from '@bazaar/cli/terminal'
+import { progress } from '@bazaar/cli/terminal'
 import { type CleanupStack, withCleanup } from '../../workload/cleanup.ts'
 import { startBaselineServer } from '../baseline/start-server.ts'
+import type { BenchOptions } from '../bench-options.ts'
 import { InterleavedRunner, type LoadStats, type ServerUnderTest, startShopUnderTest } from '../load-generator.ts'
-import { createLabReport, type LabReport } from '../report.ts'
-import { formatSystemInfo, getSystemInfo, monitorCpuContention } from '../system-info.ts'
+import { getSystemInfo, monitorCpuContention } from '../system-info.ts'
+import { runMainWorkload } from './main-workload.ts'
 import { PostgresServer } from './postgres-server.ts'
 
 export type ComparisonResult = Awaited<ReturnType<typeof runComparison>>
-type Load = ComparisonResult['loads'][number]
 
-/** The workloads to measure. One product is PostgreSQL's worst case, because all orders wait for the same row lock. */
+/** The throughput workloads. One product is PostgreSQL's worst case, because all orders wait for the same row lock. */
 const workloads = [
   { connections: 64, products: 12 },
   { connections: 64, products: 1 },
@@ -33,11 +24,11 @@ const poolSizes = [4, 10, 20]
 const minConnectionsForPoolSearch = 8
 
 /**
- * Benchmarks Bazaar against the reference service, a conventional order service on PostgreSQL. Bazaar runs once on
- * files and once on PostgreSQL. The reference service runs with and without a synchronous standby. Throws if a request
- * fails.
+ * Benchmarks Bazaar against the reference service, a conventional order service on PostgreSQL. The reference service
+ * runs with and without a synchronous standby. The main workload comes first, followed by order throughput, for which
+ * Bazaar runs once on files and once on PostgreSQL. Throws if a request fails.
  */
-export function runComparison(seconds: number) {
+export function runComparison({ seconds, seed }: Pick<BenchOptions, 'seconds' | 'seed'>) {
   return withCleanup(async cleanup => {
     progress.startStage('starting the databases', null)
 
@@ -55,13 +46,17 @@ export function runComparison(seconds: number) {
     const reference = await startReferenceServices(single, bazaar.products, cleanup)
     const replicatedReference = await startReferenceServices(primary, bazaar.products, cleanup)
 
+    const getContention = monitorCpuContention([single.pid, primary.pid, standby.pid])
+    const servers = { bazaar, usual: pickLargestPool(reference), usualOnTwo: pickLargestPool(replicatedReference) }
+    const mainWorkload = await runMainWorkload(servers, { products: bazaar.products, seconds, seed }, cleanup)
+
     const runner = new InterleavedRunner()
     const measured = workloads.map(load => {
       const addLoad = (server: ServerUnderTest) =>
         runner.add(server.createOrderLoad(load.connections, bazaar.products.slice(0, load.products)))
 
       const addLoadPerPoolSize = (services: typeof reference) => {
-        const candidates = load.connections < minConnectionsForPoolSearch ? services.slice(-1) : services
+        const candidates = load.connections < minConnectionsForPoolSearch ? [pickLargestPool(services)] : services
         return candidates.map(service => Object.assign(addLoad(service), { poolSize: service.poolSize }))
       }
 
@@ -75,23 +70,41 @@ export function runComparison(seconds: number) {
       }
     })
 
-    const getContention = monitorCpuContention([single.pid, primary.pid, standby.pid])
     await runner.measure(seconds)
-    const counted = (await bazaar.countOrders()) + (await onPostgres.countOrders())
+    const disturbance = getContention()
 
     return {
+      mainWorkload,
       loads: measured.map(load => ({
         ...load,
         usual: pickFastest(load.usual),
         usualOnTwo: pickFastest(load.usualOnTwo),
       })),
       /** The orders confirmed to clients and the orders actually stored, summed over both Bazaar shops. */
-      orders: { acknowledged: bazaar.getSentOrderCount() + onPostgres.getSentOrderCount(), counted },
+      orders: {
+        acknowledged: countSentOrders([bazaar, onPostgres]),
+        counted: (await bazaar.countOrders()) + (await onPostgres.countOrders()),
+      },
+      /** The same two counts, summed over the reference service's two databases. */
+      referenceOrders: {
+        acknowledged: countSentOrders([...reference, ...replicatedReference]),
+        counted: countReferenceOrders(single) + countReferenceOrders(primary),
+      },
       machine: getSystemInfo(),
       seconds,
-      disturbance: getContention(),
+      disturbance,
     }
   })
+}
+
+const countSentOrders = (servers: readonly ServerUnderTest[]): number =>
+  servers.reduce((sum, server) => sum + server.getSentOrderCount(), 0)
+
+const countReferenceOrders = (database: PostgresServer): number =>
+  Number(database.sql('SELECT count(*) FROM orders', 'usual'))
+
+function pickLargestPool<Service extends { poolSize: number }>(services: readonly Service[]): Service {
+  return services.reduce((largest, service) => (service.poolSize > largest.poolSize ? service : largest))
 }
 
 function pickFastest(results: readonly LoadStats[]): LoadStats {
@@ -119,75 +132,4 @@ INSERT INTO products SELECT name, 25.99, 1000000000 FROM unnest('{${productNames
   const start = (poolSize: number) =>
     startBaselineServer('comparison/reference-service', [url, String(poolSize)], cleanup)
   return Promise.all(poolSizes.map(async poolSize => ({ ...(await start(poolSize)), poolSize })))
-}
-
-export const referenceServiceNote =
-  'The usual service is Fastify with PostgreSQL, and has Bazaar’s requests and answers. An order is one prepared statement, ' +
-  'which looks for the key, takes the units and writes the order. The best of three pool sizes counts. Bazaar answers when ' +
-  'two processes have synced the order, and so does the database with a standby.'
-
-const formatLoadName = ({ connections, products }: Load): string =>
-  `${pluralize(connections, 'connection')}, ${products === 1 ? 'one hot product' : `${products} products`}`
-
-/** How many times faster Bazaar is than the reference service. */
-export const computeSpeedups = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
-  bazaar: bazaar.perSecond / usual.perSecond,
-  /** Compares Bazaar with PostgreSQL on two servers, a primary and a synchronous standby. */
-  bazaarOnTwo: bazaar.perSecond / usualOnTwo.perSecond,
-  onPostgres: onPostgres.perSecond / usual.perSecond,
-})
-
-const headings = {
-  reference: 'one statement',
-  replicatedReference: 'with a synchronous standby',
-  onPostgres: 'Bazaar on PostgreSQL',
-}
-
-const formatThroughput = ({ perSecond }: LoadStats): string => formatCount(perSecond)
-const formatSpeedup = (speedup: number): string => speedup.toFixed(speedup < 1 ? 2 : 1)
-
-export function buildComparisonTable({ loads }: ComparisonResult): Table {
-  const rows = loads.map(load => {
-    const speedups = computeSpeedups(load)
-    return [
-      formatLoadName(load),
-      formatThroughput(load.bazaar),
-      formatThroughput(load.usual),
-      formatSpeedup(speedups.bazaar),
-      formatThroughput(load.usualOnTwo),
-      formatSpeedup(speedups.bazaarOnTwo),
-      formatThroughput(load.onPostgres),
-      formatSpeedup(speedups.onPostgres),
-    ]
-  })
-
-  const { reference, replicatedReference, onPostgres } = headings
-  return [[alignLeft('orders a second'), 'Bazaar', reference, '×', replicatedReference, '×', onPostgres, '×'], rows]
-}
-
-export function buildComparisonReport(result: ComparisonResult): LabReport {
-  const { loads, seconds, machine, disturbance, orders } = result
-  const formatLatency = ({ p50, p99 }: LoadStats) => `${formatMs(p50)} / ${formatMs(p99)}`
-  const latencies = loads.map(load => [
-    formatLoadName(load),
-    ...[load.bazaar, load.usual, load.usualOnTwo, load.onPostgres].map(formatLatency),
-  ])
-  const json = { ...result, loads: loads.map(load => ({ ...load, times: computeSpeedups(load) })) }
-
-  return createLabReport({
-    sections: [
-      `Bazaar bench --against postgres · ${seconds} s per workload, interleaved · ${formatSystemInfo(machine)}`,
-      formatTextTable(...buildComparisonTable(result)),
-      formatTextTable([alignLeft('median / p99, ms'), 'Bazaar', ...Object.values(headings)], latencies),
-      referenceServiceNote.replaceAll('. ', '.\n'),
-    ],
-    disturbance,
-    failures: orders.acknowledged === orders.counted ? [] : ["the shops didn't store each order exactly once"],
-    json: roundDeep(omitCpuTimes(json)),
-  })
-}
-
-/** The CPU times would be misleading, because they don't include the database server's. */
-function omitCpuTimes(json: object): object {
-  return JSON.parse(JSON.stringify(json, (name, value) => (/cpuMs$/i.test(name) ? undefined : value)))
 }

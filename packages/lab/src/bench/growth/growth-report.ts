@@ -27,22 +27,37 @@ export function evaluateGrowthGoals(result: GrowthResult | LargeShopResult): Rec
 
 function rateSlowdown({ order, query }: GrowthResult): Record<string, Rating> {
   return {
-    growthOrder: rateAgainstGoal('an order’s median, × a new shop’s', computeSlowdown(order, 'p50'), 'below', 1.1),
-    growthOrderCpu: rateAgainstGoal('its processor time, ×', computeSlowdown(order, 'cpuMs'), 'below', 1.1),
-    growthQuery: rateAgainstGoal('a query’s median, ×', computeSlowdown(query, 'p50'), 'below', 1.1),
+    growthOrder: rateAgainstGoal(
+      'Median order latency, relative to an empty shop',
+      computeSlowdown(order, 'p50'),
+      'below',
+      1.1,
+    ),
+    growthOrderCpu: rateAgainstGoal(
+      'CPU time per order, relative to an empty shop',
+      computeSlowdown(order, 'cpuMs'),
+      'below',
+      1.1,
+    ),
+    growthQuery: rateAgainstGoal(
+      'Median order query latency, relative to an empty shop',
+      computeSlowdown(query, 'p50'),
+      'below',
+      1.1,
+    ),
   }
 }
 
 function rateRestartAndMemory({ stored, restartMs, memory }: GrowthResult | LargeShopResult): Record<string, Rating> {
   const isLargeShop = stored > maxOrdersForMemoryGoal
   const restartGoalSeconds = isLargeShop ? 15 : 2.5
-  const growthRestart = rateAgainstGoal('a replica’s restart, s', restartMs / 1000, 'below', restartGoalSeconds)
+  const growthRestart = rateAgainstGoal('Replica restart time (s)', restartMs / 1000, 'below', restartGoalSeconds)
   if (isLargeShop) return { growthRestart }
 
   return {
     growthRestart,
-    growthReplica: rateAgainstGoal('a replica’s memory, MiB', memory.replica, 'below', 150),
-    growthStore: rateAgainstGoal('the shop’s memory, MiB', memory.store, 'below', 600),
+    growthReplica: rateAgainstGoal('Memory of one replica (MiB)', memory.replica, 'below', 150),
+    growthStore: rateAgainstGoal('Memory of the whole shop (MiB)', memory.store, 'below', 600),
   }
 }
 
@@ -51,8 +66,18 @@ function rateCatchUp({ stored, catchUp }: GrowthResult): Record<string, Rating> 
 
   const throughputRatio = catchUp.ordersPerSecond.meanwhile / catchUp.ordersPerSecond.without
   return {
-    growthCatchUp: rateAgainstGoal('orders a second that an empty replica copies', catchUp.perSecond, 'above', 100_000),
-    growthMeanwhile: rateAgainstGoal('clients’ orders meanwhile, ×', throughputRatio, 'above', 0.8),
+    growthCatchUp: rateAgainstGoal(
+      'Catch-up speed of an empty replica (orders per second)',
+      catchUp.perSecond,
+      'above',
+      100_000,
+    ),
+    growthMeanwhile: rateAgainstGoal(
+      'Order throughput during catch-up, relative to normal',
+      throughputRatio,
+      'above',
+      0.8,
+    ),
   }
 }
 
@@ -77,10 +102,13 @@ export function buildGrowthTable(result: GrowthResult): Table {
   const format = (value: number) => (value >= 1000 ? formatCount(value) : String(Number(value.toFixed(2))))
   const rows = Object.values(evaluateGrowthGoals(result)).map(({ what, value, goal, better, verdict }) => {
     const operator = better === 'above' ? '≥' : '≤'
-    return [what, format(value), `${operator}${format(goal)}, ${verdict}`]
+    return [what, format(value), `${operator} ${format(goal)}`, verdict]
   })
 
-  return [[alignLeft(`with ${pluralize(result.stored, 'order')} stored`), 'measured', alignLeft('goal')], rows]
+  return [
+    [alignLeft(`With ${pluralize(result.stored, 'stored order')}`), 'Measured', 'Goal', alignLeft('Result')],
+    rows,
+  ]
 }
 
 /** Returns a message for each badly missed goal, unless other programs competed with the benchmark for the CPU. */
@@ -89,13 +117,13 @@ export function getGrowthFailures(result: GrowthResult | LargeShopResult): strin
 
   return Object.values(evaluateGrowthGoals(result))
     .filter(({ verdict }) => verdict === verdicts.badlyMissed)
-    .map(({ what }) => `MISSED, over twice as bad as its goal with ${pluralize(result.stored, 'order')}: ${what}`)
+    .map(({ what }) => `MISSED by more than a factor of two with ${pluralize(result.stored, 'order')}: ${what}`)
 }
 
 export function formatShopSizeNote({ stored, restartMs, memory }: LargeShopResult): string {
   return (
     `With ${pluralize(stored, 'order')}, a replica restarts in ${(restartMs / 1000).toFixed(1)} s ` +
-    `and takes ${formatCount(memory.replica)} MiB, the whole shop ${formatCount(memory.store)} MiB.`
+    `and uses ${formatCount(memory.replica)} MiB of memory. The whole shop uses ${formatCount(memory.store)} MiB.`
   )
 }
 

@@ -1,20 +1,20 @@
 import { mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { writeOutput } from '@bazaar/cli/terminal'
-import { buildChaosReport } from '../chaos/chaos-report.ts'
-import { buildLimitsReport } from './baseline/limits-report.ts'
-import type { BenchOptions } from './bench-options.ts'
-import { buildCacheReplacementReport } from './cache-replacement.ts'
-import { buildComparisonReport } from './comparison/comparison.ts'
+import { buildChaosReport } from '../../chaos/chaos-report.ts'
+import { buildLimitsReport } from '../baseline/limits-report.ts'
+import type { BenchOptions } from '../bench-options.ts'
+import { buildCacheReplacementReport } from '../cache-replacement.ts'
+import { buildComparisonReport } from '../comparison/comparison-report.ts'
+import { buildBenchmarkReport } from '../experiment/benchmark-report.ts'
+import { getGrowthFailures } from '../growth/growth-report.ts'
+import { buildBenchmarkPlot, buildFailoverPlot } from '../plots.ts'
+import { formatVerdict, writePlot } from '../report.ts'
 import { type EvaluationResult, runAllBenchmarks } from './evaluation-benchmarks.ts'
 import { renderEvaluationMarkdown } from './evaluation-markdown.ts'
-import { buildBenchmarkReport } from './experiment/benchmark-report.ts'
-import { getGrowthFailures } from './growth/growth-report.ts'
-import { buildBenchmarkPlot, buildFailoverPlot } from './plots.ts'
-import { formatVerdict, writePlot } from './report.ts'
 
 /**
- * Runs all benchmarks and writes the Markdown report, which takes 12 minutes and 4.2 GB of disk space. Returns true if
+ * Runs all benchmarks and writes the Markdown report, which takes 15 minutes and 4.2 GB of disk space. Returns true if
  * all checks pass.
  */
 export async function runEvaluation(file: string, options: BenchOptions): Promise<boolean> {

@@ -1,14 +1,14 @@
 import { relative } from 'node:path'
 import { shellQuote } from '@bazaar/cluster'
-import { parseChaosOptions } from '../chaos/chaos-options.ts'
-import { runChaos } from '../chaos/run-chaos.ts'
-import { runLimitsBenchmark } from './baseline/limits.ts'
-import { type BenchOptions, benchDefaults } from './bench-options.ts'
-import { runCacheReplacement } from './cache-replacement.ts'
-import { runComparison } from './comparison/comparison.ts'
-import { findPostgresBinDirectory } from './comparison/postgres-server.ts'
-import { runBenchmark } from './experiment/benchmark.ts'
-import { runGrowthBenchmark, runLargeShopBenchmark } from './growth/growth.ts'
+import { parseChaosOptions } from '../../chaos/chaos-options.ts'
+import { runChaos } from '../../chaos/run-chaos.ts'
+import { runLimitsBenchmark } from '../baseline/limits.ts'
+import { type BenchOptions, benchDefaults } from '../bench-options.ts'
+import { runCacheReplacement } from '../cache-replacement.ts'
+import { runComparison } from '../comparison/comparison.ts'
+import { findPostgresBinDirectory } from '../comparison/postgres-server.ts'
+import { runBenchmark } from '../experiment/benchmark.ts'
+import { runGrowthBenchmark, runLargeShopBenchmark } from '../growth/growth.ts'
 
 // The evaluation scales with `--seconds`: each second adds this many iterations per client and leader kills.
 const iterationsPerSecond = 200
@@ -34,7 +34,7 @@ export async function runAllBenchmarks(file: string, options: BenchOptions) {
     command: formatCommand(file, options),
     date: new Date().toISOString().slice(0, 10),
     benchmark: await runBenchmark({ ...withIterations(iterations), cacheModes: ['on', 'off'] }),
-    comparison: findPostgresBinDirectory() === null ? null : await runComparison(seconds),
+    comparison: findPostgresBinDirectory() === null ? null : await runComparison(options),
     limits: await runLimitsBenchmark(options),
     growth: await runGrowthBenchmark({ ...options, preload: preload || defaultPreloadedOrders }),
     /** The results for a shop with ten million orders, or null if the user passed `--preload`. */

@@ -1,0 +1,110 @@
+import { formatCount, formatMean, formatMs, formatPercent, pluralize, type Table } from '@bazaar/cli/terminal'
+import type { MainWorkloadResult, MainWorkloadRun } from './main-workload.ts'
+
+type Reference = 'usual' | 'usualOnTwo'
+
+/** At every order probability, Bazaar should be this many times as fast as the reference service with a standby. */
+const speedupGoal = 1.5
+
+export const serverNames = { bazaar: 'Bazaar', usual: 'PostgreSQL', usualOnTwo: 'PostgreSQL with a standby' } as const
+
+const servers = ['bazaar', 'usual', 'usualOnTwo'] as const
+
+const listFormat = new Intl.ListFormat('en-US')
+
+/** Divides the reference service's mean latency by Bazaar's. The two relative errors add in quadrature. */
+function computeSpeedup(run: MainWorkloadRun, reference: Reference): { value: number; ci95: number } {
+  const [ours, theirs] = [run.bazaar.lookupAndOrder, run[reference].lookupAndOrder]
+  const value = (theirs.mean ?? Number.NaN) / (ours.mean ?? Number.NaN)
+  const relativeErrors = [ours, theirs].map(({ mean, ci95 }) => (ci95 ?? Number.NaN) / (mean ?? Number.NaN))
+
+  return { value, ci95: value * Math.hypot(...relativeErrors) }
+}
+
+function formatSpeedup(run: MainWorkloadRun, reference: Reference): string {
+  const { value, ci95 } = computeSpeedup(run, reference)
+  return `${value.toFixed(2)} ± ${ci95.toFixed(2)}`
+}
+
+const meetsGoal = (run: MainWorkloadRun): boolean => computeSpeedup(run, 'usualOnTwo').value >= speedupGoal
+
+const formatProbabilities = (runs: readonly MainWorkloadRun[]): string =>
+  `p = ${listFormat.format(runs.map(({ p }) => String(p)))}`
+
+/** The mean latency of an iteration on each server, and Bazaar's speedups. */
+export function buildMainWorkloadTable({ runs }: MainWorkloadResult): Table {
+  const rows = runs.map(run => [
+    String(run.p),
+    formatMean(run.bazaar.lookupAndOrder),
+    formatMean(run.usual.lookupAndOrder),
+    formatSpeedup(run, 'usual'),
+    formatMean(run.usualOnTwo.lookupAndOrder),
+    formatSpeedup(run, 'usualOnTwo'),
+  ])
+
+  return [['p', serverNames.bazaar, serverNames.usual, 'Speedup', serverNames.usualOnTwo, 'Speedup'], rows]
+}
+
+/** The mean latencies of the lookups and the orders on their own. */
+export function buildRequestLatencyTable({ runs }: MainWorkloadResult): Table {
+  const rows = runs.map(run => [
+    String(run.p),
+    ...servers.map(server => `${formatMs(run[server].lookup.mean)} / ${formatMs(run[server].order.mean)}`),
+    formatPercent(run.bazaar.cacheHitRatio),
+  ])
+
+  return [['p', ...Object.values(serverNames), "Bazaar's cache hits"], rows]
+}
+
+/** Returns sentences that say where Bazaar meets its goal, where that's uncertain, and where it's the slower one. */
+export function describeSpeedupGoal({ runs }: MainWorkloadResult): string[] {
+  const missed = runs.filter(run => !meetsGoal(run))
+  const sentences = [
+    `The goal is to be at least ${speedupGoal} times as fast as ${serverNames.usualOnTwo} at every p.`,
+    missed.length === 0 ? 'Bazaar meets this goal.' : `Bazaar misses this goal at ${formatProbabilities(missed)}.`,
+  ]
+
+  const uncertain = runs.filter(run => {
+    const { value, ci95 } = computeSpeedup(run, 'usualOnTwo')
+    return Math.abs(value - speedupGoal) < ci95
+  })
+  if (uncertain.length > 0) {
+    const where = formatProbabilities(uncertain)
+    sentences.push(`At ${where}, the confidence interval includes ${speedupGoal}, so another run could go either way.`)
+  }
+
+  const slower = runs.filter(run => computeSpeedup(run, 'usual').value < 1)
+  if (slower.length > 0) {
+    sentences.push(`Bazaar is slower than PostgreSQL without a standby at ${formatProbabilities(slower)}.`)
+  }
+
+  return sentences
+}
+
+export function collectMainWorkloadFailures({ verified }: MainWorkloadResult): string[] {
+  return servers.flatMap(server => {
+    const { mismatches, unread, examples, stock } = verified[server]
+    const problems = [...examples]
+    if (mismatches + unread > 0) problems.unshift(`${pluralize(mismatches + unread, 'order')} failed verification`)
+    if (stock.wrong > 0) problems.push(`the stock is wrong for ${pluralize(stock.wrong, 'product')}`)
+
+    return problems.map(problem => `${serverNames[server]}: ${problem}`)
+  })
+}
+
+export function describeVerification(result: MainWorkloadResult): string {
+  const failures = collectMainWorkloadFailures(result)
+  if (failures.length > 0) return `Verification failed. ${failures.join('. ')}.`
+
+  const total = servers.reduce((sum, server) => sum + result.verified[server].orders, 0)
+  return `All ${formatCount(total)} orders were read back correctly from the three servers, and the stock matched.`
+}
+
+export function buildMainWorkloadJson(result: MainWorkloadResult): object {
+  const runs = result.runs.map(run => ({
+    ...run,
+    speedups: { usual: computeSpeedup(run, 'usual'), usualOnTwo: computeSpeedup(run, 'usualOnTwo') },
+  }))
+
+  return { ...result, runs, goal: { speedup: speedupGoal, met: result.runs.every(meetsGoal) } }
+}
