@@ -120,7 +120,7 @@ t.test('options are parsed, and each error names the option, the rule, and the v
     [{ rate: '-1' }, /--rate must be a number/],
     [{ cache: 'maybe' }, /--cache must be one of on, off, both, got "maybe"/],
     [{ url: 'ftp://x' }, /--url must be an http or https URL without a path, got "ftp:\/\/x"/],
-    [{ url: 'http://u:p@x/shop?a=b' }, /--url must be an http or https URL without a path, got/],
+    [{ url: 'http://u:p@x/shop?a=b' }, /--url must be an http or https URL without a path, user name or password$/],
     [{ json: '' }, /--json cannot be written: the file name is empty/],
     [{ json: `${directory}/new/` }, /--json cannot be written: ENOENT: no such directory/],
     [{ json: `${directory}/a`, csv: `${directory}/./a` }, /each output needs its own file, got .*\/a twice/],
