@@ -15,8 +15,8 @@ interface Observation {
 }
 
 /**
- * Checks for stale reads (invariant I7 in `docs/design.md`). A product lookup must not return older data than the same
- * frontend has already returned to a reader or acknowledged to a writer.
+ * Checks for stale reads (invariant I7 in `docs/internals/guarantees.md`). A product lookup must not return older data
+ * than the same frontend has already returned to a reader or acknowledged to a writer.
  */
 export function checkMonotonicReads(
   log: readonly LogEntry[],
