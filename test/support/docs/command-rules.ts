@@ -17,6 +17,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/orders --tracking |"tracking":/, 'they need orders to ship, which test/store/shipping.test.ts has'],
   [/bazaar up .*--backup-to /, 'test/cli/nightly-backups.test.ts runs it and waits for the backups'],
   [/restore s3:|--data \.\/trial/, 'they need nightly backups, which test/cli/restore-sources.test.ts has'],
+  [/bazaar (kill .*--hold|start |pause |resume )/, 'they leave replicas down; test/cli/up.test.ts has its own shop'],
   [/bazaar test\b/, 'it runs this test'],
   [/bazaar (bench|chaos)\b/, 'they use every CPU; test/cli/bench.test.ts runs shorter versions, some only in a soak'],
   [/reliability\.ts/, 'it takes 15 minutes; test/simulation/simulation.test.ts runs fewer of the same simulations'],
