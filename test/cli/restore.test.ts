@@ -38,7 +38,9 @@ t.test('moving a shop as documented keeps every acknowledged order', async t => 
   await waitFor('the clients have placed some orders', () => numbers.length > 50)
 
   const newDirectory = join(shop.directory, 'moved')
-  await shop.runDocCommands('docs/operations/move-and-archive.md', 'To move a shop', { '/mnt/new/shop': newDirectory }).finally(stop)
+  await shop
+    .runDocCommands('docs/operations/move-and-archive.md', 'To move a shop', { '/mnt/new/shop': newDirectory })
+    .finally(stop)
   shop.dataDirectory = newDirectory
 
   t.equal(await buyOneUnit(shop.url), numbers.length + 1)
