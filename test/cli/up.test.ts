@@ -357,10 +357,11 @@ t.test('the curl command that up prints places an order, and the documented requ
   const curlCommand = up.lines.find(line => line.includes('curl'))?.replace(/.*(?=curl)/, '') ?? ''
   t.match(JSON.parse((await execFileAsync('sh', ['-c', curlCommand])).stdout), { data: { quantity: 1 } })
 
-  const [readme = '', apiReference = ''] = ['README.md', 'docs/api.md'].map(name =>
+  const [readme = '', apiReference = ''] = ['README.md', 'docs/developers/api.md'].map(name =>
     readFileSync(join(root, name), 'utf8'),
   )
-  const routes = [...apiReference.matchAll(/`(GET|PUT|POST|PATCH|DELETE) (\/[\w:/?=&]*)`(?: `(.*?)`)?/g)]
+  const [commonRequests = ''] = apiReference.split('## Other routes')
+  const routes = [...commonRequests.matchAll(/`(GET|PUT|POST|PATCH|DELETE) (\/[\w:/?=&]*)`(?: `(.*?)`)?/g)]
   t.ok(routes.length >= 9, 'the API reference lists its requests')
 
   const headers = getOwnerHeaders('data')
@@ -370,6 +371,13 @@ t.test('the curl command that up prints places an order, and the documented requ
     t.equal(response.status, 200, title)
     await response.body?.cancel()
   }
+
+  const { paths } = (await (await fetch(`${url}/openapi.json`)).json()) as { paths: Record<string, object> }
+  const undocumentedRoutes = Object.entries(paths)
+    .filter(([path]) => !path.startsWith('/stocks'))
+    .flatMap(([path, operations]) => Object.keys(operations).map(method => `${method.toUpperCase()} ${path}`))
+    .filter(route => !apiReference.includes(`\`${route.replaceAll(/\{(\w+)\}/g, ':$1')}\``))
+  t.strictSame(undocumentedRoutes, [], 'the API reference has every route of the OpenAPI document')
 
   await runBazaar('kill', 'leader')
   await waitFor("up reports the leader's death", () => up.lines.some(line => line.includes('SIGKILL')))

@@ -75,7 +75,7 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
   }
   assertDocLinksResolve(t)
 
-  const example = /```js\n(.*?)```/s.exec(readFileSync(join(repoRoot, 'docs/api.md'), 'utf8'))?.[1] ?? ''
+  const example = /```js\n(.*?)```/s.exec(readFileSync(join(repoRoot, 'docs/developers/client.md'), 'utf8'))?.[1] ?? ''
   await t.test('the documented example and a CommonJS program compile in a strict project', () =>
     compile({ 'program.ts': example, 'required.cts': commonJsProgram }),
   )

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { addToken, hashToken, removeToken, rotateToken, tokenFilePath } from '@bazaar/data-directory'
 import tap from 'tap'
+import { extractTableRows } from '../../../test/support/docs/markdown.ts'
 import { isSoak } from '../../../test/support/soak.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
@@ -211,6 +212,48 @@ tap.test('the permissions table covers every route', async t => {
     listRoutes(app).filter(route => !isInTable(route)),
     [],
   )
+})
+
+/** Returns who can use a route from the docs, such as `GET /orders/:number`, once ordering requires a token. */
+function findCallers(route: string): string | undefined {
+  const pattern = new RegExp(`^${route.replace('?', '\\?').replaceAll(/:\w+/g, '[^/]+')}$`)
+  const row = permissionsTable.find(({ method, url }) => pattern.test(`${method} ${url}`))
+
+  // Clients without a token can read some orders in an open shop, which the docs explain separately.
+  return row?.callers.replaceAll(/\(.*?\)|[ ?x]/g, '')
+}
+
+const listDocumentedRoutes = (cell = '') => cell.match(/(?<=`)(GET|POST|PUT|PATCH|DELETE) [^`]+/g) ?? []
+
+tap.test('the permissions in the docs match the table', async t => {
+  const signsByColumn = ['-', 'r', 'o', 's', 'a']
+  const matrixRows = extractTableRows('docs/developers/authentication.md').filter(cells => cells.at(-1) === 'Yes')
+  t.not(matrixRows.length, 0)
+
+  for (const [, example, ...cells] of matrixRows) {
+    const [route = ''] = listDocumentedRoutes(example)
+    t.same(
+      cells,
+      signsByColumn.map(sign => (findCallers(route)?.includes(sign) ? 'Yes' : 'No')),
+      route,
+    )
+  }
+
+  const callersByLabel: Record<string, string> = {
+    None: '-osra',
+    '`read`': 'osra',
+    '`orders`': 'oa',
+    '`orders`, or none in a new shop': 'oa',
+    '`stock`': 'sa',
+    Owner: 'a',
+  }
+
+  for (const cells of extractTableRows('docs/developers/api.md')) {
+    const column = cells.findIndex(cell => listDocumentedRoutes(cell).length > 0)
+    for (const route of listDocumentedRoutes(cells[column])) {
+      t.equal(findCallers(route) ?? 'no such route', callersByLabel[cells[column + 1] ?? ''], route)
+    }
+  }
 })
 
 tap.test('a client with an invalid token is rejected instead of ordering anonymously', async t => {

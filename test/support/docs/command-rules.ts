@@ -18,10 +18,10 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/bazaar up .*--backup-to /, 'test/cli/nightly-backups.test.ts runs it and waits for the backups'],
   [/restore s3:|--data \.\/trial/, 'they need nightly backups, which test/cli/restore-sources.test.ts has'],
   [/bazaar (kill .*--hold|start |pause |resume )/, 'they leave replicas down; test/cli/up.test.ts has its own shop'],
+  [/^curl .*:8090\/(store|checkout)/, 'they need a shop on the Stripe mock, which test/store/payments.test.ts has'],
   [/bazaar test\b/, 'it runs this test'],
   [/bazaar (bench|chaos)\b/, 'they use every CPU; test/cli/bench.test.ts runs shorter versions, some only in a soak'],
   [/reliability\.ts/, 'it takes 15 minutes; test/simulation/simulation.test.ts runs fewer of the same simulations'],
-  [/^(GET|POST|PUT|PATCH|DELETE|→) /, 'these are HTTP requests, which test/support/scenarios/checkout.ts sends'],
 ]
 
 /** A command that follows `cd` or `export` depends on it, so it is excluded for the same reason. */
@@ -58,13 +58,19 @@ const longRunningCommands: [pattern: RegExp, readyOutput: RegExp][] = [
 const placeholders: [placeholder: RegExp, value: RegExp][] = [
   [/(?<=TOKEN=)…/, /(?<=^|\s)[\w-]{32,}$/gm],
   [/(?<=--today )\S+/, /(?<=today is )\S+/g],
+  [/\$ORDER\b/, /(?<=^\{"data":\{"number":)\d+/gm],
   [/c_…/, /c_[\w-]+/g],
   [/(?<=pages\/)…/, /(?<=pages\/)[\w-]+/g],
 ]
 
+const curlTimeoutExitCode = 28
+
 /** Commands for which exit code 0 is either wrong or not enough. */
 const expectedResults: [pattern: RegExp, exitCode: number, output: RegExp][] = [
   [/replay\.ts.* --bug 'leader is/, 1, /both lead in term \d/],
+  [/^curl .*"quantity":99999/, 0, /"reason":"OUT_OF_STOCK"/],
+  [/^curl -N --max-time /, curlTimeoutExitCode, /^event: product$/m],
+  [/^curl .*8080\/orders\?/, 0, /^\{"data":\[\{"number":\d/],
   [/^curl .*8080\/orders/, 0, /^\{"data":\{"number":\d/],
   [/^curl .*3000\/orders/, 0, /"placed"/],
   [/^curl (?!.*4000000000000002)/, 0, /^(?!.*"error")./s],
