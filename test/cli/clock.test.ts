@@ -117,7 +117,7 @@ async function testTimeZoneChanges(t: Test, shop: FakeClockShop): Promise<void> 
   const inBerlin = await shop.buy('in-Berlin')
 
   t.equal(await shop.getTimeZone(), 'Europe/Berlin', 'neither the retry nor the old flag undoes the latest change')
-  t.match(await shop.runOrThrow('status'), /stays Europe\/Berlin in spite of --time-zone America\/Los_Angeles/)
+  t.match(await shop.runOrThrow('status'), /stays Europe\/Berlin despite --time-zone America\/Los_Angeles/)
 
   const expected = [[beforeMidnight], longDay, [inTokyo], [inBerlin]]
   t.same([await shop.getSalesReportOrders(...dates), await shop.getOrdersByDate(...dates)], [expected, expected])

@@ -65,7 +65,7 @@ t.test('setting up email mails nothing that is past, but what happens to old ord
   await store.refund(number, { total: 15 })
 
   await waitForOutbox(number, 'refunded sent')
-  t.match(server.listEmailsTo('old@example.org'), [{ text: /We refunded €5\.00 .*In total, we refunded €15\.00/s }])
+  t.match(server.listEmailsTo('old@example.org'), [{ text: /We refunded €5\.00 .*In total, we’ve refunded €15\.00/s }])
 })
 
 t.test('a buyer hears of each step once, and the seller of the first order and the withdrawal', async t => {

@@ -93,14 +93,14 @@ t.test('a tap places an order, and the phone verifies it after the teacher kills
   const leader = await projector.locator('.leads b').textContent()
   await projector.getByRole('button', { name: /^Kill [ABC], the leader$/ }).click()
   const leaderLetter = leader?.slice(0, 1)
-  await phone.getByText(new RegExp(`after ${leaderLetter} was killed, and has it`)).waitFor()
+  await phone.getByText(new RegExp(`after ${leaderLetter} was killed, and it’s still there`)).waitFor()
   await waitForHeading(projector, new RegExp(`^${leaderLetter} was killed\\. ?[ABC] leads\\. ?0 orders lost\\.$`))
-  await projector.getByText('Phones asked for 1 order again: all are there').waitFor()
+  await projector.getByText('Phones rechecked 1 order: none missing').waitFor()
 })
 
 t.test('the projector view shows each replica’s orders and replays the last election', async t => {
   await projector.getByRole('button', { name: 'Look inside' }).click()
-  await waitForHeading(projector, /^Three lists, all the same\.$/)
+  await waitForHeading(projector, /^Three copies of the order log\.$/)
   await waitFor('the order in each list', async () => (await projector.getByText('1 · Kite').count()) === 3)
   await projector.getByRole('button', { name: 'The last election' }).click()
   await waitForHeading(projector, /^[ABC] was killed\.$/)
@@ -252,7 +252,7 @@ t.test('the phone and the projector view report an order that was really lost', 
   }
 
   const secondRun = await startClass(port)
-  await phone.getByRole('alert').getByText('Order 1 is lost.').waitFor()
+  await phone.getByRole('alert').getByText('Order 1 was lost.').waitFor()
   await waitForHeading(projector, /1 order lost\.$/)
   await secondRun.stop()
 })

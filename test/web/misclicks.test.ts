@@ -113,8 +113,8 @@ t.test('the second half of a double click doesn’t hit the button that replaced
 t.test('a double click on Ship doesn’t also ship the order that moves up', async t => {
   const [first, second] = [await placeOrder('FIRST'), await placeOrder('SECOND')]
   await goTo('ship')
-  await owner.getByLabel(`Tracking number of order #${first.number}`).fill('1Z999AA10123456784')
-  await owner.getByLabel(`Tracking number of order #${second.number}`).fill('1Z999AA10123456785')
+  await owner.getByLabel(`Tracking number for order #${first.number}`).fill('1Z999AA10123456784')
+  await owner.getByLabel(`Tracking number for order #${second.number}`).fill('1Z999AA10123456785')
 
   await clickTwice(owner, `Ship order #${first.number}`, () =>
     owner.getByText('FIRST', { exact: true }).waitFor({ state: 'detached' }),

@@ -43,7 +43,7 @@ const page = await openPage(t, browser, `${store.url}/shop#token=${store.adminTo
 const goTo = (fragment: string) => page.evaluate(`location.hash = '${fragment}'`)
 const clickLink = (name: string | RegExp) => page.getByRole('main').getByRole('link', { name }).click()
 const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click()
-const getTrackingField = ({ number }: CheckoutResponse) => page.getByLabel(`Tracking number of order #${number}`)
+const getTrackingField = ({ number }: CheckoutResponse) => page.getByLabel(`Tracking number for order #${number}`)
 const dialog = page.getByRole('dialog')
 
 async function assertAccessible(t: Test, label: string): Promise<void> {
@@ -125,7 +125,7 @@ t.test('scanning a slip selects its order, and scanning the label fills in numbe
   await scan(page, 'TEE')
   await page.getByText('That’s the barcode of Tour T-Shirt, L, not a label.').waitFor()
   await scan(page, '1Z999AA10123456784')
-  t.equal(await page.getByLabel(`Carrier of order #${first.number}`).inputValue(), 'UPS')
+  t.equal(await page.getByLabel(`Carrier for order #${first.number}`).inputValue(), 'UPS')
 
   await page.getByLabel(`Select order #${second.number}`).focus()
   await scan(page, `ORD${second.number}`)

@@ -109,7 +109,7 @@ t.test('a new store is set up across sections, and neither a reload nor a wrong 
   // Phones can reload a page without warning.
   await page.reload()
   await click('Save')
-  await page.getByText('Saved, except for what is unfinished: Contact email.').waitFor()
+  await page.getByText('Saved, except for these incomplete fields: Contact email.').waitFor()
   t.match(page.url(), /#settings\/legal$/)
 
   await click('Save')

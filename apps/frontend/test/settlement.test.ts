@@ -172,7 +172,7 @@ testRows('a payment', [
     paid,
     update({
       ...charged,
-      mismatch: { message: 'This order was marked as paid, and the buyer also paid at Stripe.', since: now },
+      mismatch: { message: 'This order was marked as paid, and the customer also paid through Stripe.', since: now },
     }),
   ],
   ['is recorded only once', createPaidOrder(), paid, none],

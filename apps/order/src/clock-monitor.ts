@@ -35,7 +35,7 @@ export class ClockMonitor {
     if (this.futureTimestamp !== undefined) {
       return (
         `the order log has timestamps up to ${formatTimestamp(this.futureTimestamp)}, ` +
-        "later than this machine's clock, so new sales are reported under that date. " +
+        "later than this server's clock, so new sales are reported under that date. " +
         'If the clock is wrong, correct it. If it is right, run bazaar clock --today YYYY-MM-DD'
       )
     }
@@ -43,7 +43,7 @@ export class ClockMonitor {
     const jump = this.#lastForwardJump
     if (jump !== null && now < jump.to + jumpWarningDurationMs) {
       return (
-        `this machine's clock has jumped from ${formatTimestamp(jump.from)} to ${formatTimestamp(jump.to)}. ` +
+        `this server's clock has jumped from ${formatTimestamp(jump.from)} to ${formatTimestamp(jump.to)}. ` +
         'If the new time is wrong, correct it and run bazaar clock'
       )
     }
@@ -51,7 +51,7 @@ export class ClockMonitor {
     const zone = getTimeZoneName(this.#ledger.timeline.zone ?? '')
     if (configuredZone === undefined || configuredZone === zone) return undefined
     return (
-      `the time zone stays ${zone} in spite of --time-zone ${configuredZone}. ` +
+      `the time zone stays ${zone} despite --time-zone ${configuredZone}. ` +
       `To change it, run bazaar clock --time-zone ${configuredZone}`
     )
   }

@@ -27,7 +27,7 @@ bazaar deploy restore ${snapshot}`)
 
   if (!(await recordBackup(instance.url, process.env.ADMIN_TOKEN))) {
     console.log(`
-The shop doesn't know of this snapshot. To end its backup alert, run this on the instance:
+The shop doesn't know about this snapshot. To clear its backup alert, run this on the instance:
 
 sudo -u bazaar touch /var/lib/bazaar/last-copy`)
   }

@@ -40,7 +40,7 @@ export function describeShopPause(pause: ShopPause): string {
   if (!pause.hasStore) return `${problem}\n${condition} confirm that with: bazaar hooks resume`
 
   return (
-    `${problem}\n${condition} confirm that in the admin pages, or with PUT /store {"oldIsGone":true}.\n` +
+    `${problem}\n${condition} confirm that in the admin, or with PUT /store {"oldIsGone":true}.\n` +
     'That also resumes checkout, refunds, and email.'
   )
 }

@@ -282,7 +282,7 @@ export class BazaarClient {
     return this.#requestData('GET', `/orders/${number}/address`, undefined, options)
   }
 
-  /** `PUT /orders/:number/address`: enters or corrects an order's buyer. Omitted members stay as they are. */
+  /** `PUT /orders/:number/address`: enters or corrects an order's buyer. Omitted fields are left unchanged. */
   updateBuyer(number: number, change: BuyerChange, options?: CallOptions): Promise<Buyer> {
     return this.#requestData('PUT', `/orders/${number}/address`, change, options)
   }

@@ -49,7 +49,7 @@ interface NodeLinksDeps {
  * connection to every other node and forwards each connection to such a socket as a stream.
  */
 export class NodeLinks {
-  /** For each node that isn't connected, the reason, such as "has not answered yet". */
+  /** For each node that isn't connected, the reason, such as "has not responded yet". */
   readonly disconnectReasons = new Map<string, string>()
   readonly #deps: NodeLinksDeps
   readonly #closed = new AbortController()
@@ -155,13 +155,13 @@ export class NodeLinks {
     // No certificate is trusted, so the peer can authenticate only with the pre-shared key.
     const authOptions = { pskCallback, ca: [], checkServerIdentity: () => undefined }
 
-    this.disconnectReasons.set(name, 'has not answered yet')
+    this.disconnectReasons.set(name, 'has not responded yet')
     while (!signal.aborted) {
       const socket = connectTls({ ...tlsOptions, ...authOptions, host, port, ALPNProtocols: ['h2'] }).setNoDelay(true)
       const session = http2.connect('https://bazaar', { createConnection: () => socket }).on('error', ignore)
       const reason = await this.#runLink(node, session).catch(({ code, cause }) => {
         const isTlsAlert = /^ERR_SSL_.*ALERT/.test(cause?.code ?? code)
-        return isTlsAlert ? 'has a different --cluster-key' : `does not answer at ${host}:${port}`
+        return isTlsAlert ? 'has a different --cluster-key' : `is not responding at ${host}:${port}`
       })
 
       session.destroy()

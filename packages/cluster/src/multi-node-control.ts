@@ -56,7 +56,7 @@ export function createMultiNodeProcessGroup(
       const runRemoteAction = createRemoteActionRunner(dataDir, nodeControlSocketName(node.number))
       return runRemoteAction(action, name, keepDown).catch(error => {
         if (!(error instanceof ConnectionError)) throw error
-        throw new ClusterError('WRONG_STATE', `node ${node.name} has stopped answering; check the status of ${name}`)
+        throw new ClusterError('WRONG_STATE', `node ${node.name} has stopped responding; check the status of ${name}`)
       })
     },
   }

@@ -25,10 +25,12 @@ export const Alert = Type.Object({
   order: Type.Optional(Type.Integer()),
   since: Type.String({ description: 'In ISO 8601.' }),
   message: Type.String({ description: 'The problem and its fix, in English.' }),
-  deadline: Type.Optional(Type.String({ description: 'When you must have acted, in ISO 8601.' })),
+  deadline: Type.Optional(Type.String({ description: 'The deadline for acting, in ISO 8601.' })),
   amount: Type.Optional(Type.Number({ description: "The money at stake, in the shop's currency." })),
   cause: Type.Optional(
-    Type.String({ description: 'Tells alerts of one kind apart, such as `key-rejected`. New values may be added.' }),
+    Type.String({
+      description: 'Distinguishes alerts of the same kind, such as `key-rejected`. New values may be added.',
+    }),
   ),
   subject: Type.Optional(
     Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),

@@ -290,7 +290,7 @@ export const OrderCounts = Type.Object({
   onHold: Type.Integer({ description: 'Paid, unshipped orders that are on hold, such as withdrawn ones.' }),
   unpaid: Type.Integer({ description: "Reserved orders, without the online store's open carts." }),
   owed: Type.Integer({ description: 'Orders with a refund due.' }),
-  abandoned: Type.Integer({ description: 'Carts of the online store that were never paid.' }),
+  abandoned: Type.Integer({ description: 'Online store carts that were never paid for.' }),
 })
 
 export type OrderCounts = Static<typeof OrderCounts>

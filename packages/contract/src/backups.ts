@@ -48,7 +48,7 @@ export const BackupBucketChange = Type.Object(
         minLength: 1,
         maxLength: 256,
         writeOnly: true,
-        description: 'Omit it to keep the saved one. That needs the same `endpoint` and `accessKeyId` as before.',
+        description: 'Omit it to keep the saved one. In that case, `endpoint` and `accessKeyId` must be unchanged.',
       }),
     ),
   },
@@ -74,14 +74,14 @@ export const BackupDestinationStatus = Type.Object({
     description: 'Set with `PUT /backups/destination`, or with `--backup-to`.',
   }),
   location: Type.String({
-    description: 'A directory, or a URL such as `s3://bucket/shop`, as `bazaar restore` takes it.',
+    description: 'A directory, or a URL such as `s3://bucket/shop`, in the form that `bazaar restore` accepts.',
   }),
   bucket: orNull(BackupBucket),
   isRunning: Type.Boolean({ description: 'True while a backup is being made, or is about to start.' }),
   lastSuccessAt: orNull(timestamp('When the last verified backup was made')),
   lastError: orNull(BackupFailure),
   nextAt: orNull(timestamp('When the next backup or retry is due')),
-  backups: Type.Array(BackupListEntry, { description: 'What was there after the last backup, newest first.' }),
+  backups: Type.Array(BackupListEntry, { description: 'The backups stored there as of the last run, newest first.' }),
 })
 
 /** The response to `GET /backups`. */

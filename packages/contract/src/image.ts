@@ -8,7 +8,7 @@ export const ListingImage = Type.Object({
   id: Type.String(),
   url: Type.String({ description: "Relative to the shop's URL." }),
   thumbnailUrl: Type.Union([Type.String(), Type.Null()], {
-    description: 'A copy whose longer side has at most 600 pixels. Null until the admin has made one.',
+    description: 'A thumbnail of at most 600 pixels on its longer side. Null until the admin has generated one.',
   }),
   width: Type.Integer({ description: 'In pixels, after EXIF rotation.' }),
   height: Type.Integer(),

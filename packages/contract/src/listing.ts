@@ -63,7 +63,9 @@ export const Listing = Type.Object({
   title: Type.String(),
   description: Type.String({ description: 'Markdown with links, bold, italics, and lists. HTML is shown as text.' }),
   category: Type.Union([Type.String(), Type.Null()]),
-  position: Type.Number({ description: 'Lower positions come first, and equal ones oldest first. Defaults to 0.' }),
+  position: Type.Number({
+    description: 'Listings are sorted by position, lowest first, and then by age, oldest first. Defaults to 0.',
+  }),
   isDraft: Type.Boolean({ description: "A draft is hidden from the storefront and can't be checked out." }),
   delivery: ListingDelivery,
   options: Type.Array(ListingOption),

@@ -80,9 +80,9 @@ export const OrderPayment = Type.Object(
     failedRefundCount: Type.Optional(Type.Integer({ minimum: 0 })),
     /** Something for the seller to check before shipping. */
     mismatch: Type.Optional(Type.Object({ message: Type.String(), since: Time }, strict)),
-    withdrawnAt: Type.Optional(Type.String({ description: 'When the buyer first withdrew, in ISO 8601.' })),
+    withdrawnAt: Type.Optional(Type.String({ description: 'When the customer first withdrew, in ISO 8601.' })),
     withdrawals: Type.Optional(
-      Type.Array(Withdrawal, { description: 'Oldest first. Omitted if the only one is from the whole order.' }),
+      Type.Array(Withdrawal, { description: 'Oldest first. Omitted if the only withdrawal covers the whole order.' }),
     ),
     /** The refunds that preceded the latest withdrawal, and therefore don't settle it. */
     paidBackBeforeWithdrawal: Type.Optional(Amount),

@@ -46,7 +46,7 @@ export const frontendSettings = {
   port: integerSetting({ help: 'TCP port; 0 picks any free port', defaultValue: 8080, min: 0, max: maxPort }),
   host: defineSetting({
     hint: 'ADDRESS',
-    help: 'IP address to listen on (127.0.0.1; with --class, 0.0.0.0 for all interfaces)',
+    help: 'IP address to listen on; 0.0.0.0 means all interfaces (default: 127.0.0.1, or 0.0.0.0 with --class)',
     defaultValue: '127.0.0.1',
     expected: 'an address',
     tryParse: parseNonEmpty,
@@ -116,7 +116,7 @@ export const shopSettings = {
   ...frontendSettings,
   replicas: defineSetting({
     hint: 'N',
-    help: 'number of order replicas; must be odd (3)',
+    help: 'number of order replicas; must be odd (default: 3)',
     defaultValue: 3,
     expected: `an odd integer 1..${maxReplicas}`,
     tryParse(input) {
@@ -150,7 +150,7 @@ export const shopSettings = {
   clusterKey: fileSetting('shared secret that authenticates the nodes; generate one with: openssl rand -hex 32'),
   products: defineSetting({
     hint: 'FILE|none',
-    help: 'your products as an Excel (.xlsx), CSV, or JSON file, including exports from other shops; none starts with no products',
+    help: 'your products as an Excel (.xlsx), CSV, or JSON file, including exports from other platforms; use none to start with an empty shop',
     defaultValue: '',
     expected: 'a file',
     tryParse: input => (input === 'none' ? input : parsePath(input)),
@@ -163,21 +163,21 @@ export const shopSettings = {
     tryParse: input => parseDurationMs(input, maxRestockIntervalMs),
   }),
   stock: integerSetting({
-    help: 'initial and restock quantity for products that have none in your file',
+    help: 'initial and restock quantity for products without a quantity in your file',
     defaultValue: 100,
     min: 0,
     max: quantityMax,
   }),
   timeZone: defineSetting({
     hint: 'Europe/Berlin',
-    help: "time zone for the shop's dates (the server's); each value is applied only once, so bazaar clock or the admin can change it later",
+    help: "time zone for the shop's dates; each value is applied only once, so you can change it later with bazaar clock or in the admin (default: the server's time zone)",
     defaultValue: '',
     expected: timeZoneHint,
     tryParse: normalizeTimeZone,
   }),
   logs: choiceSetting({
     choices: ['files', 'stdout'],
-    help: 'write process logs only to files, or also to standard output (files)',
+    help: 'write process logs only to files, or also to standard output (default: files)',
     defaultValue: 'files',
   }),
 }
@@ -249,7 +249,7 @@ function integerSetting(options: {
   const { hint = 'N', help, defaultValue, min, max } = options
   return defineSetting({
     hint,
-    help: `${help} (${defaultValue})`,
+    help: `${help} (default: ${defaultValue})`,
     defaultValue,
     expected: `an integer ${min}..${max}`,
     tryParse: input => parseInteger(input, min, max),

@@ -22,7 +22,10 @@ export const CheckoutBody = strictObject({
   }),
   delivery: Type.Optional(Type.String({ title: 'The title of a shipping method. Defaults to the first one.' })),
   deliveryIndex: Type.Optional(
-    Type.Integer({ minimum: 0, title: "The method's position in the store's `delivery`, for methods with one title." }),
+    Type.Integer({
+      minimum: 0,
+      title: "The method's position in the store's `delivery`, to distinguish methods with the same title.",
+    }),
   ),
   country: Type.Optional(
     Type.String({
@@ -32,12 +35,15 @@ export const CheckoutBody = strictObject({
     }),
   ),
   cancelUrl: Type.Optional(
-    Type.String({ maxLength: 2000, title: 'Where the buyer returns to without paying. Defaults to `home`.' }),
+    Type.String({
+      maxLength: 2000,
+      title: 'Where the customer returns if they leave without paying. Defaults to `home`.',
+    }),
   ),
   home: Type.Optional(
     Type.String({
       maxLength: 2000,
-      title: 'Where the buyer returns to: a page of this shop, or of a site in `--cors`.',
+      title: 'Where the customer returns after paying: a page of this shop, or of a site in `--cors`.',
     }),
   ),
   instead: Type.Optional(CheckoutSessionId),
@@ -99,7 +105,7 @@ export const BuyerOrder = Type.Object({
     Type.Literal('refunded'),
     Type.Literal('ended'),
   ]),
-  isSlow: Type.Boolean({ description: 'The buyer pays by bank debit, which takes several days.' }),
+  isSlow: Type.Boolean({ description: 'The customer is paying by bank debit, which takes several days.' }),
   total: Type.Number(),
   refunded: Type.Number(),
   lines: Type.Array(Type.Unknown()),
@@ -152,8 +158,8 @@ export type RefundBody = Static<typeof RefundBody>
 
 export const ReconciliationResult = Type.Object({
   checked: Type.Integer({ description: "How many of Stripe's completed sessions were compared with their orders." }),
-  updated: Type.Integer({ description: 'How many orders were behind Stripe.' }),
-  rebuilt: Type.Integer({ description: 'How many lost orders were created again.' }),
+  updated: Type.Integer({ description: 'How many orders were updated to match Stripe.' }),
+  rebuilt: Type.Integer({ description: 'How many lost orders were rebuilt.' }),
 })
 
 export type ReconciliationResult = Static<typeof ReconciliationResult>

@@ -73,7 +73,7 @@ const publicSettings = {
   taxText: singleLineText(200),
   payMinutes: Type.Number({ exclusiveMinimum: 0, maximum: 60 }),
   promotionCodes: Type.Boolean({
-    description: 'Whether buyers can enter the discount codes that you create in Stripe.',
+    description: 'Whether customers can enter the discount codes that you create in Stripe.',
   }),
   stripeTax: Type.Union([Type.Literal('inclusive'), Type.Literal('exclusive'), Type.Null()], {
     description:

@@ -83,7 +83,7 @@ scenario('nodes start in any order, and both sides report a configuration mismat
   await a.waitForOutput(/node c has --currency \(none\), but this node has EUR/)
   await c.waitForOutput(/node a has --currency EUR, but this node has \(none\)/)
   await c.waitForOutput(/^waiting http.*\n {2}this node is cut off from order-1 and order-2/m)
-  t.match((await c.run('status')).text, /^node a has --currency EUR.*\nnode b does not answer at 10.8.2.2:7000$/m)
+  t.match((await c.run('status')).text, /^node a has --currency EUR.*\nnode b is not responding at 10.8.2.2:7000$/m)
 
   await a.kill()
   for (const node of [a, b]) node.start()

@@ -96,7 +96,8 @@ export class SessionStore {
 
       const invitation =
         preconfigured?.digest === hashToken(code) ? takePreconfigured(file, preconfigured) : takeInvitation(file, code)
-      if (invitation === undefined) throw new BazaarError('UNAUTHORIZED', 'this link was used already or has expired')
+      if (invitation === undefined)
+        throw new BazaarError('UNAUTHORIZED', 'this link has already been used or has expired')
 
       const { until: _, isLocal: __, digest: linkDigest, ...grant } = invitation
       const id = generateToken().slice(0, sessionIdLength)

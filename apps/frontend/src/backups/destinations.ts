@@ -98,7 +98,7 @@ export class BackupDestinations {
       if ('result' in outcome) return outcome.result
 
       const { cause, message } = outcome.problem
-      throw new BazaarError('INVALID', `the test of the bucket failed: ${message}`, undefined, { cause })
+      throw new BazaarError('INVALID', `the bucket test failed: ${message}`, undefined, { cause })
     } finally {
       this.#isChecking = false
     }

@@ -41,14 +41,14 @@ export class BackupDownloads {
       if ('problem' in outcome) throw this.#report(outcome.problem)
 
       for (const warning of outcome.result.warnings) warn(`downloaded backup: ${warning}`)
-      await onBackedUp().catch(error => warn(`couldn't note the time of the backup: ${error.message}`))
+      await onBackedUp().catch(error => warn(`couldn't record the time of the backup: ${error.message}`))
     } finally {
       download.abort()
     }
   }
 
   #report({ cause, message, detail }: BackupProblem): BazaarError {
-    this.#deps.warn(`the download of a backup failed: ${detail}`)
+    this.#deps.warn(`a backup download failed: ${detail}`)
     const reason = cause === 'shop-unavailable' ? 'NO_QUORUM' : 'OVERLOADED'
     return new BazaarError(reason, `the backup failed: ${message}`, undefined, { cause })
   }

@@ -86,7 +86,7 @@ export class NightlyBackupJob {
     if ('problem' in outcome) return this.#fail(destination, outcome.problem)
 
     for (const warning of outcome.result.warnings) warn(`backup to ${destination.location}: ${warning}`)
-    await onBackedUp().catch(error => warn(`couldn't note the time of the backup: ${error.message}`))
+    await onBackedUp().catch(error => warn(`couldn't record the time of the backup: ${error.message}`))
     await progress.update(destination.key, current => finishAttempt(current, outcome.result, now()))
   }
 

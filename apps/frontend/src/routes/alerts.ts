@@ -20,7 +20,7 @@ export function registerAlertRoutes(app: Service, deps: AppDeps): void {
       id: 'listAlerts',
       summary: 'List what needs attention',
       description:
-        'Lists deadlines and money first, and only what the token may see. An alert goes away when its cause does. During an outage, the list has what this server last knew.',
+        'Lists the alerts that the token has permission to see, starting with those that involve a deadline or money. An alert goes away when its cause does. During an outage, the list reflects the last known state.',
       response: dataEnvelope(Type.Array(Alert)),
     }),
     async request => {
@@ -41,9 +41,9 @@ function registerWithdrawalRoute(app: Service, { access }: AppDeps, { store, pay
       schema: { body: WithdrawalChange },
       requires: 'orders',
       id: 'putWithdrawal',
-      summary: "Mark a buyer's withdrawal as resolved",
+      summary: "Mark a customer's withdrawal as resolved",
       description:
-        'Ends the alert for a withdrawal that was settled by a partial refund or outside Stripe. A full refund ends it by itself. No money moves.',
+        'Clears the alert for a withdrawal that was settled by a partial refund or outside Stripe. A full refund clears it automatically. This request refunds nothing.',
       requestExamples: { resolve: { isResolved: true }, undo: { isResolved: false } },
       response: dataEnvelope(OrderDetails),
       errors: ['ORDER_NOT_FOUND', 'WRONG_STATE'],
@@ -57,7 +57,7 @@ function registerWithdrawalRoute(app: Service, { access }: AppDeps, { store, pay
         number,
         ({ payment }) => {
           if (payment.withdrawnAt === undefined) {
-            throw new BazaarError('WRONG_STATE', `the buyer hasn't withdrawn from order ${number}`)
+            throw new BazaarError('WRONG_STATE', `the customer hasn't withdrawn from order ${number}`)
           }
           if (isResolved === (payment.withdrawalResolvedAt !== undefined)) return null
 

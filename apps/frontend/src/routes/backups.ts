@@ -25,7 +25,7 @@ function registerNightlyRoutes(app: Service, { backups }: AppDeps): void {
     routeOptions({
       requires: 'owner',
       id: 'getBackups',
-      summary: 'Show where the nightly backups go, and how they have gone',
+      summary: 'Get the destinations and status of nightly backups',
       response,
       errors: ['NO_QUORUM'],
     }),
@@ -99,7 +99,7 @@ function registerDownloadRoute(app: Service, { backups }: AppDeps): void {
       id: 'downloadBackup',
       summary: 'Download a new backup',
       description:
-        'The file is the same as that of `bazaar backup`. If the backup fails midway, the connection breaks. Only one download runs at a time.',
+        'Returns the same file that `bazaar backup` writes. If the backup fails midway, the connection is closed. Only one download runs at a time.',
       response: Type.String(),
       responseContentType: backupContentType,
       errors: ['NO_QUORUM', 'OVERLOADED', 'STANDBY'],
@@ -165,7 +165,7 @@ function registerLastBackupRoutes(app: Service, { shopWatch: { backups } }: AppD
       id: 'recordBackup',
       summary: 'Record a backup that was made another way',
       description:
-        'Call this after a disk snapshot or a database dump, to end the `backup-missing` alert. It makes no backup. `bazaar backup` records its own.',
+        'Call this after a disk snapshot or a database dump, to clear the `backup-missing` alert. It does not create a backup. `bazaar backup` records its backups automatically.',
       response: dataEnvelope(Type.Object({ lastAt: Type.String({ description: 'In ISO 8601.' }) })),
     }),
     async () => {

@@ -54,7 +54,7 @@ function registerEditRoutes(app: Service, deps: AppDeps): void {
       id: 'updateBuyer',
       summary: "Enter or correct an order's buyer",
       description:
-        "An omitted member stays as it is, also inside `address`, and null clears it. The change isn't sent to Stripe, and causes no order event.",
+        "Omit a field to leave it unchanged, or send null to clear it. The same applies inside `address`. The change isn't sent to Stripe and doesn't trigger an order event.",
       requestExamples: {
         'a new street': { address: { line1: '2 Example Street', line2: null } },
         'a new email address': { email: 'buyer@example.com' },
@@ -104,7 +104,7 @@ function registerEraseRoute(app: Service, deps: AppDeps): void {
     routeOptions({
       requires: 'orders',
       id: 'eraseBuyer',
-      summary: "Erase an order's buyer and staff note for good",
+      summary: "Permanently erase an order's buyer and staff note",
       description:
         "The order must not be reserved or have items to ship. Its amounts and the buyer's country stay. Stripe and earlier backups keep their own copies.",
       response: dataEnvelope(Type.Null()),

@@ -89,7 +89,7 @@ function registerUploadRoutes(app: Service, { store, images }: StoreServices): v
     id: 'uploadImage',
     summary: 'Upload an image',
     description:
-      'Stores a file of up to 2 MiB as it is. The same file always gets the same `id`, so retrying is safe. An image that no listing uses is deleted after 7 days.',
+      'Stores a file of up to 2 MiB without modifying it. The same file always gets the same `id`, so retrying is safe. An image that no listing uses is deleted after 7 days.',
     errors: writeErrors,
   })
 
@@ -98,7 +98,7 @@ function registerUploadRoutes(app: Service, { store, images }: StoreServices): v
     schema: { querystring: VersionQuery },
     id: 'putImageThumbnail',
     summary: "Set an image's thumbnail",
-    description: 'Optional, because the admin makes missing thumbnails. Scale the longer side to 600 pixels.',
+    description: 'Optional, because the admin generates missing thumbnails. Scale the longer side to 600 pixels.',
     errors: ['ROUTE_NOT_FOUND', 'CHANGED', ...writeErrors],
   })
 

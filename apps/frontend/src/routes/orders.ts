@@ -44,7 +44,7 @@ const ListQuery = Type.Object(
       Type.String({
         maxLength: maxSearchLength,
         title:
-          "Only orders that match all of these words, newest first. Looks at the buyer's name, email address, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` matches only the order number.",
+          "Only orders that match all of these words, newest first. Searches the customer's name, email address, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` matches only the order number.",
       }),
     ),
     state: Type.Optional(OrderState),

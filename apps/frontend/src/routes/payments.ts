@@ -24,9 +24,9 @@ export function registerPaymentRoutes(
       schema: { body: RefundBody },
       requires: 'orders',
       id: 'refundOrder',
-      summary: 'Refund an order of the online store through Stripe',
+      summary: 'Refund an online store order through Stripe',
       description:
-        '`total` is what the buyer should have been refunded altogether, so repeating the request is safe. With `cancel`, the order is also canceled.',
+        '`total` is the cumulative amount to refund, including earlier refunds, so retrying is safe. With `cancel`, the order is also canceled.',
       requestExamples: { 'everything, and cancel': { total: 67.9, cancel: true }, 'a part': { total: 29 } },
       response: dataEnvelope(OrderDetails),
       errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'STORE_CLOSED', 'PAYMENT_DOWN'],
@@ -49,7 +49,7 @@ export function registerPaymentRoutes(
       id: 'reconcileStore',
       summary: "Compare the online store's orders with Stripe now",
       description:
-        'Handles all of Stripe’s events, settles the differences, and rebuilds lost orders. Whatever remains is listed by `GET /alerts`.',
+        'Processes all Stripe events, resolves any differences, and rebuilds lost orders. Whatever remains is listed by `GET /alerts`.',
       response: dataEnvelope(ReconciliationResult),
       errors: ['STORE_CLOSED', 'PAYMENT_DOWN'],
     }),

@@ -128,7 +128,7 @@ export function registerSessionRoutes(app: Service, { dataDirectory, access, sha
 
       // Another server may have redeemed the link at the same moment.
       if (access.isValidTokenHash(hashToken(token))) return { data: { token } }
-      throw new BazaarError('UNAUTHORIZED', 'this link was used already or has expired')
+      throw new BazaarError('UNAUTHORIZED', 'this link has already been used or has expired')
     },
   )
 

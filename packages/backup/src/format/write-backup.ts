@@ -86,7 +86,7 @@ export async function writeBackup(
 
   const warnings = lostImages.length > 0 ? [describeLostImages(lostImages)] : []
   if (hasUnsharedChanges)
-    warnings.push('the backup lacks the latest changes to tokens; check the frontend, and back up again')
+    warnings.push('the backup is missing the latest changes to tokens; check the frontend, and back up again')
   if (lacksSecrets(records, secrets)) {
     warnings.push(
       "the backup has no Stripe API key, email account or webhooks, because they need an owner's token " +

@@ -86,7 +86,9 @@ async function findOwnerToken(
   if (knownToken !== '' && (await isCorrect(knownToken))) return knownToken
   if (!process.stdin.isTTY) return null
 
-  console.log("The old owner's token unlocks the keys in this backup. Without it, you enter them again in the admin.")
+  console.log(
+    "The old owner's token unlocks the keys in this backup. Without it, you must enter them again in the admin.",
+  )
 
   for (let attempt = 0; attempt < maxTokenAttempts; attempt++) {
     const answer = await promptUser("Old owner's token (hidden; press Enter to skip): ", { isHidden: true })

@@ -20,8 +20,8 @@ export const backupCommand = defineCommand({
   meta: {
     name: 'backup',
     description:
-      "Back up a running shop's orders, products, online store, tokens, and webhooks to one file.\n" +
-      "Secrets are encrypted with the owner's token, so keep that token too.",
+      "Back up a running shop's orders, products, online store, tokens, and webhooks\nto one file. " +
+      "Secrets are encrypted with the owner's token, so keep that too.",
   },
   args: {
     file: { type: 'positional', description: 'backup file to write, or - for stdout' },

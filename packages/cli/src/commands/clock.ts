@@ -14,7 +14,7 @@ export const clockCommand = defineCommand({
     ),
     today: stringOption(
       'YYYY-MM-DD',
-      'after the system clock ran ahead, confirm that its date is correct again; permanently moves future-dated sales and reservations back',
+      "confirm today's date after fixing a system clock that ran ahead; permanently moves future-dated sales and reservations back",
     ),
     ...dataOption,
   },

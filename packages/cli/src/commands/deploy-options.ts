@@ -1,12 +1,13 @@
 /** The command line of `bazaar deploy`. It is defined here, not in infra/, so that help needs no AWS tools. */
 import { shopSettings, toFlagName } from '@bazaar/contract'
-import { booleanOption, CommandLineError, formatHelpTable, parseArguments, stringOption } from '../terminal/command.ts'
+import { booleanOption, CommandLineError, parseArguments, stringOption } from '../terminal/command.ts'
+import { formatHelpSections, formatHelpTable, type HelpRow, type OptionGroups } from '../terminal/help-table.ts'
 import { parseIntegerOption } from '../terminal/options.ts'
 
 export type DeployOptions = ReturnType<typeof parseDeployOptions>
 
 export const httpPort = 80
-const port = { ...shopSettings.port, help: `public port (${httpPort})`, defaultValue: httpPort }
+const port = { ...shopSettings.port, help: `public port (default: ${httpPort})`, defaultValue: httpPort }
 const { cache, replicas, restock, orders, rateLimit, currency, cors, stock, timeZone } = shopSettings
 
 /** The settings that are passed to the shop on the instance as command-line options. */
@@ -22,22 +23,23 @@ const forwardedHelp = Object.fromEntries(
 
 /** A deployment's settings and their help texts. Each is an option of `bazaar deploy` and a CDK context key. */
 export const contextKeyDescriptions = {
-  stack: 'CloudFormation stack name (Bazaar)',
-  region: 'AWS region (from your AWS configuration)',
-  instanceType: 'EC2 instance type, x86 only (t2.micro)',
-  ami: 'image id (the newest Ubuntu 24.04 at the first deployment)',
-  domain: 'domain for HTTPS, such as shop.example (HTTP only)',
-  repository: "git URL to clone (this checkout's origin)",
+  stack: 'CloudFormation stack name (default: Bazaar)',
+  region: 'AWS region (default: from your AWS configuration)',
+  instanceType: 'EC2 instance type, x86 only (default: t2.micro)',
+  ami: 'AMI ID (default: the newest Ubuntu 24.04 at the first deployment)',
+  domain: 'domain for HTTPS, such as shop.example; without one, the shop uses plain HTTP',
+  repository: "git URL to clone (default: this checkout's origin)",
   repositoryKey: "SSM parameter with a private repository's deploy key or token",
-  commit: "commit to deploy (this checkout's HEAD)",
-  registry: 'npm registry (from your npm configuration)',
-  database: 'SSM parameter with the URL of a PostgreSQL database for the shop (stored on the volume)',
-  adminToken: "SSM parameter with the owner's token, which then outlives the volume (generated on the instance)",
+  commit: "commit to deploy (default: this checkout's HEAD)",
+  registry: 'npm registry (default: from your npm configuration)',
+  database: 'SSM parameter with the URL of a PostgreSQL database; without one, orders are stored on the data volume',
+  adminToken:
+    "SSM parameter with the owner's token, so that it survives losing the volume (default: a token generated on the instance)",
   ...forwardedHelp,
-  instanceProfile: 'name or ARN of an instance profile for Session Manager (none)',
-  keyPair: 'key pair for SSH; needs --ssh-from (none)',
-  sshFrom: 'CIDR block that may connect with SSH (none)',
-  dataVolume: 'existing data volume to reuse; needs --zone (a new volume)',
+  instanceProfile: 'name or ARN of an instance profile for Session Manager',
+  keyPair: 'key pair for SSH; requires --ssh-from',
+  sshFrom: 'CIDR block that may connect with SSH',
+  dataVolume: 'existing data volume to reuse; requires --zone (default: a new volume)',
   zone: "that volume's availability zone",
 } as const
 
@@ -106,20 +108,29 @@ export function parseDeployOptions(args: readonly string[]) {
   }
 }
 
-export const deployHelpText = `Deploys the shop to an EC2 instance on AWS, and manages that instance.
+const optionRows = new Map<string, HelpRow>([
+  ...contextKeys.map((key): [string, HelpRow] => [key, [`--${toFlagName(key)} VALUE`, contextKeyDescriptions[key]]]),
+  ['lines', ['--lines N', `${definitions.lines.description} (default: ${definitions.lines.default})`]],
+  ['withData', ['--with-data', definitions.withData.description]],
+  ['yes', ['--yes', definitions.yes.description]],
+])
+
+const optionGroups: OptionGroups = {
+  'Code to deploy': ['repository', 'repositoryKey', 'commit', 'registry'],
+  Storage: ['database', 'adminToken', 'dataVolume', 'zone'],
+  'Shop settings': Object.keys(forwardedSettings),
+  'Shell access': ['instanceProfile', 'keyPair', 'sshFrom'],
+}
+
+export const deployHelpText = `Deploy the shop to an EC2 instance on AWS, and manage that instance.
 
 Usage: bazaar deploy [COMMAND] [OPTIONS]
 
+Commands:
 ${formatHelpTable(Object.values(commands))}
 
-${formatHelpTable([
-  ...Object.entries(contextKeyDescriptions).map(
-    ([key, description]) => [`--${toFlagName(key)} VALUE`, description] as const,
-  ),
-  ['--lines N', `${definitions.lines.description} (${definitions.lines.default})`],
-  ['--with-data', definitions.withData.description],
-  ['--yes', definitions.yes.description],
-])}
+Options:
+${formatHelpSections(optionRows, optionGroups)}
 
 The settings and the sign-in code are saved in infra/cdk.context.json, which
 cdk deploy, cdk diff and cdk destroy also read.`

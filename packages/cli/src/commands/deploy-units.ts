@@ -13,6 +13,7 @@ import { formatSignInDigest, parseSignInDigest, shopSettings } from '@bazaar/con
 import { writeFileAtomic } from '@bazaar/data-directory'
 import { renderUnitFiles } from '../systemd/units.ts'
 import { createSettingOptions, defineCommand, parseSettingOptions, stringOption } from '../terminal/command.ts'
+import { shopOptionGroups } from '../terminal/help-table.ts'
 import { validateReplicaCount } from '../terminal/options.ts'
 
 /** A deployed shop has the server to itself, so it listens on port 80 by default. */
@@ -22,7 +23,11 @@ const deployedSettings = {
 }
 
 export const deployUnitsCommand = defineCommand({
-  meta: { name: 'deploy units', description: 'Write a systemd unit for each process and list the units that changed.' },
+  meta: {
+    name: 'deploy units',
+    description: 'Write a systemd unit for each process and list the units that changed.',
+    optionGroups: shopOptionGroups,
+  },
   args: {
     to: stringOption('DIR', 'directory to write the units to', '/etc/systemd/system'),
     data: stringOption('DIR', 'absolute path of the data directory', '/var/lib/bazaar'),

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { getOrCreateAdminToken, replicaLogPath } from '@bazaar/cluster'
-import { pollUntil } from '@bazaar/contract'
+import { pollUntil, redactUrl } from '@bazaar/contract'
 import { projectRoot, requireSourceCheckout } from '../project-root.ts'
 import {
   defineCommand,
@@ -47,7 +47,11 @@ export const deployCheckCommand = defineCommand({
   meta: { name: 'deploy check', description: 'Wait until a shop is ready, without changing anything.' },
   args: {
     url: { type: 'string', required: true, valueHint: 'URL', description: "the shop's URL" },
-    wait: stringOption('TIME', 'how long to wait; on the server itself, each MB of order log adds a second', '60s'),
+    wait: stringOption(
+      'TIME',
+      "how long to wait; on the shop's own server, one second is added per MB of order log",
+      '60s',
+    ),
   },
   async run({ args: { url, wait } }) {
     const waitMs = parseDurationOption('wait', wait, maxWaitMs)
@@ -62,7 +66,7 @@ export const deployCheckCommand = defineCommand({
       console.log(await runSmokeTest(shop, token))
       process.exitCode = exitCodes.ok
     } catch (error) {
-      console.error(`bazaar: ${url}: ${(error as Error).message}`)
+      console.error(`bazaar: ${redactUrl(url)}: ${(error as Error).message}`)
       process.exitCode = exitCodes.failed
     } finally {
       await shop.close()
@@ -78,7 +82,7 @@ async function waitUntilReady(shop: FrontendClient, url: string, getTimeoutMs: (
   while ((await pollUntil(() => shop.ready(), timeoutMs - waitedMs)) === null) {
     waitedMs = timeoutMs
     timeoutMs = getTimeoutMs()
-    if (timeoutMs <= waitedMs) throw new Error(`not ready after ${waitedMs / 1000} s (GET ${url}/ready)`)
+    if (timeoutMs <= waitedMs) throw new Error(`not ready after ${waitedMs / 1000} s (GET ${redactUrl(url)}/ready)`)
   }
 }
 

@@ -28,7 +28,7 @@ export const hooksCommand = defineCommand({
       'Manage webhooks, which receive every order change.\n\n' +
       '  list    show each webhook and whether its deliveries are stuck\n' +
       '  add     add a webhook and print its signing secret (or use HOOK_SECRET)\n' +
-      '  resume  retry now, even if the webhook has stopped; also confirms a paused shop without a store\n' +
+      '  resume  retry now, even if the webhook has stopped; also unpauses a restored\n          or copied shop that has no online store\n' +
       '  remove  remove a webhook',
   },
   args: {

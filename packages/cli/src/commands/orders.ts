@@ -33,7 +33,7 @@ export const ordersCommand = defineCommand({
   meta: {
     name: 'orders',
     description:
-      'List the newest orders, or those waiting to ship.\nWith --csv, export all orders for a spreadsheet.\nWith --to-pack --labels, export addresses for a label service, and with --tracking, import its tracking numbers.',
+      'List the newest orders, or those waiting to ship.\nWith --csv, export all orders for a spreadsheet.\nWith --to-pack --labels, export addresses for a label service.\nWith --tracking, import the tracking numbers from that service.',
   },
   args: {
     ...dataOption,
@@ -41,15 +41,15 @@ export const ordersCommand = defineCommand({
     before: stringOption('NUMBER', 'only the newest orders before this number'),
     limit: stringOption('N', `maximum number of orders (default: ${defaultLimit}, or all with --csv and --labels)`),
     state: stringOption('STATE', `only orders in this state: ${orderStates.join(', ')}`),
-    toPack: booleanOption('only paid orders waiting to ship, oldest first, with their holds and notes'),
-    search: stringOption('TEXT', 'only orders with this buyer name, email address, city, order number or product'),
+    toPack: booleanOption('only paid orders waiting to ship, oldest first, with their notes and any holds'),
+    search: stringOption('TEXT', 'only orders with this customer name, email address, city, order number or product'),
     key: stringOption(
       'KEY',
       'find the order that the owner or an unauthenticated client placed with this idempotency key',
     ),
     json: booleanOption('output JSON'),
     csv: stringOption('FILE', 'write a CSV file with one row per line item or adjustment'),
-    labels: stringOption('FILE', 'with --to-pack: write a CSV file of shipping addresses, without orders on hold'),
+    labels: stringOption('FILE', 'with --to-pack: write a CSV file of shipping addresses, excluding orders on hold'),
     tracking: stringOption('FILE', "mark the orders in a carrier's CSV or Excel file as shipped, with tracking"),
     dryRun: booleanOption('with --tracking: only show what would change'),
   },

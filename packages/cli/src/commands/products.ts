@@ -31,7 +31,7 @@ export const productsCommand = defineCommand({
     description:
       'Import or export products, or list those running low.\n\n' +
       '  import  load a file into the running shop, after you confirm the changes\n' +
-      '  export  write all products with their details to a CSV file that you can edit and import again',
+      '  export  write all products to a CSV file that you can edit and import again',
   },
   args: {
     action: { type: 'positional', optional: true, description: 'import or export' },

@@ -30,6 +30,7 @@ import {
   defineCommand,
   stringOption,
 } from '../terminal/command.ts'
+import { shopOptionGroups } from '../terminal/help-table.ts'
 import { enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
 import { resolveUpOptions, upCommand } from './up.ts'
 
@@ -55,7 +56,8 @@ export const serviceCommand = defineCommand({
     description:
       'Install a systemd service that starts the shop now and at boot. Requires root.\n' +
       `Takes every option of bazaar up, and saves them in ${serviceEnvironmentFile}.\n` +
-      "Run it again to change an option; the others stay. To reset one: --cors ''",
+      "Run it again to change an option; the others keep their values.\nTo reset an option, pass an empty value, such as --cors ''.",
+    optionGroups: shopOptionGroups,
   },
   args: serviceArguments,
   async run({ args }) {

@@ -107,7 +107,7 @@ function formatPauseNotice({ url, data: dataDirectory }: SupervisorStatus): stri
 }
 
 function describeMissingBodies({ name, missingBodies }: ProcessStatus): string {
-  return `${name}: missing bodies (images and settings): ${missingBodies}; wait for none before replacing another replica`
+  return `${name}: missing bodies (images and settings): ${missingBodies}; wait until none are missing before you replace another replica`
 }
 
 function describeLeader({ leader, processes }: SupervisorStatus): string {

@@ -10,7 +10,7 @@ const fileTimeoutSeconds = 1500
 const soakTimeoutSeconds = 7200
 
 export const testCommand = defineCommand({
-  meta: { name: 'test', description: "Runs all of the project's checks and tests." },
+  meta: { name: 'test', description: "Run all of the project's checks and tests." },
   args: {
     file: {
       type: 'positional',

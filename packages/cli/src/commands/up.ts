@@ -32,6 +32,7 @@ import {
   exitCodes,
   parseSettingOptions,
 } from '../terminal/command.ts'
+import { shopOptionGroups } from '../terminal/help-table.ts'
 import { dataOption, enterDataDirectory, resolveDataDirectory, validateReplicaCount } from '../terminal/options.ts'
 import { terminationSignals } from '../terminal/signals.ts'
 
@@ -58,6 +59,7 @@ export const upCommand = defineCommand({
     description:
       'Start the shop and restart any process that crashes. Press Ctrl-C to stop.\n' +
       'Most options have an environment variable: BAZAAR_PORT=8080 means --port 8080.',
+    optionGroups: shopOptionGroups,
   },
   args: upArguments,
   async run({ args }) {

@@ -1,5 +1,6 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
 import { parseSettings, redactUrl, type Setting, type SettingValues, toEnvVarName, toFlagName } from '@bazaar/contract'
+import { formatHelpSections, type OptionGroups } from './help-table.ts'
 
 export const exitCodes = { ok: 0, failed: 1, usage: 2 } as const
 
@@ -73,7 +74,7 @@ export type ArgumentValues<Definitions extends ArgumentDefinitions> = {
 }
 
 export interface CommandDefinition<Definitions extends ArgumentDefinitions = ArgumentDefinitions> {
-  meta: { name: string; description: string }
+  meta: { name: string; description: string; optionGroups?: OptionGroups }
   args: Definitions
   /** Runs the command. To report a failure, it either throws or sets `process.exitCode`. */
   run(context: { args: ArgumentValues<Definitions> }): Promise<void> | void
@@ -176,9 +177,6 @@ function toUsageError({ message }: Error, flags: readonly string[]): CommandLine
   return new CommandLineError(`${problem}; valid options: ${validOptions || 'none'}`)
 }
 
-/** Help text wraps at 80 columns, which fits any terminal. */
-const maxHelpWidth = 80
-
 export function formatCommandHelp<Definitions extends ArgumentDefinitions>(
   command: CommandDefinition<Definitions>,
 ): string {
@@ -195,22 +193,11 @@ export function formatCommandHelp<Definitions extends ArgumentDefinitions>(
 
   const rows = [...positionals, ...options].map(([name, definition]) => {
     const defaultNote = definition.type === 'string' && definition.default ? ` (default: ${definition.default})` : ''
-    return [formatHelpLabel(name, definition), definition.description + defaultNote] as const
+    return [name, [formatHelpLabel(name, definition), definition.description + defaultNote]] as const
   })
+  const table = formatHelpSections(new Map(rows), meta.optionGroups ?? {})
 
-  return `${meta.description}\n\nUsage: ${usage.join(' ')}\n\n${formatHelpTable(rows)}`.trimEnd()
-}
-
-/** Lays out help text in two columns and word-wraps the right one. */
-export function formatHelpTable(rows: readonly (readonly [string, string])[]): string {
-  const labelWidth = Math.max(0, ...rows.map(([label]) => label.length))
-  const indent = ' '.repeat(labelWidth + 4)
-
-  // Matches as many whole words as fit on one line.
-  const linePattern = new RegExp(`\\S.{0,${maxHelpWidth - indent.length - 1}}(?= |$)`, 'g')
-  const wrap = (text: string) => text.match(linePattern)?.join(`\n${indent}`)
-
-  return rows.map(([label, description]) => `  ${label.padEnd(labelWidth)}  ${wrap(description)}`).join('\n')
+  return `${meta.description}\n\nUsage: ${usage.join(' ')}\n\n${table}`.trimEnd()
 }
 
 function formatHelpLabel(name: string, definition: ArgumentDefinition): string {

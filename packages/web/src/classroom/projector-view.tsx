@@ -31,7 +31,7 @@ export function ProjectorView() {
     if (leader !== null && classroomState.value !== null) void loadLastElection(classroomState.value)
   }, [leader])
 
-  if (state === null) return <main class="wall">{!isClassroomConnected.value && <h1>The shop is opening.</h1>}</main>
+  if (state === null) return <main class="wall">{!isClassroomConnected.value && <h1>The shop is starting.</h1>}</main>
 
   const [fault] = state.faults
   const reportedFault = state.challenge === null && fault !== undefined && fault.id !== dismissedFaultId ? fault : null
@@ -56,7 +56,7 @@ export function ProjectorView() {
         <LostOrderCount state={state} fault={fault} isAboutFault={reportedFault !== null || state.challenge !== null} />
       </h1>
       <figure class="join">
-        <QrCode text={state.url} label="QR code of the address below" />
+        <QrCode text={state.url} label="QR code for the URL below" />
         <figcaption>{state.url.replace(/^http:\/\//, '')}</figcaption>
       </figure>
       <ReplicaCards replicas={state.replicas} leader={leader}>
@@ -76,19 +76,19 @@ function describeReplica({ name, isUp, orders }: ClassroomReplica, faults: reado
   if (isUp) return `has ${formatWithUnit(orders, 'order')}`
 
   const cause = faults.find(fault => fault.name === name && !fault.isOver)?.how ?? 'down'
-  return cause === 'killed' ? 'killed, starts again' : cause
+  return cause === 'killed' ? 'killed, restarting' : cause
 }
 
 function getHeadlineParts(state: ClassroomState, fault: ClassroomFault | null): string[] {
   const { customers, orders, challenge, leader, replicas, isInDatabase } = state
-  if (challenge !== null) return ['Try to lose one.', `${formatWithUnit(challenge.kills, 'kill')},`]
+  if (challenge !== null) return ['Try to lose an order.', `${formatWithUnit(challenge.kills, 'kill')},`]
   if (fault === null) return [`${formatWithUnit(customers, 'customer')},`, `${formatWithUnit(orders, 'order')},`]
 
   const faultText = `${getReplicaLetter(fault.name)} was ${fault.how}.`
-  if (leader !== null) return [faultText, `${getReplicaLetter(leader)} leads${fault.wasLeader ? '' : ' on'}.`]
+  if (leader !== null) return [faultText, `${getReplicaLetter(leader)} ${fault.wasLeader ? 'leads' : 'still leads'}.`]
 
   const hasMajority = replicas.filter(({ isUp }) => isUp).length > replicas.length / 2
-  return [faultText, hasMajority && !isInDatabase ? 'The others vote.' : 'Orders wait.']
+  return [faultText, hasMajority && !isInDatabase ? 'The others are voting.' : 'Orders are waiting.']
 }
 
 type LostOrderCountProps = { state: ClassroomState; fault: ClassroomFault | undefined; isAboutFault: boolean }
@@ -98,20 +98,20 @@ function LostOrderCount({ state, fault, isAboutFault }: LostOrderCountProps) {
 
   // After a fault, the phones check that their orders still exist. Until they have, the page can't claim "0 lost".
   const isAwaitingChecks = fault?.checked === 0 && state.customers > 0
-  if (isAboutFault && isAwaitingChecks) return <span>Any order lost?</span>
+  if (isAboutFault && isAwaitingChecks) return <span>Any orders lost?</span>
 
   return <span class="safe">{isAboutFault ? '0 orders lost.' : '0 lost.'}</span>
 }
 
 function describeLatestEvent({ last, lost, isInDatabase }: ClassroomState, fault: ClassroomFault | null): string {
   if (fault !== null && fault.checked > 0) {
-    const result = lost === 0 ? 'all are there' : `${formatInteger(lost)} are gone`
+    const result = lost === 0 ? 'none missing' : `${formatInteger(lost)} missing`
     const wait = fault.waitMs === null ? '' : ` Longest wait: ${formatSeconds(fault.waitMs)}.`
-    return `Phones asked for ${formatWithUnit(fault.checked, 'order')} again: ${result}.${wait}`
+    return `Phones rechecked ${formatWithUnit(fault.checked, 'order')}: ${result}.${wait}`
   }
-  if (last === null) return 'Take your phone, and buy something. One tap is enough.'
+  if (last === null) return 'Scan the code with your phone and buy something.'
 
-  const proof = isInDatabase ? 'the database has it' : 'two of three have it on disk'
+  const proof = isInDatabase ? 'it’s in the database' : 'a majority has it on disk'
   return `Customer ${last.customer} bought one ${last.name}. Order ${last.number} is safe: ${proof}.`
 }
 
@@ -133,9 +133,7 @@ const RecentFaults = ({ faults }: { faults: readonly ClassroomFault[] }) => (
 function TeacherControls({ state, onDismiss }: { state: ClassroomState; onDismiss: (() => void) | null }) {
   const { leader, challenge, isInDatabase } = state
   if (accessLevel.value !== 'control') {
-    return (
-      <p class="row">{accessLevel.value === 'link used' && 'This wall only watches: its link was used already.'}</p>
-    )
+    return <p class="row">{accessLevel.value === 'link used' && 'View only: this link has already been used.'}</p>
   }
 
   const setChallenge = (isOn: boolean) => void requestOnce('PUT', '/class/challenge', { body: { isOn } })
@@ -145,7 +143,7 @@ function TeacherControls({ state, onDismiss }: { state: ClassroomState; onDismis
         <PlainButton onClick={() => setChallenge(false)} label="End the challenge" />
       ) : (
         <>
-          {onDismiss && <PlainButton onClick={onDismiss} label="Go on" />}
+          {onDismiss && <PlainButton onClick={onDismiss} label="Continue" />}
           <PlainButton
             disabled={leader === null}
             onClick={() => void requestOnce('POST', '/class/kills', { body: { name: leader } })}

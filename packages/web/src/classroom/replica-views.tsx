@@ -36,7 +36,7 @@ export function ReplicaLogs({ state: { leader, replicas, recent } }: { state: Cl
 
   return (
     <>
-      <h1>{replicas.length === 3 ? 'Three' : replicas.length} lists, all the same.</h1>
+      <h1>{replicas.length === 3 ? 'Three' : replicas.length} copies of the order log.</h1>
       <ReplicaCards replicas={replicas} leader={leader}>
         {({ orders }) => (
           <ol class="log">
@@ -50,7 +50,7 @@ export function ReplicaLogs({ state: { leader, replicas, recent } }: { state: Cl
           </ol>
         )}
       </ReplicaCards>
-      <p>Pale: only the leader has it yet. Full: it is safe, two of three have it.</p>
+      <p>Faded orders are only on the leader so far. The rest are safe on a majority.</p>
       <div class="row">
         {electionSteps.value.length > 0 && (
           <PlainButton onClick={() => showProjectorDetail(0)} label="The last election" />
@@ -102,12 +102,12 @@ function buildElectionSteps(
     ...rejections.map(describeRejection),
     {
       title: `${letter} asks: “Vote for me?”`,
-      subtitle: `${letter} has all that the others have.`,
+      subtitle: `${letter} has every order that the others have.`,
       captions: buildCaptions(winner, winningVotes, `votes for ${letter}`),
     },
     {
       title: `${letter} leads, with ${winningVotes.length + 1} of ${replicas.length} votes.`,
-      subtitle: 'New orders go on. Nothing is lost.',
+      subtitle: 'Ordering resumes, and nothing was lost.',
       captions: {},
       leader: winner,
     },
@@ -116,7 +116,7 @@ function buildElectionSteps(
 
 const describeLeaderLoss = (oldLeader: string): ElectionStep => ({
   title: `${getReplicaLetter(oldLeader)} was killed.`,
-  subtitle: 'Nobody leads, so new orders wait.',
+  subtitle: 'There’s no leader, so new orders have to wait.',
   captions: {},
 })
 
@@ -125,8 +125,8 @@ function describeRejection(ballot: Ballot): ElectionStep {
   const voter = getReplicaLetter(ballot.voter)
   return {
     title: `${candidate} asks: “Vote for me?” ${voter} says no.`,
-    subtitle: `${candidate} does not have all that ${voter} has: an order could get lost.`,
-    captions: buildCaptions(ballot.candidate, [ballot], 'no vote'),
+    subtitle: `${candidate} is behind ${voter}, so electing it could lose an order.`,
+    captions: buildCaptions(ballot.candidate, [ballot], 'votes no'),
   }
 }
 

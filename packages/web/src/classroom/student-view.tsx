@@ -40,7 +40,7 @@ export function StudentView() {
     return (
       <>
         <h1>Buy something.</h1>
-        <p class="quiet">You are customer {customer || '…'}. One tap buys one, and costs nothing.</p>
+        <p class="quiet">You’re customer {customer || '…'}. Tap a product to buy one. It’s free.</p>
         <ProductButtons />
       </>
     )
@@ -78,9 +78,9 @@ function PendingOrder({ name }: { name: string }) {
 
   return (
     <>
-      <h1>We do not know yet whether this went through.</h1>
-      <p>Asking…</p>
-      <p class="quiet">You need not tap again. However often we ask, you get one {getDisplayTitle(name)}.</p>
+      <h1>We don’t know yet if your order went through.</h1>
+      <p>Retrying…</p>
+      <p class="quiet">No need to tap again. However often we retry, you’ll get only one {getDisplayTitle(name)}.</p>
     </>
   )
 }
@@ -101,7 +101,7 @@ function ConfirmedOrders({ onChoose }: { onChoose: () => void }) {
       {isVerifyingOrders.value ? (
         <>
           <h1>{fault === null ? 'One moment.' : `${fault}.`}</h1>
-          <p>Does the shop still have your orders? Asking…</p>
+          <p>Checking that the shop still has your orders…</p>
         </>
       ) : (
         <>
@@ -132,11 +132,11 @@ function ConfirmedOrders({ onChoose }: { onChoose: () => void }) {
 }
 
 function explainDurability(number: number): string {
-  if (!isClassroomConnected.value) return 'The shop is out of sight, and will be asked again.'
+  if (!isClassroomConnected.value) return 'Can’t reach the shop. We’ll check your order when it’s back.'
 
   const { newestOrderNumber = 0, atMs = 0, fault = null } = lastVerification.value ?? {}
   if (fault !== null && number <= newestOrderNumber) {
-    return `The shop was asked again at ${timeFormatter.format(atMs)}, after ${fault}, and has it.`
+    return `We checked at ${timeFormatter.format(atMs)}, after ${fault}, and it’s still there.`
   }
 
   return `${classroomState.value?.isInDatabase ? 'The database has' : 'Two of three replicas have'} it on disk.`
@@ -154,8 +154,8 @@ function ChallengeTurn() {
 
   return (
     <>
-      <h1>Your turn: try to lose one.</h1>
-      <p class="quiet">Kill one of the three. Then look whether your orders are still there.</p>
+      <h1>Your turn: try to lose an order.</h1>
+      <p class="quiet">Kill one of the replicas, then see if your orders are still there.</p>
       {replicas.map(({ name }) => (
         <PlainButton key={name} disabled={isSent} onClick={() => void kill(name)}>
           {getReplicaLetter(name)} <span>{name === leader && 'leads'}</span>
@@ -167,16 +167,16 @@ function ChallengeTurn() {
 
 const RejectedOrder = ({ name, isSoldOut }: { name: string; isSoldOut: boolean }) => (
   <>
-    <h1>{isSoldOut ? `The last ${getDisplayTitle(name)} is sold.` : 'The shop said no.'}</h1>
-    <p>{isSoldOut && 'Somebody was faster. '}Nothing was ordered for you.</p>
+    <h1>{isSoldOut ? `${getDisplayTitle(name)} just sold out.` : 'The shop rejected your order.'}</h1>
+    <p>{isSoldOut && 'Someone else got the last one. '}Nothing was ordered.</p>
     <ProductButtons exclude={name} />
   </>
 )
 
 const LostOrder = ({ number }: { number: number }) => (
   <div role="alert">
-    <h1>Order {number} is lost.</h1>
-    <p>The shop said that it was safe. Now the shop does not know it.</p>
-    <p>This must never happen. You have won: show this to your teacher.</p>
+    <h1>Order {number} was lost.</h1>
+    <p>The shop confirmed this order, but now has no record of it.</p>
+    <p>This should never happen. You win! Show this to your teacher.</p>
   </div>
 )

@@ -69,7 +69,7 @@ export interface CheckoutRequest extends ShippingChoice {
   readonly lines: readonly LineRequest[]
   /** The storefront's URL, to which Stripe sends the buyer back. */
   readonly home: string
-  /** Where the buyer returns to without paying. Defaults to `home`. */
+  /** Where the customer returns if they leave without paying. Defaults to `home`. */
   readonly cancelUrl?: string | undefined
   /** The URL against which Stripe loads the products' images, if it can reach them. */
   readonly imageBaseUrl?: string | undefined
@@ -123,7 +123,7 @@ export class Checkout {
     const response = await Promise.race([opening, timeout]).finally(() => finished.abort(null))
     if (response !== undefined) return response
 
-    throw new BazaarError('OVERLOADED', 'the store is busy; repeat the request with the same Idempotency-Key')
+    throw new BazaarError('OVERLOADED', 'the store is busy; retry the request with the same Idempotency-Key')
   }
 
   /** The key is logged forever, so it gets a hash of the address. The mark, which isn't logged, prevents guessing. */
@@ -140,7 +140,7 @@ export class Checkout {
 
     if (health.isDown) throw createPaymentDownError()
     if (this.#openings.size >= maxOpeningCheckouts) {
-      throw new BazaarError('OVERLOADED', `${maxOpeningCheckouts} buyers are already waiting; try again in a minute`)
+      throw new BazaarError('OVERLOADED', `${maxOpeningCheckouts} customers are already waiting; try again in a minute`)
     }
   }
 

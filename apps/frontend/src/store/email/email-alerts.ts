@@ -30,7 +30,7 @@ export function getProblemAlerts({ account, contact }: EmailProblems): Alert[] {
     alerts.push({ kind, since: new Date(account.since).toISOString(), cause: account.reason, detail, message })
   } else if (contact !== undefined) {
     const detail = describeFailure(contact)
-    const message = `Emails to you aren't delivered. ${detail} Check the contact email in Settings.`
+    const message = `Emails to you aren't being delivered. ${detail} Check the contact email in Settings.`
     alerts.push({ kind, since: new Date(contact.since).toISOString(), cause: 'contact-rejected', detail, message })
   }
 
@@ -77,6 +77,6 @@ function toFailureAlert(number: number, email: OutboxEmail): Alert {
     cause: failure.reason,
     subject: email.kind,
     detail,
-    message: `The ${name} for order ${number} wasn't delivered. ${detail} Check the buyer's address and resend it.`,
+    message: `The ${name} for order ${number} wasn't delivered. ${detail} Check the customer's email address and resend it.`,
   }
 }

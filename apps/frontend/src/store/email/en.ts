@@ -18,7 +18,7 @@ export const englishWording: Wording = {
     },
     pickup: {
       heading: 'Your order is ready for pickup',
-      intro: ({ number }) => `Order #${number} is ready for pickup. Please have the order number with you.`,
+      intro: ({ number }) => `Order #${number} is ready for pickup. Please bring your order number.`,
     },
     refunded: {
       heading: 'Your refund is on its way',
@@ -34,7 +34,7 @@ export const englishWording: Wording = {
   subject: (heading, number) => `${heading} (#${number})`,
   greeting: name => (name === '' ? 'Hello,' : `Hi ${name},`),
   quantity: count => `Qty ${count}`,
-  refundedSoFar: amount => `In total, we refunded ${amount} for this order.`,
+  refundedSoFar: amount => `In total, we’ve refunded ${amount} for this order.`,
   testPrefix: '[Test]',
   testNotice: 'This is a test order. No money was charged, and nothing will be shipped.',
   orderCanceled: 'The order is canceled.',

@@ -48,7 +48,7 @@ export function describeAlertToSeller(alert: Alert, { currency, timeZone }: Aler
 
   if (kind === 'dispute') {
     const problem = `The customer disputed ${amount} of order #${order} with their bank.`
-    const fix = day ? `Respond in Stripe by ${day}, or you lose the dispute.` : 'Follow it up in Stripe.'
+    const fix = day ? `Respond in Stripe by ${day}, or you lose the dispute.` : 'Follow up in Stripe.'
     return [problem, disputeReasons.get(detail), fix, 'If the order hasn’t shipped, it’s on hold.']
       .filter(Boolean)
       .join(' ')

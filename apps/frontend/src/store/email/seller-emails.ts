@@ -52,7 +52,7 @@ export function createNewOrdersEmail(
     subject: `${isTest ? '[Test] ' : ''}${heading}${count === 1 ? ` (${items[0]?.amount})` : ''}`,
     heading,
     blocks: [
-      { type: 'paragraph', text: `Open Ship in your admin to pack ${count === 1 ? 'it' : 'them'}.` },
+      { type: 'paragraph', text: `Go to Ship in your admin to pack ${count === 1 ? 'it' : 'them'}.` },
       ...linkToAdmin(adminUrl && `${adminUrl}#ship`, 'Open Ship'),
       { type: 'items', title: 'Paid', items },
       ...mentionRest(count - orders.length),

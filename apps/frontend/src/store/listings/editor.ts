@@ -110,7 +110,7 @@ export class ListingEditor {
   async #edit<Result>(edit: () => Promise<Result>): Promise<Result> {
     const { shared, legacy } = this.#deps
     if (this.#waitingCount >= maxWaitingEdits) {
-      throw new BazaarError('OVERLOADED', `${maxWaitingEdits} changes of listings are already waiting; try again`)
+      throw new BazaarError('OVERLOADED', `${maxWaitingEdits} listing changes are already waiting; try again`)
     }
 
     this.#waitingCount++

@@ -39,7 +39,7 @@ export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
       cause: 'failed',
       amount: sumAmounts([failedRefund.total, -refunded]),
       detail: failedRefund.reason,
-      message: `A refund for order ${number} failed (${failedRefund.reason}). Refund it again, or pay the buyer another way.`,
+      message: `A refund for order ${number} failed (${failedRefund.reason}). Refund it again, or pay the customer another way.`,
     })
   }
 
@@ -66,10 +66,10 @@ function describeWithdrawal(order: StoreOrder, withdrawnAt: number): Omit<Alert,
   // The buyer names the items in free text, so only the seller can tell the amount.
   if (isPartlyWithdrawn(payment)) {
     const fix = `Refund the items that they named by ${deadline.slice(0, 10)}, or mark the withdrawal as resolved.`
-    return { cause: 'partial', deadline, message: `The buyer withdrew from part of order ${number}. ${fix}` }
+    return { cause: 'partial', deadline, message: `The customer withdrew from part of order ${number}. ${fix}` }
   }
 
-  const problem = `The buyer withdrew from order ${number}${packed ? ', which has shipped' : ''}.`
+  const problem = `The customer withdrew from order ${number}${packed ? ', which has shipped' : ''}.`
   const cause = packed ? 'shipped' : 'unshipped'
 
   const amount = calculateUnrefundedAmount(order)
@@ -82,10 +82,10 @@ function describeDispute(
   { reason, amount = payment.amount, respondBy }: NonNullable<StoreOrder['payment']['dispute']>,
 ): Omit<Alert, 'kind' | 'since'> {
   const deadline = respondBy === undefined ? undefined : toIso(respondBy)
-  const respond = deadline === undefined ? 'Follow it up in Stripe' : `Respond in Stripe by ${deadline.slice(0, 10)}`
+  const respond = deadline === undefined ? 'Follow up in Stripe' : `Respond in Stripe by ${deadline.slice(0, 10)}`
   const fix = packed ? `${respond}.` : `${respond}, and don't ship the order.`
 
-  const message = `The buyer disputed the payment for order ${number} (${reason}). ${fix}`
+  const message = `The customer disputed the payment for order ${number} (${reason}). ${fix}`
   return { amount, deadline, detail: reason, message }
 }
 

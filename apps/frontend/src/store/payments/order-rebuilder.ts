@@ -112,7 +112,7 @@ export class OrderRebuilder {
     const { currency } = this.#deps.account
     const amount = fromMinorUnits(total, currency)
     const payment = `${amount} ${currency} (${intentId ?? id})`
-    const message = `A buyer paid ${payment} for order ${metadata.order}, which was lost and can't be rebuilt: ${reason}, or refund the payment in Stripe.`
+    const message = `A customer paid ${payment} for order ${metadata.order}, which was lost and can't be rebuilt: ${reason}, or refund the payment in Stripe.`
 
     await this.#setLostPayment(id, { sessionId: id, intentId, message, amount, since: this.#deps.now() })
     return false

@@ -98,7 +98,7 @@ export class Refunds {
     if (payment.isTest !== requireStripe(account).isTest) {
       reject(`it was paid in ${payment.isTest ? 'test' : 'live'} mode, and the store's API key is for the other mode`)
     }
-    if (payment.dispute !== undefined) reject('the buyer has disputed the payment; respond in Stripe first')
+    if (payment.dispute !== undefined) reject('the customer has disputed the payment; respond in Stripe first')
     if (isRefundAttemptStale(payment, now()) && !release) {
       reject(`Stripe never confirmed an earlier refund; if its Dashboard doesn't show one, add "release": true`)
     }
@@ -112,7 +112,7 @@ export class Refunds {
     const limit = Math.max(sumAmounts([amount, -chargedBack]), sumAmounts([refunded, pendingRefunds]))
     if (chargedBack === 0 || total <= limit) return
 
-    const reason = `the buyer's bank returned ${chargedBack} after a lost dispute, so total must be at most ${limit}`
+    const reason = `the customer's bank returned ${chargedBack} after a lost dispute, so total must be at most ${limit}`
     throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, undefined, { state })
   }
 
@@ -133,7 +133,7 @@ export class Refunds {
 
     throw new BazaarError(
       'PAYMENT_DOWN',
-      "Stripe hasn't confirmed the refund yet. The shop keeps trying, so don't refund the buyer another way.",
+      "Stripe hasn't confirmed the refund yet. The shop keeps trying, so don't refund the customer another way.",
     )
   }
 }

@@ -117,7 +117,7 @@ function findMismatchInPaidOrder(
   { now, currency }: SettlementContext,
 ): OrderPayment['mismatch'] {
   if (order.payment.status !== 'paid') {
-    return { message: 'This order was marked as paid, and the buyer also paid at Stripe.', since: now }
+    return { message: 'This order was marked as paid, and the customer also paid through Stripe.', since: now }
   }
 
   const total = fromMinorUnits(getOrderAmount(order, currency), currency)

@@ -97,7 +97,7 @@ function describeFailure({ status, message: detail }: StripeError): Problem {
     return {
       cause: 'key-rejected',
       detail,
-      message: `Stripe rejects your API key, so buyers can't pay (${detail}). ${fix}`,
+      message: `Stripe rejects your API key, so customers can't pay (${detail}). ${fix}`,
     }
   }
 
@@ -112,5 +112,5 @@ function describeMissingPermission(permission: StripePermission, { message: deta
 }
 
 function describeRejectedCheckout({ message: detail }: StripeError): Problem {
-  return { detail, message: `Buyers can't check out (${detail}). Fix that in Stripe's Dashboard or in Settings.` }
+  return { detail, message: `Customers can't check out (${detail}). Fix that in Stripe's Dashboard or in Settings.` }
 }

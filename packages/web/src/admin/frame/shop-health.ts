@@ -42,7 +42,7 @@ function describeClusterHealth({ leader, replicas, catalogs }: ClusterStatus): S
 
   const downSummary = t('{count} of {total} replicas are down', { count: downCount, total: replicas.length })
   if (leader === null && leavesNoMajority(downCount)) {
-    return describeOutage(downSummary, t('Restart them. No orders have been lost.'))
+    return describeOutage(downSummary, t('Restart them. Confirmed orders are saved on their disks.'))
   }
 
   if (leader === null) return { warning: t('Orders are briefly delayed') }

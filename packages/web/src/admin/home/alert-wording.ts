@@ -29,7 +29,7 @@ const dayAndMonth = new Intl.DateTimeFormat(dateLocale, { day: 'numeric', month:
 const emailFailures: Readonly<Record<string, string>> = {
   'login-failed': t('Your mail server rejects the user name or password.'),
   'sender-rejected': t('Your mail server rejects the sender address.'),
-  'limit-reached': t('Your email provider’s sending limit is reached.'),
+  'limit-reached': t('You’ve reached your email provider’s sending limit.'),
   unreachable: t('Your mail server isn’t responding.'),
   'recipient-rejected': t('The address was rejected'),
   'no-address': t('The order has no email address'),
@@ -62,7 +62,7 @@ const describers: Record<AlertKind, Describe> = {
     icon: 'alert',
     isUrgent: true,
     title: t('Anyone can order without paying'),
-    text: t('Everyone who can reach this server can place orders for your products.'),
+    text: t('Anyone who can reach this server can place orders for your products.'),
     action: toHelp(t('Close ordering'), alert),
   }),
   'webhook-stuck': alert => ({
@@ -135,7 +135,7 @@ function describeDispute(alert: Alert, buyer: string | undefined): AlertWording 
     isUrgent: true,
     title: amount === undefined ? t('{buyer} disputed a payment', values) : t('{buyer} disputed {amount}', values),
     due: deadline && t('Respond by {date}', { date: formatDay(deadline) }),
-    text: deadline === undefined ? t('Follow it up in Stripe') : undefined,
+    text: deadline === undefined ? t('Follow up in Stripe') : undefined,
     action: toOrder(t('View dispute'), alert),
   }
 }
@@ -165,13 +165,13 @@ function describeFailedEmail(alert: Alert, buyer: string | undefined): AlertWord
     const text = t('Check your contact email address.')
     return {
       icon: 'mail',
-      title: t('Emails to you aren’t delivered'),
+      title: t('Emails to you aren’t being delivered'),
       text,
       action: toSettings(t('Fix email'), 'email'),
     }
   }
   if (alert.order === undefined) {
-    const text = `${reason ?? ''} ${t('They’re sent once that’s fixed.')}`
+    const text = `${reason ?? ''} ${t('They’ll be sent once that’s fixed.')}`
     return { icon: 'mail', title: t('Emails aren’t going out'), text, action: toSettings(t('Fix email'), 'email') }
   }
 
@@ -192,7 +192,7 @@ function describeStripeProblem({ cause, subject = '' }: Alert): AlertWording {
   }
   if (cause === 'permission') {
     const text = t('Add “{permission}” to the key in Stripe’s Dashboard.', { permission: subject })
-    return { ...common, title: t('Your Stripe API key lacks a permission'), text }
+    return { ...common, title: t('Your Stripe API key is missing a permission'), text }
   }
 
   return {

@@ -123,7 +123,7 @@ function listLaunchSteps(store: StoreSettingsResponse, { hasTestOrder, lastBacku
       isDone: lastBackupAt !== null,
       text:
         lastBackupAt === null
-          ? t('Keep a nightly copy somewhere other than this server.')
+          ? t('Keep a nightly backup somewhere other than this server.')
           : t('Last backup: {time}', { time: formatDateTime(lastBackupAt) }),
       action: t('Set up backups'),
       href: buildHref('settings', 'backups'),

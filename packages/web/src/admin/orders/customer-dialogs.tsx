@@ -146,7 +146,7 @@ export function EraseDialog({ state }: { state: DialogState }) {
       )}
       <p>
         {t(
-          'This permanently removes the name, address, email, phone number, and staff note from order #{number}. Items and amounts stay for your books, as do the country and any tracking number.',
+          'This permanently removes the name, address, email, phone number, and staff note from order #{number}. Items and amounts are kept for your records, as are the country and any tracking number.',
           { number },
         )}
       </p>

@@ -114,7 +114,7 @@ function describeWithdrawal({ order, variant, controls }: ProblemProps): Problem
     order.state === 'placed' && order.packed === false && t('The order hasn’t shipped and is on hold.'),
     order.state === 'placed' &&
       order.packed &&
-      t('You may wait until the items are back, or they show proof of sending them.'),
+      t('You can wait to refund until you get the items back or the customer shows proof of shipping.'),
   ]
 
   return {
@@ -294,7 +294,7 @@ function listPaymentRemarks(order: OrderWithBuyer): string[] {
 function describeReservation(order: OrderWithBuyer, expiresAt: string | null): string {
   // An online order stays reserved for much longer than its checkout is open, in case Stripe can't be reached.
   if (isOnlineOrder(order))
-    return t('The customer hasn’t paid yet. If they don’t, the items go back in stock by themselves.')
+    return t('The customer hasn’t paid yet. If they don’t, the items are restocked automatically.')
 
   const deadline = Date.parse(expiresAt ?? '')
   return t('Reserved until: {time} ({timeLeft})', {

@@ -33,7 +33,7 @@ export function parsePriceInput(text: string): NumberOrError {
   if (value === null) {
     const digits = Number(text.replaceAll(/\D/g, ''))
     const values = { text, one: digits, other: formatPlainAmount(digits / 1000) }
-    return t('“{text}” can be read in two ways. Write {one} or {other}.', values)
+    return t('“{text}” is ambiguous. Enter {one} or {other}.', values)
   }
 
   const shopCurrency = getNormalizedShopCurrency()
@@ -70,9 +70,9 @@ function detectAccidentalScan(text: string, formattedNumber: string): string | n
   const name = text.length < minSkuLength ? undefined : findProductByCode(text)
   if (name !== undefined) {
     const values = { text, product: getProductTitle(name), number: formattedNumber }
-    return t('{text} is the code of {product}. Write {number} if you mean a number.', values)
+    return t('{text} is the code of {product}. Enter {number} if you mean a number.', values)
   }
 
   if (!barcodePattern.test(text)) return null
-  return t('{text} looks like a barcode. Write {number} if you mean a number.', { text, number: formattedNumber })
+  return t('{text} looks like a barcode. Enter {number} if you mean a number.', { text, number: formattedNumber })
 }

@@ -40,7 +40,9 @@ function Totals({ payments }: { payments: readonly Payment[] }) {
       <small>
         {t('Compare these with your cash drawer and card terminal. Online payments aren’t included.')}{' '}
         {other.length > 0 &&
-          t('Nor is {amount} from orders not marked as cash or card.', { amount: formatCurrency(sumPayments(other)) })}
+          t('Neither is {amount} from orders that aren’t marked as cash or card.', {
+            amount: formatCurrency(sumPayments(other)),
+          })}
       </small>
       <ButtonLink href={buildHref('sales', today.value)} label={t('View all of today’s sales')} />
     </>

@@ -35,13 +35,13 @@ const suggestedPages = [
     pattern: /terms|agb|bedingung/i,
     hint: t('Your terms of sale.'),
     contents: t(
-      'Say who the seller is, when an order becomes binding, how customers pay, when you deliver, and what applies to faulty items.',
+      'Say who the seller is, when an order becomes binding, how customers pay, when you deliver, and how you handle faulty items.',
     ),
   },
   {
     title: t('Privacy'),
     pattern: /privacy|datenschutz/i,
-    hint: t('What you do with customers’ data, and that Stripe gets it.'),
+    hint: t('How you use customer data, including sharing it with Stripe.'),
     contents: t(
       'Say which data you store and for how long, who receives it (Stripe, your carrier, your email provider), and how to have it erased.',
     ),
@@ -196,7 +196,7 @@ function ErasureCard({ store }: SectionProps) {
       />
       {erasesSooner && (
         <Notice isAlert title={t('This can’t be undone')}>
-          {t('Once you save, the data of orders that shipped longer ago is erased too.')}{' '}
+          {t('When you save, customer data is also erased from existing orders that are past this limit.')}{' '}
           {Number(months) < disputeMonths && t('A customer can still dispute a card payment after that time.')}
         </Notice>
       )}

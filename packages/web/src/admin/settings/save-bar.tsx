@@ -37,7 +37,7 @@ function UnsavedChanges() {
 
     const unsaved = new Set(listInvalidSettings().map(name => settingInfo[name].label))
     const fields = [...unsaved].join(', ')
-    showToast(fields ? t('Saved, except for what is unfinished: {fields}.', { fields }) : t('Settings saved.'))
+    showToast(fields ? t('Saved, except for these incomplete fields: {fields}.', { fields }) : t('Settings saved.'))
   }
 
   return (

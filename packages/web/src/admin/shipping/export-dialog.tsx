@@ -33,9 +33,9 @@ export function ExportDialog({ onClose }: { onClose: () => void }) {
     <Dialog title={t('Export {count} addresses', { count: orders.length })} onClose={onClose}>
       <p>{t('Upload this file to your carrier to buy labels. Then import the tracking numbers here.')}</p>
       <small>
-        {t('It’s made for services that let you map columns, such as Pirate Ship, Sendcloud, and Click & Drop.')}
+        {t('It works with services that let you map columns, such as Pirate Ship, Sendcloud, and Click & Drop.')}
       </small>
-      {files.length > 1 && <p>{t('Label services limit the size of a file, so there are several.')}</p>}
+      {files.length > 1 && <p>{t('Label services limit file size, so the export is split into several files.')}</p>}
       <MissingAddressNotice orders={targetOrders.value.filter(lacksAddress)} />
       <ErrorAlert error={error} />
       <DialogActions onCancel={onClose}>

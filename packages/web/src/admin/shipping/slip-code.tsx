@@ -30,7 +30,7 @@ export function SlipBarcode({ number }: { number: number }) {
       viewBox={`${-marginModules} 0 ${width} 1`}
       preserveAspectRatio="none"
       role="img"
-      aria-label={t('Barcode of the order number')}
+      aria-label={t('Order number barcode')}
     >
       <path d={bars.join('')} />
     </svg>

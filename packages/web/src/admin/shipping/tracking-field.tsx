@@ -14,7 +14,7 @@ export function TrackingField({ orderNumber }: { orderNumber: number }) {
   return (
     <div class="tracking">
       <Input
-        aria-label={t('Tracking number of order #{number}', { number })}
+        aria-label={t('Tracking number for order #{number}', { number })}
         aria-invalid={isInvalid || undefined}
         placeholder={t('Tracking number')}
         spellcheck={false}
@@ -25,7 +25,7 @@ export function TrackingField({ orderNumber }: { orderNumber: number }) {
       />
       {draft && (
         <select
-          aria-label={t('Carrier of order #{number}', { number })}
+          aria-label={t('Carrier for order #{number}', { number })}
           value={draft.carrier}
           onChange={event => setCarrier(orderNumber, event.currentTarget.value)}
         >

@@ -23,7 +23,7 @@ export function describeCheckoutError(error: ApiRequestError): string {
       return t('The store is closed right now. Your cart is saved.')
     case 'CUSTOMER_LIMIT':
     case 'quantity-limit':
-      return t('Your cart has more of “{title}” than one order allows.', { title })
+      return t('Your cart is over the per-order limit for “{title}”.', { title })
     case 'PRICE_CHANGED':
       return (details.prices ?? []).map(describePriceChange).join(' ')
     case 'country':
@@ -56,10 +56,10 @@ export function describeCheckoutError(error: ApiRequestError): string {
     case 'KEY_REUSED':
       return t('Your last checkout has expired, and you weren’t charged. Please try again.')
     case 'UNREACHABLE':
-      return t('We can’t reach the store. Check your connection and try again. You won’t order twice.')
+      return t('We can’t reach the store. Check your connection and try again. Your order won’t be placed twice.')
   }
 
-  if (isRetryableApiError(error)) return t('The store is busy. Please try again. You won’t order twice.')
+  if (isRetryableApiError(error)) return t('The store is busy. Please try again. Your order won’t be placed twice.')
 
   // The request's schema rejects this, and its errors have no cause.
   if (/different products|^lines must/.test(message)) {

@@ -14,7 +14,7 @@ export function describeOrderStatus(order: CheckoutOrder): [heading: string, det
   if (state === 'ended') return [t('This order wasn’t completed'), t('You weren’t charged.')]
 
   if (state === 'refunded') {
-    const lateNote = wasPaidTooLate.value ? t('Your payment arrived too late, and the items were sold.') : ''
+    const lateNote = wasPaidTooLate.value ? t('Your payment arrived too late, and the items had already sold out.') : ''
     const amount = formatStorePrice(refunded || total)
     const refundNote = t('{amount} is on its way back to you. It can take up to 10 business days.', { amount })
     return [t('Your order was refunded'), `${lateNote} ${refundNote}`]

@@ -45,7 +45,7 @@ export function WithdrawalPage() {
         <>
           <Field label={t('Order number')} name="number" inputMode="numeric" pattern=" *#?[1-9]\d{0,14} *" required />
           <Field
-            label={t('Email that you ordered with')}
+            label={t('Email used for the order')}
             name="email"
             type="email"
             autocomplete="email"
@@ -99,7 +99,7 @@ async function sendWithdrawal(fields: FormData, sessionId: string | null): Promi
 }
 
 function describeWithdrawalError({ reason, details }: ApiRequestError): string {
-  if (reason === 'ORDER_NOT_FOUND') return t('No order has this number and this email address.')
+  if (reason === 'ORDER_NOT_FOUND') return t('We couldn’t find an order with this number and email address.')
   if (reason === 'WRONG_STATE') return t('This order wasn’t paid, so there is nothing to withdraw from.')
   if (details.cause === 'withdrawal-limit') {
     return t('This order has too many withdrawals. Please write to us, or withdraw from the whole order.')

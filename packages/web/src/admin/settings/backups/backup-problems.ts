@@ -4,14 +4,16 @@ import type { FieldErrors } from '../form-values.ts'
 
 const explanations: Record<Exclude<BackupFailureCause, 'other'>, string> = {
   'credentials-rejected': t('Your provider didn’t accept the access key. Copy it again, or create a new one.'),
-  'credentials-locked': t('The access key was saved with another owner’s token. Enter the key again.'),
-  'access-denied': t('The access key lacks permissions. Let it read, write, list, and delete files in this bucket.'),
+  'credentials-locked': t('The access key was encrypted with a different owner’s token. Enter the key again.'),
+  'access-denied': t(
+    'The access key is missing permissions. Allow it to read, write, list, and delete files in this bucket.',
+  ),
   'bucket-missing': t('Your provider has no bucket with this name. Check the name, or create the bucket first.'),
   'private-address': t('The endpoint must be an https:// URL on the public internet.'),
   unreachable: t('Can’t reach your provider. Check the endpoint, or try again later.'),
   'not-writable': t('The shop can’t write to this directory. Check that the disk is connected and writable.'),
   'disk-full': t('The storage is full. Free up space, or raise your limit.'),
-  damaged: t('The backup was damaged when the shop read it back. If this happens again, use other storage.'),
+  damaged: t('The backup was damaged when the shop read it back. If this happens again, back up somewhere else.'),
   'shop-unavailable': t('The shop couldn’t read its own data. Check Settings > System.'),
   'cleanup-failed': t('The backup worked, but expired ones couldn’t be deleted. Allow the shop to delete files there.'),
   interrupted: t('The backup was interrupted, for example by a restart.'),

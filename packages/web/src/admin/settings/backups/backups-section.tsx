@@ -90,7 +90,7 @@ const RecoveryCard = ({ location }: { location: string }) => (
     <p>{t('To restore, run this on a new server before you start the shop there:')}</p>
     <CopyableText text={`sudo ./bin/bazaar restore ${quoteForShell(location)}`} />
     <p class="quiet">
-      {t('The guide <code>docs/operations/restore.md</code> has every step, and links to those for Docker and AWS.')}
+      {t('The guide <code>docs/operations/restore.md</code> has the full steps, including those for Docker and AWS.')}
     </p>
   </Card>
 )

@@ -131,7 +131,9 @@ function BucketFields({ draft, saved, errors, onChange }: BucketFieldsProps) {
           hint={
             keepsSecret(draft, saved)
               ? t('Leave empty to keep the saved key.')
-              : t('Stored encrypted and never shown again, so keep your own copy.')
+              : t(
+                  'Stored encrypted and not shown again, so keep your own copy. Anyone who controls this server, or has both a backup and the owner’s token, can read it.',
+                )
           }
           {...bind('secretAccessKey', 256)}
         />

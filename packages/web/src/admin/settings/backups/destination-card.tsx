@@ -33,7 +33,9 @@ export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
         <ListRow
           title={location}
           hint={
-            bucket ? bucket.endpoint || 'Amazon S3' : t('To change this, restart the shop with another --backup-to.')
+            bucket
+              ? bucket.endpoint || 'Amazon S3'
+              : t('To change this, restart the shop with a different --backup-to value.')
           }
         >
           {bucket && <Button variant="link" onClick={onEdit} label={t('Edit')} />}

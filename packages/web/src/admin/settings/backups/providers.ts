@@ -13,28 +13,28 @@ export const storageProviders = {
   backblaze: {
     name: 'Backblaze B2',
     instructions: t(
-      'At Backblaze, create a private bucket and copy its endpoint. Then add an application key with read and write access to it. Enter the keyID as the access key ID, and the applicationKey as the secret.',
+      'In Backblaze, create a private bucket and copy its endpoint. Then add an application key with read and write access to it. Enter the keyID as the access key ID, and the applicationKey as the secret.',
     ),
     examples: { endpoint: 's3.eu-central-003.backblazeb2.com' },
   },
   cloudflare: {
     name: 'Cloudflare R2',
     instructions: t(
-      'At Cloudflare, create an R2 bucket, and an API token with the permission “Object Read & Write”. Cloudflare then shows the endpoint and both parts of the access key.',
+      'In Cloudflare, create an R2 bucket and an API token with the “Object Read & Write” permission. Cloudflare then shows the endpoint and both parts of the access key.',
     ),
     examples: { endpoint: 'https://….r2.cloudflarestorage.com' },
   },
   amazon: {
     name: 'Amazon S3',
     instructions: t(
-      'At AWS, create a private S3 bucket. Then create an access key for an IAM user who may read, write, list, and delete files in it.',
+      'In AWS, create a private S3 bucket. Then create an access key for an IAM user who can read, write, list, and delete files in it.',
     ),
     examples: { region: 'eu-central-1' },
   },
   other: {
     name: t('Other'),
     instructions: t(
-      'At any provider that is compatible with S3, create a private bucket, and an access key that may read, write, list, and delete files in it.',
+      'With any S3-compatible provider, create a private bucket and an access key that can read, write, list, and delete files in it.',
     ),
     examples: { endpoint: 'https://s3.example.com', region: 'us-east-1' },
   },

@@ -56,7 +56,7 @@ export function AccountCard({ store, onClose }: SectionProps & { onClose: () => 
       {!saved && (
         <p>
           {t(
-            'Customers get no emails until you connect an account. In the EU, an order confirmation is required by law.',
+            'Customers won’t get any emails until you connect an account. In the EU, an order confirmation is required by law.',
           )}
         </p>
       )}
@@ -144,7 +144,9 @@ function AccountFields({ draft, saved, errors, onChange }: AccountFieldsProps) {
           hint={
             keepsPassword(draft, saved)
               ? t('Leave empty to keep the saved password.')
-              : t('Stored encrypted. Anyone who controls this server can read it.')
+              : t(
+                  'Stored encrypted. Anyone who controls this server, or has both a backup and the owner’s token, can read it.',
+                )
           }
           maxLength={1000}
           {...bind('password')}
@@ -224,7 +226,7 @@ function DisconnectButton({ onDisconnected }: { onDisconnected: () => void }) {
       <Button variant="link" class="push-right" onClick={() => setConfirming(true)} label={t('Disconnect')} />
       {isConfirming && (
         <Dialog title={t('Disconnect this email account?')} onClose={close}>
-          <p>{t('Customers and you won’t get any more emails, and the saved password is deleted.')}</p>
+          <p>{t('The shop will stop emailing you and your customers, and delete the saved password.')}</p>
           <ErrorAlert error={error} />
           <DialogActions onCancel={close}>
             <Button variant="danger" disabled={isBusy} onClick={disconnect} label={t('Disconnect')} />

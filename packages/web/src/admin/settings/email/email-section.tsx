@@ -123,7 +123,7 @@ const buyerEmails: Readonly<Record<EmailKind, { title: string; hint: string }>> 
   confirmation: { title: t('Order confirmation'), hint: t('With the delivery time and your legal pages') },
   received: { title: t('Order received'), hint: t('While a bank debit is pending') },
   shipped: { title: t('Order shipped'), hint: t('With the tracking link') },
-  pickup: { title: t('Ready for pickup'), hint: t('With where and when') },
+  pickup: { title: t('Ready for pickup'), hint: t('With the pickup location and hours') },
   refunded: { title: t('Refund'), hint: t('With the amount') },
   withdrawal: { title: t('Withdrawal received'), hint: t('With the date and time') },
 }

@@ -6,7 +6,10 @@ export type MailProblem = { field: 'from' | 'host' | 'port' | 'password'; messag
 /** Words the server's English `report` for the owner. It quotes the mail server or the network error. */
 export function explainMailError(report: string, host: string): MailProblem {
   if (/reached its sending limit/.test(report)) {
-    return { field: 'from', message: t('This account has reached its sending limit. Waiting emails go out later.') }
+    return {
+      field: 'from',
+      message: t('This account has reached its sending limit. Queued emails will be sent later.'),
+    }
   }
   if (/send from its address/.test(report)) {
     return { field: 'from', message: t('{host} doesn’t let this account send from that sender address.', { host }) }
@@ -14,7 +17,8 @@ export function explainMailError(report: string, host: string): MailProblem {
   if (/rejected the recipient/.test(report)) {
     return { field: 'from', message: t('{host} rejected your contact email. Check it under Store.', { host }) }
   }
-  if (/shop is paused/.test(report)) return { field: 'from', message: t('This shop is paused, so it sends no emails.') }
+  if (/shop is paused/.test(report))
+    return { field: 'from', message: t('This shop is paused, so it isn’t sending emails.') }
   if (/ENOTFOUND|EAI_AGAIN|ENODATA/.test(report)) {
     return { field: 'host', message: t('There’s no mail server named {host}. Check the spelling.', { host }) }
   }
@@ -22,7 +26,10 @@ export function explainMailError(report: string, host: string): MailProblem {
     return { field: 'password', message: t('{host} didn’t accept the user name or password.', { host }) }
   }
   if (/certificate|STARTTLS|\bSSL\b|\bTLS\b/i.test(report)) {
-    return { field: 'port', message: t('{host} offers no secure connection on this port. Try 465 or 587.', { host }) }
+    return {
+      field: 'port',
+      message: t('{host} doesn’t offer a secure connection on this port. Try 465 or 587.', { host }),
+    }
   }
   if (/ECONN|ETIMEDOUT|UNREACH|timeout|greeting|connection|reach/i.test(report)) {
     return { field: 'host', message: t('Can’t reach {host}. Check the server name and port.', { host }) }

@@ -64,7 +64,9 @@ export function KeyCard({ store, wantedMode, onClose }: KeyCardProps) {
         <TextField
           class="secret"
           label={t('Secret key')}
-          hint={t('The key is stored encrypted and never shown again. Anyone who controls this server can read it.')}
+          hint={t(
+            'The key is stored encrypted and isn’t shown again. Anyone who controls this server, or has both a backup and the owner’s token, can read it.',
+          )}
           error={error}
           placeholder={`sk_${wantedMode ?? 'test'}_…`}
           spellcheck={false}
@@ -194,7 +196,9 @@ function ModeDialog({ store, mode, onConfirm, onClose }: ModeDialogProps) {
   return (
     <Dialog title={t('Go live?')} onClose={onClose}>
       <p>{t('From now on, customers pay with real money.')}</p>
-      {store.isTest && <p>{t('All test orders are voided: their items are restocked, and they leave your sales.')}</p>}
+      {store.isTest && (
+        <p>{t('All test orders are voided: their items are restocked, and they no longer count toward your sales.')}</p>
+      )}
       {openSteps.length > 0 && <StepsNotice title={t('You haven’t done this yet')} steps={openSteps} />}
       <DialogActions onCancel={onClose}>
         <Button variant="primary" onClick={onConfirm} label={t('Go live')} />

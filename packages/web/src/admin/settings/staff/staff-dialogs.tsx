@@ -87,7 +87,7 @@ function CredentialDialog({ name, text, isLink, onClose }: IssuedCredential & Di
           : t('Copy this token now. It can’t be shown again.')}
       </p>
       {isLink && externalUrl.value === null && <LocalOnlyNotice />}
-      {isLink && externalUrl.value !== null && <QrCode text={text} margin={1} label={t('QR code of the link')} />}
+      {isLink && externalUrl.value !== null && <QrCode text={text} margin={1} label={t('QR code for the link')} />}
       <CopyableText text={text}>
         <Button variant="primary" onClick={onClose} label={t('Done')} />
       </CopyableText>

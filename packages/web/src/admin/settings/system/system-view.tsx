@@ -146,11 +146,11 @@ function describeRecovery(fault: ObservedFault, leader: string): StatusMessage {
   if (!isRecovered) {
     return {
       title: faultText,
-      subtitle: t('Measuring how long it takes until every client gets a response again.'),
+      subtitle: t('Measuring how long it takes for every client to get a response again.'),
     }
   }
 
-  const leaderText = leader === process ? t('It leads again.') : t('{leader} leads.', { leader })
+  const leaderText = leader === process ? t('It’s the leader again.') : t('{leader} leads.', { leader })
   const title = wasLeader && leader !== process ? t('{leader} leads now.', { leader }) : `${faultText} ${leaderText}`
   if (clientImpact === null)
     return { title, subtitle: `${faultText} ${t('Run the load test to see how this affects clients.')}` }
