@@ -156,7 +156,7 @@ await t.test('with PostgreSQL', { skip: postgresSkipReason }, async t => {
     await shop.runOrThrow('down')
 
     await waitFor('the standby warns that it ignores the flag', async () =>
-      /stays Europe\/Berlin in spite of/.test(await standby.runOrThrow('status')),
+      /stays Europe\/Berlin despite/.test(await standby.runOrThrow('status')),
     )
   })
 })

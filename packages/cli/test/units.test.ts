@@ -70,3 +70,17 @@ t.test('deploy check waits longer for a long log, even one that grows while it w
   process.exitCode = 0
   t.match(printed.args().join(), 'not ready after 0.4 s')
 })
+
+t.test("deploy check doesn't print the password in a URL", async t => {
+  const server = createServer((_request, response) => response.writeHead(503).end('{}'))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => server.close())
+
+  const printed = t.capture(console, 'error')
+  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  t.equal(await runCommand(deployCheckCommand, ['--url', `http://ada:hunter2@${host}`, '--wait', '100ms']), 1)
+
+  process.exitCode = 0
+  const shown = `http://***@${host}`
+  t.strictSame(printed.args(), [[`bazaar: ${shown}: not ready after 0.1 s (GET ${shown}/ready)`]])
+})

@@ -303,7 +303,7 @@ scenario("a replacement node can start with an empty data directory, but not wit
 async function upgradeNode(node: ClusterNode): Promise<{ status: number; text: string }> {
   const outputOffset = node.output.length
   const result = await node.run('upgrade')
-  const hasLostLink = node.output.slice(outputOffset).includes('has stopped answering')
+  const hasLostLink = node.output.slice(outputOffset).includes('has stopped responding')
   if (result.status === 0 || !hasLostLink || isSoak) return result
 
   await waitUntilHealthy()

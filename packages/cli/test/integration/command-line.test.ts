@@ -105,6 +105,26 @@ Usage: bazaar up [OPTIONS]
   )
 })
 
+t.test('help lists grouped options under their heading, and gives a long label its own line', async t => {
+  const meta = { name: 'up', description: 'Starts.', optionGroups: { Storage: ['backupTo'], Unused: ['other'] } }
+  const args = {
+    backupTo: { type: 'string', valueHint: 'DIR|s3://BUCKET/PREFIX', description: 'where to back up' },
+    port: { type: 'string', valueHint: 'N', description: 'which port' },
+  } as const
+  t.equal(
+    formatCommandHelp({ meta, args, run() {} }),
+    `Starts.
+
+Usage: bazaar up [OPTIONS]
+
+  --port N  which port
+
+Storage:
+  --backup-to DIR|s3://BUCKET/PREFIX
+            where to back up`,
+  )
+})
+
 t.test('a command started with nohup survives SIGHUP, but its child processes do not', async t => {
   const signalsUrl = JSON.stringify(new URL('../../src/terminal/signals.ts', import.meta.url).href)
   const source = `import { terminationSignals } from ${signalsUrl}; console.log(...terminationSignals, process.env.BAZAAR_NOHUP)`
