@@ -20,3 +20,8 @@ export function requireSourceCheckout(command: string): void {
     )
   }
 }
+
+/** Returns a guide's absolute path, because the user of an installed package doesn't know where its docs are. */
+export function locateGuide(path: `docs/${string}.md`): string {
+  return join(projectRoot, path)
+}

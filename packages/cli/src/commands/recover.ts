@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatShopCommand, nodeFilePath, readStoredReplicaCount } from '@bazaar/cluster'
 import { maxReplicas } from '@bazaar/contract'
-import { projectRoot } from '../project-root.ts'
+import { locateGuide, projectRoot } from '../project-root.ts'
 import { runProgram } from '../terminal/child-process.ts'
 import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
@@ -24,7 +24,7 @@ export const recoverCommand = defineCommand({
     if (existsSync(nodeFilePath(dataDirectory))) {
       throw new CommandLineError(
         `${dataDirectory} belongs to one node of a cluster, and other nodes may have newer orders; ` +
-          'see docs/operations/cluster.md',
+          `see ${locateGuide('docs/operations/cluster.md')}`,
       )
     }
 

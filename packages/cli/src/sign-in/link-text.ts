@@ -1,3 +1,5 @@
+import { locateGuide } from '../project-root.ts'
+
 /** How long a link works: long enough for a new domain to get its certificate, but not to be found in a scrollback. */
 export const linkLifetimeMinutes = 60
 
@@ -24,7 +26,7 @@ export interface ShopLocation {
 
 const plainHttpWarning =
   'Warning: from another computer, this link travels over plain HTTP, so others on the network could take over your ' +
-  'session. To set up HTTPS, see docs/operations/https.md.'
+  `session. To set up HTTPS, see ${locateGuide('docs/operations/https.md')}`
 
 /** Builds the link on the URL that is most likely to work in the owner's browser. */
 export function buildSignInLink(code: string, location: ShopLocation): SignInLink {

@@ -77,7 +77,7 @@ export function CopyableText({ text, children }: { text: string; children?: Comp
 export const LocalOnlyNotice = () => (
   <Notice>
     {t(
-      'This link works only on this computer, because the shop doesn’t know its public URL. Once the shop is online, start it with <code>--public-url</code>. The guide <code>docs/operations/https.md</code> explains how.',
+      'This link works only on this computer, because the shop doesn’t know its public URL. Once the shop is online, start it with <code>--public-url</code>. For the steps, see <code>docs/operations/https.md</code> in Bazaar’s repository or installed package.',
     )}
   </Notice>
 )

@@ -90,7 +90,9 @@ const RecoveryCard = ({ location }: { location: string }) => (
     <p>{t('To restore, run this on a new server before you start the shop there:')}</p>
     <CopyableText text={`sudo ./bin/bazaar restore ${quoteForShell(location)}`} />
     <p class="quiet">
-      {t('The guide <code>docs/operations/restore.md</code> has the full steps, including those for Docker and AWS.')}
+      {t(
+        'For the full steps, including those for Docker and AWS, see <code>docs/operations/restore.md</code> in Bazaar’s repository or installed package.',
+      )}
     </p>
   </Card>
 )
