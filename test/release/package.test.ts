@@ -5,6 +5,7 @@ import {
   chownSync,
   copyFileSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -121,9 +122,9 @@ function createProject(): void {
 }
 
 function assertDocLinksResolve(t: Test): void {
-  const guides = readdirSync(join(installedPackage, 'docs')).filter(name => name.endsWith('.md'))
+  const guides = globSync(['*.md', 'docs/**/*.md'], { cwd: installedPackage })
 
-  for (const document of ['README.md', ...guides.map(name => join('docs', name))]) {
+  for (const document of guides) {
     const links = readFileSync(join(installedPackage, document), 'utf8').matchAll(/\]\((?!https?:|#)([^)#]+)/g)
     for (const [, path = ''] of links) {
       t.ok(existsSync(join(installedPackage, dirname(document), path)), `${document}: ${path}`)

@@ -7,7 +7,13 @@ import { pollUntil } from '@bazaar/contract'
 import t from 'tap'
 import { readProductFile } from '../../packages/cli/src/products/product-file.ts'
 import { createSelfSignedCertificate } from '../support/certificate.ts'
-import { fillPlaceholders, findExclusionReason, getExpectedResult, getPhase, isSafeToRun } from '../support/docs/command-rules.ts'
+import {
+  fillPlaceholders,
+  findExclusionReason,
+  getExpectedResult,
+  getPhase,
+  isSafeToRun,
+} from '../support/docs/command-rules.ts'
 import { type DocCommand, docPaths, extractCommands, readRepoFile, repoRoot } from '../support/docs/markdown.ts'
 import { createSandbox, sandboxSkipReason, type Terminal } from '../support/docs/sandbox.ts'
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BazaarClient } from '@bazaar/client'
-import { startCluster } from '@bazaar/cluster'
+import { type ClusterOptions, startCluster } from '@bazaar/cluster'
 import { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
 
 export interface BenchmarkShop {
@@ -17,12 +17,21 @@ export interface BenchmarkShop {
 }
 
 /** Runs `measure` on a new shop in front of the Stripe mock, and then removes the shop. */
-export async function withBenchmarkShop<Result>(measure: (shop: BenchmarkShop) => Promise<Result>): Promise<Result> {
+export async function withBenchmarkShop<Result>(
+  measure: (shop: BenchmarkShop) => Promise<Result>,
+  options: Omit<ClusterOptions, 'data'> = {},
+): Promise<Result> {
   const stripe = await StripeServer.start()
   process.env.BAZAAR_STRIPE_URL = stripe.url
 
   const directory = mkdtempSync(join(tmpdir(), 'bazaar-sale-'))
-  const cluster = await startCluster({ data: join(directory, 'data'), products: [], currency: 'EUR', port: 0 })
+  const cluster = await startCluster({
+    data: join(directory, 'data'),
+    products: [],
+    currency: 'EUR',
+    port: 0,
+    ...options,
+  })
   const { url, adminToken: ownerToken } = cluster
   const shop = new BazaarClient(url, { token: ownerToken, timeoutMs: 60_000 })
 

@@ -1,0 +1,69 @@
+/**
+ * Retakes the screenshots in `docs/images/`, on temporary shops in front of the Stripe mock. It needs a built checkout,
+ * Chromium and pngquant:
+ *
+ *     ./node_modules/.bin/node test/support/screenshots/take-screenshots.ts
+ */
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Browser, Page } from 'playwright-core'
+import { type BenchmarkShop, withBenchmarkShop } from '../benchmarks/benchmark-shop.ts'
+import { startChromium } from '../chromium.ts'
+import { repoRoot } from '../docs/markdown.ts'
+import { createSampleStore } from './sample-store.ts'
+
+const pageOptions = { viewport: { width: 1440, height: 840 }, locale: 'en-US', reducedMotion: 'reduce' } as const
+
+const browser = await startChromium()
+if (browser === null) throw new Error('the screenshots need chromium on the PATH')
+
+try {
+  await withBenchmarkShop(target => captureStore(target, browser), { currency: 'USD' })
+  await withBenchmarkShop(target => captureFailover(target, browser), { products: null, isDemo: true })
+} finally {
+  await browser.close()
+}
+
+async function captureStore(target: BenchmarkShop, browser: Browser): Promise<void> {
+  const page = await browser.newPage(pageOptions)
+  await createSampleStore(target, page)
+
+  await page.goto(target.url, { waitUntil: 'networkidle' })
+  await saveScreenshot(page, 'storefront')
+
+  await page.goto(`${target.url}/shop#token=${target.ownerToken}`)
+  await page.getByRole('navigation').getByRole('link', { name: 'Orders' }).first().click()
+  await page.getByText('Nora Feldman').first().click()
+  await page.getByText('418 Alder Street').first().waitFor()
+  await saveScreenshot(page, 'admin-orders')
+
+  await page.close()
+}
+
+/** Kills the leader during the admin's load test, which only a shop with the sample products offers. */
+async function captureFailover({ url, ownerToken }: BenchmarkShop, browser: Browser): Promise<void> {
+  const page = await browser.newPage(pageOptions)
+  await page.goto(`${url}/shop#token=${ownerToken}`)
+  await page.getByRole('navigation').first().waitFor()
+  await page.goto(`${url}/shop#settings/system`)
+
+  await page.getByRole('button', { name: 'Start load test' }).click()
+  await page.getByText(/\d to verify/).waitFor()
+
+  const leader = await page.locator('.leads b').textContent()
+  await page.getByRole('button', { name: `Kill ${leader}` }).click()
+  await page.getByRole('heading', { name: /leads now\. 0 orders lost/ }).waitFor()
+  await saveScreenshot(page, 'admin-system')
+
+  await page.close()
+}
+
+/** The docs ship in the npm package, so the image is reduced to 256 colors. */
+async function saveScreenshot(page: Page, name: string): Promise<void> {
+  await page.mouse.move(0, 0)
+  const png = execFileSync('pngquant', ['--strip', '--speed', '1', '-'], { input: await page.screenshot() })
+
+  writeFileSync(join(repoRoot, 'docs/images', `${name}.png`), png)
+  console.log(`docs/images/${name}.png: ${Math.round(png.length / 1000)} KB`)
+}
