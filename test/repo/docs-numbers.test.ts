@@ -19,10 +19,10 @@ const MiB = 2 ** 20
  * one of them must be `value`. This lets you reword a sentence or move it to another document.
  */
 const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][] = [
-  [/mistakes|bugs/, /(planted )?(mistakes|bugs)/, () => Object.keys(injectedBugs).length],
-  [/--soak/, /known seeds|simulated runs/, () => seedCounts.knownInSoak],
-  [/--soak/, /(with )?new seeds/, () => seedCounts.fresh],
-  [/--soak/, /and \d/, () => seedCounts.known],
+  [/bugs/, /(injected )?bugs/, () => Object.keys(injectedBugs).length],
+  [/soak test runs/, /known seeds/, () => seedCounts.knownInSoak],
+  [/test suite runs/, /new seeds/, () => seedCounts.fresh],
+  [/test suite runs/, /known seeds/, () => seedCounts.known],
   [/127\.0\.0\.1:\d+, until/, /, until/, () => shopSettings.port.defaultValue],
   [/without a quantity/, /units/, () => shopSettings.stock.defaultValue],
   [/\bcache[sd]?\b/, /products|of the 12/, () => shopSettings.cache.defaultValue],
@@ -31,11 +31,11 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/order has|at most/, /extras/, () => readContractConstant('extrasMax')],
   [/`data`/, /fields/, () => readContractConstant('dataTextsMax')],
   [/`data`/, /KiB/, () => readContractConstant('dataBytesMax') / KiB],
-  [/`reference`|It has 1–/, /characters/, () => readContractConstant('nameLengthMax')],
+  [/`reference`/, /characters/, () => readContractConstant('nameLengthMax')],
   [/PUT \/products`/, /products/, () => readFrontendConstant('maxProductsPerRequest')],
   [/\?name=/, /names/, () => readFrontendConstant('maxNamesPerRequest')],
   [/`extras`/, /titles/, () => readFrontendConstant('maxListedAdjustments')],
-  [/get a 503 after|After \d+ s they get a 503/, /s\b/, () => readFrontendConstant('orderDeadlineMs') / 1000],
+  [/get a 503 after/, /seconds/, () => readFrontendConstant('orderDeadlineMs') / 1000],
   [/travel together/, /ms/, () => readFrontendConstant('minWindowMs')],
   [/A server accepts/, /connections/, () => readFrontendConstant('maxPublicConnections')],
   [/GET \/events/, /readers/, () => readFrontendConstant('maxEventSubscribers')],
@@ -50,7 +50,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/shipping methods/, /policies/, () => readContractConstant('maxPolicies')],
   [/GIF file of up to/, /Mi?B/, () => readContractConstant('maxImageBytes') / MiB],
   [/restore.* skips/, /numbers/, () => readContractConstant('minOrderNumberGap')],
-  [/leader writes nothing/, /s\b/, () => readOrderConstant('leaderLeaseMs') / 1000],
+  [/leader writes nothing/, /seconds/, () => readOrderConstant('leaderLeaseMs') / 1000],
 ]
 
 const sentences = docPaths.flatMap(document => extractSentences(document).map(sentence => ({ document, sentence })))

@@ -12,6 +12,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/BAZAAR_DATABASE=|--database /, 'the URL is on another host; test/cluster/postgres.test.ts has its own database'],
   [/hooks \w+ https:/, 'the URL is on another host; test/api/webhooks.test.ts has its own receiver'],
   [/hooks resume$/, 'it needs a paused shop, which test/api/webhooks.test.ts has'],
+  [/login --url https:/, 'the URL is on another host; test/cli/operations.test.ts signs in to its own shop by URL'],
   [/--machines /, 'it needs other hosts; test/cluster/three-nodes.test.ts has three'],
   [/all\.copy|\bbooks\b|up -d --port 0/, 'test/cli/archive.test.ts runs them on a shop with old orders'],
   [/orders --tracking |"tracking":/, 'they need orders to ship, which test/store/shipping.test.ts has'],
