@@ -20,6 +20,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/restore s3:|--data \.\/trial/, 'they need nightly backups, which test/cli/restore-sources.test.ts has'],
   [/bazaar (kill .*--hold|start |pause |resume )/, 'they leave replicas down; test/cli/up.test.ts has its own shop'],
   [/^curl .*:8090\/(store|checkout)/, 'they need a shop on the Stripe mock, which test/store/payments.test.ts has'],
+  [/take-screenshots\.ts/, 'it would overwrite the screenshots in this clone'],
   [/bazaar test\b/, 'it runs this test'],
   [/bazaar (bench|chaos)\b/, 'they use every CPU; test/cli/bench.test.ts runs shorter versions, some only in a soak'],
   [/reliability\.ts/, 'it takes 15 minutes; test/simulation/simulation.test.ts runs fewer of the same simulations'],

@@ -11,6 +11,7 @@ import type { Browser, Page } from 'playwright-core'
 import { type BenchmarkShop, withBenchmarkShop } from '../benchmarks/benchmark-shop.ts'
 import { startChromium } from '../chromium.ts'
 import { repoRoot } from '../docs/markdown.ts'
+import { withPracticeClass } from './practice-class.ts'
 import { createSampleStore } from './sample-store.ts'
 
 const pageOptions = { viewport: { width: 1440, height: 840 }, locale: 'en-US', reducedMotion: 'reduce' } as const
@@ -21,6 +22,7 @@ if (browser === null) throw new Error('the screenshots need chromium on the PATH
 try {
   await withBenchmarkShop(target => captureStore(target, browser), { currency: 'USD' })
   await withBenchmarkShop(target => captureFailover(target, browser), { products: null, isDemo: true })
+  await withPracticeClass(projectorUrl => captureClassroom(projectorUrl, browser))
 } finally {
   await browser.close()
 }
@@ -57,6 +59,26 @@ async function captureFailover({ url, ownerToken }: BenchmarkShop, browser: Brow
   await saveScreenshot(page, 'admin-system')
 
   await page.close()
+}
+
+async function captureClassroom(projectorUrl: URL, browser: Browser): Promise<void> {
+  const projector = await browser.newPage({ ...pageOptions, viewport: { width: 1600, height: 900 } })
+  await projector.goto(projectorUrl.href)
+
+  const phones: Page[] = []
+  for (const product of ['Kite', 'Tux', 'Robot']) {
+    const phone = await browser.newPage({ ...pageOptions, viewport: { width: 390, height: 844 } })
+    await phone.goto(projectorUrl.origin)
+    await phone.getByRole('button', { name: product }).click()
+    await phone.getByRole('heading', { name: /is safe/ }).waitFor()
+    phones.push(phone)
+  }
+
+  await projector.getByRole('button', { name: /^Kill [ABC], the leader$/ }).click()
+  await projector.getByText(`Phones rechecked ${phones.length} orders`).waitFor()
+  await saveScreenshot(projector, 'class-wall')
+
+  await Promise.all([projector, ...phones].map(page => page.close()))
 }
 
 /** The docs ship in the npm package, so the image is reduced to 256 colors. */

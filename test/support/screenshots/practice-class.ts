@@ -1,0 +1,29 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { repoRoot } from '../docs/markdown.ts'
+import { waitFor } from '../wait.ts'
+
+/** Runs `bazaar up --class` in a temporary directory, and passes the link to its projector view to `use`. */
+export async function withPracticeClass(use: (projectorUrl: URL) => Promise<void>): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), 'bazaar-class-'))
+  const args = ['up', '--class', '--host', '127.0.0.1', '--port', '0']
+  const child = spawn(join(repoRoot, 'bin/bazaar'), args, { cwd: directory, stdio: ['ignore', 'pipe', 'inherit'] })
+  const exited = once(child, 'exit')
+
+  let output = ''
+  child.stdout.setEncoding('utf8').on('data', text => {
+    output += text
+  })
+
+  try {
+    const link = await waitFor('the projector link', () => /(http\S+#code=\S+)\n/.exec(output)?.[1] ?? null)
+    await use(new URL(link))
+  } finally {
+    child.kill('SIGTERM')
+    await exited
+    rmSync(directory, { recursive: true })
+  }
+}
