@@ -49,6 +49,25 @@ t.test('keeps the database URL out of unit files and refuses to switch storage o
   await t.rejects(writeUnits(...databaseArgs('other')), { reason: 'OTHER_STORAGE' })
 })
 
+t.test('the frontend may write to its backup directory, and settings stay text in its unit', async t => {
+  const directory = t.testdir({ units: {}, data: {} })
+  t.capture(console, 'log')
+
+  const writeUnits = async (...args: string[]) => {
+    await runCommand(deployUnitsCommand, ['--to', join(directory, 'units'), '--data', join(directory, 'data'), ...args])
+    return (name: string) => readFileSync(join(directory, `units/bazaar-${name}.service`), 'utf8')
+  }
+
+  const readUnit = await writeUnits('--backup-to', '/mnt/"a" b', '--public-url', 'https://shop.example/caf%C3%A9')
+  t.match(readUnit('frontend-1'), '\nReadWritePaths="-/mnt/\\"a\\" b"\n')
+  t.match(readUnit('frontend-1'), '\nEnvironment="BAZAAR_BACKUP_TO=/mnt/\\"a\\" b"\n')
+  t.match(readUnit('frontend-1'), '\nEnvironment="BAZAAR_PUBLIC_URL=https://shop.example/caf%%C3%%A9"\n')
+  t.notMatch(readUnit('order-1'), '/mnt/')
+
+  await writeUnits('--backup-to', 's3://bucket/a\nUser=root')
+  t.notMatch(readUnit('frontend-1'), /^User=root|^ReadWritePaths="/m)
+})
+
 t.test('deploy check waits longer for a long log, even one that grows while it waits', async t => {
   const dataDirectory = t.testdir()
   const logPath = join(dataDirectory, 'order-1/copy.jsonl')

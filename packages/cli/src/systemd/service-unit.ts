@@ -6,7 +6,12 @@ import { formatShopCommand, shellQuote } from '@bazaar/cluster'
 import { projectRoot } from '../project-root.ts'
 import { serviceEnvironmentFile } from './environment-file.ts'
 import { readUnitProperty } from './systemctl.ts'
-import { hardeningDirectives, renderCapabilityDirectives } from './units.ts'
+import {
+  hardeningDirectives,
+  quoteUnitValue,
+  renderBackupDirectoryDirectives,
+  renderCapabilityDirectives,
+} from './units.ts'
 
 export const serviceUnitPath = '/etc/systemd/system/bazaar.service'
 
@@ -116,12 +121,7 @@ export function renderServiceUnit(options: ServiceUnitOptions): string {
 
   // systemd expands `$` in the arguments of a command, and nowhere else.
   const entryPoint = quoteUnitValue((process.argv[1] as string).replaceAll('$', '$$$$'))
-  const backupDirectives =
-    backupDirectory === null
-      ? ''
-      : `# Nightly backups. The shop starts even if their disk is missing.
-ReadWritePaths=${quoteUnitValue(`-${backupDirectory}`)}
-`
+  const backupDirectives = backupDirectory === null ? '' : renderBackupDirectoryDirectives(backupDirectory)
 
   return `[Unit]
 Description=Bazaar, the stock and orders of a shop
@@ -169,11 +169,6 @@ function findStableNodePath(): string {
   const isCurrentNode = (path: string) => existsSync(path) && realpathSync(path) === realpathSync(process.execPath)
 
   return directories.map(directory => join(directory, 'node')).find(isCurrentNode) ?? process.execPath
-}
-
-/** Quotes a value for a unit file. Doubles each `%`, which systemd would otherwise read as a specifier. */
-function quoteUnitValue(text: string): string {
-  return `"${text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%')}"`
 }
 
 function unescapeUnitValue(text: string): string {

@@ -1,4 +1,5 @@
 /** The units of a deployed shop, where systemd supervises each process directly. */
+import { isAbsolute } from 'node:path'
 import { getServiceName, type ProcessSpec } from '@bazaar/cluster'
 
 export interface SystemdUnitOptions {
@@ -50,10 +51,12 @@ WantedBy=multi-user.target
 function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUnitOptions): string {
   const { dataDirectory, user, nodePath, secretsPath } = options
   const { BAZAAR_DATABASE: databaseUrl, ...publicEnv } = env
-  const variables = Object.entries(publicEnv).map(([key, value]) => `Environment="${key}=${value}"`)
+  const variables = Object.entries(publicEnv).map(([key, value]) => `Environment=${quoteUnitValue(`${key}=${value}`)}`)
   if (databaseUrl) variables.push(`EnvironmentFile=${secretsPath}`)
   const isFrontend = getServiceName(name) === 'frontend'
   const memory = isFrontend ? frontendMemoryLimits : defaultMemoryLimits
+  const backupTo = env.BAZAAR_BACKUP_TO ?? ''
+  const backupDirectoryDirectives = isAbsolute(backupTo) ? renderBackupDirectoryDirectives(backupTo) : ''
 
   return `[Unit]
 Description=Bazaar: ${name}
@@ -85,7 +88,20 @@ TasksMax=64
 ${renderNetworkDirectives(env)}
 ${hardeningDirectives}
 ${isFrontend ? backupDirectives : ''}ReadWritePaths=${dataDirectory}
+${backupDirectoryDirectives}`
+}
+
+/** `parseServiceUnit` finds the directory by the comment. */
+export function renderBackupDirectoryDirectives(directory: string): string {
+  return `# Nightly backups. The shop starts even if their disk is missing.
+ReadWritePaths=${quoteUnitValue(`-${directory}`)}
 `
+}
+
+/** Quotes a value for a unit file. Doubles each `%`, which systemd would otherwise read as a specifier. */
+export function quoteUnitValue(text: string): string {
+  const escaped = text.replace(/["\\]/g, '\\$&').replaceAll('%', '%%')
+  return `"${escaped.replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
 }
 
 /** Only the frontend and database clients get network access, and never to the EC2 metadata service. */
