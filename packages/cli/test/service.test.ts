@@ -53,6 +53,7 @@ t.test('options stay until they are reset, and paths become absolute', async t =
   t.equal(merged.currency, 'EUR')
   t.equal(merged.cors, undefined)
   t.equal(merged.backupTo, resolve('backups'))
+  t.equal(planChanges({ passed: { backupTo: 'S3://bucket/Shop' } }).backupTo, 's3://bucket/Shop')
 })
 
 t.test('rejects values that would break out of a file, or bypass Caddy', async t => {

@@ -104,7 +104,7 @@ export const frontendSettings = {
     defaultValue: '',
     expected: 'a directory or a URL such as s3://bucket/shop',
     tryParse(input) {
-      if (/^s3:\/\//i.test(input)) return input
+      if (/^s3:\/\//i.test(input)) return input.replace(/^S/, 's')
       return /^(?:\w+:\/\/|s3:)/i.test(input) ? undefined : parsePath(input)
     },
   }),
