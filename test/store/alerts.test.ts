@@ -140,7 +140,7 @@ t.test('a plain shop is warned once it has its own products, and a backup keeps 
 
   await shop.runOrThrow('backup', join(shop.directory, 'backup'))
   await waitForKinds(shop, 'open-ordering')
-  t.type((await shop.request('GET', '/page/backup')).data.lastAt, 'string')
+  t.type((await shop.request('GET', '/backups')).data.lastAt, 'string')
   t.ok((await getFormat()) < recordsLogFormat)
 })
 

@@ -61,6 +61,9 @@ t.test('the owner sets up a bucket, downloads a backup, and removes the bucket',
     t.match(readFileSync(await download.path(), 'utf8'), 'Tux')
   })
 
+  await page.goto(`${shop.url}/shop#home/setup`)
+  await page.getByRole('link', { name: 'Done: Turn on backups' }).press('Enter')
+
   await press('Remove')
   await press('Stop backups')
   await page.getByRole('heading', { name: 'Back up to cloud storage' }).waitFor()

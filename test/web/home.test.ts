@@ -52,7 +52,8 @@ t.test('the setup steps check themselves off, and stay until the last one is don
   await owner.reload()
   const checklist = owner.getByRole('region', { name: 'Finish setting up' })
   await checklist.getByRole('link', { name: 'Set up email' }).waitFor()
-  t.equal(await checklist.getByRole('link', { name: /Done:|Turn on backups/ }).count(), 0)
+  t.equal(await checklist.getByRole('link', { name: 'Done:' }).count(), 0)
+  t.equal(await checklist.getByRole('link', { name: 'Turn on backups' }).count(), 1, "one backup doesn't turn them on")
   t.equal(await checklist.locator('.next').getAttribute('href'), '#settings/email')
 })
 

@@ -127,7 +127,6 @@ const permissionsTable = `
   DELETE /backups/destination                       a
   POST   /backups/run                               a
   POST   /backups                                   a
-  GET    /page/backup                               a
 `
   .trim()
   .split('\n')

@@ -13,7 +13,7 @@ const backupContentType = 'application/x-ndjson'
 export function registerBackupRoutes(app: Service, deps: AppDeps): void {
   registerNightlyRoutes(app, deps)
   registerDownloadRoute(app, deps)
-  registerLastBackupRoutes(app, deps)
+  registerRecordBackupRoute(app, deps)
 }
 
 function registerNightlyRoutes(app: Service, { backups }: AppDeps): void {
@@ -150,14 +150,7 @@ function breakConnection({ socket }: ServerResponse): void {
   else socket?.destroy()
 }
 
-function registerLastBackupRoutes(app: Service, { shopWatch: { backups } }: AppDeps): void {
-  const describeLastBackup = async () => {
-    const time = await backups.getLastBackupTime(Date.now())
-    return { data: { lastAt: time === null ? null : new Date(time).toISOString() } }
-  }
-
-  app.get('/page/backup', routeOptions({ requires: 'owner' }), describeLastBackup)
-
+function registerRecordBackupRoute(app: Service, { shopWatch: { backups } }: AppDeps): void {
   app.post(
     '/backups',
     routeOptions({
@@ -170,7 +163,8 @@ function registerLastBackupRoutes(app: Service, { shopWatch: { backups } }: AppD
     }),
     async () => {
       await backups.record()
-      return describeLastBackup()
+      const now = Date.now()
+      return { data: { lastAt: new Date((await backups.getLastBackupTime(now)) ?? now).toISOString() } }
     },
   )
 }

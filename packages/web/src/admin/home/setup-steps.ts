@@ -1,4 +1,4 @@
-import type { OrderDetails } from '@bazaar/contract'
+import type { BackupStatus, OrderDetails } from '@bazaar/contract'
 import { apiGet } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import type { StoreSettingsResponse } from '../../shared/store-types.ts'
@@ -21,6 +21,7 @@ export interface SetupStep {
 /** What the steps need to know beyond the store's settings. */
 export interface SetupProgress {
   hasTestOrder: boolean
+  /** Counts only nightly backups, because a download or a manual backup doesn't repeat. */
   lastBackupAt: string | null
 }
 
@@ -28,13 +29,14 @@ export const isLive = ({ state, isTest }: StoreSettingsResponse): boolean => sta
 
 export async function loadSetupProgress(isTestMode: boolean): Promise<SetupProgress> {
   const path = `/orders?abandoned=false&limit=${recentOrdersLimit}&before=${Number.MAX_SAFE_INTEGER}`
-  const [backup, orders] = await Promise.all([
-    apiGet<{ data: { lastAt: string | null } }>('/page/backup'),
+  const [backups, orders] = await Promise.all([
+    apiGet<{ data: BackupStatus }>('/backups'),
     isTestMode ? apiGet<{ data: OrderDetails[] }>(path) : { data: [] },
   ])
 
   const hasTestOrder = orders.data.some(({ payment }) => payment?.status === 'paid')
-  return { hasTestOrder, lastBackupAt: backup.data.lastAt }
+  const backupTimes = backups.data.destinations.flatMap(({ lastSuccessAt }) => lastSuccessAt ?? [])
+  return { hasTestOrder, lastBackupAt: backupTimes.sort().at(-1) ?? null }
 }
 
 /** Each step checks itself off, so the list is the same in every browser. */
