@@ -1,4 +1,5 @@
 import { type BuyerChange, type Clock, getBuyerPagePath, type WithdrawnItems } from '@bazaar/contract'
+import { forEachConcurrently } from '../concurrency.ts'
 import {
   type Author,
   addCheckout,
@@ -50,20 +51,15 @@ export class BuyerDirectory {
     const found = new Map<number, BuyerRecord>()
     if (numbersByPath.size > 0) await this.pages.refresh()
 
-    // The readers share one iterator, so each page is read once.
-    const queue = numbersByPath.entries()
-    const readPages = async () => {
-      for (const [path, pageNumbers] of queue) {
-        const { entries } = await this.pages.read(path)
+    await forEachConcurrently([...numbersByPath], maxConcurrentReads, async ([path, pageNumbers]) => {
+      const { entries } = await this.pages.read(path)
 
-        for (const number of pageNumbers) {
-          const entry = entries.get(number)
-          if (entry !== undefined) found.set(number, toBuyerRecord(entry))
-        }
+      for (const number of pageNumbers) {
+        const entry = entries.get(number)
+        if (entry !== undefined) found.set(number, toBuyerRecord(entry))
       }
-    }
+    })
 
-    await Promise.all(Array.from({ length: Math.min(numbersByPath.size, maxConcurrentReads) }, readPages))
     return found
   }
 

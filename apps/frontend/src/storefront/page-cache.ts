@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { LRUCache } from 'lru-cache'
+import { copyBytes } from '../http/copy-bytes.ts'
 import type { BuiltPage } from '../http/pages.ts'
 import { brandImageKinds } from '../store/brand-images.ts'
 import type { StorefrontSources } from './sources.ts'
@@ -96,6 +97,3 @@ function compressPage({ text, ...page }: RenderedPage): CachedPage {
 
   return { ...page, etag: `"${hash('sha256', identity, 'base64url')}"`, bodies }
 }
-
-/** zlib returns slices of larger buffers, which would stay in memory with them. */
-const copyBytes = (bytes: Buffer): Buffer => Buffer.from(new Uint8Array(bytes).buffer)

@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import type { StockPoll } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
+import { copyBytes } from '../../http/copy-bytes.ts'
 import { hashToDigits } from './listing-ids.ts'
 import type { Listings, StockQuery } from './listings.ts'
 
@@ -52,7 +53,6 @@ export class StockPolls {
 }
 
 function encodeResponse(json: string): StockResponse {
-  // The result of `gzipSync` is a slice of a much larger buffer, which the cache would keep alive.
-  const gzipped = json.length < minCompressedBytes ? null : Buffer.from(new Uint8Array(gzipSync(json)).buffer)
+  const gzipped = json.length < minCompressedBytes ? null : copyBytes(gzipSync(json))
   return { json, etag: `W/"${hashToDigits(json)}"`, gzipped }
 }

@@ -4,7 +4,7 @@ import { SharedValue, type ValueRecords } from '../shared-value.ts'
 import type { StoreOrders } from '../store-orders.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import type { PaymentEvent } from '../stripe/types.ts'
-import { forEachConcurrently } from './concurrency.ts'
+import { settleConcurrently } from './concurrency.ts'
 import type { OrderRebuilder } from './order-rebuilder.ts'
 import { type PaymentAccount, requireStripe } from './payment-account.ts'
 import type { Settler } from './settler.ts'
@@ -130,7 +130,7 @@ export class StripeEventFeed {
   async #settleAll(subjects: readonly Subject[]): Promise<Subject[]> {
     const failed: Subject[] = []
 
-    await forEachConcurrently(subjects, async subject => {
+    await settleConcurrently(subjects, async subject => {
       try {
         await this.#settle(subject)
       } catch (error) {

@@ -1,6 +1,6 @@
 import { backoffDelayMs, getOrderETag, type LoggedOrder } from '@bazaar/contract'
 import { type StoreOrders, withPayment } from '../store-orders.ts'
-import { forEachConcurrently } from './concurrency.ts'
+import { settleConcurrently } from './concurrency.ts'
 import { type PaymentAccount, requireStripe } from './payment-account.ts'
 import type { ReadAllowance } from './read-allowance.ts'
 import { isRefundAttemptStale } from './refund-settlement.ts'
@@ -43,7 +43,7 @@ export class OrderJobs {
     const activeNumbers = new Set(activeOrders.map(({ number }) => number))
     this.#attempts = new Map([...this.#attempts].filter(([number]) => activeNumbers.has(number)))
 
-    await forEachConcurrently(activeOrders, async order => {
+    await settleConcurrently(activeOrders, async order => {
       const work = this.#findWork(order)
       if (work === null || !this.#beginAttempt(order)) return
 

@@ -3,7 +3,7 @@ import type { BuyerDirectory } from '../../buyers/buyer-directory.ts'
 import { SharedValue, type ValueRecords } from '../shared-value.ts'
 import { type StoreOrders, withPayment } from '../store-orders.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
-import { forEachConcurrently } from './concurrency.ts'
+import { settleConcurrently } from './concurrency.ts'
 import type { PaymentAccount } from './payment-account.ts'
 import { createVoidUpdate } from './settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
@@ -71,7 +71,7 @@ export class TestOrders {
       if (order?.payment.isTest && order.payment.status === 'open') openOrders.push(order)
     }
 
-    await forEachConcurrently(openOrders, async ({ payment }) => {
+    await settleConcurrently(openOrders, async ({ payment }) => {
       await testStripe.expireSession(payment.sessionId, true).catch(() => null)
     })
   }
@@ -94,7 +94,7 @@ export class TestOrders {
       return this.#state.update(state => (state.status === 'unknown' ? next : state))
     }
 
-    await forEachConcurrently(testOrders, ({ number }) => this.voidOrder(number))
+    await settleConcurrently(testOrders, ({ number }) => this.voidOrder(number))
     await this.#setStatus('done')
   }
 
