@@ -1,23 +1,26 @@
 import Type, { type Static, type TSchema } from 'typebox'
 
 /** Why a backup failed, or why a bucket can't be used. */
-export const backupFailureCauses = [
-  'credentials-rejected',
-  'credentials-locked',
-  'access-denied',
-  'bucket-missing',
-  'private-address',
-  'unreachable',
-  'not-writable',
-  'disk-full',
-  'damaged',
-  'shop-unavailable',
-  'cleanup-failed',
-  'interrupted',
-  'other',
-] as const
+export const BackupFailureCause = Type.Enum(
+  [
+    'credentials-rejected',
+    'credentials-locked',
+    'access-denied',
+    'bucket-missing',
+    'private-address',
+    'unreachable',
+    'not-writable',
+    'disk-full',
+    'damaged',
+    'shop-unavailable',
+    'cleanup-failed',
+    'interrupted',
+    'other',
+  ],
+  { description: 'New values may be added.' },
+)
 
-export type BackupFailureCause = (typeof backupFailureCauses)[number]
+export type BackupFailureCause = Static<typeof BackupFailureCause>
 
 const orNull = <Schema extends TSchema>(schema: Schema) => Type.Union([schema, Type.Null()])
 const timestamp = (meaning: string) => Type.String({ description: `${meaning}, in ISO 8601.` })
@@ -57,7 +60,7 @@ export const BackupBucketChange = Type.Object(
 
 export const BackupFailure = Type.Object({
   at: timestamp('When the attempt failed'),
-  cause: Type.Enum(backupFailureCauses, { description: 'New values may be added.' }),
+  cause: BackupFailureCause,
   message: Type.String({ description: 'The problem and its fix, in English.' }),
   detail: Type.String({ description: 'What the storage provider or the operating system reported.' }),
 })
