@@ -297,7 +297,7 @@ t.test('an unsaved price survives a reload', async t => {
 
 t.test('a barcode in a price or stock field isn’t taken as a number, even if no product has it', async () => {
   for (const [label, code, prompt] of [
-    ['Price of Kite', '4006381333931', '4006381333931 is the code of Kite.'],
+    ['Price of Kite', '4006381333931', '4006381333931 is the code for Kite.'],
     ['Stock of Kite', '40123455', '40123455 looks like a barcode.'],
   ] as const) {
     await owner.getByLabel(label).fill(code)

@@ -34,7 +34,7 @@ export const contextKeyDescriptions = {
   registry: 'npm registry (default: from your npm configuration)',
   database: 'SSM parameter with the URL of a PostgreSQL database; without one, orders are stored on the data volume',
   adminToken:
-    "SSM parameter with the owner's token, so that it survives losing the volume (default: a token generated on the instance)",
+    "SSM parameter with the owner's token, so that the token isn't lost with the volume (default: a token generated on the instance)",
   ...forwardedHelp,
   instanceProfile: 'name or ARN of an instance profile for Session Manager',
   keyPair: 'key pair for SSH; requires --ssh-from',

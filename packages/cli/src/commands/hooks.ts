@@ -36,7 +36,7 @@ export const hooksCommand = defineCommand({
     url: {
       type: 'positional',
       optional: true,
-      description: 'URL of the webhook endpoint, or the ID that list shows for a webhook',
+      description: 'URL of the webhook endpoint, or its ID from bazaar hooks list',
     },
     after: stringOption('POSITION', 'with add or resume: send the events after this position; 0 sends all'),
     yes: booleanOption('with add: allow http:// and private network addresses'),

@@ -40,7 +40,11 @@ export const killCommand = defineCommand({
   },
 })
 
-export const pauseCommand = defineProcessCommand('pause', 'paused', 'Pause a process with SIGSTOP until bazaar resume.')
+export const pauseCommand = defineProcessCommand(
+  'pause',
+  'paused',
+  'Pause a process with SIGSTOP until you run bazaar resume.',
+)
 export const resumeCommand = defineProcessCommand('resume', 'resumed', 'Resume a paused process with SIGCONT.')
 export const startCommand = defineProcessCommand('start', 'started', 'Start a process that was killed with --hold.')
 

@@ -11,7 +11,7 @@ export const recoverCommand = defineCommand({
   meta: {
     name: 'recover',
     description:
-      'Repair a stopped shop after most replicas lost their votes or logs.\n' +
+      'Repair a stopped shop after most replicas have lost their votes or logs.\n' +
       'Copies the newest surviving log to every replica and keeps the old logs.',
   },
   args: {

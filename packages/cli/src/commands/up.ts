@@ -50,7 +50,12 @@ const upArguments = {
   ...createSettingOptions(shopSettings),
   column: columnOption,
   class: booleanOption("run a practice shop for a lesson, with a projector view and a page for students' phones"),
-  detach: { type: 'boolean', short: 'd', default: false, description: 'run in the background until bazaar down' },
+  detach: {
+    type: 'boolean',
+    short: 'd',
+    default: false,
+    description: 'run in the background until you run bazaar down',
+  },
 } as const
 
 export const upCommand = defineCommand({

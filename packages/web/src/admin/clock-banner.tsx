@@ -61,7 +61,7 @@ function ClockNotice() {
     <Form class="alert neutral row wrap" aria-label={t('Time zone')} onSubmit={() => saveTimeZone(deviceZone)}>
       <p class="grow">
         <b>{t('Which time zone is your shop in?')}</b>{' '}
-        {t('Sales are currently counted by day in {zone}.', { zone: shopZone })}
+        {t('Daily sales currently use the {zone} time zone.', { zone: shopZone })}
       </p>
       <Button type="submit" variant="primary" label={t('Use {zone}', { zone: deviceZone })} />
       <Button onClick={() => saveTimeZone(shopZone)} label={t('Keep {zone}', { zone: shopZone })} />

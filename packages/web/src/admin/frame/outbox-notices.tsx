@@ -74,7 +74,7 @@ function describeNotice({ state, request, orderNumber, error }: OutboxNotice): N
     case 'signed out':
       return {
         title: outcomeUnknown,
-        detail: t('You’ve been signed out. Sign in again, and this tab keeps trying.'),
+        detail: t('You’ve been signed out. Sign in again, and this tab will keep trying.'),
       }
     case 'done':
       return {

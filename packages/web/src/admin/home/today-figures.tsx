@@ -89,7 +89,7 @@ function describeShipping(): Figure {
 
 function describeAge(paidAt: string): string {
   const days = Math.round((Date.parse(today.value) - Date.parse(toShopDate(paidAt))) / dayMs)
-  return days > 0 ? t('Oldest from {count} days ago', { count: days }) : t('All from today')
+  return days > 0 ? t('Oldest is {count} days old', { count: days }) : t('All from today')
 }
 
 function describeStock(): Figure {

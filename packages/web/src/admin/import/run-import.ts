@@ -57,7 +57,7 @@ export async function runImport(confirmed: ConfirmedImport): Promise<void> {
   }
 
   hasUnseenOutcome = route.peek().view !== 'import'
-  if (hasUnseenOutcome) showToast(t('The import has ended. To see the result, select Import in Products.'))
+  if (hasUnseenOutcome) showToast(t('The import has finished. To see the result, select Import in Products.'))
   else navigate(buildHref('import', 'open'))
 }
 

@@ -178,7 +178,7 @@ function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
 
   return (
     <Notice title={t('This customer has other orders')}>
-      {t('Their data stays in these until you erase it there too:')}
+      {t('Their data stays in these orders until you erase it there too:')}
       {numbers.map(number => [' ', <a key={number} href={buildHref('orders', number)}>{`#${number}`}</a>])}
     </Notice>
   )

@@ -53,7 +53,7 @@ export function TrackingDialog({ state }: { state: DialogState }) {
         label={t('Tracking number')}
         autofocus
         hint={order.packed ? t('Leave it empty to remove the tracking.') : t('Type it, or scan the label.')}
-        error={!isValid && t('A tracking number has up to 64 letters and digits.')}
+        error={!isValid && t('A tracking number can have up to 64 letters and digits.')}
         value={typedNumber}
         onValueChange={setTypedNumber}
       />
@@ -84,7 +84,7 @@ export function ReservationDialog({ state }: { state: DialogState }) {
 
   return (
     <OrderDialog state={state} title={t('Reserve order #{number}', { number: order.number })} action={action}>
-      <Field label={t('Time to pay, from now')} hint={t('If it’s still unpaid by then, the items go back in stock.')}>
+      <Field label={t('Payment due in')} hint={t('If it’s still unpaid by then, the items go back in stock.')}>
         <select value={seconds} onChange={event => setSeconds(Number(event.currentTarget.value))}>
           {reservationChoices.map(choice => (
             <option key={choice} value={choice}>
@@ -133,7 +133,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
       {refundsNow && <p>{t('{amount} goes back to the original payment method.', values)}</p>}
       {refundable > 0 && !refundsNow && (
         <Notice title={t('You’ll owe the customer {amount}', values)}>
-          {t('Pay it back the way they paid you, and then record the refund.')}
+          {t('Pay the customer back the way they paid you, and then record the refund.')}
         </Notice>
       )}
       {order.state === 'held' && <p>{t('The reserved items go back in stock.')}</p>}

@@ -81,7 +81,7 @@ function describeStart({ state, hold }: OrderHistoryEntry, order: OrderDetails):
 
 function describePayment({ payment, data, total }: OrderDetails): string {
   if (payment?.status === 'paidOutside') return t('Paid outside Stripe')
-  if (payment !== undefined) return total === 0 ? t('Ordered for free') : t('Paid through Stripe')
+  if (payment !== undefined) return total === 0 ? t('Free order placed') : t('Paid through Stripe')
   if (data?.payment === 'cash') return t('Paid in cash')
   return data?.payment === 'card' ? t('Paid by card') : t('Paid')
 }

@@ -216,7 +216,7 @@ export function RepaidDialog({ state }: { state: DialogState }) {
     <OrderDialog state={state} title={t('Record as paid another way')} action={action}>
       <p>
         {t(
-          'Do this once you’ve paid the customer {amount} yourself. Stripe sends nothing, and you can’t undo it.',
+          'Do this once you’ve paid the customer {amount} yourself. Stripe won’t send any money, and you can’t undo this.',
           values,
         )}
       </p>

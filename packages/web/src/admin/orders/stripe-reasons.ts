@@ -9,7 +9,7 @@ const disputeReasons: ReadonlyMap<string, string> = new Map([
   ['duplicate', t('The customer says that they were charged twice.')],
   ['product_not_received', t('The customer says that the order never arrived.')],
   ['product_unacceptable', t('The customer says that the items were damaged or not as described.')],
-  ['credit_not_processed', t('The customer says that a refund is missing.')],
+  ['credit_not_processed', t('The customer says they never received a refund.')],
   ['insufficient_funds', t('The customer’s account didn’t have enough funds.')],
   ['incorrect_account_details', t('The customer’s account details were incorrect.')],
   ['bank_cannot_process', t('The customer’s bank couldn’t process this payment.')],

@@ -170,7 +170,7 @@ function CountResult({ count }: { count: StockCount }) {
   const units = formatInteger(Math.abs(difference))
   if (difference === 0) return <span class="safe">{expected}</span>
 
-  return [<b>{difference < 0 ? t('{units} missing', { units }) : t('{units} too many', { units })}</b>, `, ${expected}`]
+  return [<b>{difference < 0 ? t('{units} missing', { units }) : t('{units} extra', { units })}</b>, `, ${expected}`]
 }
 
 export function DiscrepanciesView() {
@@ -203,7 +203,7 @@ export function DiscrepanciesView() {
 
   const countedSummary = t('{count} products counted', { count: validCounts.length })
   const discrepancySummary =
-    discrepancies.length === 0 ? t('none differs.') : t('{count} differ.', { count: discrepancies.length })
+    discrepancies.length === 0 ? t('no differences.') : t('{count} differ.', { count: discrepancies.length })
 
   return (
     <>

@@ -40,7 +40,8 @@ export function parsePriceInput(text: string): NumberOrError {
   if (currency && shopCurrency && currency !== shopCurrency) {
     return t('This shop’s prices are in {own}, not in {currency}.', { own: shopCurrency, currency })
   }
-  if (Number(value.toFixed(decimals)) !== value) return t('Prices have {decimals} decimals here.', { decimals })
+  if (Number(value.toFixed(decimals)) !== value)
+    return t('Prices in this shop have {decimals} decimal places.', { decimals })
 
   return detectAccidentalScan(text, formatPlainAmount(value)) ?? value
 }
@@ -70,7 +71,7 @@ function detectAccidentalScan(text: string, formattedNumber: string): string | n
   const name = text.length < minSkuLength ? undefined : findProductByCode(text)
   if (name !== undefined) {
     const values = { text, product: getProductTitle(name), number: formattedNumber }
-    return t('{text} is the code of {product}. Enter {number} if you mean a number.', values)
+    return t('{text} is the code for {product}. If you meant a number, enter {number}.', values)
   }
 
   if (!barcodePattern.test(text)) return null

@@ -40,7 +40,7 @@ export function ReorderView({ onClose }: { onClose: () => void }) {
 
     focusedButton.current = button
     setRows(moveInStoreOrder(rows, from, to))
-    setAnnouncement(t('{product} is now number {number}.', { product: rows[from]?.title ?? '', number: to + 1 }))
+    setAnnouncement(t('{product} moved to position {number}.', { product: rows[from]?.title ?? '', number: to + 1 }))
   }
 
   const save = async () => {

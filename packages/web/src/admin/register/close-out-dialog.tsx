@@ -40,7 +40,7 @@ function Totals({ payments }: { payments: readonly Payment[] }) {
       <small>
         {t('Compare these with your cash drawer and card terminal. Online payments aren’t included.')}{' '}
         {other.length > 0 &&
-          t('Neither is {amount} from orders that aren’t marked as cash or card.', {
+          t('The totals also exclude {amount} from orders not marked as cash or card.', {
             amount: formatCurrency(sumPayments(other)),
           })}
       </small>

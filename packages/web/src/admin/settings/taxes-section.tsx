@@ -20,7 +20,7 @@ const taxChoices = {
   },
   exclusive: {
     label: t('Added at checkout by Stripe Tax'),
-    hint: t('Stripe adds tax to your prices, based on the customer’s address. This is usual in the US.'),
+    hint: t('Stripe adds tax to your prices, based on the customer’s address. This is standard in the US.'),
   },
   none: {
     label: t('I don’t charge tax'),
@@ -100,7 +100,7 @@ function TaxWording({ store }: SectionProps) {
     <>
       <SelectField
         label={settingInfo.taxNote.label}
-        hint={sentence && t('Customers read: “{sentence}”', { sentence })}
+        hint={sentence && t('Customers see: “{sentence}”', { sentence })}
         options={Object.entries(wordingLabels)}
         value={values.taxNote}
         onChange={note => setDraft('taxNote', note)}

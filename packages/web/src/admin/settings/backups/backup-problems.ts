@@ -13,7 +13,7 @@ const explanations: Record<Exclude<BackupFailureCause, 'other'>, string> = {
   unreachable: t('Can’t reach your provider. Check the endpoint, or try again later.'),
   'not-writable': t('The shop can’t write to this directory. Check that the disk is connected and writable.'),
   'disk-full': t('The storage is full. Free up space, or raise your limit.'),
-  damaged: t('The backup was damaged when the shop read it back. If this happens again, back up somewhere else.'),
+  damaged: t('The shop checked the backup and found it damaged. If this happens again, back up somewhere else.'),
   'shop-unavailable': t('The shop couldn’t read its own data. Check Settings > System.'),
   'cleanup-failed': t('The backup worked, but expired ones couldn’t be deleted. Allow the shop to delete files there.'),
   interrupted: t('The backup was interrupted, for example by a restart.'),

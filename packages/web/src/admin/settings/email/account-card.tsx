@@ -162,7 +162,7 @@ function describeCaveat(caveat: MailCaveat, { name, dailyLimit = 0 }: MailPreset
       '{name} needs an app password instead of your usual one. Create it in your account’s security settings.',
       { name },
     ),
-    'daily-limit': t('It sends about {count} emails a day, and then blocks sending for up to 24 hours.', {
+    'daily-limit': t('This provider allows about {count} emails a day, then blocks sending for up to 24 hours.', {
       count: dailyLimit,
     }),
     'enable-smtp': t('First allow sending from other programs (SMTP) in your {name} settings.', { name }),

@@ -199,7 +199,7 @@ function ModeDialog({ store, mode, onConfirm, onClose }: ModeDialogProps) {
       {store.isTest && (
         <p>{t('All test orders are voided: their items are restocked, and they no longer count toward your sales.')}</p>
       )}
-      {openSteps.length > 0 && <StepsNotice title={t('You haven’t done this yet')} steps={openSteps} />}
+      {openSteps.length > 0 && <StepsNotice title={t('Still to do')} steps={openSteps} />}
       <DialogActions onCancel={onClose}>
         <Button variant="primary" onClick={onConfirm} label={t('Go live')} />
       </DialogActions>

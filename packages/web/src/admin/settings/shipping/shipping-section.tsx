@@ -131,7 +131,8 @@ function RateRow({ methods, method, index, onEdit }: MethodProps & { onEdit: () 
 function describeExample({ title, price, extraItemPrice }: MethodDraft) {
   const first = parseRate(price)
   const extra = parseRate(extraItemPrice)
-  if (isParseError(first) || isParseError(extra)) return t('Customers pay for the first item, plus each extra item.')
+  if (isParseError(first) || isParseError(extra))
+    return t('Customers pay one rate for the first item and another for each extra item.')
 
   return t('Example: 3 items with {title} cost {first} + 2 × {extra} = <b>{total}</b>.', {
     title,

@@ -83,7 +83,7 @@ function CredentialDialog({ name, text, isLink, onClose }: IssuedCredential & Di
     <Dialog title={isLink ? linkTitle : t('API token for {name}', { name: name ?? '' })} onClose={onClose}>
       <p>
         {isLink
-          ? t('Open this link on the other device. It works once, within 24 hours, and needs no password.')
+          ? t('Open this link on the other device. It works once, expires in 24 hours, and doesn’t need a password.')
           : t('Copy this token now. It can’t be shown again.')}
       </p>
       {isLink && externalUrl.value === null && <LocalOnlyNotice />}
