@@ -1,4 +1,4 @@
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { extractSentences, extractTableRows, parseNumber } from '../support/docs/markdown.ts'
 
 /** True if `shown` is `measured` rounded to the precision of `shown`, such as 16,000 for 16,292 or 0.19 for 0.185. */
@@ -14,47 +14,38 @@ function isRoundedFrom(shown: string, measured: number): boolean {
   return Math.abs(parseNumber(shown) - measured) <= precision * 0.5001
 }
 
-t.test("the README's figures match the evaluation", async t => {
-  const readmeRows = extractTableRows('README.md')
-  const evaluationRows = extractTableRows('docs/evaluation.md')
-  let comparisonCount = 0
+const readmeRows = extractTableRows('README.md')
+const evaluationRows = extractTableRows('docs/internals/evaluation.md')
 
-  const readFigure = (rowLabel: RegExp, column: number): number => {
-    const row = evaluationRows.find(([label = '']) => rowLabel.test(label))
-    return parseNumber(row?.[column])
-  }
+function checkFigure(t: Test, shown: string, measured: string | undefined, label: string): void {
+  t.ok(isRoundedFrom(shown, parseNumber(measured)), `${label}: the README has ${shown}, the evaluation has ${measured}`)
+}
 
-  const compare = (shown: string, measured: number, label: string): void => {
-    t.ok(isRoundedFrom(shown, measured), `${label}: the README has ${shown}, docs/evaluation.md has ${measured}`)
-    comparisonCount += 1
-  }
+t.test("the README's latency table matches the evaluation", async t => {
+  // In both documents, this is the first table with a row for each order probability p.
+  const findRow = (rows: string[][], label: string): string[] => rows.find(cells => cells[0] === label) ?? []
+  const headings = findRow(evaluationRows, 'p')
+  t.ok(headings.includes('PostgreSQL with a standby'))
+  t.strictSame(findRow(readmeRows, 'p'), headings)
 
-  // The README has a column for each order probability p, where the evaluation has a row.
-  const header = readmeRows.find(cells => cells[1]?.startsWith('p = ')) ?? []
-  const probabilities = header.slice(1).map(cell => cell.replace('p = ', ''))
-  const evaluationColumns = { bazaar: 1, original: 3 }
-
-  for (const [label = '', ...cells] of readmeRows.filter(cells => cells.length === header.length)) {
-    const isBazaar = label.startsWith('Bazaar')
-    if (!isBazaar && !label.includes('original')) continue
-
-    const column = isBazaar ? evaluationColumns.bazaar : evaluationColumns.original
-    for (const [index, cell] of cells.entries()) {
-      compare(cell, readFigure(new RegExp(`^${probabilities[index]}$`), column), label)
+  for (const p of ['0', '0.2', '0.4', '0.6', '0.8']) {
+    const [shown, measured] = [findRow(readmeRows, p), findRow(evaluationRows, p)]
+    for (let column = 1; column < headings.length; column++) {
+      checkFigure(t, shown[column] ?? '', measured[column], `p = ${p}, ${headings[column]}`)
     }
   }
+})
 
-  // Rows that are labeled with a load have the same columns as the evaluation's first table.
-  for (const [label = '', ...cells] of readmeRows.filter(([label = '']) => /^\d+( connection|, )/.test(label))) {
-    const suffix = label.includes('hot') ? ', one hot' : '(, 12|$)'
-    const rowLabel = new RegExp(`^${parseNumber(label)} connections?${suffix}`)
-    for (const [index, cell] of cells.entries()) compare(cell, readFigure(rowLabel, index + 1), label)
+t.test("the README's throughput figures match the evaluation", async t => {
+  const sentences = extractSentences('README.md').filter(sentence => sentence.includes('orders per second'))
+  t.ok(sentences.length > 0, 'the README states a throughput')
+
+  // Each sentence gives the connections, Bazaar's throughput, and its speedups without and with a standby.
+  for (const sentence of sentences) {
+    const [connections, throughput = '', speedup = '', standbySpeedup = ''] = sentence.match(/\d[\d,.]*\d|\d/g) ?? []
+    const row = evaluationRows.find(([label]) => label === `${connections} connections, 12 products`) ?? []
+    checkFigure(t, throughput, row[1], sentence)
+    checkFigure(t, speedup, row[3], sentence)
+    checkFigure(t, standbySpeedup, row[5], sentence)
   }
-
-  for (const sentence of extractSentences('README.md').filter(sentence => /64 (connections|clients)/.test(sentence))) {
-    const shown = /([\d,]+) orders a second/.exec(sentence)?.[1]
-    if (shown !== undefined) compare(shown, readFigure(/^64 connections, 12/, 1), 'throughput with 64 connections')
-  }
-
-  t.ok(comparisonCount > 0, 'the README has figures that this test understands')
 })

@@ -1,5 +1,6 @@
-import { formatMarkdownTable, pluralize } from '@bazaar/cli/terminal'
+import { formatMarkdownTable, formatMs, formatPercent, pluralize } from '@bazaar/cli/terminal'
 import { minSlicesForCi95 } from '../../workload/statistics.ts'
+import { type LimitsResult, median } from '../baseline/limits.ts'
 import type { ComparisonResult } from '../comparison/comparison.ts'
 import { buildThroughputTable, computeSpeedups } from '../comparison/comparison-report.ts'
 import type { MainWorkloadResult } from '../comparison/main-workload.ts'
@@ -11,7 +12,7 @@ import {
 } from '../comparison/main-workload-report.ts'
 
 /** Returns the evaluation's paragraphs about `bazaar bench --against postgres`. */
-export function renderComparisonSections(result: ComparisonResult | null): string[] {
+export function renderComparisonSections(result: ComparisonResult | null, limits: LimitsResult): string[] {
   const heading = '## Latency compared with PostgreSQL'
   if (result === null) return [heading, "This comparison was skipped, because PostgreSQL isn't installed."]
 
@@ -21,7 +22,7 @@ export function renderComparisonSections(result: ComparisonResult | null): strin
     '### How the comparison works',
     ...renderMethod(result),
     '### What limits the speedup',
-    ...renderBottlenecks(result.mainWorkload),
+    ...renderBottlenecks(result.mainWorkload, limits),
     '## Throughput compared with PostgreSQL',
     ...renderThroughput(result),
   ]
@@ -64,12 +65,25 @@ function renderMethod({ mainWorkload, seconds }: ComparisonResult): string[] {
   ]
 }
 
-function renderBottlenecks(result: MainWorkloadResult): string[] {
+function renderBottlenecks(result: MainWorkloadResult, { loads, parts }: LimitsResult): string[] {
+  const orderMs = median(loads.order1.bazaar)
+
   return [
     'This table splits the iterations into their two requests. Each cell shows the average lookup and the average ' +
       'order, in milliseconds.',
     formatMarkdownTable(...buildRequestLatencyTable(result)),
-    'An order takes longer than a lookup on every server, so orders account for more of the time as p grows.',
+    "Most of Bazaar's lead comes from its lookups. Orders take several times as long as lookups, so they dominate the " +
+      'average even at a low p, and five clients are too few to form large batches. Each order goes from the ' +
+      'frontend to the leader, on to a follower, and back. That is as many hops as from the service to PostgreSQL ' +
+      'and its standby, so the two take a similar time.',
+    `The hops cost more than the disk. With one client, the median order takes ${formatMs(orderMs)} ms, and one disk ` +
+      `sync accounts for only ${formatPercent(parts.disk / orderMs)} of that. Most of the rest is spent handling ` +
+      'HTTP and passing messages between processes. `./bin/bazaar bench --limits` prints the full breakdown.',
+    'Two other possible causes were tested in separate, interleaved runs on a two-core machine:',
+    '- With five clients, the frontend waits up to 2 ms for a batch to fill. Removing that wait made no measurable ' +
+      'difference at p = 0.2 or 0.4, and it cut throughput by about a quarter when the clients only placed orders.\n' +
+      '- The default cache is too small for all the products. One that holds them all made iterations about a third ' +
+      'shorter at p = 0, but only about a tenth shorter at p = 0.2 and 0.4, which was within the margin of error.',
   ]
 }
 

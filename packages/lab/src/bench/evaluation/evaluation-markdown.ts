@@ -23,7 +23,7 @@ export function renderEvaluationMarkdown(evaluation: EvaluationResult): string {
   const paragraphs = [
     '# Performance evaluation',
     ...renderIntroduction(evaluation),
-    ...renderComparisonSections(evaluation.comparison),
+    ...renderComparisonSections(evaluation.comparison, evaluation.limits),
     '## Effect of the cache',
     ...renderCacheExperiment(evaluation),
     '## The original course report',
