@@ -36,7 +36,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/\?name=/, /names/, () => readFrontendConstant('maxNamesPerRequest')],
   [/`extras`/, /titles/, () => readFrontendConstant('maxListedAdjustments')],
   [/get a 503 after/, /seconds/, () => readFrontendConstant('orderDeadlineMs') / 1000],
-  [/travel together/, /ms/, () => readFrontendConstant('minWindowMs')],
+  [/for a batch to fill/, /ms/, () => readFrontendConstant('minWindowMs')],
   [/A server accepts/, /connections/, () => readFrontendConstant('maxPublicConnections')],
   [/GET \/events/, /readers/, () => readFrontendConstant('maxEventSubscribers')],
   [/token/, /slots/, () => readFrontendConstant('reservedTokenSlots')],

@@ -124,7 +124,14 @@ This table splits the iterations into their two requests. Each cell shows the av
 | 0 | 0.063 / 0.500 | 0.125 / 1.00 | 0.125 / 1.00 | 83% |
 | 0.8 | 0.250 / 2.00 | 0.375 / 3.00 | 0.500 / 4.00 | 83% |
 
-An order takes longer than a lookup on every server, so orders account for more of the time as p grows.
+At a low p, Bazaar's lead comes mostly from its lookups. But orders take much longer, so they dominate the average even at p = 0.2, and five clients are too few to form large batches. Each order goes from the frontend to the leader, on to a follower, and back. That is as many hops as from the service to PostgreSQL and its standby, so Bazaar gains much less on orders than on lookups.
+
+The hops cost more than the disk. With one client, the median order takes 1.20 ms, and one disk sync accounts for only 17% of that. Most of the rest is spent handling HTTP and passing messages between processes. \`./bin/bazaar bench --limits\` prints the full breakdown.
+
+Two other possible causes were tested in separate, interleaved runs on a two-core machine:
+
+- With five clients, the frontend waits up to 2 ms for a batch to fill. Removing that wait made no measurable difference at p = 0.2 or 0.4, and it cut throughput by about a quarter when the clients only placed orders.
+- The default cache is too small for all the products. One that holds them all made iterations about a third shorter at p = 0, but only about a tenth shorter at p = 0.2 and 0.4, which was within the margin of error.
 
 ## Throughput compared with PostgreSQL
 

@@ -10,6 +10,7 @@ import {
   describeSpeedupGoal,
   describeVerification,
 } from '../comparison/main-workload-report.ts'
+import { formatCpuContentionWarning } from '../system-info.ts'
 
 /** Returns the evaluation's paragraphs about `bazaar bench --against postgres`. */
 export function renderComparisonSections(result: ComparisonResult | null, limits: LimitsResult): string[] {
@@ -19,6 +20,7 @@ export function renderComparisonSections(result: ComparisonResult | null, limits
   return [
     heading,
     ...renderMainWorkload(result.mainWorkload),
+    ...formatCpuContentionWarning(result.disturbance),
     '### How the comparison works',
     ...renderMethod(result),
     '### What limits the speedup',
@@ -72,10 +74,10 @@ function renderBottlenecks(result: MainWorkloadResult, { loads, parts }: LimitsR
     'This table splits the iterations into their two requests. Each cell shows the average lookup and the average ' +
       'order, in milliseconds.',
     formatMarkdownTable(...buildRequestLatencyTable(result)),
-    "Most of Bazaar's lead comes from its lookups. Orders take several times as long as lookups, so they dominate the " +
-      'average even at a low p, and five clients are too few to form large batches. Each order goes from the ' +
+    "At a low p, Bazaar's lead comes mostly from its lookups. But orders take much longer, so they dominate the " +
+      'average even at p = 0.2, and five clients are too few to form large batches. Each order goes from the ' +
       'frontend to the leader, on to a follower, and back. That is as many hops as from the service to PostgreSQL ' +
-      'and its standby, so the two take a similar time.',
+      'and its standby, so Bazaar gains much less on orders than on lookups.',
     `The hops cost more than the disk. With one client, the median order takes ${formatMs(orderMs)} ms, and one disk ` +
       `sync accounts for only ${formatPercent(parts.disk / orderMs)} of that. Most of the rest is spent handling ` +
       'HTTP and passing messages between processes. `./bin/bazaar bench --limits` prints the full breakdown.',

@@ -30,6 +30,7 @@ export function renderEvaluationMarkdown(evaluation: EvaluationResult): string {
     ...renderOriginalReport(),
     '## Overhead compared with minimal servers',
     ...renderBaselines(evaluation.limits),
+    ...formatCpuContentionWarning(evaluation.limits.disturbance),
     '## Large shops',
     ...renderGrowth(evaluation),
     '## Failover',
@@ -46,10 +47,7 @@ export function renderEvaluationMarkdown(evaluation: EvaluationResult): string {
   return `${paragraphs.join('\n\n')}\n`
 }
 
-function renderIntroduction(evaluation: EvaluationResult): string[] {
-  const { benchmark, comparison, limits, growth, large, command, date } = evaluation
-  const disturbances = [benchmark, comparison, limits, growth, large].map(result => result?.disturbance ?? 0)
-
+function renderIntroduction({ benchmark, command, date }: EvaluationResult): string[] {
   return [
     'This page shows how fast Bazaar handles lookups and orders, how that compares with a service on PostgreSQL, and ' +
       'how quickly it recovers from a crash. For the storefront and checkout, see the ' +
@@ -58,7 +56,6 @@ function renderIntroduction(evaluation: EvaluationResult): string[] {
       'all the benchmarks and writes this page. With the default options, it takes about 15 minutes and needs about ' +
       '4 GB of free disk space. The comparisons also need PostgreSQL to be installed.',
     `\`\`\`sh\n${command}\n\`\`\``,
-    ...formatCpuContentionWarning(Math.max(...disturbances)),
   ]
 }
 
@@ -81,6 +78,7 @@ function renderCacheExperiment({ benchmark, replacement }: EvaluationResult): st
       'they vary more than their intervals suggest.',
     formatMarkdownTable(['p', 'With the cache', 'Without the cache'], rows),
     ...formatUnreliableRunNotes(benchmark),
+    ...formatCpuContentionWarning(benchmark.disturbance),
     '![Average latency of lookups and orders at each p, with and without the cache](pictures/latency.svg)',
     `The cache holds ${pluralize(replacement.entriesMax, 'product')} and served ${formatPercent(hitRatio)} of the ` +
       'lookups. A hit saves one request from the frontend to the catalog, which is cheap when both run on the same ' +
@@ -149,11 +147,14 @@ function renderGrowth({ growth, large }: EvaluationResult): string[] {
       'five connections. It then kills a follower and times its restart. Finally, it deletes the data of a follower, ' +
       'which has to catch up by copying the order log from the leader while the clients keep ordering.',
     formatMarkdownTable(...buildGrowthTable(growth)),
+    ...formatCpuContentionWarning(growth.disturbance),
     `Bazaar meets ${metCount} of these ${ratings.length} goals. A replica reads its order log when it starts and ` +
       'keeps an index of the orders in memory, so restart time and memory grow with the number of orders. The other ' +
       'two replicas keep accepting orders in the meantime, but they share the CPUs and the disk with the one that is ' +
       'restarting or catching up.',
-    ...(large === null ? [] : [formatShopSizeNote(large)]),
+    ...(large === null
+      ? []
+      : [[formatShopSizeNote(large), ...formatCpuContentionWarning(large.disturbance)].join(' ')]),
   ]
 }
 
