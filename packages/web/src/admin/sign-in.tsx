@@ -56,7 +56,7 @@ export function AcceptInvitationForm({ invitation }: { invitation: PendingInvita
   return (
     <Form class="card padded stack sign-in" onSubmit={() => acceptInvitation(invitation)}>
       <h1>{t('Welcome to {shop}', { shop: getShopName() })}</h1>
-      <p>{t('You’ve been invited to this shop’s admin. You don’t need an account or a password.')}</p>
+      <p>{t('This link signs you in to the shop’s admin. You don’t need an account or a password.')}</p>
       <p class="quiet">{t('This link works once, and signs you in on this device.')}</p>
       <div class="row wrap">
         <Button variant="primary" type="submit" label={t('Sign in')} />
