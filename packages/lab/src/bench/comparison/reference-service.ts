@@ -17,7 +17,7 @@ const pool = new pg.Pool({ connectionString, max: Number(poolSize), idleTimeoutM
 
 const uniqueViolation = '23505'
 
-// `pg` returns numeric and bigint columns as strings, so these queries convert them to types that it returns as numbers.
+// `pg` returns numeric and bigint columns as strings, so these queries cast them to float8 and int.
 const listProductsQuery = { name: 'products', text: 'SELECT name, price::float8, stock::int AS quantity FROM products' }
 const findProductQuery = { name: 'product', text: `${listProductsQuery.text} WHERE name = $1` }
 const findOrderQuery = {
@@ -30,7 +30,8 @@ const placeOrderQuery = {
   name: 'order',
   text: `WITH known AS (SELECT number FROM orders WHERE key = $1),
     taken AS (
-      UPDATE products SET stock = stock - $3 WHERE name = $2 AND stock >= $3 AND NOT EXISTS (TABLE known) RETURNING price
+      UPDATE products SET stock = stock - $3
+      WHERE name = $2 AND stock >= $3 AND NOT EXISTS (TABLE known) RETURNING price
     ),
     placed AS (
       INSERT INTO orders (key, name, quantity, price) SELECT $1, $2, $3, price FROM taken RETURNING number

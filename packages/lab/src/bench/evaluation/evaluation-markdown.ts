@@ -67,13 +67,14 @@ function renderCacheExperiment({ benchmark, replacement }: EvaluationResult): st
     run === undefined || isUnreliableRun(run) ? '–' : formatMean(run.lookupAndOrder)
   const rows = cachedRuns.map((run, index) => [String(run.p), formatRunMean(run), formatRunMean(uncachedRuns[index])])
 
+  const iterationCount = formatCount(cachedRuns[0]?.iterations ?? 0)
   const hitRatio = cachedRuns.reduce((sum, run) => sum + (run.cacheHitRatio ?? 0), 0) / cachedRuns.length
   const isLru = buildCacheReplacementReport(replacement).failures.length === 0
   const unreadNote = verified.unread === 0 ? '' : ` Another **${formatCount(verified.unread)} couldn't be read**.`
 
   return [
     'This benchmark runs the main workload, a lookup followed by an order with probability p, on two shops: one with ' +
-      `the frontend's cache and one without. Each figure is the average of ${formatCount(cachedRuns[0]?.iterations ?? 0)} ` +
+      `the frontend's cache and one without. Each figure is the average of ${iterationCount} ` +
       'iterations in milliseconds, with its 95% confidence interval. These runs are short and not interleaved, so ' +
       'they vary more than their intervals suggest.',
     formatMarkdownTable(['p', 'With the cache', 'Without the cache'], rows),
