@@ -8,8 +8,7 @@ groups:
         expr: up{job="bazaar"} == 0
         for: 1m
         labels: { severity: critical }
-        annotations:
-          { summary: "Can't scrape {{ $labels.instance }}: the shop is down, or it rejects the token." }
+        annotations: { summary: "Can't scrape {{ $labels.instance }}: the shop is down, or it rejects the token." }
       - alert: BazaarNotReady
         expr: sum without (process) (bazaar_ready) == 0 unless sum without (process) (bazaar_standby) == 1
         for: 30s
@@ -22,8 +21,7 @@ groups:
           unless sum without (process) (bazaar_ready) == 1
         for: 30s
         labels: { severity: critical }
-        annotations:
-          { summary: "There is no leader, so orders fail with a 503. Replicas responding: {{ $value }}." }
+        annotations: { summary: "There is no leader, so orders fail with a 503. Replicas responding: {{ $value }}." }
       - alert: BazaarProcessDown
         expr: bazaar_process_up == 0
         for: 1m
@@ -32,8 +30,7 @@ groups:
       - alert: BazaarRestarting
         expr: resets(process_uptime_seconds[10m]) > 3
         labels: { severity: warning }
-        annotations:
-          { summary: "{{ $labels.process }} restarted {{ $value }} times in ten minutes. Check its log." }
+        annotations: { summary: "{{ $labels.process }} restarted {{ $value }} times in ten minutes. Check its log." }
       - alert: BazaarDiskFull
         expr: bazaar_disk_full == 1
         for: 1m
@@ -54,12 +51,14 @@ groups:
           < 0.2 * (bazaar_certificate_end_timestamp_seconds - bazaar_certificate_begin_timestamp_seconds)
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The certificate for {{ $labels.instance }} expires in {{ $value | humanizeDuration }}." }
+        annotations:
+          { summary: "The certificate for {{ $labels.instance }} expires in {{ $value | humanizeDuration }}." }
       - alert: BazaarCertificateUnusable
         expr: bazaar_certificate_unusable == 1
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} can't use the new certificate files and still serves the old ones." }
+        annotations:
+          { summary: "{{ $labels.instance }} can't use the new certificate files and still serves the old ones." }
       - alert: BazaarBackupOld
         expr: time() - bazaar_last_backup_timestamp_seconds > 2 * 86400
         for: 5m
@@ -83,8 +82,7 @@ groups:
       - alert: BazaarClockJumped
         expr: increase(bazaar_clock_jumps_total[1h]) > 0
         labels: { severity: warning }
-        annotations:
-          { summary: "The clock jumped on {{ $labels.process }}. If it's wrong, sales get the wrong date." }
+        annotations: { summary: "The clock jumped on {{ $labels.process }}. If it's wrong, sales get the wrong date." }
       - alert: BazaarBehind
         expr: bazaar_log_lag > 10000
         for: 5m
