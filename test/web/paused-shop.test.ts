@@ -11,7 +11,7 @@ const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
 
 const store = { name: 'Night Trains', delivery: [{ title: 'Pick up', countries: [], price: 0 }] }
-const pauseNotice = /paused: .* no checkout, Stripe writes, email or webhooks\n.*confirm.*\n +(curl .*)/
+const pauseNotice = /paused: .* no checkout, Stripe writes, email, webhooks or backups\n.*confirm.*\n +(curl .*)/
 
 t.test('a copied shop says everywhere that it is paused, and how to confirm it', async t => {
   const shop = new TestShop(t)

@@ -33,7 +33,7 @@ export async function fetchShopSummary(url: string, timeoutMs: number): Promise<
 /** The lines that explain a pause and how to end it. */
 export function describePause(url: string, tokenExpression: string): string[] {
   return [
-    'paused: this shop was restored or copied, so it has no checkout, Stripe writes, email or webhooks',
+    'paused: this shop was restored or copied, so it has no checkout, Stripe writes, email, webhooks or backups',
     '  if the original is shut down for good, confirm that this is the real shop, in the admin or with:',
     `  ${formatCurl(`${url}/store`, tokenExpression, { oldIsGone: true })} -X PUT`,
   ]

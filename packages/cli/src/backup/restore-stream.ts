@@ -83,6 +83,7 @@ export async function streamBackup(
     messages.push(`orders archived: ${archivedCount}; keep the backup, which has the sales before ${archive.since}`)
   }
   messages.push(...storeMessages, ...(secrets?.messages ?? []), ...plan.messages)
+  if (source.stored !== null) messages.push('if the old shop ran with --backup-to, pass that option again')
 
   return { messages, trailer, store, needsStoreFiles, isPaused: plan.isPaused, ownerToken: secrets?.ownerToken ?? null }
 }
