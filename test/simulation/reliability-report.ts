@@ -132,7 +132,7 @@ function renderInjectedBugs({ bugs, runsToFind }: ReliabilityData): string {
 
   const outcome =
     missed.length === 0
-      ? `**The simulator found all of them.** It found at least half within ${median} runs, and the hardest one after ${counts.at(-1)}. Bugs of these kinds are therefore unlikely to go unnoticed in thousands of runs.`
+      ? `**The simulator found all of them.** It found at least half of them within ${median} runs, and the hardest took ${counts.at(-1)} runs. Bugs of these kinds are therefore unlikely to go unnoticed in thousands of runs.`
       : `**The simulator missed ${missed.length} of them** in ${maxRunsPerBug} runs each, so it could miss similar ones in the real code:\n\n${missed.map(name => `- ${name}`).join('\n')}`
 
   return `## Would the simulator notice a bug?
@@ -177,7 +177,7 @@ function renderInstructions({ seeds }: ReliabilityData): string {
 
   return `## Repeat the tests
 
-To watch one simulated run step by step, replay its seed. Add \`--shrink\` to reduce a failing run to the faults that it needs, or \`--bug NAME\` to inject a bug.
+To watch one simulated run step by step, replay its seed. Add \`--shrink\` to reduce a failing run to the faults that trigger the failure, or \`--bug NAME\` to inject one of the bugs that \`--help\` lists.
 
 \`\`\`sh
 ./node_modules/.bin/node test/simulation/replay.ts 7 --trace
