@@ -1,15 +1,14 @@
 import type { BackupBucket } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { useState } from 'preact/hooks'
 import { ApiRequestError } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
-import { useAction } from '../../../shared/ui/hooks.ts'
 import { Button } from '../../ui/button.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { ErrorAlert } from '../../ui/form.tsx'
 import { Card, Notice } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast.tsx'
 import { SelectField, type SelectOption } from '../controls.tsx'
+import { useCredentialsForm } from '../credentials-form.ts'
 import type { FieldErrors } from '../form-values.ts'
 import { findBucketErrors } from './backup-problems.ts'
 import { changeBackups } from './backup-status.ts'
@@ -32,32 +31,12 @@ const bucketDraft = signal<BucketDraft | null>(null)
 
 export function BucketCard({ saved, onClose }: { saved: BackupBucket | null; onClose: () => void }) {
   const provider = saved === null ? 'backblaze' : detectProvider(saved)
-  const draft = bucketDraft.value ?? { ...emptyValues, ...saved, provider }
-  const [errors, setErrors] = useState<FieldErrors>({})
-  const { run, isBusy, error } = useAction()
-
-  const update = (change: Partial<BucketDraft>) => {
-    bucketDraft.value = { ...draft, ...change }
-    setErrors({})
-  }
-
-  const close = () => {
-    bucketDraft.value = null
-    onClose()
-  }
-
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault()
-    const form = event.currentTarget as HTMLFormElement
-    if (isBusy) return
-
-    await run(async () => {
-      const found = await saveBucket(draft, saved)
-      setErrors(found)
-      if (Object.keys(found).length === 0) close()
-      else requestAnimationFrame(() => form.querySelector<HTMLElement>('[aria-invalid]')?.focus())
-    })
-  }
+  const { draft, errors, error, isBusy, update, close, submit } = useCredentialsForm({
+    input: bucketDraft,
+    initial: { ...emptyValues, ...saved, provider },
+    save: entered => saveBucket(entered, saved),
+    onClose,
+  })
 
   return (
     <Card title={saved ? t('Edit bucket') : t('Back up to cloud storage')}>

@@ -12,6 +12,7 @@ import { ErrorAlert } from '../../ui/form.tsx'
 import { Card, Notice } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast.tsx'
 import { SelectField, type SelectOption } from '../controls.tsx'
+import { useCredentialsForm } from '../credentials-form.ts'
 import { emailPattern, type FieldErrors } from '../form-values.ts'
 import { type OwnerSettings, type SectionProps, saveStoreSettings } from '../store-settings.ts'
 import { explainMailError } from './mail-errors.ts'
@@ -24,32 +25,12 @@ const accountDraft = signal<AccountDraft | null>(null)
 
 export function AccountCard({ store, onClose }: SectionProps & { onClose: () => void }) {
   const saved = store.mail
-  const draft = accountDraft.value ?? toAccountDraft(saved)
-  const [errors, setErrors] = useState<FieldErrors>({})
-  const { run, isBusy, error } = useAction()
-
-  const update = (change: Partial<AccountDraft>) => {
-    accountDraft.value = { ...draft, ...change }
-    setErrors({})
-  }
-
-  const close = () => {
-    accountDraft.value = null
-    onClose()
-  }
-
-  const submit = async (event: SubmitEvent) => {
-    event.preventDefault()
-    const form = event.currentTarget as HTMLFormElement
-    if (isBusy) return
-
-    await run(async () => {
-      const found = await saveAccount(draft, saved)
-      setErrors(found)
-      if (Object.keys(found).length === 0) close()
-      else requestAnimationFrame(() => form.querySelector<HTMLElement>('[aria-invalid]')?.focus())
-    })
-  }
+  const { draft, errors, error, isBusy, update, close, submit } = useCredentialsForm({
+    input: accountDraft,
+    initial: toAccountDraft(saved),
+    save: entered => saveAccount(entered, saved),
+    onClose,
+  })
 
   return (
     <Card title={saved ? t('Edit email account') : t('Set up email')}>
