@@ -439,6 +439,9 @@ t.test('the snapshot is written lazily, and a corrupt one is set aside', async t
 
   file.stop()
 
+  // The file appears before its directory is synced, so the timer's last save may not have finished yet.
+  await file.save()
+
   const restored = new ProductStore()
   const reopened = await SnapshotFile.open({ directory, products: restored, clock, warn })
   t.strictSame(restored.snapshot(), products.snapshot())
