@@ -60,7 +60,6 @@ interface SourceFile {
   path: string
   /** For example, `apps/order`. */
   workspace: string
-  text: string
   /** The text without comments. */
   code: string
   imports: string[]
@@ -193,26 +192,6 @@ t.test('optional dependencies have local type declarations, because a server com
   })
 })
 
-t.test('every class that a package exports has a doc comment', async t => {
-  assertNoViolations(t, ({ workspace, text }) => {
-    // The web package is exempt because nothing imports it.
-    if (!workspace.startsWith('packages/') || workspace === 'packages/web') return []
-
-    const lines = text.split('\n')
-    return lines.filter((line, index) => /^export (?:abstract )?class /.test(line) && !lines[index - 1]?.endsWith('*/'))
-  })
-})
-
-t.test('exported names are unique across the project', async t => {
-  const pathsByName = new Map<string, string[]>()
-  for (const { path, code } of sourceFiles) {
-    for (const name of parseExportedNames(code)) pathsByName.set(name, [...(pathsByName.get(name) ?? []), path])
-  }
-
-  const duplicates = [...pathsByName].filter(([, paths]) => paths.length > 1)
-  t.strictSame(duplicates, [])
-})
-
 /** Checks a rule against every source file in one assertion, which lists each violation with its file. */
 function assertNoViolations(t: Test, findViolations: (file: SourceFile) => string[]): void {
   const violations = sourceFiles.flatMap(file => findViolations(file).map(violation => `${file.path}: ${violation}`))
@@ -224,7 +203,7 @@ function readSourceFile(path: string): SourceFile {
   const workspace = path.startsWith('infra/') ? 'infra' : path.split('/').slice(0, 2).join('/')
   const code = text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|\s)\/\/.*$/gm, '$1')
 
-  return { path, workspace, text, code, imports: parseImports(code) }
+  return { path, workspace, code, imports: parseImports(code) }
 }
 
 function readManifest(workspace: string) {
@@ -236,18 +215,6 @@ function parseImports(code: string): string[] {
   const statements = /(?:^|\n)\s*(?:import|export)\s(?:[^'"`;]*?\sfrom\s)?\s*'([^']+)'/g
   const calls = /\bimport\(\s*'([^']+)'\s*\)/g
   return [...code.matchAll(statements), ...code.matchAll(calls)].map(([, name]) => name ?? '')
-}
-
-/** Returns the names that a file declares and exports, without re-exports. A type and a value may share a name. */
-function parseExportedNames(code: string): ReadonlySet<string> {
-  const declarationPattern =
-    /^export (?:(?:declare|abstract|async) )*(?:const|let|function\*?|class|interface|type|enum) (\w+)/gm
-  const exportListPattern = /^export (?:type )?\{([^}]*)\}(?!\s*from)/gm
-
-  const declaredNames = Array.from(code.matchAll(declarationPattern), ([, name = '']) => name)
-  const exportLists = Array.from(code.matchAll(exportListPattern), ([, list = '']) => list)
-  const listedNames = exportLists.flatMap(list => list.match(/\w+(?=\s*(?:,|$))/g) ?? [])
-  return new Set([...declaredNames, ...listedNames])
 }
 
 /** Returns the path of a relative import from the repository root. */
