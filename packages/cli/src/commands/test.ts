@@ -1,44 +1,58 @@
 import { availableParallelism } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { booleanOption, CommandLineError, defineCommand, exitCodes, projectRoot } from '../terminal/index.ts'
+import {
+  booleanOption,
+  CommandLineError,
+  defineCommand,
+  exitCodes,
+  pluralize,
+  projectRoot,
+  runProgram,
+} from '../terminal/index.ts'
 import { runTestFile, type TestFileOptions, type TestFileResult } from '../testing/run-test-file.ts'
-import { listStaticChecks, runStaticCheck } from '../testing/static-checks.ts'
-import { planTests } from '../testing/test-plan.ts'
+import { runStaticCheck, staticChecksByTier } from '../testing/static-checks.ts'
+import { needsAwsTools, needsBuild, planTests, type TestTier } from '../testing/test-plan.ts'
 import { installOptionalTools } from './install.ts'
 
 const fileTimeoutSeconds = 1500
 const soakTimeoutSeconds = 7200
 
 export const testCommand = defineCommand({
-  meta: { name: 'test', description: "Run all of the project's checks and tests." },
+  meta: { name: 'test', description: 'Run the static checks and the quick tests, which need only Node.js.' },
   args: {
     file: {
       type: 'positional',
       optional: true,
-      description: 'run only the test files with this text in their path, and skip the static checks',
+      description: 'run the test files with this text in their path, quick or slow, and skip the static checks',
     },
-    unit: booleanOption("run only the unit tests, which don't start a shop or a browser"),
-    soak: booleanOption('also run the slowest tests, and run the randomized ones for hours instead of seconds'),
+    unit: booleanOption("run only the static checks and the unit tests, which don't need a build"),
+    slow: booleanOption('run the other tests instead: browsers, PostgreSQL, containers, deployments, and upgrades'),
+    soak: booleanOption('run every test, and run the randomized ones for hours instead of seconds'),
   },
   async run({ args }) {
-    const { file: filter = '', unit: isUnitOnly, soak: isSoak } = args
-    const isCI = process.env.CI === 'true'
+    const { file: filter = '', soak: isSoak } = args
+    const tier = selectTier(args)
+    const { parallel, serial } = planTests(projectRoot, { tier, filter, isSoak })
+    const files = [...parallel, ...serial]
+    if (files.length === 0) throw new CommandLineError(`no test file has ${JSON.stringify(filter)} in its path`)
 
     installOptionalTools('test')
-    const needsInfraTools = !isUnitOnly && (filter === '' || filter.includes('infra'))
-    const hasInfraTools = needsInfraTools && installInfraTools(isCI)
-
-    const { parallel, serial } = planTests(projectRoot, { filter, isUnitOnly, isSoak, hasInfraTools })
-    if (parallel.length + serial.length === 0) {
-      throw new CommandLineError(`no test file has ${JSON.stringify(filter)} in its path`)
+    if (files.some(needsAwsTools)) installOptionalTools('infra')
+    if (files.some(needsBuild) && (await runProgram(join(projectRoot, 'bin/bazaar'), ['install'])) !== 0) {
+      throw new CommandLineError("these tests need a build; --unit runs the ones that don't")
     }
 
-    const options = createTestOptions(isSoak, isCI)
-    const checks = filter === '' ? listStaticChecks(hasInfraTools) : []
+    const options = createTestOptions(isSoak, tier === 'quick' || process.env.CI === 'true')
+    const checks = filter === '' ? staticChecksByTier[tier] : []
+    const tasks = [
+      ...checks.map(check => () => runStaticCheck(check, options)),
+      ...parallel.map(file => () => runTestFile(file, options)),
+    ]
+
+    console.log(`running ${pluralize(checks.length, 'static check')} and ${pluralize(files.length, 'test file')}`)
     const results = [
-      ...(await runConcurrently(checks, availableParallelism(), check => runStaticCheck(check, options))),
       // Tests spend part of their time waiting, so one more file than there are cores keeps the cores busy.
-      ...(await runConcurrently(parallel, availableParallelism() + 1, file => runTestFile(file, options))),
+      ...(await runConcurrently(tasks, availableParallelism() + 1, task => task())),
       ...(await runConcurrently(serial, 1, file => runTestFile(file, options))),
     ]
 
@@ -49,27 +63,21 @@ export const testCommand = defineCommand({
   },
 })
 
-/** Installs the AWS tools. Outside CI, a failure only skips the tests of `infra`. */
-function installInfraTools(isCI: boolean): boolean {
-  try {
-    installOptionalTools('infra')
-    return true
-  } catch (error) {
-    if (isCI) throw error
-
-    console.log(`skipped  infra: ${(error as Error).message}`)
-    return false
-  }
+function selectTier(args: { file?: string | undefined; unit: boolean; slow: boolean; soak: boolean }): TestTier {
+  if (args.unit && args.slow) throw new CommandLineError("--unit and --slow can't be used together")
+  if (args.unit) return 'unit'
+  if (args.slow) return 'slow'
+  return args.soak || args.file ? 'all' : 'quick'
 }
 
-function createTestOptions(isSoak: boolean, isCI: boolean): TestFileOptions {
+function createTestOptions(isSoak: boolean, failsOnSkip: boolean): TestFileOptions {
   const path = [join(projectRoot, 'node_modules/.bin'), process.env.PATH].join(delimiter)
 
   return {
     cwd: projectRoot,
     env: { ...process.env, PATH: path, ...(isSoak && { BAZAAR_SOAK: '1' }) },
     timeoutSeconds: isSoak ? soakTimeoutSeconds : fileTimeoutSeconds,
-    failsOnSkip: isCI,
+    failsOnSkip,
   }
 }
 

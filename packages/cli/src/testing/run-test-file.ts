@@ -71,7 +71,7 @@ function createParser(result: TestFileResult, failsOnSkip: boolean): Parser {
     const description = skip === true ? fullname : `${fullname}: ${skip}`
     const isSoakOnly = String(skip).startsWith(soakOnlyReason)
 
-    if (failsOnSkip && !isSoakOnly) addFailure(result, `only soak tests may be skipped in CI: ${description}`)
+    if (failsOnSkip && !isSoakOnly) addFailure(result, `only soak tests may be skipped here: ${description}`)
     else result.skipped.push(description)
   })
 

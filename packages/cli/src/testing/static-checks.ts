@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import type { TestFileOptions, TestFileResult } from './run-test-file.ts'
+import type { TestTier } from './test-plan.ts'
 
 export interface StaticCheck {
   name: string
@@ -9,15 +10,20 @@ export interface StaticCheck {
   args: string[]
 }
 
-/** The build has already type-checked all sources except those of `infra`, which needs the AWS tools. */
-export function listStaticChecks(hasInfraTools: boolean): StaticCheck[] {
-  const infraTypes = { name: 'infra types', command: 'tsc', args: ['-p', 'infra'] }
+const sourceChecks: readonly StaticCheck[] = [
+  { name: 'types', command: 'tsc', args: ['--build'] },
+  { name: 'lint and format', command: 'biome', args: ['check', '--error-on-warnings', '.'] },
+  { name: 'dead code', command: 'knip', args: [] },
+]
 
-  return [
-    ...(hasInfraTools ? [infraTypes] : []),
-    { name: 'lint and format', command: 'biome', args: ['check', '--error-on-warnings', '.'] },
-    { name: 'dead code', command: 'knip', args: [] },
-  ]
+/** This check needs the AWS tools, so it belongs to the slow tier. */
+const infraCheck: StaticCheck = { name: 'infra types', command: 'tsc', args: ['--project', 'infra'] }
+
+export const staticChecksByTier: Readonly<Record<TestTier, readonly StaticCheck[]>> = {
+  unit: sourceChecks,
+  quick: sourceChecks,
+  slow: [infraCheck],
+  all: [...sourceChecks, infraCheck],
 }
 
 /** Runs a check, and reports it as a test file with one assertion. */

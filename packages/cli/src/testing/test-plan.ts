@@ -1,11 +1,13 @@
 import { globSync } from 'node:fs'
 
+/** The quick tier includes the unit tests and needs only Node.js. The slow tier has every other test. */
+export type TestTier = 'unit' | 'quick' | 'slow' | 'all'
+
 export interface TestSelection {
+  tier: TestTier
   /** Only files with this text in their path run. */
   filter: string
-  isUnitOnly: boolean
   isSoak: boolean
-  hasInfraTools: boolean
 }
 
 export interface TestPlan {
@@ -14,6 +16,23 @@ export interface TestPlan {
   /** Files that run one at a time afterwards. */
   serial: string[]
 }
+
+/** Unit tests are directly in a package's `test/`. Others are in `integration/`, or in the top-level `test/`. */
+const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/[^/]+$/
+
+/** The tests that the quick tier has besides the unit tests. None of them may need another program, or skip a test. */
+const quickFiles = [
+  'test/api/orders.test.ts',
+  'test/cluster/cluster.test.ts',
+  'test/repo/docs-figures.test.ts',
+  'test/repo/docs-links.test.ts',
+  'test/repo/docs-numbers.test.ts',
+  'test/repo/imports.test.ts',
+  'test/repo/limits.test.ts',
+  'test/simulation/simulation.test.ts',
+  'test/store/restore.test.ts',
+  'test/store/simulation.test.ts',
+]
 
 /** Patterns of the slow test files, the slowest first. */
 const slowFilePatterns = [
@@ -33,22 +52,30 @@ const soakBenchmarkFiles = [
 ]
 
 /** Finds the selected test files below `root`, and decides in which order they run. */
-export function planTests(root: string, selection: TestSelection): TestPlan {
-  const directories = ['.', 'packages/*', 'apps/*', ...(selection.hasInfraTools ? ['infra'] : [])]
-  const files = directories
+export function planTests(root: string, { tier, filter, isSoak }: TestSelection): TestPlan {
+  const files = ['.', 'packages/*', 'apps/*', 'infra']
     .flatMap(directory => globSync(`${directory}/test/**/*.test.ts`, { cwd: root }).sort())
-    .filter(file => file.includes(selection.filter))
-    .filter(file => !selection.isUnitOnly || isUnitTest(file))
+    .filter(file => file.includes(filter) && isInTier(file, tier))
 
-  const serial = selection.isSoak ? files.filter(file => soakBenchmarkFiles.includes(file)) : []
+  const serial = isSoak ? files.filter(file => soakBenchmarkFiles.includes(file)) : []
   const parallel = files.filter(file => !serial.includes(file)).sort((a, b) => rankBySpeed(a) - rankBySpeed(b))
 
   return { parallel, serial }
 }
 
-/** Unit tests are directly in a package's `test/`. Others are in `integration/`, or in the top-level `test/`. */
-function isUnitTest(file: string): boolean {
-  return /^(apps|packages)\/[^/]+\/test\/[^/]+$/.test(file)
+/** Unit tests run the source. Any other test may start a shop, which runs the bundles. */
+export function needsBuild(file: string): boolean {
+  return !isInTier(file, 'unit')
+}
+
+export function needsAwsTools(file: string): boolean {
+  return file.startsWith('infra/') || file.startsWith('test/deploy/')
+}
+
+function isInTier(file: string, tier: TestTier): boolean {
+  const isUnit = unitTestPattern.test(file)
+  const isQuick = isUnit || quickFiles.includes(file)
+  return { unit: isUnit, quick: isQuick, slow: !isQuick, all: true }[tier]
 }
 
 function rankBySpeed(file: string): number {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { runTestFile } from '../../src/testing/run-test-file.ts'
-import { planTests } from '../../src/testing/test-plan.ts'
+import { planTests, type TestTier } from '../../src/testing/test-plan.ts'
 
 const importTap = "import t from 'tap'\n"
 
@@ -63,25 +63,24 @@ t.test('in CI, a skipped test fails the run unless it is soak-only', async t => 
 
   const inCI = await runTestFile('skips.ts', { ...options, failsOnSkip: true })
   t.strictSame(inCI.skipped, ['slow: soak only: takes hours'])
-  t.strictSame(inCI.failures, ['only soak tests may be skipped in CI: browser: needs Chromium'])
+  t.strictSame(inCI.failures, ['only soak tests may be skipped here: browser: needs Chromium'])
 
   const elsewhere = await runTestFile('skips.ts', options)
   t.equal(elsewhere.failed, 0)
   t.equal(elsewhere.skipped.length, 2)
 })
 
-t.test('--unit selects no end-to-end or integration test, and a full run starts the slowest files first', async t => {
+t.test('each file is in one tier, a filter searches both, and the slowest files start first', async t => {
   const root = t.testdir({
     test: { api: { 'orders.test.ts': '' }, deploy: { 'boot.test.ts': '' } },
     apps: { order: { test: { 'ledger.test.ts': '', integration: { 'log.test.ts': '' } } } },
+    infra: { test: { 'deploy.test.ts': '' } },
   })
-  const selection = { filter: '', isSoak: false, hasInfraTools: false }
+  const plan = (tier: TestTier, filter = '') => planTests(root, { tier, filter, isSoak: false }).parallel
+  const deployments = ['test/deploy/boot.test.ts', 'infra/test/deploy.test.ts']
 
-  t.strictSame(planTests(root, { ...selection, isUnitOnly: true }).parallel, ['apps/order/test/ledger.test.ts'])
-  t.strictSame(planTests(root, { ...selection, isUnitOnly: false }).parallel, [
-    'test/deploy/boot.test.ts',
-    'test/api/orders.test.ts',
-    'apps/order/test/integration/log.test.ts',
-    'apps/order/test/ledger.test.ts',
-  ])
+  t.strictSame(plan('unit'), ['apps/order/test/ledger.test.ts'])
+  t.strictSame(plan('quick'), ['test/api/orders.test.ts', 'apps/order/test/ledger.test.ts'])
+  t.strictSame(plan('slow'), [...deployments, 'apps/order/test/integration/log.test.ts'])
+  t.strictSame(plan('all', 'deploy'), deployments)
 })
