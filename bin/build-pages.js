@@ -4,15 +4,18 @@
  * by the frontend, so it becomes a script for browsers and a module for the server.
  */
 import { hash } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { brotliCompressSync, gzipSync } from 'node:zlib'
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import { createTranslator, languages } from './translate.js'
 
 const sourceDirectory = join(import.meta.dirname, '../packages/web/src')
 const etagLength = 22
+
+/** RapiDoc, which the frontend serves at `/docs`. */
+export const apiViewerPath = createRequire(join(import.meta.dirname, '../apps/frontend/')).resolve('rapidoc')
 
 // Customers' and students' phones can be older than the browsers that staff use.
 const olderBrowsers = ['chrome103', 'firefox102', 'safari16']
@@ -29,116 +32,124 @@ const apps = [
   },
 ]
 
-/** Writes the pages to this directory. Returns esbuild's metafiles, which list the sources that went into them. */
-export async function buildPages(outputDirectory) {
-  const metafiles = []
-  for (const language of languages) {
-    const translator = createTranslator(language)
-    metafiles.push(...(await buildStorefront(outputDirectory, language, translator)))
-    for (const app of apps) {
-      if (app.languages.includes(language)) metafiles.push(await buildApp(outputDirectory, app, language, translator))
-    }
-    translator.finish()
-  }
+const sharedOptions = { metafile: true, bundle: true, jsx: 'automatic', jsxImportSource: 'preact', logLevel: 'warning' }
 
-  metafiles.push(await buildApiDocs(outputDirectory))
+/**
+ * Writes the pages to the frontend's build directory. `runBuild` gets esbuild's options for each of them. A draft is
+ * barely compressed, and may leave translations unused. Returns the metafiles, which list the bundled sources.
+ */
+export async function buildPages(distDirectory, { runBuild = build, isDraft = false } = {}) {
+  const output = createOutput(join(distDirectory, 'public'), isDraft)
+  writeFileSync(join(distDirectory, 'rapidoc.js.gz'), gzipSync(readFileSync(apiViewerPath)))
+
+  const translators = languages.map(createTranslator)
+  const builds = translators.flatMap(translator => [
+    ...describeStorefront(output, translator),
+    ...apps.filter(app => app.languages.includes(translator.language)).map(app => describeApp(output, app, translator)),
+  ])
+
+  const metafiles = []
+  for (const options of [...builds, describeApiDocs(output)]) metafiles.push((await runBuild(options))?.metafile)
+  if (!isDraft) for (const translator of translators) translator.finish()
+
   return metafiles
 }
 
-async function buildApp(outputDirectory, { name, entryPoints, target }, language, translator) {
-  const { script, style, metafile } = await bundle(entryPoints, target, [translator.plugin])
-  const template = readFileSync(join(sourceDirectory, 'index.html'), 'utf8')
-    .replace('lang="en"', `lang="${language}" data-languages="${languages.join(' ')}"`)
-    .replace(/(?<=<noscript>).*(?=<)/, translator.sentence)
+function describeApp(output, { name, entryPoints, target }, { language, plugin, sentence }) {
+  return describeBrowserBuild(entryPoints, target, [plugin], (script, style) => {
+    const template = readFileSync(join(sourceDirectory, 'index.html'), 'utf8')
+      .replace('lang="en"', `lang="${language}" data-languages="${languages.join(' ')}"`)
+      .replace(/(?<=<noscript>).*(?=<)/, sentence)
 
-  writePage(join(outputDirectory, `${name}.${language}`), inlineAssets(template, script, style), [
-    "default-src 'none'",
-    `script-src ${toHashSource(script)}`,
-    `style-src ${toHashSource(style)}`,
-    "connect-src 'self'",
-    "img-src 'self' data:",
-    "base-uri 'none'",
-    "form-action 'none'",
-    "frame-ancestors 'none'",
-    "require-trusted-types-for 'script'",
-  ])
-
-  return metafile
+    writePage(output, `${name}.${language}`, inlineAssets(template, script, style), [
+      "default-src 'none'",
+      `script-src ${toHashSource(script)}`,
+      `style-src ${toHashSource(style)}`,
+      "connect-src 'self'",
+      "img-src 'self' data:",
+      "base-uri 'none'",
+      "form-action 'none'",
+      "frame-ancestors 'none'",
+      "require-trusted-types-for 'script'",
+    ])
+  })
 }
 
-/** Writes the files that the frontend loads in `storefront/bundles.ts`. */
-async function buildStorefront(outputDirectory, language, translator) {
-  const basePath = join(outputDirectory, `storefront.${language}`)
+/** These two builds write the files that the frontend loads in `storefront/bundles.ts`. */
+function describeStorefront(output, { language, plugin }) {
+  const name = `storefront.${language}`
   const entryPoints = ['storefront/main.tsx', 'storefront/storefront.css']
-  const { script, style, metafile } = await bundle(entryPoints, olderBrowsers, [translator.plugin])
-  const version = hash('sha256', script, 'base64url').slice(0, etagLength)
+  const browserBuild = describeBrowserBuild(entryPoints, olderBrowsers, [plugin], (script, style) => {
+    const version = hash('sha256', script, 'base64url').slice(0, etagLength)
+    output.writeCompressed(`${name}.js`, script)
+    output.writeJson(name, { version, style })
+  })
 
-  writeCompressed(`${basePath}.js`, script)
-  writeFileSync(`${basePath}.json`, JSON.stringify({ version, style }))
-
-  const server = await build({
-    metafile: true,
+  const outfile = join(output.directory, `${name}.cjs`)
+  const serverBuild = {
+    ...sharedOptions,
     entryPoints: [join(sourceDirectory, 'storefront/server.tsx')],
-    outfile: `${basePath}.cjs`,
-    bundle: true,
+    outfile,
     format: 'cjs',
     target: 'node20',
-    jsx: 'automatic',
-    jsxImportSource: 'preact',
-    plugins: [translator.plugin],
-    logLevel: 'warning',
+    // Loading the module fails the build if a page imports code that only runs in a browser.
+    plugins: [plugin, afterBuild(() => createRequire(import.meta.url)(outfile))],
     // In a browser, `shared/i18n.ts` reads these from the page.
     define: {
       'document.documentElement.lang': JSON.stringify(language),
       'document.documentElement.dataset.languages': JSON.stringify(languages.join(' ')),
       'navigator.languages': '[]',
     },
-  })
+  }
 
-  // Loading the module fails the build if a page imports code that only runs in a browser.
-  createRequire(import.meta.url)(`${basePath}.cjs`)
-
-  return [metafile, server.metafile]
+  return [browserBuild, serverBuild]
 }
 
 /** The API docs have a looser policy, because RapiDoc loads as a separate script and uses `style` attributes. */
-async function buildApiDocs(outputDirectory) {
-  const { script, style, metafile } = await bundle(['api-docs/main.ts', 'api-docs/api-docs.css'], olderBrowsers)
-  const template = readFileSync(join(sourceDirectory, 'api-docs/index.html'), 'utf8')
+function describeApiDocs(output) {
+  return describeBrowserBuild(['api-docs/main.ts', 'api-docs/api-docs.css'], olderBrowsers, [], (script, style) => {
+    const template = readFileSync(join(sourceDirectory, 'api-docs/index.html'), 'utf8')
 
-  writePage(join(outputDirectory, 'api-docs.en'), inlineAssets(template, script, style), [
-    "default-src 'none'",
-    `script-src 'self' ${toHashSource(script)}`,
-    `style-src 'self' ${toHashSource(style)}`,
-    "style-src-attr 'unsafe-inline'",
-    "img-src 'self' data:",
-    "connect-src 'self'",
-    "base-uri 'none'",
-    "form-action 'none'",
-    "frame-ancestors 'none'",
-  ])
-
-  return metafile
+    writePage(output, 'api-docs.en', inlineAssets(template, script, style), [
+      "default-src 'none'",
+      `script-src 'self' ${toHashSource(script)}`,
+      `style-src 'self' ${toHashSource(style)}`,
+      "style-src-attr 'unsafe-inline'",
+      "img-src 'self' data:",
+      "connect-src 'self'",
+      "base-uri 'none'",
+      "form-action 'none'",
+      "frame-ancestors 'none'",
+    ])
+  })
 }
 
-async function bundle(entryPoints, target, plugins = []) {
-  const { outputFiles, metafile } = await build({
-    metafile: true,
+/** Returns the options of a build that passes its script and its styles to `write`. */
+function describeBrowserBuild(entryPoints, target, plugins, write) {
+  const writeOutputs = ({ outputFiles }) => {
+    const getOutput = extension => outputFiles.find(({ path }) => path.endsWith(extension)).text.trim()
+    write(getOutput('.js'), getOutput('.css'))
+  }
+
+  return {
+    ...sharedOptions,
     entryPoints: entryPoints.map(file => join(sourceDirectory, file)),
     outdir: sourceDirectory,
-    bundle: true,
     write: false,
     minify: true,
     format: 'esm',
     target,
-    jsx: 'automatic',
-    jsxImportSource: 'preact',
-    plugins,
-    logLevel: 'warning',
-  })
+    plugins: [...plugins, afterBuild(writeOutputs)],
+  }
+}
 
-  const getOutput = extension => outputFiles.find(({ path }) => path.endsWith(extension)).text.trim()
-  return { script: getOutput('.js'), style: getOutput('.css'), metafile }
+/** An esbuild plugin that calls `listener` with the result of each successful build. */
+export function afterBuild(listener) {
+  const handleEnd = result => {
+    if (result.errors.length === 0) listener(result)
+  }
+
+  return { name: 'after-build', setup: ({ onEnd }) => onEnd(handleEnd) }
 }
 
 function inlineAssets(template, script, style) {
@@ -153,15 +164,26 @@ function toHashSource(content) {
 }
 
 /** Writes the HTML in each encoding, and a JSON file with the page's ETag and Content-Security-Policy. */
-function writePage(basePath, html, policyDirectives) {
+function writePage(output, name, html, policyDirectives) {
   const etag = `"${hash('sha256', html, 'base64url').slice(0, etagLength)}"`
 
-  writeCompressed(`${basePath}.html`, html)
-  writeFileSync(`${basePath}.json`, JSON.stringify({ etag, policy: policyDirectives.join('; ') }))
+  output.writeCompressed(`${name}.html`, html)
+  output.writeJson(name, { etag, policy: policyDirectives.join('; ') })
 }
 
-function writeCompressed(path, text) {
-  writeFileSync(path, text)
-  writeFileSync(`${path}.br`, brotliCompressSync(text))
-  writeFileSync(`${path}.gz`, gzipSync(text, { level: 9 }))
+function createOutput(directory, isDraft) {
+  // At its highest quality, Brotli takes two thirds of the time that the pages need.
+  const quality = isDraft ? constants.BROTLI_MIN_QUALITY : constants.BROTLI_MAX_QUALITY
+  const write = (file, content) => writeFileSync(join(directory, file), content)
+  mkdirSync(directory, { recursive: true })
+
+  return {
+    directory,
+    writeJson: (name, value) => write(`${name}.json`, JSON.stringify(value)),
+    writeCompressed(file, text) {
+      write(file, text)
+      write(`${file}.br`, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: quality } }))
+      write(`${file}.gz`, gzipSync(text, { level: 9 }))
+    },
+  }
 }

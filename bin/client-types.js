@@ -5,6 +5,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { importSource } from './import-source.js'
 
 const packagesDirectory = join(import.meta.dirname, '../packages')
 const bundleDirectory = join(packagesDirectory, 'client/bundle')
@@ -52,7 +53,7 @@ writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest,
 async function readDeclarations(module) {
   if (module === 'contract') return contractModules.map(name => `export * from './${name}.ts'\n`).join('')
   if (schemaModules.includes(module))
-    return expandModuleTypes(module, await import(`../packages/contract/dist/${module}.js`))
+    return expandModuleTypes(module, await importSource(`packages/contract/src/${module}.ts`))
 
   const candidatePaths = ['client', 'contract'].map(packageName =>
     join(packagesDirectory, packageName, 'dist', `${module}.d.ts`),

@@ -16,11 +16,12 @@ const stdio = ['ignore', 2, 2]
 
 if (process.env.npm_config_user_agent?.startsWith('npm/')) {
   if (!isUpToDate(checkoutStamp) && !isUpToDate(packageStamp)) install()
-  execFileSync('node_modules/.bin/tsc', ['--build'], { stdio })
 
   for (const name of ['cli', 'client', 'lab']) rmSync(`packages/${name}/bundle`, { recursive: true, force: true })
   process.argv.push('--package')
   await import('./bundle.js')
+
+  execFileSync('node_modules/.bin/tsc', ['--build', 'packages/client'], { stdio })
   await import('./client-types.js')
 }
 

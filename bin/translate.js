@@ -9,8 +9,7 @@ import { basename, dirname, join, relative, sep } from 'node:path'
 const webSourceDirectory = join(import.meta.dirname, '../packages/web/src')
 const languagesDirectory = join(webSourceDirectory, 'languages')
 
-/** The files with translatable strings: the web sources and the compiled products package. */
-const translatableFilePattern = /packages[\\/](web[\\/]src|products[\\/]dist)[\\/].*\.(tsx?|js)$/
+const translatableFilePattern = /packages[\\/](web|products)[\\/]src[\\/].*\.tsx?$/
 
 export const languages = readdirSync(languagesDirectory)
 
@@ -43,7 +42,7 @@ function readCatalogs(language) {
 }
 
 export function createTranslator(language) {
-  const catalogs = readCatalogs(language)
+  let catalogs = readCatalogs(language)
   const describeEntry = (area, english) => `${JSON.stringify(english)} in ${language}/${area}.json`
   const unusedEntries = new Set(
     [...catalogs].flatMap(([area, catalog]) => Object.keys(catalog).map(english => describeEntry(area, english))),
@@ -96,14 +95,22 @@ export function createTranslator(language) {
     }
 
     const contents = readFileSync(path, 'utf8').replace(callPattern, replaceCall)
-    return errors.length > 0 ? { errors } : { contents, loader: path.endsWith('x') ? 'tsx' : 'ts' }
+    const watchFiles = [join(languagesDirectory, language, `${getArea(path)}.json`)]
+    return { contents, errors, watchFiles, loader: path.endsWith('x') ? 'tsx' : 'ts' }
   }
 
   return {
+    language,
     sentence: english => getPluralForms('shared', english).other,
     plugin: {
       name: `translate-${language}`,
-      setup: ({ onLoad }) => onLoad({ filter: translatableFilePattern }, translateFile),
+      setup({ onStart, onLoad }) {
+        // In watch mode, a catalog may have changed since the previous build.
+        onStart(() => {
+          catalogs = readCatalogs(language)
+        })
+        onLoad({ filter: translatableFilePattern }, translateFile)
+      },
     },
     /** Throws if any translation is unused. Call this after building all pages for the language. */
     finish() {

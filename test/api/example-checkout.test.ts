@@ -40,7 +40,7 @@ mkdirSync(packageDirectory, { recursive: true })
 symlinkSync(join(root, 'packages/client'), join(packageDirectory, 'client'))
 writeFileSync(
   join(packageDirectory, 'package.json'),
-  '{"type":"module","exports":{"./client":"./client/dist/public.js"}}',
+  '{"type":"module","exports":{"./client":"./client/src/public.ts"}}',
 )
 
 const [storefrontPort, paymentsPort] = [await findFreePort(), await findFreePort()]

@@ -14,7 +14,7 @@ import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const main = join(root, 'packages/cli/dist/main.js')
+const main = join(root, 'packages/cli/src/main.ts')
 
 /**
  * Builds the arguments for `env` that run the CLI with a compile cache, as `bin/bazaar` does. tap adds its own options

@@ -38,7 +38,7 @@ const port = await findFreePort()
 const children = new Map<string, ChildProcess>()
 
 for (const { name, entry, env } of buildTopology({ ...defaultClusterSettings, port, restock: 0 }, dataDirectory)) {
-  const args = ['--import', coverageHook, entry.replace('bundle.js', 'main.js')]
+  const args = ['--import', coverageHook, entry.replace('dist/bundle.js', 'src/main.ts')]
   const environment = { PATH: process.env.PATH, ...env, NODE_V8_COVERAGE: getCoverageDirectory(name) }
   mkdirSync(getCoverageDirectory(name), { recursive: true })
   children.set(name, spawn(process.execPath, args, { cwd: dataDirectory, env: environment, stdio: 'ignore' }))
@@ -81,10 +81,9 @@ async function readLatestReport(processName: string): Promise<Coverage> {
 
 function listCalledFunctions(coverage: Coverage): string[] {
   return coverage.result.flatMap(({ url, functions }) => {
-    const match = /\/((?:apps|packages)\/[^/]+)\/dist\/(.+)\.js$/.exec(url)
-    if (match === null) return []
+    const sourcePath = /(?:apps|packages)\/[^/]+\/src\/.+\.ts$/.exec(url)?.[0]
+    if (sourcePath === undefined) return []
 
-    const sourcePath = `${match[1]}/src/${match[2]}.ts`
     return functions
       .filter(({ ranges }) => (ranges[0]?.count ?? 0) > 0)
       .map(({ functionName, ranges }) => `${sourcePath} ${functionName} ${ranges[0]?.startOffset}`)

@@ -4,7 +4,7 @@ import type { Deployment } from './deployment.ts'
 import { DeployError } from './error.ts'
 
 export function runBazaar(...args: string[]): Promise<number> {
-  return runProgram(process.execPath, [join(projectRoot, 'packages/cli/dist/main.js'), ...args])
+  return runProgram(process.execPath, [join(projectRoot, 'packages/cli/src/main.ts'), ...args])
 }
 
 export async function runCdk(

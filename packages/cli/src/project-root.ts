@@ -9,8 +9,11 @@ export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url))
 /** True in a Git checkout, which includes sources and tests. False in the installed package. */
 export const isSourceCheckout = existsSync(join(projectRoot, 'pnpm-lock.yaml'))
 
+/** The built CLI, at the path that every release has. A systemd unit names it, and outlives upgrades and rollbacks. */
+export const cliEntryPoint = join(projectRoot, 'packages/cli', isSourceCheckout ? 'dist' : 'bundle', 'main.js')
+
 export function resolveLabModule(module: string): string {
-  return join(projectRoot, 'packages/lab', isSourceCheckout ? 'dist' : 'bundle', `${module}.js`)
+  return join(projectRoot, 'packages/lab', isSourceCheckout ? `src/${module}.ts` : `bundle/${module}.js`)
 }
 
 export function requireSourceCheckout(command: string): void {

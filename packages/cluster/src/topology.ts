@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import {
   frontendSettings,
@@ -20,6 +21,8 @@ export interface ClusterSettings extends Omit<SettingValues<typeof shopSettings>
   isClassroom: boolean
   /** The token that the owner has chosen. If it's empty, the shop uses the token in the data directory. */
   adminToken: string
+  /** The directory that has each service's bundle at `apps/NAME/dist/bundle.js`. */
+  buildDirectory: string
 }
 
 export const defaultClusterSettings: ClusterSettings = {
@@ -28,6 +31,7 @@ export const defaultClusterSettings: ClusterSettings = {
   isDemo: false,
   isClassroom: false,
   adminToken: '',
+  buildDirectory: fileURLToPath(new URL('../../..', import.meta.url)),
 }
 
 /** How to start one process of the shop. Its working directory is the data directory. */
@@ -63,7 +67,7 @@ export function buildTopology(settings: ClusterSettings, dataDir: string, nodeNu
 
   return names.map(name => {
     const service = getServiceName(name)
-    const entry = fileURLToPath(new URL(`../../../apps/${service}/dist/bundle.js`, import.meta.url))
+    const entry = join(settings.buildDirectory, `apps/${service}/dist/bundle.js`)
     const env = {
       BAZAAR_NAME: name,
       BAZAAR_DATA: dataDir,

@@ -2,10 +2,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BazaarClient } from '@bazaar/client'
-import { type ClusterOptions, startCluster } from '@bazaar/cluster'
+import { type Cluster, type ClusterOptions, startCluster } from '@bazaar/cluster'
 import { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
 
 export interface BenchmarkShop {
+  readonly cluster: Cluster
   readonly url: string
   readonly ownerToken: string
   /** A client with the owner's token. */
@@ -25,12 +26,20 @@ export async function withBenchmarkShop<Result>(
   process.env.BAZAAR_STRIPE_URL = stripe.url
 
   const directory = mkdtempSync(join(tmpdir(), 'bazaar-sale-'))
+  const cleanUp = async () => {
+    await stripe.stop()
+    rmSync(directory, { recursive: true })
+  }
+
   const cluster = await startCluster({
     data: join(directory, 'data'),
     products: [],
     currency: 'EUR',
     port: 0,
     ...options,
+  }).catch(async error => {
+    await cleanUp()
+    throw error
   })
   const { url, adminToken: ownerToken } = cluster
   const shop = new BazaarClient(url, { token: ownerToken, timeoutMs: 60_000 })
@@ -52,12 +61,11 @@ export async function withBenchmarkShop<Result>(
   }
 
   try {
-    return await measure({ url, ownerToken, shop, stripe, put, readFrontendPeakMiB })
+    return await measure({ cluster, url, ownerToken, shop, stripe, put, readFrontendPeakMiB })
   } finally {
     await shop.close()
     await cluster.stop()
-    await stripe.stop()
-    rmSync(directory, { recursive: true })
+    await cleanUp()
   }
 }
 

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto'
 import { type CheckoutResponse, pollUntil } from '@bazaar/contract'
-import type { Page } from 'playwright-core'
 import type { BenchmarkShop } from '../benchmarks/benchmark-shop.ts'
 import { type Artwork, header, logo, poster, record, shirt, toteBag } from './artwork.ts'
 
@@ -44,21 +43,19 @@ const orders: readonly SampleOrder[] = [
 
 const address = { line1: '418 Alder Street', city: 'Portland', state: 'OR', postal_code: '97204' }
 
-/** Opens a band's store, and fills it with products and paid orders. `page` is used to draw the images. */
-export async function createSampleStore(target: BenchmarkShop, page: Page): Promise<void> {
+/** Opens a band's store, and fills it with products and paid orders. */
+export async function createSampleStore(
+  target: BenchmarkShop,
+  render: (artwork: Artwork) => Buffer | Promise<Buffer>,
+): Promise<void> {
   await target.put('/store', settings)
-  await target.put('/store/header', await renderArtwork(page, header))
-  await target.put('/store/logo', await renderArtwork(page, logo))
+  await target.put('/store/header', await render(header))
+  await target.put('/store/logo', await render(logo))
 
-  for (const product of products) await addProduct(target, product, await renderArtwork(page, product.image))
+  for (const product of products) await addProduct(target, product, await render(product.image))
   for (const order of orders) await placeOrder(target, order)
 
   await target.shop.recordBackup()
-}
-
-async function renderArtwork(page: Page, { width, height, svg }: Artwork): Promise<Buffer> {
-  await page.setContent(`<svg id="artwork" width="${width}" height="${height}">${svg}</svg>`)
-  return page.locator('#artwork').screenshot({ omitBackground: true })
 }
 
 async function addProduct({ shop }: BenchmarkShop, product: (typeof products)[number], image: Buffer): Promise<void> {

@@ -11,6 +11,7 @@ import type { Browser, Page } from 'playwright-core'
 import { type BenchmarkShop, withBenchmarkShop } from '../benchmarks/benchmark-shop.ts'
 import { startChromium } from '../chromium.ts'
 import { repoRoot } from '../docs/markdown.ts'
+import type { Artwork } from './artwork.ts'
 import { withPracticeClass } from './practice-class.ts'
 import { createSampleStore } from './sample-store.ts'
 
@@ -29,7 +30,7 @@ try {
 
 async function captureStore(target: BenchmarkShop, browser: Browser): Promise<void> {
   const page = await browser.newPage(pageOptions)
-  await createSampleStore(target, page)
+  await createSampleStore(target, artwork => renderArtwork(page, artwork))
 
   await page.goto(target.url, { waitUntil: 'networkidle' })
   await saveScreenshot(page, 'storefront')
@@ -88,4 +89,9 @@ async function saveScreenshot(page: Page, name: string): Promise<void> {
 
   writeFileSync(join(repoRoot, 'docs/images', `${name}.png`), png)
   console.log(`docs/images/${name}.png: ${Math.round(png.length / 1000)} KB`)
+}
+
+async function renderArtwork(page: Page, { width, height, svg }: Artwork): Promise<Buffer> {
+  await page.setContent(`<svg id="artwork" width="${width}" height="${height}">${svg}</svg>`)
+  return page.locator('#artwork').screenshot({ omitBackground: true })
 }

@@ -10,7 +10,7 @@ const pageMaxAgeSeconds = 60
 const htmlAcceptPattern = /text\/html|text\/\*|\*\/\*/
 
 /** The frontend's build output. Tests run this file from `src/http`, and the shop runs the bundle from `dist`. */
-export const frontendDistDirectory = import.meta.dirname.replace(/[\\/](?:src|dist)(?:[\\/]http)?$/, '/dist')
+export const frontendDistDirectory = import.meta.dirname.replace(/[\\/]src[\\/]http$/, '/dist')
 export const builtPagesDirectory = join(frontendDistDirectory, 'public')
 
 /** The pages that `bin/build-pages.js` builds. `page` is the admin. */

@@ -40,6 +40,8 @@ import { terminationSignals } from '../terminal/signals.ts'
 const maxBufferedOutput = 65_536
 const defaultClassroomDirectory = './class-data'
 
+type ShopOptions = Omit<ClusterSettings, 'buildDirectory'> & { data: string }
+
 const upArguments = {
   data: {
     type: 'string',
@@ -148,7 +150,7 @@ async function loadSeedProducts(
 }
 
 /** Starts the shop and supervises it until a termination signal arrives. */
-async function runShop(options: ClusterSettings & { data: string }, productNotes: readonly string[]): Promise<void> {
+async function runShop(options: ShopOptions, productNotes: readonly string[]): Promise<void> {
   makeTerminalNonBlocking()
 
   // The first signal starts a graceful shutdown, and the second one forces it.
@@ -203,7 +205,7 @@ async function runShop(options: ClusterSettings & { data: string }, productNotes
   console.log('stopped')
 }
 
-function describeProcesses({ machine, replicas, catalogs }: ClusterSettings): string {
+function describeProcesses({ machine, replicas, catalogs }: ShopOptions): string {
   return machine === '' ? `${replicas} × order, ${catalogs} × catalog and the frontend` : `machine ${machine}`
 }
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { formatShopCommand, shellQuote } from '@bazaar/cluster'
-import { projectRoot } from '../project-root.ts'
+import { cliEntryPoint, projectRoot } from '../project-root.ts'
 import { serviceEnvironmentFile } from './environment-file.ts'
 import { readUnitProperty } from './systemctl.ts'
 import {
@@ -120,7 +120,7 @@ export function renderServiceUnit(options: ServiceUnitOptions): string {
   const { user, dataDirectory, host, port, isClassroom, backupDirectory } = options
 
   // systemd expands `$` in the arguments of a command, and nowhere else.
-  const entryPoint = quoteUnitValue((process.argv[1] as string).replaceAll('$', '$$$$'))
+  const entryPoint = quoteUnitValue(cliEntryPoint.replaceAll('$', '$$$$'))
   const backupDirectives = backupDirectory === null ? '' : renderBackupDirectoryDirectives(backupDirectory)
 
   return `[Unit]

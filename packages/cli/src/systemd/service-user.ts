@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { listReplicaDirectories } from '@bazaar/cluster'
-import { projectRoot } from '../project-root.ts'
+import { cliEntryPoint, projectRoot } from '../project-root.ts'
 import { CommandLineError } from '../terminal/command.ts'
 
 /** The unit has its own empty /tmp and /var/tmp. */
@@ -12,7 +12,7 @@ const privateDirectoryPattern = /^(?:\/var)?\/tmp(?:\/|$)/
 /** Prefers the user who ran sudo. If the code is in a home directory that they can't enter, its owner runs the shop. */
 export function chooseServiceUser(): string {
   const caller = process.env.SUDO_USER ?? userInfo().username
-  if (process.getuid?.() !== 0 || canAccess(caller, 'read', getEntryPoint())) return caller
+  if (process.getuid?.() !== 0 || canAccess(caller, 'read', cliEntryPoint)) return caller
 
   return readUserProperty(String(statSync(projectRoot).uid), '--user') ?? caller
 }
@@ -23,7 +23,7 @@ export function assertServiceCanRead(user: string, files: Readonly<Record<string
     throw new CommandLineError(`there is no user "${user}"; create it with: sudo useradd --system ${user}`)
   }
 
-  for (const path of [getEntryPoint(), process.execPath]) {
+  for (const path of [cliEntryPoint, process.execPath]) {
     assertNotTemporary('Bazaar and Node.js', path)
     if (canAccess(user, 'read', path)) continue
     throw new CommandLineError(`user ${user} can't read ${path}; move it to /opt, or choose another --user`)
@@ -58,10 +58,6 @@ export function prepareBackupDirectory(user: string, directory: string): void {
 export function buildCommandAsUser(user: string, command: readonly string[]): [string, string[]] {
   const identity = [`--reuid=${user}`, `--regid=${readUserProperty(user, '--group')}`, '--init-groups']
   return ['setpriv', [...identity, '--inh-caps=-all', '--bounding-set=-all', '--reset-env', '--', ...command]]
-}
-
-function getEntryPoint(): string {
-  return process.argv[1] as string
 }
 
 function createPrivateDirectory(user: string, directory: string): void {

@@ -1,0 +1,107 @@
+/**
+ * Runs a throwaway shop with a sample store and the Stripe mock, until Ctrl-C. After an edit, esbuild rebuilds the
+ * bundles that include the file, and their processes restart. Start it with `npm run dev`.
+ */
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { ClusterError, getServiceName } from '@bazaar/cluster'
+import { context } from 'esbuild'
+import { createLocalSignInLink } from '../packages/cli/src/sign-in/create-link.ts'
+import { terminationSignals } from '../packages/cli/src/terminal/signals.ts'
+import { withBenchmarkShop } from '../test/support/benchmarks/benchmark-shop.ts'
+import { createPng } from '../test/support/images.ts'
+import { createSampleStore } from '../test/support/screenshots/sample-store.ts'
+import { afterBuild, buildPages } from './build-pages.js'
+import { backupWorkerEntry, getServiceEntry, programOptions, services } from './program-options.js'
+
+/** This isn't the port of `bazaar up`, so both can run at once. */
+const port = Number(process.env.BAZAAR_PORT ?? 8090)
+
+/** These bundles are apart from the ones that `bazaar up` and the tests run. */
+const buildDirectory = mkdtempSync(join(tmpdir(), 'bazaar-dev-'))
+writeFileSync(join(buildDirectory, 'package.json'), '{ "type": "module" }')
+
+const watchers = []
+const staleServices = new Set()
+let onRebuild = () => {}
+
+const shutdown = new AbortController()
+const shutdownRequested = once(shutdown.signal, 'abort')
+for (const signal of terminationSignals) process.on(signal, () => shutdown.abort())
+
+try {
+  console.log('building')
+  await Promise.all([
+    ...services.map(service => watchProgram(getServiceEntry(service), service)),
+    watchProgram(backupWorkerEntry, null),
+    buildPages(join(buildDirectory, 'apps/frontend/dist'), {
+      runBuild: options => watch(options, 'frontend'),
+      isDraft: true,
+    }),
+  ])
+
+  const onOutput = chunk => process.stdout.write(chunk)
+  staleServices.clear()
+  await withBenchmarkShop(serve, { buildDirectory, port, currency: 'USD', isDemo: true, onOutput })
+} catch (error) {
+  if (!shutdown.signal.aborted) console.error(error instanceof ClusterError ? `bazaar: ${error.message}` : error)
+  process.exitCode = 1
+} finally {
+  await Promise.allSettled(watchers.map(watcher => watcher.dispose()))
+  rmSync(buildDirectory, { recursive: true })
+}
+
+function watchProgram(entry, service) {
+  return watch({ ...programOptions, entryPoints: [entry], outdir: buildDirectory }, service)
+}
+
+/** Resolves after the first successful build. Each later one restarts the processes of `service`, unless it's null. */
+async function watch(options, service) {
+  const built = Promise.withResolvers()
+  const handleBuild = () => {
+    built.resolve()
+    staleServices.add(service)
+    onRebuild()
+  }
+
+  const watcher = await context({ ...options, plugins: [...options.plugins, afterBuild(handleBuild)] })
+  watchers.push(watcher)
+  await watcher.watch()
+  await Promise.race([built.promise, shutdownRequested])
+  shutdown.signal.throwIfAborted()
+}
+
+async function serve(target) {
+  const { cluster, url } = target
+  await createSampleStore(target, ({ width, height }) => createPng(width, height, 'c9d6ccff'))
+  const signInLink = await createLocalSignInLink(cluster.data, { isRoutine: true })
+
+  console.log(`ready ${url}`)
+  console.log(`  admin: ${signInLink.url}`)
+  console.log(`  data:  ${cluster.data}, which is deleted when you press Ctrl-C`)
+
+  let restarting = Promise.resolve()
+  onRebuild = () => {
+    restarting = restarting.then(() => restartStaleProcesses(cluster))
+  }
+  onRebuild()
+
+  await shutdownRequested
+}
+
+async function restartStaleProcesses(cluster) {
+  const stale = new Set(staleServices)
+  staleServices.clear()
+
+  for (const { name, state } of (await cluster.status()).processes) {
+    // The supervisor keeps starting a process that has crashed, so that one gets the new bundle by itself.
+    if (state === 'down' || !stale.has(getServiceName(name))) continue
+
+    await cluster.restart(name).then(
+      () => console.log(`${name} restarted`),
+      error => console.error(error.message),
+    )
+  }
+}
