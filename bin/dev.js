@@ -74,13 +74,14 @@ async function watch(options, service) {
 }
 
 async function serve(target) {
-  const { cluster, url } = target
+  const { cluster, url, stripe } = target
   await createSampleStore(target, ({ width, height }) => createPng(width, height, 'c9d6ccff'))
   const signInLink = await createLocalSignInLink(cluster.data, { isRoutine: true })
 
   console.log(`ready ${url}`)
-  console.log(`  admin: ${signInLink.url}`)
-  console.log(`  data:  ${cluster.data}, which is deleted when you press Ctrl-C`)
+  console.log(`  admin:  ${signInLink.url}`)
+  console.log(`  stripe: ${stripe.url}, a mock`)
+  console.log(`  data:   ${cluster.data}, which is deleted when you press Ctrl-C`)
 
   let restarting = Promise.resolve()
   onRebuild = () => {

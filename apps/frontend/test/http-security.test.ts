@@ -1,15 +1,9 @@
 import { once } from 'node:events'
-import { mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { type IncomingMessage, request, type Server } from 'node:http'
-import { Agent, get as getSecurely } from 'node:https'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { hostname, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { hostname } from 'node:os'
 import { text } from 'node:stream/consumers'
-import { connect as connectSecurely, type TLSSocket } from 'node:tls'
 import tap, { type Test } from 'tap'
-import { createSelfSignedCertificate, opensslSkipReason } from '../../../test/support/certificate.ts'
-import { isSoak } from '../../../test/support/soak.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { createHostValidator } from '../src/http/browser-security.ts'
 import { getClientKey, limitConnections, maxRateLimitClients, RateLimiter } from '../src/http/rate-limit.ts'
@@ -92,66 +86,6 @@ tap.test('the rate limiter uses bounded memory for any number of clients', async
   t.same(['1.2.3.4', '::ffff:1.2.3.4', '1.2.3.4:80'].map(getClientKey), Array(3).fill('1.2.3.4'))
   t.same(['', 'unknown', undefined].map(getClientKey), ['', '', ''])
 })
-
-tap.test(
-  'new connections get a renewed certificate, and existing ones stay open',
-  { skip: opensslSkipReason },
-  async t => {
-    const directory = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
-    t.teardown(() => rmSync(directory, { recursive: true }))
-    const path = (name: string) => join(directory, name)
-
-    /** Replaces the old symlink with a new one, as certificate tools do. */
-    const link = (name: string, kind: string) => {
-      symlinkSync(`${name}.${kind}`, path('new'))
-      renameSync(path('new'), path(`live.${kind}`))
-    }
-
-    for (const name of ['first', 'second']) createSelfSignedCertificate(directory, name)
-    for (const kind of ['pem', 'key']) link('first', kind)
-    const { port, server } = await startShop(t, { keyPair: { cert: path('live.pem'), key: path('live.key') } })
-
-    const getServedCertificate = async () => {
-      const socket = connectSecurely({ port, host: '127.0.0.1', rejectUnauthorized: false })
-      await once(socket, 'secureConnect')
-      const { subject } = socket.getPeerCertificate()
-      socket.destroy()
-
-      return subject.CN
-    }
-
-    const agent = new Agent({ keepAlive: true, maxSockets: 1, rejectUnauthorized: false })
-    t.teardown(() => agent.destroy())
-
-    const lookUp = async (): Promise<TLSSocket> => {
-      const [response] = (await once(
-        getSecurely({ port, host: '127.0.0.1', path: '/products/Tux', agent }),
-        'response',
-      )) as [IncomingMessage]
-      t.match(JSON.parse(await text(response)), { data: { name: 'Tux' } })
-
-      return response.socket as TLSSocket
-    }
-
-    const socket = await lookUp()
-    t.equal(await getServedCertificate(), 'first')
-    link('second', 'pem')
-    t.equal(await getServedCertificate(), 'first', 'a certificate is not used without its key')
-
-    link('second', 'key')
-    await waitFor('the second certificate', async () => (await getServedCertificate()) === 'second')
-    t.equal(await lookUp(), socket, 'existing connections stay open')
-
-    const plain = connect(port, '127.0.0.1')
-    plain.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n')
-    t.same(await plain.toArray(), [], 'a client without TLS is disconnected')
-
-    const startedAtMs = performance.now()
-    const countConnections = () => new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
-    await waitFor('only the keep-alive connection to remain', async () => (await countConnections()) === 1)
-    if (isSoak) t.ok(performance.now() - startedAtMs < 5000, 'a connection abandoned in the handshake closes promptly')
-  },
-)
 
 tap.test('on loopback, an unknown host name is rejected unless the owner allows it', async t => {
   const getResponse = async (host: string, port: number): Promise<unknown[]> => {

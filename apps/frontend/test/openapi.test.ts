@@ -1,4 +1,3 @@
-import { gunzipSync } from 'node:zlib'
 import { httpStatusByReason } from '@bazaar/contract'
 import tap from 'tap'
 import { setUpFrontend } from './fixtures/frontend.ts'
@@ -42,16 +41,4 @@ tap.test('the validator detects a response that does not match the document', as
   t.throws(validateResponse({ data: { name: 'Tux' } }), /must have required property/)
   t.throws(validateResponse({ data: product }, 201), /no such answer/)
   t.throws(validateResponse({ error: { code: 404, reason: 'ORDER_NOT_FOUND', message: '' } }, 404), /no such reason/)
-})
-
-tap.test('the API docs page loads everything from this server', async t => {
-  const { app, get } = await setUpFrontend(t)
-  const page = await get('/docs')
-  t.match(page.headers['content-security-policy'], /^default-src 'none'; script-src 'self' 'sha256-/)
-
-  const [, script = ''] = /<script type="module" src="([^"]+)"/.exec(page.body) ?? []
-  const { headers, rawPayload } = await app.inject(`/${script}`)
-  t.match(headers, { 'content-type': /^text\/javascript/, 'content-encoding': 'gzip' })
-  t.equal(Number(headers['content-length']), rawPayload.length, 'it is sent in one piece from a shared buffer')
-  t.match(gunzipSync(rawPayload).toString(), 'rapi-doc')
 })

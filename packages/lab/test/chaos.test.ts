@@ -1,8 +1,6 @@
-import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import type { Cluster, SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError, type LogEntry } from '@bazaar/contract'
 import { checkLinearizability, checkMonotonicReads, type LookupOperation, type ShopCall } from '@bazaar/lab'
@@ -19,7 +17,6 @@ import {
 import { parseChaosOptions } from '../src/chaos/chaos-options.ts'
 import { buildChaosReport } from '../src/chaos/chaos-report.ts'
 import {
-  canInjectSyscallErrors,
   createFaultInjector,
   type FaultKind,
   type FaultTarget,
@@ -27,7 +24,7 @@ import {
   faultTargets,
   generateFaultPlan,
   type InjectedFault,
-  injectSyscallErrors,
+  type injectSyscallErrors,
 } from '../src/chaos/fault-injector.ts'
 import { auditLog, hashReplicaLogs, readReplicaLog } from '../src/chaos/log-audit.ts'
 import type { ChaosResult } from '../src/chaos/run-chaos.ts'
@@ -582,40 +579,6 @@ t.test('a dead frontend excuses only broken connections, and a full disk only re
   t.notOk(isExcused('order', reset, 1500), 'and no connection breaks')
   t.notOk(isExcused('order', new BazaarError('INTERNAL', 'oops'), 1500))
 })
-
-const strace = canInjectSyscallErrors()
-
-t.test(
-  "a running process's system calls can be made to fail and recover",
-  { skip: !strace && 'no strace' },
-  async t => {
-    const path = join(t.testdir(), 'file')
-    const script = `const fs = require('node:fs')
-    const file = fs.openSync(${JSON.stringify(path)}, 'a')
-    process.stdin.on('data', () => {
-      try { fs.fdatasyncSync(file); console.log('synced') } catch (error) { console.log(error.code) }
-    })
-    console.log('open')`
-
-    const child = spawn(process.execPath, ['-e', script], { stdio: ['pipe', 'pipe', 'inherit'] })
-    t.teardown(() => child.kill())
-    const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-
-    const sync = async () => {
-      child.stdin.write('x')
-      return (await lines.next()).value
-    }
-
-    t.equal((await lines.next()).value, 'open')
-    const failSync = (pid: number) => injectSyscallErrors(pid, ['fdatasync'], 'EIO', [`${path}.other`, path])
-    const stopInjecting = await failSync(child.pid as number)
-    t.equal(await sync(), 'EIO')
-
-    await stopInjecting()
-    t.equal(await sync(), 'synced')
-    await t.rejects(failSync(2 ** 22 - 1), /strace cannot attach to process 4194303: /)
-  },
-)
 
 t.test('the report of a successful run passes and matches its snapshot', async t => {
   t.ok(chaosPassed(passingResult))

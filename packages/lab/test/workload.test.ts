@@ -1,18 +1,10 @@
-import { spawn, spawnSync } from 'node:child_process'
-import dns from 'node:dns'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
-import { createServer as createHttpsServer } from 'node:https'
 import { type AddressInfo, createServer } from 'node:net'
-import { availableParallelism } from 'node:os'
-import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { formatErrorForTerminal, formatMs, progress } from '@bazaar/cli/terminal'
 import type { Order, Product } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { waitFor } from '../../../test/support/wait.ts'
 import { measureNetworkLatency } from '../src/bench/experiment/benchmark-target.ts'
 import {
   createServerUnderTest,
@@ -20,7 +12,7 @@ import {
   InterleavedRunner,
   LoadGenerator,
 } from '../src/bench/load-generator.ts'
-import { cpuTickMs, monitorCpuContention, readCpuTimeMs, readProcessTreeCpuTimeMs } from '../src/bench/system-info.ts'
+import { cpuTickMs, readCpuTimeMs } from '../src/bench/system-info.ts'
 import { createCheckoutClient, type Shopper } from '../src/workload/checkout-client.ts'
 import { withCleanup } from '../src/workload/cleanup.ts'
 import {
@@ -29,10 +21,10 @@ import {
   type ExperimentOptions,
   runExperiment,
 } from '../src/workload/experiment.ts'
-import { HttpConnection, type HttpResponse } from '../src/workload/http-connection.ts'
 import { createSeededRandom } from '../src/workload/seeded-random.ts'
 import { LatencyRecorder, summarizeLatencies } from '../src/workload/statistics.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../src/workload/verification.ts'
+import { mockDns, openConnection, send } from './connections.ts'
 import { defaultProducts, FakeShop } from './fake-shop.ts'
 
 const isCloseTo = (actual: number | null, expected: number, tolerance: number) =>
@@ -376,13 +368,6 @@ t.test('the DNS lookup is not part of the network round trip', async t => {
   t.ok((p50 ?? 40) < 1, `p50 ${p50}`)
 })
 
-/** Resolves every host name to this machine, once `onLookup` calls back. */
-function mockDns(t: Test, onLookup: (onFound: () => void) => void): void {
-  const lookup = (_name: string, _options: object, onFound: (...result: unknown[]) => void) =>
-    onLookup(() => onFound(null, [{ address: '127.0.0.1', family: 4 }]))
-  t.intercept(dns, 'lookup', { value: lookup })
-}
-
 async function serve(t: Test, handler: RequestListener): Promise<string> {
   const server = createHttpServer(handler).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -393,15 +378,6 @@ async function serve(t: Test, handler: RequestListener): Promise<string> {
 
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
-
-function openConnection(t: Test, url: string, timeoutMs?: number): HttpConnection {
-  const connection = new HttpConnection(url, timeoutMs)
-  t.teardown(() => connection.close())
-  return connection
-}
-
-const send = (connection: HttpConnection, path: string): Promise<HttpResponse | Error> =>
-  connection.send({ method: 'GET', path }).catch(error => error)
 
 t.test('a connection sends the request and reads the status, cache status, and body', async t => {
   const url = await serve(t, async (request, response) => {
@@ -497,40 +473,6 @@ t.test('a response that never starts or never ends times out', async t => {
 
   isHealthy = true
   t.match(await send(connection, '/'), { status: 200, body: 'fine' })
-})
-
-const certificateDirectory = t.testdir()
-const files = { key: join(certificateDirectory, 'key.pem'), cert: join(certificateDirectory, 'cert.pem') }
-const subject = ['-subj', '/CN=shop.test', '-addext', 'subjectAltName=DNS:shop.test']
-const keys = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
-const openssl = spawnSync('openssl', ['req', '-x509', ...keys, ...subject, '-keyout', files.key, '-out', files.cert])
-
-t.test('a connection supports TLS', { skip: openssl.status !== 0 && 'no openssl' }, async t => {
-  const [key, cert] = [files.key, files.cert].map(file => readFileSync(file, 'utf8')) as [string, string]
-  const server = createHttpsServer({ key, cert }, (_, response) => response.end('fine')).listen(0, '127.0.0.1')
-  t.teardown(() => server.close())
-  await once(server, 'listening')
-
-  const { port } = server.address() as AddressInfo
-  const url = `https://shop.test:${port}`
-  mockDns(t, onFound => setImmediate(onFound))
-  t.match(
-    await send(openConnection(t, `https://127.0.0.1:${port}`), '/'),
-    { status: 200 },
-    "a local server's certificate is not verified",
-  )
-  t.match(
-    await send(openConnection(t, url), '/'),
-    { message: /^GET \/: self-signed certificate/ },
-    "a remote server's is",
-  )
-
-  const trusted = getCACertificates()
-  t.teardown(() => setDefaultCACertificates(trusted))
-  setDefaultCACertificates([...trusted, cert])
-  const connection = openConnection(t, url)
-  for (let attempt = 0; attempt < 2; attempt += 1) t.match(await send(connection, '/'), { status: 200, body: 'fine' })
-  connection.close()
 })
 
 t.test("the client throws the shop's errors and escapes product names", async t => {
@@ -663,51 +605,4 @@ t.test('a load generator times every call of every worker', async t => {
   t.equal(count, done)
   t.ok(p50 !== null && p50 > 0)
   t.equal(cpuMs, 0, 'no process is monitored')
-})
-
-t.test('CPU time is read from /proc', { skip: process.platform !== 'linux' }, async t => {
-  const before = readCpuTimeMs(process.pid)
-  const start = process.cpuUsage()
-
-  const usedMs = () => {
-    const { user, system } = process.cpuUsage(start)
-    return (user + system) / 1000
-  }
-
-  // Spinning on CPU time rather than wall-clock time works however busy the machine is.
-  while (usedMs() < 3 * cpuTickMs);
-  t.ok(readCpuTimeMs(process.pid) > before)
-  const { user, system } = process.cpuUsage()
-  const difference = readCpuTimeMs(process.pid) - (user + system) / 1000
-  t.ok(Math.abs(difference) <= 5 * cpuTickMs, `${difference} ms off from process.cpuUsage()`)
-  t.throws(() => readCpuTimeMs(2 ** 30), { code: 'ENOENT' })
-})
-
-t.test("other programs' CPU use is detected", { skip: process.platform !== 'linux' }, async t => {
-  // The shell exits right away, so the busy process is not a child of this one.
-  const shell = spawn('sh', ['-c', '"$0" -e "for (;;);" >/dev/null & echo $!', process.execPath])
-  const [line] = await once(shell.stdout, 'data')
-  const pid = Number(line)
-  t.teardown(() => process.kill(pid, 'SIGKILL'))
-  await once(shell, 'exit')
-
-  const getContention = monitorCpuContention()
-  const startedAt = performance.now()
-  const cpuBeforeMs = readCpuTimeMs(pid)
-  await waitFor('enough CPU time to measure', () => readCpuTimeMs(pid) >= cpuBeforeMs + 10 * cpuTickMs)
-  const share = (readCpuTimeMs(pid) - cpuBeforeMs) / (performance.now() - startedAt) / availableParallelism()
-  t.ok(
-    (getContention() ?? 0) > share / 2,
-    `${getContention()} of the machine, including ${share} from the busy process`,
-  )
-})
-
-t.test("a child's CPU time counts as ours, even after it has exited", async t => {
-  const before = readProcessTreeCpuTimeMs()
-  const child = spawn(process.execPath, ['-e', ''])
-  await once(child, 'exit')
-  const spentMs = readProcessTreeCpuTimeMs() - before
-
-  // Node needs more CPU time than this to start, however busy the machine is.
-  t.ok(spentMs >= 2 * cpuTickMs, `${spentMs} ms`)
 })

@@ -7,6 +7,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/^sudo /, 'they set up or use a service; test/deploy/own-server.test.ts follows the guides in a container'],
   [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.test.ts has'],
   [/^(\w+=\S+ )*docker /, 'test/release/container.test.ts checks the compose file and runs the image with Podman'],
+  [/^npm run dev|^export BAZAAR_DATA=DIRECTORY/, 'test/cli/dev.test.ts runs them in a copy of this clone'],
   [/^(npm|npx|echo allow-git)/, 'test/release/package.test.ts installs the package in a new project'],
   [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/release/upgrade.test.ts uses its own'],
   [/BAZAAR_DATABASE=|--database /, 'the URL is on another host; test/cluster/postgres.test.ts has its own database'],

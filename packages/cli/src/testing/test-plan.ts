@@ -22,6 +22,8 @@ const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/[^/]+$/
 
 /** The tests that the quick tier has besides the unit tests. None of them may need another program, or skip a test. */
 const quickFiles = [
+  'apps/frontend/test/integration/storefront-pages.test.ts',
+  'apps/frontend/test/integration/web-routes.test.ts',
   'test/api/orders.test.ts',
   'test/cluster/cluster.test.ts',
   'test/repo/docs-figures.test.ts',

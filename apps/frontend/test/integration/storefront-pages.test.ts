@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto'
 import t from 'tap'
-import { loadStorefrontBundles } from '../src/storefront/bundles.ts'
-import { makeStorefrontSources, makeStoreListing, makeVariant, serveStorefront } from './fixtures/storefront.ts'
+import '../../../../test/support/build.ts'
+import { loadStorefrontBundles } from '../../src/storefront/bundles.ts'
+import { makeStorefrontSources, makeStoreListing, makeVariant, serveStorefront } from '../fixtures/storefront.ts'
 
 const shirt = makeStoreListing('shirt', {
   title: 'Tour T-Shirt',

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 import tap from 'tap'
-import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
+import '../../../../test/support/build.ts'
+import { ownerHeaders, setUpFrontend } from '../fixtures/frontend.ts'
 
 tap.test('a page is served compressed and cacheable, with a policy that lists its script', async t => {
   const { get } = await setUpFrontend(t)
@@ -40,6 +41,18 @@ tap.test('a page is served in the first supported browser language, or in the on
 tap.test('a client that only accepts JSON gets a 404 for a page', async t => {
   const { get } = await setUpFrontend(t)
   t.match((await get('/', { accept: 'application/json' })).json(), { error: { reason: 'ROUTE_NOT_FOUND' } })
+})
+
+tap.test('the API docs page loads everything from this server', async t => {
+  const { app, get } = await setUpFrontend(t)
+  const page = await get('/docs')
+  t.match(page.headers['content-security-policy'], /^default-src 'none'; script-src 'self' 'sha256-/)
+
+  const [, script = ''] = /<script type="module" src="([^"]+)"/.exec(page.body) ?? []
+  const { headers, rawPayload } = await app.inject(`/${script}`)
+  t.match(headers, { 'content-type': /^text\/javascript/, 'content-encoding': 'gzip' })
+  t.equal(Number(headers['content-length']), rawPayload.length, 'it is sent in one piece from a shared buffer')
+  t.match(gunzipSync(rawPayload).toString(), 'rapi-doc')
 })
 
 tap.test('killing a process requires a supervisor, the owner token, and a same-origin request', async t => {

@@ -1,0 +1,19 @@
+import dns from 'node:dns'
+import type { Test } from 'tap'
+import { HttpConnection, type HttpResponse } from '../src/workload/http-connection.ts'
+
+/** Resolves every host name to this machine, once `onLookup` calls back. */
+export function mockDns(t: Test, onLookup: (onFound: () => void) => void): void {
+  const lookup = (_name: string, _options: object, onFound: (...result: unknown[]) => void) =>
+    onLookup(() => onFound(null, [{ address: '127.0.0.1', family: 4 }]))
+  t.intercept(dns, 'lookup', { value: lookup })
+}
+
+export function openConnection(t: Test, url: string, timeoutMs?: number): HttpConnection {
+  const connection = new HttpConnection(url, timeoutMs)
+  t.teardown(() => connection.close())
+  return connection
+}
+
+export const send = (connection: HttpConnection, path: string): Promise<HttpResponse | Error> =>
+  connection.send({ method: 'GET', path }).catch(error => error)

@@ -1,0 +1,67 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { connectCluster } from '@bazaar/cluster'
+import t from 'tap'
+import { repoRoot } from '../support/exec.ts'
+import { copyBuiltRepo, TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
+
+t.setTimeout(300_000)
+
+const clone = join(new TestShop(t).directory, 'clone')
+copyBuiltRepo(repoRoot, clone)
+
+const dev = spawn(join(clone, 'bin/bazaar'), ['dev'], { env: { ...process.env, BAZAAR_PORT: '0' } })
+t.teardown(() => dev.kill())
+
+let output = ''
+for (const stream of [dev.stdout, dev.stderr]) {
+  stream.on('data', chunk => {
+    output += chunk
+  })
+}
+
+const waitForOutput = (pattern: RegExp) => waitFor(`${pattern} in the output`, () => pattern.exec(output))
+await waitForOutput(/^building$/m)
+const [, url = '', code, dataDirectory = ''] = await waitForOutput(/^ready (\S+).*#code=(\S+).* data: +(\S+),/ms)
+const cluster = connectCluster(dataDirectory)
+
+const fetchText = async (path: string) => (await fetch(url + path)).text()
+
+t.test('dev serves a sample store, and its link signs in', async t => {
+  t.match(await fetchText('/'), 'Night Trains LP')
+  t.equal((await fetch(`${url}/sessions`, { method: 'POST', body: JSON.stringify({ code }) })).status, 200)
+})
+
+t.test('an edit restarts only the process that it affects, also after a failed build', async t => {
+  const mainFile = join(clone, 'packages/web/src/admin/main.tsx')
+  const source = readFileSync(mainFile, 'utf8')
+  writeFileSync(mainFile, `${source}const = oops\n`)
+  await waitForOutput(/Expected identifier/)
+
+  writeFileSync(mainFile, `${source}console.log('an edited admin')\n`)
+  await waitForOutput(/^frontend-1 restarted$/m)
+  await waitFor('the edited admin', async () => (await fetchText('/shop').catch(() => '')).includes('an edited admin'))
+
+  appendFileSync(join(clone, 'apps/catalog/src/config.ts'), "console.log('an edited catalog')\n")
+  await waitForOutput(/^an edited catalog$.*^catalog-1 restarted$/ms)
+  t.notMatch(output, /order-\d restarted/)
+})
+
+t.test('a service that runs from source can replace a stopped process', async t => {
+  await cluster.kill('catalog-1', { keepDown: true })
+  const env = { ...process.env, BAZAAR_DATA: dataDirectory, BAZAAR_NAME: 'catalog-1', BAZAAR_SUPERVISED: '1' }
+  const catalog = spawn(process.execPath, [join(clone, 'apps/catalog/src/main.ts')], { env })
+
+  await t.resolves(waitFor('the catalog', async () => (await fetch(`${url}/ready`)).ok))
+  catalog.stdin.end()
+  await once(catalog, 'exit')
+})
+
+t.test('Ctrl-C stops the shop and deletes its data', async t => {
+  dev.kill('SIGINT')
+  t.strictSame(await once(dev, 'exit'), [0, null])
+  t.notOk(existsSync(dataDirectory))
+})
