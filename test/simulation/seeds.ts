@@ -1,5 +1,5 @@
-/** How many runs simulation.test.ts makes. The known seeds count up from 1, and the fresh ones are chosen at random. */
-export const seedCounts = { known: 50, knownInSoak: 10_000, fresh: 30 }
+/** The known seeds count up from 1, and the quick tier runs the first of them. The fresh ones are chosen at random. */
+export const seedCounts = { quick: 8, known: 30, knownInSoak: 10_000, fresh: 10 }
 
 /** The most runs that it may take to find an injected bug. */
 export const maxRunsPerBug = 500

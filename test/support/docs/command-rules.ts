@@ -24,7 +24,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/take-screenshots\.ts/, 'it would overwrite the screenshots in this clone'],
   [/bazaar test\b/, 'it runs this test'],
   [/bazaar (bench|chaos)\b/, 'they use every CPU; test/cli/bench.test.ts runs shorter versions, some only in a soak'],
-  [/reliability\.ts/, 'it takes 15 minutes; test/simulation/simulation.test.ts runs fewer of the same simulations'],
+  [/reliability\.ts/, 'it takes 15 minutes; test/simulation/search.test.ts runs fewer of the same simulations'],
 ]
 
 /** A command that follows `cd` or `export` depends on it, so it is excluded for the same reason. */

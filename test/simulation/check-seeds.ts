@@ -1,0 +1,36 @@
+import type { Test } from 'tap'
+import { shrink } from './shrink.ts'
+import { type SimulationResult, simulate } from './simulation.ts'
+
+/** How many lines of the trace a failure shows. */
+const traceLinesShown = 40
+
+export const listSeeds = (first: number, count: number): number[] =>
+  Array.from({ length: count }, (_, index) => first + index)
+
+/** Simulates each seed, and fails the test for any that violates an invariant. */
+export async function checkSeeds(t: Test, seeds: readonly number[]): Promise<void> {
+  const totals = { events: 0, operations: 0, orders: 0, faults: 0 }
+
+  for (const seed of seeds) {
+    const result = await simulate({ seed })
+    totals.events += result.events
+    totals.operations += result.operations
+    totals.orders += result.orders
+    totals.faults += result.plan.length
+    if (result.violation !== null) await reportFailure(t, result)
+  }
+
+  const { operations, orders, faults, events } = totals
+  t.comment(`${seeds.length} seeds: ${operations} operations, ${orders} orders, ${faults} faults, ${events} events`)
+  t.ok(orders > seeds.length * 20 && faults > seeds.length * 5, 'the runs had enough orders and faults to matter')
+}
+
+/** Fails the test and prints what is needed for debugging: the minimal faults, the end of the trace, and a command. */
+async function reportFailure(t: Test, { seed, violation }: SimulationResult): Promise<void> {
+  const smallest = await shrink(await simulate({ seed }), { seed })
+  const faults = smallest.plan.map(({ at, fault }) => `${at.toFixed(3)} ${JSON.stringify(fault)}`)
+  for (const line of [...faults, ...smallest.trace.slice(-traceLinesShown)]) t.comment(line)
+  t.comment(`replay: ./node_modules/.bin/node test/simulation/replay.ts ${seed} --shrink --trace`)
+  t.fail(`seed ${seed}: ${violation}`)
+}

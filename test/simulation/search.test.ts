@@ -1,0 +1,54 @@
+import { randomInt } from 'node:crypto'
+import t from 'tap'
+import { isSoak } from '../support/soak.ts'
+import { injectedBugs } from './bug-catalog.ts'
+import { checkSeeds, listSeeds } from './check-seeds.ts'
+import { testCrashPoints } from './crash-points.ts'
+import { maxRunsPerBug, seedCounts } from './seeds.ts'
+import { simulate } from './simulation.ts'
+
+/** Outside of soak tests, only one in this many disk images is tested. */
+const imageSampleInterval = 10
+
+t.test('I1–I8 hold for the other known seeds, and for new ones', async t => {
+  const { quick, known, knownInSoak, fresh } = seedCounts
+
+  // Random seeds are tried too, because a bug may need a run that none of the known seeds produces.
+  const firstFreshSeed = randomInt(1_000_000, 1_000_000_000)
+  // The runner shows stderr even when a test passes.
+  console.error(`simulation: new seeds ${firstFreshSeed} to ${firstFreshSeed + fresh - 1}`)
+
+  const otherKnownSeeds = listSeeds(1, isSoak ? knownInSoak : known).slice(quick)
+  await checkSeeds(t, [...otherKnownSeeds, ...listSeeds(firstFreshSeed, fresh)])
+})
+
+t.test(`every injected bug is found within ${maxRunsPerBug} seeds`, async t => {
+  for (const [name, bug] of Object.entries(injectedBugs)) {
+    // A soak test checks that a blind search finds the bug. A normal test starts at the seed that is known to find it.
+    const firstSeed = isSoak ? 1 : (bug.seed ?? 1)
+    let seed = firstSeed
+    let result = await simulate({ seed, bug })
+
+    while (result.violation === null && seed < firstSeed + maxRunsPerBug - 1) {
+      result = await simulate({ seed: ++seed, bug })
+    }
+
+    const violation = result.violation?.split('\n')[0]?.slice(0, 100)
+    t.ok(violation, `${name}: seed ${seed}${seed === firstSeed ? '' : `, not ${firstSeed}`} finds ${violation}`)
+  }
+})
+
+t.test('a power failure before any write never loses or duplicates an order', async t => {
+  const { points, images } = await testCrashPoints({}, isSoak ? 1 : imageSampleInterval)
+  t.comment(`${points} crash points, ${images} disk images`)
+  t.ok(points > 100 && images > 500)
+
+  for (const name of [
+    'no fsync',
+    'a follower acknowledges before its fsync',
+    'truncation of a committed entry',
+    'a start does not look into the ring',
+  ]) {
+    await t.rejects(testCrashPoints(injectedBugs[name], imageSampleInterval), { name: 'Violation' }, `${name} is found`)
+  }
+})
