@@ -1,50 +1,14 @@
-import { randomUUID } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { FrontendClient, OrderClient } from '@bazaar/client'
+import { FrontendClient } from '@bazaar/client'
 import { connectCluster, startCluster } from '@bazaar/cluster'
-import type { BazaarError, Order } from '@bazaar/contract'
-import { socketPath } from '@bazaar/data-directory'
+import type { Order } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { hashReplicaLogs } from '../../packages/lab/src/chaos/log-audit.ts'
-import { createCheckoutClient } from '../../packages/lab/src/workload/checkout-client.ts'
 import { waitForConvergence } from '../../packages/lab/src/workload/test-cluster.ts'
+import { assertConsistent, buy, buyMany, checkout, cluster, replicaNames, shop } from '../support/shared-cluster.ts'
 import { isSoak } from '../support/soak.ts'
 import { measureSlowdown, waitFor } from '../support/wait.ts'
-
-// These tests use real processes, real files, and real signals. They share one shop and run in order.
-
-const replicaNames = ['order-1', 'order-2', 'order-3']
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true }))
-
-const cluster = await startCluster({ data: dataDirectory, stock: 100_000, restock: 0 })
-const shop = new FrontendClient(cluster.url)
-const checkout = createCheckoutClient(cluster.url, cluster.adminToken)
-t.teardown(() => Promise.all([shop.close(), checkout.close()]))
-t.teardown(() => cluster.stop())
-
-const buy = (name: string, quantity = 1): Promise<Order> => shop.order({ name, quantity, type: 'buy' }, randomUUID())
-
-async function buyMany(name: string, count: number): Promise<Order[]> {
-  const orders: Order[] = []
-  while (orders.length < count) orders.push(await buy(name))
-  return orders
-}
-
-/** Checks that the orders read back as acknowledged, that their numbers are unique, and that all logs are identical. */
-async function assertConsistent(t: Test, orders: readonly Order[]): Promise<void> {
-  await waitForConvergence(cluster, checkout)
-
-  const storedOrders = await Promise.all(orders.map(({ number }) => shop.getOrder(number)))
-  const mismatches = orders.filter((order, index) => !isSameOrder(order, storedOrders[index]))
-  t.strictSame(mismatches, [], `${orders.length} orders read back as they were acknowledged`)
-  t.equal(new Set(orders.map(({ number }) => number)).size, orders.length, 'order numbers are unique')
-
-  const hashes = await hashReplicaLogs(cluster.data, replicaNames)
-  t.equal(new Set(hashes).size, 1, `all three logs have the SHA-256 hash ${hashes[0]}`)
-}
 
 /** Waits for one leader and two followers. Unlike `waitForConvergence`, this works while orders keep coming in. */
 async function waitForStableRoles(): Promise<void> {
@@ -59,73 +23,6 @@ async function findFollowers(): Promise<[string, string]> {
   const leader = await cluster.leader()
   return replicaNames.filter(name => name !== leader) as [string, string]
 }
-
-t.test('when 20 clients compete for 100 units, exactly 100 orders succeed', async t => {
-  await shop.putProduct('Ticket', 5, cluster.adminToken)
-  await shop.addStock('Ticket', 100, cluster.adminToken)
-
-  const outcomes: string[] = []
-  const buyEightTickets = async () => {
-    const client = new FrontendClient(cluster.url, 1)
-    for (let attempt = 0; attempt < 8; attempt += 1) {
-      const order = client.order({ name: 'Ticket', quantity: 1 })
-      const outcome = await order.then(() => 'bought').catch((error: BazaarError) => `${error.code} ${error.reason}`)
-      outcomes.push(outcome)
-    }
-
-    await client.close()
-  }
-  await Promise.all(Array.from({ length: 20 }, buyEightTickets))
-
-  const count = (expected: string) => outcomes.filter(outcome => outcome === expected).length
-  t.equal(count('bought'), 100)
-  t.equal(count('409 OUT_OF_STOCK'), 60)
-  t.equal((await shop.product('Ticket')).product?.quantity, 0)
-})
-
-t.test("a client can't block the shop's own commands by using their idempotency keys", async t => {
-  const lines = readFileSync(join(cluster.data, 'order-1/log.jsonl'), 'utf8').split('\n').slice(0, 14)
-  const internalKeys: string[] = lines.map(line => JSON.parse(line).key).filter(key => key !== undefined)
-  t.equal(internalKeys.length, 13, 'one key for each of the 12 products, and one that marks them as created')
-
-  for (const key of internalKeys) {
-    await t.rejects(shop.order({ name: 'Tux', quantity: 1 }, key), { message: /^Idempotency-Key must be/ }, key)
-  }
-})
-
-t.test('only the leader serves order lookups, because orders can change, and followers point to it', async t => {
-  const order = await buy('Tux')
-  await waitForConvergence(cluster, checkout)
-  const leader = await cluster.leader()
-
-  for (const name of replicaNames) {
-    const replica = new OrderClient(socketPath(cluster.data, name))
-    t.teardown(() => replica.close())
-    const queryOrder = (number: number) => replica.query({ number, withKey: false }) as Promise<Order | null>
-
-    if (name === leader) {
-      t.ok(isSameOrder(order, await queryOrder(order.number)), name)
-      t.equal(await queryOrder(order.number + 1), null)
-    } else {
-      await t.rejects(queryOrder(order.number), { name: 'BazaarError', reason: 'NOT_LEADER', leader })
-    }
-
-    for (const number of [0, 1.5, 2 ** 53])
-      await t.rejects(queryOrder(number), { name: 'BazaarError', reason: 'INVALID' })
-  }
-})
-
-t.test('every order survives two leader crashes in a row', async t => {
-  const earlierOrders = await buyMany('Tux', 20)
-  const firstLeader = await cluster.kill('leader', { keepDown: true })
-  const laterOrders = await buyMany('Tux', 20)
-  await cluster.start(firstLeader)
-
-  // No order is placed between the first leader's return and the second leader's crash.
-  const secondLeader = await cluster.kill('leader')
-  t.not(firstLeader, secondLeader)
-  await assertConsistent(t, [...earlierOrders, ...laterOrders])
-})
 
 t.test('a leader that was replaced while it was paused rejoins the cluster', async t => {
   const pausedLeader = await cluster.pause('leader')
@@ -273,7 +170,7 @@ interface ShopperResult {
 /** Looks up products and buys four out of five of them until it's stopped. It never retries a request. */
 async function runShopper(index: number, isStopped: () => boolean): Promise<ShopperResult> {
   const client = new FrontendClient(cluster.url, 1)
-  const names = (await client.products()).map(({ name }) => name).filter(name => name !== 'Ticket')
+  const names = (await client.products()).map(({ name }) => name)
   const result: ShopperResult = { orders: [], failures: [], slowestRequestMs: 0 }
 
   const track = async <T>(request: Promise<T>): Promise<T | null> => {
@@ -298,9 +195,4 @@ async function runShopper(index: number, isStopped: () => boolean): Promise<Shop
 
   await client.close()
   return result
-}
-
-function isSameOrder(expected: Order, actual: Order | null | undefined): boolean {
-  const fields = ['number', 'name', 'type', 'quantity', 'price'] as const
-  return actual != null && fields.every(field => expected[field] === actual[field])
 }

@@ -24,8 +24,7 @@ const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/[^/]+$/
 const quickFiles = [
   'apps/frontend/test/integration/storefront-pages.test.ts',
   'apps/frontend/test/integration/web-routes.test.ts',
-  'test/api/orders.test.ts',
-  'test/cluster/cluster.test.ts',
+  'test/cluster/orders.test.ts',
   'test/repo/docs-figures.test.ts',
   'test/repo/docs-links.test.ts',
   'test/repo/docs-numbers.test.ts',
@@ -33,7 +32,7 @@ const quickFiles = [
   'test/repo/limits.test.ts',
   'test/simulation/simulation.test.ts',
   'test/store/restore.test.ts',
-  'test/store/simulation.test.ts',
+  'test/store/short-simulation.test.ts',
 ]
 
 /** Patterns of the slow test files, the slowest first. */

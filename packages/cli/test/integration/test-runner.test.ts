@@ -72,7 +72,7 @@ t.test('in CI, a skipped test fails the run unless it is soak-only', async t => 
 
 t.test('each file is in one tier, a filter searches both, and the slowest files start first', async t => {
   const root = t.testdir({
-    test: { api: { 'orders.test.ts': '' }, deploy: { 'boot.test.ts': '' } },
+    test: { cluster: { 'orders.test.ts': '' }, deploy: { 'boot.test.ts': '' } },
     apps: { order: { test: { 'ledger.test.ts': '', integration: { 'log.test.ts': '' } } } },
     infra: { test: { 'deploy.test.ts': '' } },
   })
@@ -80,7 +80,7 @@ t.test('each file is in one tier, a filter searches both, and the slowest files 
   const deployments = ['test/deploy/boot.test.ts', 'infra/test/deploy.test.ts']
 
   t.strictSame(plan('unit'), ['apps/order/test/ledger.test.ts'])
-  t.strictSame(plan('quick'), ['test/api/orders.test.ts', 'apps/order/test/ledger.test.ts'])
+  t.strictSame(plan('quick'), ['test/cluster/orders.test.ts', 'apps/order/test/ledger.test.ts'])
   t.strictSame(plan('slow'), [...deployments, 'apps/order/test/integration/log.test.ts'])
   t.strictSame(plan('all', 'deploy'), deployments)
 })
