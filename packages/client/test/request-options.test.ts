@@ -1,10 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { repoRoot, run } from '../../../test/support/exec.ts'
 import { FrontendClient } from '../src/index.ts'
 import {
   type Alert,
@@ -267,15 +264,4 @@ t.test("by default, a call uses the client's token, and each change gets a new k
       }
     }
   }
-})
-
-t.test('every method has the types declared in this file', async t => {
-  const compilerFlags = '--noEmit --ignoreConfig --strict --exactOptionalPropertyTypes --skipLibCheck --target es2024'
-  const moduleFlags = '--module nodenext --types node --allowImportingTsExtensions --erasableSyntaxOnly'
-  const args = [
-    join(repoRoot, 'node_modules/typescript/bin/tsc'),
-    ...`${compilerFlags} ${moduleFlags}`.split(' '),
-    fileURLToPath(import.meta.url),
-  ]
-  t.equal(await run(process.execPath, args), '')
 })

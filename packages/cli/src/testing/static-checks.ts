@@ -10,20 +10,23 @@ export interface StaticCheck {
   args: string[]
 }
 
-const sourceChecks: readonly StaticCheck[] = [
-  { name: 'types', command: 'tsc', args: ['--build'] },
+const checkTypes = (name: string, ...projects: string[]): StaticCheck => ({
+  name,
+  command: 'tsc',
+  args: ['--build', ...projects],
+})
+
+const linters: readonly StaticCheck[] = [
   { name: 'lint and format', command: 'biome', args: ['check', '--error-on-warnings', '.'] },
   { name: 'dead code', command: 'knip', args: [] },
 ]
 
-/** This check needs the AWS tools, so it belongs to the slow tier. */
-const infraCheck: StaticCheck = { name: 'infra types', command: 'tsc', args: ['--project', 'infra'] }
-
+/** The types of `infra` need the AWS tools, so they belong to the slow tier. */
 export const staticChecksByTier: Readonly<Record<TestTier, readonly StaticCheck[]>> = {
-  unit: sourceChecks,
-  quick: sourceChecks,
-  slow: [infraCheck],
-  all: [...sourceChecks, infraCheck],
+  unit: [checkTypes('types', '.'), ...linters],
+  quick: [checkTypes('types', '.'), ...linters],
+  slow: [checkTypes('infra types', 'infra')],
+  all: [checkTypes('types', '.', 'infra'), ...linters],
 }
 
 /** Runs a check, and reports it as a test file with one assertion. */
