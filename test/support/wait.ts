@@ -3,20 +3,26 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Only there to end a hang, so it's long enough for a very busy machine. */
 const timeoutMs = 60_000
-const pollIntervalMs = 10
+const minPauseMs = 10
+const maxPauseMs = 100
 
 type PollResult<T> = T | false | null
 
 /** Polls until the result is neither false nor null, and returns it. On timeout, the error includes `description`. */
 export async function waitFor<T>(description: string, poll: () => PollResult<T> | Promise<PollResult<T>>): Promise<T> {
-  const deadline = performance.now() + timeoutMs
+  const startedAtMs = performance.now()
 
   for (;;) {
-    const value = await poll()
+    const result = poll()
+    const value = await result
     if (value !== false && value !== null) return value
-    if (performance.now() > deadline) throw new Error(`timed out after ${timeoutMs} ms waiting for: ${description}`)
 
-    await sleep(pollIntervalMs)
+    const waitedMs = performance.now() - startedAtMs
+    if (waitedMs > timeoutMs) throw new Error(`timed out after ${timeoutMs} ms waiting for: ${description}`)
+
+    // An asynchronous poll usually sends a request, which takes CPU time from the process that the test waits for.
+    const backoffMs = result instanceof Promise ? Math.min(waitedMs / 5, maxPauseMs) : 0
+    await sleep(Math.max(backoffMs, minPauseMs))
   }
 }
 
