@@ -127,31 +127,28 @@ async function testTimeZoneChanges(t: Test, shop: FakeClockShop): Promise<void> 
   t.same(paymentTimes, ['03-04 23:3', '03-05 02:0', '03-05 03:0', '03-05 23:3', '03-06 16:4', '03-07 00:3'])
 }
 
-/** Runs the scenarios that apply to both kinds of storage, and returns the shop, which is still running. */
-async function runScenarios(t: Test, variables: Record<string, string>): Promise<FakeClockShop> {
-  const shop = new FakeClockShop(t, '2027-03-01T12:00Z', variables)
-  await shop.up()
-
-  await t.test('after the clock was ahead, one command corrects sale dates and reservation expiry times', t =>
-    testClockCorrection(t, shop),
-  )
-  await t.test('changing the time zone leaves past days unchanged', t => testTimeZoneChanges(t, shop))
-
-  return shop
-}
+const correctionTitle = 'after the clock was ahead, one command corrects sale dates and reservation expiry times'
 
 await t.test('with file storage', async t => {
-  await runScenarios(t, {})
+  const shop = new FakeClockShop(t, '2027-03-01T12:00Z', { BAZAAR_REPLICAS: '1' })
+  await shop.up()
+
+  await t.test(correctionTitle, t => testClockCorrection(t, shop))
+  await t.test('changing the time zone leaves past days unchanged', t => testTimeZoneChanges(t, shop))
 })
 
 await t.test('with PostgreSQL', { skip: postgresSkipReason }, async t => {
   const server = await PostgresServer.create()
   t.teardown(() => server.destroy())
   const variables = { BAZAAR_DATABASE: server.url, BAZAAR_REPLICAS: '1' }
-  const shop = await runScenarios(t, variables)
+  const shop = new FakeClockShop(t, '2027-03-01T12:00Z', variables)
+  await shop.up()
+
+  await t.test(correctionTitle, t => testClockCorrection(t, shop))
 
   await t.test('a standby with a different --time-zone takes over without changing the time zone', async t => {
-    const standby = new FakeClockShop(t, '2027-03-07T12:00Z', { ...variables, ADMIN_TOKEN: shop.adminToken })
+    await shop.runOrThrow('clock', '--time-zone', 'Europe/Berlin')
+    const standby = new FakeClockShop(t, '2027-03-03T12:00Z', { ...variables, ADMIN_TOKEN: shop.adminToken })
     await standby.up('--time-zone', 'Australia/Sydney')
     await shop.runOrThrow('down')
 

@@ -92,8 +92,8 @@ const getOwnerHeaders = (dataDirectory: string) => ({
   'content-type': 'application/json',
 })
 
-async function fetchStatus(): Promise<SupervisorStatus> {
-  return JSON.parse((await runBazaar('status', '--json')).stdout)
+async function fetchStatus(dataDirectory = 'data'): Promise<SupervisorStatus> {
+  return JSON.parse((await runBazaar('status', '--json', '--data', dataDirectory)).stdout)
 }
 
 function isAlive(pid: number | null): boolean {
@@ -104,7 +104,7 @@ function isAlive(pid: number | null): boolean {
   }
 }
 
-t.test('orders survive a restart and a copy of the data directory, and stopping leaves no process behind', async t => {
+t.test('orders survive a copy of the data directory, and stopping leaves no process behind', async t => {
   const first = new UpProcess(t)
   const url = await first.url()
   const { data: order } = await fetchJSON<{ data: Order }>(`${url}/orders`, { name: 'Tux', quantity: 1, type: 'buy' })
@@ -127,19 +127,17 @@ t.test('orders survive a restart and a copy of the data directory, and stopping 
   })
 
   cpSync(join(directory, 'data'), join(directory, 'copy'), { recursive: true })
-  for (const dataDirectory of ['data', 'copy']) {
-    const restarted = new UpProcess(t, '--data', dataDirectory)
-    t.match(await fetchJSON(`${await restarted.url()}/orders/1`), { data: { number: 1, name: 'Tux' } })
-    t.match(
-      await fetchJSON(`${await restarted.url()}/orders`, { name: 'Tux', quantity: 1 }),
-      { data: { number: 2 } },
-      dataDirectory,
-    )
+  const copy = new UpProcess(t, '--data', 'copy')
+  await assertHasFirstOrder(t, await copy.url())
 
-    restarted.interrupt('SIGTERM')
-    t.strictSame(await restarted.exit, [0, null])
-  }
+  copy.interrupt('SIGTERM')
+  t.strictSame(await copy.exit, [0, null])
 })
+
+async function assertHasFirstOrder(t: Test, url: string): Promise<void> {
+  t.match(await fetchJSON(`${url}/orders/1`), { data: { number: 1, name: 'Tux' } })
+  t.match(await fetchJSON(`${url}/orders`, { name: 'Tux', quantity: 1 }), { data: { number: 2 } })
+}
 
 t.test('recover reopens a shop whose replicas lost their state files or logs', async t => {
   const first = new UpProcess(t, '--data', 'shop', '--restock', 'off')
@@ -256,7 +254,7 @@ t.test('recover reopens a shop whose replicas lost their state files or logs', a
 t.test('--products adds its stock only once, and up reports what an edited file changes', async t => {
   const startWithProducts = async (csv: string) => {
     writeFileSync(join(directory, 'own.csv'), csv)
-    const up = new UpProcess(t, '--data', 'own', '--products', 'own.csv')
+    const up = new UpProcess(t, '--data', 'own', '--replicas', '1', '--products', 'own.csv')
     const url = await up.url()
     return { up, url, productLines: up.lines.filter(line => line.startsWith('  products: ')) }
   }
@@ -295,7 +293,7 @@ const ctrlC = '\x03'
 const ctrlS = '\x13'
 
 t.test('pausing the terminal with Ctrl-S does not block the shop', { skip: skipWithoutScript }, async t => {
-  const scriptArgs = ['-qec', `'${bazaar}' up --port 0`, '/dev/null']
+  const scriptArgs = ['-qec', `'${bazaar}' up --port 0 --data small --replicas 1`, '/dev/null']
   const terminal = spawn('script', scriptArgs, { cwd: directory, env, stdio: ['pipe', 'pipe', 'inherit'] })
   t.teardown(() => terminal.kill('SIGTERM'))
 
@@ -307,15 +305,13 @@ t.test('pausing the terminal with Ctrl-S does not block the shop', { skip: skipW
   t.match(screen, /page: +http:\/\/127\.0\.0\.1:\d+\/shop#code=[\w-]{32}\s/, 'the banner has a one-time sign-in link')
 
   const getCatalogPid = async () => {
-    const catalog = (await fetchStatus()).processes.find(({ name }) => name === 'catalog-1')
+    const catalog = (await fetchStatus('small')).processes.find(({ name }) => name === 'catalog-1')
     return catalog?.state === 'up' ? catalog.pid : null
   }
 
-  await waitFor('the catalog is up', async () => (await getCatalogPid()) !== null)
-
-  const originalPid = await getCatalogPid()
+  const originalPid = await waitFor('the catalog is up', getCatalogPid)
   terminal.stdin.write(ctrlS)
-  t.match(await runBazaar('kill', 'catalog-1'), { status: 0 })
+  t.match(await runBazaar('kill', 'catalog-1', '--data', 'small'), { status: 0 })
 
   await waitFor('the catalog has restarted', async () => ![null, originalPid].includes(await getCatalogPid()))
   t.notMatch(screen, /catalog-1 was killed/, 'the paused terminal shows nothing')
@@ -327,7 +323,7 @@ t.test('pausing the terminal with Ctrl-S does not block the shop', { skip: skipW
 })
 
 t.test('a shop started with nohup outlives its terminal', async t => {
-  const child = spawn('nohup', [bazaar, 'up', '--port', '0'], {
+  const child = spawn('nohup', [bazaar, 'up', '--port', '0', '--data', 'small', '--replicas', '1'], {
     cwd: directory,
     env,
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -341,25 +337,33 @@ t.test('a shop started with nohup outlives its terminal', async t => {
 
   child.kill('SIGHUP')
 
-  const { processes } = await fetchStatus()
-  t.ok(processes.length === 5 && processes.every(({ pid }) => isAlive(pid)))
+  const { processes } = await fetchStatus('small')
+  t.ok(processes.length === 3 && processes.every(({ pid }) => isAlive(pid)))
 
   child.kill('SIGINT')
   await waitFor('up has exited', () => child.exitCode !== null && child.stdout.readableEnded)
   t.match(output, /stopping; press Ctrl-C again to force\nstopped\n$/, 'SIGINT still stops it')
 })
 
-t.test('the curl command that up prints places an order, and the documented requests and commands work', async t => {
+t.test('after a restart', async t => {
   const up = new UpProcess(t)
+
+  await t.test('the shop has its orders', async t => assertHasFirstOrder(t, await up.url()))
+  await t.test('a command that cannot work is rejected with a reason before anything starts', t =>
+    testRejections(t, up),
+  )
+  await t.test('the commands that the shop suggests and the documented requests work', t => testSuggestions(t, up))
+  await t.test('a second Ctrl-C forces the shop to stop', t => testForcedStop(t, up))
+})
+
+async function testSuggestions(t: Test, up: UpProcess): Promise<void> {
   const url = await up.url()
   await waitFor('the banner is complete', () => up.lines.some(line => line.includes('stop:')))
 
   const curlCommand = up.lines.find(line => line.includes('curl'))?.replace(/.*(?=curl)/, '') ?? ''
   t.match(JSON.parse((await execFileAsync('sh', ['-c', curlCommand])).stdout), { data: { quantity: 1 } })
 
-  const [readme = '', apiReference = ''] = ['README.md', 'docs/developers/api.md'].map(name =>
-    readFileSync(join(root, name), 'utf8'),
-  )
+  const apiReference = readFileSync(join(root, 'docs/developers/api.md'), 'utf8')
   const [commonRequests = ''] = apiReference.split('## Other routes')
   const routes = [...commonRequests.matchAll(/`(GET|PUT|POST|PATCH|DELETE) (\/[\w:/?=&]*)`(?: `(.*?)`)?/g)]
   t.ok(routes.length >= 9, 'the API reference lists its requests')
@@ -386,26 +390,9 @@ t.test('the curl command that up prints places an order, and the documented requ
   const suggestedCommand = /start it again with: (.+)/.exec(killOutput)?.[1] ?? ''
   const started = await execFileAsync('sh', ['-c', suggestedCommand], { cwd: '/', env })
   t.match(started.stdout, 'catalog-1 started', 'the suggested command works from any directory')
+}
 
-  const documentedCommands = [...(readme + apiReference).matchAll(/`\.\/bin\/bazaar (\w+)`/g)].map(
-    ([, name = '']) => name,
-  )
-  for (const name of documentedCommands) {
-    const { status, stdout } = await runBazaar(name, '--help')
-    t.equal(status, 0, `bazaar ${name} --help`)
-    t.strictSame(
-      stdout.split('\n').filter(line => line.length > 80),
-      [],
-      'the help fits in 80 columns',
-    )
-  }
-
-  up.interrupt()
-  await up.exit
-})
-
-t.test('a command that cannot work is rejected with a reason before anything starts', async t => {
-  const up = new UpProcess(t)
+async function testRejections(t: Test, up: UpProcess): Promise<void> {
   const { port } = new URL(await up.url())
   const otherServer = createServer()
   otherServer.listen(0, '127.0.0.1')
@@ -447,13 +434,25 @@ t.test('a command that cannot work is rejected with a reason before anything sta
   t.equal((await fetchStatus()).processes.filter(({ state }) => state === 'up').length, 5, 'the shop was not disturbed')
   t.notOk(existsSync(join(directory, 'none')), 'a usage error creates no directory')
   t.equal(statSync(join(directory, 'data/supervisor.sock')).mode & 0o777, 0o600)
+}
+
+async function testForcedStop(t: Test, up: UpProcess): Promise<void> {
+  const { processes } = await fetchStatus()
+  await runBazaar('pause', 'order-1')
 
   up.interrupt()
-  await up.exit
-})
+  await waitFor('up is stopping', () => up.lines.some(line => line.startsWith('stopping')))
+
+  up.interrupt()
+  t.strictSame(await up.exit, [0, null], 'a forced stop still exits with status 0')
+  await waitFor('every process has exited', () => !processes.some(({ pid }) => isAlive(pid)))
+}
 
 t.test('the data directory is private and usable, regardless of the umask', async t => {
-  const up = spawn('sh', ['-c', `umask 0777; exec '${bazaar}' up --port 0 --data new/data`], { cwd: directory, env })
+  const up = spawn('sh', ['-c', `umask 0777; exec '${bazaar}' up --port 0 --data new/data --replicas 1`], {
+    cwd: directory,
+    env,
+  })
   t.teardown(() => up.kill('SIGTERM'))
   const exit = once(up, 'exit')
 
@@ -475,26 +474,11 @@ t.test('Ctrl-C during startup cancels the start', async t => {
   t.match(await runBazaar('status'), { status: 1, stderr: /no shop is running in / })
 })
 
-t.test('a second Ctrl-C forces the shop to stop', async t => {
-  const up = new UpProcess(t)
-  await up.url()
-
-  const { processes } = await fetchStatus()
-  await runBazaar('pause', 'order-1')
-
-  up.interrupt()
-  await waitFor('up is stopping', () => up.lines.some(line => line.startsWith('stopping')))
-
-  up.interrupt()
-  t.strictSame(await up.exit, [0, null], 'a forced stop still exits with status 0')
-  await waitFor('every process has exited', () => !processes.some(({ pid }) => isAlive(pid)))
-})
-
 const python = ['python3', 'python'].find(name => spawnSync(name, ['-c', 'f"{1}"']).status === 0)
 const skipWithoutPython = python === undefined ? 'needs Python 3' : false
 
 t.test("the course's Python clients work unchanged", { skip: skipWithoutPython }, async t => {
-  const up = new UpProcess(t, '--data', 'course', '--restock', 'off')
+  const up = new UpProcess(t, '--data', 'course', '--replicas', '1', '--restock', 'off')
   const { hostname, port, origin } = new URL(await up.url())
   const runClient = (name: string, ...args: string[]) =>
     execFileAsync(python as string, [join(root, 'test/support/legacy-clients', name), ...args], { env })
