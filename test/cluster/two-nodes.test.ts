@@ -29,7 +29,7 @@ t.test(
 
     const { acknowledged, gapsMs, ...violations } = JSON.parse(stdout)
     t.strictSame(violations, { lost: 0, duplicated: 0, bothReady: 0 })
-    t.ok(acknowledged > faultCount * 500 * rounds)
+    t.ok(acknowledged > faultCount * 100 * rounds)
     t.equal(Object.keys(gapsMs).length, faultCount)
 
     for (const [fault, gaps] of Object.entries(gapsMs as Record<string, number[]>)) {

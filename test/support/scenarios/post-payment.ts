@@ -112,7 +112,7 @@ interface Payment {
   refunded: number
 }
 
-const checkoutsPerDay = isSoak ? 667 : 200
+const checkoutsPerDay = isSoak ? 667 : 100
 
 /** How many payments a day are only confirmed after midnight, when their reservations have expired. */
 const latePaymentsPerDay = 30
@@ -241,7 +241,7 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
 }
 
 async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promise<void> {
-  const count = 500
+  const count = isSoak ? 500 : 200
   await shop.putProduct('Box', { price: 5 })
   await shop.addStock('Box', count)
 

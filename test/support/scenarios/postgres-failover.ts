@@ -19,10 +19,14 @@ import { waitFor } from '../wait.ts'
 
 const rounds = Number(process.argv[2] ?? 1)
 const faultCount = Number(process.argv[3] ?? 4)
-const clientCount = 16
 const productCount = 12
 const shopPort = 8080
 const command = join(import.meta.dirname, '../../../bin/bazaar')
+
+/** Only a soak loads the nodes fully. Otherwise, that would starve the tests that run in parallel of CPU time. */
+const { clientCount, pauseMs, replicaCount, ordersPerFault } = isSoak
+  ? { clientCount: 16, pauseMs: 0, replicaCount: 3, ordersPerFault: 500 }
+  : { clientCount: 8, pauseMs: 80, replicaCount: 1, ordersPerFault: 100 }
 
 /** A soak measures failover times, so it must notice a dead node quickly. Otherwise, a busy node must not look dead. */
 const healthCheckTimeoutMs = isSoak ? 400 : 5000
@@ -105,11 +109,8 @@ class ShopNode {
     const options: SpawnOptions = { stdio: ['ignore', log, log], detached: true }
     const databaseUrl = `postgres://bazaar@${this.#gatewayIp}:5432/shop`
     const args = ['up', '--host', '0.0.0.0', '--port', `${shopPort}`, '--restock', 'off', '--database', databaseUrl]
-    spawn(
-      'ip',
-      ['netns', 'exec', this.name, command, ...args, '--data', join(workDirectory, this.name)],
-      options,
-    ).unref()
+    args.push('--replicas', `${replicaCount}`, '--data', join(workDirectory, this.name))
+    spawn('ip', ['netns', 'exec', this.name, command, ...args], options).unref()
   }
 
   signal(signal: 'STOP' | 'CONT' | 'KILL'): void {
@@ -236,8 +237,10 @@ async function runClient(client: number): Promise<void> {
     while (!isStopped && !acknowledged.has(key)) {
       const response = await send('127.0.0.1', 'POST', '/orders', options)
       if (response.status === 200) recordOrder(key, JSON.parse(response.body).data.number)
-      else await sleep(20)
+      else await sleep(20 + pauseMs)
     }
+
+    await sleep(Math.random() * 2 * pauseMs)
   }
 }
 
@@ -290,7 +293,7 @@ async function injectFault({ name, begin, end }: Fault): Promise<number> {
   const successor = await waitFor('the standby takes over', () => activeNode !== failedNode && activeNode)
   const failoverMs = Math.round(performance.now() - startedAtMs)
   const countAfterFailover = acknowledged.size
-  await waitFor('orders resume', () => acknowledged.size > countAfterFailover + 500)
+  await waitFor('orders resume', () => acknowledged.size > countAfterFailover + ordersPerFault)
   end(failedNode)
 
   const gapMs = Math.round(longestGapMs)

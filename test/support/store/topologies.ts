@@ -46,7 +46,8 @@ export async function startTwoServersOnPostgres(t: Test, options: ShopServerOpti
   const database = await PostgresServer.create()
   t.teardown(() => database.destroy())
 
-  const servers = Array.from({ length: 2 }, () => createServer(t, options, ['--database', database.url]))
+  const args = ['--database', database.url, '--replicas', '1']
+  const servers = Array.from({ length: 2 }, () => createServer(t, options, args))
   for (const server of servers) await server.start()
 
   const findJobRunner = (): Promise<ShopServer> =>
