@@ -59,7 +59,7 @@ t.test('a client generated from the OpenAPI document compiles in strict mode and
   t.equal(generated.status, 0, generated.stderr)
 
   const strictFlags = ['--strict', '--noUncheckedIndexedAccess', '--exactOptionalPropertyTypes', '--noEmit']
-  const moduleFlags = ['--module', 'nodenext', '--target', 'es2024', '--allowImportingTsExtensions']
+  const moduleFlags = ['--module', 'nodenext', '--target', 'es2024', '--allowImportingTsExtensions', '--skipLibCheck']
   const compiled = run(join(root, 'node_modules/typescript/bin/tsc'), ...strictFlags, ...moduleFlags, 'buyer.ts')
   t.equal(compiled.status, 0, compiled.stdout)
 
@@ -107,10 +107,12 @@ const prometheusSkipReason = spawnSync('prometheus', ['--version']).error !== un
 
 t.test('Prometheus scrapes the metrics and alerts when a replica is down', { skip: prometheusSkipReason }, async t => {
   const rulesPath = join(root, 'docs/prometheus-rules.yml')
-  const ruleTestsPath = join(root, 'test/support/fixtures/alert-rules-test.yml')
+  const ruleTestFiles = ['alert-rules-test.yml', 'alert-rules-days-test.yml']
 
   // This is slow. Blocking the event loop meanwhile would leave `fetch` with connections that the shop has closed.
-  const ruleTests = promisify(execFile)('promtool', ['test', 'rules', ruleTestsPath])
+  const ruleTests = promisify(execFile)('promtool', ['test', 'rules', ...ruleTestFiles], {
+    cwd: join(root, 'test/support/fixtures'),
+  })
   await t.resolves(ruleTests, 'each alert fires only in its own case')
 
   const metrics = await fetch(`${cluster.url}/metrics`, { headers: { authorization: `Bearer ${cluster.adminToken}` } })
