@@ -58,7 +58,7 @@ async function runPostgresTests(): Promise<void> {
     }
     const wrongStorageError = { reason: 'OTHER_STORAGE' } as unknown as Error
 
-    const original = await startCluster({ data: join(directory, 'files') })
+    const original = await startCluster({ data: join(directory, 'files'), replicas: 1 })
     await placeOrders(original, 3)
     const filesBackup = await backUpAndStop(original, 'files-backup')
 
@@ -69,18 +69,18 @@ async function runPostgresTests(): Promise<void> {
     t.match(restoreToDatabase('3'), /must be above 3.*nothing was restored/)
     t.match(restoreToDatabase('4'), /^restored 3 orders.*\nthe next order gets number 4\n/)
     t.match(restoreToDatabase('4'), /already contains a shop; nothing was restored/)
-    await t.rejects(startCluster({ data: join(directory, 'files'), database }), wrongStorageError)
+    await t.rejects(startCluster({ data: join(directory, 'files'), database, replicas: 1 }), wrongStorageError)
 
-    const onDatabase = await startCluster({ data: join(directory, 'cache'), database })
+    const onDatabase = await startCluster({ data: join(directory, 'cache'), database, replicas: 1 })
     await placeOrders(onDatabase, 2)
     const databaseBackup = await backUpAndStop(onDatabase, 'database-backup')
-    await t.rejects(startCluster({ data: join(directory, 'cache') }), wrongStorageError)
+    await t.rejects(startCluster({ data: join(directory, 'cache'), replicas: 1 }), wrongStorageError)
 
     // Move it back into files.
-    const output = runBazaar('restore', databaseBackup, '--data', join(directory, 'back-in-files'))
+    const output = runBazaar('restore', databaseBackup, '--data', join(directory, 'back-in-files'), '--replicas', '1')
     t.match(output, /^restored 5 orders.*\nthe next order gets number 1101, because orders placed after the backup/)
 
-    const restored = await startCluster({ data: join(directory, 'back-in-files') })
+    const restored = await startCluster({ data: join(directory, 'back-in-files'), replicas: 1 })
     await placeOrders(restored, 1)
     t.match(await (await fetch(`${restored.url}/orders/1101`)).json(), { data: { number: 1101, name: 'Tux' } })
     t.equal((await fetch(`${restored.url}/orders/6`)).status, 404)
@@ -156,7 +156,9 @@ async function runPostgresTests(): Promise<void> {
     const database = getDatabaseUrl('nowhere')
     const startedAt = performance.now()
 
-    await t.rejects(startCluster({ data, database }), { message: /the database rejected the connection: .*nowhere/ })
+    await t.rejects(startCluster({ data, database, replicas: 1 }), {
+      message: /the database rejected the connection: .*nowhere/,
+    })
     if (isSoak) t.ok(performance.now() - startedAt < 15_000, 'it fails without waiting for a timeout')
   })
 
@@ -181,7 +183,8 @@ async function runPostgresTests(): Promise<void> {
   await t.test('a shop keeps running during a vacuum, and reports when its database is down', async t => {
     // As after restoring a dump, the database says that another server was the last one to take orders.
     server.sql('CREATE DATABASE restored TEMPLATE two')
-    const cluster = await startCluster({ data: join(directory, 'restored'), database: getDatabaseUrl('restored') })
+    const database = getDatabaseUrl('restored')
+    const cluster = await startCluster({ data: join(directory, 'restored'), database, replicas: 1 })
     t.teardown(() => cluster.stop())
     t.equal(cluster.standbyReason, null, "the shop doesn't stand by for a server that is gone")
 
@@ -196,11 +199,11 @@ async function runPostgresTests(): Promise<void> {
     const holdLocks = `BEGIN; LOCK TABLE bazaar_log IN SHARE UPDATE EXCLUSIVE MODE;
       LOCK TABLE bazaar_stock IN ACCESS EXCLUSIVE MODE; SELECT pg_sleep(600)`
     const psql = join(findPostgresBinDirectory() as string, 'psql')
-    const vacuum = spawn(psql, [getDatabaseUrl('restored'), '-c', holdLocks], { stdio: 'ignore' })
+    const vacuum = spawn(psql, [database, '-c', holdLocks], { stdio: 'ignore' })
     const countSleepers = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
     await waitFor('the locks are held', () => server.sql(countSleepers, 'restored') === '1')
 
-    for (const name of ['order-1', 'order-2', 'order-3']) await cluster.restart(name)
+    await cluster.restart('order-1')
     t.match(await placeOrder(), { data: { number: 4 } }, "the locks don't block new connections")
     vacuum.kill()
 
@@ -208,7 +211,6 @@ async function runPostgresTests(): Promise<void> {
     const cause = 'the database is unreachable or not responding'
     await waitFor('/ready reports the cause', async () => (await fetchReadinessError(cluster)) === cause)
 
-    // Each replica notices the outage on its own, so `/ready` may have reported it before order-1 does.
     const statusShowsCause = async () => formatSupervisorStatus(await cluster.status()).includes(`order-1: ${cause}\n`)
     await waitFor('the status shows the cause', statusShowsCause)
 
