@@ -1,5 +1,5 @@
 import t from 'tap'
-import { matchFiles } from '../../packages/web/src/admin/images/match-files.ts'
+import { matchFiles } from '../src/admin/images/match-files.ts'
 
 const image = { id: 'a', url: '', thumbnailUrl: null, width: 1, height: 1 }
 

@@ -14,7 +14,7 @@ import {
   suggestRefundAmount,
   typeAmount,
   withReturns,
-} from '../../packages/web/src/admin/orders/refund-plan.ts'
+} from '../src/admin/orders/refund-plan.ts'
 
 /** Three records at 24.00 and shipping at 8.00, with a discount and tax. The records came to 62.95 and shipping to 8.38. */
 function createOrder(payment: object = {}, overrides: Partial<OrderDetails> = {}): OrderDetails {

@@ -9,15 +9,15 @@ import {
   removeOption,
   removeOptionValue,
   renameOptionValue,
-} from '../../packages/web/src/admin/products/editor/option-edits.ts'
-import { createPastedLink } from '../../packages/web/src/admin/products/editor/paste-link.ts'
+} from '../src/admin/products/editor/option-edits.ts'
+import { createPastedLink } from '../src/admin/products/editor/paste-link.ts'
 import {
   createProductForm,
   duplicateForm,
   type ProductForm,
   toListingFields,
-} from '../../packages/web/src/admin/products/editor/product-form.ts'
-import { moveInStoreOrder, sortByPosition } from '../../packages/web/src/admin/products/store-order.ts'
+} from '../src/admin/products/editor/product-form.ts'
+import { moveInStoreOrder, sortByPosition } from '../src/admin/products/store-order.ts'
 
 const listing: Listing = {
   id: 'shirt',
