@@ -1,7 +1,10 @@
-import axe from 'axe-core'
+import { readFileSync } from 'node:fs'
 import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { startChromium } from './chromium.ts'
+import { isSoak } from './soak.ts'
+
+const axeSource = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8')
 
 /** How long Playwright waits for an element or a navigation. It's only there to end a hang. */
 export const browserTimeoutMs = 90_000
@@ -55,13 +58,25 @@ export function pressButton(button: Locator): Promise<void> {
 
 /** Runs axe on the page. Injecting it with `evaluate` works despite the page's Content Security Policy. */
 export async function findAccessibilityViolations(page: Page, runOnly?: readonly string[]): Promise<string[]> {
-  const options = JSON.stringify({ resultTypes: ['violations'], runOnly })
+  const options = JSON.stringify({ resultTypes: ['violations'], runOnly, selectors: false })
 
   // Loading axe takes longer than checking some views, so it's loaded once per page.
-  if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source)
+  if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axeSource)
 
-  const results = await page.evaluate(`axe.run(${options})`)
-  const { violations } = results as { violations: { id: string; impact: string; nodes: { html: string }[] }[] }
+  return page.evaluate(`axe.run(${options}).then(({ violations }) =>
+    violations.map(({ id, nodes }) => id + ': ' + nodes.map(({ html }) => html).join(' ')),
+  )`)
+}
 
-  return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
+/** Delays each of the page's orders, except in a soak. At full speed, its load test would starve the other tests. */
+export async function slowDownOrders(page: Page): Promise<void> {
+  if (isSoak) return
+
+  await page.evaluate(`{
+    const send = window.fetch
+    window.fetch = async (url, options) => {
+      if (String(url).endsWith('orders')) await new Promise(resolve => setTimeout(resolve, 100))
+      return send(url, options)
+    }
+  }`)
 }

@@ -5,7 +5,13 @@ import { startCluster } from '@bazaar/cluster'
 import type { OrderWithBuyer } from '@bazaar/contract/buyer'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import {
+  browserErrors,
+  findAccessibilityViolations,
+  launchBrowser,
+  openPage,
+  slowDownOrders,
+} from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
 import { readFilesBelow } from '../support/store/plain-text.ts'
 import { waitFor } from '../support/wait.ts'
@@ -214,6 +220,7 @@ t.test('every view passes axe and fits the width of a phone', async t => {
 
 t.test('killing the leader from the admin loses no orders, and the next order succeeds', async () => {
   await openSection(page, 'Replicas')
+  await slowDownOrders(page)
   await page.getByRole('button', { name: 'Start load test' }).click()
   await page.getByText(/^[\d,]+ to verify$/).waitFor()
 

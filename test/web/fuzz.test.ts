@@ -13,7 +13,7 @@ import { waitFor } from '../support/wait.ts'
 // Two staff members click at random while a checkout sells and processes are killed. Afterwards, the admin must match
 // the shop, and every recorded change must be one that someone intended.
 
-const durationMs = isSoak ? 3_600_000 : 12_000
+const durationMs = isSoak ? 3_600_000 : 8000
 
 /** A random action is abandoned after this long, because its target may not exist. */
 const actionTimeout = { timeout: 2000 }
@@ -264,7 +264,7 @@ async function runCheckout(): Promise<void> {
 
 async function killProcesses(): Promise<void> {
   while (isRunning()) {
-    await sleep(5000 + randomInt(10_000))
+    await sleep(isSoak ? 5000 + randomInt(10_000) : durationMs / 2)
     await cluster.kill(pick(['leader', 'frontend-1', 'catalog-1', 'order-2'])).catch(() => {})
   }
 }

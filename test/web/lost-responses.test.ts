@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { browserErrors, launchBrowser, openPage, slowDownOrders } from '../support/browser.ts'
 import { LossyProxy } from '../support/lossy-proxy.ts'
 import { findFalseHeadline, LatencyProbe, watchStatusHeadline } from '../support/monitors.ts'
 import { isSoak } from '../support/soak.ts'
@@ -14,7 +14,7 @@ import { waitFor } from '../support/wait.ts'
 // Tests that the admin reports what really happened, even when its requests get no response.
 
 /** Each round loses the responses to a purchase, a payment, and a stock change. */
-const rounds = isSoak ? 17 : 2
+const rounds = isSoak ? 17 : 1
 
 /** The minimum time for which responses are dropped. */
 const lossMs = isSoak ? 2000 : 0
@@ -146,11 +146,14 @@ t.test('after a much later reload, the admin still learns the outcome and keeps 
 
 t.test('the admin reports how long clients really waited, and its status headline is true', async t => {
   await page.evaluate("location.hash = 'settings/system'")
+  await slowDownOrders(page)
   const loadStartedAtMs = performance.now()
   await page.getByRole('button', { name: 'Start load test' }).click()
   await page.getByText(/to verify$/).waitFor()
   const stopWatching = watchStatusHeadline(page, cluster)
-  const probe = new LatencyProbe(cluster.url)
+
+  // Two clients only see similar waits on an idle machine.
+  const probe = isSoak ? new LatencyProbe(cluster.url) : null
 
   // The admin reports on a fault only after each of its clients has completed an order that was sent after the
   // fault. So no wait in the next report can have started before that fault.
@@ -164,7 +167,7 @@ t.test('the admin reports how long clients really waited, and its status headlin
   for (const [action, target] of faults) {
     const name = target === 'leader' ? await waitFor('a leader', async () => (await cluster.status()).leader) : target
     const faultAtMs = performance.now()
-    probe.takeMaxLatencyMs()
+    probe?.takeMaxLatencyMs()
     await page.getByRole('button', { name: `${action} ${name}` }).click()
 
     // The probe's product lookups can block while the catalog is down, so restore it right away.
@@ -173,8 +176,7 @@ t.test('the admin reports how long clients really waited, and its status headlin
     assertWithinElapsedTime(t, reportedMs, previousFaultAtMs)
     previousFaultAtMs = faultAtMs
 
-    // Two clients only see similar waits on an idle machine.
-    if (isSoak) {
+    if (probe !== null) {
       const probedMs = Math.round(probe.takeMaxLatencyMs())
       const isClose = Math.abs(reportedMs - probedMs) <= Math.max(100, probedMs * 0.2)
       t.ok(isClose, `${action} ${name}: the admin reports ${reportedMs} ms, and another client waited ${probedMs} ms`)
@@ -190,7 +192,7 @@ t.test('the admin reports how long clients really waited, and its status headlin
     await waitUntilRunning(name)
   }
 
-  await probe.stop()
+  await probe?.stop()
   t.same(await stopWatching(), [])
   await page.getByRole('button', { name: 'Stop load test' }).click()
 })

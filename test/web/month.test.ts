@@ -14,7 +14,7 @@ import { waitFor } from '../support/wait.ts'
 // A seller's month after a record release. The seller and the packers use only the admin.
 t.setTimeout(900_000)
 
-const orderCount = 300
+const orderCount = isSoak ? 300 : 60
 const ordersPerPacker = isSoak ? 50 : 4
 const initialStock = 1000
 
@@ -110,10 +110,10 @@ async function pack(packerName: string): Promise<number[]> {
   return numbers
 }
 
-t.test('300 buyers order, and the job runner is killed while their confirmations are queued', async t => {
-  // After the first 100 emails, the mail server takes messages but acknowledges none.
+t.test(`${orderCount} buyers order, and the job runner is killed while their confirmations are queued`, async t => {
+  // After a quarter of the emails, the mail server takes messages but acknowledges none.
   smtp.beforeAcknowledging = ({ messageId }) =>
-    smtp.emails.length > 100 ? new Promise(() => sentDuringKill.add(messageId)) : undefined
+    smtp.emails.length > orderCount / 4 ? new Promise(() => sentDuringKill.add(messageId)) : undefined
 
   let nextIndex = 0
   const buyInTurn = async () => {

@@ -12,7 +12,7 @@ useMiddayTimeZone()
 const browser = await launchBrowser()
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
-await store.start()
+await store.start('--replicas', '1')
 await store.open({ contactEmail: 'merch@example.org' })
 
 const longTitle = 'Night Trains LP, limited red vinyl with a signed lyric sheet and a fold-out tour poster'

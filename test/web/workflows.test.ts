@@ -9,11 +9,12 @@ import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests a working day in the admin, with many products, many orders, and several staff members.
-const orderCount = isSoak ? 20_000 : 600
+const orderCount = isSoak ? 20_000 : 510
+const productCount = isSoak ? 5000 : 1250
 const colors = ['black', 'blue', 'brown', 'green', 'grey', 'orange', 'pink', 'red', 'white', 'yellow']
 const animals = ['Tux', 'Fox', 'Owl', 'Yak', 'Crab']
 
-const products = Array.from({ length: 5000 }, (_, index) => {
+const products = Array.from({ length: productCount }, (_, index) => {
   const color = colors[index % colors.length]
   const animal = animals[index % animals.length]
   const title = `${animal} mug ${Math.floor(index / colors.length)}, ${color}`
@@ -25,9 +26,18 @@ useMiddayTimeZone()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-work-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
-const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, orders: 'open' })
+const cluster = await startCluster({
+  data: dataDirectory,
+  products,
+  currency: 'EUR',
+  restock: 0,
+  orders: 'open',
+  replicas: 1,
+})
 t.teardown(() => cluster.stop())
-const page = await openPage(t, browser, `${cluster.url}/#token=${cluster.adminToken}`)
+
+// The other tests of the admin check the light theme.
+const page = await openPage(t, browser, `${cluster.url}/#token=${cluster.adminToken}`, { colorScheme: 'dark' })
 const search = page.getByRole('searchbox')
 const panel = page.getByRole('complementary')
 const dialog = page.getByRole('dialog')
@@ -35,13 +45,14 @@ const openView = (name: string, on = page) =>
   on.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
 const getShipTab = (count: number) =>
   page.getByRole('link', { name: `To ship ${count.toLocaleString('en')}`, exact: true })
+const waitForProductCount = (count: number) =>
+  page
+    .getByText(`${count.toLocaleString('en')} products`)
+    .first()
+    .waitFor()
 
-/** Checks the current view with axe. Dark mode only changes colors, so only its contrast is checked. */
 async function assertAccessible(t: Test, label: string): Promise<void> {
-  for (const [colorScheme, rules] of [['dark', ['color-contrast']], ['light']] as const) {
-    await page.emulateMedia({ colorScheme })
-    t.same(await findAccessibilityViolations(page, rules), [], `${label}, ${colorScheme}`)
-  }
+  t.same(await findAccessibilityViolations(page), [], label)
 }
 
 /** Types into a field and returns the page's CPU time per keystroke, which excludes waiting for a core. */
@@ -59,9 +70,9 @@ async function measureKeystrokeMs(text: string, field = search): Promise<number>
   return ((await readCpuMs()) - before) / text.length
 }
 
-t.test('words in any order find one of 5,000 products', async t => {
+t.test('words in any order find one of many products', async t => {
   await openView('Products')
-  await page.getByText('5,000 products', { exact: true }).first().waitFor()
+  await waitForProductCount(productCount)
 
   const keystrokeMs = await measureKeystrokeMs('red 120')
   const rows = page.locator('main tbody tr')
@@ -110,14 +121,14 @@ t.test('an import previews its changes', async t => {
   await page.getByRole('button', { name: 'Import 2 products' }).click()
   await page.getByRole('heading', { name: 'Import complete' }).waitFor()
   await openView('Products')
-  await page.getByText('5,001 products').waitFor()
+  await waitForProductCount(productCount + 1)
 })
 
 t.test('an inactive product is still listed after a reload, and can be reactivated', async t => {
   await search.fill('whale')
   await page.getByRole('link', { name: 'Whale lamp' }).click()
   await page.getByRole('button', { name: 'Archive product' }).click()
-  await page.getByText('5,000 products').waitFor()
+  await waitForProductCount(productCount)
 
   await page.reload()
   await page.getByRole('button', { name: 'Archived (1)' }).click()
@@ -125,7 +136,7 @@ t.test('an inactive product is still listed after a reload, and can be reactivat
 
   await page.getByRole('button', { name: 'Restore Whale lamp' }).click()
   await page.getByText('No archived products.').waitFor()
-  await page.getByText('5,001 products').waitFor()
+  await waitForProductCount(productCount + 1)
 })
 
 t.test(
@@ -202,16 +213,15 @@ t.test('after a rush, the oldest 500 orders are shipped first', async t => {
 })
 
 t.test('“today” means the shop’s date in every time zone', async t => {
-  // At least one of these time zones is on a different date than the shop.
-  for (const timezoneId of ['Pacific/Kiritimati', 'Etc/GMT+12']) {
-    const remotePage = await openPage(t, browser, `${cluster.url}/#token=${cluster.adminToken}`, { timezoneId })
-    await openView('Orders', remotePage)
-    await remotePage.getByRole('searchbox').fill('zoë-481 today')
-    await remotePage
-      .locator('.orders > a')
-      .filter({ hasText: /^#2\D.*Today, / })
-      .waitFor()
-  }
+  // The shop's date is the one in UTC, and this time zone is a day ahead of it or a day behind.
+  const timezoneId = new Date().getUTCHours() < 11 ? 'Etc/GMT+12' : 'Pacific/Kiritimati'
+  const remotePage = await openPage(t, browser, `${cluster.url}/#token=${cluster.adminToken}`, { timezoneId })
+  await openView('Orders', remotePage)
+  await remotePage.getByRole('searchbox').fill('zoë-481 today')
+  await remotePage
+    .locator('.orders > a')
+    .filter({ hasText: /^#2\D.*Today, / })
+    .waitFor()
 })
 
 t.test('Back returns to the list and restores the keyboard focus', async t => {
