@@ -20,6 +20,12 @@ const isPackageBuild = process.argv.includes('--package')
 // esbuild inherits this soft limit. Without it, a build beside a running shop takes more memory than a t2.micro has.
 process.env.GOMEMLIMIT ??= '256MiB'
 
+// esbuild prints its own errors. Callers show only the end of the output, where a stack trace would take their place.
+process.on('uncaughtException', error => {
+  if (error.errors === undefined) console.error(error)
+  process.exit(1)
+})
+
 const sharedOptions = {
   ...programOptions,
   outdir: stagingDirectory,
