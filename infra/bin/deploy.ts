@@ -1,36 +1,3 @@
-import { type DeployOptions, parseDeployOptions } from '@bazaar/cli/deploy'
-import { CommandLineError, exitCodes, promptUser } from '@bazaar/cli/terminal'
-import { deploy } from '../lib/deploy/deploy.ts'
-import { loadDeployment } from '../lib/deploy/deployment.ts'
-import { destroy } from '../lib/deploy/destroy.ts'
-import { DeployError } from '../lib/deploy/error.ts'
-import { createSignInLink } from '../lib/deploy/login.ts'
-import { backUpToSnapshot, restoreFromSnapshot } from '../lib/deploy/snapshots.ts'
-import { benchmarkDeployment, printDeploymentStatus, printInstanceLogs } from '../lib/deploy/status.ts'
+import { runDeployCommand } from '../lib/deploy/command.ts'
 
-try {
-  process.exitCode = await runCommand(parseDeployOptions(process.argv.slice(2)))
-} catch (error) {
-  const isUsageError = error instanceof CommandLineError
-  // Expected errors are printed as their message. Any other error is a bug, and is printed with its stack trace.
-  console.error(isUsageError || error instanceof DeployError ? `bazaar: ${error.message}` : error)
-  process.exitCode = isUsageError ? exitCodes.usage : exitCodes.failed
-}
-
-async function runCommand(options: DeployOptions): Promise<number> {
-  const deployment = await loadDeployment(options)
-  const prompt: typeof promptUser = options.yes ? async () => null : promptUser
-  const commands = {
-    deploy: () => deploy(deployment, 'any', prompt),
-    update: () => deploy(deployment, 'existing', prompt),
-    status: () => printDeploymentStatus(deployment),
-    login: () => createSignInLink(deployment, prompt),
-    logs: () => printInstanceLogs(deployment, options.lines),
-    backup: () => backUpToSnapshot(deployment),
-    restore: () => restoreFromSnapshot(deployment, options.commandArgs[0], prompt),
-    bench: () => benchmarkDeployment(deployment, options.commandArgs),
-    destroy: () => destroy(deployment, options),
-  }
-
-  return commands[options.command]()
-}
+process.exitCode = await runDeployCommand(process.argv.slice(2))

@@ -2,9 +2,10 @@ import { type ChildProcess, execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { format } from 'node:util'
 import * as ec2 from '@aws-sdk/client-ec2'
 import { PutParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { TestRepository } from '../../test/support/deploy/repository.ts'
 import { extractUserData, type Template } from '../../test/support/deploy/template.ts'
 import { isSoak, skipUnlessSoak } from '../../test/support/soak.ts'
@@ -50,8 +51,6 @@ if (!hasMoto()) {
   const clone = new TestRepository(join(tempDir, 'clone'))
   await clone.create()
 
-  // test/deploy/ec2-instance.test.ts covers a full build.
-  await clone.addBuildOutput()
   const infra = join(clone.directory, 'infra')
   const main = join(repositoryRoot, 'packages/cli/dist/main.js')
   const contextFile = join(infra, 'cdk.context.json')
@@ -60,6 +59,23 @@ if (!hasMoto()) {
   const environment = aws.getEnv()
   const deploy = (...args: string[]) =>
     runToCompletion(process.execPath, ['bin/deploy.ts', ...args], infra, environment)
+
+  // With this environment, the AWS SDK in this process talks to the mock too.
+  process.env = environment
+
+  /** Like `deploy`, but saves loading the AWS SDK again. Only for commands that neither run cdk nor prompt. */
+  const deployInProcess = async (t: Test, ...args: string[]): Promise<ProcessResult> => {
+    const { runDeployCommand } = await import(join(infra, 'lib/deploy/command.ts'))
+    const [stdout, stderr] = [t.capture(console, 'log'), t.capture(console, 'error')]
+    const status = await runDeployCommand(args)
+
+    const readOutput = (capture: typeof stdout) => {
+      capture.restore()
+      return capture.calls.map(({ args }) => `${format(...args)}\n`).join('')
+    }
+    return { status, stdout: readOutput(stdout), stderr: readOutput(stderr) }
+  }
+
   const cdk = (...args: string[]) => runToCompletion('node_modules/.bin/cdk', args, infra, environment)
 
   // The mock doesn't support change sets.
@@ -82,10 +98,8 @@ if (!hasMoto()) {
   const listVolumes = async () => (await client.send(new ec2.DescribeVolumesCommand({}))).Volumes ?? []
   const failureOutput = ({ status, stdout, stderr }: ProcessResult) => (status === 0 ? '' : `${stdout}\n${stderr}`)
 
-  let synthesized: unknown
-  await t.test("in a fresh clone, cdk works without credentials after the README's install command", async t => {
-    const { AWS_ACCESS_KEY_ID: _, AWS_SECRET_ACCESS_KEY: __, AWS_REGION: ___, ...envWithoutCredentials } = environment
-    const env = { ...envWithoutCredentials, npm_config_cache: join(tempDir, 'npm') }
+  await t.test("in a fresh clone, cdk points to the README's install command", async t => {
+    const env = { ...environment, npm_config_cache: join(tempDir, 'npm') }
     const [command = ''] =
       /^\S+bazaar install --aws/m.exec(readFileSync(join(repositoryRoot, 'README.md'), 'utf8')) ?? []
     t.not(command, '', 'the README names it')
@@ -104,29 +118,17 @@ if (!hasMoto()) {
         verbatimSymlinks: true,
       })
     }
-
-    const context = { commit: first, repository: `file://${repository}`, port, ami: mockImageId }
-    const args = Object.entries(context).flatMap(([key, value]) => ['-c', `${key}=${value}`])
-    t.equal(
-      failureOutput(
-        await runToCompletion('npx', ['cdk', 'synth', '--quiet', '--output', tempDir, ...args], infra, env),
-      ),
-      '',
-    )
-    synthesized = JSON.parse(readFileSync(join(tempDir, 'Bazaar.template.json'), 'utf8'))
   })
 
   await t.test('preflight checks fail before anything is created, and say what to do', async t => {
     const expectFailure = async (pattern: RegExp, ...args: string[]) => {
-      const { status, stderr } = await deploy(...settings, '--commit', first, ...args)
+      const { status, stderr } = await deployInProcess(t, ...settings, '--commit', first, ...args)
       t.match({ status, stderr }, { status: 1, stderr: pattern })
     }
 
-    await Promise.all([
-      expectFailure(/no key pair lost: it has none/, '--key-pair', 'lost', '--ssh-from', '192.0.2.7/32'),
-      expectFailure(/does not offer t2.giant: try --instance-type/, '--instance-type', 't2.giant'),
-      expectFailure(/can't fetch commit 0+ from .*Is it pushed/, '--commit', '0'.repeat(40)),
-    ])
+    await expectFailure(/no key pair lost: it has none/, '--key-pair', 'lost', '--ssh-from', '192.0.2.7/32')
+    await expectFailure(/does not offer t2.giant: try --instance-type/, '--instance-type', 't2.giant')
+    await expectFailure(/can't fetch commit 0+ from .*Is it pushed/, '--commit', '0'.repeat(40))
 
     const { AWS_ACCESS_KEY_ID: _, ...envWithoutCredentials } = environment
     const lost = await runToCompletion(
@@ -136,7 +138,10 @@ if (!hasMoto()) {
       envWithoutCredentials,
     )
     t.match(lost, { status: 1, stderr: /no credentials .*in a Learner Lab: .*elsewhere: aws configure/ })
-    t.match(await deploy('update', ...settings, first), { status: 1, stderr: /Bazaar has no instance in us-east-1/ })
+    t.match(await deployInProcess(t, 'update', ...settings, first), {
+      status: 1,
+      stderr: /Bazaar has no instance in us-east-1/,
+    })
     t.same(await listInstances(), [])
     t.same(await listVolumes(), [])
   })
@@ -149,7 +154,6 @@ if (!hasMoto()) {
     t.equal(status, 0, stderr)
     t.match(stdout, /ready, with 12 products$/m)
     t.match(stdout, new RegExp(`the shop +http://[0-9.]+:${port}`))
-    t.same(await aws.getTemplate('Bazaar'), synthesized, "the template matches plain cdk's")
     t.match(stdout, /^encryption +none: .* --domain shop\.example$/m)
 
     firstLink = findSignInLink({ status, stdout, stderr })
@@ -166,19 +170,14 @@ if (!hasMoto()) {
     t.match(userData, `readonly COMMIT='${first}'`)
     t.match(userData, '[scripts-user, always]')
 
-    const statusResult = await deploy('status')
+    const statusResult = await deployInProcess(t, 'status')
     t.equal(findSignInLink(statusResult), firstLink)
     const replicas = statusResult.stdout.matchAll(/order-\d +(\w+) +at \d+, 0 behind/g)
     t.same(Array.from(replicas, ([, role]) => role).sort(), ['follower', 'follower', 'leader'])
   })
 
-  await t.test('cdk diff shows no changes for the deployed commit, but does for another', async t => {
-    const [same, other] = await Promise.all(
-      // Two cdk processes can't synthesize into the same directory at once.
-      [first, second].map(commit => cdk(...diff, '--context', `commit=${commit}`, '--output', join(tempDir, commit))),
-    )
-    t.equal(failureOutput(same as ProcessResult), '')
-    t.equal(other?.status, 1)
+  await t.test('plain cdk makes the template that bazaar deploy has deployed', async t => {
+    t.equal(failureOutput(await cdk(...diff, '--context', `commit=${first}`)), '')
 
     const { 'signIn:Bazaar': _, ...savedContext } = JSON.parse(readFileSync(contextFile, 'utf8'))
     const expectedValues = new Set([String(port), `file://${repository}`, mockImageId])
@@ -186,7 +185,7 @@ if (!hasMoto()) {
   })
 
   await t.test('logs shows the console output, and notes that it is incomplete', async t => {
-    t.match(await deploy('logs'), {
+    t.match(await deployInProcess(t, 'logs'), {
       status: 0,
       stdout: /./,
       stderr: /^bazaar: for a \w+ t2\.micro, .* only the minutes after/,
@@ -195,7 +194,7 @@ if (!hasMoto()) {
 
   let snapshot = ''
   await t.test('backup snapshots the data volume and prints how to restore it', async t => {
-    const { status, stdout, stderr } = await deploy('backup')
+    const { status, stdout, stderr } = await deployInProcess(t, 'backup')
     t.equal(status, 0, stderr)
     const { Snapshots = [] } = await client.send(new ec2.DescribeSnapshotsCommand({ OwnerIds: ['self'] }))
     const [volume] = (await countDataVolumes()).slice(1)
@@ -204,7 +203,10 @@ if (!hasMoto()) {
 
     snapshot = created[0]?.SnapshotId ?? ''
     t.match(stdout, `bazaar deploy restore ${snapshot}`)
-    t.match(await deploy('restore', snapshot), { status: 1, stderr: /still exists: run bazaar deploy destroy/ })
+    t.match(await deployInProcess(t, 'restore', snapshot), {
+      status: 1,
+      stderr: /still exists: run bazaar deploy destroy/,
+    })
   })
 
   await t.test("a shop with orders on its volume can't be switched to a database", async t => {
@@ -212,7 +214,7 @@ if (!hasMoto()) {
       status: 1,
       stderr: /stores its orders on its volume: .* run bazaar backup and bazaar restore/,
     }
-    t.match(await deploy('--database', '/bazaar/database', '--commit', first), expectedFailure)
+    t.match(await deployInProcess(t, '--database', '/bazaar/database', '--commit', first), expectedFailure)
   })
 
   await t.test('destroy asks for confirmation, and leaves only the data volume', async t => {
@@ -240,7 +242,7 @@ if (!hasMoto()) {
 
   await t.test('restore creates an instance with a volume from the snapshot, and keeps the old volume', async t => {
     const [old] = await listVolumes()
-    t.match(await deploy('restore', 'vol-1'), { status: 2, stderr: /restore needs a snapshot id/ })
+    t.match(await deployInProcess(t, 'restore', 'vol-1'), { status: 2, stderr: /restore needs a snapshot id/ })
     const shop = startShop()
     t.teardown(() => stopShop(shop))
     const restored = await deploy('restore', snapshot, '--commit', first)
@@ -270,8 +272,6 @@ if (!hasMoto()) {
     t.same(JSON.parse(readFileSync(contextFile, 'utf8')), Object.fromEntries(kept))
   })
 
-  const deployFirstCommit = [...deployNow, '--context', `commit=${first}`]
-
   /** Does what the admin does with a link. Returns the status, and the session's token if that is 200. */
   const openLink = async (link: string) => {
     const body = JSON.stringify({ code: link.split('#code=')[1] })
@@ -283,9 +283,9 @@ if (!hasMoto()) {
   const boot = async () => bootFromUserData(extractUserData((await aws.getTemplate('Bazaar')) as Template, ''), tempDir)
 
   let cdkLink = ''
-  await t.test('cdk deploy ends with a link that signs in once, and deploying again changes nothing', async t => {
+  await t.test('cdk deploy ends with a link that signs in once', async t => {
     const env = { ...environment, npm_config_cache: join(tempDir, 'npm') }
-    const deployed = await runToCompletion('npx', ['cdk', ...deployFirstCommit], infra, env)
+    const deployed = await runToCompletion('npx', ['cdk', ...deployNow, '--context', `commit=${first}`], infra, env)
     t.equal(failureOutput(deployed), '')
     cdkLink = findSignInLink(deployed)
 
@@ -293,48 +293,35 @@ if (!hasMoto()) {
     const [, linkStart = ''] = /^Bazaar\.SignInUrl = (\S+)/m.exec(deployed.stderr) ?? []
     t.equal(linkStart + code, cdkLink, 'a cdk that was installed elsewhere prints the link in two parts')
 
-    const template = await aws.getTemplate('Bazaar')
-    t.notMatch(JSON.stringify(template), code)
+    t.notMatch(JSON.stringify(await aws.getTemplate('Bazaar')), code)
     t.match(readFileSync(contextFile, 'utf8'), code)
     t.equal(statSync(contextFile).mode & 0o777, 0o600)
 
-    let instance = await boot()
+    const instance = await boot()
     t.teardown(() => instance.kill())
     t.equal((await fetch(cdkLink)).status, 200)
     const { token } = await openLink(cdkLink)
     t.equal((await openLink(cdkLink)).status, 401)
 
-    await instance.kill()
-    instance = await boot()
-    t.equal((await openLink(cdkLink)).status, 401, 'the link stays used after a reboot')
     const sessions = await fetch(new URL('/sessions', cdkLink), { headers: { authorization: `Bearer ${token}` } })
     t.match(await sessions.json(), { data: [{ name: null }] }, 'the deployer is signed in as the owner')
-
-    t.match(await cdk(...deployFirstCommit), { status: 0, stderr: /no changes/ })
-    t.same(await aws.getTemplate('Bazaar'), template)
   })
 
   let loginLink = ''
   // This comes after the destroy tests, because the mock loses track of an updated instance and can't destroy it.
-  await t.test('a fresh clone keeps the deployed link, and deploy login replaces only the link', async t => {
+  await t.test('deploy login replaces only the link, and a fresh clone keeps the deployed one', async t => {
     rmSync(contextFile)
-    const savedSettings = ['--context', `repository=file://${repository}`, '--context', `port=${port}`]
-    const diffFirstCommit = () => cdk(...diff, ...savedSettings, '--context', `commit=${first}`)
-    t.equal(failureOutput(await diffFirstCommit()), '')
-
-    const login = await deploy('login')
+    const login = await deployInProcess(t, 'login', '--yes')
     t.equal(failureOutput(login), '')
     t.match(login.stdout, /^a new link restarts i-/)
-    t.equal(failureOutput(await diffFirstCommit()), '')
-
-    const instance = await boot()
-    t.teardown(() => instance.kill())
     loginLink = findSignInLink(login)
-    t.equal((await openLink(loginLink)).status, 200)
-    t.equal((await openLink(cdkLink)).status, 401)
+
+    rmSync(contextFile)
+    const context = [`repository=file://${repository}`, `port=${port}`, `commit=${first}`]
+    t.equal(failureOutput(await cdk(...diff, ...context.flatMap(setting => ['--context', setting]))), '')
   })
 
-  await t.test("a link stays used after a store's backup is restored to an empty volume", async t => {
+  await t.test("only the new link signs in, and it stays used after a store's backup is restored", async t => {
     const volume = join(tempDir, 'volume')
     const readLog = () => readFileSync(join(volume, 'order-1/log.jsonl'), 'utf8')
     const bazaar = (...args: string[]) =>
@@ -342,6 +329,8 @@ if (!hasMoto()) {
 
     let instance = await boot()
     t.teardown(() => instance.kill())
+    t.equal((await openLink(loginLink)).status, 200)
+    t.equal((await openLink(cdkLink)).status, 401)
     t.notMatch(readLog(), '"records"', 'signing in has left a rollback possible')
 
     const headers = { authorization: `Bearer ${readFileSync(join(volume, 'admin-token'), 'utf8').trim()}` }

@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url'
 export const repositoryRoot = fileURLToPath(new URL('../..', import.meta.url))
 export const region = 'us-east-1'
 export const mockImageId = 'ami-0123456789abcdef0'
-const registry = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).stdout.trim()
 const startTimeoutMs = 300_000
 
 /** The mock's only image: an Ubuntu release, as Canonical describes it. */
@@ -32,12 +31,15 @@ export interface ProcessResult {
 }
 
 export function hasMoto(): boolean {
-  return spawnSync('python3', ['-c', 'import moto.server, flask'], { stdio: 'ignore' }).status === 0
+  // Importing moto would take seconds.
+  const script = 'from importlib.util import find_spec; assert find_spec("moto") and find_spec("flask")'
+  return spawnSync('python3', ['-c', script], { stdio: 'ignore' }).status === 0
 }
 
 /** A mock of AWS (moto) on a loopback port. It starts without any resources. */
 export class MockAws {
   readonly #server: ChildProcess
+  readonly #registry = spawnSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).stdout.trim()
   readonly url: string
 
   private constructor(server: ChildProcess, url: string) {
@@ -71,7 +73,7 @@ export class MockAws {
       TMPDIR: process.env.TMPDIR,
       NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
       // Otherwise, each command would run npm to look it up.
-      npm_config_registry: registry,
+      npm_config_registry: this.#registry,
       // Validation takes three quarters of the synthesis time, and template.test.ts covers it.
       CDK_VALIDATION: 'false',
       AWS_ENDPOINT_URL: this.url,

@@ -1,0 +1,39 @@
+import { type DeployOptions, parseDeployOptions } from '@bazaar/cli/deploy'
+import { CommandLineError, exitCodes, promptUser } from '@bazaar/cli/terminal'
+import { deploy } from './deploy.ts'
+import { loadDeployment } from './deployment.ts'
+import { destroy } from './destroy.ts'
+import { DeployError } from './error.ts'
+import { createSignInLink } from './login.ts'
+import { backUpToSnapshot, restoreFromSnapshot } from './snapshots.ts'
+import { benchmarkDeployment, printDeploymentStatus, printInstanceLogs } from './status.ts'
+
+/** Runs `bazaar deploy` with these arguments, and returns its exit code. */
+export async function runDeployCommand(argv: readonly string[]): Promise<number> {
+  try {
+    return await runCommand(parseDeployOptions(argv))
+  } catch (error) {
+    const isUsageError = error instanceof CommandLineError
+    // Expected errors are printed as their message. Any other error is a bug, and is printed with its stack trace.
+    console.error(isUsageError || error instanceof DeployError ? `bazaar: ${error.message}` : error)
+    return isUsageError ? exitCodes.usage : exitCodes.failed
+  }
+}
+
+async function runCommand(options: DeployOptions): Promise<number> {
+  const deployment = await loadDeployment(options)
+  const prompt: typeof promptUser = options.yes ? async () => null : promptUser
+  const commands = {
+    deploy: () => deploy(deployment, 'any', prompt),
+    update: () => deploy(deployment, 'existing', prompt),
+    status: () => printDeploymentStatus(deployment),
+    login: () => createSignInLink(deployment, prompt),
+    logs: () => printInstanceLogs(deployment, options.lines),
+    backup: () => backUpToSnapshot(deployment),
+    restore: () => restoreFromSnapshot(deployment, options.commandArgs[0], prompt),
+    bench: () => benchmarkDeployment(deployment, options.commandArgs),
+    destroy: () => destroy(deployment, options),
+  }
+
+  return commands[options.command]()
+}
