@@ -50,6 +50,7 @@ const errors: string[] = []
 
 function startProgram(program: string, port: number): ChildProcess {
   const env = {
+    NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
     PORT: String(port),
     BAZAAR_URL: cluster.url,
     BAZAAR_TOKEN: cluster.adminToken,

@@ -23,7 +23,7 @@ t.test(
 
     // Startup sends more requests than this rate limit allows, which works because they use the admin token.
     const { cert: tlsCert, key: tlsKey } = createSelfSignedCertificate(directory, 'shop.example')
-    const cluster = await startCluster({ data: join(directory, 'data'), tlsCert, tlsKey, rateLimit: 1 })
+    const cluster = await startCluster({ data: join(directory, 'data'), replicas: 1, tlsCert, tlsKey, rateLimit: 1 })
     t.teardown(() => cluster.stop())
     t.match(cluster.url, /^https:/)
 

@@ -284,9 +284,9 @@ await t.test('receivers get every change, signed and in order, while the leader 
 
       const data = join(directory, name)
       const previousCount = healthy.accepted.length
-      await bazaar(['restore', join(directory, 'copy'), ...args], data)
+      await bazaar(['restore', join(directory, 'copy'), '--replicas', '1', ...args], data)
       for (const file of ['hooks.json', 'hooks-state.json']) copyFileSync(join(cluster.data, file), join(data, file))
-      currentCluster = await startCluster({ data, restock: 0 })
+      currentCluster = await startCluster({ data, replicas: 1, restock: 0 })
 
       const restored = createClient(currentCluster)
       t.teardown(currentCluster.stop)

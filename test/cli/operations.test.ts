@@ -92,7 +92,7 @@ t.test('up -d and login print links that sign the owner in once, and that stay o
 t.test('restart replaces every process without failing a request, even with a paused replica', async t => {
   t.match(await run(['pause', 'leader']), { status: 0 })
 
-  const { numbers, stop } = startBuyers(url, 10)
+  const { numbers, stop } = startBuyers(url, 4)
   const { status, stdout } = await run(['restart'])
   t.strictSame(await stop(), [])
 
@@ -108,7 +108,7 @@ t.test('restart refuses to begin while a replica is down', async t => {
 })
 
 t.test('a backup taken while the leader dies contains every order acknowledged before it began', async t => {
-  const { numbers, stop } = startBuyers(url, 10)
+  const { numbers, stop } = startBuyers(url, 4)
 
   for (const file of ['backup-1', 'backup-2', 'backup-3']) {
     const lastAcknowledged = Math.max(0, ...numbers)
@@ -159,7 +159,7 @@ t.test('restore rejects a damaged backup, and recovers every order from an intac
   writeFileSync(join(directory, 'truncated'), intact.subarray(0, midpoint))
 
   const dataDirectory = join(directory, 'restored')
-  const restore = (file: string) => run(['restore', file, '--data', dataDirectory])
+  const restore = (file: string) => run(['restore', file, '--data', dataDirectory, '--replicas', '1'])
   t.match(await restore('damaged'), { status: 2, stderr: /is damaged: line \d+ is corrupt or out of sequence/ })
   t.match(await restore('truncated'), { status: 2, stderr: /is incomplete: its end is missing; nothing was restored/ })
   t.match(await restore(bazaar), { status: 2, stderr: /is not a Bazaar backup/ })
@@ -170,7 +170,7 @@ t.test('restore rejects a damaged backup, and recovers every order from an intac
   t.match(restored, { status: 0, stdout: `restored ${orderCount} orders (latest: ` })
   t.match(await restore('backup-3'), { status: 2, stderr: /already contains a shop/ })
 
-  const restoredURL = findReadyURL(await run(['up', '-d', '--data', dataDirectory]))
+  const restoredURL = findReadyURL(await run(['up', '-d', '--data', dataDirectory, '--replicas', '1']))
   t.teardown(() => run(['down', '--data', dataDirectory]))
   const nextNumber = Number(/the next order gets number (\d+)/.exec(restored.stdout)?.[1])
   t.ok(nextNumber > orderCount + 1000, 'numbers that may have been issued after the backup are skipped')

@@ -23,6 +23,7 @@ t.test('a shop on PostgreSQL keeps its store when it loses its volume', { skip: 
     BAZAAR_DATABASE: database.url,
     BAZAAR_STRIPE_URL: stripe.url,
     BAZAAR_CURRENCY: 'EUR',
+    BAZAAR_REPLICAS: '1',
   })
 
   const requestAsBuyer = async (path: string, body: object) => {

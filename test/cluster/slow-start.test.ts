@@ -7,10 +7,9 @@ import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const skip = !existsSync(`/proc/self/task/${process.pid}/children`) && 'needs /proc'
-t.jobs = 2
 
-/** Restarts a new shop's only replica, and suspends the new process with SIGSTOP before it has read its log. */
-async function restartAndSuspend(t: Test) {
+/** Starts a shop with one replica, whose log is long enough that a test can suspend it before it has read it. */
+async function startShop(t: Test): Promise<TestShop> {
   const shop = new TestShop(t)
   await shop.up('--replicas', '1')
   await shop.runOrThrow('down')
@@ -19,6 +18,11 @@ async function restartAndSuspend(t: Test) {
   await shop.exec(process.execPath, preloadScript, '--data', shop.dataDirectory, '--orders', '30000', '--replicas', '1')
   await shop.up('--replicas', '1')
 
+  return shop
+}
+
+/** Restarts the replica, and suspends the new process with SIGSTOP before it has read its log. */
+async function restartAndSuspend(shop: TestShop) {
   const supervisorPid: number = JSON.parse(await shop.runOrThrow('status', '--json')).pid
   const listChildPids = () =>
     readFileSync(`/proc/${supervisorPid}/task/${supervisorPid}/children`, 'latin1').trim().split(' ')
@@ -30,11 +34,11 @@ async function restartAndSuspend(t: Test) {
   const pid = Number(await waitFor('a new replica', () => listChildPids().find(isNewReplica) ?? null))
   process.kill(pid, 'SIGSTOP')
 
-  return { shop, pid, restartResult }
+  return { pid, restartResult }
 }
 
-t.test('restart waits for a replica that takes more than 10 s to read its log', { skip }, async t => {
-  const { shop, pid, restartResult } = await restartAndSuspend(t)
+async function testSlowReplica(t: Test, shop: TestShop): Promise<void> {
+  const { pid, restartResult } = await restartAndSuspend(shop)
   // These two fields of /proc/PID/stat are the user time and the system time.
   const readCpuTime = () => readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ').slice(13, 15).join()
 
@@ -50,9 +54,15 @@ t.test('restart waits for a replica that takes more than 10 s to read its log', 
   process.kill(pid, 'SIGCONT')
   t.match(await restartResult, { status: 0, stdout: 'order-1 restarted\n' })
   t.equal(await buyOneUnit(shop.url), 30_001)
-})
+}
 
-t.test('restart gives up on a replica that hangs during startup', { skip }, async t => {
-  const { restartResult } = await restartAndSuspend(t)
-  t.match(await restartResult, { status: 1, stderr: /order-1 hung during startup; see: \S+ logs order-1/ })
+t.test('restart', { skip }, async t => {
+  const shop = await startShop(t)
+
+  await t.test('waits for a replica that takes more than 10 s to read its log', t => testSlowReplica(t, shop))
+
+  await t.test('gives up on a replica that hangs during startup', async t => {
+    const { restartResult } = await restartAndSuspend(shop)
+    t.match(await restartResult, { status: 1, stderr: /order-1 hung during startup; see: \S+ logs order-1/ })
+  })
 })

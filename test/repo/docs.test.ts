@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process'
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { pollUntil } from '@bazaar/contract'
 import t from 'tap'
 import { readProductFile } from '../../packages/cli/src/products/product-file.ts'
@@ -44,8 +42,6 @@ const commandTimeoutMs = 180_000
 const readRetryTimeoutMs = 60_000
 
 t.test('every documented command is either run below, or excluded for a reason and uses real options', async t => {
-  const helpTexts = new Map<string, string>()
-
   for (const command of commands) {
     const { document, line } = command
     const reason = findExclusionReason(command)
@@ -56,8 +52,7 @@ t.test('every documented command is either run below, or excluded for a reason a
     const runsInSandbox = reason === undefined && sandboxSkipReason === false
     if (name === undefined || runsInSandbox) continue
 
-    const help = helpTexts.get(name) ?? (await readHelp(name))
-    helpTexts.set(name, help)
+    const help = readRepoFile(`bin/help/${name}.txt`)
     for (const [option] of args.matchAll(/(?<= )--?[a-z][\w-]*/g)) {
       t.ok(help.includes(option), `${document}: ${line}: ${option}`)
     }
@@ -135,11 +130,6 @@ t.test('the documented commands work for a new user', { skip: sandboxSkipReason 
     t.equal(exitCode(), null, `${line} runs until Ctrl-C`, { output: output() })
   }
 })
-
-async function readHelp(commandName: string): Promise<string> {
-  const { stdout } = await promisify(execFile)(join(repoRoot, 'bin/bazaar'), [commandName, '--help'])
-  return stdout
-}
 
 /** Creates the files that the documented commands expect the reader to have. */
 function writeExampleFiles(directory: string): void {

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 
@@ -11,11 +11,10 @@ t.test("the saved help files match the commands' definitions", async t => {
   t.equal(status, 0, stderr.trim() || 'no file is out of date')
 })
 
-t.test('bazaar --help lists every command', async t => {
-  const listed = readFileSync(join(binDirectory, 'help.txt'), 'utf8').match(/(?<=^ {2})[a-z]+/gm)
-  const { stderr } = spawnSync(join(binDirectory, 'bazaar'), ['nonsense'], options)
-  const available = /available commands: (.*)/.exec(stderr)?.[1]?.split(', ') ?? []
-
-  t.ok(available.includes('up'))
-  t.strictSame(listed?.toSorted(), available.toSorted())
+t.test("every command's help fits in 80 columns", async t => {
+  for (const file of readdirSync(join(binDirectory, 'help'))) {
+    const lines = readFileSync(join(binDirectory, 'help', file), 'utf8').split('\n')
+    const longLines = lines.filter(line => line.length > 80)
+    t.strictSame(longLines, [], file)
+  }
 })

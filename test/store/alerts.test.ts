@@ -17,7 +17,7 @@ const dayMs = 86_400_000
 
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
-await store.start()
+await store.start('--replicas', '1')
 await store.open()
 
 const listAll = async (shop: TestShop, headers = {}): Promise<Alert[]> =>
@@ -124,7 +124,7 @@ t.test('without a quorum, the list still has what the server knew', async t => {
 
 t.test('a plain shop is warned once it has its own products, and a backup keeps its log format', async t => {
   const shop = new TestShop(t)
-  await shop.up('--trust-proxy', '127.0.0.1')
+  await shop.up('--replicas', '1', '--trust-proxy', '127.0.0.1')
   const getFormat = async () => (await shop.request('GET', '/cluster')).data.replicas[0].format
   await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 })
   t.strictSame(await listKinds(shop), [], 'the sample shop has nothing to lose')

@@ -6,7 +6,7 @@ t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
-await store.start('--trust-proxy', '127.0.0.0/8')
+await store.start('--replicas', '1', '--trust-proxy', '127.0.0.0/8')
 await store.open()
 
 /** The test plays the proxy. These addresses are only ever header values. */

@@ -15,7 +15,7 @@ t.teardown(() => server.stop())
 
 const store = new TestStore(t, stripe)
 const clock = new FakeClock(store)
-await store.start()
+await store.start('--replicas', '1')
 await store.open({
   contactEmail: seller,
   delivery: [

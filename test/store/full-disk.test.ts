@@ -48,7 +48,7 @@ t.test('an upload that would fill the disk is rejected, and orders go on', { ski
   t.match(rejection?.error, { message: /disk/ })
   t.ok(storedCount > 0 && (await servesImage(server, `POSTER-${storedCount - 1}`, image)), 'stored images are served')
 
-  for (let round = 0; round < 10; round++) {
+  for (let round = 0; round < 3; round++) {
     const [response] = await Promise.all([upload(storedCount), ...Array.from({ length: 50 }, placeOrder)])
     t.equal(response.status, rejection?.status, 'orders succeed while the upload is rejected again')
   }

@@ -32,14 +32,14 @@ async function hasPaymentFormat(): Promise<boolean> {
 }
 
 // A free order with an adjustment moves the log to the format that the older store had.
-await store.start()
+await store.start('--replicas', '1')
 const gift = await store.addProduct({ price: 0 })
 await store.requestOrThrow('POST', '/orders', { ...gift.cart, extras: [{ title: 'Pickup', price: 0 }] })
 await store.runOrThrow('down')
 
 createOlderStore()
 writeFileSync(keepFormatPath, '')
-await store.start()
+await store.start('--replicas', '1')
 
 t.test('buyers can pay while an upgrade holds back the log format, and refunds wait for it', async t => {
   const { page, number } = await store.buy((await store.addProduct()).cart)

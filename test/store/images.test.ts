@@ -11,7 +11,7 @@ import { waitFor } from '../support/wait.ts'
 t.setTimeout(300_000)
 
 const store = new TestStore(t, await startStripe(t))
-await store.start()
+await store.start('--replicas', '1')
 await store.open()
 
 const client = new BazaarClient(store.url, { token: store.adminToken })

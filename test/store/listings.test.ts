@@ -4,7 +4,7 @@ import { waitFor } from '../support/wait.ts'
 
 const stripe = await startStripe(t)
 const shop = new TestStore(t, stripe)
-await shop.start()
+await shop.start('--replicas', '1')
 await shop.open()
 
 async function listStoreProducts(prefix: string) {
@@ -81,7 +81,7 @@ t.test('listings are paginated, and survive a restart', async t => {
   t.match(before, { data: [{ id: 'shirt', description: 'Softer' }], next: 'shirt' })
 
   await shop.runOrThrow('down')
-  await shop.start()
+  await shop.start('--replicas', '1')
   t.strictSame((await shop.request('GET', '/listings?name=shirt-1')).data, before.data)
   t.match(await shop.request('GET', '/listings?custom&after=shirt'), { data: [{ id: 'sock' }], next: null })
 })

@@ -9,7 +9,7 @@ import { waitFor } from '../support/wait.ts'
 const stripe = await startStripe(t)
 const shopify = await serveShopifyExport(t)
 const shop = new TestStore(t, stripe)
-await shop.start('--products', 'none')
+await shop.start('--replicas', '1', '--products', 'none')
 
 const writeFile = (name: string, text: string) => writeFileSync(join(shop.directory, name), text)
 const runImport = (...args: string[]) => shop.runOrThrow('products', 'import', ...args)

@@ -8,7 +8,7 @@ t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
-await store.start()
+await store.start('--replicas', '1')
 await store.open({
   promotionCodes: true,
   stripeTax: 'exclusive',

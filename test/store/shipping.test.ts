@@ -7,7 +7,7 @@ import { waitFor } from '../support/wait.ts'
 // Follows a day's orders from the checkout to the carrier, in a shop of real processes with a mock of Stripe.
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
-await store.start()
+await store.start('--replicas', '1')
 await store.open()
 
 const { cart } = await store.addProduct({ quantity: 10 })

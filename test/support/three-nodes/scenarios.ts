@@ -262,8 +262,9 @@ async function injectFaults(t: Test, defaultFaults: FaultName[], soakFaults: Fau
   }
 }
 
-scenario('the shop keeps taking orders while a node is killed or cut off', t =>
-  injectFaults(t, ['killed', 'cut off'], ['unable to receive', 'unable to send', 'frozen']),
+// The webhook scenario has already killed the leader's node under load, and restarted it.
+scenario('the shop keeps taking orders while a node is cut off', t =>
+  injectFaults(t, ['cut off'], ['killed', 'unable to receive', 'unable to send', 'frozen']),
 )
 
 soakScenario('a node that can reach a follower but not the leader rejects requests', async t => {
