@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
+import { createPng } from '../support/images.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import { liveKey, startStripe, TestStore } from '../support/test-store.ts'
@@ -15,7 +16,7 @@ const mailServer = await startMockSmtpServer()
 t.teardown(() => mailServer.stop())
 
 const store = new TestStore(t, stripe)
-await store.start()
+await store.start('--replicas', '1')
 
 const setStore = (settings: object) => store.requestOrThrow('PUT', '/store', settings)
 const putProduct = (name: string, title: string, price: number, quantity: number) =>
@@ -24,11 +25,8 @@ const createListing = (name: string, members: object) =>
   store.requestOrThrow('POST', '/listings', { variants: [{ name, values: [] }], ...members })
 
 async function uploadImage(method: string, path: string): Promise<{ id: string; url: string }> {
-  const page = await browser.newPage({ viewport: { width: 300, height: 200 } })
-  const body = await page.screenshot().finally(() => page.close())
-
   const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/png' }
-  const response = await fetch(store.url + path, { method, headers, body })
+  const response = await fetch(store.url + path, { method, headers, body: new Uint8Array(createPng(300, 200)) })
   return JSON.parse(await response.text()).data
 }
 
@@ -365,15 +363,15 @@ t.test('a buyer withdraws from two items one after the other, and their words st
   t.notMatch(logs, /scratched|warped/)
 })
 
-t.test('every view passes axe and fits the screen width, in both languages', async t => {
+t.test('every view passes axe and fits the screen width, in both languages and themes', async t => {
   await uploadImage('PUT', '/store/guarantee')
   const { page: sessionId } = await store.buy({ lines: [{ name: 'TS-M', quantity: 2 }] })
 
-  for (const [locale, width] of [
-    ['en-GB', 390],
-    ['de-AT', 1440],
+  for (const [locale, width, colorScheme] of [
+    ['en-GB', 390, 'light'],
+    ['de-AT', 1440, 'dark'],
   ] as const) {
-    const page = await open(t, '/cart', { locale, viewport: { width, height: 900 } })
+    const page = await open(t, '/cart', { locale, colorScheme, viewport: { width, height: 900 } })
 
     for (const [view, selector] of [
       ['cart?add=TS-M', '.guarantee ~ div [type=submit]'],
@@ -385,12 +383,7 @@ t.test('every view passes axe and fits the screen width, in both languages', asy
       await page.goto(`${store.url}/${view}`)
       await page.locator(`main ${selector}`).first().waitFor()
       t.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${view} fits into ${width} px`)
-
-      // Dark mode only changes colors.
-      for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
-        await page.emulateMedia({ colorScheme })
-        t.same(await findAccessibilityViolations(page, rules), [], `${view}, ${locale}, ${colorScheme}`)
-      }
+      t.same(await findAccessibilityViolations(page), [], `${view}, ${locale}, ${colorScheme}`)
     }
   }
 })

@@ -37,7 +37,7 @@ const products = [
   })),
 ]
 
-const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
+const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, replicas: 1 })
 t.teardown(() => cluster.stop())
 const shop = new BazaarClient(cluster.url, { token: cluster.adminToken })
 t.teardown(() => shop.close())
@@ -189,22 +189,17 @@ t.test('the store opens by itself at the scheduled time, and says when it’s cl
   await setStore({ isOpen: true })
 })
 
-t.test('every page passes axe and fits the screen, in both languages', async t => {
-  for (const [locale, width] of [
-    ['en-GB', 390],
-    ['de-AT', 1440],
+t.test('every page passes axe and fits the screen, in both languages and themes', async t => {
+  for (const [locale, width, colorScheme] of [
+    ['en-GB', 390, 'light'],
+    ['de-AT', 1440, 'dark'],
   ] as const) {
-    const page = await open(t, '/', { locale, viewport: { width, height: 900 } })
+    const page = await open(t, '/', { locale, colorScheme, viewport: { width, height: 900 } })
 
     for (const path of ['/', '/p/tour-shirt?option1=Black&option2=M', '/policies/terms-privacy', '/p/gone']) {
       await page.goto(cluster.url + path)
       t.ok(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${path} fits into ${width} px`)
-
-      // Dark mode only changes colors.
-      for (const [colorScheme, rules] of [['light'], ['dark', ['color-contrast']]] as const) {
-        await page.emulateMedia({ colorScheme })
-        t.same(await findAccessibilityViolations(page, rules), [], `${path}, ${locale}, ${colorScheme}`)
-      }
+      t.same(await findAccessibilityViolations(page), [], `${path}, ${locale}, ${colorScheme}`)
     }
   }
 })

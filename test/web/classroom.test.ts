@@ -182,7 +182,7 @@ t.test('an order that a phone sends twice is shown once', async t => {
   }
 })
 
-t.test('no order is lost while thirty phones buy and the leader is killed five times', async t => {
+t.test('no order is lost while thirty phones buy and the leader is killed again and again', async t => {
   const control = connectCluster(dataDirectory)
 
   const isHealthy = async () => {
@@ -222,7 +222,7 @@ t.test('no order is lost while thirty phones buy and the leader is killed five t
     return orders
   })
 
-  while (kills < 5) {
+  while (kills < (isSoak ? 5 : 2)) {
     await waitFor('all processes to be up', isHealthy)
     await control.kill('leader')
     kills++

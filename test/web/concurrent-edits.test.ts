@@ -28,7 +28,14 @@ useMiddayTimeZone()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-together-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
-const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, orders: 'open' })
+const cluster = await startCluster({
+  data: dataDirectory,
+  products,
+  currency: 'EUR',
+  restock: 0,
+  orders: 'open',
+  replicas: 1,
+})
 t.teardown(() => cluster.stop())
 const signInUrl = `${cluster.url}/#token=${cluster.adminToken}`
 

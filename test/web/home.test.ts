@@ -11,7 +11,7 @@ t.setTimeout(300_000)
 useMiddayTimeZone()
 const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
-await store.start('--trust-proxy', '127.0.0.1')
+await store.start('--replicas', '1', '--trust-proxy', '127.0.0.1')
 const browser = await launchBrowser()
 
 async function openHome(test: Parameters<typeof openPage>[0], token: string, locale = 'en-US'): Promise<Page> {

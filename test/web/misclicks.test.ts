@@ -24,7 +24,14 @@ useMiddayTimeZone()
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-day-'))
 t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
 const browser = await launchBrowser()
-const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, orders: 'open' })
+const cluster = await startCluster({
+  data: dataDirectory,
+  products,
+  currency: 'EUR',
+  restock: 0,
+  orders: 'open',
+  replicas: 1,
+})
 t.teardown(() => cluster.stop())
 const signInUrl = `${cluster.url}/#token=${cluster.adminToken}`
 const open = (t: Pick<Test, 'teardown'>, options?: BrowserContextOptions): Promise<Page> =>

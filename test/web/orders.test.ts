@@ -16,7 +16,7 @@ t.teardown(() => smtp.stop())
 smtp.rejectRecipient = address => (address.endsWith('.invalid') ? '550 5.1.1 No such user' : null)
 
 const store = new TestStore(t, stripe)
-await store.start()
+await store.start('--replicas', '1')
 await store.open({
   mail: smtp.account,
   promotionCodes: true,

@@ -15,7 +15,7 @@ const pauseNotice = /paused: .* no checkout, Stripe writes, email, webhooks or b
 
 t.test('a copied shop says everywhere that it is paused, and how to confirm it', async t => {
   const shop = new TestShop(t)
-  Object.assign(shop.environment, { BAZAAR_STRIPE_URL: stripe.url, BAZAAR_CURRENCY: 'EUR' })
+  Object.assign(shop.environment, { BAZAAR_STRIPE_URL: stripe.url, BAZAAR_CURRENCY: 'EUR', BAZAAR_REPLICAS: '1' })
   const getStatus = async () => JSON.parse((await shop.run('status', '--json')).stdout)
 
   const startCopy = async (name: string) => {

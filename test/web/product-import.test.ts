@@ -8,7 +8,7 @@ import { startStripe, TestStore } from '../support/test-store.ts'
 const browser = await launchBrowser()
 const shopify = await serveShopifyExport(t)
 const shop = new TestStore(t, await startStripe(t))
-await shop.start()
+await shop.start('--replicas', '1')
 
 const page = await openPage(t, browser, `${shop.url}/#token=${shop.adminToken}`)
 const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click()

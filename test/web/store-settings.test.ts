@@ -38,7 +38,7 @@ await new Promise<void>(resolve => website.listen(0, '127.0.0.1', resolve))
 t.teardown(() => website.close())
 const websiteUrl = `http://127.0.0.1:${(website.address() as AddressInfo).port}`
 
-const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0 })
+const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, replicas: 1 })
 t.teardown(() => cluster.stop())
 const signInUrl = `${cluster.url}/shop#token=${cluster.adminToken}`
 const page = await openPage(t, browser, signInUrl)
