@@ -157,9 +157,11 @@ t.test('students are limited to one unit per order and one kill per turn', async
   await waitForHeading(phone, /^Your turn/)
   await phone.getByRole('button', { name: 'B' }).click()
 
-  // This is the only phone, so it soon gets another turn. Watch both views at once, before that happens.
-  await Promise.all([waitForHeading(phone, /^Order 1 is safe/), projector.getByText('Customer 1 killed B').waitFor()])
+  await projector.getByText('Customer 1 killed B').waitFor()
+
+  // This is the only phone, so it keeps getting turns until the challenge ends.
   await projector.getByRole('button', { name: 'End the challenge' }).click()
+  await waitForHeading(phone, /^Order 1 is safe/)
 })
 
 t.test('an order that a phone sends twice is shown once', async t => {
