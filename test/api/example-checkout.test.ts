@@ -11,6 +11,7 @@ import t from 'tap'
 import type { CheckoutSession } from '../../examples/storefront/service.ts'
 import { findFreePort } from '../support/free-port.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Runs the example storefront the way a developer would, copied next to an installed package, and kills processes
 // while customers are paying.

@@ -10,6 +10,7 @@ import t from 'tap'
 import { findFreePort } from '../support/free-port.ts'
 import { LossyProxy } from '../support/lossy-proxy.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Tests third-party programs against a shop: a generated client, the example clients, and Prometheus.
 

@@ -8,6 +8,7 @@ import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
 import { skipUnlessSoak } from '../support/soak.ts'
 import { measureSlowdown } from '../support/wait.ts'
+import '../support/build.ts'
 
 const slowClientCount = 600
 const durationMs = 20_000

@@ -13,6 +13,7 @@ import { HttpConnection } from '../../packages/lab/src/workload/http-connection.
 import { createSelfSignedCertificate, opensslSkipReason } from '../support/certificate.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 t.test(
   'a shop with TLS starts, takes orders, and refuses no connections while its frontend restarts',

@@ -20,6 +20,7 @@ import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 const hourMs = 60 * 60 * 1000
 const bazaarPath = join(import.meta.dirname, '../../bin/bazaar')

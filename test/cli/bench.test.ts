@@ -12,6 +12,7 @@ import t, { type Test } from 'tap'
 import { findFreePort } from '../support/free-port.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const main = join(root, 'packages/cli/src/main.ts')

@@ -9,6 +9,7 @@ import { startCluster } from '@bazaar/cluster'
 import { getSystemTimeZone } from '@bazaar/contract'
 import t from 'tap'
 import { readProductFile } from '../../packages/cli/src/products/product-file.ts'
+import '../support/build.ts'
 
 const bazaar = fileURLToPath(new URL('../../bin/bazaar', import.meta.url))
 const execFileAsync = promisify(execFile)

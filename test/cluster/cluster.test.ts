@@ -9,6 +9,7 @@ import { waitForConvergence } from '../../packages/lab/src/workload/test-cluster
 import { assertConsistent, buy, buyMany, checkout, cluster, replicaNames, shop } from '../support/shared-cluster.ts'
 import { isSoak } from '../support/soak.ts'
 import { measureSlowdown, waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 /** Waits for one leader and two followers. Unlike `waitForConvergence`, this works while orders keep coming in. */
 async function waitForStableRoles(): Promise<void> {

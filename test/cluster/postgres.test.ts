@@ -14,6 +14,7 @@ import { runOrderScenarios } from '../support/scenarios/orders.ts'
 import { runPostPaymentScenarios } from '../support/scenarios/post-payment.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 const isRoot = process.getuid?.() === 0
 const mountSkipReason = !isRoot && 'only root can mount a small disk'

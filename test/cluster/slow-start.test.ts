@@ -5,6 +5,7 @@ import t, { type Test } from 'tap'
 import { buyOneUnit } from '../support/buyers.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 const skip = !existsSync(`/proc/self/task/${process.pid}/children`) && 'needs /proc'
 

@@ -8,6 +8,7 @@ import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { FlashSale } from '../support/scenarios/flash-sale.ts'
 import { isSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 const size = isSoak
   ? { buyerCount: 2000, unitCount: 200, arrivalWindowMs: 5000 }

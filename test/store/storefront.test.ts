@@ -9,6 +9,7 @@ import { createTranslator } from '../../bin/translate.js'
 import { drawPhoto } from '../support/benchmarks/sample-photos.ts'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { startStripe } from '../support/test-store.ts'
+import '../support/build.ts'
 
 // Tests browsing the storefront in a real browser, against a shop of real processes.
 const browser = await launchBrowser()

@@ -8,6 +8,7 @@ import { BazaarError, ConnectionError, type RecordWrite, type StoredRecord } fro
 import { bodiesDirectoryPath, socketPath } from '@bazaar/data-directory'
 import type { Test } from 'tap'
 import { waitFor } from './wait.ts'
+import './build.ts'
 
 /** A running shop whose records a test reads and writes on the replicas' sockets, as a frontend does. */
 export class RecordsShop {

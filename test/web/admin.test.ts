@@ -15,6 +15,7 @@ import {
 import { isSoak } from '../support/soak.ts'
 import { readFilesBelow } from '../support/store/plain-text.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Tests the admin in a real browser, against a shop of real processes.
 const browser = await launchBrowser()

@@ -9,6 +9,7 @@ import t from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Tests that the admin stays accurate while two staff members and a checkout change the same orders and products.
 const titles = ['Beaver cap, blue', 'Crab kite, orange', 'Fox shirt, green, L', 'Fox shirt, green, S', 'Tux mug, red']

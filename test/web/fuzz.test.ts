@@ -9,6 +9,7 @@ import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Two staff members click at random while a checkout sells and processes are killed. Afterwards, the admin must match
 // the shop, and every recorded change must be one that someone intended.

@@ -10,6 +10,7 @@ import { LossyProxy } from '../support/lossy-proxy.ts'
 import { findFalseHeadline, LatencyProbe, watchStatusHeadline } from '../support/monitors.ts'
 import { isSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Tests that the admin reports what really happened, even when its requests get no response.
 

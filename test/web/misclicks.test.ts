@@ -12,6 +12,7 @@ import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { createGermanLookup } from '../support/translations.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Tests that slips such as double clicks, stray scans, and reloads never cause a change that nobody intended.
 const products = [

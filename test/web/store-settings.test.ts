@@ -19,6 +19,7 @@ import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import type { PaymentOptions } from '../support/mocks/stripe-api/payments.ts'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Tests how the owner sets up and runs the online store.
 const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-online-'))

@@ -7,6 +7,7 @@ import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } f
 import { isSoak } from '../support/soak.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
+import '../support/build.ts'
 
 // Tests a working day in the admin, with many products, many orders, and several staff members.
 const orderCount = isSoak ? 20_000 : 510

@@ -24,6 +24,7 @@ import { type CheckoutCommand, createCheckoutClient } from '../../../packages/la
 import { waitForCartSupport, waitForConvergence } from '../../../packages/lab/src/workload/test-cluster.ts'
 import { waitFor } from '../wait.ts'
 import { type CommandOutcome, runCheckoutScenarios } from './checkout.ts'
+import '../build.ts'
 
 /** Only there to end a hang. On a busy machine, an order may wait for a long time. */
 const responseTimeoutMs = 120_000

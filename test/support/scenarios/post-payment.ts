@@ -9,6 +9,7 @@ import type { Test } from 'tap'
 import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
 import { isSoak } from '../soak.ts'
 import { waitFor } from '../wait.ts'
+import '../build.ts'
 
 const dayMs = 24 * 60 * 60 * 1000
 

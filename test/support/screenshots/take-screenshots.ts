@@ -14,6 +14,7 @@ import { repoRoot } from '../docs/markdown.ts'
 import type { Artwork } from './artwork.ts'
 import { withPracticeClass } from './practice-class.ts'
 import { createSampleStore } from './sample-store.ts'
+import '../build.ts'
 
 const pageOptions = { viewport: { width: 1440, height: 840 }, locale: 'en-US', reducedMotion: 'reduce' } as const
 

@@ -10,6 +10,7 @@ import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { FakeCluster } from '../fake-cluster.ts'
+import '../../../../test/support/build.ts'
 
 const bundlePath = fileURLToPath(new URL('../../dist/bundle.js', import.meta.url))
 

@@ -36,6 +36,7 @@ import {
   runCommand,
   writeOutput,
 } from '../../src/terminal/index.ts'
+import '../../../../test/support/build.ts'
 
 const command = defineCommand({
   meta: { name: 'kill', description: 'Kills a process.' },
