@@ -1,12 +1,15 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import t from 'tap'
+import type { SupervisorStatus } from '@bazaar/cluster'
+import t, { type Test } from 'tap'
+import { TestRepository } from '../support/deploy/repository.ts'
 import { repoRoot } from '../support/exec.ts'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
-import { skipUnlessSoak } from '../support/soak.ts'
+import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { type Checkout, findPaymentMismatches, listOrders } from '../support/store/payment-audit.ts'
 import { ShopServer } from '../support/store/shop-server.ts'
 import {
@@ -21,31 +24,89 @@ import {
 import { startWebhookReceiver } from '../support/store/webhook-receiver.ts'
 import { waitFor } from '../support/wait.ts'
 
+const latestRelease = 'bce05bb6'
+
 /** The last release that kept the store in local files, and the last one without a store. */
 const releaseWithFiles = '5013ac4b'
 const releaseWithoutStore = '7007e95'
 
-const buyerCount = 3
+const buyerCount = isSoak ? 3 : 2
 
-/** The pause after each purchase. It keeps the shop below Stripe's rate limit. */
-const buyerPauseMs = 300
+/** The pause after each purchase. It keeps the shop below Stripe's rate limit, and leaves CPU time for the builds. */
+const buyerPauseMs = isSoak ? 300 : 800
 
 const hasHistory = spawnSync('git', ['cat-file', '-e', releaseWithoutStore], { cwd: repoRoot }).status === 0
-const skip = skipUnlessSoak || (!hasHistory && 'needs the full Git history')
+const skip = !hasHistory && 'needs the full Git history'
 
-t.setTimeout(900_000)
+t.setTimeout(isSoak ? 1_800_000 : 900_000)
 
-t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip }, async t => {
-  const repoDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
-  const stripe = await StripeServer.start()
-  const receiver = await startWebhookReceiver()
-  const environment = { BAZAAR_STRIPE_URL: stripe.url, HOOK_SECRET: receiver.secret }
-  const server = new ShopServer({ args: storeArgs, environment, repoDirectory })
-  t.teardown(async () => {
-    await Promise.all([server.destroy(), stripe.stop(), receiver.stop()])
-    rmSync(repoDirectory, { recursive: true })
+t.test(`a store on ${latestRelease} is upgraded and rolled back in one clone while buyers pay`, { skip }, async t => {
+  const { repoDirectory, stripe, receiver, server } = await createServer(t)
+  const repository = new TestRepository(repoDirectory)
+  await repository.create()
+  const newCommit = await repository.appendAndCommit('apps/order/src/main.ts', "console.log('this is new')\n")
+
+  await repository.checkOut(latestRelease)
+  linkDependencies(repoDirectory)
+  await server.start()
+  const releaseBuild = hashBuild(repoDirectory)
+
+  const { image, tokens } = await setUpStore(server, receiver.url)
+  const buyers = startBuyers(server, stripe, () => checkAccess(server, image, tokens))
+  t.teardown(buyers.stop)
+  await buyers.waitForPurchases()
+
+  const countNewCodeStarts = () =>
+    ['order-1', 'order-2', 'order-3'].map(name => {
+      const log = readFileSync(join(server.dataDirectory, `logs/${name}.log`), 'utf8')
+      return log.split('this is new').length - 1
+    })
+
+  await t.test("new code doesn't run until the upgrade", async t => {
+    await repository.checkOut(newCommit)
+    t.match(await server.run('status'), {
+      status: 0,
+      output: /newer than the running shop; apply it with "\S+ upgrade"/,
+    })
+    t.match(await server.run('install'), { status: 1, output: /can't build in/ })
+
+    await server.runOrThrow('kill', 'order-1')
+    await waitFor('order-1 to restart', async () =>
+      (await readStatus(server)).processes.every(({ state }) => state === 'up'),
+    )
+    t.strictSame(countNewCodeStarts(), [0, 0, 0], 'a crashed process restarts with the old code')
   })
 
+  const assertRollingUpgrade = async (t: Test, ...options: string[]) => {
+    const before = await readStatus(server)
+    t.match(await server.run('upgrade', ...options), { status: 0, output: /(\S+ restarted\n){5}upgraded/ })
+
+    const after = await readStatus(server)
+    const survivors = after.processes.filter(({ pid }) => before.processes.some(old => old.pid === pid))
+    t.equal(after.pid, before.pid, 'the supervisor keeps running')
+    t.strictSame(survivors, [], 'all other processes are new')
+
+    t.notMatch(await server.runOrThrow('status'), 'newer than the running shop', 'the build is up to date')
+    await buyers.waitForPurchases()
+  }
+
+  await t.test('the upgrade restarts every process with the new code', async t => {
+    await assertRollingUpgrade(t)
+    t.strictSame(countNewCodeStarts(), [1, 1, 1])
+  })
+
+  await t.test('the rollback builds the release again, and keeps nothing of the new build', async t => {
+    await assertRollingUpgrade(t, '--to', latestRelease)
+    t.strictSame(hashBuild(repoDirectory), releaseBuild)
+    t.strictSame(countNewCodeStarts(), [1, 1, 1])
+  })
+
+  t.strictSame(await buyers.stop(), [], 'no request failed')
+  await assertPaymentsRecorded(t, server, stripe, receiver.orderNumbers, buyers.checkouts)
+})
+
+t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip: skipUnlessSoak || skip }, async t => {
+  const { repoDirectory, stripe, receiver, server } = await createServer(t)
   git(repoRoot, 'clone', '--quiet', repoRoot, repoDirectory)
   git(repoDirectory, 'checkout', '--quiet', releaseWithFiles)
   await server.start()
@@ -69,13 +130,7 @@ t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip }, 
   }
 
   t.strictSame(await buyers.stop(), [], 'no request failed')
-  t.comment(`${buyers.checkouts.length} buyers paid`)
-
-  await waitFor('the shop to notice every payment', async () => (await listOrders(server, 'held')).length === 0)
-  t.strictSame(await findPaymentMismatches(server, stripe, buyers.checkouts), [], 'payments and paid orders match')
-  await waitFor('a webhook for every order', () =>
-    buyers.checkouts.every(({ number }) => receiver.orderNumbers.has(number)),
-  )
+  await assertPaymentsRecorded(t, server, stripe, receiver.orderNumbers, buyers.checkouts)
 
   // After a restart, nothing can come from the memory of a process that read the old files.
   await server.cutPower()
@@ -91,6 +146,61 @@ t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip }, 
   await server.requestOrThrow('POST', `/orders/${buyers.checkouts[0]?.number}/refund`, { body: { total: 10 } })
   t.match(stripe.all('refund'), { length: 1, 0: { amount: 1000 } }, 'an order from before the upgrade is refunded')
 })
+
+/** Returns a server that hasn't started, its mocks, and an empty directory for the clone that it will run. */
+async function createServer(t: Test) {
+  const repoDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+  const stripe = await StripeServer.start()
+  const receiver = await startWebhookReceiver()
+  const environment = { BAZAAR_STRIPE_URL: stripe.url, HOOK_SECRET: receiver.secret }
+  const server = new ShopServer({ args: storeArgs, environment, repoDirectory })
+  t.teardown(async () => {
+    await Promise.all([server.destroy(), stripe.stop(), receiver.stop()])
+    rmSync(repoDirectory, { recursive: true })
+  })
+
+  return { repoDirectory, stripe, receiver, server }
+}
+
+/** Lends this checkout's dependencies to a clone that has the same lockfile. Any other clone installs its own. */
+function linkDependencies(clone: string): void {
+  const lockfile = join(clone, 'pnpm-lock.yaml')
+  if (!readFileSync(lockfile).equals(readFileSync(join(repoRoot, 'pnpm-lock.yaml')))) return
+
+  // The packages are in `.pnpm`. The rest are relative links, so the copies lead to the clone's own workspaces.
+  const links = globSync(['node_modules/*', '{apps,packages}/*/node_modules'], { cwd: repoRoot })
+  for (const path of links) cpSync(join(repoRoot, path), join(clone, path), { recursive: true, verbatimSymlinks: true })
+  symlinkSync(join(repoRoot, 'node_modules/.pnpm'), join(clone, 'node_modules/.pnpm'))
+
+  mkdirSync(join(clone, '.bazaar'))
+  cpSync(lockfile, join(clone, '.bazaar/installed'))
+}
+
+/** Returns a digest of each built program, by path. */
+function hashBuild(clone: string): Record<string, string> {
+  const paths = globSync(['apps/*/dist/*.js', 'packages/cli/{dist,bundle}/main.js'], { cwd: clone })
+  return Object.fromEntries(paths.map(path => [path, hash('sha256', readFileSync(join(clone, path)))]))
+}
+
+async function readStatus(server: ShopServer): Promise<SupervisorStatus> {
+  // The JSON may be followed by a hint about the newer code.
+  const [json = ''] = /^\{.*\}$/ms.exec((await server.run('status', '--json')).output) ?? []
+  return JSON.parse(json)
+}
+
+async function assertPaymentsRecorded(
+  t: Test,
+  server: ShopServer,
+  stripe: StripeServer,
+  webhookOrderNumbers: ReadonlySet<number>,
+  checkouts: readonly Checkout[],
+): Promise<void> {
+  t.comment(`${checkouts.length} buyers paid`)
+
+  await waitFor('the shop to notice every payment', async () => (await listOrders(server, 'held')).length === 0)
+  t.strictSame(await findPaymentMismatches(server, stripe, checkouts), [], 'payments and paid orders match')
+  await waitFor('a webhook for every order', () => checkouts.every(({ number }) => webhookOrderNumbers.has(number)))
+}
 
 type Tokens = Record<'kept' | 'removed' | 'session', string>
 

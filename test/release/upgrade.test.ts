@@ -1,13 +1,12 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { buyOneUnit, startBuyers } from '../support/buyers.ts'
 import { repoRoot } from '../support/exec.ts'
 import { skipUnlessSoak } from '../support/soak.ts'
-import { copyBuiltRepo } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 interface CommandResult {
@@ -72,51 +71,7 @@ class Clone {
 
     return parseShopUrl(output)
   }
-
-  async readPids(): Promise<{ supervisor: number; children: number[] }> {
-    const { stdout } = await this.run('status', '--json')
-    const { processes, pid } = JSON.parse(stdout)
-    return { supervisor: pid, children: processes.map((child: { pid: number }) => child.pid) }
-  }
-
-  readLog(processName: string): string {
-    return readFileSync(join(this.dataDirectory, `logs/${processName}.log`), 'utf8')
-  }
 }
-
-/** Three order replicas, a catalog, and a frontend. */
-const processCount = 5
-
-t.test("new code doesn't run until the upgrade, and clients don't notice the upgrade", async t => {
-  const clone = new Clone(t)
-  copyBuiltRepo(repoRoot, clone.directory)
-  const { numbers, stop } = startBuyers(await clone.up(), 10)
-
-  appendFileSync(join(clone.directory, 'apps/order/src/main.ts'), "console.log('this is new')\n")
-  const pidsBefore = await clone.readPids()
-  t.match(await clone.run('status'), { status: 0, stderr: /newer than the running shop; apply it with "\S+ upgrade"/ })
-  t.match(await clone.run('install'), { status: 1, stderr: /can't build in/ })
-
-  await clone.run('kill', 'order-1')
-  await waitFor('order-1 to restart', async () => {
-    const { stdout } = await clone.run('status')
-    return stdout.match(/ up /g)?.length === processCount
-  })
-  t.notMatch(clone.readLog('order-1'), 'this is new', 'a crashed process restarts with the old code')
-
-  t.match(await clone.run('upgrade'), { status: 0, stdout: /(\S+ restarted\n){5}upgraded/ })
-  for (const name of ['order-1', 'order-2', 'order-3']) t.match(clone.readLog(name), 'this is new')
-
-  const pidsAfter = await clone.readPids()
-  const oldPids = [pidsBefore.supervisor, ...pidsBefore.children]
-  const survivors = pidsAfter.children.filter(pid => oldPids.includes(pid))
-  t.equal(pidsAfter.supervisor, pidsBefore.supervisor, 'the supervisor keeps running')
-  t.strictSame(survivors, [], 'all other processes are new')
-
-  t.strictSame(await stop(), [], 'no request failed')
-  t.equal(new Set(numbers).size, numbers.length, 'order numbers are unique')
-  t.match(await clone.run('status'), { status: 0, stderr: '' }, 'the build is up to date')
-})
 
 t.test(
   'a shop on 6557d3f is upgraded and rolled back while it takes orders',

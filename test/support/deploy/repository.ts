@@ -44,6 +44,10 @@ export class TestRepository {
     await this.#git('add', '--force', ...distDirectories)
   }
 
+  async checkOut(commit: string): Promise<void> {
+    await this.#git('checkout', '--quiet', commit)
+  }
+
   /** Appends text to a file, commits it, and returns the commit id. */
   async appendAndCommit(path: string, text: string): Promise<string> {
     const file = join(this.directory, path)

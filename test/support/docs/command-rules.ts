@@ -9,7 +9,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/^(\w+=\S+ )*docker /, 'test/release/container.test.ts checks the compose file and runs the image with Podman'],
   [/^npm run dev|^export BAZAAR_DATA=DIRECTORY/, 'test/cli/dev.test.ts runs them in a copy of this clone'],
   [/^(npm|npx|echo allow-git)/, 'test/release/package.test.ts installs the package in a new project'],
-  [/bazaar (upgrade|install)|^git /, 'they would change this clone; test/release/upgrade.test.ts uses its own'],
+  [/bazaar (upgrade|install)|^git /, 'they change the clone; test/release/store-upgrade.test.ts has its own'],
   [/BAZAAR_DATABASE=|--database /, 'the URL is on another host; test/cluster/postgres.test.ts has its own database'],
   [/hooks \w+ https:/, 'the URL is on another host; test/api/webhooks.test.ts has its own receiver'],
   [/hooks resume$/, 'it needs a paused shop, which test/api/webhooks.test.ts has'],
