@@ -48,10 +48,10 @@ jobs:
             --label "org.opencontainers.image.version=${GITHUB_REF_NAME#v}" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
           sudo podman save --output "$RUNNER_TEMP/release/image.tar" bazaar && sudo chown "$USER" "$RUNNER_TEMP/release/image.tar"
-      - name: Install the package, order, and kill
-        run: sudo env "PATH=$PATH" "PACKAGE_FILE=$(echo "$RUNNER_TEMP"/release/*.tgz)" ./bin/bazaar test test/release/package.test.ts
-      - name: Run the image, order, and kill
-        run: sudo env "PATH=$PATH" "IMAGE_FILE=$RUNNER_TEMP/release/image.tar" ./bin/bazaar test test/release/container.test.ts
+      - name: Install the package, run the image, order, and kill
+        run: |
+          sudo env "PATH=$PATH" "PACKAGE_FILE=$(echo "$RUNNER_TEMP"/release/*.tgz)" \
+            "IMAGE_FILE=$RUNNER_TEMP/release/image.tar" ./bin/bazaar test test/release/package-and-container.test.ts
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.arch }}

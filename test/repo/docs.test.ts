@@ -29,7 +29,7 @@ t.test('the example product file can be imported', async t => {
   t.strictSame(notes, [], 'there are no warnings')
 })
 
-t.test("the README's client example is the one that test/release/package.test.ts runs", async t => {
+t.test("the README's client example is the one that test/release/package.ts runs", async t => {
   const readExample = (document: string) => /```js\n(.*?)```/s.exec(readRepoFile(document))?.[1]
   t.equal(readExample('README.md') ?? '', readExample('docs/developers/client.md'))
 })

@@ -1,27 +1,24 @@
-import { copyFileSync, cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { repoRoot, run } from './exec.ts'
+import { copyBuiltRepo } from './test-shop.ts'
 
-/**
- * Runs `npm pack` and returns the path of the tarball, which is in `directory`. It packs a copy of this clone, because
- * packing rebuilds the bundles that other tests are running.
- */
-export async function createPackageTarball(directory: string): Promise<string> {
-  const copy = join(directory, 'clone')
-  const shouldCopy = (path: string) =>
-    !/\/(?:\.git|\.bazaar|data|infra)$/.test(path) && path !== join(repoRoot, 'node_modules')
-  cpSync(repoRoot, copy, { recursive: true, filter: shouldCopy, verbatimSymlinks: true, preserveTimestamps: true })
+let packing: Promise<string> | undefined
 
-  // The copy shares this clone's dependencies, so mark them as installed.
-  symlinkSync(join(repoRoot, 'node_modules'), join(copy, 'node_modules'))
-  mkdirSync(join(copy, '.bazaar'))
-  copyFileSync(join(repoRoot, 'pnpm-lock.yaml'), join(copy, '.bazaar/installed'))
+/** Returns the path of the package's tarball, which lasts until this process exits. The first call runs `npm pack`. */
+export function getPackageTarball(): Promise<string> {
+  packing ??= pack()
+  return packing
+}
+
+/** Packs a copy of this clone, because packing rebuilds the bundles that other tests are running. */
+async function pack(): Promise<string> {
+  const copy = mkdtempSync(join(tmpdir(), 'bazaar-pack-'))
+  process.once('exit', () => rmSync(copy, { recursive: true }))
+  copyBuiltRepo(repoRoot, copy)
 
   const env = { ...process.env, PATH: [dirname(process.execPath), process.env.PATH].join(delimiter) }
-  await run('npm', ['pack', '--silent', '--pack-destination', directory], { cwd: copy, env })
-  rmSync(copy, { recursive: true })
-
-  const tarball = readdirSync(directory).find(name => name.endsWith('.tgz'))
-  if (tarball === undefined) throw new Error(`npm pack didn't create a tarball in ${directory}`)
-  return join(directory, tarball)
+  const output = await run('npm', ['pack', '--silent'], { cwd: copy, env })
+  return join(copy, output.trim())
 }

@@ -8,7 +8,7 @@ import t, { type Test } from 'tap'
 import { type ComposeService, resolveCompose, toRunOptions } from '../support/compose.ts'
 import { findMissingPrograms, repoRoot, run } from '../support/exec.ts'
 import { findFreePort } from '../support/free-port.ts'
-import { createPackageTarball } from '../support/npm-pack.ts'
+import { getPackageTarball } from '../support/npm-pack.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Runs the image from `Containerfile` the way Docker would: without root, with 512 MB of memory, and with a read-only
@@ -192,7 +192,7 @@ function getSkipReason(): string | false {
 
 async function buildImage(): Promise<void> {
   const [tarball] = await Promise.all([
-    createPackageTarball(directory),
+    getPackageTarball(),
     run('sh', ['-ec', archiveSystemScript, 'sh', process.execPath], { cwd: directory }),
   ])
   const systemArchive = join(directory, 'system.tar')

@@ -19,7 +19,7 @@ import { delimiter, dirname, join } from 'node:path'
 import t, { type Test } from 'tap'
 import { startBuyers } from '../support/buyers.ts'
 import { isExecutable, repoRoot, run } from '../support/exec.ts'
-import { createPackageTarball } from '../support/npm-pack.ts'
+import { getPackageTarball } from '../support/npm-pack.ts'
 import { isSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -61,7 +61,7 @@ const skip = packageFile === undefined && !hasNpm && 'needs npm'
 t.test('the npm package installs and runs in a new project', { skip }, async t => {
   createProject()
   const tarball = join(directory, 'package.tgz')
-  copyFileSync(packageFile ?? (await createPackageTarball(directory)), tarball)
+  copyFileSync(packageFile ?? (await getPackageTarball()), tarball)
   const { size } = statSync(tarball)
   t.ok(size < maxPackageBytes, `the package is small (${size} bytes)`)
 
