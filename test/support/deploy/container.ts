@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, openSync, readFileSync, rmSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { run } from '../exec.ts'
 import type { BaseImage } from './base-image.ts'
 
@@ -33,15 +33,21 @@ export class Container {
     return join(this.#directory, name)
   }
 
-  /** Creates the root disk, and deletes the previous one. */
-  async createDisk(): Promise<void> {
+  /** Returns where the host has a file that the container wrote. Change it only while the container is stopped. */
+  locate(path: string): string {
+    return join(this.#path('changes'), path)
+  }
+
+  /** Creates the root disk with the image's pnpm store at `storePath`, and deletes the previous disk. */
+  async createDisk(storePath: string): Promise<void> {
     for (const name of ['changes', 'work', 'rootfs']) {
       rmSync(this.#path(name), { recursive: true, force: true })
       mkdirSync(this.#path(name))
     }
 
     // pnpm hard-links files from its store. If the store were in a lower layer, overlayfs would copy each one first.
-    await run('cp', ['--archive', '--link', `${this.#image.packages}/.`, this.#path('changes')])
+    mkdirSync(dirname(this.locate(storePath)), { recursive: true })
+    await run('cp', ['--archive', '--link', this.#image.store, this.locate(storePath)])
   }
 
   /** Starts to boot, without waiting. */

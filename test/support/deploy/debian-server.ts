@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { run } from '../exec.ts'
@@ -25,6 +26,7 @@ interface RequestOptions {
  * else, so Caddy can't reach an ACME server.
  */
 export class DebianServer {
+  readonly #directory: string
   readonly #container: Container
   readonly #image: BaseImage
   readonly #repository: string
@@ -34,6 +36,7 @@ export class DebianServer {
 
   /** @param repository the directory that the server sees as /srv/bazaar.git */
   constructor(directory: string, image: BaseImage, repository: string) {
+    this.#directory = directory
     this.#container = new Container(directory, image)
     this.#image = image
     this.#repository = repository
@@ -59,11 +62,40 @@ export class DebianServer {
     throw new Error('the mock providers failed to start')
   }
 
-  /** Boots a new server, which knows where the mock providers are. The seller logs in as root, or has sudo. */
-  async create(login: 'alice' | 'root'): Promise<void> {
+  /** Boots a new server, on which the seller logs in as alice and has sudo. */
+  async create(): Promise<void> {
+    await this.#createDisk()
+    await this.#setUp('alice')
+  }
+
+  /**
+   * Cuts the power and boots a new server, on which the seller logs in as root. Their clone comes along without its
+   * data directory, which saves installing and building it again.
+   */
+  async replace(): Promise<void> {
+    await this.kill()
+    const clone = join(this.#directory, 'clone')
+    renameSync(this.#container.locate('/home/alice/bazaar'), clone)
+    rmSync(join(clone, 'data'), { recursive: true })
+    await run('chown', ['--recursive', '--no-dereference', 'root:', clone])
+
+    await this.#createDisk()
+    renameSync(clone, this.#container.locate('/root/bazaar'))
+    await this.#setUp('root')
+  }
+
+  async #createDisk(): Promise<void> {
+    await this.#container.createDisk('/root/.local/share/pnpm/store')
+
+    // The image has cloud-init only for the EC2 instance.
+    mkdirSync(this.#container.locate('/etc/cloud'), { recursive: true })
+    writeFileSync(this.#container.locate('/etc/cloud/cloud-init.disabled'), '')
+  }
+
+  /** Boots for the first time, and tells the server where the mock providers are. */
+  async #setUp(login: string): Promise<void> {
     this.#login = login
     const { registryUrl, stripeUrl, bucket } = this.providers
-    await this.#container.createDisk()
     await this.boot()
 
     await this.runAsRoot(`

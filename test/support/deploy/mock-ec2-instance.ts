@@ -86,7 +86,7 @@ export class MockEc2Instance {
   }
 
   async #createDisks(): Promise<void> {
-    await this.#container.createDisk()
+    await this.#container.createDisk('/var/cache/bazaar/pnpm')
     this.#disk = await DataDisk.create(this.#path('data.img'))
   }
 
@@ -106,7 +106,12 @@ export class MockEc2Instance {
 
     this.#container.boot({
       networkPid: this.#mockAws?.pid,
-      nspawnOptions: [`--bind=${this.disk.device}:/dev/xvdf`, `--bind-ro=${this.#repository}:/srv/bazaar`],
+      nspawnOptions: [
+        `--bind=${this.disk.device}:/dev/xvdf`,
+        `--bind-ro=${this.#repository}:/srv/bazaar`,
+        // Ubuntu's image has no Node.js.
+        '--inaccessible=/usr/bin/node',
+      ],
       cgroup: this.memoryLimit?.directory,
     })
 

@@ -5,7 +5,7 @@
 // unshare --net node mock-providers.ts ARCHIVES_DIR
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -36,7 +36,7 @@ async function startRegistry(archivePath: string): Promise<string> {
 execFileSync('ip', ['link', 'set', 'lo', 'up'])
 
 const [archivesDirectory = ''] = process.argv.slice(2)
-const [pnpmArchive = ''] = readdirSync(archivesDirectory)
+const [pnpmArchive = ''] = globSync('pnpm-*.tgz', { cwd: archivesDirectory })
 const [stripe, s3, registryUrl] = await Promise.all([
   StripeServer.start(),
   S3Server.start(),

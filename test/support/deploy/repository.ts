@@ -1,4 +1,4 @@
-import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { repoRoot, run } from '../exec.ts'
 
@@ -33,15 +33,6 @@ export class TestRepository {
   /** Returns the full id of the current commit. */
   async head(): Promise<string> {
     return (await this.#git('rev-parse', 'HEAD')).trim()
-  }
-
-  /** Adds this checkout's compiler output to the next commit, so that an instance compiles only what has changed. */
-  async addBuildOutput(): Promise<void> {
-    const distDirectories = globSync('{apps,packages,examples}/*/dist', { cwd: repoRoot })
-    const filter = (path: string) => !/\/dist\/(public$|bundle\.js|rapidoc)/.test(path)
-    for (const path of distDirectories)
-      cpSync(join(repoRoot, path), join(this.directory, path), { recursive: true, filter })
-    await this.#git('add', '--force', ...distDirectories)
   }
 
   async checkOut(commit: string): Promise<void> {

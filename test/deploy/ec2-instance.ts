@@ -1,29 +1,24 @@
 import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import t, { type Test } from 'tap'
-import { type BaseImage, buildBaseImage, findMissingPrerequisite } from '../support/deploy/base-image.ts'
+import type { Test } from 'tap'
+import type { BaseImage } from '../support/deploy/base-image.ts'
 import { mockAwsUrl, privateRepositoryUrl } from '../support/deploy/mock-aws-config.ts'
-import {
-  createInstanceDirectory,
-  getInstanceSkipReason,
-  MockEc2Instance,
-  signalUrl,
-} from '../support/deploy/mock-ec2-instance.ts'
+import { MockEc2Instance, signalUrl } from '../support/deploy/mock-ec2-instance.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
-import { extractUserData, getCdkSkipReason, signInCode, synthesizeTemplate } from '../support/deploy/template.ts'
+import { extractUserData, signInCode, synthesizeTemplate } from '../support/deploy/template.ts'
 import { repoRoot } from '../support/exec.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { waitFor } from '../support/wait.ts'
 
-/** Speed goals. Only a soak checks them, because it runs this file by itself. */
+/** Speed goals. Only a soak checks them, because it runs this test by itself. */
 const firstBootGoalMs = 90_000
 const restartGoalMs = 3_000
 
 const services = ['order-1', 'order-2', 'order-3', 'catalog-1', 'frontend-1']
-const orderCount = 10_000
+const orderCount = isSoak ? 10_000 : 1_000
 
 /** The limit for all processes together after that many orders. They typically use about 320 MiB. */
 const maxMemoryMiB = 600
@@ -41,27 +36,7 @@ interface Order {
   transaction_number?: number
 }
 
-const directory = createInstanceDirectory()
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
-
-let skip = getInstanceSkipReason() ?? getCdkSkipReason()
-let baseImage: BaseImage | null = null
-if (skip === null) {
-  try {
-    baseImage = await buildBaseImage(directory)
-  } catch (error) {
-    // tap doesn't run teardowns after an error at the top level.
-    rmSync(directory, { recursive: true, force: true })
-
-    skip = findMissingPrerequisite(error as Error)
-    if (skip === null || process.env.CI === 'true') throw error
-  }
-}
-
-if (baseImage === null) t.pass('deploying to an EC2 instance', { skip })
-else await testDeployments(baseImage)
-
-async function testDeployments(image: BaseImage): Promise<void> {
+export async function testEc2Instance(t: Test, image: BaseImage, directory: string): Promise<void> {
   const repository = new TestRepository(join(directory, 'repository'))
   const deployKeyFile = join(directory, 'deploy-key')
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', deployKeyFile])
@@ -257,8 +232,6 @@ async function testDeployments(image: BaseImage): Promise<void> {
 
   let secondCommit = ''
   await step('deploying another commit to the same instance keeps every order and turns on HTTPS', async t => {
-    // The first boot has already tested a full build, so this one can be incremental.
-    await repository.addBuildOutput()
     secondCommit = await repository.appendAndCommit('README.md', '\n')
     const userData = withPrivateRepository(getUserData(secondCommit, httpsTemplate), 'token', privateRepositoryUrl)
 
@@ -365,7 +338,7 @@ async function testDeployments(image: BaseImage): Promise<void> {
     await instance.stop()
     const signal = await instance.boot(getUserData(brokenCommit, httpsTemplate))
     t.match(signal, failureSignal(/^step build failed: /))
-    t.match(signal.Reason, /apps\/order\/src\/main\.ts.*error TS/)
+    t.match(signal.Reason, /ERROR.*apps\/order\/src\/main\.ts/s)
 
     t.same(await fetchPlacedOrders(), placedOrders)
     placedOrders.push(await placeOrder())

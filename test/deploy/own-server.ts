@@ -1,14 +1,11 @@
 import { randomUUID } from 'node:crypto'
-import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { BackupStatus, OrderDetails } from '@bazaar/contract'
-import t, { type Test } from 'tap'
-import { type BaseImage, buildServerImage, findMissingPrerequisite } from '../support/deploy/base-image.ts'
+import type { Test } from 'tap'
+import type { BaseImage } from '../support/deploy/base-image.ts'
 import { DebianServer } from '../support/deploy/debian-server.ts'
-import { createInstanceDirectory, getInstanceSkipReason } from '../support/deploy/mock-ec2-instance.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { extractCommands } from '../support/docs/markdown.ts'
-import { s3SkipReason } from '../support/s3-server.ts'
 import { liveKey, storeSettings } from '../support/test-store.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -19,31 +16,9 @@ const listCommands = (document: string) => extractCommands(document).map(({ line
 const guideCommands = listCommands('docs/operations/server.md')
   .slice(0, 3)
   .map(line => line.replace('REPOSITORY_URL', 'file:///srv/bazaar.git'))
-const [installTools = '', cloneRepository = '', installShop = ''] = guideCommands
+const installShop = guideCommands.at(-1) ?? ''
 
-const directory = createInstanceDirectory()
-const removeDirectory = () => rmSync(directory, { recursive: true, force: true })
-t.teardown(removeDirectory)
-
-let skip = getInstanceSkipReason() ?? (s3SkipReason || null)
-let baseImage: BaseImage | null = null
-if (skip === null) {
-  try {
-    baseImage = await buildServerImage(directory)
-  } catch (error) {
-    // tap doesn't run teardowns after an error at the top level.
-    removeDirectory()
-
-    skip = findMissingPrerequisite(error as Error)
-    if (skip === null || process.env.CI === 'true') throw error
-  }
-}
-
-if (baseImage === null) t.pass('installing on your own server', { skip })
-else if (!baseImage.hasCaddy) t.pass('installing on your own server', { skip: 'needs a release that packages Caddy' })
-else await testOwnServer(baseImage)
-
-async function testOwnServer(image: BaseImage): Promise<void> {
+export async function testOwnServer(t: Test, image: BaseImage, directory: string): Promise<void> {
   const repository = new TestRepository(join(directory, 'repository'))
   const server = new DebianServer(directory, image, repository.directory)
   t.teardown(() => server.destroy())
@@ -108,7 +83,7 @@ async function testOwnServer(image: BaseImage): Promise<void> {
 
   await step("the guide's three commands give an empty shop on HTTPS, and a link that signs in once", async t => {
     await Promise.all([repository.create(), server.startProviders()])
-    await server.create('alice')
+    await server.create()
     const output = await server.runAsSeller(...guideCommands)
 
     t.equal(await signIn(output), 200)
@@ -179,15 +154,14 @@ async function testOwnServer(image: BaseImage): Promise<void> {
     await buy(2)
     t.strictSame((await waitForBackup('admin')).backups, backups)
 
-    await server.kill()
-    await server.create('root')
+    await server.replace()
 
     // This provider only gives out a root login, and the owner's token was lost with the old server.
     const { endpoint, bucket, accessKeyId, secretAccessKey } = server.providers.bucket
     const restoreCommands = listCommands('docs/operations/restore.md')
     const restore = restoreCommands.find(line => /^sudo .* restore s3:/.test(line)) ?? 'false'
     const restoreOutput = await server.runInTerminal(
-      [installTools, cloneRepository, restore.replace('my-backups', bucket)],
+      ['cd bazaar', restore.replace('my-backups', bucket)],
       [
         ['Endpoint', endpoint],
         ['Access key ID', accessKeyId],
