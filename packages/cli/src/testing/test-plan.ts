@@ -49,7 +49,7 @@ const soakBenchmarkFiles = [
   'test/api/slow-clients.test.ts',
   'test/cli/bench.test.ts',
   'test/cluster/cluster.test.ts',
-  'test/deploy/ec2-instance.test.ts',
+  'test/deploy/ec2-and-own-server.test.ts',
 ]
 
 /** Finds the selected test files below `root`, and decides in which order they run. */
