@@ -77,6 +77,9 @@ importers:
       nodemailer:
         specifier: 10.6.7
         version: 10.6.7
+      p-map:
+        specifier: 7.1.2
+        version: 7.1.2
       rapidoc:
         specifier: 12.3.0
         version: 12.3.0
@@ -187,6 +190,9 @@ importers:
       '@bazaar/products':
         specifier: '*'
         version: link:../products
+      p-map:
+        specifier: 7.1.2
+        version: 7.1.2
       tap-parser:
         specifier: 18.3.4
         version: 18.3.4
@@ -287,6 +293,9 @@ importers:
       markdown-it:
         specifier: 15.0.3
         version: 15.0.3
+      p-map:
+        specifier: 7.1.2
+        version: 7.1.2
       read-excel-file:
         specifier: 9.3.17
         version: 9.3.17
@@ -353,6 +362,9 @@ importers:
       lean-qr:
         specifier: 2.7.4
         version: 2.7.4
+      p-map:
+        specifier: 7.1.2
+        version: 7.1.2
       preact:
         specifier: 11.3.0
         version: 11.3.0(preact-render-to-string@6.8.4)
@@ -2608,8 +2620,8 @@ packages:
     resolution: {integrity: sha512-LaNjtRWUBY++zB5nE/NwcaoMylSPk+S+ZHNB1TzdbMJMny6dynpAGt7X/tl/QYq3TIeE6nxHppbo2LGymrG5Pw==}
     engines: {node: '>=10'}
 
-  p-map@7.1.1:
-    resolution: {integrity: sha512-6Lh3jQPLthYujSrlw6ccWXBGZTkoTCz27Hd92g79LH/kjAbgoEu0t442cCCNbegPSJsA0lwDX8z0bcKtkpA32g==}
+  p-map@7.1.2:
+    resolution: {integrity: sha512-pwkZBFsy3HUZPeQjWLqYeSxW7tZS+3sCitdRIaEgnib19IJOsZIlNfsKr7yHr9pYpJQTbTkzboRLvngjgjv7ag==}
     engines: {node: '>=18'}
 
   package-json-from-dist@1.0.1:
@@ -4623,7 +4635,7 @@ snapshots:
       minipass-collect: 2.0.1
       minipass-flush: 1.0.7
       minipass-pipeline: 1.2.4
-      p-map: 7.1.1
+      p-map: 7.1.2
       ssri: 13.0.1
 
   cdk-nag@2.38.2(aws-cdk-lib@2.276.0(constructs@10.8.1))(constructs@10.8.1):
@@ -5522,7 +5534,7 @@ snapshots:
     dependencies:
       p-limit: 3.1.0
 
-  p-map@7.1.1: {}
+  p-map@7.1.2: {}
 
   package-json-from-dist@1.0.1: {}
 

@@ -55,6 +55,24 @@ const allowedImports: Record<string, readonly string[]> = {
   infra: ['packages/cli', 'packages/contract'],
 }
 
+const frontendRoot = 'apps/frontend/src/'
+const frontendFeatures = ['alerts', 'backups', 'classroom', 'store', 'webhooks']
+
+/** The frontend's top-level directories and files, from the lowest level to the highest. */
+const frontendLevels = [
+  ['config.ts', 'http', 'tasks'],
+  ['openapi', 'records'],
+  ['auth'],
+  ['orders'],
+  ['products'],
+  ['cluster'],
+  ['events'],
+  ['core'],
+  frontendFeatures,
+  ['frontend.ts'],
+  ['main.ts'],
+]
+
 interface SourceFile {
   /** For example, `apps/order/src/main.ts`. */
   path: string
@@ -117,7 +135,7 @@ t.test('there are no import cycles between files', async t => {
 t.test('imports use string literals, so that none escapes these rules', async t => {
   assertNoViolations(t, ({ path, code }) => {
     // The CLI loads the lab's commands by path, and the frontend loads the storefront's server bundles.
-    if (path === 'packages/cli/src/main.ts' || path === 'apps/frontend/src/storefront/bundles.ts') return []
+    if (path === 'packages/cli/src/main.ts' || path === 'apps/frontend/src/store/storefront/bundles.ts') return []
     return code.match(/\bimport\((?!\s*').*|\b(?:createRequire|require)\(.*/g) ?? []
   })
 })
@@ -128,12 +146,41 @@ t.test('a relative import stays within its workspace', async t => {
   )
 })
 
-t.test("only app.ts and other routes import the frontend's routes", async t => {
-  const routesDirectory = 'apps/frontend/src/routes/'
+t.test(
+  'a part of the frontend imports only lower levels, so the core knows no feature, and no feature another',
+  async t => {
+    const getLevel = (part: string) => frontendLevels.findIndex(parts => parts.includes(part))
+
+    assertNoViolations(t, file => {
+      const part = getFrontendPart(file.path)
+      if (part === undefined) return []
+      if (getLevel(part) === -1) return [`${part} is missing from frontendLevels`]
+
+      return listOtherFrontendParts(file).filter(path => getLevel(getFrontendPart(path) ?? '') >= getLevel(part))
+    })
+  },
+)
+
+t.test('a feature of the frontend is entered only through its index.ts', async t => {
+  const isInsideFeature = (path: string) =>
+    frontendFeatures.some(feature => getFrontendPart(path) === feature && path !== `${frontendRoot}${feature}/index.ts`)
+
+  assertNoViolations(t, file => listOtherFrontendParts(file).filter(isInsideFeature))
+})
+
+t.test("only core/app.ts, a feature's index.ts, and other routes import the frontend's routes", async t => {
+  const isRoute = (path: string) => path.startsWith(frontendRoot) && /\/routes(?:\.ts$|\/)/.test(path)
 
   assertNoViolations(t, ({ path, imports }) => {
-    if (path === 'apps/frontend/src/app.ts' || path.startsWith(routesDirectory)) return []
-    return imports.filter(name => resolveImport(path, name).startsWith(routesDirectory))
+    if (isRoute(path) || /\/(?:core\/app|index)\.ts$/.test(path)) return []
+    return imports.filter(name => isRoute(resolveImport(path, name)))
+  })
+})
+
+t.test("the store's checkout builds on its payments, and not the other way around", async t => {
+  assertNoViolations(t, ({ path, imports }) => {
+    if (!path.startsWith(`${frontendRoot}store/payments/`)) return []
+    return imports.filter(name => name.includes('/checkout/'))
   })
 })
 
@@ -196,6 +243,16 @@ t.test('optional dependencies have local type declarations, because a server com
 function assertNoViolations(t: Test, findViolations: (file: SourceFile) => string[]): void {
   const violations = sourceFiles.flatMap(file => findViolations(file).map(violation => `${file.path}: ${violation}`))
   t.strictSame(violations, [])
+}
+
+function getFrontendPart(path: string): string | undefined {
+  return path.startsWith(frontendRoot) ? path.slice(frontendRoot.length).split('/')[0] : undefined
+}
+
+/** Returns the paths of the frontend's files that a file imports from outside its own part. */
+function listOtherFrontendParts({ path, imports }: SourceFile): string[] {
+  const paths = imports.filter(name => name.startsWith('.')).map(name => resolveImport(path, name))
+  return paths.filter(imported => getFrontendPart(imported) !== getFrontendPart(path))
 }
 
 function readSourceFile(path: string): SourceFile {

@@ -1,10 +1,10 @@
 import { type OrderLogEvent, type OrderPayment, PositionMap, toLoggedOrder } from '@bazaar/contract'
 import t from 'tap'
-import { MemoryRecords } from '../../../test/support/mocks/memory-records.ts'
 import { addEmails, createQueuedEmail } from '../src/store/email/email-rules.ts'
 import { EventFollower, type EventFollowerDeps } from '../src/store/email/event-follower.ts'
 import { Outbox } from '../src/store/email/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox-records.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
 
 type Step = Partial<Omit<OrderLogEvent, 'payment'>> & { payment?: Partial<OrderPayment> }
 
@@ -14,7 +14,7 @@ const ship: Step = { change: { packed: true }, packed: true, toPack: [-1], payme
 const undo: Step = { change: { packed: false }, toPack: [1] }
 const withPayment = (payment: Partial<OrderPayment>): Step => ({ payment })
 
-const openOutbox = (records = new MemoryRecords()) => new Outbox(new OutboxRecords(records))
+const openOutbox = (records = new FakeRecords()) => new Outbox(new OutboxRecords(records))
 
 function queueConfirmation(number: number) {
   const email = createQueuedEmail('confirmation', 0)
@@ -99,21 +99,21 @@ t.test("an order's past isn't mailed after an upgrade or a rebuild, except an un
 })
 
 t.test('the next job runner goes on from the saved position', async t => {
-  const records = new MemoryRecords()
+  const records = new FakeRecords()
   await follow([reserve, pay], 0, openOutbox(records))
 
   t.strictSame(await follow([reserve, pay, ship], 3, openOutbox(records)), ['confirmation', 'shipped'])
 })
 
 t.test("two servers that change the outbox at once lose none of each other's emails", async t => {
-  const records = new MemoryRecords()
+  const records = new FakeRecords()
   await Promise.all([1, 2].map(number => openOutbox(records).update([queueConfirmation(number)])))
 
   t.match(await Array.fromAsync(openOutbox(records).scan(() => true)), [{ number: 1 }, { number: 2 }])
 })
 
 t.test('emails that are queued during an upgrade can be sent, and are saved afterward', async t => {
-  const records = new MemoryRecords()
+  const records = new FakeRecords()
   const outbox = openOutbox(records)
 
   records.isUpgrading = true
@@ -127,9 +127,9 @@ t.test('emails that are queued during an upgrade can be sent, and are saved afte
 })
 
 t.test('5,000 orders take 50 records, with values of a few bytes', async t => {
-  const records = new MemoryRecords()
+  const records = new FakeRecords()
   await openOutbox(records).update(Array.from({ length: 5000 }, (_, number) => queueConfirmation(number)))
 
-  t.equal(records.stored.size, 50)
+  t.equal(records.list('').length, 50)
   t.ok(records.list('').every(({ value = '' }) => value.length < 50))
 })

@@ -1,6 +1,5 @@
 import { systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { MemoryRecords } from '../../../test/support/mocks/memory-records.ts'
 import { startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
 import { BuyerSender, type BuyerSenderDeps } from '../src/store/email/buyer-sender.ts'
 import { createQueuedEmail } from '../src/store/email/email-rules.ts'
@@ -9,11 +8,12 @@ import { Outbox } from '../src/store/email/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox-records.ts'
 import { createSampleOrder } from '../src/store/email/sample-order.ts'
 import { defaultSettings } from '../src/store/settings.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
 
 /** Queues a confirmation for each of `count` orders. The buyer of order 1 is `1@example.org`. */
 async function setUp(t: Test, count: number) {
   const server = await startMockSmtpServer()
-  const records = new MemoryRecords()
+  const records = new FakeRecords()
   const outbox = new Outbox(new OutboxRecords(records))
   const numbers = Array.from({ length: count }, (_, index) => index + 1)
   await outbox.update(numbers.map(number => ({ number, edit: () => [createQueuedEmail('confirmation', 0)] })))

@@ -227,11 +227,16 @@ t.test("a job runs only on the leader's server, outlasts an election, and stops 
   t.same(getRunning(), [false, false, true])
 })
 
-t.test('a failed job is reported, and restarted after a delay', async t => {
+t.test('a failed job is restarted after a delay, and its error is reported once', async t => {
   const { runner, state, pass, signal } = setUpRunner(t)
-  void runner.run(() => Promise.reject(new Error('broken')), signal)
+  let starts = 0
+  void runner.run(async () => {
+    starts += 1
+    throw new Error('broken')
+  }, signal)
 
   await pass(4000, 'order-1')
-  t.equal(state.warnings.length, 2)
+  t.equal(starts, 2)
+  t.equal(state.warnings.length, 1)
   t.match(state.warnings[0], 'broken')
 })

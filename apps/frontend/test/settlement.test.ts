@@ -12,7 +12,7 @@ const now = Date.UTC(2027, 0, 1)
 const context: SettlementContext = {
   now,
   currency: 'EUR',
-  isOutOfStock: false,
+  wasRejected: false,
   canRefund: true,
   newAttemptId: 'new',
 }
@@ -134,13 +134,7 @@ testRows('an unpaid order', [
   ['is canceled only once', createOrder('cancelled', unpaid), expired, none],
   ['is reserved for 30 days during a debit', held, debit, update(processing, { change: { hold: 30 * 24 * 3600 } })],
   ['is reserved only once', createOrder('held', processing), debit, none, { now: now + hourMs }],
-  [
-    'awaits a debit even without stock',
-    createOrder('expired', open),
-    debit,
-    update(processing),
-    { isOutOfStock: true },
-  ],
+  ['awaits a debit even without stock', createOrder('expired', open), debit, update(processing), { wasRejected: true }],
   [
     'is canceled when its debit fails',
     createOrder('held', processing),
@@ -158,7 +152,7 @@ testRows('a payment', [
     createOrder('expired', open),
     paid,
     update({ ...charged, refundRequest: { total: 25 } }, cancel),
-    { isOutOfStock: true },
+    { wasRejected: true },
   ],
   [
     'is refunded if the order was canceled',

@@ -1,4 +1,5 @@
-const msPerHour = 60 * 60 * 1000
+export const hourMs = 60 * 60 * 1000
+export const dayMs = 24 * hourMs
 
 const datePattern = /^\d{4}-\d\d-\d\d$/
 const timestampPattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/
@@ -91,12 +92,17 @@ function formatDate(ms: number, timeZone: string): string {
   return `${parts.year?.padStart(4, '0')}-${parts.month}-${parts.day}`
 }
 
+/** Moves a date such as `2026-12-24`. */
+export function addDays(date: string, days: number): string {
+  return new Date(Date.parse(date) + days * dayMs).toISOString().slice(0, 10)
+}
+
 /** When a day begins in a time zone, in ms since 1970. On a day when the clocks change, this may not be midnight. */
 export function startOfDay(day: string, zone: ShopTimeZone): number {
   // Midnight in any zone is within 16 hours of midnight UTC, so a binary search in that window finds the day's start.
   const utcMidnight = Date.parse(`${day}T00:00Z`)
-  let before = utcMidnight - 16 * msPerHour
-  let after = utcMidnight + 16 * msPerHour
+  let before = utcMidnight - 16 * hourMs
+  let after = utcMidnight + 16 * hourMs
 
   while (after - before > 1) {
     const middle = Math.floor((before + after) / 2)
@@ -129,6 +135,5 @@ export function parseDateRange(
   if (to === undefined) return [start, Number.POSITIVE_INFINITY]
   if (!datePattern.test(to)) return [start, Date.parse(to)]
 
-  const nextDay = new Date(Date.parse(`${to}T00:00Z`) + 24 * msPerHour).toISOString().slice(0, 10)
-  return [start, startOfDay(nextDay, zone)]
+  return [start, startOfDay(addDays(to, 1), zone)]
 }

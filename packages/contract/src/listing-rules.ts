@@ -14,9 +14,6 @@ export const maxListingImages = 10
 /** The longest description, in characters. That is about six printed pages. */
 export const maxListingDescriptionLength = 20_000
 
-/** The longest manufacturer text and the longest safety text, in characters. */
-export const maxListingNoticeLength = 2000
-
 /** The longest name of a category or an option. Both are shown as labels. */
 export const maxListingLabelLength = 100
 
@@ -40,6 +37,61 @@ export const listingsPerPage = 24
 
 /** How many listings, and how many SKUs, one stock poll may name. A cart has at most this many lines. */
 export const maxStockPollItems = 100
+
+interface ListingFieldRule {
+  /** In characters. */
+  readonly max: number
+  readonly default: string
+  /** The header in an exported spreadsheet. */
+  readonly column: string
+  /** Other headers that an import recognizes, in lowercase and without spaces or accents. */
+  readonly otherColumns: string
+  /** What an import's summary says about the listings in which it changes the field. */
+  readonly changeSummary: string
+  /** For the API reference. */
+  readonly description?: string
+}
+
+/**
+ * The plain fields of a listing, in the order of their JSON members and columns. The API, the stored listing, imports,
+ * exports, and the editor's form all follow this table.
+ */
+export const listingFieldRules = {
+  manufacturer: {
+    max: 2000,
+    default: '',
+    column: 'manufacturer',
+    otherColumns: 'hersteller fabricant fabricante produttore fabrikant',
+    changeSummary: 'new manufacturers',
+    description: "If empty, the store's default is shown.",
+  },
+  safety: {
+    max: 2000,
+    default: '',
+    column: 'safety',
+    otherColumns:
+      'safetyinformation warnings sicherheitshinweise warnhinweise securite avertissements seguridad advertencias sicurezza avvertenze veiligheid waarschuwingen seguranca',
+    changeSummary: 'new safety information',
+  },
+} satisfies Record<string, ListingFieldRule>
+
+export type ListingFieldName = keyof typeof listingFieldRules
+export type ListingFieldValues = Record<ListingFieldName, string>
+
+export const listingFieldNames = Object.keys(listingFieldRules) as ListingFieldName[]
+
+/** Returns an object with a member for each field. */
+export function mapListingFields<Value>(
+  getValue: (name: ListingFieldName, rule: ListingFieldRule) => Value,
+): Record<ListingFieldName, Value> {
+  const entries = listingFieldNames.map(name => [name, getValue(name, listingFieldRules[name])])
+  return Object.fromEntries(entries)
+}
+
+/** Returns only the fields of `source`, with defaults for the missing ones. */
+export function pickListingFields(source: Partial<ListingFieldValues>): ListingFieldValues {
+  return mapListingFields((name, rule) => source[name] ?? rule.default)
+}
 
 export const listingIdPattern = '^[a-z0-9]+(-[a-z0-9]+)*$'
 

@@ -3,11 +3,11 @@ import { Name, strictObject } from './api.ts'
 import { ListingImage } from './image.ts'
 import {
   listingIdPattern,
+  mapListingFields,
   maxListingDescriptionLength,
   maxListingIdLength,
   maxListingImages,
   maxListingLabelLength,
-  maxListingNoticeLength,
   maxListingOptions,
   maxListingPosition,
   maxListingVariants,
@@ -71,8 +71,7 @@ export const Listing = Type.Object({
   options: Type.Array(ListingOption),
   variants: Type.Array(ListingVariant),
   images: Type.Array(ListingImage),
-  manufacturer: Type.String({ description: "If empty, the store's default is shown." }),
-  safety: Type.String(),
+  ...mapListingFields((_name, { description }) => Type.String(description ? { description } : {})),
   imageSources: Type.Record(Type.String(), Type.String(), {
     description: "For imports: each downloaded image's id by a hash of its URL, so that it isn't downloaded again.",
   }),
@@ -93,8 +92,7 @@ const changeMembers = {
   options: Type.Optional(Type.Array(ListingOption, { maxItems: maxListingOptions })),
   variants: Type.Optional(Type.Array(ListingVariant, { minItems: 1, maxItems: maxListingVariants })),
   images: Type.Optional(Type.Array(ImageReference, { maxItems: maxListingImages })),
-  manufacturer: Type.Optional(longText(maxListingNoticeLength)),
-  safety: Type.Optional(longText(maxListingNoticeLength)),
+  ...mapListingFields((_name, { max }) => Type.Optional(longText(max))),
   imageSources: Type.Optional(ImageSources),
 }
 

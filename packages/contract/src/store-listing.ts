@@ -1,6 +1,7 @@
 import Type, { type Static } from 'typebox'
 import type { ListingImage } from './image.ts'
 import type { ListingDelivery, ListingOption } from './listing.ts'
+import type { ListingFieldValues } from './listing-rules.ts'
 
 // Listings as customers see them: without drafts and inactive SKUs, and with current prices and stock.
 
@@ -64,7 +65,7 @@ export interface StoreVariant {
   readonly image: ListingImage | null
 }
 
-export interface StoreListing extends ListingTile {
+export interface StoreListing extends ListingTile, Readonly<ListingFieldValues> {
   readonly description: string
   readonly category: StoreCategory | null
   readonly delivery: ListingDelivery
@@ -74,8 +75,6 @@ export interface StoreListing extends ListingTile {
   /** Matches `variants.revision` of a stock poll for as long as the poll has these variants, in this order. */
   readonly revision: string
   readonly images: readonly ListingImage[]
-  readonly manufacturer: string
-  readonly safety: string
 }
 
 export interface ListingTilePage {

@@ -1,5 +1,7 @@
 /** What the frontend hands to the storefront's components. The same data is embedded in the page for hydration. */
+
 import type { ListingImage } from './image.ts'
+import type { ListingFieldValues } from './listing-rules.ts'
 import type { BrandImage, PublicStoreSettings } from './store-settings.ts'
 
 export interface StorefrontLink {
@@ -60,7 +62,7 @@ export interface ProductPageVariant extends StockLevel {
   readonly image?: string | undefined
 }
 
-export interface ProductContent extends StorefrontLink {
+export interface ProductContent extends StorefrontLink, Readonly<ListingFieldValues> {
   readonly kind: 'product'
   readonly id: string
   /** Identifies the variants and their order, which stock polls rely on. */
@@ -73,8 +75,6 @@ export interface ProductContent extends StorefrontLink {
   readonly images: readonly ListingImage[]
   /** The variants' images that aren't among `images`. The gallery shows one while its variant is selected. */
   readonly variantImages: readonly ListingImage[]
-  readonly manufacturer: string
-  readonly safety: string
   /** For each option, the value that the URL selects, or null. */
   readonly selection: readonly (string | null)[]
 }

@@ -7,7 +7,7 @@ import {
   productFields,
   skuFields,
 } from './export-formats.ts'
-import { type ListingField, listingFields, listingHeaderAliases } from './listings/headers.ts'
+import { type ListingColumn, listingColumns, listingHeaderAliases } from './listings/headers.ts'
 import type { FileFormat, ImportedListing } from './listings/types.ts'
 import { fieldLabels, phrase } from './phrase.ts'
 import { type ImportedProduct, quoteValue } from './validation.ts'
@@ -96,7 +96,7 @@ const multiColumnFields: readonly ProductField[] = [
   'optionOrder',
   'optionValue',
 ]
-const wooCommerceFields: readonly ListingField[] = ['id', 'parent', 'soldIndividually']
+const wooCommerceFields: readonly ListingColumn[] = ['id', 'parent', 'soldIndividually']
 const currencyCodes = new Set(Intl.supportedValuesOf('currency'))
 
 /**
@@ -199,7 +199,7 @@ class HeaderMapper {
     const findColumns = (aliases: string) =>
       aliases.split(' ').flatMap(alias => findColumnsByAlias(alias, spellings, this.#unassigned))
 
-    for (const field of listingFields) {
+    for (const field of listingColumns) {
       if (wooCommerceFields.includes(field) && format !== 'woocommerce') continue
 
       const isMultiColumn = multiColumnFields.includes(field)

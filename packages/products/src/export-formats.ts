@@ -1,4 +1,4 @@
-import { type ListingField, listingFields } from './listings/headers.ts'
+import { type ListingColumn, listingColumns } from './listings/headers.ts'
 
 /**
  * The column headers in the product exports of other platforms, with one table each for WooCommerce, PrestaShop,
@@ -112,8 +112,8 @@ export const headerAliases = {
 } satisfies Record<string, readonly string[]>
 
 /** What a column of a product file can contain, such as `price` or `title`. */
-export type ProductField = keyof typeof headerAliases | ListingField
+export type ProductField = keyof typeof headerAliases | ListingColumn
 
 /** The fields of a single product, as opposed to those of its listing. */
 export const skuFields = Object.keys(headerAliases) as readonly (keyof typeof headerAliases)[]
-export const productFields: readonly ProductField[] = [...skuFields, ...listingFields]
+export const productFields: readonly ProductField[] = [...skuFields, ...listingColumns]

@@ -82,13 +82,9 @@ export class ShopState {
   }
 
   async writeRecords(writes: readonly RecordWrite[]): Promise<number> {
-    const isOutdated = writes.some(
-      ({ path, ifVersion }) => ifVersion !== undefined && ifVersion !== (this.records.get(path)?.version ?? 0),
-    )
-    if (isOutdated) throw new BazaarError('CHANGED', 'the record has changed')
-
+    const version = await this.records.write(writes)
     for (const write of writes) this.#recordWrites.set(write.path, write)
-    return this.records.write(writes)
+    return version
   }
 
   listOrders(storeOrders: 'active' | 'all'): readonly LoggedOrder[] {

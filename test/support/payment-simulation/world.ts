@@ -1,5 +1,5 @@
 import { BazaarError, sleep, wasPaid } from '@bazaar/contract'
-import type { PaymentSystem } from '../../../apps/frontend/src/store/payments/payment-system.ts'
+import type { PaymentSystem } from '../../../apps/frontend/src/store/payment-system.ts'
 import { defaultSettings, type StoreSettings } from '../../../apps/frontend/src/store/settings.ts'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { createSeededRandom, type SeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'

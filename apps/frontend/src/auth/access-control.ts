@@ -117,6 +117,10 @@ export class AccessControl {
   }
 
   /** False until this server knows who may order, and which tokens were removed on other servers. */
+  get isClassroom(): boolean {
+    return this.#policy.isClassroom === true
+  }
+
   get isLoaded(): boolean {
     return this.#shared?.isLoaded ?? true
   }

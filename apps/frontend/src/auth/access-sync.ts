@@ -1,7 +1,8 @@
-import { setTimeout as delay } from 'node:timers/promises'
-import { BazaarError, CoalescedCall, recordPaths, rethrowUnexpected, sleep, systemClock } from '@bazaar/contract'
+import { CoalescedCall, recordPaths, rethrowUnexpected, sleep, waitAtMost } from '@bazaar/contract'
 import { localFilePath } from '@bazaar/data-directory'
 import type { SharedState } from '../records/shared-state.ts'
+import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts'
+import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
 import type { AccessControl, Credentials, SharedAccess } from './access-control.ts'
 import { getFilesVersion } from './file-version.ts'
 import { OrderAccessSync } from './order-access-sync.ts'
@@ -26,19 +27,12 @@ const retryPauseMs = 500
 /** The pause after a failure with sessions. It is longer, because each attempt may have to run scrypt. */
 const sessionRetryPauseMs = 3000
 
-/** How often a write is planned again after another server has changed the same record. */
-const maxConflictRetries = 3
-
-/** These end by themselves, and the shop reports them elsewhere. */
-const quietReasons = ['UPGRADING', 'NO_QUORUM', 'OVERLOADED', 'CHANGED']
-
 const watchedFiles = ['tokens', 'tokenChanges', 'sessions', 'orderAccessRequest'] as const
 
-export interface AccessSyncDeps {
+export interface AccessSyncDeps extends BackgroundDeps {
   readonly shared: SharedState
   readonly access: AccessControl
   readonly dataDirectory: string
-  readonly warn: (message: string) => void
 }
 
 /** One direction of one kind of state. Each runs by itself, so a write that waits for a quorum delays no removal. */
@@ -58,7 +52,6 @@ export class AccessSync implements SharedAccess {
   readonly #pulls: readonly SyncStep[]
   readonly #pushes: readonly SyncStep[]
   readonly #refresher = new CoalescedCall(() => this.#refreshNow())
-  readonly #versionReader = new CoalescedCall(() => this.#readVersion())
   #refreshedAt = Number.NEGATIVE_INFINITY
   #recordChangeCount = 0
 
@@ -110,46 +103,49 @@ export class AccessSync implements SharedAccess {
   }
 
   async refresh(): Promise<void> {
-    if (this.isLoaded && this.#deps.shared.records.isMultiServer) await waitBriefly(this.#refresher.run())
+    if (this.isLoaded && this.#deps.shared.records.isMultiServer)
+      await waitAtMost(this.#deps.clock, maxWaitMs, this.#refresher.run())
   }
 
   async publish(): Promise<void> {
     if (!this.isLoaded || !this.#deps.shared.records.isMultiServer) return
-    await waitBriefly(runAll(this.#pushes).then(() => runAll(this.#pulls)))
+    await waitAtMost(
+      this.#deps.clock,
+      maxWaitMs,
+      runAll(this.#pushes).then(() => runAll(this.#pulls)),
+    )
   }
 
   /** Applies the records once. The frontend counts as loaded only after this. */
   async load(): Promise<void> {
     await this.#orderAccess.pull()
-    await waitBriefly(runAll(this.#pulls))
+    await waitAtMost(this.#deps.clock, maxWaitMs, runAll(this.#pulls))
   }
 
+  /** Runs each step after each change, and again after a failure. Call this once the records are loaded. */
   async run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && !this.isLoaded) await sleep(systemClock, checkIntervalMs, signal)
-    await Promise.all([...this.#pulls, ...this.#pushes].map(step => this.#repeat(step, signal)))
+    // The steps share one look at the files.
+    const versionReader = new CoalescedCall(() => this.#readVersion())
+    await Promise.all([...this.#pulls, ...this.#pushes].map(step => this.#repeat(step, versionReader, signal)))
   }
 
-  /** Runs the step after each change, and again after a failure. */
-  async #repeat(step: SyncStep, signal: AbortSignal): Promise<void> {
+  #repeat(step: SyncStep, versionReader: CoalescedCall<string>, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps
+    const sharing = new BackgroundTask('share the access settings', this.#deps)
     let syncedVersion = ''
-    let lastProblem = ''
     let retryAt = Number.POSITIVE_INFINITY
 
-    while (!signal.aborted) {
-      const version = await this.#versionReader.run()
-      if (version !== syncedVersion || performance.now() >= retryAt) {
-        const error = await step.call.run().catch((cause: Error) => cause)
-        const problem = error === undefined || isQuiet(error) || signal.aborted ? '' : error.message
-        if (problem !== '' && problem !== lastProblem) this.#deps.warn(`can't share access settings yet: ${problem}`)
+    const syncIfDue = async () => {
+      const version = await versionReader.run()
+      if (version === syncedVersion && clock.now() < retryAt) return
 
-        lastProblem = problem
-        syncedVersion = version
-        retryAt = error || step.isIncomplete?.() ? performance.now() + step.retryPauseMs : Number.POSITIVE_INFINITY
-      }
-
-      // All steps wake up together, so that they share one look at the files.
-      await sleep(systemClock, checkIntervalMs - (performance.now() % checkIntervalMs), signal)
+      const isComplete = (await sharing.attempt(() => step.call.run(), signal)) && !step.isIncomplete?.()
+      syncedVersion = version
+      retryAt = isComplete ? Number.POSITIVE_INFINITY : clock.now() + step.retryPauseMs
     }
+
+    const checking = new BackgroundTask('check the access settings', this.#deps)
+    return checking.repeat({ intervalMs: checkIntervalMs, signal }, syncIfDue)
   }
 
   /** Returns a string that changes with anything that the steps depend on. */
@@ -173,26 +169,17 @@ export class AccessSync implements SharedAccess {
 
     return new CoalescedCall(async () => {
       // While the replicas run an older release, it is unknown whether the shop has other servers.
-      if (!records.location) return
-
-      for (let retries = 0; ; retries++) {
-        try {
-          return await sync.push()
-        } catch (error) {
-          if (!(error instanceof BazaarError) || error.reason !== 'CHANGED' || retries === maxConflictRetries)
-            throw error
-          await records.refresh()
-        }
-      }
+      if (records.location) await retryOnConflict(records, () => sync.push())
     })
   }
 
   async #refreshNow(): Promise<void> {
-    await sleep(systemClock, Math.max(0, this.#refreshedAt + refreshIntervalMs - performance.now()))
-    this.#refreshedAt = performance.now()
+    const { shared, clock } = this.#deps
+    const { records, jobs } = shared
+    await sleep(clock, Math.max(0, this.#refreshedAt + refreshIntervalMs - clock.now()))
+    this.#refreshedAt = clock.now()
 
-    const { records, jobs } = this.#deps.shared
-    if (records.location !== 'cluster' && !jobs.isLeaderLocal) await sleep(systemClock, standbyLagMs)
+    if (records.location !== 'cluster' && !jobs.isLeaderLocal) await sleep(clock, standbyLagMs)
 
     await records.refresh().catch(rethrowUnexpected)
     await runAll(this.#pulls)
@@ -202,17 +189,4 @@ export class AccessSync implements SharedAccess {
 /** Failures are left to the background loop, which reports them and tries again. */
 async function runAll(steps: readonly SyncStep[]): Promise<void> {
   await Promise.allSettled(steps.map(({ call }) => call.run()))
-}
-
-async function waitBriefly(task: Promise<void>): Promise<void> {
-  const timer = new AbortController()
-  try {
-    await Promise.race([task, delay(maxWaitMs, undefined, { signal: timer.signal })])
-  } finally {
-    timer.abort()
-  }
-}
-
-function isQuiet(error: Error): boolean {
-  return error instanceof BazaarError && quietReasons.includes(error.reason)
 }

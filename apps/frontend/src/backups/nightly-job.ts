@@ -1,6 +1,7 @@
 import type { BackupProblem, BackupTaskOutcome, ShopToBackUp, StoreResult } from '@bazaar/backup'
-import { type Clock, recordPaths, rethrowUnexpected, sleep } from '@bazaar/contract'
+import { type Clock, recordPaths, sleep } from '@bazaar/contract'
 import type { RecordStore } from '../records/record-store.ts'
+import { BackgroundTask } from '../tasks/background-task.ts'
 import { type BackupDestinations, type ConfiguredDestination, lockedBucketProblem } from './destinations.ts'
 import type { BackupProgressRecord } from './progress-record.ts'
 import { type DestinationProgress, failAttempt, getNextBackupTime, startAttempt } from './schedule.ts'
@@ -35,8 +36,8 @@ export class NightlyBackupJob {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { records, clock, warn } = this.#deps
-    let lastProblem = ''
+    const { records, clock } = this.#deps
+    const task = new BackgroundTask('make the backups that are due', this.#deps)
 
     while (!signal.aborted) {
       const wakeUp = new AbortController()
@@ -45,20 +46,14 @@ export class NightlyBackupJob {
       const subscriptions = paths.map(path => records.subscribe(path, wake))
       signal.addEventListener('abort', wake)
 
-      try {
-        await this.#makeDueBackup(signal, wakeUp.signal)
-        lastProblem = ''
+      if (await task.attempt(() => this.#makeDueBackup(signal, wakeUp.signal), signal)) {
         await sleep(clock, scheduleCheckIntervalMs, wakeUp.signal)
-      } catch (error) {
-        rethrowUnexpected(error)
-        const { message } = error as Error
-        if (message !== lastProblem) warn(`backups are delayed: ${message}`)
-        lastProblem = message
+      } else {
         await sleep(clock, errorPauseMs, signal)
-      } finally {
-        signal.removeEventListener('abort', wake)
-        for (const unsubscribe of subscriptions) unsubscribe()
       }
+
+      signal.removeEventListener('abort', wake)
+      for (const unsubscribe of subscriptions) unsubscribe()
     }
   }
 

@@ -1,13 +1,11 @@
 import { createBackupShopId } from '@bazaar/backup/names'
-import { BazaarError, type RecordWrite, recordPaths } from '@bazaar/contract'
+import { type RecordWrite, recordPaths } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
+import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
 import { type DestinationProgress, initialProgress } from './schedule.ts'
 
 /** How many destinations are remembered. Each server of a shop may have its own, and the owner may change them. */
 const maxRememberedDestinations = 12
-
-/** How often a change is tried while other servers or requests change the record, too. */
-const maxUpdateAttempts = 5
 
 interface BackupProgress {
   /** Is part of the backups' names. A restored shop has the same one, so it continues the series. */
@@ -35,14 +33,14 @@ export class BackupProgressRecord {
    *
    * @throws BazaarError like `RecordStore.write`
    */
-  async update(
+  update(
     key: string,
     change: (progress: DestinationProgress) => DestinationProgress,
     otherWrites: readonly RecordWrite[] = [],
   ): Promise<string> {
     const { records, pause } = this.#shared
 
-    for (let attempt = 1; ; attempt++) {
+    return retryOnConflict(records, async () => {
       const { version, progress } = await this.#load()
       const { [key]: current = initialProgress, ...others } = progress?.destinations ?? {}
       const entries = [...Object.entries(others), [key, change(current)] as const].slice(-maxRememberedDestinations)
@@ -50,15 +48,9 @@ export class BackupProgressRecord {
       const body = Buffer.from(JSON.stringify({ shopId, destinations: Object.fromEntries(entries) }))
       const write = { path: recordPaths.backupProgress, body, ifVersion: version }
 
-      try {
-        await records.write([write, ...otherWrites, ...pause.createLocationWrites()])
-        return shopId
-      } catch (error) {
-        const isConflict = error instanceof BazaarError && error.reason === 'CHANGED'
-        if (!isConflict || attempt === maxUpdateAttempts) throw error
-        await records.refresh()
-      }
-    }
+      await records.write([write, ...otherWrites, ...pause.createLocationWrites()])
+      return shopId
+    })
   }
 
   async #load(): Promise<{ version: number; progress: BackupProgress | null }> {

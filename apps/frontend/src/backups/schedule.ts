@@ -1,9 +1,6 @@
 /** When backups are due. Times are in ms since 1970, and a night is named by the date on which its backup starts. */
 import type { BackupProblem } from '@bazaar/backup'
-import { type BackupListEntry, startOfDay, toLocalDate } from '@bazaar/contract'
-
-/** The unit of the delays below. */
-const hourMs = 60 * 60 * 1000
+import { addDays, type BackupListEntry, hourMs, startOfDay, toLocalDate } from '@bazaar/contract'
 
 /** The nightly backup starts this long after midnight. Unlike a time of day, that happens once on every date. */
 const nightlyDelayMs = 3 * hourMs
@@ -80,8 +77,4 @@ function getNight(now: number, zone: string): string {
 
 function getNightStart(night: string, zone: string): number {
   return startOfDay(night, zone) + nightlyDelayMs
-}
-
-function addDays(date: string, days: number): string {
-  return new Date(Date.parse(date) + days * 24 * hourMs).toISOString().slice(0, 10)
 }

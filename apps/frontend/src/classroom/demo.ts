@@ -6,6 +6,7 @@ import { type ClassroomParticipant, projectorParticipant } from '../auth/access-
 import { type ClusterMonitor, isPostgresBacked } from '../cluster/monitor.ts'
 import type { SupervisedProcessStatus, SupervisorClient } from '../cluster/supervisor-client.ts'
 import { ConnectionCounter } from '../http/connection-counter.ts'
+import type { BackgroundTask } from '../tasks/background-task.ts'
 import { FaultTracker } from './fault-tracker.ts'
 import { TurnRotation } from './turn-rotation.ts'
 
@@ -42,7 +43,6 @@ export class ClassroomDemo {
   #snapshot: ClusterSnapshot = { leader: null, isInDatabase: false, replicas: [], orders: 0 }
   #pids = new Map<string, number | null>()
   #healthyTickCount = 0
-  #isPolling = false
   #featuredOrder: ClassroomState['last'] = null
   #featuredAtMs = 0
   #recentOrders: ClassroomState['recent'] = []
@@ -112,10 +112,9 @@ export class ClassroomDemo {
     setTimeout(() => void this.#deps.supervisor.controlProcess(name, 'start').catch(() => {}), restartDelayMs)
   }
 
-  /** Polls the processes while any browser has the event stream open. Returns a function that stops the polling. */
-  startPolling(): () => void {
-    const timer = setInterval(() => void this.#onTick(), pollIntervalMs)
-    return () => clearInterval(timer)
+  /** Polls the processes while any browser has the event stream open, until `signal` aborts. */
+  run(task: BackgroundTask, signal: AbortSignal): Promise<void> {
+    return task.repeat({ intervalMs: pollIntervalMs, signal }, () => this.#onTick())
   }
 
   async #onTick(): Promise<void> {
@@ -124,12 +123,7 @@ export class ClassroomDemo {
       this.#healthyTickCount++
       if (!isPollDue) return
     }
-    if (this.#isPolling || this.#subscribers.total === 0) return
-
-    this.#isPolling = true
-    // Ignore errors, because the supervisor doesn't respond while it's stopping.
-    await this.#poll().catch(() => {})
-    this.#isPolling = false
+    if (this.#subscribers.total > 0) await this.#poll()
   }
 
   async #poll(): Promise<void> {

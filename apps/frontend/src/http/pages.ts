@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { BazaarError } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { routeOptions } from './route-options.ts'
+import { publicRoute } from './route-options.ts'
 
 const pageMaxAgeSeconds = 60
 
@@ -26,7 +26,7 @@ export interface BuiltPage {
 
 /** Serves a built page in the visitor's language. */
 export function servePage(app: Service, url: string, name: PageName): void {
-  app.get(url, routeOptions({ requires: 'nothing' }), createPageHandler(name))
+  app.get(url, publicRoute, createPageHandler(name))
 }
 
 export function createPageHandler(name: PageName) {

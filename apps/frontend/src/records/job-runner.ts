@@ -1,4 +1,5 @@
 import { type Clock, sleep } from '@bazaar/contract'
+import { BackgroundTask } from '../tasks/background-task.ts'
 
 /** How long jobs keep running without word that the leader is on this server. It outlasts an election. */
 const leaderGraceMs = 3000
@@ -48,15 +49,18 @@ export class JobRunner {
 
   /** Starts `job` whenever this server becomes the runner, and aborts it when that ends or `signal` aborts. */
   async run(job: BackgroundJob, signal: AbortSignal): Promise<void> {
+    const task = new BackgroundTask('run a background job', this.#deps)
+
     while (await this.#waitUntil(() => this.isActive, signal)) {
       const ended = new AbortController()
-      const running = job(ended.signal).catch(async error => {
-        if (ended.signal.aborted) return
+      const running = task
+        .attempt(() => job(ended.signal), ended.signal)
+        .then(async hasSucceeded => {
+          if (hasSucceeded) return
 
-        this.#deps.warn(`a background job failed and will be restarted: ${error.stack}`)
-        await sleep(this.#deps.clock, restartDelayMs, ended.signal)
-        ended.abort()
-      })
+          await sleep(this.#deps.clock, restartDelayMs, ended.signal)
+          ended.abort()
+        })
 
       await this.#waitUntil(() => !this.isActive || ended.signal.aborted, signal)
       ended.abort()

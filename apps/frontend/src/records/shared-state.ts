@@ -1,5 +1,6 @@
-import { setMaxListeners } from 'node:events'
-import { BazaarError, type Clock, sleep } from '@bazaar/contract'
+import { once, setMaxListeners } from 'node:events'
+import { BazaarError, sleep } from '@bazaar/contract'
+import { BackgroundTask } from '../tasks/background-task.ts'
 import { JobRunner } from './job-runner.ts'
 import { PauseGuard, type PauseGuardDeps } from './pause-guard.ts'
 import { RecordStore, type RecordStoreDeps } from './record-store.ts'
@@ -20,21 +21,19 @@ export class SharedState {
   readonly vault: SecretVault
   readonly pause: PauseGuard
   readonly jobs: JobRunner
-  readonly #clock: Clock
-  readonly #warn: (message: string) => void
+  readonly #deps: SharedStateDeps
   /** Aborts once everything is loaded, which wakes the waiting requests. */
   readonly #loading = new AbortController()
 
   constructor(deps: SharedStateDeps) {
-    const { clock, warn, localReplicaNames } = deps
-    const records = new RecordStore(deps)
+    const { replicas, localReplicaNames, leader, dataDirectory, getOwnerToken, hasIntegrations, clock, warn } = deps
+    const records = new RecordStore({ replicas, localReplicaNames, leader, clock })
 
     this.records = records
-    this.vault = new SecretVault({ ...deps, records })
-    this.pause = new PauseGuard({ ...deps, records })
+    this.vault = new SecretVault({ records, dataDirectory, getOwnerToken })
+    this.pause = new PauseGuard({ records, dataDirectory, hasIntegrations })
     this.jobs = new JobRunner({ localReplicaNames, isPaused: () => !this.isLoaded || this.pause.isPaused, clock, warn })
-    this.#clock = clock
-    this.#warn = warn
+    this.#deps = deps
 
     // Every request that waits for the records listens to this signal.
     setMaxListeners(0, this.#loading.signal)
@@ -48,8 +47,16 @@ export class SharedState {
 
   /** @throws BazaarError `NO_QUORUM` if the records aren't loaded in time */
   async waitUntilLoaded(timeoutMs = loadTimeoutMs): Promise<void> {
-    await sleep(this.#clock, timeoutMs, this.#loading.signal)
+    await sleep(this.#deps.clock, timeoutMs, this.#loading.signal)
     if (!this.isLoaded) throw new BazaarError('NO_QUORUM', "the shop hasn't loaded its settings yet; try again shortly")
+  }
+
+  /** Waits without a timeout, for background work. Resolves with false if `signal` aborts first. */
+  async whenLoaded(signal: AbortSignal): Promise<boolean> {
+    const wakeUp = AbortSignal.any([signal, this.#loading.signal])
+    if (!wakeUp.aborted) await once(wakeUp, 'abort')
+
+    return !signal.aborted
   }
 
   /**
@@ -69,17 +76,8 @@ export class SharedState {
     await loadFeatures()
     this.#loading.abort()
 
-    let lastProblem = ''
-    while (!signal.aborted) {
-      const problem = await this.#maintain().then(
-        () => '',
-        (error: Error) => error.message,
-      )
-      if (problem !== '' && problem !== lastProblem) this.#warn(`couldn't save the shop's keys or location: ${problem}`)
-      lastProblem = problem
-
-      await sleep(this.#clock, maintenanceIntervalMs, signal)
-    }
+    const task = new BackgroundTask("save the shop's keys or location", this.#deps)
+    await task.repeat({ intervalMs: maintenanceIntervalMs, signal }, () => this.#maintain())
   }
 
   async #maintain(): Promise<void> {

@@ -1,15 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
-import {
-  BazaarError,
-  type Clock,
-  CoalescedCall,
-  type MailAccount,
-  recordPaths,
-  rethrowUnexpected,
-  sleep,
-} from '@bazaar/contract'
+import { BazaarError, CoalescedCall, type MailAccount, recordPaths, rethrowUnexpected } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
-import type { LegacyImport } from './legacy-import.ts'
+import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts'
+import type { LegacyImport } from './legacy/file-import.ts'
 import type { ReadAllowance } from './payments/read-allowance.ts'
 import type { StripeHealth } from './payments/stripe-health.ts'
 import { defaultSettings, type StoreSecrets, type StoreSettings } from './settings.ts'
@@ -21,12 +14,11 @@ const retryIntervalMs = 1000
 
 type StoreState = 'none' | 'closed' | 'soon' | 'open' | 'down'
 
-export interface OnlineStoreDeps {
+export interface OnlineStoreDeps extends BackgroundDeps {
   readonly shared: SharedState
   readonly legacy: LegacyImport
   readonly health: StripeHealth
   readonly allowance: ReadAllowance
-  readonly clock: Clock
   readonly stripeUrl: string
   /** The `--currency` option, or '' if it wasn't given. */
   readonly currency: string
@@ -129,15 +121,14 @@ export class OnlineStore {
 
   /** Follows the changes that other servers make, until `signal` aborts. */
   async follow(signal: AbortSignal): Promise<void> {
-    const { shared, clock } = this.#deps
-    const reload = () => this.#reload.run().catch(rethrowUnexpected)
-    const subscriptions = snapshotPaths.map(path => shared.records.subscribe(path, reload))
+    const { records } = this.#deps.shared
+    const task = new BackgroundTask("read the store's settings", this.#deps)
+    const reloadIfNeeded = () => (this.#isOutdated || this.#snapshot.isLocked) && this.#reload.run()
+    const subscriptions = snapshotPaths.map(path =>
+      records.subscribe(path, () => void task.attempt(reloadIfNeeded, signal)),
+    )
 
-    while (!signal.aborted) {
-      if (this.#isOutdated || this.#snapshot.isLocked) await reload()
-      await sleep(clock, retryIntervalMs, signal)
-    }
-
+    await task.repeat({ intervalMs: retryIntervalMs, signal }, reloadIfNeeded)
     for (const unsubscribe of subscriptions) unsubscribe()
   }
 

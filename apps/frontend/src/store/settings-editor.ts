@@ -8,19 +8,17 @@ import {
   type StoreChange,
 } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
+import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
 import { verifyMailAccount } from './email/smtp.ts'
-import type { LegacyImport } from './legacy-import.ts'
+import type { LegacyImport } from './legacy/file-import.ts'
 import type { OnlineStore } from './online-store.ts'
-import type { PaymentSystem } from './payments/payment-system.ts'
+import type { PaymentSystem } from './payment-system.ts'
 import type { StripeHealth } from './payments/stripe-health.ts'
 import type { StoreSecrets, StoreSettings } from './settings.ts'
 import { validateSettingsChange } from './settings-rules.ts'
 import { createSnapshotWrites, type StoreSnapshot } from './store-records.ts'
 import { isTestKey, StripeGateway } from './stripe/gateway.ts'
 import { checkApiKey } from './stripe/key-check.ts'
-
-/** How often a change is applied again after losing to another server's. Each loss means that one was saved. */
-const maxSaveAttempts = 20
 
 export interface SettingsEditorDeps {
   readonly store: OnlineStore
@@ -149,16 +147,8 @@ export class SettingsEditor {
     const { store, shared } = this.#deps
 
     return this.#enqueue(async () => {
-      for (let attempt = 1; ; attempt++) {
-        try {
-          await this.#write(change)
-          return await store.waitUntilLoaded()
-        } catch (error) {
-          const isConflict = error instanceof BazaarError && error.reason === 'CHANGED'
-          if (!isConflict || attempt === maxSaveAttempts) throw error
-          await shared.records.refresh()
-        }
-      }
+      await retryOnConflict(shared.records, () => this.#write(change))
+      await store.waitUntilLoaded()
     })
   }
 

@@ -1,10 +1,8 @@
 import { BazaarError } from '@bazaar/contract'
 import type { RecordStore } from '../records/record-store.ts'
+import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
 
-/** How often an update starts over because another server changed the value first. */
-const maxUpdateAttempts = 10
-
-export type ValueRecords = Pick<RecordStore, 'get' | 'write' | 'refresh'>
+export type ValueRecords = Pick<RecordStore, 'get' | 'write' | 'refresh' | 'clock'>
 
 /** A small JSON value in a record, which all servers read and update. It must hold no personal data. */
 export class SharedValue<Data> {
@@ -25,8 +23,8 @@ export class SharedValue<Data> {
   }
 
   /** `edit` may run several times, and must not change its argument. Nothing is written if the value stays the same. */
-  async update(edit: (current: Data) => Data): Promise<void> {
-    for (let attempt = 1; ; attempt++) {
+  update(edit: (current: Data) => Data): Promise<void> {
+    return retryOnConflict(this.#records, async () => {
       const ifVersion = this.#records.get(this.#path)?.version ?? 0
       const current = this.get()
       const next = edit(current)
@@ -35,17 +33,10 @@ export class SharedValue<Data> {
 
       try {
         await this.#records.write([{ path: this.#path, value, ifVersion }])
-        return
       } catch (error) {
-        const reason = error instanceof BazaarError ? error.reason : null
-        if (reason === 'UPGRADING') {
-          this.#fallback = next
-          return
-        }
-        if (reason !== 'CHANGED' || attempt === maxUpdateAttempts) throw error
-
-        await this.#records.refresh()
+        if (!(error instanceof BazaarError && error.reason === 'UPGRADING')) throw error
+        this.#fallback = next
       }
-    }
+    })
   }
 }

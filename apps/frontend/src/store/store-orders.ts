@@ -144,7 +144,3 @@ export function ignoreRejection(error: unknown): null {
   if (!isRejection(error)) throw error
   return null
 }
-
-export function isOrderChanged(error: unknown): boolean {
-  return error instanceof BazaarError && error.reason === 'CHANGED'
-}

@@ -1,6 +1,8 @@
-import { BazaarError, type Clock, CoalescedCall, recordPaths, sleep } from '@bazaar/contract'
+import { type Clock, CoalescedCall, recordPaths } from '@bazaar/contract'
 import { type LocalWebhooks, readLocalWebhooks, updateLocalWebhooks } from '@bazaar/data-directory'
 import type { SharedState } from '../records/shared-state.ts'
+import { BackgroundTask } from '../tasks/background-task.ts'
+import { isConflict } from '../tasks/retry-on-conflict.ts'
 import { findUnsharedChanges, mergeWebhooks } from './merge.ts'
 import { WebhookRecords, type WebhookSnapshot } from './webhook-records.ts'
 
@@ -24,19 +26,22 @@ export interface WebhookSyncDeps {
 export class WebhookSync {
   readonly #deps: WebhookSyncDeps
   readonly #records: WebhookRecords
+  readonly #pulling: BackgroundTask
+  readonly #pushing: BackgroundTask
   readonly #puller = new CoalescedCall(() => this.#pull())
   /** Null if the records have changed since they were read. */
   #snapshot: Promise<WebhookSnapshot> | null = null
   #readAtMs = 0
   #sharedAtMs: number
   #failedAtMs: number | null = null
-  #lastProblem = ''
   /** The number of webhooks that this server can't decrypt. */
   lockedCount = 0
 
   constructor(deps: WebhookSyncDeps) {
     this.#deps = deps
     this.#records = new WebhookRecords(deps.shared)
+    this.#pulling = new BackgroundTask("read the shared webhooks, so this server's copy stays in effect", deps)
+    this.#pushing = new BackgroundTask('share the webhooks', deps)
     this.#sharedAtMs = deps.clock.now()
 
     deps.shared.records.subscribe(recordPaths.webhookProgress, () => {
@@ -44,21 +49,22 @@ export class WebhookSync {
     })
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { shared, clock } = this.#deps
-
-    while (!signal.aborted) {
-      if (shared.isLoaded) {
+  /** Call this once the records are loaded. */
+  run(signal: AbortSignal): Promise<void> {
+    return new BackgroundTask('sync the webhooks', this.#deps).repeat(
+      { intervalMs: syncIntervalMs, signal },
+      async () => {
         await this.pull()
-        await this.#push().catch(error => signal.aborted || this.#report(error))
-      }
-      await sleep(clock, syncIntervalMs, signal)
-    }
+
+        const isWaiting = this.#failedAtMs !== null && this.#deps.clock.now() - this.#failedAtMs < retryIntervalMs
+        if (!isWaiting) await this.#pushing.attempt(() => this.#push(), signal)
+      },
+    )
   }
 
   /** Brings the working copy up to date with the records. If that fails, the working copy stays in effect. */
-  pull(): Promise<void> {
-    return this.#puller.run().catch(error => this.#report(error))
+  async pull(): Promise<void> {
+    await this.#pulling.attempt(() => this.#puller.run())
   }
 
   async #pull(): Promise<void> {
@@ -85,7 +91,6 @@ export class WebhookSync {
 
   async #push(): Promise<void> {
     const { dataDirectory, shared, clock } = this.#deps
-    if (this.#failedAtMs !== null && clock.now() - this.#failedAtMs < retryIntervalMs) return
     this.#failedAtMs = null
 
     // The first record prevents a rollback, so the webhooks that an older release added don't write it.
@@ -100,10 +105,9 @@ export class WebhookSync {
     try {
       await this.#records.write(changes, snapshot)
       this.#sharedAtMs = clock.now()
-      this.#lastProblem = ''
     } catch (error) {
       // Another server was faster. The next round starts from what it wrote.
-      if (error instanceof BazaarError && error.reason === 'CHANGED') return
+      if (isConflict(error)) return
 
       this.#failedAtMs = clock.now()
       throw error
@@ -123,13 +127,5 @@ export class WebhookSync {
       throw error
     })
     return this.#snapshot
-  }
-
-  #report(error: Error): void {
-    const isExpected = error instanceof BazaarError && error.reason === 'UPGRADING'
-    if (isExpected || error.message === this.#lastProblem) return
-
-    this.#lastProblem = error.message
-    this.#deps.warn(`can't share the webhooks right now, so this server's copy stays in effect: ${error.message}`)
   }
 }

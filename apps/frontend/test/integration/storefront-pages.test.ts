@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import t from 'tap'
 import '../../../../test/support/build.ts'
-import { loadStorefrontBundles } from '../../src/storefront/bundles.ts'
+import { loadStorefrontBundles } from '../../src/store/storefront/bundles.ts'
 import { makeStorefrontSources, makeStoreListing, makeVariant, serveStorefront } from '../fixtures/storefront.ts'
 
 const shirt = makeStoreListing('shirt', {

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { toLocalDate } from '@bazaar/contract'
+import { dayMs, toLocalDate } from '@bazaar/contract'
 import {
   type ExportTarget,
   estimateDaysOfStock,
@@ -22,7 +22,6 @@ import {
   writeOutput,
 } from '../terminal/options.ts'
 
-const dayMs = 24 * 60 * 60 * 1000
 const maxForecastDays = 365
 
 export const productsCommand = defineCommand({

@@ -1,13 +1,11 @@
 import type { Sales } from '@bazaar/client'
 import { formatShopCommand } from '@bazaar/cluster'
-import { formatAmount, type Payment, toLocalDate } from '@bazaar/contract'
+import { addDays, formatAmount, type Payment, toLocalDate } from '@bazaar/contract'
 import { escapeSpreadsheetText, exportPaymentsCsv, formatCsv } from '@bazaar/products'
 import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import { dataOption, rejectConflictingOptions, resolveOutputPath, writeOutput } from '../terminal/options.ts'
-
-const dayMs = 24 * 60 * 60 * 1000
 
 interface DateRange {
   from: string
@@ -79,10 +77,6 @@ async function resolveDate(text: string, shop: ShopConnection): Promise<string> 
 
   const today = toLocalDate(Date.now(), await fetchShopTimeZone(shop))
   return text === 'today' ? today : addDays(today, -1)
-}
-
-function addDays(date: string, days: number): string {
-  return new Date(Date.parse(date) + days * dayMs).toISOString().slice(0, 'YYYY-MM-DD'.length)
 }
 
 /** Fetches the payments day by day, because a whole month could be too large for one response. */

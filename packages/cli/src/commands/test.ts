@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { delimiter, join } from 'node:path'
+import pMap from 'p-map'
 import {
   booleanOption,
   CommandLineError,
@@ -52,8 +53,8 @@ export const testCommand = defineCommand({
     console.log(`running ${pluralize(checks.length, 'static check')} and ${pluralize(files.length, 'test file')}`)
     const results = [
       // Tests spend part of their time waiting, so one more file than there are cores keeps the cores busy.
-      ...(await runConcurrently(tasks, availableParallelism() + 1, task => task())),
-      ...(await runConcurrently(serial, 1, file => runTestFile(file, options))),
+      ...(await pMap(tasks, runAndPrint, { concurrency: availableParallelism() + 1 })),
+      ...(await pMap(serial, file => runAndPrint(() => runTestFile(file, options)), { concurrency: 1 })),
     ]
 
     const passed = results.reduce((sum, result) => sum + result.passed, 0)
@@ -81,26 +82,10 @@ function createTestOptions(isSoak: boolean, failsOnSkip: boolean): TestFileOptio
   }
 }
 
-/** Runs up to `concurrency` items at a time, and prints each result as soon as it is known. */
-async function runConcurrently<Item>(
-  items: readonly Item[],
-  concurrency: number,
-  run: (item: Item) => Promise<TestFileResult>,
-): Promise<TestFileResult[]> {
-  const results: TestFileResult[] = []
-  // The workers share one iterator, so each item runs once.
-  const queue = items.values()
-
-  const runWorker = async () => {
-    for (const item of queue) {
-      const result = await run(item)
-      results.push(result)
-      printResult(result)
-    }
-  }
-
-  await Promise.all(Array.from({ length: concurrency }, runWorker))
-  return results
+async function runAndPrint(task: () => Promise<TestFileResult>): Promise<TestFileResult> {
+  const result = await task()
+  printResult(result)
+  return result
 }
 
 function printResult({ file, passed, failed, skipped, failures, durationMs }: TestFileResult): void {

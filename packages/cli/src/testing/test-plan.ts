@@ -29,6 +29,7 @@ const quickFiles = [
   'test/repo/docs-links.test.ts',
   'test/repo/docs-numbers.test.ts',
   'test/repo/imports.test.ts',
+  'test/repo/languages.test.ts',
   'test/repo/limits.test.ts',
   'test/simulation/simulation.test.ts',
   'test/store/restore.test.ts',

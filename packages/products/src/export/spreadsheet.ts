@@ -1,3 +1,4 @@
+import { listingFieldNames, listingFieldRules } from '@bazaar/contract/listing-rules'
 import { escapeHtmlEntities, escapeSpreadsheetText } from '../csv.ts'
 import { type ExportGroup, type ExportRow, getExportSku, numberCells, toTable } from './export-rows.ts'
 
@@ -12,8 +13,7 @@ const listingHeaders = [
   ...[1, 2, 3].flatMap(number => [`option ${number} name`, `option ${number} value`, `option ${number} order`]),
   'image URLs',
   'variant image URL',
-  'manufacturer',
-  'safety',
+  ...listingFieldNames.map(name => listingFieldRules[name].column),
 ]
 
 const toCell = (text: string) => escapeSpreadsheetText(escapeHtmlEntities(text.trim()))
@@ -80,7 +80,6 @@ function getListingCells({ listing, variants, imageUrls }: ExportGroup): ExportR
     ),
     ...numberCells('option # order', orders),
     'image URLs': imageUrls.join(' '),
-    manufacturer: toCell(listing.manufacturer),
-    safety: toCell(listing.safety),
+    ...Object.fromEntries(listingFieldNames.map(name => [listingFieldRules[name].column, toCell(listing[name])])),
   }
 }

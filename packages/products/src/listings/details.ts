@@ -1,8 +1,9 @@
 import type { ListingDelivery } from '@bazaar/contract'
 import {
+  type ListingFieldName,
+  mapListingFields,
   maxListingDescriptionLength,
   maxListingLabelLength,
-  maxListingNoticeLength,
   maxListingPosition,
 } from '@bazaar/contract/listing-rules'
 import { isNoOrZero, parseWholeNumber, splitWooCommerceList, toMultiline, toSingleLine } from '../cell-values.ts'
@@ -48,8 +49,7 @@ export class DetailsReader {
       isDraft: hasStatus ? variants.some(({ isDraft }) => isDraft) : undefined,
       delivery: this.#readDelivery(group, variants),
       position: this.#readPosition(group),
-      manufacturer: this.#readNotice(group, 'manufacturer'),
-      safety: this.#readNotice(group, 'safety'),
+      ...mapListingFields((name, { max }) => this.#readText(group, name, max)),
     }
 
     return Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined))
@@ -160,11 +160,11 @@ export class DetailsReader {
     return undefined
   }
 
-  #readNotice(group: RowGroup, field: 'manufacturer' | 'safety'): string | undefined {
+  #readText(group: RowGroup, field: ListingFieldName, maxLength: number): string | undefined {
     if (!this.#has(field)) return undefined
 
     const row = this.#findRow(group, field)
-    return this.#remarks.shorten(toMultiline(row.get(field)), maxListingNoticeLength, row)
+    return this.#remarks.shorten(toMultiline(row.get(field)), maxLength, row)
   }
 }
 

@@ -1,3 +1,5 @@
+import { mapListingFields } from '@bazaar/contract/listing-rules'
+
 /** Returns each header with and without a number after it, as in "Image" and "Image 2". */
 const numbered = (headers: string) => headers.replaceAll(/\S+/g, '$& $&#')
 
@@ -31,10 +33,7 @@ export const listingHeaderAliases = {
   draft: ['draft entwurf brouillon borrador bozza concept rascunho'],
   delivery: ['delivery lieferung livraison entrega consegna levering'],
   requiresShipping: ['variantrequiresshipping requiresshipping'],
-  manufacturer: ['manufacturer hersteller fabricant fabricante produttore fabrikant'],
-  safety: [
-    'safety safetyinformation warnings sicherheitshinweise warnhinweise securite avertissements seguridad advertencias sicurezza avvertenze veiligheid waarschuwingen seguranca',
-  ],
+  ...mapListingFields((_name, { column, otherColumns }) => [`${column.replaceAll(' ', '')} ${otherColumns}`]),
   optionName: [
     'option#name attribute#name attribut#name nombredelatributo# nomdelattribut# attributo#nome attribuut#naam nomedoatributo# atributo#nome',
   ],
@@ -51,5 +50,5 @@ export const listingHeaderAliases = {
   ],
 } satisfies Record<string, readonly string[]>
 
-export type ListingField = keyof typeof listingHeaderAliases
-export const listingFields = Object.keys(listingHeaderAliases) as readonly ListingField[]
+export type ListingColumn = keyof typeof listingHeaderAliases
+export const listingColumns = Object.keys(listingHeaderAliases) as readonly ListingColumn[]

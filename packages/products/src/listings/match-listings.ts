@@ -1,4 +1,4 @@
-import { maxListingImages } from '@bazaar/contract/listing-rules'
+import { listingFieldNames, maxListingImages } from '@bazaar/contract/listing-rules'
 import type { ImportedListing, ListingDetails, ShopListing } from './types.ts'
 
 export interface ListingMatch {
@@ -13,8 +13,7 @@ export const detailFields = [
   'isDraft',
   'delivery',
   'position',
-  'manufacturer',
-  'safety',
+  ...listingFieldNames,
 ] as const
 
 export function indexListingsBySku(listings: readonly ShopListing[]): Map<string, ShopListing> {

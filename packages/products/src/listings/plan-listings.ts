@@ -1,4 +1,4 @@
-import { maxListingVariants } from '@bazaar/contract/listing-rules'
+import { mapListingFields, maxListingVariants } from '@bazaar/contract/listing-rules'
 import { toMultiline, toSingleLine } from '../cell-values.ts'
 import { htmlToMarkdown } from '../descriptions/html.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
@@ -23,8 +23,7 @@ const detailLabels = {
   isDraft: 'published or made drafts',
   delivery: 'new delivery settings',
   position: 'new positions',
-  manufacturer: 'new manufacturers',
-  safety: 'new safety information',
+  ...mapListingFields((_name, { changeSummary }) => changeSummary),
 } as const
 
 type Variants = PlannedListing['variants']

@@ -7,7 +7,7 @@ import type { ProductRow, ProductTable } from '../table.ts'
 import type { ImportedProduct, ImportNote } from '../validation.ts'
 import { DetailsReader } from './details.ts'
 import { getBaseTitle, getOptionColumns, isVariationRow, type RowGroup } from './groups.ts'
-import { listingFields } from './headers.ts'
+import { listingColumns } from './headers.ts'
 import { ListingIdAllocator, toListingId } from './ids.ts'
 import { readImageUrls } from './images.ts'
 import { type FileOption, OptionReader } from './options.ts'
@@ -24,7 +24,7 @@ export function readListings(
   table: ProductTable,
   rows: readonly ValidRow[],
 ): { listings: ImportedListing[]; notes: ImportNote[] } {
-  const hasListingColumns = [...listingFields, 'variant' as const].some(field => table.columns[field].length > 0)
+  const hasListingColumns = [...listingColumns, 'variant' as const].some(field => table.columns[field].length > 0)
   if (!hasListingColumns && table.format === 'spreadsheet') return { listings: [], notes: [] }
 
   const reader = new ListingReader(table)

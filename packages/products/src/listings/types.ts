@@ -1,4 +1,4 @@
-import type { ListingDelivery } from '@bazaar/contract'
+import type { ListingDelivery, ListingFieldValues } from '@bazaar/contract'
 
 /** Who wrote a file. `bazaar` is the spreadsheet export, and `spreadsheet` is any other table. */
 export type FileFormat = 'bazaar' | 'shopify' | 'woocommerce' | 'spreadsheet'
@@ -9,15 +9,13 @@ interface ListingOptionValues {
 }
 
 /** The members that a file may leave out. An import then keeps what the shop has. */
-export interface ListingDetails {
+export interface ListingDetails extends Partial<ListingFieldValues> {
   /** Markdown. */
   description?: string
   category?: string | null
   isDraft?: boolean
   delivery?: ListingDelivery
   position?: number
-  manufacturer?: string
-  safety?: string
 }
 
 export interface ImportedVariant {

@@ -1,5 +1,6 @@
 import type { ErrorBody, ErrorDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
+import pMap from 'p-map'
 import { t } from './i18n.ts'
 import { accessToken } from './storage.ts'
 
@@ -223,11 +224,5 @@ export async function requestConcurrently<Item>(
   items: readonly Item[],
   action: (item: Item) => Promise<unknown>,
 ): Promise<void> {
-  const queue = [...items]
-
-  const runWorker = async () => {
-    for (let item = queue.shift(); item !== undefined; item = queue.shift()) await action(item)
-  }
-
-  await Promise.all(Array.from({ length: maxConcurrentRequests }, runWorker))
+  await pMap(items, item => action(item), { concurrency: maxConcurrentRequests })
 }

@@ -1,6 +1,6 @@
 import { type ComponentChildren, h } from 'preact'
 
-/** The language of this page: `en` or `de`. */
+/** The language of this page, such as `en`. */
 export const language = document.documentElement.lang
 export const supportedLanguages = (document.documentElement.dataset.languages ?? '').split(' ')
 

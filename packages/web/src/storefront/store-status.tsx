@@ -1,8 +1,7 @@
+import { dayMs } from '@bazaar/contract/days'
 import { formatCountdown } from '../shared/format.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
 import { storefrontInfo, storeState, storeTime } from './store-info.ts'
-
-const msPerDay = 86_400_000
 
 /** Says why the store takes no orders right now. An open store shows nothing. */
 export function StoreStatus() {
@@ -39,5 +38,5 @@ function LaunchCountdown({ opensAt }: { opensAt: Date }) {
 }
 
 function formatTimeLeft(ms: number): string {
-  return ms >= msPerDay ? t('{count} days', { count: Math.floor(ms / msPerDay) }) : formatCountdown(ms)
+  return ms >= dayMs ? t('{count} days', { count: Math.floor(ms / dayMs) }) : formatCountdown(ms)
 }

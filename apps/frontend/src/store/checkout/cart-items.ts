@@ -1,8 +1,11 @@
 import type { CartItem } from '@bazaar/contract'
 import type { ProductCache } from '../../products/cache.ts'
-import type { StoreServices } from '../services.ts'
+import type { Listings } from '../listings/listings.ts'
+import type { OnlineStore } from '../online-store.ts'
 
-export type CartItemDeps = Pick<StoreServices, 'store' | 'listings'> & {
+export interface CartItemDeps {
+  readonly store: OnlineStore
+  readonly listings: Listings
   readonly cache: Pick<ProductCache, 'getProduct'>
 }
 

@@ -8,11 +8,13 @@ import {
   getCartDelivery,
   getOrderETag,
   isPickupMethod,
+  type Language,
   type LineRequest,
   type LoggedOrder,
   type ShippingMethod,
   sleep,
   storeKeyPrefix,
+  waitAtMost,
   wasPaid,
 } from '@bazaar/contract'
 import type { ProductCache } from '../../products/cache.ts'
@@ -78,7 +80,7 @@ export interface CheckoutRequest extends ShippingChoice {
   readonly clientAddress: string
   /** The buyer's network, or '' if the address may be that of a proxy. */
   readonly network: string
-  readonly language: 'de' | 'en'
+  readonly language: Language
 }
 
 export interface CheckoutDeps {
@@ -118,9 +120,7 @@ export class Checkout {
       this.#openings.set(id, opening)
     }
 
-    const finished = new AbortController()
-    const timeout = sleep(this.#deps.clock, maxCheckoutWaitMs, finished.signal)
-    const response = await Promise.race([opening, timeout]).finally(() => finished.abort(null))
+    const response = await waitAtMost(this.#deps.clock, maxCheckoutWaitMs, opening)
     if (response !== undefined) return response
 
     throw new BazaarError('OVERLOADED', 'the store is busy; retry the request with the same Idempotency-Key')

@@ -1,5 +1,6 @@
-import { BazaarError, CoalescedCall, recordPaths, sleep } from '@bazaar/contract'
+import { CoalescedCall, recordPaths, sleep, waitAtMost } from '@bazaar/contract'
 import type { SharedState } from '../../records/shared-state.ts'
+import { BackgroundTask, type Schedule } from '../../tasks/background-task.ts'
 import type { OnlineStore } from '../online-store.ts'
 import { BuyerSender, type BuyerSenderDeps } from './buyer-sender.ts'
 import { EventFollower, type EventFollowerDeps } from './event-follower.ts'
@@ -26,41 +27,65 @@ export class EmailJob {
   readonly #follower: EventFollower
   readonly #sender: BuyerSender
   readonly #notifier: SellerNotifier
-  readonly #buyerRound = new CoalescedCall(() => this.#runRound(() => this.#sender.startDueEmails()))
-  readonly #sellerRound = new CoalescedCall(() => this.#runRound(() => this.#notifier.sendDueEmails()))
+  readonly #buyerRound: CoalescedCall<unknown>
+  readonly #sellerRound: CoalescedCall<unknown>
   #isSending = false
   #hasSeenEmailOff = false
-  #lastProblem = ''
 
   constructor(deps: EmailJobDeps) {
-    const isJobRunner = () => deps.shared.jobs.isActive
+    const { account, outbox, outboxRecords, mailer, composer, buyers, orders, settler, clock, now, warn } = deps
+    const { shared, orderEvents, positions, listAlerts } = deps
+    const isJobRunner = () => shared.jobs.isActive
+    const onIdle = () => void this.#buyerRound.run()
 
     this.#deps = deps
-    this.#follower = new EventFollower(deps)
-    this.#sender = new BuyerSender({ ...deps, isJobRunner, onIdle: () => void this.#buyerRound.run() })
-    this.#notifier = new SellerNotifier({ ...deps, isJobRunner })
+    this.#follower = new EventFollower({ outbox, orderEvents, positions, orders, now })
+    this.#sender = new BuyerSender({
+      outbox,
+      mailer,
+      composer,
+      buyers,
+      orders,
+      settler,
+      isJobRunner,
+      onIdle,
+      clock,
+      now,
+      warn,
+    })
+    this.#notifier = new SellerNotifier({
+      account,
+      outbox,
+      outboxRecords,
+      mailer,
+      composer,
+      listAlerts,
+      isJobRunner,
+      clock,
+      now,
+    })
+    this.#buyerRound = this.#createRound('email the customers', () => this.#sender.startDueEmails())
+    this.#sellerRound = this.#createRound('email the seller', () => this.#notifier.sendDueEmails())
   }
 
   /** `startIndex` is where the log ended when this server started. Call this once the event positions are loaded. */
   async run(startIndex: number, signal: AbortSignal): Promise<void> {
-    const { shared, clock } = this.#deps
-    const job = shared.jobs.run(jobSignal => this.#runWhileJobRunner(startIndex, jobSignal), signal)
-
-    for (; !signal.aborted; await sleep(clock, tickMs, signal)) {
-      if (shared.isLoaded && this.#isEmailOff) this.#hasSeenEmailOff = true
+    const noteIfEmailIsOff = () => {
+      this.#hasSeenEmailOff ||= this.#isEmailOff
     }
 
-    await job
+    await Promise.all([
+      this.#deps.shared.jobs.run(jobSignal => this.#runWhileJobRunner(startIndex, jobSignal), signal),
+      this.#repeat({ signal }, noteIfEmailIsOff),
+    ])
   }
 
   /** Lets the emails in flight finish, so that a restart doesn't send them again. */
   async stop(): Promise<void> {
     const { mailer, clock } = this.#deps
-    const finished = new AbortController()
     this.#isSending = false
 
-    void Promise.all([this.#sender.waitUntilIdle(), this.#sellerRound.run()]).then(() => finished.abort())
-    await sleep(clock, shutdownGraceMs, finished.signal)
+    await waitAtMost(clock, shutdownGraceMs, Promise.all([this.#sender.waitUntilIdle(), this.#sellerRound.run()]))
     mailer.close()
   }
 
@@ -81,14 +106,14 @@ export class EmailJob {
     const { account, outbox, shared, clock } = this.#deps
     if (shared.records.isMultiServer) await sleep(clock, takeoverDelayMs, signal)
 
-    for (; !signal.aborted; await sleep(clock, tickMs, signal)) {
+    await this.#repeat({ signal }, async () => {
       if (this.#isEmailOff && outbox.position !== null) await outbox.forgetPosition()
-      if (account.mailAccount === null) continue
+      if (account.mailAccount === null) return
 
       // Email begins when its account was saved, or else with this release.
       const firstIndex = Math.max(startIndex, this.#hasSeenEmailOff ? this.#secretsVersion : 0)
       await this.#runWhileEmailIsOn(firstIndex, signal)
-    }
+    })
   }
 
   async #runWhileEmailIsOn(firstIndex: number, jobSignal: AbortSignal): Promise<void> {
@@ -114,10 +139,10 @@ export class EmailJob {
     }
   }
 
-  async #tickWhileEmailIsOn(signal: AbortSignal): Promise<void> {
-    const { account, mailer, clock } = this.#deps
+  #tickWhileEmailIsOn(signal: AbortSignal): Promise<void> {
+    const { account, mailer } = this.#deps
 
-    for (; !signal.aborted && account.mailAccount !== null; await sleep(clock, tickMs, signal)) {
+    return this.#repeat({ signal, isNeeded: () => account.mailAccount !== null }, async () => {
       if (await mailer.resumeIfFixed()) {
         this.#sender.endBackoff()
         this.#notifier.endBackoff()
@@ -126,19 +151,15 @@ export class EmailJob {
       // Each side has its own rounds, so that a slow email to the seller holds up no buyer's.
       await this.#buyerRound.run()
       void this.#sellerRound.run()
-    }
+    })
   }
 
-  /** Never rejects, because the next round tries again. */
-  async #runRound(round: () => Promise<void>): Promise<void> {
-    if (!this.#isSending) return
+  #createRound(action: string, send: () => Promise<void>): CoalescedCall<unknown> {
+    const task = new BackgroundTask(action, this.#deps)
+    return new CoalescedCall(() => task.attempt(() => this.#isSending && send()))
+  }
 
-    try {
-      await round()
-    } catch (error) {
-      const { message, stack = message } = error as Error
-      if (message !== this.#lastProblem) this.#deps.warn(`email: ${error instanceof BazaarError ? message : stack}`)
-      this.#lastProblem = message
-    }
+  #repeat(schedule: Omit<Schedule, 'intervalMs'>, work: () => unknown): Promise<void> {
+    return new BackgroundTask('queue email', this.#deps).repeat({ ...schedule, intervalMs: tickMs }, work)
   }
 }

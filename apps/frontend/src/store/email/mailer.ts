@@ -1,5 +1,6 @@
-import { backoffDelayMs, type Clock, type MailAccount, recordPaths, rethrowUnexpected } from '@bazaar/contract'
+import { backoffDelayMs, type Clock, type MailAccount, recordPaths } from '@bazaar/contract'
 import type { Transporter } from 'nodemailer'
+import { BackgroundTask } from '../../tasks/background-task.ts'
 import { SharedValue, type ValueRecords } from '../shared-value.ts'
 import type { Envelope, EnvelopeAccount } from './envelope.ts'
 import { toMailOptions } from './envelope.ts'
@@ -106,9 +107,12 @@ export class Mailer {
   async setProblem(scope: 'account' | 'contact', failure: EmailFailure | null): Promise<void> {
     const since = this.#deps.now()
 
-    await this.problems
-      .update(problems => ({ ...problems, [scope]: failure ? { since, ...problems[scope], ...failure } : undefined }))
-      .catch(rethrowUnexpected)
+    await new BackgroundTask("save the email account's state", this.#deps).attempt(() =>
+      this.problems.update(problems => ({
+        ...problems,
+        [scope]: failure ? { since, ...problems[scope], ...failure } : undefined,
+      })),
+    )
   }
 
   close(): void {

@@ -1,14 +1,12 @@
 import { BazaarError, createSerialQueue, type RecordWrite } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
 import type { RecordStore } from '../../records/record-store.ts'
-
-/** How often a transaction starts over because another server changed one of its records first. */
-const maxTransactionAttempts = 10
+import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
 
 /** How many bytes of bodies stay in memory. That is the outbox of about 10,000 orders. */
 const maxCachedBytes = 3 * 1024 * 1024
 
-type EmailRecords = Pick<RecordStore, 'get' | 'list' | 'write' | 'refresh' | 'readBody'>
+type EmailRecords = Pick<RecordStore, 'get' | 'list' | 'write' | 'refresh' | 'readBody' | 'clock'>
 
 /** A record's value and body, each as JSON. A record with neither is deleted. */
 interface RecordContent {
@@ -64,16 +62,7 @@ export class OutboxRecords {
 
   /** Saves all of `edit`'s writes or none. It runs again if a body that it read and wrote has changed meanwhile. */
   transact(edit: (transaction: Transaction) => Promise<void> | void): Promise<void> {
-    return this.#enqueue(async () => {
-      for (let attempt = 1; ; attempt++) {
-        try {
-          return await this.#attempt(edit)
-        } catch (error) {
-          if (!hasReason(error, 'CHANGED') || attempt === maxTransactionAttempts) throw error
-          await this.#records.refresh()
-        }
-      }
-    })
+    return this.#enqueue(() => retryOnConflict(this.#records, () => this.#attempt(edit)))
   }
 
   async #attempt(edit: (transaction: Transaction) => Promise<void> | void): Promise<void> {
@@ -99,7 +88,7 @@ export class OutboxRecords {
           this.#bodies.set(path, { version, body: changes.get(path)?.body }, { size: body.length })
       }
     } catch (error) {
-      if (!hasReason(error, 'UPGRADING')) throw error
+      if (!(error instanceof BazaarError && error.reason === 'UPGRADING')) throw error
       for (const [path, content] of changes) this.#unsaved.set(path, content)
     }
   }
@@ -116,8 +105,4 @@ function toWrite(path: string, { value, body }: RecordContent, ifVersion: number
     body: body === undefined ? undefined : Buffer.from(JSON.stringify(body)),
     ifVersion,
   }
-}
-
-function hasReason(error: unknown, reason: BazaarError['reason']): boolean {
-  return error instanceof BazaarError && error.reason === reason
 }

@@ -1,4 +1,4 @@
-import type { EmailKind } from '@bazaar/contract'
+import type { EmailKind, Language } from '@bazaar/contract'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreSettings } from '../settings.ts'
 import type { EmailBuyer } from './buyer-emails.ts'
@@ -36,7 +36,7 @@ export function createSampleOrder(
   }
 }
 
-export function createSampleBuyer(language: 'en' | 'de'): EmailBuyer {
+export function createSampleBuyer(language: Language): EmailBuyer {
   const address = {
     line1: 'Example Street 1',
     line2: null,

@@ -1,4 +1,6 @@
-import { BazaarError, type Clock, type RecordWrite, recordPaths, rethrowUnexpected, sleep } from '@bazaar/contract'
+import { type RecordWrite, recordPaths, rethrowUnexpected } from '@bazaar/contract'
+import { type BackgroundDeps, BackgroundTask } from '../../tasks/background-task.ts'
+import { isConflict } from '../../tasks/retry-on-conflict.ts'
 import { createImageDeletion, encodeImageSize, getImagePath, getPictureId, isPictureId } from './image-records.ts'
 import { measureImage } from './inspect.ts'
 import { type ImageRecords, type ProductImages, unknownImageSize } from './product-images.ts'
@@ -21,12 +23,11 @@ export interface ImageUse {
   readonly variants: readonly { readonly name: string; readonly image?: string | undefined }[]
 }
 
-export interface ImageMaintenanceDeps {
+export interface ImageMaintenanceDeps extends BackgroundDeps {
   readonly records: ImageRecords
   readonly images: ProductImages
   /** Includes drafts and the listings of inactive SKUs. */
   readonly listings: { listSaved(): Iterable<ImageUse> }
-  readonly clock: Clock
   readonly now: () => number
 }
 
@@ -39,19 +40,13 @@ export class ImageMaintenance {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#deps
-    let nextSweepAt = clock.now()
+    const measuring = new BackgroundTask('measure the images', this.#deps)
+    const sweeping = new BackgroundTask('delete unused images', this.#deps)
 
-    while (!signal.aborted) {
-      await this.measure(signal).catch(rethrowUnexpected)
-
-      if (clock.now() >= nextSweepAt) {
-        nextSweepAt = clock.now() + sweepIntervalMs
-        await this.sweep().catch(rethrowUnexpected)
-      }
-
-      await sleep(clock, measureIntervalMs, signal)
-    }
+    await Promise.all([
+      measuring.repeat({ intervalMs: measureIntervalMs, signal }, () => this.measure(signal)),
+      sweeping.repeat({ intervalMs: sweepIntervalMs, signal }, () => this.sweep()),
+    ])
   }
 
   /** Saves the dimensions of the pictures that have none. */
@@ -125,7 +120,7 @@ export class ImageMaintenance {
     if (writes.length === 0) return
 
     await this.#deps.records.write(writes).catch(error => {
-      if (!(error instanceof BazaarError && error.reason === 'CHANGED')) throw error
+      if (!isConflict(error)) throw error
     })
   }
 }

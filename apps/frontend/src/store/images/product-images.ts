@@ -7,7 +7,7 @@ import {
   recordPaths,
 } from '@bazaar/contract'
 import type { RecordStore } from '../../records/record-store.ts'
-import type { LegacyImport } from '../legacy-import.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
 import { ImageCache } from './image-cache.ts'
 import {
   createImageDeletion,

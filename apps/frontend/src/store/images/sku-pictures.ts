@@ -1,12 +1,10 @@
-import { BazaarError, type ListingVariant, maxListingImages, normalizeProductName } from '@bazaar/contract'
+import { type Clock, type ListingVariant, maxListingImages, normalizeProductName } from '@bazaar/contract'
+import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
 import type { Listings } from '../listings/listings.ts'
-import type { StoredListing } from '../listings/stored-listing.ts'
+import { listImageIds, type StoredListing } from '../listings/stored-listing.ts'
 import { getPictureId } from './image-records.ts'
 import { inspectImage } from './inspect.ts'
 import type { ProductImages } from './product-images.ts'
-
-/** How often a change is tried while others change the listing, such as uploads for its other variants. */
-const maxPictureAttempts = 40
 
 type ListingImages = Pick<StoredListing, 'images' | 'variants'>
 
@@ -14,11 +12,13 @@ type ListingImages = Pick<StoredListing, 'images' | 'variants'>
 export class SkuPictures {
   readonly #images: ProductImages
   readonly #listings: Listings
+  readonly #clock: Clock
   #newestCover: { contentVersion: number; id: string | null } | null = null
 
-  constructor(images: ProductImages, listings: Listings) {
+  constructor(images: ProductImages, listings: Listings, clock: Clock) {
     this.#images = images
     this.#listings = listings
+    this.#clock = clock
   }
 
   /** Returns the ID of the newest image that is the cover of a published listing, or null if there is none. */
@@ -87,24 +87,15 @@ export class SkuPictures {
     }
   }
 
-  async #change(find: () => StoredListing | undefined, edit: (listing: ListingImages) => ListingImages): Promise<void> {
-    for (let attempt = 1; ; attempt++) {
+  #change(find: () => StoredListing | undefined, edit: (listing: ListingImages) => ListingImages): Promise<void> {
+    // Others may change the listing meanwhile, such as uploads for its other variants.
+    return retryOnConflict({ clock: this.#clock }, async () => {
       const listing = find()
       if (listing === undefined) return
 
       const { images, variants } = edit(listing)
-      try {
-        await this.#listings.editor.update(
-          listing.id,
-          { images: [...images], variants: [...variants] },
-          listing.version,
-        )
-        return
-      } catch (error) {
-        const isConflict = error instanceof BazaarError && error.reason === 'CHANGED'
-        if (!isConflict || attempt === maxPictureAttempts) throw error
-      }
-    }
+      await this.#listings.editor.update(listing.id, { images: [...images], variants: [...variants] }, listing.version)
+    })
   }
 }
 
@@ -125,10 +116,6 @@ function replacePicture(listing: ListingImages, sku: string, newId: string | und
 
 function findVariant({ variants }: ListingImages, sku: string): ListingVariant | undefined {
   return variants.find(({ name }) => normalizeProductName(name) === normalizeProductName(sku))
-}
-
-function listImageIds({ images, variants }: ListingImages): (string | undefined)[] {
-  return [...images, ...variants.map(({ image }) => image)]
 }
 
 /** Older releases also accepted damaged files, which aren't worth a copy. */

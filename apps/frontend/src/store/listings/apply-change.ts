@@ -1,8 +1,20 @@
-import { BazaarError, type BulkListingChange, type ListingChange, normalizeProductName } from '@bazaar/contract'
+import {
+  BazaarError,
+  type BulkListingChange,
+  type ListingChange,
+  mapListingFields,
+  normalizeProductName,
+} from '@bazaar/contract'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory, ListingImageSource } from './directory.ts'
 import { chooseListingId } from './listing-ids.ts'
-import { createUnsavedListing, encodeListing, type ListingTexts, type StoredListing } from './stored-listing.ts'
+import {
+  createUnsavedListing,
+  encodeListing,
+  type ListingTexts,
+  listImageIds,
+  type StoredListing,
+} from './stored-listing.ts'
 import type { ListingTransaction } from './transaction.ts'
 import { cleanListingLabel, cleanOptions, cleanVariants, validateVariants } from './validation.ts'
 
@@ -101,18 +113,13 @@ function mergeVariants(before: StoredListing, change: ListingChange, images: rea
 
 /** A description that only repeats those of the SKUs isn't stored, so each SKU keeps its own after a split. */
 function mergeTexts(before: ListingTexts, change: ListingChange, skuDescriptions: string): ListingTexts {
-  const { manufacturer = before.manufacturer, safety = before.safety, imageSources = before.imageSources } = change
+  const { imageSources = before.imageSources } = change
   const description = change.description?.trim() ?? before.description
   const repeatsSkus = before.description === undefined && description === skuDescriptions
 
   return {
     description: repeatsSkus ? undefined : description,
-    manufacturer: manufacturer?.trim() || undefined,
-    safety: safety?.trim() || undefined,
+    ...mapListingFields(name => (change[name] ?? before[name])?.trim() || undefined),
     imageSources: Object.keys(imageSources ?? {}).length > 0 ? imageSources : undefined,
   }
-}
-
-function listImageIds({ images, variants }: StoredListing): string[] {
-  return [...images, ...variants.flatMap(({ image }) => image ?? [])]
 }

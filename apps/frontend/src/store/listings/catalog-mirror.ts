@@ -1,11 +1,4 @@
-import {
-  type CatalogChange,
-  CoalescedCall,
-  type Command,
-  type CommandSuccess,
-  type Product,
-  rethrowUnexpected,
-} from '@bazaar/contract'
+import { type CatalogChange, CoalescedCall, type Command, type CommandSuccess, type Product } from '@bazaar/contract'
 import { productListTimeoutMs } from '../../products/cache.ts'
 import type { CatalogPool } from '../../products/catalog-pool.ts'
 import type { ChangeFeedListener } from '../../products/change-feed.ts'
@@ -105,8 +98,9 @@ export class CatalogMirror implements ChangeFeedListener {
     return Math.max(this.#requiredIndex, this.#deps.getSeenIndex())
   }
 
+  /** After a failure, the next reader loads the copy again, and gets the error if it lasts. */
   #loadInBackground(): void {
-    this.#sync.run().catch(rethrowUnexpected)
+    this.#sync.run().catch(() => {})
   }
 
   async #syncOnce(): Promise<void> {

@@ -4,17 +4,18 @@ import {
   type ListingImage,
   maxListingDescriptionLength,
   maxListingImages,
+  pickListingFields,
   recordPaths,
 } from '@bazaar/contract'
 import type { RecordStore } from '../../records/record-store.ts'
 import type { ProductDescriptions } from '../descriptions.ts'
-import type { LegacyImport } from '../legacy-import.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
+import { ungroupedState } from '../legacy/title-groups.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import { createImplicitIdCache } from './listing-ids.ts'
 import { ListingIndex } from './listing-index.ts'
 import { decodeListing, type ListingRedirect, type ListingTexts, type StoredListing } from './stored-listing.ts'
 import { TextPacks } from './text-packs.ts'
-import { ungroupedState } from './title-groups.ts'
 
 /** What listings need from the store's images. */
 export interface ListingImageSource {
@@ -129,13 +130,13 @@ export class ListingDirectory {
   async describe(listing: StoredListing): Promise<Listing> {
     const { id, version, title, category, position, isDraft, delivery, options } = listing
     const { variants, images } = this.withSkuImages(listing)
-    const { description, manufacturer = '', safety = '', imageSources = {} } = await this.readTexts(listing)
+    const texts = await this.readTexts(listing)
 
     return {
       id,
       link: getListingLink(id),
       title,
-      description: description ?? this.joinSkuDescriptions(listing),
+      description: texts.description ?? this.joinSkuDescriptions(listing),
       category,
       position,
       isDraft,
@@ -143,9 +144,8 @@ export class ListingDirectory {
       options: [...options],
       variants: variants.map(({ name, values, image }) => ({ name, values, image: this.describeImage(image)?.id })),
       images: this.describeImages(images),
-      manufacturer,
-      safety,
-      imageSources,
+      ...pickListingFields(texts),
+      imageSources: texts.imageSources ?? {},
       version,
     }
   }

@@ -8,25 +8,22 @@ import {
   type ListingChange,
   type RecordWrite,
   recordPaths,
-  sleep,
 } from '@bazaar/contract'
 import { quoteExcerpt } from '../../http/validation.ts'
 import type { SharedState } from '../../records/shared-state.ts'
+import { isConflict, retryOnConflict } from '../../tasks/retry-on-conflict.ts'
 import type { ProductDescriptions } from '../descriptions.ts'
-import type { LegacyImport } from '../legacy-import.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
+import { groupedState, ungroupedState } from '../legacy/title-groups.ts'
 import { applyListingChange, assertListingVersion, type ListingChangeContext } from './apply-change.ts'
 import type { StoredListing } from './stored-listing.ts'
-import { groupedState, ungroupedState } from './title-groups.ts'
 import { ListingTransaction } from './transaction.ts'
 
 /** How many requests may wait for their turn to change listings. Each holds its body in memory. */
 const maxWaitingEdits = 32
 
-/** How long a change is tried again while other servers keep getting theirs in first. */
-const conflictTimeoutMs = 10_000
-
-/** The longest pause before such an attempt. It is random, so that two servers don't keep colliding. */
-const maxConflictPauseMs = 20
+/** Another server has changed a listing. Unlike `CHANGED`, that doesn't concern the caller. */
+class ConcurrentEditError extends Error {}
 
 export interface ListingEditorDeps extends Omit<ListingChangeContext, 'transaction'> {
   readonly shared: Pick<SharedState, 'records' | 'waitUntilLoaded'>
@@ -136,7 +133,7 @@ export class ListingEditor {
 
       await this.#retryOnConflict(async () => {
         const { index, groupsByTitle } = directory
-        if (!groupsByTitle) return { result: null, isWritten: true }
+        if (!groupsByTitle) return
 
         const transaction = new ListingTransaction(index)
         for (const group of index.titleGroups) {
@@ -144,51 +141,46 @@ export class ListingEditor {
         }
 
         const state = index.titleGroups.every(({ id }) => transaction.has(id)) ? groupedState : ungroupedState
-        return { result: null, isWritten: await this.#write(transaction.toWrites(), state, this.#stateVersion) }
+        await this.#write(transaction.toWrites(), state, this.#stateVersion)
       })
     }
   }
 
   /** Runs `prepare` on the latest listings and writes its changes. After a conflict, it starts over. */
   #commit<Result>(prepare: (context: ListingChangeContext) => Promise<Result>): Promise<Result> {
+    const { directory, mirror, images } = this.#deps
+
     return this.#retryOnConflict(async () => {
       const stateVersion = this.#stateVersion
-      const transaction = new ListingTransaction(this.#deps.directory.index)
+      const transaction = new ListingTransaction(directory.index)
 
-      const result = await prepare({ ...this.#deps, transaction })
+      const result = await prepare({ transaction, directory, mirror, images })
       const writes = transaction.toWrites()
+      if (writes.length > 0) await this.#write(writes, groupedState, stateVersion)
 
-      return { result, isWritten: writes.length === 0 || (await this.#write(writes, groupedState, stateVersion)) }
+      return result
     })
   }
 
-  async #retryOnConflict<Result>(attempt: () => Promise<{ result: Result; isWritten: boolean }>): Promise<Result> {
+  #retryOnConflict<Result>(attempt: () => Promise<Result>): Promise<Result> {
     const { shared, mirror, clock } = this.#deps
-    const deadline = clock.now() + conflictTimeoutMs
-
-    do {
+    const attemptOnLatest = async () => {
       await Promise.all([shared.records.refresh(), mirror.catchUp()])
-      const { result, isWritten } = await attempt()
-      if (isWritten) return result
+      return attempt()
+    }
 
-      await sleep(clock, Math.random() * maxConflictPauseMs)
-    } while (clock.now() < deadline)
-
-    throw new BazaarError('OVERLOADED', 'other servers are changing many listings right now; try again')
+    return retryOnConflict({ clock }, attemptOnLatest, error => error instanceof ConcurrentEditError)
   }
 
   get #stateVersion(): number {
     return this.#deps.shared.records.get(recordPaths.listingState)?.version ?? 0
   }
 
-  /** Returns false if another server has changed a listing since `ifVersion`. */
-  async #write(writes: readonly RecordWrite[], state: string, ifVersion: number): Promise<boolean> {
+  async #write(writes: readonly RecordWrite[], state: string, ifVersion: number): Promise<void> {
     try {
       await this.#deps.shared.records.write([...writes, { path: recordPaths.listingState, value: state, ifVersion }])
-      return true
     } catch (error) {
-      if (error instanceof BazaarError && error.reason === 'CHANGED') return false
-      throw error
+      throw isConflict(error) ? new ConcurrentEditError() : error
     }
   }
 

@@ -9,26 +9,23 @@ import {
   type ListingVariant,
   listingsPerPage,
   normalizeProductName,
+  pickListingFields,
   recordPaths,
   type SkuStock,
   type StockPoll,
   type StoreCategory,
   type StoreListing,
   type StoreVariant,
-  sleep,
 } from '@bazaar/contract'
 import type { SharedState } from '../../records/shared-state.ts'
 import type { ProductDescriptions } from '../descriptions.ts'
-import type { LegacyImport } from '../legacy-import.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import { ListingDirectory, type ListingImageSource } from './directory.ts'
 import { ListingEditor } from './editor.ts'
 import { LiveShelf, type LiveShelfDeps } from './live-shelf.ts'
 import { getVariantRevision, type ShelfItem } from './shelf.ts'
 import { keepUsedValues, type StoredListing } from './stored-listing.ts'
-
-/** How often a server checks whether an older store's groups have to be saved. */
-const groupingCheckIntervalMs = 250
 
 export interface ListingsDeps extends Pick<LiveShelfDeps, 'activeOrders'> {
   readonly shared: SharedState
@@ -37,7 +34,6 @@ export interface ListingsDeps extends Pick<LiveShelfDeps, 'activeOrders'> {
   readonly descriptions: ProductDescriptions
   readonly images: ListingImageSource
   readonly clock: Clock
-  readonly warn: (message: string) => void
 }
 
 /** A SKU's place in its listing. */
@@ -75,16 +71,17 @@ export class Listings {
   readonly editor: ListingEditor
 
   constructor(deps: ListingsDeps) {
-    const { records } = deps.shared
-    const directory = new ListingDirectory({ ...deps, records })
+    const { shared, legacy, mirror, descriptions, images, activeOrders, clock } = deps
+    const { records } = shared
+    const directory = new ListingDirectory({ records, legacy, mirror, descriptions, images })
 
     this.#deps = deps
-    this.#shelf = new LiveShelf({ ...deps, directory })
+    this.#shelf = new LiveShelf({ directory, mirror, activeOrders })
     this.directory = directory
-    this.editor = new ListingEditor({ ...deps, directory })
+    this.editor = new ListingEditor({ directory, mirror, images, shared, legacy, descriptions, clock })
 
     records.subscribe(recordPaths.descriptions, () => this.#shelf.noteContentChange())
-    deps.images.subscribe(() => this.#shelf.noteContentChange())
+    images.subscribe(() => this.#shelf.noteContentChange())
   }
 
   /** Call this before reading. @throws BazaarError `NO_QUORUM` */
@@ -142,7 +139,7 @@ export class Listings {
     const found = this.#shelf.current.find(id)
     if (found === undefined) return null
 
-    const { description, manufacturer = '', safety = '' } = await directory.readTexts(found.listing)
+    const texts = await directory.readTexts(found.listing)
 
     // The stock may have changed during the read, and the listing may have become a draft.
     const item = this.#shelf.current.find(id)
@@ -152,15 +149,14 @@ export class Listings {
     const { delivery, options, variants, images } = directory.withSkuImages(item.listing)
     return {
       ...this.#toTile(item),
-      description: description ?? directory.joinSkuDescriptions(item),
+      description: texts.description ?? directory.joinSkuDescriptions(item),
       category: item.category,
       delivery,
       options: keepUsedValues(options, item.variants),
       variants: variants.flatMap(variant => this.#toVariant(variant) ?? []),
       revision: getVariantRevision(item),
       images: directory.describeImages(images),
-      manufacturer,
-      safety,
+      ...pickListingFields(texts),
     }
   }
 
@@ -209,24 +205,6 @@ export class Listings {
 
     const listing = this.directory.index.findBySku(normalizeProductName(sku))
     return listing?.version ? listing : undefined
-  }
-
-  /** Saves an older store's groups once its files are imported. A paused shop does that, too. */
-  async run(signal: AbortSignal): Promise<void> {
-    const { shared, legacy, clock, warn } = this.#deps
-    let lastProblem = ''
-
-    while (!signal.aborted) {
-      if (this.directory.groupsByTitle && legacy.currentFiles === null && shared.jobs.isLeaderLocal) {
-        await this.editor.saveTitleGroups().catch(({ code, message }: BazaarError) => {
-          const isNews = code !== 503 && message !== lastProblem && !signal.aborted
-          if (isNews) warn(`couldn't save the store's product groups as listings: ${message}`)
-          lastProblem = message
-        })
-      }
-
-      await sleep(clock, groupingCheckIntervalMs, signal)
-    }
   }
 
   #assertRecordsLoaded(): void {

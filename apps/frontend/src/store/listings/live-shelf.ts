@@ -1,4 +1,4 @@
-import type { ActiveOrders } from '../payments/active-orders.ts'
+import type { ActiveOrders } from '../checkout/active-orders.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory } from './directory.ts'
 import { Shelf } from './shelf.ts'

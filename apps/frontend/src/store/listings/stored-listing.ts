@@ -1,4 +1,4 @@
-import type { ListingDelivery, ListingOption, ListingVariant } from '@bazaar/contract'
+import type { ListingDelivery, ListingFieldValues, ListingOption, ListingVariant } from '@bazaar/contract'
 
 /** A listing without its long texts. Every server keeps all of these in memory. */
 export interface StoredListing {
@@ -25,11 +25,9 @@ export interface ListingRedirect {
   readonly movedTo: readonly string[]
 }
 
-export interface ListingTexts {
+export interface ListingTexts extends Readonly<Partial<ListingFieldValues>> {
   /** Missing if the listing has no description of its own, and shows those of its SKUs. */
   readonly description?: string | undefined
-  readonly manufacturer?: string | undefined
-  readonly safety?: string | undefined
   readonly imageSources?: Readonly<Record<string, string>> | undefined
 }
 
@@ -82,4 +80,8 @@ export function keepUsedValues(
     const usedValues = new Set(variants.map(variant => variant.values[optionIndex]))
     return { name, values: values.filter(value => usedValues.has(value)) }
   })
+}
+
+export function listImageIds({ images, variants }: Pick<StoredListing, 'images' | 'variants'>): string[] {
+  return [...images, ...variants.flatMap(({ image }) => image ?? [])]
 }

@@ -1,12 +1,12 @@
 import { CoalescedCall, type LoggedOrder, recordPaths } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
-import { SharedValue, type ValueRecords } from '../shared-value.ts'
-import type { StoreOrders } from '../store-orders.ts'
+import { SharedValue } from '../shared-value.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import type { PaymentEvent } from '../stripe/types.ts'
+import type { PaymentBasics } from './basics.ts'
 import { settleConcurrently } from './concurrency.ts'
 import type { OrderRebuilder } from './order-rebuilder.ts'
-import { type PaymentAccount, requireStripe } from './payment-account.ts'
+import { requireStripe } from './payment-account.ts'
 import type { Settler } from './settler.ts'
 
 /** The unit of the durations below. */
@@ -46,15 +46,10 @@ interface Subject {
   readonly isSession: boolean
 }
 
-export interface EventFeedDeps {
-  readonly account: PaymentAccount
-  readonly orders: StoreOrders
+export interface EventFeedDeps extends PaymentBasics<'account' | 'orders' | 'records' | 'now' | 'warn'> {
   readonly settler: Settler
   readonly rebuilder: OrderRebuilder
-  readonly records: ValueRecords
   readonly isRecovering: () => boolean
-  readonly now: () => number
-  readonly warn: (message: string) => void
 }
 
 /** Polls Stripe's events to find out which orders to settle again. */

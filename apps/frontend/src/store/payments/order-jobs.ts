@@ -1,8 +1,9 @@
 import { backoffDelayMs, getOrderETag, type LoggedOrder } from '@bazaar/contract'
-import { type StoreOrders, withPayment } from '../store-orders.ts'
+import { BackgroundTask } from '../../tasks/background-task.ts'
+import { withPayment } from '../store-orders.ts'
+import type { PaymentBasics } from './basics.ts'
 import { settleConcurrently } from './concurrency.ts'
-import { type PaymentAccount, requireStripe } from './payment-account.ts'
-import type { ReadAllowance } from './read-allowance.ts'
+import { requireStripe } from './payment-account.ts'
 import { isRefundAttemptStale } from './refund-settlement.ts'
 import { isSessionOverdue } from './settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
@@ -18,14 +19,9 @@ const retryBackoff = { initialMs: 2000, maxMs: 10 * 60_000 }
 /** The pauses once reads are scarce, so that orders that can never be finished don't use up the allowance. */
 const sparingRetryBackoff = { ...retryBackoff, maxMs: 6 * 60 * 60_000 }
 
-export interface OrderJobsDeps {
-  readonly allowance: Pick<ReadAllowance, 'hasSpareReads'>
-  readonly account: PaymentAccount
-  readonly orders: StoreOrders
+export interface OrderJobsDeps extends PaymentBasics<'account' | 'orders' | 'allowance' | 'now' | 'clock' | 'warn'> {
   readonly settler: Settler
   readonly testOrders: TestOrders
-  readonly now: () => number
-  readonly warn: (message: string) => void
 }
 
 /** The job runner's work on single orders: enforcing deadlines, sending refunds, and finishing what a crash left. */
@@ -47,7 +43,7 @@ export class OrderJobs {
       const work = this.#findWork(order)
       if (work === null || !this.#beginAttempt(order)) return
 
-      await work().catch(error => this.#deps.warn(`couldn't update order ${order.number}: ${error.message}`))
+      await new BackgroundTask(`update order ${order.number}`, this.#deps).attempt(work)
     })
   }
 

@@ -1,9 +1,10 @@
 import { type Alert, type OrderLine, recordPaths } from '@bazaar/contract'
 import { fromMinorUnits } from '../amounts.ts'
-import { SharedValue, type ValueRecords } from '../shared-value.ts'
-import { isRejection, type RebuiltOrder, type StoreOrders } from '../store-orders.ts'
+import { SharedValue } from '../shared-value.ts'
+import { isRejection, type RebuiltOrder } from '../store-orders.ts'
 import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
-import { type PaymentAccount, requireStripe } from './payment-account.ts'
+import type { PaymentBasics } from './basics.ts'
+import { requireStripe } from './payment-account.ts'
 import { bookAdjustments, describeCharge, getLineTotals } from './settlement.ts'
 import type { Settler } from './settler.ts'
 
@@ -19,12 +20,8 @@ interface LostPayment {
   readonly amount?: number
 }
 
-export interface OrderRebuilderDeps {
-  readonly account: PaymentAccount
-  readonly orders: StoreOrders
+export interface OrderRebuilderDeps extends PaymentBasics<'account' | 'orders' | 'records' | 'now'> {
   readonly settler: Settler
-  readonly records: ValueRecords
-  readonly now: () => number
   /** The date given to `restore --since`. Orders that were finished earlier are missing on purpose. */
   readonly getArchiveDate: () => string | undefined
 }

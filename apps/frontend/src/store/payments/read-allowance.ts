@@ -1,10 +1,7 @@
-import { recordPaths } from '@bazaar/contract'
+import { dayMs, recordPaths } from '@bazaar/contract'
 import { SharedValue, type ValueRecords } from '../shared-value.ts'
 import type { StripePermission } from '../stripe/gateway.ts'
 import type { StripeError } from '../stripe/types.ts'
-
-/** Reads and sales are counted by UTC day. */
-const dayMs = 24 * 60 * 60 * 1000
 
 /** Stripe allows 500 reads per sale, and at least 10,000, within any 30 days. */
 const allowance = { windowDays: 30, minReads: 10_000, readsPerSale: 500 }

@@ -1,7 +1,8 @@
-import { BazaarError, type Clock, type PaymentUpdate, rethrowUnexpected, sleep, sumAmounts } from '@bazaar/contract'
+import { BazaarError, type PaymentUpdate, sleep, sumAmounts } from '@bazaar/contract'
+import { BackgroundTask } from '../../tasks/background-task.ts'
 import { fromMinorUnits, getOrderAmount, toMinorUnits } from '../amounts.ts'
-import type { StoreOrders } from '../store-orders.ts'
-import { type PaymentAccount, requireStripe } from './payment-account.ts'
+import type { PaymentBasics } from './basics.ts'
+import { requireStripe } from './payment-account.ts'
 import { isRefundAttemptStale } from './refund-settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
 import type { Settler } from './settler.ts'
@@ -22,13 +23,8 @@ export interface RefundRequest {
   readonly by: string | undefined
 }
 
-export interface RefundsDeps {
-  readonly account: PaymentAccount
-  readonly orders: StoreOrders
+export interface RefundsDeps extends PaymentBasics<'account' | 'orders' | 'isJobRunner' | 'now' | 'clock' | 'warn'> {
   readonly settler: Settler
-  readonly clock: Clock
-  readonly now: () => number
-  readonly isJobRunner: () => boolean
 }
 
 /** Takes refund requests on any server. It logs each in its order, and the job runner sends it to Stripe. */
@@ -122,7 +118,8 @@ export class Refunds {
     const deadline = clock.now() + refundWaitMs
 
     // If this fails, the background job tries again.
-    if (isJobRunner()) settler.settle(number, true).catch(rethrowUnexpected)
+    const task = new BackgroundTask(`update order ${number}`, this.#deps)
+    if (isJobRunner()) void task.attempt(() => settler.settle(number, true))
 
     while (clock.now() < deadline) {
       await sleep(clock, refundPollMs)

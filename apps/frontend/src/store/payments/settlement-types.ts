@@ -8,8 +8,8 @@ export interface SettlementContext {
   /** In ms since 1970. */
   readonly now: number
   readonly currency: string
-  /** True once the shop has rejected this order for lack of stock. */
-  readonly isOutOfStock: boolean
+  /** True once the shop has refused to place this order, usually for lack of stock. */
+  readonly wasRejected: boolean
   /** True only on the job runner, so that no two servers refund the same order. */
   readonly canRefund: boolean
   /** A fresh random id, in case a refund is started. */

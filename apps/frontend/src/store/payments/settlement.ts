@@ -62,10 +62,10 @@ function closeUnpaid(order: StoreOrder): SettlementAction {
   return { type: 'update', update: { payment: { ...payment, status: 'unpaid' }, change } }
 }
 
-function awaitDebit({ payment, state }: StoreOrder, { isOutOfStock }: SettlementContext): SettlementAction {
+function awaitDebit({ payment, state }: StoreOrder, { wasRejected }: SettlementContext): SettlementAction {
   if (payment.status === 'processing') return { type: 'none' }
 
-  const canReserve = (state === 'held' || state === 'expired') && !isOutOfStock
+  const canReserve = (state === 'held' || state === 'expired') && !wasRejected
   const change = canReserve ? { hold: debitReservationSeconds } : undefined
   return { type: 'update', update: { payment: { ...payment, status: 'processing' }, change } }
 }
@@ -87,7 +87,7 @@ function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: Se
   const payment: OrderPayment = { ...order.payment, ...describeCharge(session, context.currency) }
 
   if (wasPaid(order)) return { payment: { ...payment, mismatch: findMismatchInPaidOrder(order, amount, context) } }
-  if (order.state !== 'cancelled' && !context.isOutOfStock) return placeOrder(order, payment, snapshot, context)
+  if (order.state !== 'cancelled' && !context.wasRejected) return markAsPaid(order, payment, snapshot, context)
 
   // The payment came too late, and the items are gone.
   const refundRequest = amount > 0 ? { total: amount } : undefined
@@ -125,7 +125,7 @@ function findMismatchInPaidOrder(
   return { message: `Stripe charged ${amount} ${currency}, but the order total is ${total} ${currency}.`, since: now }
 }
 
-function placeOrder(
+function markAsPaid(
   order: StoreOrder,
   payment: OrderPayment,
   snapshot: PaymentSnapshot,

@@ -1,3 +1,4 @@
+import { chooseLanguage, languages } from '@bazaar/contract'
 import type Stripe from 'stripe'
 import type { CheckoutSession, Dispute, PaymentEvent, Refund, SessionLine, SessionRequest } from './types.ts'
 
@@ -26,7 +27,7 @@ export function toSessionParams(request: SessionRequest): SessionParams {
     managed_payments: { enabled: false },
     success_url: request.successUrl,
     cancel_url: request.cancelUrl,
-    locale: metadata.language === 'de' ? 'de' : 'en',
+    locale: languages[chooseLanguage(metadata.language)].stripeLocale,
     metadata,
     payment_intent_data: { metadata },
     allow_promotion_codes: request.allowsPromotionCodes,

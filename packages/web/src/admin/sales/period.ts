@@ -1,4 +1,4 @@
-import { dayMs } from '../../shared/clock.ts'
+import { addDays } from '@bazaar/contract/days'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { today } from '../shop-state.ts'
 import type { ReportDateRange } from './sales-report.ts'
@@ -12,9 +12,6 @@ export interface Period {
 
 /** How many months the period menu offers. Older ones are part of their year. */
 const listedMonths = 12
-
-export const addDays = (date: string, days: number): string =>
-  new Date(Date.parse(date) + days * dayMs).toISOString().slice(0, 10)
 
 function addMonths(month: string, months: number): string {
   const date = new Date(month)

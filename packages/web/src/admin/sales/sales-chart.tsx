@@ -1,11 +1,11 @@
 import type { Payment } from '@bazaar/contract'
-import { createTimeFormatter } from '@bazaar/contract/days'
+import { addDays, createTimeFormatter } from '@bazaar/contract/days'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../format.ts'
 import { shopTimeZone } from '../shop-state.ts'
 import { Card } from '../ui/layout.tsx'
-import { addDays, formatDate, type Period } from './period.ts'
+import { formatDate, type Period } from './period.ts'
 import { isCharge, sumPayments } from './sales-report.ts'
 
 /** One bar of the chart. `prefix` is how the local times in it begin, such as `2026-12-21 14`. */

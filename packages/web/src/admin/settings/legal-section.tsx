@@ -20,7 +20,7 @@ const disputeMonths = 4
 
 const eraseMonthChoices = [3, 6, 12, 24, 36]
 
-/** `pattern` recognizes such a page by its title, in English or German. */
+/** `pattern` recognizes other common titles of such a page. */
 const suggestedPages = [
   {
     title: t('Legal notice'),
@@ -69,7 +69,7 @@ function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
   const [openIndex, setOpenIndex] = useState<number | null>(null)
   const isFull = pages.length >= maxPages
   const missingPages = suggestedPages.filter(
-    ({ pattern }) => !isFull && !pages.some(({ title }) => pattern.test(title)),
+    suggestion => !isFull && !pages.some(page => isSuggestedPage(suggestion, page.title)),
   )
 
   const add = (title: string) => {
@@ -146,7 +146,7 @@ interface PageEditorProps {
 
 function PageEditor({ page, errors, onChange, onRemove, onDone }: PageEditorProps) {
   const editorRef = useRef<HTMLDivElement>(null)
-  const suggestion = suggestedPages.find(({ pattern }) => pattern.test(page.title))
+  const suggestion = suggestedPages.find(candidate => isSuggestedPage(candidate, page.title))
 
   // The button that opened the editor is gone, so the focus would be lost.
   useEffect(() => editorRef.current?.querySelector<HTMLElement>(page.title ? 'textarea' : 'input')?.focus(), [])
@@ -202,4 +202,8 @@ function ErasureCard({ store }: SectionProps) {
       )}
     </Card>
   )
+}
+
+function isSuggestedPage(suggestion: (typeof suggestedPages)[number], title: string): boolean {
+  return title === suggestion.title || suggestion.pattern.test(title)
 }

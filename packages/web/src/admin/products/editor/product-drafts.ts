@@ -1,7 +1,7 @@
 /** Unsaved product edits. They survive leaving the editor and reloading the page. */
 import type { Listing } from '@bazaar/contract'
 import { persistedSignal, setMapEntry } from '../../../shared/storage.ts'
-import { type ListingFields, type ProductForm, toListingFields, type VariantForm } from './product-form.ts'
+import { type EditableListing, type ProductForm, toListingFields, type VariantForm } from './product-form.ts'
 
 export interface ProductDraft {
   form: ProductForm
@@ -10,7 +10,7 @@ export interface ProductDraft {
   /** The listing's ID, or null if it doesn't exist yet. */
   listingId: string | null
   /** The listing as the user last saw or saved it. Only members that differ from it are written. */
-  savedFields: ListingFields
+  savedFields: EditableListing
 }
 
 /** The drafts by listing ID. The draft of a new product is under `newProductId`. */

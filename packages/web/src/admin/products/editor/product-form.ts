@@ -1,6 +1,11 @@
 /** The values in the product editor, and their conversion from and to a listing and its SKUs. */
 import type { Listing, Product } from '@bazaar/contract'
-import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import {
+  formatVariantTitle,
+  type ListingFieldName,
+  mapListingFields,
+  pickListingFields,
+} from '@bazaar/contract/listing-rules'
 
 /** A stock level that the user typed. `seen` is the level at the time, so only the difference is saved. */
 interface StockEdit {
@@ -37,7 +42,7 @@ interface SavedVariant {
 
 export type OptionForm = { name: string; values: string[] }
 
-type CopiedMember = 'title' | 'description' | 'isDraft' | 'delivery' | 'manufacturer' | 'safety' | 'images'
+type CopiedMember = 'title' | 'description' | 'isDraft' | 'delivery' | 'images' | ListingFieldName
 
 export interface ProductForm extends Pick<Listing, CopiedMember> {
   price: string
@@ -49,7 +54,7 @@ export interface ProductForm extends Pick<Listing, CopiedMember> {
 }
 
 /** What the editor writes to a listing. */
-export type ListingFields = Pick<Listing, Exclude<CopiedMember, 'images'> | 'category' | 'options' | 'variants'> & {
+export type EditableListing = Pick<Listing, Exclude<CopiedMember, 'images'> | 'category' | 'options' | 'variants'> & {
   images: string[]
 }
 
@@ -76,8 +81,7 @@ export const createEmptyForm = (): ProductForm => ({
   category: '',
   isDraft: false,
   delivery: 'ship',
-  manufacturer: '',
-  safety: '',
+  ...pickListingFields({}),
   images: [],
   options: [],
   variants: [{ ...createVariant([]), key: 'first' }],
@@ -89,7 +93,7 @@ export function createProductForm(
   findSku: (name: string) => KnownSku | undefined,
   formatPrice: PriceFormatter,
 ): ProductForm {
-  const { title, description, isDraft, delivery, manufacturer, safety, images, options } = listing
+  const { title, description, isDraft, delivery, images, options } = listing
   const skus = listing.variants.flatMap(({ name }) => findSku(name) ?? [])
   const activeSkus = skus.filter(({ isActive }) => isActive)
   const price = findMostCommon((activeSkus.length > 0 ? activeSkus : skus).map(sku => formatPrice(sku.product.price)))
@@ -104,7 +108,7 @@ export function createProductForm(
   })
 
   const category = listing.category ?? ''
-  const copied = { title, description, isDraft, delivery, manufacturer, safety, images, options }
+  const copied = { title, description, isDraft, delivery, ...pickListingFields(listing), images, options }
   return { ...copied, price, category, variants, removed: [] }
 }
 
@@ -140,7 +144,7 @@ export const getSkuTitle = (form: ProductForm, variant: VariantForm): string =>
 
 export const hasOptionValues = (form: ProductForm): boolean => form.options.some(({ values }) => values.length > 0)
 
-export function toListingFields(form: ProductForm): ListingFields {
+export function toListingFields(form: ProductForm): EditableListing {
   const images = form.images.map(({ id }) => id)
   const options = form.options.filter(({ values }) => values.length > 0)
 
@@ -156,8 +160,7 @@ export function toListingFields(form: ProductForm): ListingFields {
     category: form.category.trim() || null,
     isDraft: form.isDraft,
     delivery: form.delivery,
-    manufacturer: form.manufacturer.trim(),
-    safety: form.safety.trim(),
+    ...mapListingFields(name => form[name].trim()),
     images,
     options: options.map(({ name, values }) => ({ name: name.trim(), values })),
     variants,

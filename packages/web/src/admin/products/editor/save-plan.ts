@@ -2,7 +2,13 @@
 import type { Product, ProductRequest } from '@bazaar/contract'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../number-input.ts'
-import { getDisplayedSku, getSkuTitle, type ListingFields, type ProductForm, type VariantForm } from './product-form.ts'
+import {
+  type EditableListing,
+  getDisplayedSku,
+  getSkuTitle,
+  type ProductForm,
+  type VariantForm,
+} from './product-form.ts'
 
 /** Leaves room for a number after a name that is taken. */
 const maxDerivedNameLength = 240
@@ -61,8 +67,8 @@ export function getSkuChanges(form: ProductForm, variant: VariantForm): ProductR
   }
 }
 
-export function getListingChanges(saved: ListingFields, edited: ListingFields): Partial<ListingFields> {
-  const changes = Object.entries(edited).filter(([key, value]) => !isEqual(value, saved[key as keyof ListingFields]))
+export function getListingChanges(saved: EditableListing, edited: EditableListing): Partial<EditableListing> {
+  const changes = Object.entries(edited).filter(([key, value]) => !isEqual(value, saved[key as keyof EditableListing]))
 
   // Options and variants only make sense together.
   const isStructureChanged = changes.some(([key]) => key === 'options' || key === 'variants')
@@ -71,7 +77,7 @@ export function getListingChanges(saved: ListingFields, edited: ListingFields): 
 }
 
 /** Lists the changed members that someone else has meanwhile set to a third value. */
-export function findConflictingMembers<Fields extends Partial<ListingFields> | Product>(
+export function findConflictingMembers<Fields extends Partial<EditableListing> | Product>(
   changes: object,
   seen: Fields,
   latest: Fields,

@@ -13,16 +13,16 @@ import { fetchProductsByName, getProductPath, saveStockCount } from '../product-
 import { type ProductDraft, storeProductDraft } from './product-drafts.ts'
 import {
   createProductForm,
+  type EditableListing,
   getSkuTitle,
   getVariantLabel,
-  type ListingFields,
   toListingFields,
   updateVariant,
   type VariantForm,
 } from './product-form.ts'
 import { findConflictingMembers, getListingChanges, getSkuChanges, nameNewVariants, readQuantity } from './save-plan.ts'
 
-const memberLabels: Readonly<Record<string, string>> = {
+const memberLabels: Readonly<Record<keyof EditableListing, string> & Record<string, string>> = {
   title: t('Title'),
   description: t('Description'),
   category: t('Category'),
@@ -125,7 +125,7 @@ export class ProductSave {
     this.#recordVariant(key, { saved: { ...saved, isActive: false } })
   }
 
-  async #writeListing(fields: ListingFields): Promise<void> {
+  async #writeListing(fields: EditableListing): Promise<void> {
     const latest = this.#latestListing
     const changes = getListingChanges(this.#draft.savedFields, fields)
     if (!needsListing(changes, fields, latest)) return
@@ -177,11 +177,11 @@ export class ProductSave {
 
 const isNameTaken = (name: string): boolean => findKnownSku(name) !== undefined
 
-const readListingFields = (listing: Listing): ListingFields =>
+const readListingFields = (listing: Listing): EditableListing =>
   toListingFields(createProductForm(listing, () => undefined, String))
 
 /** A title, a price, and stock fit on the SKU. Without a saved listing, the shop can still roll back a release. */
-function needsListing(changes: Partial<ListingFields>, fields: ListingFields, latest: Listing | null): boolean {
+function needsListing(changes: Partial<EditableListing>, fields: EditableListing, latest: Listing | null): boolean {
   const members = Object.keys(changes)
   if (latest !== null && latest.version > 0) return members.length > 0
 

@@ -1,3 +1,4 @@
+import type { ListingFieldName } from '@bazaar/contract/listing-rules'
 import { maxListingLabelLength } from '@bazaar/contract/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
@@ -118,7 +119,7 @@ export function ManufacturerCard({ form, errors, edit }: EditorProps) {
     if (choice === 'store') set({ manufacturer: '' })
   }
 
-  const renderTextArea = (member: 'manufacturer' | 'safety', label: string) => (
+  const renderTextArea = (member: ListingFieldName, label: string) => (
     <Field label={label} error={errors[member]}>
       <textarea
         value={form[member]}

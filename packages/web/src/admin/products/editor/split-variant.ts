@@ -1,12 +1,12 @@
 import type { Listing } from '@bazaar/contract'
-import { formatVariantTitle, maxListingImages } from '@bazaar/contract/listing-rules'
+import { formatVariantTitle, maxListingImages, pickListingFields } from '@bazaar/contract/listing-rules'
 import { fetchListingBySku, findKnownSku, loadListings, writeListing } from '../listing-state.ts'
 
 type ListedVariant = Listing['variants'][number]
 
 /** Moves a variant into a product of its own, which keeps the description, category, and status. */
 export async function splitOffVariant(listing: Listing, name: string): Promise<Listing> {
-  const { category, isDraft, delivery, manufacturer, safety, position } = listing
+  const { category, isDraft, delivery, position } = listing
   const variant = listing.variants.find(other => other.name === name) ?? { name, values: [] }
   const remaining = listing.variants.filter(other => other !== variant)
 
@@ -28,7 +28,7 @@ export async function splitOffVariant(listing: Listing, name: string): Promise<L
   })
 
   // Naming the SKU in the new listing moves it in one step, so a draft is never briefly for sale.
-  const shared = { category, isDraft, delivery, manufacturer, safety, position }
+  const shared = { category, isDraft, delivery, ...pickListingFields(listing), position }
   const created = await writeListing(null, { ...shared, ...toOwnProduct(variant) })
 
   // In a group from an earlier release, each SKU still has a description of its own.

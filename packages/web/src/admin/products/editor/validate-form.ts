@@ -1,5 +1,5 @@
 import { nameLengthMax, priceMax, quantityMax } from '@bazaar/contract/limits'
-import { maxListingDescriptionLength, maxListingNoticeLength, maxListingVariants } from '@bazaar/contract/listing-rules'
+import { mapListingFields, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency, formatInteger } from '../../format.ts'
@@ -18,8 +18,7 @@ export function validateProductForm(form: ProductForm): ProductErrors {
     title: checkTitle(form),
     price: form.price.trim() === '' ? t('Enter a price.') : checkPrice(form.price),
     description: checkLength(form.description, maxListingDescriptionLength),
-    manufacturer: checkLength(form.manufacturer, maxListingNoticeLength),
-    safety: checkLength(form.safety, maxListingNoticeLength),
+    ...mapListingFields((name, { max }) => checkLength(form[name], max)),
     variants: checkVariantCount(form),
   }
 

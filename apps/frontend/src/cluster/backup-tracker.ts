@@ -1,0 +1,71 @@
+import { stat } from 'node:fs/promises'
+import { type Alert, dayMs, recordPaths } from '@bazaar/contract'
+import { localFilePath, writeFileAtomic } from '@bazaar/data-directory'
+import type { RecordStore } from '../records/record-store.ts'
+
+/** An older backup has an alert. This lets a nightly backup run late, or fail once. */
+export const maxBackupAgeMs = 2 * dayMs
+
+export interface BackupTrackerDeps {
+  readonly records: Pick<RecordStore, 'get' | 'write' | 'isEmpty'>
+  readonly dataDirectory: string
+}
+
+/** Knows when the shop was last backed up, on whichever server. `bazaar backup` only touches a file on its own. */
+export class BackupTracker {
+  readonly #deps: BackupTrackerDeps
+  readonly #timesByReplica = new Map<string, number>()
+
+  constructor(deps: BackupTrackerDeps) {
+    this.#deps = deps
+  }
+
+  /** Takes note of the file on another node, which is how a cluster without records learns of a backup. */
+  observeReplica(name: string, lastBackupAt: number | null): void {
+    this.#timesByReplica.set(name, lastBackupAt ?? 0)
+  }
+
+  /** Notes a backup that has just been made, as `bazaar backup` does. */
+  record(): Promise<void> {
+    return writeFileAtomic(localFilePath(this.#deps.dataDirectory, 'lastBackup'), '')
+  }
+
+  /** In ms since 1970, or null if there was no backup. */
+  async getLastBackupTime(now: number): Promise<number | null> {
+    const file = await stat(localFilePath(this.#deps.dataDirectory, 'lastBackup')).catch(() => null)
+    const times = [Math.floor(file?.mtimeMs ?? 0), this.#recordedTime, ...this.#timesByReplica.values()]
+
+    // A time far in the future comes from a wrong clock, and would hide missing backups until then.
+    return Math.max(0, ...times.filter(time => time < now + dayMs)) || null
+  }
+
+  /** Tells the other servers. A shop without records stays without them, so that it can still be rolled back. */
+  async share(now: number): Promise<void> {
+    const { records } = this.#deps
+    const time = await this.getLastBackupTime(now)
+    if (time === null || time === this.#recordedTime || records.isEmpty) return
+
+    const ifVersion = records.get(recordPaths.lastBackup)?.version ?? 0
+    await records.write([{ path: recordPaths.lastBackup, value: String(time), ifVersion }])
+  }
+
+  get #recordedTime(): number {
+    return Number(this.#deps.records.get(recordPaths.lastBackup)?.value ?? 0)
+  }
+}
+
+/** For a shop that has something to lose. `noticedAt` is when this server first knew that it does. */
+export function getBackupAlerts(lastBackupAt: number | null, noticedAt: number, now: number): Alert[] {
+  const kind = 'backup-missing'
+  const fix = 'Set up nightly backups under Settings > Backups in the admin, or start the shop with --backup-to.'
+
+  if (lastBackupAt === null) {
+    const since = new Date(noticedAt).toISOString()
+    return [{ kind, since, cause: 'never', message: `The shop has never been backed up. ${fix}` }]
+  }
+  if (now - lastBackupAt <= maxBackupAgeMs) return []
+
+  const days = Math.floor((now - lastBackupAt) / dayMs)
+  const since = new Date(lastBackupAt + maxBackupAgeMs).toISOString()
+  return [{ kind, since, cause: 'old', count: days, message: `The last backup is ${days} days old. ${fix}` }]
+}

@@ -1,0 +1,83 @@
+import { fetchReadIndex } from '@bazaar/client'
+import { watchForPartition } from '../cluster/partition.ts'
+import { AutomaticErasure } from '../orders/buyers/automatic-erasure.ts'
+import { consumeChangeFeed } from '../products/change-feed.ts'
+import { fetchRecordsIndex } from '../records/records-index.ts'
+import type { Core } from './core.ts'
+import type { Feature } from './feature.ts'
+
+/** Starts the core and the features, and keeps them running until `signal` aborts. Throws if the process must restart. */
+export async function runFrontend(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
+  if (core.nodeNumber !== undefined) void watchForPartition(core, signal)
+
+  await Promise.all([
+    ...features.map(feature => feature.runFromStart?.(signal)),
+    followRecords(core, features, signal),
+    runOnceLoaded(core, features, signal),
+    serveOrders(core, features, signal),
+  ])
+}
+
+/** Also runs on a standby server, which has to know the tokens and the store before it takes over. */
+async function followRecords(
+  { replicas, shared, clock, accessSync }: Core,
+  features: readonly Feature[],
+  signal: AbortSignal,
+): Promise<void> {
+  const index = await fetchRecordsIndex(replicas, clock, signal)
+  if (index === null) return
+
+  const load = async () => {
+    await accessSync.load()
+    for (const feature of features) await feature.load?.()
+  }
+  await shared.run(index, load, signal)
+}
+
+async function runOnceLoaded(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
+  const { shared, buyers, queries, orderSearch, accessSync, clock, warn } = core
+  if (!(await shared.whenLoaded(signal))) return
+
+  const getMonths = () => core.store.eraseAfterMonths
+  const erasure = new AutomaticErasure({
+    buyers,
+    records: shared.records,
+    queries,
+    getMonths,
+    clock,
+    now: Date.now,
+    warn,
+  })
+
+  await Promise.all([
+    accessSync.run(signal),
+    orderSearch.run(signal),
+    shared.jobs.run(jobSignal => erasure.run(jobSignal), signal),
+    ...features.map(feature => feature.runOnceLoaded?.(signal)),
+  ])
+}
+
+/** Opens the cache once a leader has said how far the log goes, and keeps it current. */
+async function serveOrders(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
+  const { replicas, catalogs, leader, cache, events, positions, store, clock } = core
+  const readIndex = await fetchReadIndex(replicas, clock, signal)
+  if (readIndex === null) return
+
+  await positions.load(readIndex, signal)
+  cache.open(readIndex)
+
+  const changeFeed = consumeChangeFeed({
+    catalogs: [...catalogs.values()],
+    clock,
+    listeners: [cache, events, store.catalogListener].filter(listener => listener !== undefined),
+    feedTimeoutMs: core.cacheLimits.feedTimeoutMs,
+    signal,
+    isPartitioned: () => leader.partitionError !== null,
+  })
+
+  await Promise.all([
+    changeFeed,
+    positions.watchForDataLoss(signal),
+    ...features.map(feature => feature.runOnceServing?.(readIndex, signal)),
+  ])
+}

@@ -1,0 +1,23 @@
+import type { Command, CommandSuccess } from '@bazaar/contract'
+import type { BuyerRecord } from '../orders/buyers/buyer-entry.ts'
+import type { ChangeFeedListener } from '../products/change-feed.ts'
+
+/** What the core asks the online store, which changes who may order and in which currency. */
+export interface StoreHooks {
+  readonly exists: boolean
+  /** Whether the store's secrets were encrypted with another owner's token. */
+  readonly isLocked: boolean
+  readonly currency?: string
+  readonly eraseAfterMonths: number | null
+  readonly catalogListener?: ChangeFeedListener
+  noteCommandResult?(command: Command, success: CommandSuccess | null): void
+  /** Unlike the buyer directory, this may ask Stripe. */
+  findBuyer?(number: number): Promise<BuyerRecord | null>
+  /** Runs before staff mark an order as paid. */
+  prepareManualPayment?(number: number): Promise<void>
+  /** Tests the Stripe API key for someone who looks at the alerts. */
+  checkConnection?(timeoutMs: number): Promise<void>
+}
+
+/** For a frontend that can't have a store, such as a classroom's. */
+export const noStore: StoreHooks = { exists: false, isLocked: false, eraseAfterMonths: null }

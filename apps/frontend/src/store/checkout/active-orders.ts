@@ -1,0 +1,77 @@
+import { CoalescedCall, type LoggedOrder, normalizeProductName, wasPaid } from '@bazaar/contract'
+import type { ProductCache } from '../../products/cache.ts'
+import type { StoreOrder } from '../payments/settlement-types.ts'
+import { type StoreOrders, withPayment } from '../store-orders.ts'
+import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
+
+export interface ActiveOrdersDeps {
+  readonly orders: StoreOrders
+  readonly limits: ReservationLimits
+  readonly cache: Pick<ProductCache, 'getProduct'>
+}
+
+/** Every frontend's view of the store's unfinished orders, whichever server opened them. */
+export class ActiveOrders {
+  readonly #deps: ActiveOrdersDeps
+  readonly #refreshing = new CoalescedCall(() => this.#refresh())
+  /** The orders for which `isPaymentActive` held at the last refresh. */
+  all: readonly LoggedOrder[] = []
+
+  constructor(deps: ActiveOrdersDeps) {
+    this.#deps = deps
+  }
+
+  get withSessions(): StoreOrder[] {
+    return this.all.flatMap(order => withPayment(order) ?? [])
+  }
+
+  /** How many units are in unpaid carts, by product name. */
+  countReservedUnits(): Map<string, number> {
+    const units = new Map<string, number>()
+    for (const { lines } of this.all.filter(({ state }) => state === 'held')) {
+      for (const { name, quantity } of lines) units.set(name, (units.get(name) ?? 0) + quantity)
+    }
+
+    return units
+  }
+
+  refresh(): Promise<void> {
+    return this.#refreshing.run()
+  }
+
+  async #refresh(): Promise<void> {
+    const { orders, limits } = this.#deps
+
+    // A ticket whose order is created during the query may be missing from the result, so it waits for the next round.
+    const tickets = limits.tickets.filter(({ orderNumber }) => orderNumber !== null)
+
+    const activeOrders: LoggedOrder[] = []
+    for await (const order of orders.listActive()) activeOrders.push(order)
+    this.all = activeOrders
+
+    const unpaidOrders = new Map(activeOrders.filter(isUnpaidCart).map(order => [order.number, order]))
+    for (const ticket of tickets) await this.#updateTicket(ticket, unpaidOrders.get(ticket.orderNumber as number))
+  }
+
+  async #updateTicket(ticket: CartTicket, unpaidOrder: LoggedOrder | undefined): Promise<void> {
+    const { orders, limits, cache } = this.#deps
+
+    if (unpaidOrder !== undefined) {
+      for (const { name } of unpaidOrder.lines) {
+        const product = await cache.getProduct(name)
+        if (product?.quantity === 0) ticket.soldOutProducts.add(normalizeProductName(name))
+      }
+      return
+    }
+
+    // A cart that never got a session wasn't abandoned by its buyer.
+    const order = await orders.findWithPayment(ticket.orderNumber as number)
+    const isAbandoned = order !== null && order.state === 'cancelled' && !wasPaid(order) && !order.payment.isVoid
+    if (isAbandoned) limits.abandon(ticket)
+    else limits.release(ticket)
+  }
+}
+
+function isUnpaidCart(order: LoggedOrder): boolean {
+  return order.state === 'held' && withPayment(order)?.payment.status !== 'processing'
+}

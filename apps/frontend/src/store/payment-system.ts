@@ -1,0 +1,218 @@
+import { type Alert, BazaarError, type Clock, rethrowUnexpected, waitAtMost } from '@bazaar/contract'
+import type { BuyerDirectory } from '../orders/buyers/buyer-directory.ts'
+import type { ProductCache } from '../products/cache.ts'
+import { BackgroundTask } from '../tasks/background-task.ts'
+import { ActiveOrders } from './checkout/active-orders.ts'
+import { BuyerOrders } from './checkout/buyer-orders.ts'
+import { Checkout, type CheckoutAccount, type CheckoutDeps } from './checkout/checkout.ts'
+import { ReservationLimits } from './checkout/reservation-limits.ts'
+import { SessionCache } from './checkout/session-cache.ts'
+import { BuyerBackfill, isBackfilled } from './legacy/buyer-backfill.ts'
+import { CheckoutImport } from './payments/checkout-import.ts'
+import { getPollIntervalMs, StripeEventFeed } from './payments/event-feed.ts'
+import { getOrderAlerts } from './payments/order-alerts.ts'
+import { OrderJobs } from './payments/order-jobs.ts'
+import { OrderRebuilder } from './payments/order-rebuilder.ts'
+import type { ReadAllowance } from './payments/read-allowance.ts'
+import { Reconciler } from './payments/reconciler.ts'
+import { Refunds } from './payments/refunds.ts'
+import { Settler, type SettlerDeps } from './payments/settler.ts'
+import type { StripeHealth } from './payments/stripe-health.ts'
+import { TestOrders } from './payments/test-orders.ts'
+import type { ValueRecords } from './shared-value.ts'
+import { StoreOrders, type StoreOrdersDeps } from './store-orders.ts'
+
+/** How often each frontend reads the unfinished orders, and the job runner looks for work. It costs no Stripe reads. */
+const tickMs = 1000
+
+/** The pause after a reconciliation has failed: while a restored shop waits for it, and otherwise. */
+const reconcileRetryMs = { recovering: 10_000, routine: 60 * 60 * 1000 }
+
+export interface PaymentSystemDeps extends StoreOrdersDeps, Pick<CheckoutDeps, 'describeItem'> {
+  readonly account: CheckoutAccount
+  readonly health: StripeHealth
+  readonly allowance: ReadAllowance
+  readonly records: ValueRecords
+  readonly buyers: BuyerDirectory
+  readonly cache: Pick<ProductCache, 'getProduct'>
+  readonly isJobRunner: () => boolean
+  readonly getArchiveDate: () => string | undefined
+  /** For timers. */
+  readonly clock: Clock
+  /** The wall clock, in ms since 1970. */
+  readonly now: () => number
+  readonly warn: (message: string) => void
+}
+
+/** Puts together `checkout/`, which buyers use, and `payments/` below it, and runs their periodic work. */
+export class PaymentSystem {
+  readonly orders: StoreOrders
+  readonly settler: Settler
+  readonly checkout: Checkout
+  readonly buyerOrders: BuyerOrders
+  readonly checkoutImport: CheckoutImport
+  readonly refunds: Refunds
+  readonly reconciler: Reconciler
+  readonly testOrders: TestOrders
+  readonly activeOrders: ActiveOrders
+  readonly #deps: PaymentSystemDeps
+  readonly #feed: StripeEventFeed
+  readonly #rebuilder: OrderRebuilder
+  readonly #orderJobs: OrderJobs
+  readonly #backfill: BuyerBackfill
+  #reconcileFailedAt = Number.NEGATIVE_INFINITY
+
+  constructor(deps: PaymentSystemDeps) {
+    const { account, health, allowance, records, buyers, cache, isJobRunner, clock, now, warn } = deps
+    const { commands, queries, describeItem, getArchiveDate } = deps
+    const orders = new StoreOrders({ commands, queries })
+    const sessions = new SessionCache(account)
+    const checkoutImport = new CheckoutImport({ buyers, account, orders, now, warn })
+    const isRecovering = () => this.reconciler.isRecovering
+
+    const onSettled: SettlerDeps['onSettled'] = (_order, session, isNewSale) => {
+      sessions.remember(session)
+      if (isNewSale && session.total > 0) allowance.countSale()
+    }
+    const settler = new Settler({ account, orders, checkoutImport, isJobRunner, onSettled, clock, now })
+
+    // What keeps the orders in line with Stripe.
+    const rebuilder = new OrderRebuilder({ account, orders, settler, records, getArchiveDate, now })
+    const feed = new StripeEventFeed({ account, orders, settler, rebuilder, records, isRecovering, now, warn })
+    const testOrders = new TestOrders({ account, orders, settler, buyers, records, now })
+    this.reconciler = new Reconciler({ account, orders, settler, checkoutImport, feed, rebuilder, records, now })
+    this.refunds = new Refunds({ account, orders, settler, isJobRunner, clock, now, warn })
+    this.#orderJobs = new OrderJobs({ account, orders, settler, testOrders, allowance, clock, now, warn })
+    this.#backfill = new BuyerBackfill({ account, orders, buyers, allowance, records, isJobRunner, now })
+
+    // What buyers use.
+    const limits = new ReservationLimits(now)
+    this.activeOrders = new ActiveOrders({ orders, limits, cache })
+    this.buyerOrders = new BuyerOrders({
+      account,
+      orders,
+      settler,
+      buyers,
+      checkoutImport,
+      allowance,
+      now,
+      isBackfilled: () => isBackfilled({ account, records }),
+    })
+    this.checkout = new Checkout({
+      account,
+      orders,
+      settler,
+      health,
+      limits,
+      sessions,
+      cache,
+      describeItem,
+      isRecovering,
+      clock,
+      now,
+    })
+
+    this.#deps = deps
+    this.#rebuilder = rebuilder
+    this.#feed = feed
+    this.orders = orders
+    this.settler = settler
+    this.checkoutImport = checkoutImport
+    this.testOrders = testOrders
+  }
+
+  /** The alerts that follow from the orders. A standby server, which can't read orders, has none. */
+  async listOrderAlerts(): Promise<Alert[]> {
+    try {
+      await this.activeOrders.refresh()
+    } catch (error) {
+      if (error instanceof BazaarError && error.reason === 'STANDBY') return []
+      throw error
+    }
+
+    return this.activeOrders.withSessions.flatMap(order => getOrderAlerts(order, this.#deps.now()))
+  }
+
+  /** The alerts about the Stripe account, which are known without a quorum. */
+  get accountAlerts(): Alert[] {
+    return [this.#deps.health, this.reconciler, this.#rebuilder, this.testOrders].flatMap(({ alerts }) => alerts)
+  }
+
+  /** Tests the API key if there are reads to spare. The outcome shows in the alerts, even if it comes too late. */
+  async checkConnection(timeoutMs: number): Promise<void> {
+    const { account, allowance, clock } = this.#deps
+    if (account.stripe === null || account.isPaused || !allowance.hasSpareReads) return
+
+    await waitAtMost(clock, timeoutMs, Promise.allSettled([account.stripe.probe('Events: Read')]))
+  }
+
+  /**
+   * Expires an order's session before staff mark the order as paid, so that the buyer can't pay a second time. If
+   * Stripe is down, the job runner expires it later.
+   */
+  async prepareManualPayment(number: number): Promise<void> {
+    if (this.#deps.account.stripe === null) return
+
+    const order = await this.orders.findWithPayment(number)
+    if (order?.state !== 'held' || order.payment.status !== 'open') return
+    await this.settler.closeSession(order).catch(rethrowUnexpected)
+  }
+
+  /**
+   * The periodic work. Each task does nothing unless it is due, and runs in its own loop, so that a long reconciliation
+   * delays no refund.
+   */
+  get tasks(): (() => Promise<void>)[] {
+    const onJobRunner = (task: () => Promise<void>) => async () => {
+      if (this.#deps.isJobRunner() && !this.#deps.account.isPaused) await task()
+    }
+
+    return [
+      () => this.#refresh(),
+      onJobRunner(() => this.#orderJobs.runOnce(this.activeOrders.all)),
+      onJobRunner(() => this.#pollIfDue()),
+      onJobRunner(() => this.testOrders.voidIfDue()),
+      onJobRunner(() => this.#reconcileIfDue()),
+      onJobRunner(() => this.#backfill.runIfDue()),
+      () => this.checkoutImport.retryUnsavedIfDue(),
+    ]
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { account } = this.#deps
+    const repeat = (work: () => Promise<void>) => {
+      const task = new BackgroundTask('keep up with Stripe', this.#deps)
+      return task.repeat({ intervalMs: tickMs, signal }, () => account.stripe !== null && work())
+    }
+
+    await Promise.all(this.tasks.map(repeat))
+  }
+
+  async #refresh(): Promise<void> {
+    const { health, allowance } = this.#deps
+    await this.activeOrders.refresh()
+    await health.save()
+    await allowance.saveIfDue()
+  }
+
+  async #pollIfDue(): Promise<void> {
+    const { allowance, health, now } = this.#deps
+    const openOrders = this.activeOrders.withSessions.filter(({ payment }) => payment.status === 'open')
+    const conditions = { now: now(), hasSpareReads: allowance.hasSpareReads, isUnreachable: health.isUnreachable }
+
+    if (this.#feed.isPollDue(getPollIntervalMs(openOrders, conditions))) await this.#feed.drain()
+  }
+
+  async #reconcileIfDue(): Promise<void> {
+    const { now } = this.#deps
+    const retryMs = this.reconciler.isRecovering ? reconcileRetryMs.recovering : reconcileRetryMs.routine
+    if (!this.reconciler.isDue || Math.abs(now() - this.#reconcileFailedAt) < retryMs) return
+
+    try {
+      await this.reconciler.reconcile()
+    } catch (error) {
+      this.#reconcileFailedAt = now()
+      throw error
+    }
+  }
+}

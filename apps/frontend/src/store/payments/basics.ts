@@ -1,0 +1,20 @@
+import type { BuyerDirectory } from '../../orders/buyers/buyer-directory.ts'
+import type { BackgroundDeps } from '../../tasks/background-task.ts'
+import type { ValueRecords } from '../shared-value.ts'
+import type { StoreOrders } from '../store-orders.ts'
+import type { PaymentAccount } from './payment-account.ts'
+import type { ReadAllowance } from './read-allowance.ts'
+
+interface Basics extends BackgroundDeps {
+  readonly account: PaymentAccount
+  readonly orders: StoreOrders
+  readonly buyers: BuyerDirectory
+  readonly records: ValueRecords
+  readonly allowance: Pick<ReadAllowance, 'hasSpareReads'>
+  readonly isJobRunner: () => boolean
+  /** The wall clock, in ms since 1970. `clock` is for timers. */
+  readonly now: () => number
+}
+
+/** The dependencies that most payment code has. Each class names the ones that it uses. */
+export type PaymentBasics<Name extends keyof Basics> = Pick<Basics, Name>

@@ -1,0 +1,31 @@
+/** The languages of the storefront, the admin, and the customers' emails, with what the pages and the emails share. */
+export const languages = {
+  en: {
+    stripeLocale: 'en',
+    taxNotes: {
+      included: 'Prices include VAT.',
+      excluded: 'Prices don’t include tax.',
+      'not-charged': 'No VAT is charged.',
+      'small-business-de': 'No VAT is charged, under the German small business rule (§ 19 UStG).',
+    },
+  },
+  de: {
+    stripeLocale: 'de',
+    taxNotes: {
+      included: 'Alle Preise inkl. MwSt.',
+      excluded: 'Alle Preise zzgl. Steuern.',
+      'not-charged': 'Es wird keine Umsatzsteuer berechnet.',
+      'small-business-de': 'Gemäß § 19 UStG wird keine Umsatzsteuer berechnet.',
+    },
+  },
+} as const
+
+export type Language = keyof typeof languages
+
+export const languageCodes = Object.keys(languages) as Language[]
+
+/** Reads a language tag, or the first one of `Accept-Language`. A language that the shop lacks becomes English. */
+export function chooseLanguage(requested: string | null | undefined): Language {
+  const code = /^\s*(\w+)/.exec(requested ?? '')?.[1]?.toLowerCase()
+  return languageCodes.find(language => language === code) ?? 'en'
+}
