@@ -1,5 +1,5 @@
 import type { Service } from '@bazaar/service'
-import type { StoreHost } from '../host.ts'
+import type { Core } from '../../core/core.ts'
 import type { StoreServices } from '../services.ts'
 import { registerBrandImageRoutes } from './brand-images.ts'
 import { registerBuyerOrderRoutes, registerCheckoutRoutes } from './checkout.ts'
@@ -12,28 +12,28 @@ import { registerStoreRoutes } from './store.ts'
 import { registerStockRoute, registerStoreProductRoutes } from './store-products.ts'
 
 /** Adds the store's API. This is the one place where its requests wait for a server that has just started. */
-export function registerStoreApi(app: Service, host: StoreHost, services: StoreServices): void {
+export function registerStoreApi(app: Service, core: Core, services: StoreServices): void {
   const { store, listings } = services
 
   // These catch up with the other servers anyway, so that staff see each other's changes.
   registerListingRoutes(app, listings)
 
   registerAfter(app, [store], scope => {
-    registerStoreRoutes(scope, host, services)
+    registerStoreRoutes(scope, core, services)
     registerBrandImageRoutes(scope, services)
-    registerStoreProductRoutes(scope, host, services)
+    registerStoreProductRoutes(scope, core, services)
     registerImageRoutes(scope, services)
-    registerPictureRoutes(scope, host, services)
-    registerEmailRoutes(scope, host, services)
-    registerBuyerOrderRoutes(scope, host, services)
-    registerPaymentRoutes(scope, host, services)
+    registerPictureRoutes(scope, core, services)
+    registerEmailRoutes(scope, core, services)
+    registerBuyerOrderRoutes(scope, core, services)
+    registerPaymentRoutes(scope, core, services)
   })
 
   // The listings need a catalog, which a standby server doesn't have.
   registerAfter(app, [store, listings], scope => {
     registerStockRoute(scope, services)
     registerCoverRoute(scope, services)
-    registerCheckoutRoutes(scope, host, services)
+    registerCheckoutRoutes(scope, core, services)
   })
 }
 
