@@ -59,6 +59,11 @@ t.test('the token is removed from the URL at once, and is rejected from another 
   t.equal(await fetchStatus({ authorization, origin: cluster.url }), 200)
 })
 
+t.test('a link with a damaged token still opens the admin', async t => {
+  const guest = await open(t, `${cluster.url}/#token=%`)
+  await t.resolves(guest.getByText('Sign in').first().waitFor())
+})
+
 t.test('a cart is reserved and paid, and another browser sees the stock drop', async t => {
   const otherPage = await open(t, cluster.url)
   await stockLabel(otherPage, 'Kite').filter({ hasText: '100' }).waitFor()

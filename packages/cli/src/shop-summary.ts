@@ -1,5 +1,5 @@
 import { Requester } from '@bazaar/client'
-import { shellQuote } from '@bazaar/cluster'
+import { shellQuote } from '@bazaar/contract'
 import { localFilePath } from '@bazaar/data-directory'
 
 /** What a running shop says about itself. Its files can't tell, because another server may have changed the shop. */

@@ -1,7 +1,4 @@
-/** Quotes text that a shell wouldn't read as one word. People copy commands from messages, so they have to work. */
-export function shellQuote(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
-}
+import { shellQuote } from '@bazaar/contract'
 
 const invokedAs = process.env.BAZAAR_CALLED ?? 'bazaar'
 

@@ -1,3 +1,5 @@
+import { decodeOrKeep } from './text.ts'
+
 // People paste passwords into URLs without percent-encoding them. These functions recover such a password where that's
 // unambiguous, and keep it out of messages either way.
 
@@ -66,13 +68,4 @@ function buildUrl(scheme: string, credentials: string, hostAndPath: string): URL
   url.username = encodeURIComponent(decodeOrKeep(user))
   url.password = encodeURIComponent(decodeOrKeep(passwordParts.join(':')))
   return url
-}
-
-/** Text that isn't valid percent-encoding, such as `100%sure`, was meant literally. */
-function decodeOrKeep(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
 }

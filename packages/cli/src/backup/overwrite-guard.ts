@@ -1,8 +1,14 @@
 import { statSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { type BackupTrailer, isLogLine, parseTrailer } from '@bazaar/backup'
-import { shellQuote } from '@bazaar/cluster'
-import { decodeLogLine, getStockChanges, LineCursor, type LogEntry, maxLogLineBytes } from '@bazaar/contract'
+import {
+  decodeLogLine,
+  getStockChanges,
+  LineCursor,
+  type LogEntry,
+  maxLogLineBytes,
+  shellQuote,
+} from '@bazaar/contract'
 import { CommandLineError } from '../terminal/index.ts'
 
 /** How much of an existing backup is read at a time, from its end. It holds the longest log line or trailer. */

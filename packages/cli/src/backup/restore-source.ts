@@ -1,4 +1,5 @@
 /** Finds the backup that the argument of `restore` refers to: a file, a directory, or an `s3://` URL. */
+
 import { createReadStream, statSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import {
@@ -11,7 +12,7 @@ import {
   type S3Config,
   type StoredBackup,
 } from '@bazaar/backup'
-import { shellQuote } from '@bazaar/cluster'
+import { shellQuote } from '@bazaar/contract'
 import { alignLeft, formatCount, formatTextTable } from '../terminal/format.ts'
 import { CommandLineError } from '../terminal/index.ts'
 import { promptUser } from '../terminal/prompt.ts'

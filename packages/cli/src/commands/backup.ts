@@ -2,13 +2,8 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { lowerProcessPriority, writeBackup } from '@bazaar/backup'
 import { OrderClient } from '@bazaar/client'
-import {
-  ClusterError,
-  getProcessNames,
-  listReplicaDirectories,
-  readStoredReplicaCount,
-  shellQuote,
-} from '@bazaar/cluster'
+import { ClusterError, getProcessNames, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
+import { shellQuote } from '@bazaar/contract'
 import { lastBackupFile, socketPath, writeFileAtomic } from '@bazaar/data-directory'
 import { OverwriteGuard } from '../backup/overwrite-guard.ts'
 import { writeOutputAtomically } from '../terminal/atomic-output.ts'

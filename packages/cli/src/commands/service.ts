@@ -6,7 +6,7 @@ import { printOwnerSignInLink } from '../sign-in/create-link.ts'
 import { readSiteDomain } from '../systemd/caddy.ts'
 import {
   parseEnvironmentFile,
-  readEnvironmentFile,
+  readIfPermitted,
   serviceEnvironmentFile,
   type Variables,
 } from '../systemd/environment-file.ts'
@@ -78,7 +78,7 @@ export const serviceCommand = defineCommand({
 /** Combines the arguments with the installed service's options, and validates the result as `bazaar up` would. */
 function planService(args: ServiceArguments): ServicePlan {
   const installed = readInstalledUnit()
-  const variables = parseEnvironmentFile(readEnvironmentFile())
+  const variables = parseEnvironmentFile(readIfPermitted(serviceEnvironmentFile))
   const savedDomain = readSiteDomain()
   const domain = parseDomainOption(args.domain ?? savedDomain)
 

@@ -15,9 +15,9 @@ const assignmentPattern = new RegExp(
 )
 
 /** Returns an empty string if the file is missing, or if this user may not read it. */
-export function readEnvironmentFile(): string {
+export function readIfPermitted(path: string): string {
   try {
-    return readFileSync(serviceEnvironmentFile, 'utf8')
+    return readFileSync(path, 'utf8')
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT' || code === 'EACCES') return ''

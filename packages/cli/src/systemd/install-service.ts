@@ -14,12 +14,7 @@ import {
   waitForCertificate,
 } from './caddy.ts'
 import { ConfigChanges } from './config-changes.ts'
-import {
-  readEnvironmentFile,
-  serviceEnvironmentFile,
-  updateEnvironmentFile,
-  type Variables,
-} from './environment-file.ts'
+import { readIfPermitted, serviceEnvironmentFile, updateEnvironmentFile, type Variables } from './environment-file.ts'
 import { type InstalledUnit, renderServiceUnit, type ServiceUnitOptions, serviceUnitPath } from './service-unit.ts'
 import { assertServiceCanRead, handOverDataDirectory, prepareBackupDirectory } from './service-user.ts'
 import { findUnitByPid, isUnitActive, runSystemctl, startUnit } from './systemctl.ts'
@@ -98,7 +93,11 @@ async function startShop({ unit, installed, variables, columns }: ServicePlan, c
   await saveColumnMappings(dataDirectory, columns)
 
   // Only root may read the environment file, because it may contain passwords.
-  await changes.write(serviceEnvironmentFile, updateEnvironmentFile(readEnvironmentFile(), variables), 0o600)
+  await changes.write(
+    serviceEnvironmentFile,
+    updateEnvironmentFile(readIfPermitted(serviceEnvironmentFile), variables),
+    0o600,
+  )
   await changes.write(serviceUnitPath, renderServiceUnit(unit), 0o644)
 
   runSystemctl('daemon-reload')

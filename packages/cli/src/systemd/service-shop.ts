@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { bazaarCommand, ClusterError, formatShopCommand, listReplicaDirectories } from '@bazaar/cluster'
 import { type CommandDefinition, CommandLineError } from '../terminal/command.ts'
 import { dataOption } from '../terminal/options.ts'
-import { parseEnvironmentFile, readEnvironmentFile } from './environment-file.ts'
+import { parseEnvironmentFile, readIfPermitted, serviceEnvironmentFile } from './environment-file.ts'
 import { readInstalledUnit } from './service-unit.ts'
 import { readUnitProperty } from './systemctl.ts'
 
@@ -60,7 +60,7 @@ function prepareForServiceShop(directory: string, commandName: string): void {
     throw new CommandLineError(`the shop of bazaar.service in ${directory} belongs to another user; use ${command}`)
   }
 
-  const { ADMIN_TOKEN: token } = parseEnvironmentFile(readEnvironmentFile())
+  const { ADMIN_TOKEN: token } = parseEnvironmentFile(readIfPermitted(serviceEnvironmentFile))
   if (token) process.env.ADMIN_TOKEN ||= token
 }
 

@@ -1,10 +1,12 @@
 /** The single unit that `bazaar service install` writes. It runs `bazaar up`, which supervises the other processes. */
+
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
+import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { formatShopCommand, shellQuote } from '@bazaar/cluster'
+import { formatShopCommand } from '@bazaar/cluster'
+import { shellQuote } from '@bazaar/contract'
 import { cliEntryPoint, projectRoot } from '../project-root.ts'
-import { serviceEnvironmentFile } from './environment-file.ts'
+import { readIfPermitted, serviceEnvironmentFile } from './environment-file.ts'
 import { readUnitProperty } from './systemctl.ts'
 import {
   hardeningDirectives,
@@ -35,7 +37,8 @@ export interface InstalledUnit extends ServiceUnitOptions {
 export function readInstalledUnit(): InstalledUnit | null {
   // Without D-Bus, only root can ask systemd.
   const path = readUnitProperty('bazaar', 'FragmentPath') || serviceUnitPath
-  const text = readUnitFile(path)
+  // Older releases left the unit's mode to root's umask, so other users may be unable to read it.
+  const text = readIfPermitted(path)
   const options = parseServiceUnit(text)
 
   return options && { ...options, path, text }
@@ -62,17 +65,6 @@ export function parseServiceUnit(text: string): ServiceUnitOptions | null {
     port: Number(port),
     isClassroom: /^ExecStart=.* up --class$/m.test(text),
     backupDirectory: backupDirectory === undefined ? null : unescapeUnitValue(backupDirectory),
-  }
-}
-
-/** Older releases left the unit's mode to root's umask, so other users may be unable to read it. */
-function readUnitFile(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'EACCES') return ''
-    throw error
   }
 }
 

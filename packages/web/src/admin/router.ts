@@ -1,3 +1,4 @@
+import { decodeOrKeep } from '@bazaar/contract/text'
 import { computed, signal } from '@preact/signals'
 import { consumeUrlCredentials } from './shop-state.ts'
 
@@ -97,15 +98,7 @@ export function startRouter(): void {
 function syncRouteFromUrl(): void {
   consumeUrlCredentials()
 
-  const [name = '', ...rest] = location.hash.slice(1).split('/').map(safeDecode)
+  const [name = '', ...rest] = location.hash.slice(1).split('/').map(decodeOrKeep)
   const prefix = Object.entries(releasedFragments).find(([released]) => released === name)?.[1] ?? [name]
   hashSegments.value = [...prefix, ...rest]
-}
-
-function safeDecode(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
 }

@@ -1,6 +1,7 @@
 import type { ClusterStatus } from '@bazaar/client'
 import type { CatalogChange, Product, TokenPermission } from '@bazaar/contract'
 import { getSystemTimeZone, type ShopTimeZone, toLocalDate } from '@bazaar/contract/days'
+import { decodeOrKeep } from '@bazaar/contract/text'
 import { computed, effect, signal } from '@preact/signals'
 import {
   ApiRequestError,
@@ -157,7 +158,7 @@ export function consumeUrlCredentials(): void {
   if (encoded === undefined) return
 
   history.replaceState(null, '', location.pathname)
-  const credential = decodeURIComponent(encoded)
+  const credential = decodeOrKeep(encoded)
   if (kind === 'code') {
     pendingInvitation.value = { code: credential, key: generateIdempotencyKey() }
   } else {

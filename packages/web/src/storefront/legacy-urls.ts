@@ -1,3 +1,4 @@
+import { decodeOrKeep } from '@bazaar/contract/text'
 import { storefrontInfo, toStoreUrl } from './store-info.ts'
 
 /** A shop without an online store serves the admin at `/`, so saved admin links are redirected to it. */
@@ -8,19 +9,11 @@ export function findLegacyRedirect(isHomePage: boolean): string | null {
   const { hash, search } = location
   if (hash === '#basket') return toStoreUrl('cart')
 
-  const policy = storefrontInfo.value.policies.find(({ title }) => `#page/${title}` === decodeFragment(hash))
+  const policy = storefrontInfo.value.policies.find(({ title }) => `#page/${title}` === decodeOrKeep(hash))
   if (policy !== undefined) return toStoreUrl(policy.link)
   if (!isHomePage) return null
 
   if (adminHashPattern.test(hash)) return `shop${hash}`
   if (hash === '#withdraw') return `withdraw${search}`
   return hash === '' && new URLSearchParams(search).has('paid') ? `order${search}` : null
-}
-
-function decodeFragment(hash: string): string {
-  try {
-    return decodeURIComponent(hash)
-  } catch {
-    return hash
-  }
 }

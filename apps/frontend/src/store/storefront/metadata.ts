@@ -1,5 +1,7 @@
 /** What search engines and link previews read: https://ogp.me and https://schema.org/Product. */
+
 import type { BrandImage, ProductContent, StorefrontPageData } from '@bazaar/contract'
+import { truncate } from '@bazaar/contract'
 import { flattenRichText } from './markdown.ts'
 import { escapeMarkup, toEmbeddedJson } from './markup.ts'
 
@@ -14,7 +16,7 @@ export function renderMetadata(data: StorefrontPageData, title: string, shopUrl:
 
   const product = content.kind === 'product' ? content : null
   const url = shopUrl + link
-  const description = summarize(getDescription(data))
+  const description = truncate(getDescription(data).replace(/\s+/g, ' ').trim(), maxSummaryLength)
   const image = findPreviewImage(data)
 
   const properties = {
@@ -46,13 +48,6 @@ export function renderMetadata(data: StorefrontPageData, title: string, shopUrl:
 function getDescription({ store, content }: StorefrontPageData): string {
   if (content.kind === 'policy') return flattenRichText(content.text)
   return (content.kind === 'product' && flattenRichText(content.description)) || store.text
-}
-
-function summarize(text: string): string {
-  const characters = [...text.replace(/\s+/g, ' ').trim()]
-  return characters.length > maxSummaryLength
-    ? `${characters.slice(0, maxSummaryLength - 1).join('')}…`
-    : characters.join('')
 }
 
 function findPreviewImage({ store, content }: StorefrontPageData): BrandImage | null {

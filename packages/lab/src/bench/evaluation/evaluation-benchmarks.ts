@@ -1,5 +1,5 @@
 import { relative } from 'node:path'
-import { shellQuote } from '@bazaar/cluster'
+import { shellQuote } from '@bazaar/contract'
 import { parseChaosOptions } from '../../chaos/chaos-options.ts'
 import { runChaos } from '../../chaos/run-chaos.ts'
 import { runLimitsBenchmark } from '../baseline/limits.ts'

@@ -1,4 +1,5 @@
 import type { BackupStatus } from '@bazaar/contract'
+import { shellQuote } from '@bazaar/contract/text'
 import { useEffect, useState } from 'preact/hooks'
 import { startPolling } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
@@ -88,7 +89,7 @@ const RecoveryCard = ({ location }: { location: string }) => (
       )}
     </p>
     <p>{t('To restore, run this on a new server before you start the shop there:')}</p>
-    <CopyableText text={`sudo ./bin/bazaar restore ${quoteForShell(location)}`} />
+    <CopyableText text={`sudo ./bin/bazaar restore ${shellQuote(location)}`} />
     <p class="quiet">
       {t(
         'For the full steps, including those for Docker and AWS, see <code>docs/operations/restore.md</code> in Bazaar’s repository or installed package.',
@@ -96,7 +97,3 @@ const RecoveryCard = ({ location }: { location: string }) => (
     </p>
   </Card>
 )
-
-function quoteForShell(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
-}
