@@ -50,6 +50,16 @@ export class Container {
     await run('cp', ['--archive', '--link', this.#image.store, this.locate(storePath)])
   }
 
+  /** Removes one of the image's files from a new disk. To overlayfs, a device with the numbers 0, 0 means "deleted". */
+  async hideFile(path: string): Promise<void> {
+    mkdirSync(dirname(this.locate(path)), { recursive: true })
+    await run('mknod', [this.locate(path), 'c', '0', '0'])
+  }
+
+  get isRunning(): boolean {
+    return this.#process?.exitCode === null
+  }
+
   /** Starts to boot, without waiting. */
   boot({ networkPid, nspawnOptions, cgroup }: BootOptions): void {
     const consoleFd = openSync(this.#path('console'), 'w')

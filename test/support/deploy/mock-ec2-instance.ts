@@ -87,6 +87,8 @@ export class MockEc2Instance {
 
   async #createDisks(): Promise<void> {
     await this.#container.createDisk('/var/cache/bazaar/pnpm')
+    // Ubuntu's image has no Node.js.
+    await this.#container.hideFile('/usr/bin/node')
     this.#disk = await DataDisk.create(this.#path('data.img'))
   }
 
@@ -99,19 +101,14 @@ export class MockEc2Instance {
     await this.#createDisks()
   }
 
-  /** Boots with this user data and waits for the signal. On a timeout, the error includes the console's last lines. */
+  /** Boots with this user data and waits for the signal. If none comes, the error includes the console's last lines. */
   async boot(userData: string): Promise<CloudFormationSignal> {
     writeFileSync(this.#path('user-data'), userData)
     this.#signals.length = 0
 
     this.#container.boot({
       networkPid: this.#mockAws?.pid,
-      nspawnOptions: [
-        `--bind=${this.disk.device}:/dev/xvdf`,
-        `--bind-ro=${this.#repository}:/srv/bazaar`,
-        // Ubuntu's image has no Node.js.
-        '--inaccessible=/usr/bin/node',
-      ],
+      nspawnOptions: [`--bind=${this.disk.device}:/dev/xvdf`, `--bind-ro=${this.#repository}:/srv/bazaar`],
       cgroup: this.memoryLimit?.directory,
     })
 
@@ -120,13 +117,13 @@ export class MockEc2Instance {
 
   async #waitForSignal(): Promise<CloudFormationSignal> {
     const deadline = performance.now() + bootTimeoutMs
-    while (performance.now() < deadline) {
+    while (this.#container.isRunning && performance.now() < deadline) {
       const signal = this.#signals.shift()
       if (signal !== undefined) return signal
       await sleep(50)
     }
 
-    throw new Error(`no signal within ${bootTimeoutMs} ms; the console ends with\n${this.console().slice(-4000)}`)
+    throw new Error(`the instance sent no signal; its console ends with\n${this.console().slice(-4000)}`)
   }
 
   /** Returns the console output since the last boot. */
