@@ -15,7 +15,8 @@ import { runStaticCheck, staticChecksByTier } from '../testing/static-checks.ts'
 import { needsAwsTools, needsBuild, planTests, type TestTier } from '../testing/test-plan.ts'
 import { installOptionalTools } from './install.ts'
 
-const fileTimeoutSeconds = 1500
+/** These only end a hang. The longest file boots two Debian systems, while other tests compete for the CPU. */
+const fileTimeoutSeconds = 2700
 const soakTimeoutSeconds = 7200
 
 export const testCommand = defineCommand({
