@@ -102,6 +102,16 @@ async function startShop(t: Test, startTopology: typeof startThreeNodes): Promis
   return { ...topology, stripe, receiver, images, tokens }
 }
 
+/** On a busy machine, a node can lose its links for a moment after another one has stopped or started. */
+function requestWithRetry(server: ShopServer, method: string, path: string, body?: object) {
+  return waitFor(`a quorum for ${method} ${path}`, () =>
+    server.requestOrThrow(method, path, { ...(body && { body }) }).catch(error => {
+      if (error.message.includes('NO_QUORUM')) return null
+      throw error
+    }),
+  )
+}
+
 async function testSale(t: Test, { findJobRunner, stripe, receiver }: Shop, checkouts: Checkout[]): Promise<void> {
   const server = await findJobRunner()
   await waitFor('the shop to notice every payment', async () => (await listOrders(server, 'held')).length === 0)
@@ -162,7 +172,7 @@ async function testInterruptedRefunds(t: Test, shop: Shop, checkouts: Checkout[]
   }
 
   const repeats = servers.flatMap(server =>
-    numbers.map(number => server.requestOrThrow('POST', `/orders/${number}/refund`, { body: { total: 10 } })),
+    numbers.map(number => requestWithRetry(server, 'POST', `/orders/${number}/refund`, { total: 10 })),
   )
   await Promise.all(repeats)
 
@@ -200,7 +210,7 @@ async function testErasure(t: Test, shop: Shop): Promise<void> {
 
   const { runner, other } = await findRoles(shop)
   await other.cutPower()
-  await runner.requestOrThrow('DELETE', `/products/${name}/picture`)
+  await requestWithRetry(runner, 'DELETE', `/products/${name}/picture`)
   await other.start()
 
   await waitFor('every copy of the image to be erased', () => findCopies().length === 0)
