@@ -9,6 +9,7 @@ import { connect as connectTls } from 'node:tls'
 import { parseNodeAddress, pollUntil } from '@bazaar/contract'
 import { readOrderAccessRequest, socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
+import { waitFor } from '../../../../test/support/wait.ts'
 import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/handshake.ts'
 import { NodeLinks } from '../../src/machine-link.ts'
 import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes.ts'
@@ -293,6 +294,6 @@ t.test("a client without the cluster key gets no data and can't lock out a node"
   const noticeCount = b.notices.length
   const latest = connect(a.port, '127.0.0.1').resume()
   await once(latest, 'close')
-  t.equal(closed.length, idle.length, 'idle clients are disconnected')
+  await t.resolves(waitFor('idle clients to be disconnected', () => closed.length === idle.length))
   t.notMatch(b.notices.slice(noticeCount).join(), /\ba /, 'but an idle link stays')
 })

@@ -111,10 +111,9 @@ t.test('CPU time is read from /proc', needsProc, async t => {
 t.test("other programs' CPU use is detected", needsProc, async t => {
   // The shell exits right away, so the busy process is not a child of this one.
   const shell = spawn('sh', ['-c', '"$0" -e "for (;;);" >/dev/null & echo $!', process.execPath])
-  const [line] = await once(shell.stdout, 'data')
+  const [[line]] = await Promise.all([once(shell.stdout, 'data'), once(shell, 'exit')])
   const pid = Number(line)
   t.teardown(() => process.kill(pid, 'SIGKILL'))
-  await once(shell, 'exit')
 
   const getContention = monitorCpuContention()
   const startedAt = performance.now()
