@@ -284,7 +284,7 @@ t.test("without a pinned Node, a system Node that can't run TypeScript is reject
 })
 
 t.test('up runs with a small heap limit, and bench does not', async t => {
-  const printHeapLimit = 'console.log(require("node:v8").getHeapStatistics().heap_size_limit)'
+  const printHeapLimit = 'console.log(process.getBuiltinModule("node:v8").getHeapStatistics().heap_size_limit)'
   writeProjectFile('packages/cli/src/main.ts', printHeapLimit)
   await runBazaar('install')
   writeProjectFile('packages/cli/bundle/main.js', printHeapLimit)
