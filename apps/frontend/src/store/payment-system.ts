@@ -1,5 +1,4 @@
-import { type Alert, BazaarError, type Clock, rethrowUnexpected, waitAtMost } from '@bazaar/contract'
-import type { BuyerDirectory } from '../orders/buyers/buyer-directory.ts'
+import { type Alert, BazaarError, rethrowUnexpected, waitAtMost } from '@bazaar/contract'
 import type { ProductCache } from '../products/cache.ts'
 import { BackgroundTask } from '../tasks/background-task.ts'
 import { ActiveOrders } from './checkout/active-orders.ts'
@@ -8,6 +7,7 @@ import { Checkout, type CheckoutAccount, type CheckoutDeps } from './checkout/ch
 import { ReservationLimits } from './checkout/reservation-limits.ts'
 import { SessionCache } from './checkout/session-cache.ts'
 import { BuyerBackfill, isBackfilled } from './legacy/buyer-backfill.ts'
+import type { PaymentBasics } from './payments/basics.ts'
 import { CheckoutImport } from './payments/checkout-import.ts'
 import { getPollIntervalMs, StripeEventFeed } from './payments/event-feed.ts'
 import { getOrderAlerts } from './payments/order-alerts.ts'
@@ -19,7 +19,6 @@ import { Refunds } from './payments/refunds.ts'
 import { Settler, type SettlerDeps } from './payments/settler.ts'
 import type { StripeHealth } from './payments/stripe-health.ts'
 import { TestOrders } from './payments/test-orders.ts'
-import type { ValueRecords } from './shared-value.ts'
 import { StoreOrders, type StoreOrdersDeps } from './store-orders.ts'
 
 /** How often each frontend reads the unfinished orders, and the job runner looks for work. It costs no Stripe reads. */
@@ -28,20 +27,15 @@ const tickMs = 1000
 /** The pause after a reconciliation has failed: while a restored shop waits for it, and otherwise. */
 const reconcileRetryMs = { recovering: 10_000, routine: 60 * 60 * 1000 }
 
-export interface PaymentSystemDeps extends StoreOrdersDeps, Pick<CheckoutDeps, 'describeItem'> {
+export interface PaymentSystemDeps
+  extends StoreOrdersDeps,
+    PaymentBasics<'records' | 'buyers' | 'isJobRunner' | 'clock' | 'now' | 'warn'>,
+    Pick<CheckoutDeps, 'describeItem'> {
   readonly account: CheckoutAccount
   readonly health: StripeHealth
   readonly allowance: ReadAllowance
-  readonly records: ValueRecords
-  readonly buyers: BuyerDirectory
   readonly cache: Pick<ProductCache, 'getProduct'>
-  readonly isJobRunner: () => boolean
   readonly getArchiveDate: () => string | undefined
-  /** For timers. */
-  readonly clock: Clock
-  /** The wall clock, in ms since 1970. */
-  readonly now: () => number
-  readonly warn: (message: string) => void
 }
 
 /** Puts together `checkout/`, which buyers use, and `payments/` below it, and runs their periodic work. */
