@@ -155,6 +155,15 @@ t.test('a draft is hidden everywhere, even before its SKUs exist', async t => {
   t.strictSame(stock, { listings: [null], products: [null], variants: null })
 })
 
+t.test('a search ignores case, accents, commas, and the kind of apostrophe', async t => {
+  const { listings } = await createShop(t, { mug: 'Potter’s Mug, Weiß', bowl: "Müller's 12oz Bowl" }).start()
+  const find = (search: string) => listings.browse({ search }).tiles.map(({ id }) => id)
+
+  for (const search of ["POTTER'S", 'weiss, mug']) t.strictSame(find(search), ['mug'], search)
+  for (const search of ['mueller’s', 'bowl,12']) t.strictSame(find(search), ['bowl'], search)
+  t.strictSame(find('mug bowl'), [])
+})
+
 t.test('browsing follows the change feed', async t => {
   const { catalog, start } = createShop(t, { ...shirts, cap: 'Café Cap', pin: 'Pin' })
   const { listings } = await start()

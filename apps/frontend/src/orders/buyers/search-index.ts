@@ -7,7 +7,8 @@ import {
   type ProductLogEvent,
   storeKeyPrefix,
 } from '@bazaar/contract'
-import { type SearchWord, toSearchText } from './search-text.ts'
+import { toSearchText } from '@bazaar/contract/search-text'
+import type { SearchWord } from './search-words.ts'
 
 /** How many of the newest orders can be found by text. They take up to 80 MiB. Older ones are found by number. */
 export const maxSearchableOrders = 250_000

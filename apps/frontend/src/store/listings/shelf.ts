@@ -1,4 +1,5 @@
-import { type ListingStock, normalizeForSearch, type StoreCategory } from '@bazaar/contract'
+import type { ListingStock, StoreCategory } from '@bazaar/contract'
+import { createWordMatcher, splitSearch, toSearchText } from '@bazaar/contract/search-text'
 import { LRUCache } from 'lru-cache'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import { hashToDigits } from './listing-ids.ts'
@@ -84,16 +85,17 @@ export class Shelf {
   filter(categorySlug: string, search: string): readonly ShelfItem[] {
     this.#soldOutLast ??= this.items.toSorted((a, b) => Number(isSoldOut(a.stock)) - Number(isSoldOut(b.stock)))
 
-    const words = normalizeForSearch(search.slice(0, maxSearchLength)).split(/\s+/).filter(Boolean)
+    const words = splitSearch(search.slice(0, maxSearchLength))
     if (categorySlug === '' && words.length === 0) return this.#soldOutLast
 
     const key = JSON.stringify([categorySlug, words])
     const cached = this.#matches.get(key)
     if (cached !== undefined) return cached
 
+    const matchers = words.map(createWordMatcher)
     const matches = this.#soldOutLast
       .filter(({ category }) => categorySlug === '' || category?.slug === categorySlug)
-      .filter(item => words.every(word => getSearchText(item).includes(word)))
+      .filter(item => matchers.every(isIn => isIn(getSearchText(item))))
 
     this.#matches.set(key, matches)
     return matches
@@ -129,7 +131,7 @@ function getSearchText(item: ShelfItem): string {
   if (item.searchText === undefined) {
     const { title, category } = item.listing
     const variantWords = new Set(item.variants.flatMap(({ name, values }) => [name, ...values]))
-    item.searchText = normalizeForSearch([title, category ?? '', ...variantWords].join('\n'))
+    item.searchText = toSearchText([title, category, ...variantWords])
   }
 
   return item.searchText

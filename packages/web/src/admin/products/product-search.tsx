@@ -1,5 +1,6 @@
 import type { Product } from '@bazaar/contract'
 import { normalizeForSearch } from '@bazaar/contract/product-name'
+import { createWordMatcher, toSearchText } from '@bazaar/contract/search-text'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { products } from '../shop-state.ts'
@@ -13,11 +14,11 @@ const normalizedTexts = new Map<string, string>()
 
 /** Returns a function that tests whether a text contains all the search words, in any order. */
 export function createSearchMatcher(query: string): (text: string) => boolean {
-  const words = normalizeForSearch(query).match(/[\p{L}\p{N}]+/gu) ?? []
+  const matchers = (query.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []).map(createWordMatcher)
   return text => {
-    const normalized = normalizedTexts.get(text) ?? normalizeForSearch(text)
+    const normalized = normalizedTexts.get(text) ?? toSearchText([text])
     normalizedTexts.set(text, normalized)
-    return words.every(word => normalized.includes(word))
+    return matchers.every(isIn => isIn(normalized))
   }
 }
 
