@@ -20,6 +20,7 @@ process.env.BAZAAR_STRIPE_URL = (await startStripe(t)).url
 const colors = ['Black', 'Natural']
 const sizes = ['S', 'M', 'L', 'XL']
 const variants = colors.flatMap(color => sizes.map(size => ({ name: `TS-${color}-${size}`, values: [color, size] })))
+const images: string[] = []
 const longTitle = 'Hand-Painted Bass Drum Head from the Winter Tour Signed by the Whole Band'
 
 const products = [
@@ -90,7 +91,6 @@ t.test('the seller opens a store', async t => {
     return photo as Buffer
   }
 
-  const images: string[] = []
   for (const seed of [1, 2]) images.push((await shop.uploadImage(await draw(seed, 800, 640))).id)
   await send('PUT', '/store/logo', await draw(3, 96, 96))
   await send('PUT', '/store/header', await draw(4, 1200, 300))
@@ -167,6 +167,30 @@ t.test('a customer selects a variant by keyboard, while another buys it', async 
   await getLink(page, 'Cart 1').waitFor()
 })
 
+t.test('a variant without a photo shows the cover, and keeps its title in the cart once it’s removed', async t => {
+  await send('PUT', '/listings/tour-shirt', {
+    variants: variants.map(variant => ({ ...variant, image: images[sizes.indexOf(variant.values[1] ?? '')] })),
+  })
+  const page = await open(t)
+  const getFit = (selector: string) =>
+    page.evaluate(`getComputedStyle(document.querySelector('${selector}')).objectFit`)
+  t.equal(await getFit('.tile img'), 'cover')
+
+  await visit(page, `${cluster.url}/p/tour-shirt?option1=Natural&option2=M`)
+  t.equal(await getFit('.photos img'), 'contain')
+  t.ok(await getLink(page, 'Apparel').isVisible(), 'a phone shows the category')
+  await page.locator('[aria-current][aria-label="Photo 2"]').waitFor()
+  await getLink(page, 'L').click()
+  await page.getByText('Pictured: S').waitFor()
+  t.equal(await page.locator('.thumbs [aria-current]').getAttribute('aria-label'), 'Photo 1')
+
+  // The page still offers the variant, because it hears nothing of the change.
+  await page.route(/store\/stock/, route => route.abort())
+  await shop.withdrawProduct('TS-Natural-L')
+  await pressButton(page.getByRole('button', { name: 'Add to cart' }))
+  await page.getByText('“Tour Shirt - Natural / L” is no longer available.').waitFor()
+})
+
 t.test('the store opens by itself at the scheduled time, and says when it’s closed', async t => {
   await setStore({ opens: new Date(Date.now() + 3_600_000).toISOString() })
   const page = await open(t)
@@ -233,6 +257,7 @@ t.test('the URLs of older releases lead to their pages', async t => {
     ['/?paid=cs_test_unknown#withdraw', '/withdraw?paid=cs_test_unknown'],
     [`/#token=${cluster.adminToken}`, '/shop'],
     ['/#orders/1', '/shop#orders/1'],
+    ['/cart?add=%#page/%', '/cart#page/%'],
   ]) {
     await page.goto(cluster.url + oldPath, { waitUntil: 'commit' })
     await t.resolves(page.waitForURL(cluster.url + newPath), newPath)

@@ -52,8 +52,9 @@ export interface BrowseContent {
   readonly tiles: readonly ProductTile[]
   readonly page: number
   readonly pageCount: number
-  /** Null if the store is too small to need search and categories. */
-  readonly categories: readonly StorefrontLink[] | null
+  readonly categories: readonly StorefrontLink[]
+  /** False if the store is too small to need a search field. */
+  readonly hasSearch: boolean
 }
 
 export interface ProductPageVariant extends StockLevel {

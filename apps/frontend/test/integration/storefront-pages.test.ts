@@ -79,13 +79,19 @@ t.test('the home page has 24 tiles, whatever the size of the catalog', async t =
   t.match((await get('/search?q=item-1&lang=de')).body, 'href="search?lang=de&amp;q=item-1&amp;page=2"')
 })
 
-t.test('search and categories appear from 12 products', async t => {
+t.test('search appears from 12 products, and categories from the first', async t => {
   const getHome = async (count: number) =>
     (await serveStorefront(t, makeStorefrontSources(makeListings(count)))('/')).body
 
   t.notMatch(await getHome(11), 'type="search"')
   t.match(await getHome(12), 'type="search"')
   t.match(await getHome(0), 'No products yet.')
+  t.notMatch(await getHome(11), 'aria-label="Categories"')
+
+  const mug = makeStoreListing('mug', { category: { name: 'Mugs', slug: 'mugs', count: 1 } })
+  const { body } = await serveStorefront(t, makeStorefrontSources([mug]))('/')
+  t.match(body, 'href="c/mugs"')
+  t.notMatch(body, 'type="search"')
 })
 
 t.test('text from the seller and from visitors stays text', async t => {

@@ -4,12 +4,14 @@ import { hydrate } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
-import { addToStoreCart, cartCount } from './checkout/cart.ts'
+import { addToStoreCart, cartCount, rememberTitles } from './checkout/cart.ts'
+import { formatItemTitle } from './checkout/cart-items.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
 import { checkPreviousCheckout } from './checkout/order-data.ts'
 import { findLegacyRedirect } from './legacy-urls.ts'
 import { startStoreClock, watchStock } from './live-data.ts'
 import { StockWatcher } from './live-stock.ts'
+import type { ChosenItem } from './pages/product-page.tsx'
 import { setPageData, toStoreUrl } from './store-info.ts'
 import { Storefront } from './storefront.tsx'
 
@@ -20,8 +22,9 @@ const data: StorefrontPageData = JSON.parse(document.getElementById('page-data')
 const { kind } = data.content
 const checkoutKind = kind === 'cart' || kind === 'order' || kind === 'withdraw' ? kind : null
 
-function addAndShowCart(name: string): void {
-  addToStoreCart(name, 1)
+function addAndShowCart(item: ChosenItem): void {
+  addToStoreCart(item.name, 1)
+  rememberTitles([[item.name, formatItemTitle(item)]])
   location.assign(toStoreUrl('cart'))
 }
 

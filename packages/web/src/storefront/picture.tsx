@@ -15,7 +15,7 @@ interface PictureProps {
   priority?: PicturePriority
 }
 
-/** A product photo, uncropped in a square that has its size before the photo loads. */
+/** A product photo in a square that has its size before the photo loads. Only the gallery shows it uncropped. */
 export function Picture({ image, sizes, alt = '', priority = 'lazy' }: PictureProps) {
   if (image === null) {
     return (
@@ -45,7 +45,7 @@ export function Picture({ image, sizes, alt = '', priority = 'lazy' }: PicturePr
   return isDeferred ? <span class="picture deferred">{photo}</span> : photo
 }
 
-/** Each photo fills a square with its longer side, so that side counts as its width. */
+/** The longer side counts as the width, even where it's cropped, so that a phone's tiles load only thumbnails. */
 function getSourceSet({ url, thumbnailUrl, width, height }: ListingImage): string | undefined {
   const longerSide = Math.max(width, height)
   if (thumbnailUrl === null || longerSide <= maxThumbnailSidePx) return undefined

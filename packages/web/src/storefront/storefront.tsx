@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { t } from '../shared/i18n.ts'
 import { StoreFrame } from './frame.tsx'
 import { BrowsePage, getBrowseHeading } from './pages/browse-page.tsx'
-import { StoreProductPage } from './pages/product-page.tsx'
+import { type ChosenItem, StoreProductPage } from './pages/product-page.tsx'
 import { RichText } from './rich-text.tsx'
 import { storefrontInfo, toStoreUrl } from './store-info.ts'
 
@@ -13,7 +13,7 @@ interface StorefrontProps {
   cartCount?: number
   /** The content of the cart, order, or withdrawal page. */
   checkoutPage?: ComponentChildren
-  onAddToCart?: (name: string) => void
+  onAddToCart?: (item: ChosenItem) => void
 }
 
 export function Storefront(props: StorefrontProps) {

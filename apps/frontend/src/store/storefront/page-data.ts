@@ -16,7 +16,7 @@ import { parseMarkdown } from './markdown.ts'
 import type { PageRequest, StorefrontRoute } from './page-request.ts'
 import type { StorefrontSources } from './sources.ts'
 
-/** A store with fewer products fits on one screen or two, and shows neither search nor categories. */
+/** A store with fewer products fits on one screen or two, and shows no search field. */
 const minProductsForSearch = 12
 
 const notFound = { kind: 'not-found' } as const
@@ -89,7 +89,6 @@ function browse(
   if (page > Math.max(1, pageCount)) return null
 
   const link = category ? toCategoryLink(category).link : kind === 'search' ? 'search' : ''
-  const hasSearch = listings.count >= minProductsForSearch || kind === 'search'
 
   return {
     kind,
@@ -98,7 +97,8 @@ function browse(
     tiles: tiles.map(toProductTile),
     page,
     pageCount,
-    categories: hasSearch ? listings.categories.map(toCategoryLink) : null,
+    categories: listings.categories.map(toCategoryLink),
+    hasSearch: listings.count >= minProductsForSearch || kind === 'search',
   }
 }
 

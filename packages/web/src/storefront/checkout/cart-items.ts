@@ -5,13 +5,10 @@ import { maxCartLookupItems } from '@bazaar/contract/cart-delivery'
 import { computed, signal } from '@preact/signals'
 import { getAnonymously, reloadStorefrontInfo } from '../live-data.ts'
 import { storeState } from '../store-info.ts'
-import { cart, countUnits } from './cart.ts'
+import { cart, countUnits, rememberTitles } from './cart.ts'
 
 /** By name. Null for a product that is no longer for sale. */
 export const cartItems = signal<ReadonlyMap<string, CartItem | null>>(new Map())
-
-/** Lets the cart name a product that is deactivated while the page is open. */
-const knownTitles = new Map<string, string>()
 
 export interface CartLine {
   readonly name: string
@@ -38,6 +35,7 @@ export async function loadCartItems(names = Object.keys(cart.value.units)): Prom
   } while (items.length < names.length)
 
   cartItems.value = new Map([...cartItems.value, ...names.map((name, index) => [name, items[index] ?? null] as const)])
+  rememberTitles(items.flatMap(item => (item ? [[item.name, formatItemTitle(item)] as const] : [])))
   if (state !== storeState.value) await reloadStorefrontInfo()
 
   return items
@@ -48,7 +46,8 @@ export function updateCartItem(name: string, change: Partial<CartItem>): void {
   if (item) cartItems.value = new Map(cartItems.value).set(name, { ...item, ...change })
 }
 
-export const formatItemTitle = ({ title, variant }: CartItem): string => (variant ? `${title} - ${variant}` : title)
+export const formatItemTitle = ({ title, variant }: Pick<CartItem, 'title' | 'variant'>): string =>
+  variant ? `${title} - ${variant}` : title
 
 export function getMaxQuantity({ name, available, limit }: CartItem): number {
   return Math.min(available + countUnits(cart.value.kept, name), limit)
@@ -62,8 +61,7 @@ export const cartLines = computed((): CartLine[] =>
     if (item === undefined) return []
 
     const max = item === null ? 0 : getMaxQuantity(item)
-    const title = item ? formatItemTitle(item) : (knownTitles.get(name) ?? name)
-    knownTitles.set(name, title)
+    const title = item ? formatItemTitle(item) : (new Map(cart.value.titles).get(name) ?? name)
 
     return [{ name, item, title, requested, max, quantity: Math.min(requested, max) }]
   }),

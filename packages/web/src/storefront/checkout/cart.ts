@@ -8,6 +8,8 @@ export type UnitsByName = Readonly<Record<string, number>>
 /** Browsers hold carts from older releases, so these member names must stay. */
 export interface StoredCart {
   readonly units: UnitsByName
+  /** Each product's name and title, for when it's no longer for sale. */
+  readonly titles?: readonly (readonly [name: string, title: string])[]
   readonly country?: string
   /** The title of the chosen shipping method. */
   readonly delivery?: string
@@ -50,6 +52,13 @@ export function setCartQuantities(changes: UnitsByName): void {
 /** The cart page says so if this is more than the customer can have. */
 export function addToStoreCart(name: string, quantity: number): void {
   setCartQuantities({ [name]: countUnits(readStoredCart().units, name) + quantity })
+}
+
+/** Also forgets the titles of products that have left the cart. */
+export function rememberTitles(latest: NonNullable<StoredCart['titles']>): void {
+  const { units, titles: known = [] } = readStoredCart()
+  const titles = [...new Map([...known, ...latest])].filter(([name]) => countUnits(units, name) > 0)
+  if (JSON.stringify(titles) !== JSON.stringify(known)) updateCart({ titles })
 }
 
 /** Forgets a closed Checkout Session and the units that were reserved for it. */

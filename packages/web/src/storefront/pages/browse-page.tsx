@@ -21,7 +21,7 @@ export function BrowsePage({ content }: { content: BrowseContent }) {
   const tiles = useLiveTiles(content.tiles)
   const banner = content.kind === 'home' && content.page === 1 ? header : null
   const heading = getBrowseHeading(content)
-  const isFew = content.categories === null && tiles.length <= maxLargeTiles
+  const isFew = !content.hasSearch && tiles.length <= maxLargeTiles
 
   const getPriority = (index: number) => {
     // The header image takes the place of one tile among the first downloads.
@@ -37,7 +37,7 @@ export function BrowsePage({ content }: { content: BrowseContent }) {
       )}
       <h1 class={heading.length > maxHeadlineLength ? 'intro plain-text long' : 'intro plain-text'}>{heading}</h1>
       <StoreStatus />
-      {content.categories !== null && <BrowseBar content={content} />}
+      {(content.hasSearch || content.categories.length > 0) && <BrowseBar content={content} />}
       <div class={isFew ? 'grid few' : 'grid'}>
         {tiles.map((tile, index) => (
           <Tile key={tile.id} tile={tile} priority={getPriority(index)} />
@@ -58,11 +58,11 @@ export function getBrowseHeading({ kind, subject }: BrowseContent): string {
   return subject === '' ? t('Search') : t('Results for “{search}”', { search: subject })
 }
 
-function BrowseBar({ content: { kind, subject, link, categories } }: { content: BrowseContent }) {
+function BrowseBar({ content: { kind, subject, link, categories, hasSearch } }: { content: BrowseContent }) {
   return (
     <div class="browse row between">
       <nav aria-label={t('Categories')}>
-        {[{ title: t('All'), link: '' }, ...(categories ?? [])].map(category => (
+        {[{ title: t('All'), link: '' }, ...categories].map(category => (
           <a
             key={category.link}
             href={toStoreUrl(category.link)}
@@ -72,23 +72,29 @@ function BrowseBar({ content: { kind, subject, link, categories } }: { content: 
           </a>
         ))}
       </nav>
-      <search class="search">
-        <form action="search">
-          <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
-            <circle cx="9" cy="9" r="5.5" />
-            <path d="m13 13 4 4" />
-          </svg>
-          <input
-            type="search"
-            name="q"
-            defaultValue={kind === 'search' ? subject : ''}
-            placeholder={t('Search')}
-            aria-label={t('Search products')}
-          />
-          <input type="hidden" name="lang" value={getLanguageQuery().lang} disabled={!getLanguageQuery().lang} />
-        </form>
-      </search>
+      {hasSearch && <SearchForm search={kind === 'search' ? subject : ''} />}
     </div>
+  )
+}
+
+function SearchForm({ search }: { search: string }) {
+  return (
+    <search class="search">
+      <form action="search">
+        <svg class="icon" viewBox="0 0 20 20" aria-hidden="true">
+          <circle cx="9" cy="9" r="5.5" />
+          <path d="m13 13 4 4" />
+        </svg>
+        <input
+          type="search"
+          name="q"
+          defaultValue={search}
+          placeholder={t('Search')}
+          aria-label={t('Search products')}
+        />
+        <input type="hidden" name="lang" value={getLanguageQuery().lang} disabled={!getLanguageQuery().lang} />
+      </form>
+    </search>
   )
 }
 

@@ -12,10 +12,12 @@ interface GalleryProps {
   images: readonly ListingImage[]
   /** The image of the selected variant, which the gallery scrolls to. */
   selectedId: string | undefined
+  /** The variant in the first photo, if that photo stands in for another variant's. Otherwise ''. */
+  pictured: string
 }
 
 /** Photos in a strip that can be swiped. Without JavaScript, a thumbnail opens its photo. */
-export function Gallery({ title, images, selectedId }: GalleryProps) {
+export function Gallery({ title, images, selectedId, pictured }: GalleryProps) {
   const strip = useRef<HTMLElement>(null)
   const [shownIndex, setShownIndex] = useState(0)
   const isPageLoaded = usePageLoaded()
@@ -75,6 +77,7 @@ export function Gallery({ title, images, selectedId }: GalleryProps) {
           />
         ))}
       </section>
+      {pictured && shownIndex === 0 && <p class="pictured">{t('Pictured: {variant}', { variant: pictured })}</p>}
     </div>
   )
 }

@@ -17,6 +17,13 @@ export function findCommonImage(variants: readonly ProductPageVariant[]): string
   return variants.every(variant => variant.image === image) ? image : undefined
 }
 
+/** Returns the option values that all variants with this image share, such as their color. */
+export function describePictured(variants: readonly ProductPageVariant[], imageId: string | undefined): string {
+  const pictured = variants.filter(({ image }) => image !== undefined && image === imageId)
+  const shared = pictured[0]?.values.filter((value, index) => pictured.every(({ values }) => values[index] === value))
+  return shared?.join(' / ') ?? ''
+}
+
 export function getSelectionLink(link: string, selection: OptionSelection): string {
   const entries = selection.flatMap((value, index) => (value === null ? [] : [[`option${index + 1}`, value]]))
   return entries.length === 0 ? link : `${link}?${new URLSearchParams(entries)}`

@@ -1,4 +1,4 @@
-import type { ProductContent, ProductPageVariant } from '@bazaar/contract'
+import type { CartItem, ProductContent, ProductPageVariant } from '@bazaar/contract'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
@@ -9,6 +9,7 @@ import { getLanguageQuery, getTaxNote, storeState, toStoreUrl } from '../store-i
 import { StoreStatus } from '../store-status.tsx'
 import { Gallery } from './gallery.tsx'
 import {
+  describePictured,
   findCommonImage,
   findMatchingVariants,
   getSelectionLink,
@@ -20,9 +21,11 @@ import { getShippingNote } from './shipping-note.ts'
 /** A longer title is set in smaller type. */
 const maxLargeTitleLength = 40
 
+export type ChosenItem = Pick<CartItem, 'name' | 'title' | 'variant'>
+
 interface ProductPageProps {
   content: ProductContent
-  onAddToCart: ((name: string) => void) | undefined
+  onAddToCart: ((item: ChosenItem) => void) | undefined
 }
 
 export function StoreProductPage({ content, onAddToCart }: ProductPageProps) {
@@ -36,9 +39,14 @@ export function StoreProductPage({ content, onAddToCart }: ProductPageProps) {
   const lowestPrice = Math.min(...prices)
 
   // The cover image stays first until the customer selects something.
-  const imageId = selection.some(value => value !== null) ? findCommonImage(matches) : undefined
+  const hasSelection = selection.some(value => value !== null)
+  const imageId = hasSelection ? findCommonImage(matches) : undefined
   const images = [...content.images, ...content.variantImages.filter(({ id }) => id === imageId)]
   if (images.length === 0) images.push(...content.variantImages.slice(0, 1))
+
+  // The cover stands in for a variant without a photo, but it may be the photo of another one.
+  const coverId = hasSelection ? images[0]?.id : undefined
+  const pictured = matches.every(({ image }) => image === undefined) ? describePictured(variants, coverId) : ''
 
   const select = (next: OptionSelection) => {
     setSelection(next)
@@ -49,7 +57,7 @@ export function StoreProductPage({ content, onAddToCart }: ProductPageProps) {
     <main>
       <StoreStatus />
       <div class="product">
-        <Gallery title={title} images={images} selectedId={imageId} />
+        <Gallery title={title} images={images} selectedId={imageId ?? coverId} pictured={pictured} />
         <div class="buy stack">
           <div>
             <p class="crumbs">
@@ -86,7 +94,8 @@ function AddToCartForm({ product, matches, onAddToCart }: AddToCartProps) {
 
   const onSubmit = (event: Event) => {
     event.preventDefault()
-    if (variant !== undefined) onAddToCart?.(variant.name)
+    if (variant !== undefined)
+      onAddToCart?.({ name: variant.name, title: product.title, variant: variant.values.join(' / ') })
   }
 
   return (
