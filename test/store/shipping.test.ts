@@ -99,6 +99,31 @@ t.test('staff, integrations and the buyer see the same shipment', async t => {
   t.has(await store.getBuyerOrder(parcel.page), { shippingAddress: null })
 })
 
+t.test('an order keeps the directions and the tax wording of its checkout', async t => {
+  const studio = { title: 'Studio', text: 'Blue door, Fridays', countries: [], price: 0 }
+  const market = { title: 'Market', countries: [], price: 0 }
+  await store.requestOrThrow('PUT', '/store', { delivery: [studio, market], taxNote: 'custom', taxText: 'Tax free.' })
+  const atStudio = await store.buy({ ...cart, delivery: 'Studio' })
+  const atMarket = await store.buy({ ...cart, delivery: 'Market' })
+
+  const delivery = [
+    { ...studio, title: 'Workshop', text: 'Red door' },
+    { ...market, text: 'Stall 4' },
+  ]
+  await store.requestOrThrow('PUT', '/store', { delivery, taxNote: 'included', taxText: '' })
+
+  const terms = { deliveryText: studio.text, taxNote: 'custom', taxText: 'Tax free.', stripeTax: null }
+  t.strictSame((await store.getBuyerOrder(atStudio.page)).terms, terms)
+  t.strictSame((await store.getBuyerOrder(atMarket.page)).terms, { ...terms, deliveryText: '' })
+
+  const { text } = await store.requestOrThrow('GET', `/orders/${atStudio.number}/emails/confirmation`)
+  t.match(text, /Tax free\..*Studio\nBlue door, Fridays/s)
+
+  await store.requestOrThrow('PATCH', `/orders/${atStudio.number}`, { packed: true })
+  await store.requestOrThrow('DELETE', `/orders/${atStudio.number}/address`)
+  t.strictSame((await store.getBuyerOrder(atStudio.page)).terms, terms, 'after an erasure')
+})
+
 t.test('tracking that makes no sense is rejected', async t => {
   const path = `/orders/${pickup.number}`
   t.match(await store.request('PATCH', path, { tracking }), { error: { reason: 'WRONG_STATE' } })

@@ -1,10 +1,10 @@
-import type { Buyer, BuyerHistoryEntry, WithdrawnItems } from './buyer.ts'
+import type { Buyer, BuyerHistoryEntry, OrderTerms, WithdrawnItems } from './buyer.ts'
 import { recordPaths } from './records.ts'
 
 /** How many consecutive orders share one record body. A body for each order would take 16 times the disk space. */
 export const ordersPerBuyerPage = 100
 
-/** What is stored about one order's buyer. An erased entry is a tombstone, which keeps only `country` and `history`. */
+/** What is stored about one order's buyer. An erased entry is a tombstone (see `eraseBuyer`). */
 export interface BuyerEntry {
   /** Until `hasCheckout` is set, this has only the members that staff have entered. */
   readonly buyer?: Partial<Buyer>
@@ -15,6 +15,7 @@ export interface BuyerEntry {
   readonly country?: string
   readonly language?: string
   readonly orderUrl?: string
+  readonly terms?: OrderTerms
   readonly withdrawalName?: string
   readonly withdrawnItems?: readonly WithdrawnItems[]
   readonly isErased?: true

@@ -2,6 +2,7 @@ import Type, { type Static } from 'typebox'
 import { OrderDetails, strictObject } from './api.ts'
 import { maxBuyerFieldLength, maxNoteLength } from './limits.ts'
 import { hasItemsToShip, type StatusOrder } from './order-status.ts'
+import { taxNotes } from './tax-note.ts'
 
 // The order log can't be erased, so nothing in this file may appear in it, or in the events that are made from it.
 
@@ -89,6 +90,16 @@ export type OrderNote = Static<typeof OrderNote>
 export const WithdrawnItems = Type.Object({ at: Type.String(), items: Type.String() })
 
 export type WithdrawnItems = Static<typeof WithdrawnItems>
+
+/** The store's settings that an order shows, as they were at its checkout. */
+export const OrderTerms = Type.Object({
+  deliveryText: Type.String({ description: "The shipping method's delivery time, or where and when to pick up." }),
+  taxNote: Type.Enum(taxNotes),
+  taxText: Type.String(),
+  stripeTax: Type.Union([Type.Literal('inclusive'), Type.Literal('exclusive'), Type.Null()]),
+})
+
+export type OrderTerms = Static<typeof OrderTerms>
 
 /** An order as a caller with the `orders` permission reads it. */
 export const OrderWithBuyer = Type.Object({

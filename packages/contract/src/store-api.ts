@@ -1,6 +1,6 @@
 import Type, { type Static } from 'typebox'
 import { LineRequest, linesMax, Price, strictObject, TrackingDetails } from './api.ts'
-import { Address, Buyer } from './buyer.ts'
+import { Address, Buyer, OrderTerms } from './buyer.ts'
 import type { ListingImage } from './image.ts'
 import { maxWithdrawnItemsLength } from './limits.ts'
 import type { ListingDelivery } from './listing.ts'
@@ -116,6 +116,7 @@ export const BuyerOrder = Type.Object({
   needsShipping: Type.Boolean({ description: 'False if there is nothing to ship or pick up.' }),
   createdAt: Type.String(),
   delivery: Type.Union([Type.Object({ title: Type.String(), isPickup: Type.Boolean() }), Type.Null()]),
+  terms: OrderTerms,
   shippedAt: Type.Union([Type.String(), Type.Null()]),
   tracking: Type.Union([TrackingDetails, Type.Null()]),
   shippingAddress: Type.Union([Type.Object({ name: Buyer.properties.name, ...Address.properties }), Type.Null()], {

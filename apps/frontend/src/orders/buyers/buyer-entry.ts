@@ -7,6 +7,7 @@ import {
   type BuyerHistoryEntry,
   maxBuyerFieldLength,
   maxPartialWithdrawals,
+  type OrderTerms,
   type WithdrawnItems,
 } from '@bazaar/contract'
 
@@ -22,7 +23,7 @@ const withdrawalRetryWindowMs = 60 * 60 * 1000
 const noBuyer: Buyer = { name: null, email: null, phone: null, address: null }
 const noAddress: Address = { line1: null, line2: null, postal_code: null, city: null, state: null, country: null }
 
-/** What the shop knows about an order's buyer. After an erasure, only `country` and `history` are left. */
+/** What the shop knows about an order's buyer. After an erasure, only `country`, `terms` and `history` are left. */
 export interface BuyerRecord {
   readonly buyer: Buyer | null
   readonly note: string | null
@@ -33,6 +34,7 @@ export interface BuyerRecord {
   readonly language: string | null
   /** The link to the buyer's order page. Anyone who has it can see the order. */
   readonly orderUrl: string | null
+  readonly terms?: OrderTerms | undefined
   /** The name that was entered in the withdrawal form. */
   readonly withdrawalName: string | null
   readonly withdrawnItems?: readonly WithdrawnItems[] | undefined
@@ -47,6 +49,7 @@ export interface CheckoutDetails {
   readonly country: string | null
   readonly language: string | null
   readonly orderUrl: string | null
+  readonly terms?: OrderTerms | undefined
 }
 
 /** When a change is made, and by whom. */
@@ -60,6 +63,7 @@ export function toBuyerRecord(entry: BuyerEntry): BuyerRecord {
     country: getCountry(entry) ?? null,
     language: entry.language ?? null,
     orderUrl: entry.orderUrl ?? null,
+    ...(entry.terms && { terms: entry.terms }),
     withdrawalName: entry.withdrawalName ?? null,
     ...(entry.withdrawnItems && { withdrawnItems: entry.withdrawnItems }),
     isComplete: isComplete(entry),
@@ -72,9 +76,10 @@ export function isComplete(entry: BuyerEntry | undefined): boolean {
 }
 
 /** Adds Stripe's details once. They never replace what staff have entered, and never undo an erasure. */
-export function addCheckout(entry: BuyerEntry, { buyer, country, language, orderUrl }: CheckoutDetails): BuyerEntry {
+export function addCheckout(entry: BuyerEntry, details: CheckoutDetails): BuyerEntry {
   if (isComplete(entry)) return entry
 
+  const { buyer, country, language, orderUrl, terms } = details
   return {
     ...entry,
     buyer: { ...mergeBuyer({}, buyer), ...entry.buyer },
@@ -82,6 +87,7 @@ export function addCheckout(entry: BuyerEntry, { buyer, country, language, order
     country: country ?? undefined,
     language: language ?? undefined,
     orderUrl: orderUrl?.slice(0, maxOrderUrlLength),
+    terms,
   }
 }
 
@@ -124,11 +130,12 @@ export function findWithdrawnItems(entry: BuyerEntry, { at, items }: WithdrawnIt
   return entry.withdrawnItems?.find(saved => saved.items === items && isRecent(saved))
 }
 
-/** Returns a tombstone. It keeps the country, which the tax report needs. */
+/** Returns a tombstone. It keeps the country, which the tax report needs, and the terms, which aren't personal. */
 export function eraseBuyer(entry: BuyerEntry, author: Author): BuyerEntry {
   if (entry.isErased) return entry
 
-  return { isErased: true, country: getCountry(entry), history: appendHistory(entry, { type: 'erased', ...author }) }
+  const history = appendHistory(entry, { type: 'erased', ...author })
+  return { isErased: true, country: getCountry(entry), terms: entry.terms, history }
 }
 
 function getCountry({ buyer, country }: BuyerEntry): string | undefined {

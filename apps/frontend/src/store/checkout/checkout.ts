@@ -17,6 +17,7 @@ import {
   waitAtMost,
   wasPaid,
 } from '@bazaar/contract'
+import type { TaxSettings } from '@bazaar/contract/tax-note'
 import type { ProductCache } from '../../products/cache.ts'
 import { toMinorUnits } from '../amounts.ts'
 import { type PaymentAccount, requireStripe } from '../payments/payment-account.ts'
@@ -25,6 +26,7 @@ import type { Settler } from '../payments/settler.ts'
 import type { StripeHealth } from '../payments/stripe-health.ts'
 import { type Cart, ignoreRejection, type StoreOrders, withPayment } from '../store-orders.ts'
 import { type CheckoutSession, type SessionRequest, StripeError } from '../stripe/types.ts'
+import { createTerms } from './order-terms.ts'
 import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
 import type { SessionCache } from './session-cache.ts'
 import { chooseShipping, type Shipping, type ShippingChoice } from './shipping-choice.ts'
@@ -42,10 +44,9 @@ const minGlobalKeyLength = 16
 const recoveryPollMs = 100
 
 /** The store's settings that a checkout depends on. */
-interface CheckoutSettings {
+interface CheckoutSettings extends TaxSettings {
   readonly delivery: readonly ShippingMethod[]
   readonly promotionCodes: boolean
-  readonly stripeTax: SessionRequest['stripeTax']
   readonly maxItemsPerProduct: number
 }
 
@@ -314,6 +315,7 @@ function toSessionRequest(
   { account, describeItem }: CheckoutDeps,
 ): SessionRequest {
   const { currency, mark, settings } = account
+  const terms = createTerms(settings, shipping?.text)
 
   const getImageUrl = (name: string) => {
     const path = describeItem(name)?.imageUrl
@@ -326,7 +328,14 @@ function toSessionRequest(
       return { name, title, quantity, unitPrice: toMinorUnits(price, currency), imageUrl: getImageUrl(name) }
     }),
     shipping: shipping && { ...shipping, price: toMinorUnits(shipping.price, currency) },
-    metadata: { order: String(order.number), shop: mark, language, delivery: shipping?.title ?? '' },
+    metadata: {
+      order: String(order.number),
+      shop: mark,
+      language,
+      delivery: shipping?.title ?? '',
+      ...terms,
+      stripeTax: terms.stripeTax ?? '',
+    },
     successUrl: `${home}${home.includes('?') ? '&' : '?'}paid={CHECKOUT_SESSION_ID}`,
     cancelUrl,
     allowsPromotionCodes: settings.promotionCodes,

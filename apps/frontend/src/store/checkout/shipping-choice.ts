@@ -10,7 +10,7 @@ import {
 } from '@bazaar/contract'
 import type { SessionRequest } from '../stripe/types.ts'
 
-export type Shipping = NonNullable<SessionRequest['shipping']>
+export type Shipping = NonNullable<SessionRequest['shipping']> & Pick<ShippingMethod, 'text'>
 
 export interface ShippingChoice {
   /** The title of a shipping method. */
@@ -45,7 +45,7 @@ export function chooseShipping(
 
   // Stripe then accepts only an address in the country that the price is for.
   const countries = country === undefined || isPickupMethod(option) ? option.countries : [country]
-  return { title: option.title, price: option.price, countries }
+  return { title: option.title, price: option.price, countries, ...(option.text && { text: option.text }) }
 }
 
 function explainMissingOption(

@@ -1,4 +1,5 @@
-import { rethrowUnexpected } from '@bazaar/contract'
+import { type OrderTerms, rethrowUnexpected } from '@bazaar/contract'
+import { taxNotes } from '@bazaar/contract/tax-note'
 import { LRUCache } from 'lru-cache'
 import { addCheckout, type BuyerRecord, type CheckoutDetails, toBuyerRecord } from '../../orders/buyers/buyer-entry.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
@@ -113,5 +114,15 @@ export function toCheckoutDetails({
     country: buyer.address?.country ?? billingCountry ?? null,
     language: metadata.language ?? null,
     orderUrl: successUrl?.replace('{CHECKOUT_SESSION_ID}', id) ?? null,
+    terms: parseTerms(metadata),
   }
+}
+
+/** Stripe leaves out empty values. Undefined for a session of an older release. */
+function parseTerms(metadata: CheckoutSession['metadata']): OrderTerms | undefined {
+  const { deliveryText = '', taxText = '' } = metadata
+  const taxNote = taxNotes.find(note => note === metadata.taxNote)
+  const stripeTax = metadata.stripeTax === 'inclusive' || metadata.stripeTax === 'exclusive' ? metadata.stripeTax : null
+
+  return taxNote && { deliveryText, taxNote, taxText, stripeTax }
 }

@@ -1,4 +1,4 @@
-import { BazaarError, type Buyer } from '@bazaar/contract'
+import { BazaarError, type Buyer, type OrderTerms } from '@bazaar/contract'
 
 // What the store needs to know about Stripe's objects. Amounts are in minor units, and times in ms since 1970.
 
@@ -26,7 +26,8 @@ export interface CheckoutSession {
 }
 
 /** What the store writes on each session and its payment, to find or rebuild the order. */
-type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string>
+type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string> &
+  Partial<Record<keyof OrderTerms, string>>
 
 export interface SessionLine {
   /** The product's name in the shop. Null in sessions from releases that didn't send it. */

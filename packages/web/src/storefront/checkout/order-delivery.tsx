@@ -1,5 +1,4 @@
 import { t } from '../../shared/i18n.ts'
-import { storefrontInfo } from '../store-info.ts'
 import { formatCountry, translateMethodTitle } from './components.tsx'
 import type { CheckoutOrder } from './order-data.ts'
 
@@ -37,20 +36,13 @@ export function OrderDelivery({ order }: { order: CheckoutOrder }) {
           {delivery && (
             <div>
               <h2>{delivery.isPickup ? t('Pickup') : t('Shipping method')}</h2>
-              <p class="quiet">{joinLines([translateMethodTitle(delivery.title), findMethodText(order)])}</p>
+              <p class="quiet">{joinLines([translateMethodTitle(delivery.title), order.terms?.deliveryText])}</p>
             </div>
           )}
         </div>
       )}
     </>
   )
-}
-
-/** The text has the delivery time, or where to pick up. Two methods may have the same title. */
-function findMethodText({ delivery, shippingAddress }: CheckoutOrder): string | undefined {
-  const namesakes = storefrontInfo.value.delivery.filter(({ title }) => title === delivery?.title)
-  const method = namesakes.find(({ countries }) => countries.includes(shippingAddress?.country ?? '')) ?? namesakes[0]
-  return method?.text
 }
 
 function formatAddress(address: NonNullable<CheckoutOrder['shippingAddress']>): string {

@@ -1,10 +1,11 @@
 import type { OrderLine } from '@bazaar/contract'
+import { formatTaxNote } from '@bazaar/contract/tax-note'
 import { useEffect } from 'preact/hooks'
 import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { catchApiError } from '../../shared/api.ts'
-import { t } from '../../shared/i18n.ts'
+import { language, t } from '../../shared/i18n.ts'
 import { Picture } from '../picture.tsx'
-import { formatStorePrice, getTaxNote, storefrontInfo } from '../store-info.ts'
+import { formatStorePrice, storefrontInfo } from '../store-info.ts'
 import { cartItems, formatItemTitle, loadCartItems } from './cart-items.ts'
 import { AmountRow, formatShippingPrice, translateMethodTitle } from './components.tsx'
 import type { CheckoutOrder } from './order-data.ts'
@@ -72,9 +73,10 @@ function OrderedItem({ line }: { line: OrderLine }) {
   )
 }
 
-/** What Stripe charged counts before the settings, which may have changed since. */
-function describeTax({ tax, state }: CheckoutOrder): string {
+/** What Stripe charged counts before the settings. */
+function describeTax({ tax, state, terms }: CheckoutOrder): string {
   if (tax > 0) return t('Includes {amount} tax', { amount: formatStorePrice(tax) })
 
-  return storefrontInfo.value.stripeTax === null || state === 'unpaid' ? getTaxNote() : ''
+  const settings = { ...storefrontInfo.value, ...terms }
+  return settings.stripeTax === null || state === 'unpaid' ? formatTaxNote(settings, language) : ''
 }
