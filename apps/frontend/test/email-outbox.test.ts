@@ -1,9 +1,10 @@
 import { type OrderLogEvent, type OrderPayment, PositionMap, toLoggedOrder } from '@bazaar/contract'
 import t from 'tap'
-import { addEmails, createQueuedEmail } from '../src/store/email/email-rules.ts'
+import { addEmails, createQueuedEmail, isOutdated } from '../src/store/email/email-rules.ts'
 import { EventFollower, type EventFollowerDeps } from '../src/store/email/event-follower.ts'
 import { Outbox } from '../src/store/email/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox-records.ts'
+import type { StoreOrder } from '../src/store/payments/settlement-types.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 type Step = Partial<Omit<OrderLogEvent, 'payment'>> & { payment?: Partial<OrderPayment> }
@@ -82,9 +83,18 @@ t.test(
     ].map(withPayment)
 
     t.strictSame(await follow([reserve, pay, ...steps.slice(0, 1)], 2), [])
-    t.strictSame(await follow([reserve, pay, ...steps], 2), ['refunded 0.1', 'refunded 0.2', 'refunded 0.2'])
+    t.strictSame(await follow([reserve, pay, ...steps], 2), ['refunded 0.1', 'refunded 0.2'])
+    t.strictSame(await follow([reserve, pay, ...steps.slice(0, 4)], 2), ['refunded 0.1'], 'the second one failed')
   },
 )
+
+t.test("a refund's email is outdated once the refunds fall below its total", async t => {
+  const email = { ...createQueuedEmail('refunded', 0), refund: { amount: 5, total: 15 } }
+  const withRefunds = (refunded: number) => ({ payment: { refunded } }) as StoreOrder
+
+  t.notOk(isOutdated(email, withRefunds(15)))
+  t.ok(isOutdated(email, withRefunds(10)))
+})
 
 t.test("an order's past isn't mailed after an upgrade or a rebuild, except an unsent confirmation", async t => {
   const past = { withdrawnAt: 'last week', emailStatus: 'sent' }

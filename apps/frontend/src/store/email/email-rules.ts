@@ -71,6 +71,11 @@ export function cancelShippingEmail(emails: readonly OutboxEmail[]): OutboxEmail
   return emails.filter(email => !isShippingEmail(email) || email.status === 'sent')
 }
 
+/** This can't wait until an email is due, because by then another refund may have reached the same total. */
+export function cancelFailedRefundEmails(emails: readonly OutboxEmail[], order: StoreOrder): OutboxEmail[] {
+  return emails.filter(email => email.kind !== 'refunded' || email.status === 'sent' || !isOutdated(email, order))
+}
+
 /** An email from the far future was queued before the clock was set back, and doesn't wait for it. */
 export function isWaitingForUndo(email: OutboxEmail, now: number): boolean {
   return isShippingEmail(email) && !email.isResend && Math.abs(now - email.at) < undoWindowMs
@@ -89,7 +94,7 @@ export function isOutdated(email: OutboxEmail, { state, packed, payment, data }:
     case 'pickup':
       return state !== 'placed' || packed !== true || data?.pickedUpAt !== undefined
     case 'refunded':
-      return (payment.refunded ?? 0) < (email.refund?.amount ?? 0)
+      return (payment.refunded ?? 0) < (email.refund?.total ?? 0)
     default:
       return false
   }

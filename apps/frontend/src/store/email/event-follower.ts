@@ -1,7 +1,14 @@
 import { type LogEntry, type OrderLogEvent, type PositionMap, toLoggedOrder } from '@bazaar/contract'
 import type { OrderEventReader } from '../../events/order-event-reader.ts'
 import { type StoreOrders, withPayment } from '../store-orders.ts'
-import { addEmails, cancelShippingEmail, createQueuedEmail, findNewEmails, needsPreviousEntry } from './email-rules.ts'
+import {
+  addEmails,
+  cancelFailedRefundEmails,
+  cancelShippingEmail,
+  createQueuedEmail,
+  findNewEmails,
+  needsPreviousEntry,
+} from './email-rules.ts'
 import type { Outbox, OutboxEdit } from './outbox.ts'
 
 /** The position is also saved after this many log entries without an email, which bounds the replay after a restart. */
@@ -76,7 +83,9 @@ export class EventFollower {
 
     const previous = needsPreviousEntry(order.payment) ? await this.#readPreviousEntry(entry, signal) : null
     const added = findNewEmails({ entry, order, previous })
-    return added.length === 0 ? [] : [{ number, edit: emails => addEmails(emails, added) }]
+    if (added.length === 0 && !order.payment.failedRefundCount) return []
+
+    return [{ number, edit: emails => addEmails(cancelFailedRefundEmails(emails, order), added) }]
   }
 
   async #readPreviousEntry({ number, before }: OrderLogEvent, signal: AbortSignal): Promise<OrderLogEvent | null> {
