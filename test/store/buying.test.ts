@@ -356,6 +356,7 @@ t.test('a buyer withdraws from two items one after the other, and their words st
     cause: 'partial',
   })
   await waitForReceipt('The warped one')
+  await admin.getByText(/withdrew from part of the order on .*: “The warped one”/).waitFor()
 
   const logFiles = globSync(join(store.dataDirectory, '**/log.jsonl'))
   const logs = logFiles.map(path => readFileSync(path, 'utf8')).join()

@@ -99,6 +99,27 @@ t.test('staff, integrations and the buyer see the same shipment', async t => {
   t.has(await store.getBuyerOrder(parcel.page), { shippingAddress: null })
 })
 
+t.test('a gift goes to its recipient, but the payer is greeted, found and erased by their own name', async t => {
+  const { number, page } = await store.buy(cart, { name: 'Pat Giver', recipient: 'Robin Lucky', address })
+  t.match(await store.getOrder(number), { buyer: { name: 'Robin Lucky' }, payerName: 'Pat Giver' })
+  t.equal((await store.getOrder(pickup.number)).payerName, undefined)
+  await waitFor('the payer', async () => (await store.requestOrThrow('GET', '/orders?search=giver')).length === 1)
+
+  const { text } = await store.requestOrThrow('GET', `/orders/${number}/emails/confirmation`)
+  t.match(text, /Pat Giver,.*Robin Lucky\nGleisweg 9/s)
+
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  await store.requestOrThrow('DELETE', `/orders/${number}/address`)
+  t.equal((await store.getOrder(number)).payerName, undefined)
+
+  const withdrawal = { page, items: 'The blue one' }
+  await waitFor('a turn', async () => (await store.requestAsBuyer('POST', '/withdrawals', withdrawal)).data ?? null)
+  t.match(await store.getOrder(number), { isErased: true, withdrawnItems: [{ items: 'The blue one' }] })
+
+  await store.requestOrThrow('DELETE', `/orders/${number}/address`)
+  t.equal((await store.getOrder(number)).withdrawnItems, undefined)
+})
+
 t.test('an order keeps the directions and the tax wording of its checkout', async t => {
   const studio = { title: 'Studio', text: 'Blue door, Fridays', countries: [], price: 0 }
   const market = { title: 'Market', countries: [], price: 0 }

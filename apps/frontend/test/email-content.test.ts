@@ -106,6 +106,11 @@ t.test("an email has the store's readable accent and header image, and links to 
   t.strictSame([withHugeHeader.images, withHugeHeader.html.includes('cid:')], [[], false])
 })
 
+t.test("the tracking link has the destination if the carrier needs it, like the order page's", async t => {
+  const shipped = { ...order, tracking: { carrier: 'PostNL', code: '3SABCD1234567' } }
+  t.match(render({ kind: 'shipped', order: shipped }).text, '3SABCD1234567-DE-10115')
+})
+
 t.test("a mail server's reply tells a bad email from a bad account", async t => {
   const cases = [
     ['RCPT TO', '550 no such user', 'recipient-rejected'],

@@ -8,6 +8,7 @@ export const ordersPerBuyerPage = 100
 export interface BuyerEntry {
   /** Until `hasCheckout` is set, this has only the members that staff have entered. */
   readonly buyer?: Partial<Buyer>
+  readonly payerName?: string
   readonly note?: string
   /** Set once the details from Stripe Checkout have been added, so that they never undo a correction. */
   readonly hasCheckout?: true

@@ -105,6 +105,7 @@ export type OrderTerms = Static<typeof OrderTerms>
 export const OrderWithBuyer = Type.Object({
   ...OrderDetails.properties,
   buyer: Type.Optional(Buyer),
+  payerName: Type.Optional(Type.String({ description: "Who paid, if that isn't the recipient in `buyer.name`." })),
   note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
   withdrawnItems: Type.Optional(Type.Array(WithdrawnItems)),
   isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),

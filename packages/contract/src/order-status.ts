@@ -36,9 +36,9 @@ export function getHoldReason(order: StatusOrder): HoldReason | null {
 
   if (payment.dispute !== undefined) return 'disputed'
 
-  // Once a partial withdrawal is settled, the buyer expects the rest of the order.
+  // Once a partial withdrawal is refunded, or any withdrawal is resolved, the buyer expects what is left of the order.
   const isWhollyWithdrawn = listWithdrawals(payment).some(({ isPartial }) => !isPartial)
-  if (isWhollyWithdrawn || hasOpenWithdrawal(order)) return 'withdrawn'
+  if ((isWhollyWithdrawn && payment.withdrawalResolvedAt === undefined) || hasOpenWithdrawal(order)) return 'withdrawn'
   if (isBeingFullyRefunded(order)) return 'refunding'
   return payment.mismatch === undefined ? null : 'mismatch'
 }

@@ -8,6 +8,8 @@ const exampleAddress = { line1: '1 Example Street', line2: null, postal_code: '1
 /** What a buyer enters in Stripe Checkout. */
 export interface PaymentOptions extends PriceOptions {
   name?: string
+  /** The name on the shipping address, if it isn't `name`. */
+  recipient?: string
   email?: string
   phone?: string
   address?: Record<string, string | null>
@@ -69,7 +71,7 @@ function collectBuyerDetails(session: Session, options: PaymentOptions): object 
 
   return {
     customer_details: { name, email, phone, address, tax_exempt: 'none', tax_ids: [] },
-    collected_information: { shipping_details: countries ? { name, address } : null },
+    collected_information: { shipping_details: countries ? { name: options.recipient ?? name, address } : null },
   }
 }
 

@@ -26,6 +26,8 @@ const noAddress: Address = { line1: null, line2: null, postal_code: null, city: 
 /** What the shop knows about an order's buyer. After an erasure, only `country`, `terms` and `history` are left. */
 export interface BuyerRecord {
   readonly buyer: Buyer | null
+  /** Who paid, if that isn't the recipient in `buyer.name`, as with a gift. */
+  readonly payerName?: string | undefined
   readonly note: string | null
   readonly isErased: boolean
   /** The country of the shipping address, or else that of the billing address. */
@@ -46,6 +48,7 @@ export interface BuyerRecord {
 /** What a completed Checkout Session says about its buyer. */
 export interface CheckoutDetails {
   readonly buyer: Buyer
+  readonly payerName?: string | undefined
   readonly country: string | null
   readonly language: string | null
   readonly orderUrl: string | null
@@ -58,6 +61,7 @@ export type Author = Omit<BuyerHistoryEntry, 'type'>
 export function toBuyerRecord(entry: BuyerEntry): BuyerRecord {
   return {
     buyer: entry.buyer === undefined ? null : { ...noBuyer, ...entry.buyer },
+    ...(entry.payerName && { payerName: entry.payerName }),
     note: entry.note ?? null,
     isErased: entry.isErased === true,
     country: getCountry(entry) ?? null,
@@ -79,10 +83,11 @@ export function isComplete(entry: BuyerEntry | undefined): boolean {
 export function addCheckout(entry: BuyerEntry, details: CheckoutDetails): BuyerEntry {
   if (isComplete(entry)) return entry
 
-  const { buyer, country, language, orderUrl, terms } = details
+  const { buyer, payerName, country, language, orderUrl, terms } = details
   return {
     ...entry,
     buyer: { ...mergeBuyer({}, buyer), ...entry.buyer },
+    payerName: cleanFields({ payerName }).payerName ?? undefined,
     hasCheckout: true,
     country: country ?? undefined,
     language: language ?? undefined,
@@ -116,11 +121,14 @@ export function setWithdrawalName(entry: BuyerEntry, name: string): BuyerEntry {
   return entry.isErased || entry.withdrawalName !== undefined ? entry : { ...entry, withdrawalName: name }
 }
 
-/** A full list stays as it is. Its spare room is for withdrawals that were saved here, but then failed to be logged. */
+/**
+ * Even an erased buyer can withdraw, and the seller needs their words. A full list stays as it is. Its spare room is
+ * for withdrawals that were saved here, but then failed to be logged.
+ */
 export function addWithdrawnItems(entry: BuyerEntry, added: WithdrawnItems): BuyerEntry {
   const { withdrawnItems = [] } = entry
   const isFull = withdrawnItems.length >= 2 * maxPartialWithdrawals
-  if (entry.isErased || isFull || findWithdrawnItems(entry, added) !== undefined) return entry
+  if (isFull || findWithdrawnItems(entry, added) !== undefined) return entry
 
   return { ...entry, withdrawnItems: [...withdrawnItems, added] }
 }
@@ -130,9 +138,14 @@ export function findWithdrawnItems(entry: BuyerEntry, { at, items }: WithdrawnIt
   return entry.withdrawnItems?.find(saved => saved.items === items && isRecent(saved))
 }
 
+/** False for a tombstone, unless its buyer has named items in a withdrawal since. */
+export function hasDataToErase({ isErased, withdrawnItems }: BuyerEntry | BuyerRecord): boolean {
+  return !isErased || withdrawnItems !== undefined
+}
+
 /** Returns a tombstone. It keeps the country, which the tax report needs, and the terms, which aren't personal. */
 export function eraseBuyer(entry: BuyerEntry, author: Author): BuyerEntry {
-  if (entry.isErased) return entry
+  if (!hasDataToErase(entry)) return entry
 
   const history = appendHistory(entry, { type: 'erased', ...author })
   return { isErased: true, country: getCountry(entry), terms: entry.terms, history }

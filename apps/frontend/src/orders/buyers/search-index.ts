@@ -144,8 +144,8 @@ function createMatcher({ orderNumber, isIn }: SearchWord, products: ReadonlySet<
 }
 
 /** The street is left out, because house numbers would drown out order numbers. */
-function describeBuyer({ buyer = {}, note }: BuyerEntry): string {
-  return toSearchText([buyer.name, buyer.email, buyer.address?.city, buyer.address?.postal_code, note])
+function describeBuyer({ buyer = {}, payerName, note }: BuyerEntry): string {
+  return toSearchText([buyer.name, payerName, buyer.email, buyer.address?.city, buyer.address?.postal_code, note])
 }
 
 function getPageNumber(orderNumber: number): number {

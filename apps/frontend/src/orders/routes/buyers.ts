@@ -4,7 +4,7 @@ import Type from 'typebox'
 import { dataEnvelope } from '../../http/responses.ts'
 import { routeOptions } from '../../http/route-options.ts'
 import { parseOrderNumberParam } from '../../http/validation.ts'
-import type { BuyerRecord } from '../buyers/buyer-entry.ts'
+import { type BuyerRecord, hasDataToErase } from '../buyers/buyer-entry.ts'
 import type { OrderRouteDeps } from './deps.ts'
 
 type OrderRoute = { Params: { number: string } }
@@ -116,7 +116,7 @@ function registerEraseRoute(app: Service, deps: OrderRouteDeps): void {
 
       // This also saves the country for the tax report, if the backfill hasn't reached this order.
       const record = await findBuyer(deps, number).catch(rethrowUnexpected)
-      if (record?.isErased) return { data: null }
+      if (record && !hasDataToErase(record)) return { data: null }
 
       if ('state' in order && !canEraseBuyer(order)) {
         const message = `order ${number} is still open; ship or cancel it before you erase its buyer`

@@ -316,10 +316,11 @@ async function addBuyers(buyers: BuyerDirectory, orders: readonly OrderDetails[]
     const record = records.get(order.number)
     if (record === undefined) return order
 
-    const { buyer, note, withdrawnItems, isErased } = record
+    const { buyer, payerName, note, withdrawnItems, isErased } = record
     return {
       ...order,
       buyer: buyer ?? undefined,
+      payerName,
       note: note ?? undefined,
       withdrawnItems: withdrawnItems && [...withdrawnItems],
       isErased: isErased || undefined,

@@ -105,12 +105,14 @@ export function hasBuyerAtStripe({ payment }: StoreOrder, stripe: StripeGateway)
 export function toCheckoutDetails({
   id,
   buyer,
+  billingName,
   billingCountry,
   metadata,
   successUrl,
 }: CheckoutSession): CheckoutDetails {
   return {
     buyer,
+    payerName: billingName?.toLowerCase() === buyer.name?.toLowerCase() ? undefined : billingName,
     country: buyer.address?.country ?? billingCountry ?? null,
     language: metadata.language ?? null,
     orderUrl: successUrl?.replace('{CHECKOUT_SESSION_ID}', id) ?? null,

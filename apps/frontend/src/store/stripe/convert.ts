@@ -86,6 +86,7 @@ export function toCheckoutSession(session: Stripe.Checkout.Session): CheckoutSes
       phone: customer?.phone ?? null,
       address: recipient?.address ?? null,
     },
+    billingName: customer?.name ?? undefined,
     billingCountry: customer?.address?.country ?? undefined,
   }
 }

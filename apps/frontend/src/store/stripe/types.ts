@@ -22,6 +22,8 @@ export interface CheckoutSession {
   readonly refunded: number
   readonly isDisputed: boolean
   readonly buyer: Buyer
+  /** `buyer.name` is the recipient's, who may be someone else. */
+  readonly billingName?: string | undefined
   readonly billingCountry?: string | undefined
 }
 

@@ -45,7 +45,7 @@ export const CustomerSection = ({ order }: { order: OrderWithBuyer }) => (
 )
 
 function CustomerDetails({ order }: { order: OrderWithBuyer }) {
-  const { buyer, isErased } = order
+  const { buyer, payerName, isErased } = order
   const nonPickupHeading = buyer?.address ? t('Ship to') : t('Customer')
   const isEditable = !isErased && !isAbandonedCart(order)
 
@@ -63,6 +63,11 @@ function CustomerDetails({ order }: { order: OrderWithBuyer }) {
         )}
       </div>
       {buyer ? <BuyerAddress buyer={buyer} /> : <p class="quiet">{describeUnknownCustomer(order)}</p>}
+      {payerName && (
+        <p class="quiet">
+          {t('Paid by')}: <bdi>{payerName}</bdi>
+        </p>
+      )}
       {buyer?.email && (
         <a class="quiet" href={buildMailtoHref(buyer.email)}>
           {buyer.email}

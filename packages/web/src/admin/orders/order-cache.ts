@@ -137,8 +137,9 @@ function mergeIntoCache(
     const newest = getVersionNumber(order) >= getVersionNumber(cached) ? order : cached
 
     // Erasure is final, so a response that was already on its way can't bring the data back.
-    const { buyer, note, isErased } = cached.isErased ? cached : choosePersonalData(order, cached)
-    cache.set(order.number, { ...newest, buyer, note, isErased })
+    const source = cached.isErased && !order.isErased ? cached : choosePersonalData(order, cached)
+    const { buyer, payerName, note, withdrawnItems, isErased } = source
+    cache.set(order.number, { ...newest, buyer, payerName, note, withdrawnItems, isErased })
   }
 
   if (cache.size > maxCachedOrders) {

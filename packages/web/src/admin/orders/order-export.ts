@@ -37,6 +37,7 @@ const optionalColumns: readonly Column[] = [
   [t('Reference'), ({ reference }) => reference],
   [t('Customer number'), getCustomerNumber],
   [t('Test'), ({ payment }) => (payment?.isTest ? t('Test') : '')],
+  [t('Paid by'), ({ payerName }) => payerName],
 ]
 
 /** Downloads every order that matches the query, including those that the list hasn't loaded. */

@@ -43,7 +43,9 @@ export function OrderPanel({ number }: { number: number }) {
   const { action } = route.value
 
   // The list may have an older version of the order, and a link from elsewhere mustn't open a dialog on that.
-  useEffect(() => void run(() => loadOrder(number)).then(() => setFresh(true)), [])
+  // The event for a new withdrawal lacks the customer's words, so that reloads the order too.
+  const withdrawalCount = order?.payment?.withdrawals?.length
+  useEffect(() => void run(() => loadOrder(number)).then(() => setFresh(true)), [withdrawalCount])
 
   if (order === undefined) {
     const header = error ? <ActionError error={error} /> : <p class="quiet">{t('Loading the order…')}</p>
@@ -90,7 +92,7 @@ function OrderDetailsPanel({ order, loadError }: { order: OrderWithBuyer } & Slo
       </section>
       <CustomerSection order={order} />
       <TimelineSection order={order} emails={emails} history={history} error={historyError} />
-      {(order.buyer ?? order.note) !== undefined && (
+      {(order.buyer ?? order.note ?? order.withdrawnItems) !== undefined && (
         <div>
           <Button variant="link" onClick={() => openDialog(order, 'erase')} label={t('Erase personal data')} />
         </div>

@@ -63,9 +63,10 @@ function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => bool
     matchesText(getSearchText(order))
 }
 
-function getSearchText({ buyer, lines, reference, tracking }: OrderWithBuyer): string {
+function getSearchText({ buyer, payerName, lines, reference, tracking }: OrderWithBuyer): string {
   const products = lines.flatMap(line => [getLineTitle(line), line.name])
-  return [buyer?.name, buyer?.email, buyer?.address?.city, reference, tracking?.number, ...products].join(' ')
+  const customer = [buyer?.name, payerName, buyer?.email, buyer?.address?.city]
+  return [...customer, reference, tracking?.number, ...products].join(' ')
 }
 
 /** Formats a date in lowercase in each of the given formats, in both English and the page's language. */
