@@ -19,7 +19,6 @@ import {
   type Service,
 } from '@bazaar/service'
 import Type from 'typebox'
-import { withProductTitles } from './domain/product-titles.ts'
 import { syncDurationHistogram } from './log/disk.ts'
 import { maxLogSubscribers } from './log/log-feed.ts'
 import type { BodyStore } from './records/body-store.ts'
@@ -44,8 +43,8 @@ export function buildOrderApp(name: string, replica: Replica, bodies: BodyCounts
     const results = await sequencer.execute(validateCommands(body), callerSignal)
     for (const result of results) {
       if (result.error !== undefined) continue
-      result.order &&= withProductTitles(result.order, ledger)
-      result.record &&= withProductTitles(result.record, ledger)
+      result.order &&= ledger.orderedTitles.addToOrder(result.order)
+      result.record &&= ledger.orderedTitles.addToOrder(result.record)
     }
 
     return results

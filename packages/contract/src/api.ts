@@ -231,7 +231,7 @@ export const Order = strictObject({
 
 export type Order = Static<typeof Order>
 
-/** A line item: the product's current title, its unit price at order time, and how many units were `returned`. */
+/** A line item: the product's title and unit price at order time, and how many units were `returned`. */
 export const OrderLine = strictObject({
   name: Name,
   title: Type.Optional(Name),

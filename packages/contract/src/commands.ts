@@ -182,8 +182,8 @@ export const OrderQuery = Type.Union([
   strictObject({ orderCounts: Type.Literal(true) }),
   // An order's history.
   strictObject({ historyOf: OrderNumber }),
-  // The titles of these products.
-  strictObject({ titlesOf: Type.Array(Type.String()) }),
+  // The title of each of these products in the order at the same position of `inOrders`, or else its current title.
+  strictObject({ titlesOf: Type.Array(Type.String()), inOrders: Type.Optional(Type.Array(OrderNumber)) }),
   // A page of a product's stock history.
   strictObject({
     changesOf: Name,

@@ -15,6 +15,7 @@ import { BitPackedColumn } from '../columns.ts'
 import { assertSupportedLogFormat } from '../log/replicated-log.ts'
 import { defaultKeyRetentionLimits, IdempotencyKeyIndex, type KeyRetentionLimits } from './idempotency-key-index.ts'
 import { OrderStore } from './order-store.ts'
+import { OrderedTitles } from './ordered-titles.ts'
 import { ProductBloomIndex } from './product-bloom-index.ts'
 import { PurchaseLimits } from './purchase-limits.ts'
 import { RecordTable } from './record-table.ts'
@@ -24,6 +25,7 @@ import { applyProductEvent, StockTable, type StoredProduct, toPublicProduct } fr
 export class Ledger extends OrderStore {
   readonly #keyIndex: IdempotencyKeyIndex
   readonly stock = new StockTable()
+  readonly orderedTitles = new OrderedTitles(this.stock)
   readonly records = new RecordTable()
   readonly positions = new PositionMap()
   readonly bloomIndex = new ProductBloomIndex()
@@ -143,7 +145,9 @@ export class Ledger extends OrderStore {
     if (existing.isInactive) this.reactivationFlags.set(entry.index, 1)
     else if (existing.price !== entry.price) this.priceChangeFlags.set(entry.index, 1)
 
-    if (existing.isInactive || entry.title !== undefined) this.stock.titles.invalidate()
+    const isRenamed = entry.title !== undefined && entry.title !== existing.title
+    if (isRenamed) this.orderedTitles.keepCurrentTitle(name, this.lastOrderNumber)
+    if (isRenamed || existing.isInactive) this.stock.titles.invalidate()
     Object.assign(existing, applyProductEvent(existing, entry))
   }
 

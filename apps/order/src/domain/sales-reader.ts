@@ -95,9 +95,9 @@ class SalesReportBuilder {
     this.#includesPayments = includesPayments
   }
 
-  addEntry(entry: LogEntry, timestamp: number): void {
+  addEntry(entry: LogEntry & { number: number }, timestamp: number): void {
     const ledger = this.#ledger
-    for (const sale of extractSales(entry, ledger)) this.#addSale(sale)
+    for (const sale of extractSales(entry, ledger)) this.#addSale(sale, entry.number)
 
     if (entry.type === 'buy' && this.#includesPayments) this.#addPayment(toSimplePayment(entry), timestamp)
     if (entry.type !== 'order') return
@@ -130,10 +130,7 @@ class SalesReportBuilder {
   #addPayment(payment: Omit<Payment, 'at'>, timestamp: number): void {
     const at = new Date(timestamp).toISOString()
     const order = this.#ledger.record(payment.order)
-    const lines = payment.lines.map(line => {
-      const title = this.#ledger.product(line.name)?.title ?? null
-      return title === null ? line : { ...line, title }
-    })
+    const lines = payment.lines.map(line => this.#ledger.orderedTitles.addToLine(line, payment.order))
 
     this.#payments.push({
       at,
@@ -144,16 +141,15 @@ class SalesReportBuilder {
     })
   }
 
-  /** Adds a sale to the total for the same product at the same price. */
-  #addSale(sale: Sale): void {
+  /** Adds a sale to the total for the same product at the same price. The first order gives it its title. */
+  #addSale(sale: Sale, orderNumber: number): void {
     const { name, price, sold, returned } = sale
     if (sold === 0 && returned === 0) return
 
     const key = `${price} ${name}`
     const total = this.#sales.get(key)
     if (total === undefined) {
-      const title = this.#ledger.product(name)?.title ?? null
-      this.#sales.set(key, title === null ? sale : { ...sale, title })
+      this.#sales.set(key, this.#ledger.orderedTitles.addToLine(sale, orderNumber))
     } else {
       total.sold += sold
       total.returned += returned

@@ -120,7 +120,7 @@ function matchesLoggedOrder(details: OrderDetails, order: LoggedOrder | undefine
     refunded: order.refunded ?? 0,
   }
 
-  // Product titles are ignored, because a response shows the current title, which may have changed since the order.
+  // Product titles are ignored, because the log entry of an order doesn't have them.
   const actual = { ...details, lines: details.lines.map(({ title: _, ...line }) => line) }
   if (details.key !== undefined && details.tracking?.number !== order.tracking?.code) return false
 

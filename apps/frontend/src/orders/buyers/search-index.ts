@@ -13,8 +13,10 @@ import type { SearchWord } from './search-words.ts'
 /** How many of the newest orders can be found by text. They take up to 80 MiB. Older ones are found by number. */
 export const maxSearchableOrders = 250_000
 
+/** A product under one of its titles. */
 interface IndexedProduct {
-  title: string | null
+  readonly name: string
+  readonly title: string | null
   sku: string | null
   text: string
 }
@@ -37,7 +39,8 @@ interface Block {
 
 /** The searchable text of every order, in memory. A search compares them all, which is fast enough at this size. */
 export class SearchIndex {
-  readonly #products = new Map<string, IndexedProduct>()
+  /** By name: the product under each title that it has had, the current one last. */
+  readonly #products = new Map<string, IndexedProduct[]>()
   /** By page number. */
   readonly #blocks = new Map<number, Block>()
 
@@ -66,7 +69,7 @@ export class SearchIndex {
 
   /** The numbers of the orders that match all words, lowest first. */
   find(words: readonly SearchWord[]): number[] {
-    const products = [...this.#products.values()]
+    const products = [...this.#products.values()].flat()
     const matchers = words.map(word => createMatcher(word, new Set(products.filter(({ text }) => word.isIn(text)))))
     const numbers: number[] = []
 
@@ -86,14 +89,16 @@ export class SearchIndex {
   }
 
   #describeOrder({ number, lines, reference, customer, tracking, data, dataAt }: OrderLogEvent): IndexedOrder {
-    const products = lines.filter(({ quantity }) => quantity > 0).map(({ name }) => this.#getProduct(name))
+    const earlier = this.#blocks.get(getPageNumber(number))?.orders[number % ordersPerBuyerPage]
+    const products = lines
+      .filter(({ quantity }) => quantity > 0)
+      .map(({ name }) => earlier?.products.find(product => product.name === name) ?? this.#getProduct(name))
 
     // The online store makes up a customer number for each order, which nobody sees.
     const ownCustomer = customer?.startsWith(storeKeyPrefix) ? undefined : customer
     const text = toSearchText([reference, ownCustomer, tracking?.code])
 
     const hasEarlierData = data === undefined && dataAt !== undefined
-    const earlier = this.#blocks.get(getPageNumber(number))?.orders[number % ordersPerBuyerPage]
     return { products, text, note: hasEarlierData ? (earlier?.note ?? '') : toSearchText([data?.note]) }
   }
 
@@ -122,17 +127,23 @@ export class SearchIndex {
     return pageNumber < oldest
   }
 
-  #updateProduct({ name, title, sku }: ProductLogEvent): void {
-    const product = this.#getProduct(name)
-    if (title !== undefined) product.title = title
-    if (sku !== undefined) product.sku = sku
-    product.text = toSearchText([name, product.title, product.sku])
+  #updateProduct({ name, title, sku }: Pick<ProductLogEvent, 'name' | 'title' | 'sku'>): void {
+    const versions = this.#products.get(name) ?? []
+    const current = versions.at(-1)
+    if (current === undefined || (title !== undefined && title !== current.title)) {
+      versions.push({ name, title: title ?? null, sku: current?.sku ?? null, text: '' })
+    }
+
+    for (const version of sku === undefined ? versions.slice(-1) : versions) {
+      if (sku !== undefined) version.sku = sku
+      version.text = toSearchText([name, version.title, version.sku])
+    }
+    this.#products.set(name, versions)
   }
 
   #getProduct(name: string): IndexedProduct {
-    const product = this.#products.get(name) ?? { title: null, sku: null, text: toSearchText([name]) }
-    this.#products.set(name, product)
-    return product
+    if (!this.#products.has(name)) this.#updateProduct({ name })
+    return this.#products.get(name)?.at(-1) as IndexedProduct
   }
 }
 

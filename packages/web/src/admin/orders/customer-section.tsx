@@ -4,7 +4,6 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { isLoadTestOrder } from '../settings/system/load-test.ts'
-import { getProductTitle } from '../shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { Field } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
@@ -14,6 +13,7 @@ import { loadOrder } from './order-cache.ts'
 import { ActionError, openDialog } from './order-dialog.tsx'
 import {
   getCustomerNumber,
+  getOrderedTitle,
   isOnlineOrder,
   isRegisterOrder,
   parsePackerName,
@@ -157,7 +157,14 @@ function AdditionalDetails({ order }: { order: OrderWithBuyer }) {
     if (name === 'payment') return [t('Payment'), paymentMethodLabels.get(text) ?? text]
     if (name === 'pickedUpAt') return [t('Picked up'), formatOrderTime(Date.parse(text))]
     if (name === 'packer') return [t('Packed by'), parsePackerName(data)]
-    if (name === 'missing') return [t('Missing'), text.split('\n').map(getProductTitle).join(', ')]
+    if (name === 'missing')
+      return [
+        t('Missing'),
+        text
+          .split('\n')
+          .map(sku => getOrderedTitle(order, sku))
+          .join(', '),
+      ]
     return [name === 'refund' ? t('Refund reason') : name, text]
   }
 

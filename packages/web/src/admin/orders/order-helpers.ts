@@ -2,7 +2,6 @@ import type { OrderDetails, OrderLine } from '@bazaar/contract'
 import { storeKeyPrefix } from '@bazaar/contract/order-status'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
-import { products } from '../shop-state.ts'
 
 /** Returns the index of the log entry that last changed the order. A higher number means a newer version. */
 export const getVersionNumber = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
@@ -26,9 +25,13 @@ export const formatAdjustmentTitles = ({ extras = [], payment }: OrderDetails): 
 /** Only orders that were paid through Stripe can be refunded automatically. */
 export const isPaidThroughStripe = ({ payment }: OrderDetails): boolean => payment?.status === 'paid'
 
+export type UnreturnedLine = { name: string; title: string; units: number }
+
 /** Returns an order's products, each with the number of units that the customer hasn't returned. */
-export const getUnreturnedLines = ({ lines }: OrderDetails): readonly { name: string; units: number }[] =>
-  lines.map(({ name, quantity, returned }) => ({ name, units: quantity - returned })).filter(({ units }) => units > 0)
+export const getUnreturnedLines = ({ lines }: OrderDetails): readonly UnreturnedLine[] =>
+  lines
+    .map(({ name, title = name, quantity, returned }) => ({ name, title, units: quantity - returned }))
+    .filter(({ units }) => units > 0)
 
 export const countUnreturnedUnits = (order: OrderDetails): number =>
   getUnreturnedLines(order).reduce((sum, { units }) => sum + units, 0)
@@ -39,9 +42,11 @@ export const isOnlineOrder = ({ key, payment }: OrderDetails): boolean =>
 /** Orders from the Register are recognized by the prefix of the admin's idempotency keys. */
 export const isRegisterOrder = ({ key }: OrderDetails): boolean => key?.startsWith('page-') === true
 
-/** An order keeps the title of a product that is no longer for sale. */
-export const getLineTitle = ({ name, title }: Pick<OrderLine, 'name' | 'title'>): string =>
-  products.value.get(name)?.title ?? title ?? name
+export const getLineTitle = ({ name, title = name }: Pick<OrderLine, 'name' | 'title'>): string => title
+
+/** The title under which the order has this product. */
+export const getOrderedTitle = ({ lines }: OrderDetails, name: string): string =>
+  getLineTitle(lines.find(line => line.name === name) ?? { name })
 
 export const summarizeLines = ({ lines }: OrderDetails): string =>
   lines.map(line => (line.quantity > 1 ? `${line.quantity} × ${getLineTitle(line)}` : getLineTitle(line))).join(', ')

@@ -5,6 +5,7 @@ import { isStoreAdjustment, translateAdjustmentTitle } from '../../shared/adjust
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { formatCurrency } from '../format.ts'
+import { getDisplayedSku } from '../sku.ts'
 import { SumRow } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { getLineTitle, isOnlineOrder } from './order-helpers.ts'
@@ -35,9 +36,9 @@ export const OrderLineItems = ({ order, removed }: { order: OrderDetails; remove
 )
 
 function describeLine(line: OrderLine, removed: number): string {
-  const { name, quantity, returned } = line
+  const { quantity, returned } = line
   const details = [
-    getLineTitle(line) !== name && name,
+    getDisplayedSku(line),
     t('Qty {count}', { count: quantity }),
     removed > 0 && t('{count} removed', { count: removed }),
     returned > removed && t('{count} returned', { count: returned - removed }),

@@ -4,6 +4,7 @@ import { createWordMatcher, toSearchText } from '@bazaar/contract/search-text'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { products } from '../shop-state.ts'
+import { getDisplayedSku } from '../sku.ts'
 
 type NamedProduct = Pick<Product, 'name' | 'title'>
 
@@ -75,12 +76,12 @@ export const productSearchProps = { label: t('Search products'), placeholder: t(
 
 /** A product's title in a table row. The size is bold, because that's what people scan for. */
 export function ProductTitle({ product }: { product: NamedProduct }) {
-  const { name } = product
+  const sku = getDisplayedSku(product)
   const [baseTitle, size] = splitSize(product)
   const label = [baseTitle, ' ', size !== '' && <b>{size}</b>]
   return (
     <>
-      {label} {product.title !== undefined && <small>{name}</small>}
+      {label} {sku !== '' && <small>{sku}</small>}
     </>
   )
 }

@@ -1,12 +1,10 @@
 /** The parts of an order that every list on the Ship screen shows. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { useComputed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { getCountryName } from '../addresses.ts'
 import { formatInteger } from '../format.ts'
-import { getUnreturnedLines } from '../orders/order-helpers.ts'
+import { getOrderedTitle, getUnreturnedLines } from '../orders/order-helpers.ts'
 import { buildHref } from '../router.ts'
-import { getProductTitle } from '../shop-state.ts'
 import { Badge } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { hasOutdatedLabel } from './outdated-labels.tsx'
@@ -40,10 +38,10 @@ export function PackingWarnings({ order }: OrderProps) {
   const warnings = [
     ...(order.payment !== undefined && lacksAddress(order) ? [t('No shipping address')] : []),
     ...(hasOutdatedLabel(order) ? [t('Address changed after the export')] : []),
-    ...returnedLines.map(({ name, returned }) =>
-      t('Leave out {units} × {product}', { units: formatInteger(returned), product: getProductTitle(name) }),
+    ...returnedLines.map(({ name, title = name, returned }) =>
+      t('Leave out {units} × {product}', { units: formatInteger(returned), product: title }),
     ),
-    ...getMissingProducts(order).map(name => t('{product} is missing', { product: getProductTitle(name) })),
+    ...getMissingProducts(order).map(name => t('{product} is missing', { product: getOrderedTitle(order, name) })),
   ]
 
   return warnings.map(warning => (
@@ -55,22 +53,13 @@ export function PackingWarnings({ order }: OrderProps) {
 
 export const ItemList = ({ order }: OrderProps) => (
   <ul class="items">
-    {getUnreturnedLines(order).map(({ name, units }) => (
-      <Item key={name} sku={name} units={units} />
+    {getUnreturnedLines(order).map(({ name, title, units }) => (
+      <li key={name} class="row">
+        <Thumbnail sku={name} />
+        <span>
+          <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> {title}
+        </span>
+      </li>
     ))}
   </ul>
 )
-
-function Item({ sku, units }: { sku: string; units: number }) {
-  // Every sale changes `products`. The computed title keeps that from rendering every row.
-  const title = useComputed(() => getProductTitle(sku)).value
-
-  return (
-    <li class="row">
-      <Thumbnail sku={sku} />
-      <span>
-        <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> {title}
-      </span>
-    </li>
-  )
-}

@@ -60,5 +60,6 @@ function forget(numbers: readonly number[]): void {
 
 function serializeContent(order: OrderWithBuyer): string {
   const addressChecksum = order.buyer?.address ? [getAddressChecksum(order)] : []
-  return JSON.stringify([order.data?.note, getUnreturnedLines(order), ...addressChecksum])
+  const lines = getUnreturnedLines(order).map(({ name, units }) => ({ name, units }))
+  return JSON.stringify([order.data?.note, lines, ...addressChecksum])
 }

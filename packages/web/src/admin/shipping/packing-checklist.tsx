@@ -4,8 +4,9 @@ import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatAddressLines } from '../addresses.ts'
 import { formatInteger } from '../format.ts'
-import { getUnreturnedLines } from '../orders/order-helpers.ts'
+import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
 import { getProductTitle } from '../shop-state.ts'
+import { getDisplayedSku } from '../sku.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { Button } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
@@ -35,12 +36,13 @@ const maxCheckboxes = 12
 const maxScansPerLine = 100
 
 /** A product to pack. `unitIds` has one entry for each unit that must be checked off. */
-type PackingLine = { name: string; units: number; unitIds: readonly string[] }
+type PackingLine = UnreturnedLine & { unitIds: readonly string[] }
 type SetChecked = (unitIds: readonly string[], isChecked: boolean) => void
 
 const getPackingLines = (order: OrderWithBuyer): PackingLine[] =>
-  getUnreturnedLines(order).map(({ name, units }) => ({
+  getUnreturnedLines(order).map(({ name, title, units }) => ({
     name,
+    title,
     units,
     unitIds: Array.from(
       { length: units > maxScansPerLine ? 1 : units },
@@ -110,8 +112,8 @@ export function PackingChecklist({ order, onShipped }: { order: OrderWithBuyer; 
 
 /** Checks off one unit. Returns what's wrong with the scan, or null. */
 function scanProduct(order: OrderWithBuyer, sku: string, setChecked: SetChecked): string | null {
-  const product = getProductTitle(sku)
   const line = getPackingLines(order).find(({ name }) => name === sku)
+  const product = line?.title ?? getProductTitle(sku)
   if (line === undefined) return t('{product} isn’t in this order.', { product })
 
   const nextUnitId = line.unitIds.find(id => !checkedUnits.peek().has(id))
@@ -149,8 +151,8 @@ const PackingNotes = ({ order }: { order: OrderWithBuyer }) => (
 
 type ChecklistLineProps = { line: PackingLine; onChange: SetChecked; onMissing: () => unknown }
 
-function ChecklistLine({ line: { name, units, unitIds }, onChange, onMissing }: ChecklistLineProps) {
-  const product = getProductTitle(name)
+function ChecklistLine({ line, onChange, onMissing }: ChecklistLineProps) {
+  const { name, title: product, units, unitIds } = line
   const groups = unitIds.length > maxCheckboxes ? [unitIds] : unitIds.map(id => [id])
   const isComplete = unitIds.every(id => checkedUnits.value.has(id))
 
@@ -160,7 +162,7 @@ function ChecklistLine({ line: { name, units, unitIds }, onChange, onMissing }: 
         <Thumbnail sku={name} />
         <span class="grow">
           <b class={units > 1 ? 'many' : undefined}>{formatInteger(units)}&nbsp;×</b> <b>{product}</b>
-          {product !== name && <small>{name}</small>}
+          {getDisplayedSku(line) && <small>{name}</small>}
         </span>
         <Button
           variant="link"

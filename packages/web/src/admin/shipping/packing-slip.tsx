@@ -3,7 +3,8 @@ import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatAddressLines } from '../addresses.ts'
 import { formatInteger, toShopDate } from '../format.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
-import { externalUrl, getProductTitle, shopInfo } from '../shop-state.ts'
+import { externalUrl, shopInfo } from '../shop-state.ts'
+import { getDisplayedSku } from '../sku.ts'
 import { storeInfo } from '../store-info.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { getShippingMethod, isForPickup, lacksAddress } from './ship-orders.ts'
@@ -31,13 +32,13 @@ export function PackingSlip({ order }: { order: OrderWithBuyer }) {
       </div>
       {order.data?.note && <p class="remark">{order.data.note}</p>}
       <ul class="list">
-        {lines.slice(index * maxLinesPerPage, (index + 1) * maxLinesPerPage).map(({ name, units }) => (
+        {lines.slice(index * maxLinesPerPage, (index + 1) * maxLinesPerPage).map(({ name, title, units }) => (
           <li key={name} class="row">
             <i class="tick" />
             <Thumbnail sku={name} />
             <span class="grow">
-              <b>{getProductTitle(name)}</b>
-              {getProductTitle(name) !== name && <small>{name}</small>}
+              <b>{title}</b>
+              {getDisplayedSku({ name, title }) && <small>{name}</small>}
             </span>
             <b class="money">{t('Qty {units}', { units: formatInteger(units) })}</b>
           </li>

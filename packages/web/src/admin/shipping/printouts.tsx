@@ -9,7 +9,8 @@ import { cachedOrders, loadOrder, loadOrdersToShip } from '../orders/order-cache
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { useProductSearch } from '../products/product-search.tsx'
 import { buildHref } from '../router.ts'
-import { areProductsLoaded, getProductTitle, indexByName, products } from '../shop-state.ts'
+import { areProductsLoaded, indexByName } from '../shop-state.ts'
+import { getDisplayedSku } from '../sku.ts'
 import { storeInfo } from '../store-info.ts'
 import { Button } from '../ui/button.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
@@ -107,11 +108,17 @@ export function PickList() {
   const orders = selectedNumbers.value.size > 0 ? targetOrders.value : shippableOrders.value
   const allLines = orders.flatMap(order => getUnreturnedLines(order).map(line => ({ ...line, number: order.number })))
   const linesByProduct = Map.groupBy(allLines, ({ name }) => name)
-  const neededProducts = [...linesByProduct.keys()].map(name => products.value.get(name) ?? { name })
+  const neededProducts = allLines.map(({ name, title }) => ({ name, title }))
   const notes = orders.flatMap(order => getNotes(order).map(note => `#${order.number}: ${note}`))
 
   // An empty search matches everything, so this only sorts.
   const sortedProducts = useProductSearch(indexByName(neededProducts), '')
+
+  // A renamed variant may be a different item, so each title gets its own row.
+  const rows = sortedProducts.flatMap(({ name }) => {
+    const linesByTitle = Map.groupBy(linesByProduct.get(name) ?? [], ({ title }) => title)
+    return Array.from(linesByTitle, ([title, lines]) => ({ name, title, lines }))
+  })
 
   return (
     <PrintPage
@@ -123,8 +130,8 @@ export function PickList() {
       <section class="slip pick-list">
         <h2>{t('Items for {count} orders', { count: orders.length })}</h2>
         <ul class="list">
-          {sortedProducts.map(({ name }) => (
-            <PickListRow key={name} sku={name} lines={linesByProduct.get(name) ?? []} />
+          {rows.map(row => (
+            <PickListRow key={`${row.name} ${row.title}`} {...row} />
           ))}
         </ul>
         {notes.length > 0 && (
@@ -140,16 +147,18 @@ export function PickList() {
   )
 }
 
-function PickListRow({ sku, lines }: { sku: string; lines: readonly { number: number; units: number }[] }) {
+type PickListRowProps = { name: string; title: string; lines: readonly { number: number; units: number }[] }
+
+function PickListRow({ name, title, lines }: PickListRowProps) {
   const totalUnits = lines.reduce((sum, { units }) => sum + units, 0)
   const orders = lines.map(({ number, units }) => (units > 1 ? `#${number} (${formatInteger(units)})` : `#${number}`))
 
   return (
     <li class="row">
       <i class="tick" />
-      <Thumbnail sku={sku} />
+      <Thumbnail sku={name} />
       <span class="grow">
-        <b>{getProductTitle(sku)}</b> {getProductTitle(sku) !== sku && <span class="quiet">{sku}</span>}
+        <b>{title}</b> {getDisplayedSku({ name, title }) && <span class="quiet">{name}</span>}
         <small>{orders.join(', ')}</small>
       </span>
       <b class="money">{t('Qty {units}', { units: formatInteger(totalUnits) })}</b>

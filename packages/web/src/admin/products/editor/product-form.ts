@@ -1,4 +1,5 @@
 /** The values in the product editor, and their conversion from and to a listing and its SKUs. */
+
 import type { Listing, Product } from '@bazaar/contract'
 import {
   formatVariantTitle,
@@ -6,6 +7,7 @@ import {
   mapListingFields,
   pickListingFields,
 } from '@bazaar/contract/listing-rules'
+import { getDisplayedSku } from '../../sku.ts'
 
 /** A stock level that the user typed. `seen` is the level at the time, so only the difference is saved. */
 interface StockEdit {
@@ -124,9 +126,6 @@ export function describeSku(sku: KnownSku, formTitle: string, productPrice: stri
     limit: String(product.perCustomer ?? ''),
   }
 }
-
-/** A product that was created without a SKU is named after its title, which isn't worth showing twice. */
-export const getDisplayedSku = ({ name, title = name, sku }: Product): string => sku ?? (name === title ? '' : name)
 
 function findMostCommon(texts: readonly string[]): string {
   const countOf = (text: string) => texts.filter(other => other === text).length
