@@ -82,7 +82,8 @@ async function sellAndEdit(): Promise<void> {
 }
 
 async function assertUnchanged(t: Test): Promise<void> {
-  const events = await store.requestOrThrow('GET', '/events?orders&after=0&limit=1000')
+  const acceptJson = { accept: 'application/json' }
+  const { data: events } = await store.request('GET', '/events?orders&after=0&limit=1000', undefined, acceptJson)
   const { payments } = await store.request('GET', '/sales?from=2020-01-01&to=2099-12-31&payments')
   const admin = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`)
 

@@ -1,0 +1,14 @@
+import t from 'tap'
+import { getDisplayedSku } from '../src/admin/sku.ts'
+
+t.test('a name is shown as the SKU, unless it was made from a title', async t => {
+  for (const name of ['MUG-RUST', 'mug_1', 'MUG 01', 'LP', '4006381333931']) {
+    t.equal(getDisplayedSku({ name, title: 'Mug - Celadon' }), name)
+  }
+  for (const name of ['Speckled Mug - Rust', '花瓶 - 青', 'Blue Vase', 'Vase']) {
+    t.equal(getDisplayedSku({ name, title: 'Mug - Celadon' }), '', name)
+  }
+
+  t.equal(getDisplayedSku({ name: 'LP' }), '', 'the name is already shown as the title')
+  t.equal(getDisplayedSku({ name: 'Vase', title: 'Bowl', sku: 'B-1' }), 'B-1')
+})
