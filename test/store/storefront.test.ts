@@ -247,6 +247,20 @@ t.test('the store works under a path prefix', async t => {
   await page.unrouteAll({ behavior: 'ignoreErrors' })
 })
 
+t.test('US dollars are called USD where the local dollar is another', async t => {
+  for (const [locale, price] of Object.entries({ 'en-US': '$4.50', 'en-CA': 'USD 4.50' })) {
+    const page = await open(t, '/', { locale })
+    await page.route('**/p/pin-1', async route => {
+      const response = await route.fetch()
+      await route.fulfill({ response, body: (await response.text()).replace('"currency":"EUR"', '"currency":"USD"') })
+    })
+
+    await visit(page, `${cluster.url}/p/pin-1`)
+    await t.resolves(page.getByText(price).first().waitFor(), locale)
+    await page.close()
+  }
+})
+
 t.test('the URLs of older releases lead to their pages', async t => {
   const page = await open(t)
 

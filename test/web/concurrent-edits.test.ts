@@ -402,9 +402,10 @@ t.test('the search doesn’t read “octopus” as a month or February 31 as a d
   await getRow(ben, 'K-1904').waitFor()
 })
 
-t.test('prices can be entered the way the admin formats them, in yen and dinars too', async () => {
+t.test('prices can be entered the way the admin formats them, in dollars, yen and dinars too', async () => {
   const page = await openPage(t, browser, signInUrl)
   for (const [currency, price] of [
+    ['USD', '1,200'],
     ['JPY', '1,234'],
     ['KWD', '1.250'],
   ] as const) {

@@ -34,14 +34,23 @@ t.test('a shop without an online store is warned of open ordering, and offered a
   t.same(await findAccessibilityViolations(owner), [])
 
   await owner.getByRole('dialog').getByRole('link', { name: 'Open an online store' }).click()
-  await owner.getByText('1 of 8 steps done.').waitFor()
+  await owner.getByText('1 of 9 steps done.').waitFor()
 })
 
 t.test('the setup steps check themselves off, and stay until the last one is done', async t => {
   await store.open({ key: 'sk_test_home' })
   await owner.reload()
-  await owner.getByText('4 of 8 steps done.').waitFor()
+  await owner.getByText('4 of 9 steps done.').waitFor()
   t.same(await findAccessibilityViolations(owner), [])
+
+  // What a store in euros says by default can be confirmed, too.
+  await owner.getByRole('link', { name: 'Choose how you charge tax' }).click()
+  await owner.getByRole('combobox', { name: /^Tax/ }).selectOption('Included in prices')
+  await owner.getByRole('button', { name: 'Save', exact: true }).click()
+  await waitFor('the choice', async () => (await store.requestOrThrow('GET', '/store')).isTaxChosen)
+  await owner.locator('nav a[href="#home"]').last().click()
+  await owner.getByRole('link', { name: 'Done: Choose how you charge tax' }).waitFor()
+  await owner.getByText('Including VAT').waitFor()
 
   await store.buy((await store.addProduct()).cart)
   await owner.reload()

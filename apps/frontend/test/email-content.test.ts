@@ -6,7 +6,7 @@ import { toMailOptions } from '../src/store/email/envelope.ts'
 import { type EmailBrand, renderEmail } from '../src/store/email/layout.ts'
 import { createSampleBuyer, createSampleOrder } from '../src/store/email/sample-order.ts'
 import { classifySmtpError } from '../src/store/email/smtp-errors.ts'
-import { defaultSettings } from '../src/store/settings.ts'
+import { defaultSettings, newStoreSettings } from '../src/store/settings.ts'
 
 const now = Date.parse('2027-03-15T23:30Z')
 const order = createSampleOrder('confirmation', defaultSettings, 'EUR', now)
@@ -90,6 +90,24 @@ t.test('the tax wording follows what Stripe charged, then the settings', async t
   t.match(render({ settings: smallBusiness, order: withIncludedTax }).text, 'Prices include VAT.')
   t.match(render({ settings: { ...defaultSettings, taxNote: 'custom', taxText: '<GST>' } }).html, '&#60;GST&#62;')
   t.notMatch(render({ settings: { ...defaultSettings, taxNote: 'none' } }).text, 'VAT')
+})
+
+t.test('a new dollar store mentions neither VAT nor withdrawal, and says USD to a Canadian', async t => {
+  const address = { line1: '1 Main St', line2: null, postal_code: null, city: null, state: null }
+  const renderFor = (country: string, settings = newStoreSettings) => {
+    const buyer = { name: 'Kim', email: null, phone: null, address: { ...address, country } }
+    const record = { ...createSampleBuyer('en'), buyer, orderUrl: 'https://example.org/order?paid=cs_1' }
+    return render({ settings, currency: 'USD', record }).text
+  }
+
+  t.notMatch(renderFor('US'), /VAT|withdraw|USD/i)
+  t.match(renderFor('US'), /Total: \$\d/)
+  t.match(renderFor('CA'), /Total: USD\s\d/)
+
+  const shipsToFrance = { ...newStoreSettings, delivery: [{ title: 'Post', countries: ['FR'], price: 9 }] }
+  t.match(renderFor('FR', shipsToFrance), /Right of withdrawal.*#withdraw/is)
+  t.notMatch(renderFor('FR', shipsToFrance), 'VAT')
+  t.match(renderFor('US', defaultSettings), /Prices include VAT.*Right of withdrawal.*#withdraw/is, 'an older store')
 })
 
 t.test("an email has the store's readable accent and header image, and links to its policy pages", async t => {

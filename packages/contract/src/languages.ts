@@ -8,6 +8,7 @@ export const languages = {
       'not-charged': 'No VAT is charged.',
       'small-business-de': 'No VAT is charged, under the German small business rule (§ 19 UStG).',
     },
+    taxNotesWithoutVat: { included: 'Prices include tax.', 'not-charged': 'No tax is charged.' },
   },
   de: {
     stripeLocale: 'de',
@@ -17,6 +18,7 @@ export const languages = {
       'not-charged': 'Es wird keine Umsatzsteuer berechnet.',
       'small-business-de': 'Gemäß § 19 UStG wird keine Umsatzsteuer berechnet.',
     },
+    taxNotesWithoutVat: { included: 'Alle Preise inkl. Steuern.', 'not-charged': 'Es werden keine Steuern berechnet.' },
   },
 } as const
 

@@ -57,6 +57,10 @@ const publicSettings = {
   }),
   /** The name, postal address and email of the manufacturer, for products that don't name their own. */
   manufacturer: multilineText(500),
+  /** Null follows the currency and the shipping countries. Pass it through `followsEuRules`. */
+  euRules: Type.Union([Type.Boolean(), Type.Null()], {
+    description: "true, false or null: whether to show the EU's withdrawal link and product fields",
+  }),
   /** Names the ways to pay, which the cart shows before checkout. */
   paymentMethods: singleLineText(200),
   delivery: Type.Array(ShippingMethod, { maxItems: maxShippingMethods }),
@@ -83,7 +87,7 @@ const publicSettings = {
   maxItemsPerProduct: Type.Integer({ minimum: 1, maximum: 100_000 }),
 }
 
-export type PublicStoreSettings = Static<Type.TObject<typeof publicSettings>>
+export type PublicStoreSettings = Static<Type.TObject<typeof publicSettings>> & { isTaxChosen: boolean }
 
 /** One of the store's own images. Its URL is relative to the shop's, and changes whenever the image does. */
 const BrandImage = Type.Object({ url: Type.String(), width: Type.Integer(), height: Type.Integer() })
@@ -97,6 +101,7 @@ export const StoreResponse = Type.Object({
   currency: Type.String(),
   state: Type.String({ description: "`none`, `closed`, `soon`, `open`, or `down` (the store can't accept payments)." }),
   now: Type.Integer(),
+  isTaxChosen: Type.Boolean({ description: 'False until `hasVAT` is set, or Stripe Tax is turned on.' }),
   isTest: Type.Boolean(),
   logo: Type.Union([Type.String(), Type.Null()], {
     description: "The logo's URL, relative to the shop's. It changes whenever the logo does.",

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { adjustAccent, getContrast } from '../src/color.ts'
+import { followsEuRules } from '../src/region.ts'
 import { formatTaxNote, type TaxSettings } from '../src/tax-note.ts'
 
 t.test('every accent is readable as text and as a button, in both schemes', async t => {
@@ -28,10 +29,34 @@ t.test('an accent changes only if it has to, and keeps its hue', async t => {
   t.throws(() => adjustAccent('red; display: none', 'light'), RangeError)
 })
 
-t.test('only a seller who chooses it cites § 19 UStG', async t => {
-  const format = (settings: Partial<TaxSettings>, language = 'de') =>
-    formatTaxNote({ taxNote: null, taxText: 'Zero-rated.', hasVAT: true, stripeTax: null, ...settings }, language)
+const newStore = { taxNote: null, hasVAT: true, stripeTax: null, isTaxChosen: false, euRules: null, currency: 'EUR' }
+const format = (settings: Partial<TaxSettings>, language = 'de') =>
+  formatTaxNote({ ...newStore, taxText: 'Zero-rated.', ...settings }, language)
 
+t.test('a dollar store says only what its seller chose, and calls it tax', async t => {
+  const formatInDollars = (settings: Partial<TaxSettings>) => format({ currency: 'USD', ...settings }, 'en')
+
+  t.equal(formatInDollars({}), '')
+  t.equal(formatInDollars({ isTaxChosen: true, hasVAT: false }), '')
+  t.equal(formatInDollars({ isTaxChosen: true }), 'Prices include tax.')
+  t.equal(formatInDollars({ stripeTax: 'exclusive' }), 'Prices don’t include tax.')
+  t.equal(formatInDollars({ taxNote: 'not-charged' }), 'No tax is charged.')
+  t.equal(format({ currency: 'GBP', euRules: false }, 'en'), 'Prices include VAT.')
+})
+
+t.test("the EU's rules follow the currency and the shipping countries, unless the seller decides", async t => {
+  const follows = (currency: string, countries: string[], euRules: boolean | null = null) =>
+    followsEuRules({ currency, delivery: [{ countries: [] }, { countries }], euRules })
+
+  t.notOk(follows('USD', ['US', 'CA', 'GB']))
+  t.ok(follows('USD', ['US', 'FR']))
+  t.ok(follows('USD', ['NO']))
+  t.ok(follows('SEK', []))
+  t.ok(follows('USD', ['US'], true))
+  t.notOk(follows('EUR', ['DE'], false))
+})
+
+t.test('only a seller who chooses it cites § 19 UStG', async t => {
   t.equal(format({}), 'Alle Preise inkl. MwSt.')
   t.equal(format({ hasVAT: false }), 'Es wird keine Umsatzsteuer berechnet.')
   t.equal(format({ hasVAT: false, stripeTax: 'inclusive' }, 'en'), 'Prices include VAT.')

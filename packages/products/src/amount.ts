@@ -12,6 +12,13 @@ export interface ParsedAmount extends ParsedNumber {
   currency: string
 }
 
+const decimalPointCurrencies = 'AUD CAD GBP HKD INR MXN NZD SGD USD'.split(' ')
+
+/** Returns '.' for a currency such as the dollar, in which `1,200` is twelve hundred. Null if usage varies. */
+export function getUsualDecimalSeparator(currency: string): DecimalSeparator | null {
+  return decimalPointCurrencies.includes(currency) ? '.' : null
+}
+
 /**
  * Parses an amount such as `1.234,50 €`, or returns null.
  * `fileSeparator` is the file's decimal separator, if known. It decides whether `1.234` means 1234 or just over 1.

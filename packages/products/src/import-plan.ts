@@ -43,7 +43,7 @@ export interface ImportOptions {
   replaceImages?: boolean
 }
 
-const changeLabels = { price: 'new prices', title: 'new titles', perCustomer: 'new limits per customer' } as const
+const changeLabels = { price: 'new prices', title: 'new titles', perCustomer: 'new purchase limits' } as const
 const comparedFields = Object.keys(changeLabels) as (keyof typeof changeLabels)[]
 
 export function planImport(

@@ -1,4 +1,4 @@
-export { type DecimalSeparator, type ParsedAmount, parseAmount } from './amount.ts'
+export { type DecimalSeparator, getUsualDecimalSeparator, type ParsedAmount, parseAmount } from './amount.ts'
 export type { ColumnOverrides, ColumnRole, FileColumn, SavedColumnMappings } from './columns.ts'
 export { columnRoles, getFieldLabel, mergeColumnMappings, ProductFileError } from './columns.ts'
 export { escapeSpreadsheetText, formatCsv } from './csv.ts'

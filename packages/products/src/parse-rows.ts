@@ -1,4 +1,4 @@
-import { type DecimalSeparator, parseAmount } from './amount.ts'
+import { type DecimalSeparator, getUsualDecimalSeparator, parseAmount } from './amount.ts'
 import { noPattern, yesPattern } from './cell-values.ts'
 import { formatColumnHint } from './columns.ts'
 import { fieldLabels, phrase } from './phrase.ts'
@@ -27,17 +27,24 @@ export interface ParsedProducts {
   notes: ImportNote[]
 }
 
+interface ParseOptions {
+  today: string
+  decimals: number
+  currency: string
+  includeDrafts: boolean
+}
+
 /** Turns the rows of a table into products that still need validation. */
 export function parseProductRows(
   table: ProductTable,
-  { today, decimals, includeDrafts }: { today: string; decimals: number; includeDrafts: boolean },
+  { today, decimals, currency, includeDrafts }: ParseOptions,
 ): ParsedProducts {
   const unusedColumns = table.fileColumns.filter(({ role }) => role === 'not used')
   const columnNotes = unusedColumns.map(({ heading }): ImportNote => [phrase('not used'), quoteValue(heading)])
   const skipped: ImportNote[] = []
   const rows = selectProductRows(table, includeDrafts, skipped)
 
-  const parser = new RowParser(table, { today, decimals, decimalSeparator: inferDecimalSeparator(rows) })
+  const parser = new RowParser(table, { today, decimals, decimalSeparator: inferDecimalSeparator(rows, currency) })
   const rawProducts = flagTotalsRow(rows.map(row => parser.parse(row)))
   return { rawProducts, rows, notes: [...columnNotes, ...parser.notes, ...skipped] }
 }
@@ -219,12 +226,12 @@ function createTruncatedSkuError(sku: string): CellError {
   return new CellError(phrase('the SKU {sku} has lost its last digits; {fix}', { sku: quoteValue(sku), fix }))
 }
 
-/** Infers the file's decimal separator from its unambiguous numbers; null if there are none, or if they disagree. */
-function inferDecimalSeparator(products: readonly SelectedRow[]): DecimalSeparator | null {
+/** Infers the file's decimal separator from its unambiguous numbers, or else the currency. Null if they disagree. */
+function inferDecimalSeparator(products: readonly SelectedRow[], currency: string): DecimalSeparator | null {
   const texts = products.flatMap(({ row }) => [row.get('price'), row.get('salePrice'), ...row.getAll('quantity')])
   const separators = new Set(texts.flatMap(text => parseAmount(text, null)?.decimalSeparator ?? []))
-  const [separator = null] = separators
-  return separators.size === 1 ? separator : null
+  const [separator = getUsualDecimalSeparator(currency)] = separators
+  return separators.size > 1 ? null : separator
 }
 
 /** Marks the last row as an error if it's a totals row, because the shop would otherwise sell it as a product. */

@@ -13,7 +13,7 @@ export const fieldLabels = {
   title: phrase('title'),
   price: phrase('price'),
   quantity: phrase('quantity'),
-  perCustomer: phrase('limit per customer'),
+  perCustomer: phrase('purchase limit'),
   salePrice: phrase('sale price'),
   saleStarts: phrase('sale start date'),
   saleEnds: phrase('sale end date'),

@@ -38,6 +38,8 @@ export interface ReadProductsOptions {
   today?: string
   /** How many decimals the shop's currency has. Defaults to 2. */
   decimals?: number
+  /** The shop's currency, which decides what `1,200` means if the file doesn't. */
+  currency?: string
   /** Whether to read drafts too. Only their listings hide them, so set this only if you save the listings. */
   includeDrafts?: boolean
 }
@@ -52,6 +54,7 @@ export function readProducts(
     savedMappings = [],
     today = toLocalDate(Date.now(), getSystemTimeZone()),
     decimals = 2,
+    currency = '',
     includeDrafts = false,
   } = options
 
@@ -60,7 +63,7 @@ export function readProducts(
     const table = sheets.length === 0 ? null : findProductTable(sheets, overrides, savedMappings)
     columns = table?.fileColumns ?? []
     const parsed =
-      table === null ? parseJsonProducts(json) : parseProductRows(table, { today, decimals, includeDrafts })
+      table === null ? parseJsonProducts(json) : parseProductRows(table, { today, decimals, currency, includeDrafts })
 
     const { products, listings, notes } = validateOrThrow(parsed, table, decimals)
     if (isEncodingGuessed) notes.push(...getEncodingNotes(products))

@@ -85,6 +85,17 @@ t.test("notes report anything that wasn't imported as written", async t => {
   t.match(await read('name;price\nTux;1\n'), { products: [{ name: 'Tux', price: 1 }], notes: [] })
 })
 
+t.test('in a dollar shop, 1,200 is twelve hundred, unless the file has decimal commas', async t => {
+  const readPrice = async (rows: string, currency: string) => {
+    const file = await openProductFile(Buffer.from(`name;price;quantity\n${rows}`), 'products.csv')
+    return readProducts(file, { today, currency }).products[0]?.price
+  }
+
+  t.equal(await readPrice('Vase;1,200;1', 'USD'), 1200)
+  await t.rejects(readPrice('Vase;1,200;1', 'EUR'), /ambiguous/)
+  await t.rejects(readPrice('Vase;1,200;1\nMug;9,50;1', 'USD'), /ambiguous/)
+})
+
 t.test('numbers are parsed in all common notations, and ambiguous ones are rejected', async t => {
   const spellings: Record<string, string[]> = {
     1234.5: [

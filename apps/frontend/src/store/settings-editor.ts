@@ -162,7 +162,10 @@ export class SettingsEditor {
     const needsNewMark = change.needsNewMark || (hasNewKey && settings.marks.length === 0)
     const marks = needsNewMark ? [randomBytes(9).toString('base64url'), ...settings.marks] : settings.marks
 
-    const newSettings = { ...settings, ...change.settings, currency, marks }
+    const { hasVAT, stripeTax } = change.settings
+    const isTaxChosen = settings.isTaxChosen || hasVAT !== undefined || Boolean(stripeTax)
+
+    const newSettings = { ...settings, ...change.settings, currency, marks, isTaxChosen }
 
     // Another server may have saved something since the change was verified.
     validateSettingsChange(settings, newSettings)

@@ -23,6 +23,7 @@ export interface StoreSecrets {
   readonly mail: MailAccount | null
 }
 
+/** Fills in what saved settings lack, so that a store from before a setting existed stays as it was. */
 export const defaultSettings: StoreSettings = {
   name: '',
   text: '',
@@ -30,6 +31,7 @@ export const defaultSettings: StoreSettings = {
   publicEmail: null,
   accentColor: null,
   manufacturer: '',
+  euRules: true,
   paymentMethods: '',
   delivery: [],
   pages: [],
@@ -37,6 +39,7 @@ export const defaultSettings: StoreSettings = {
   isOpen: false,
   currency: '',
   hasVAT: true,
+  isTaxChosen: true,
   taxNote: null,
   taxText: '',
   payMinutes: 15,
@@ -46,3 +49,5 @@ export const defaultSettings: StoreSettings = {
   eraseAfterMonths: null,
   marks: [],
 }
+
+export const newStoreSettings: StoreSettings = { ...defaultSettings, euRules: null, isTaxChosen: false }

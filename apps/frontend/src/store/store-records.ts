@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { normalizeProductName, type RecordWrite, recordPaths } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
-import { defaultSettings, type StoreSecrets, type StoreSettings } from './settings.ts'
+import { defaultSettings, newStoreSettings, type StoreSecrets, type StoreSettings } from './settings.ts'
 
 /** Holds the settings until the first Stripe API key is entered, because the settings record means "has a store". */
 export const draftSettingsPath = `${recordPaths.storeSettings}-draft`
@@ -39,7 +39,7 @@ export async function readSnapshot(shared: SharedState): Promise<StoreSnapshot> 
   const secret = await vault.read<StoreSecrets>(recordPaths.storeSecrets)
 
   return {
-    settings: { ...defaultSettings, ...(body && JSON.parse(body.bytes.toString())) },
+    settings: body ? { ...defaultSettings, ...JSON.parse(body.bytes.toString()) } : newStoreSettings,
     secrets: secret === null || secret.isLocked ? null : secret.data,
     isLocked: secret?.isLocked === true,
     versions,

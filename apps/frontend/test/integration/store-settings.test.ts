@@ -77,6 +77,22 @@ t.test('every server serves the newest logo under a new URL, and a logo alone op
   t.equal(await first.brandImages.read('logo'), null)
 })
 
+t.test("a new store leaves tax and the EU's rules open, and one from an older release keeps both", async t => {
+  const { store, editor } = await start(t, new FakeRecordLog())
+  await editor.change({ currency: 'USD', key, stripeTax: null })
+  t.has(store.settings, { euRules: null, isTaxChosen: false })
+
+  await editor.change({ hasVAT: true })
+  await editor.change({ name: 'Pots' })
+  t.has(store.settings, { euRules: null, isTaxChosen: true })
+
+  const older = await start(t, new FakeRecordLog())
+  const body = Buffer.from(JSON.stringify({ currency: 'USD', hasVAT: true }))
+  await older.shared.records.write([{ path: draftSettingsPath, body }])
+  await older.editor.change({ name: 'Pots' })
+  t.has(older.store.settings, { euRules: true, isTaxChosen: true })
+})
+
 t.test('a store with mistakes from an older release still saves, and another server enforces the rules', async t => {
   const log = new FakeRecordLog()
   const first = await start(t, log)

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import t from 'tap'
+import { newStoreSettings } from '../../src/store/settings.ts'
 import '../../../../test/support/build.ts'
 import { loadStorefrontBundles } from '../../src/store/storefront/bundles.ts'
 import { makeStorefrontSources, makeStoreListing, makeVariant, serveStorefront } from '../fixtures/storefront.ts'
@@ -21,6 +22,16 @@ const shirt = makeStoreListing('shirt', {
 const makeListings = (count: number) => Array.from({ length: count }, (_, index) => makeStoreListing(`item-${index}`))
 const readVisibleText = (html: string) => html.replace(/<(script|style).*?<\/\1>/gs, '').replace(/<[^>]*>/g, '')
 const readSchema = (html: string) => JSON.parse(/ld\+json">(.*?)<\/script>/.exec(html)?.[1] ?? '')
+
+t.test("a new dollar store's pages mention neither VAT nor withdrawal", async t => {
+  const sources = makeStorefrontSources([shirt])
+  const delivery = [{ title: 'Mail', countries: ['US'], price: 5 }]
+  Object.assign(sources.store, { currency: 'USD', settings: { ...newStoreSettings, delivery } })
+  const text = readVisibleText((await serveStorefront(t, sources)('/p/shirt')).body)
+
+  t.match(text, 'Shipping to United States from $5.00.')
+  t.notMatch(text, /VAT|withdraw/i)
+})
 
 t.test('a product page has its content, link preview, and structured data', async t => {
   const sources = makeStorefrontSources([shirt])

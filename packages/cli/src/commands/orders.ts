@@ -10,6 +10,7 @@ import {
   type ShopTimeZone,
   sumLineItems,
 } from '@bazaar/contract'
+import { getDisplayZone } from '@bazaar/contract/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { describeHold, writeLabelFiles } from '../orders/labels.ts'
 import { importTracking, readTrackingFile } from '../orders/tracking-import.ts'
@@ -159,7 +160,8 @@ function formatLineItem({ name, quantity, returned }: OrderDetails['lines'][numb
   return returned > 0 ? `${quantity} ${name} (${returned} returned)` : `${quantity} ${name}`
 }
 
-const csvHeader = 'order,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded'.split(',')
+const csvHeader =
+  'order,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded,time zone'.split(',')
 
 /** Formats orders as CSV, with one row per line item or adjustment (such as shipping). */
 export function formatOrdersCsv(orders: readonly OrderDetails[], zone: ShopTimeZone): string {
@@ -169,11 +171,12 @@ export function formatOrdersCsv(orders: readonly OrderDetails[], zone: ShopTimeZ
     const { number, createdAt, state, key = '', reference = '', packed = '' } = order
     const leadingCells = [number, createdAt === null ? '' : formatTime(createdAt), state]
     const trailingCells = [escapeSpreadsheetText(key), escapeSpreadsheetText(reference), String(packed)]
+    const zoneName = createdAt === null ? '' : getDisplayZone(Date.parse(createdAt), zone)
 
     return listItemCells(order).map((itemCells, index) => {
       // The refund appears only in the order's first row, so that the column can be summed.
       const refunded = index === 0 ? (order.refunded ?? '') : ''
-      return [...leadingCells, ...itemCells, ...trailingCells, refunded]
+      return [...leadingCells, ...itemCells, ...trailingCells, refunded, zoneName]
     })
   })
 

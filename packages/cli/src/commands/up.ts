@@ -85,6 +85,7 @@ export const upCommand = defineCommand({
     const productFile = await loadSeedProducts(options.products, {
       overrides: columnOverrides,
       savedMappings: await loadColumnMappings(options.data),
+      currency: options.currency,
       decimals: getCurrencyDecimals(options.currency) ?? undefined,
     })
 

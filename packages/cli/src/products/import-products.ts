@@ -80,6 +80,7 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   const file = await readProductFile(path, {
     overrides: parseColumnOptions(flags.column),
     savedMappings: await loadColumnMappings(shop.dataDirectory),
+    currency: shopInfo.currency,
     decimals: getCurrencyDecimals(shopInfo.currency) ?? undefined,
     includeDrafts: true,
   })

@@ -716,9 +716,9 @@ t.test('the orders CSV has a row per line item and adjustment', async t => {
   } as const
   t.equal(
     formatOrdersCsv([order as never], 'Europe/Berlin'),
-    `\ufefforder,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded\r
-412,2026-12-21 00:30:00,placed,buy,Tux,2,26,52,1,"cart;=1+41;x",'=A1,false,20.79\r
-412,2026-12-21 00:30:00,placed,extra,10 % off,1,-5.2,-5.2,0,"cart;=1+41;x",'=A1,false,\r
+    `\ufefforder,time,state,type,product,quantity,price,total,returned,key,reference,packed,refunded,time zone\r
+412,2026-12-21 00:30:00,placed,buy,Tux,2,26,52,1,"cart;=1+41;x",'=A1,false,20.79,Europe/Berlin\r
+412,2026-12-21 00:30:00,placed,extra,10 % off,1,-5.2,-5.2,0,"cart;=1+41;x",'=A1,false,,Europe/Berlin\r
 `,
   )
 })

@@ -1,3 +1,4 @@
+import { followsEuRules } from '@bazaar/contract/region'
 import { computed, effect, signal, untracked } from '@preact/signals'
 import { apiGet, startPolling } from '../shared/api.ts'
 import type { StorefrontProduct, StoreSettingsResponse } from '../shared/store-types.ts'
@@ -14,6 +15,8 @@ const imagePollIntervalMs = 5 * 60_000
 export const storeInfo = signal<StoreSettingsResponse | null>(null)
 
 export const isTestMode = computed(() => storeInfo.value?.isTest === true && storeInfo.value.state !== 'none')
+
+export const isEuStore = computed(() => storeInfo.value !== null && followsEuRules(storeInfo.value))
 
 /** The storefront's images by SKU, for staff who may not read the listings. */
 const publicImages = signal<ReadonlyMap<string, string>>(new Map())

@@ -11,13 +11,18 @@ export const formatWithUnit = (number: number, singular: string, plural = `${sin
 const currencyFormatters = new Map<string, Intl.NumberFormat>()
 
 /** Returns the formatter for amounts of money. If the shop has no currency, it formats plain numbers. */
-export function getCurrencyFormatter(currency: string): Intl.NumberFormat {
-  const cached = currencyFormatters.get(currency)
+export function getCurrencyFormatter(
+  currency: string,
+  currencyDisplay: 'code' | 'symbol' = 'symbol',
+): Intl.NumberFormat {
+  const key = `${currency} ${currencyDisplay}`
+  const cached = currencyFormatters.get(key)
   if (cached !== undefined) return cached
 
   const twoDecimals = { minimumFractionDigits: 2, maximumFractionDigits: 2 }
-  const formatter = new Intl.NumberFormat(language, currency === '' ? twoDecimals : { style: 'currency', currency })
-  currencyFormatters.set(currency, formatter)
+  const options = currency === '' ? twoDecimals : ({ style: 'currency', currency, currencyDisplay } as const)
+  const formatter = new Intl.NumberFormat(language, options)
+  currencyFormatters.set(key, formatter)
   return formatter
 }
 

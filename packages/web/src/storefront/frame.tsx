@@ -1,3 +1,4 @@
+import { followsEuRules } from '@bazaar/contract/region'
 import type { ComponentChildren } from 'preact'
 import { language, supportedLanguages, t } from '../shared/i18n.ts'
 import { getTaxNote, storefrontInfo, toStoreUrl } from './store-info.ts'
@@ -51,9 +52,11 @@ function StoreFooter({ link }: { link: string }) {
             {policy.title}
           </a>
         ))}
-        <a class="withdraw" href={toStoreUrl('withdraw')}>
-          {t('Withdraw from contract')}
-        </a>
+        {followsEuRules(storefrontInfo.value) && (
+          <a class="withdraw" href={toStoreUrl('withdraw')}>
+            {t('Withdraw from contract')}
+          </a>
+        )}
         {otherLanguages.map(({ code, name }) => (
           <a key={code} href={toStoreUrl(link, { lang: code })} lang={code} hreflang={code}>
             {name}

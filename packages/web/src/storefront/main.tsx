@@ -1,18 +1,21 @@
 /** The browser's entry point. It hydrates the page that the server rendered. */
+
 import type { StorefrontPageData } from '@bazaar/contract'
+import { effect } from '@preact/signals'
 import { hydrate } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
 import { addToStoreCart, cartCount, rememberTitles } from './checkout/cart.ts'
 import { formatItemTitle } from './checkout/cart-items.ts'
+import { listVisitorCountries } from './checkout/cart-totals.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
 import { checkPreviousCheckout } from './checkout/order-data.ts'
 import { findLegacyRedirect } from './legacy-urls.ts'
 import { startStoreClock, watchStock } from './live-data.ts'
 import { StockWatcher } from './live-stock.ts'
 import type { ChosenItem } from './pages/product-page.tsx'
-import { setPageData, toStoreUrl } from './store-info.ts'
+import { setPageData, toStoreUrl, visitorCountries } from './store-info.ts'
 import { Storefront } from './storefront.tsx'
 
 /** How long the other images wait for a page's first ones, which can be large if they have no thumbnails. */
@@ -79,5 +82,8 @@ if (!followLegacyUrl()) {
     document.getElementById('app') as HTMLElement,
   )
   startStoreClock()
+  effect(() => {
+    visitorCountries.value = listVisitorCountries()
+  })
   if (checkoutKind === null) void checkPreviousCheckout(kind === 'home')
 }

@@ -1,4 +1,5 @@
 import type { StorefrontInfo, StorefrontPageData } from '@bazaar/contract'
+import { chooseCurrencyDisplay } from '@bazaar/contract/region'
 import { formatTaxNote } from '@bazaar/contract/tax-note'
 import { computed, signal } from '@preact/signals'
 import { getCurrencyFormatter } from '../shared/format.ts'
@@ -9,6 +10,9 @@ export const storefrontInfo = signal({} as StorefrontInfo)
 
 /** The server's time in ms, or null on the server and during hydration, since a cached page can't know it. */
 export const storeTime = signal<number | null>(null)
+
+/** Where the visitor may live. Empty on the server and during hydration, since a cached page can't know it. */
+export const visitorCountries = signal<readonly (string | null | undefined)[]>([])
 
 let keepsLanguage = false
 
@@ -24,8 +28,10 @@ export const storeState = computed(() => {
   return state === 'soon' && (storeTime.value ?? 0) >= Date.parse(opens ?? '') ? 'open' : state
 })
 
-export const formatStorePrice = (amount: number): string =>
-  getCurrencyFormatter(storefrontInfo.value.currency).format(amount)
+export function formatStorePrice(amount: number): string {
+  const { currency } = storefrontInfo.value
+  return getCurrencyFormatter(currency, chooseCurrencyDisplay(currency, visitorCountries.value)).format(amount)
+}
 
 /** The query that keeps the visitor's choice of language on the next page. */
 export const getLanguageQuery = (): Record<string, string> => (keepsLanguage ? { lang: language } : {})

@@ -1,6 +1,7 @@
 import type { BackupStatus, OrderDetails } from '@bazaar/contract'
+import { formatTaxNote } from '@bazaar/contract/tax-note'
 import { apiGet } from '../../shared/api.ts'
-import { t } from '../../shared/i18n.ts'
+import { language, t } from '../../shared/i18n.ts'
 import type { StoreSettingsResponse } from '../../shared/store-types.ts'
 import { formatDateTime } from '../format.ts'
 import { buildHref } from '../router.ts'
@@ -44,7 +45,8 @@ export function listSetupSteps(store: StoreSettingsResponse, progress: SetupProg
   return [...listContentSteps(store), ...listLaunchSteps(store, progress)]
 }
 
-function listContentSteps({ name, currency, delivery, pages, mail }: StoreSettingsResponse): SetupStep[] {
+function listContentSteps(store: StoreSettingsResponse): SetupStep[] {
+  const { name, currency, delivery, isTaxChosen, pages, mail } = store
   const productCount = products.value.size - remainingSampleProducts.value.length
   const policies = pages.filter(({ text }) => text.trim() !== '')
   const isNamed = name !== '' && currency !== ''
@@ -73,6 +75,15 @@ function listContentSteps({ name, currency, delivery, pages, mail }: StoreSettin
       text: listTitles(delivery) || t('Choose where you ship and what it costs, or offer pickup.'),
       action: t('Set rates'),
       href: buildHref('settings', 'shipping'),
+    },
+    {
+      title: t('Choose how you charge tax'),
+      isDone: isTaxChosen,
+      text: isTaxChosen
+        ? formatTaxNote(store, language) || t('Your store says nothing about tax')
+        : t('Include it in your prices, add it at checkout, or charge none.'),
+      action: t('Set up tax'),
+      href: buildHref('settings', 'taxes'),
     },
     {
       title: t('Add your legal pages'),

@@ -1,5 +1,7 @@
 import type { Sales } from '@bazaar/client'
 import { getHoldReason, isPickup } from '@bazaar/contract/order-status'
+import { callsTaxVat } from '@bazaar/contract/region'
+import { resolveTaxNote } from '@bazaar/contract/tax-note'
 import { apiGet } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
@@ -47,7 +49,6 @@ function describeSales(sales: Sales | null, hasLinks: boolean): Figure[] {
     refunded > 0 && t('{amount} refunded', { amount: formatCurrency(refunded) }),
     chargedBack > 0 && t('{amount} in lost disputes', { amount: formatCurrency(chargedBack) }),
   ]
-  const taxHint = storeInfo.value?.hasVAT && shopInfo.value?.hasStore ? t('Including VAT') : undefined
 
   // A payment and a refund differ only in their sign, which a free order shows as zero.
   const orders = payments.filter(({ kind, amount }) => kind === undefined && amount >= 0)
@@ -58,7 +59,7 @@ function describeSales(sales: Sales | null, hasLinks: boolean): Figure[] {
     {
       label: t('Sales'),
       value: sales === null ? unknown : formatCurrency(charged),
-      hint: deductions.filter(Boolean).join(' · ') || taxHint,
+      hint: deductions.filter(Boolean).join(' · ') || describeTax(),
       href: hasLinks ? buildHref('sales') : undefined,
     },
     {
@@ -68,6 +69,16 @@ function describeSales(sales: Sales | null, hasLinks: boolean): Figure[] {
       href: hasLinks ? buildHref('orders') : undefined,
     },
   ]
+}
+
+/** Sales are what customers paid, so they also include the tax that Stripe added. */
+function describeTax(): string | undefined {
+  const store = storeInfo.value
+  if (store === null || !shopInfo.value?.hasStore) return undefined
+
+  const note = resolveTaxNote({ ...store, taxNote: null })
+  if (note === 'not-charged' || note === 'none') return undefined
+  return note === 'included' && callsTaxVat(store) ? t('Including VAT') : t('Including tax')
 }
 
 /** Counts parcels, as the badge on Ship does. Pickups and orders on hold are named in the hint. */

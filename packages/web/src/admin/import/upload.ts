@@ -14,7 +14,7 @@ import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { getShopDecimals } from '../format.ts'
 import { buildHref, navigate } from '../router.ts'
-import { today, userCan } from '../shop-state.ts'
+import { shopInfo, today, userCan } from '../shop-state.ts'
 import { showToast } from '../ui/toast.tsx'
 
 /** The largest file that is read, as in the CLI. A larger one would exhaust the tab's memory. */
@@ -84,6 +84,7 @@ export function parseUpload({ contents, overrides }: Upload): ParsedUpload {
       overrides,
       savedMappings: savedMappings.peek(),
       today: today.peek(),
+      currency: shopInfo.value?.currency ?? '',
       decimals: getShopDecimals(),
       includeDrafts: true,
     })

@@ -1,5 +1,5 @@
 /** Parses the prices and quantities that users type, and rejects input that could be misread. */
-import { parseAmount } from '@bazaar/products'
+import { getUsualDecimalSeparator, parseAmount } from '@bazaar/products'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { decimalSeparator, formatInteger, formatPlainAmount, getShopDecimals } from '../format.ts'
@@ -21,7 +21,8 @@ export function parsePriceInput(text: string): NumberOrError {
 
   // `parseAmount` finds 1.234 ambiguous, since it could mean 1234. If the currency has three decimals, pass 1.2340.
   const paddedText = decimals === 3 && text.at(-4) === decimalSeparator ? `${text}0` : text
-  const amount = parseAmount(paddedText, decimals === 0 ? decimalSeparator : null)
+  const separator = decimals === 0 ? decimalSeparator : getUsualDecimalSeparator(shopInfo.value?.currency ?? '')
+  const amount = parseAmount(paddedText, separator)
   if (amount === null || (amount.value ?? 0) < 0) {
     return t('“{text}” isn’t a valid price. Enter an amount such as {example}.', {
       text,

@@ -29,6 +29,8 @@ export interface FormValues {
   text: string
   accentColor: string
   manufacturer: string
+  /** `true`, `false`, or '' to follow the currency and the shipping countries. */
+  euRules: string
   paymentMethods: string
   isOpen: boolean
   /** When the store opens, such as `2026-12-24T18:00`, in the browser's time zone. Empty means immediately. */
@@ -39,7 +41,8 @@ export interface FormValues {
   delivery: readonly MethodDraft[]
   /** `inclusive`, `exclusive`, or '' if Stripe Tax is off. */
   stripeTax: string
-  hasVAT: boolean
+  /** Null until the owner has chosen how to charge tax. */
+  hasVAT: boolean | null
   /** A `TaxNote`, or '' to follow the other tax settings. */
   taxNote: string
   taxText: string
@@ -72,6 +75,7 @@ export const settingInfo: Readonly<Record<SettingName, { label: string; section:
   taxText: { label: t('Your wording'), section: 'taxes' },
   promotionCodes: { label: t('Accept discount codes'), section: 'taxes' },
   pages: { label: t('Legal pages'), section: 'legal' },
+  euRules: { label: t('Withdrawal link and EU product details'), section: 'legal' },
   manufacturer: { label: t('Manufacturer'), section: 'legal' },
   publicEmail: { label: t('Email shown in your store'), section: 'legal' },
   eraseAfterMonths: { label: t('Erase customers’ personal data'), section: 'legal' },
@@ -87,6 +91,7 @@ export function toFormValues(store: OwnerSettings): FormValues {
     text,
     accentColor: store.accentColor?.toUpperCase() ?? '',
     manufacturer,
+    euRules: String(store.euRules ?? ''),
     paymentMethods,
     isOpen,
     opens: toLaunchTimeInput(store.opens),
@@ -95,7 +100,7 @@ export function toFormValues(store: OwnerSettings): FormValues {
     maxItemsPerProduct: String(store.maxItemsPerProduct),
     delivery: store.delivery.map(toMethodDraft),
     stripeTax: store.stripeTax ?? '',
-    hasVAT,
+    hasVAT: store.isTaxChosen ? hasVAT : null,
     taxNote: store.taxNote ?? '',
     taxText,
     promotionCodes,
@@ -161,6 +166,7 @@ const parsers: { [Name in SettingName]: Parser<FormValues[Name]> } = {
     return color
   },
   manufacturer: text => text.trim(),
+  euRules: parseEuRules,
   paymentMethods: toSingleLine,
   text: text => text.trim(),
   isOpen: Boolean,
@@ -198,6 +204,10 @@ const parsers: { [Name in SettingName]: Parser<FormValues[Name]> } = {
       return { title: toSingleLine(title), text }
     }),
   eraseAfterMonths: months => (months === '' ? null : Number(months)),
+}
+
+export function parseEuRules(choice: string): boolean | null {
+  return choice === '' ? null : choice === 'true'
 }
 
 function parseEmail(text: string, reportError: ReportError): string | null {

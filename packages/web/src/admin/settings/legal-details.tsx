@@ -1,27 +1,46 @@
+import { followsEuRules } from '@bazaar/contract/region'
 import { t } from '../../shared/i18n.ts'
 import { Field } from '../ui/fields.tsx'
 import { Card } from '../ui/layout.tsx'
-import { TextSetting } from './controls.tsx'
+import { SelectField, TextSetting } from './controls.tsx'
 import { getFormValues, setDraft } from './drafts.ts'
 import { settingInfo } from './form-values.ts'
 import { ImageSetting } from './image-setting.tsx'
 import type { SectionProps } from './store-settings.ts'
 
-export const BusinessDetailsCard = ({ store }: SectionProps) => (
+export const EuRulesCard = ({ store }: SectionProps) => (
+  <Card title={t('Selling in the EU')}>
+    <SelectField
+      label={settingInfo.euRules.label}
+      hint={t('Automatic shows them if you sell in a European currency, or ship to the EU or EEA.')}
+      options={[
+        ['', followsEuRules({ ...store, euRules: null }) ? t('Automatic (shown)') : t('Automatic (hidden)')],
+        ['true', t('Always show')],
+        ['false', t('Never show')],
+      ]}
+      value={getFormValues(store).euRules}
+      onChange={choice => setDraft('euRules', choice)}
+    />
+  </Card>
+)
+
+export const BusinessDetailsCard = ({ store, hasManufacturer }: SectionProps & { hasManufacturer: boolean }) => (
   <Card title={t('Business details')}>
-    <Field
-      label={settingInfo.manufacturer.label}
-      hint={t(
-        'Name, postal address, and email. Shown for every product that doesn’t name its own manufacturer. The EU requires this for goods.',
-      )}
-    >
-      <textarea
-        rows={4}
-        maxLength={500}
-        value={getFormValues(store).manufacturer}
-        onInput={event => setDraft('manufacturer', event.currentTarget.value)}
-      />
-    </Field>
+    {hasManufacturer && (
+      <Field
+        label={settingInfo.manufacturer.label}
+        hint={t(
+          'Name, postal address, and email. Shown for every product that doesn’t name its own manufacturer. The EU requires this for goods.',
+        )}
+      >
+        <textarea
+          rows={4}
+          maxLength={500}
+          value={getFormValues(store).manufacturer}
+          onInput={event => setDraft('manufacturer', event.currentTarget.value)}
+        />
+      </Field>
+    )}
     <TextSetting
       store={store}
       name="publicEmail"

@@ -1,3 +1,4 @@
+import { followsEuRules } from '@bazaar/contract/region'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { Button } from '../ui/button.tsx'
@@ -5,8 +6,8 @@ import { Field, TextField } from '../ui/fields.tsx'
 import { Card, ListRow, Notice } from '../ui/layout.tsx'
 import { SelectField, type SelectOption, withSavedChoice } from './controls.tsx'
 import { fieldErrors, getFormValues, setDraft } from './drafts.ts'
-import { type PolicyDraft, settingInfo } from './form-values.ts'
-import { BusinessDetailsCard, GuaranteeCard } from './legal-details.tsx'
+import { type PolicyDraft, parseEuRules, settingInfo } from './form-values.ts'
+import { BusinessDetailsCard, EuRulesCard, GuaranteeCard } from './legal-details.tsx'
 import type { SectionProps } from './store-settings.ts'
 
 /** The server's limit for legal pages. */
@@ -21,7 +22,7 @@ const disputeMonths = 4
 const eraseMonthChoices = [3, 6, 12, 24, 36]
 
 /** `pattern` recognizes other common titles of such a page. */
-const suggestedPages = [
+const commonPages = [
   {
     title: t('Legal notice'),
     pattern: /legal|imprint|impressum/i,
@@ -46,26 +47,44 @@ const suggestedPages = [
       'Say which data you store and for how long, who receives it (Stripe, your carrier, your email provider), and how to have it erased.',
     ),
   },
-  {
-    title: t('Returns and withdrawal'),
-    pattern: /return|refund|withdraw|widerruf|rückgabe/i,
-    hint: t('In the EU, consumers can withdraw within 14 days.'),
-    contents: t(
-      'Say how long customers have to withdraw, how to do it, where to send returns, who pays for that, and when you refund.',
-    ),
-  },
 ]
 
-export const LegalSection = ({ store }: SectionProps) => (
-  <>
-    <PagesCard pages={getFormValues(store).pages} />
-    <BusinessDetailsCard store={store} />
-    <GuaranteeCard store={store} />
-    <ErasureCard store={store} />
-  </>
-)
+type SuggestedPage = (typeof commonPages)[number]
 
-function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
+const returnsPage: SuggestedPage = {
+  title: t('Return policy'),
+  pattern: /return|refund|withdraw|widerruf|rückgabe/i,
+  hint: t('Whether you take items back, and how.'),
+  contents: t(
+    'Say how long customers have to return items, where to send them, who pays for that, and when you refund.',
+  ),
+}
+
+const withdrawalPage: SuggestedPage = {
+  title: t('Returns and withdrawal'),
+  pattern: returnsPage.pattern,
+  hint: t('In the EU, consumers can withdraw within 14 days.'),
+  contents: t(
+    'Say how long customers have to withdraw, how to do it, where to send returns, who pays for that, and when you refund.',
+  ),
+}
+
+export function LegalSection({ store }: SectionProps) {
+  const { pages, euRules } = getFormValues(store)
+  const isEu = followsEuRules({ ...store, euRules: parseEuRules(euRules) })
+
+  return (
+    <>
+      <PagesCard pages={pages} suggestedPages={[...commonPages, isEu ? withdrawalPage : returnsPage]} />
+      <EuRulesCard store={store} />
+      <BusinessDetailsCard store={store} hasManufacturer={isEu || store.manufacturer !== ''} />
+      {(isEu || store.guarantee !== null) && <GuaranteeCard store={store} />}
+      <ErasureCard store={store} />
+    </>
+  )
+}
+
+function PagesCard({ pages, suggestedPages }: { pages: readonly PolicyDraft[]; suggestedPages: SuggestedPage[] }) {
   const [openIndex, setOpenIndex] = useState<number | null>(null)
   const isFull = pages.length >= maxPages
   const missingPages = suggestedPages.filter(
@@ -106,6 +125,7 @@ function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
       <PageEditor
         key={index}
         page={page}
+        suggestion={suggestedPages.find(candidate => isSuggestedPage(candidate, page.title))}
         errors={errors}
         onChange={change}
         onRemove={() => remove(index)}
@@ -138,15 +158,15 @@ function PagesCard({ pages }: { pages: readonly PolicyDraft[] }) {
 
 interface PageEditorProps {
   page: PolicyDraft
+  suggestion: SuggestedPage | undefined
   errors: Record<keyof PolicyDraft, string | undefined>
   onChange: (page: PolicyDraft) => void
   onRemove: () => void
   onDone: () => void
 }
 
-function PageEditor({ page, errors, onChange, onRemove, onDone }: PageEditorProps) {
+function PageEditor({ page, suggestion, errors, onChange, onRemove, onDone }: PageEditorProps) {
   const editorRef = useRef<HTMLDivElement>(null)
-  const suggestion = suggestedPages.find(candidate => isSuggestedPage(candidate, page.title))
 
   // The button that opened the editor is gone, so the focus would be lost.
   useEffect(() => editorRef.current?.querySelector<HTMLElement>(page.title ? 'textarea' : 'input')?.focus(), [])
@@ -204,6 +224,6 @@ function ErasureCard({ store }: SectionProps) {
   )
 }
 
-function isSuggestedPage(suggestion: (typeof suggestedPages)[number], title: string): boolean {
+function isSuggestedPage(suggestion: SuggestedPage, title: string): boolean {
   return title === suggestion.title || suggestion.pattern.test(title)
 }

@@ -3,9 +3,9 @@ import { language, t } from '../../shared/i18n.ts'
 import { ButtonLink } from '../ui/button.tsx'
 import { Toggle } from '../ui/fields.tsx'
 import { Card, ListRow, Notice } from '../ui/layout.tsx'
-import { SelectField, TextSetting } from './controls.tsx'
+import { SelectField, type SelectOption, TextSetting } from './controls.tsx'
 import { fieldErrors, getFormValues, setDraft } from './drafts.ts'
-import { settingInfo } from './form-values.ts'
+import { parseEuRules, settingInfo } from './form-values.ts'
 import type { SectionProps } from './store-settings.ts'
 
 /** One choice covers two settings: `stripeTax`, and `hasVAT` for stores that don't use Stripe Tax. */
@@ -32,7 +32,8 @@ type TaxChoice = keyof typeof taxChoices
 
 export function TaxesSection({ store }: SectionProps) {
   const { stripeTax, hasVAT, promotionCodes } = getFormValues(store)
-  const choice = (stripeTax || (hasVAT ? 'included' : 'none')) as TaxChoice
+  const choice = (stripeTax || (hasVAT === null ? '' : hasVAT ? 'included' : 'none')) as TaxChoice | ''
+  const options = Object.entries(taxChoices).map(([value, { label }]): SelectOption => [value, label])
   const dashboardUrl = `https://dashboard.stripe.com/${store.isTest ? 'test/' : ''}`
 
   const choose = (newChoice: string) => {
@@ -46,9 +47,9 @@ export function TaxesSection({ store }: SectionProps) {
       <Card title={t('Taxes')}>
         <SelectField
           label={settingInfo.stripeTax.label}
-          hint={taxChoices[choice].hint}
+          hint={choice && taxChoices[choice].hint}
           error={fieldErrors.value.stripeTax}
-          options={Object.entries(taxChoices).map(([value, { label }]) => [value, label])}
+          options={choice === '' ? [['', t('Choose how you charge tax')], ...options] : options}
           value={choice}
           onChange={choose}
         />
@@ -83,9 +84,9 @@ export function TaxesSection({ store }: SectionProps) {
 
 const wordingLabels: Readonly<Record<TaxNote | '', string>> = {
   '': t('Match the tax setting'),
-  included: t('Prices include VAT'),
+  included: t('Prices include tax'),
   excluded: t('Prices don’t include tax'),
-  'not-charged': t('No VAT is charged'),
+  'not-charged': t('No tax is charged'),
   'small-business-de': t('German small business (§ 19 UStG)'),
   custom: t('My own wording'),
   none: t('Say nothing about tax'),
@@ -93,7 +94,14 @@ const wordingLabels: Readonly<Record<TaxNote | '', string>> = {
 
 function TaxWording({ store }: SectionProps) {
   const values = getFormValues(store)
-  const settings = { ...values, taxNote: values.taxNote || null, stripeTax: values.stripeTax || null } as TaxSettings
+  const settings = {
+    ...values,
+    taxNote: values.taxNote || null,
+    stripeTax: values.stripeTax || null,
+    hasVAT: values.hasVAT ?? store.hasVAT,
+    isTaxChosen: values.hasVAT !== null,
+    euRules: parseEuRules(values.euRules),
+  } as TaxSettings
   const sentence = formatTaxNote(settings, language)
 
   return (
@@ -125,5 +133,6 @@ function contradictsTaxSetting(settings: TaxSettings): boolean {
   if (taxNote === null || taxNote === 'custom' || taxNote === 'none') return false
 
   const meaning = taxNote === 'small-business-de' ? 'not-charged' : taxNote
-  return meaning !== resolveTaxNote({ ...settings, taxNote: null })
+  const expected = resolveTaxNote({ ...settings, taxNote: null })
+  return meaning !== (expected === 'none' ? 'not-charged' : expected)
 }

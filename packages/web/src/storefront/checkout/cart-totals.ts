@@ -24,6 +24,9 @@ export const shippingCountries = computed(() => {
 
 export const cartCountry = computed(() => cart.value.country ?? guessCountry())
 
+/** The country that the visitor chose for shipping, and that of their browser's first language. */
+export const listVisitorCountries = () => [cart.value.country, navigator.languages.flatMap(listRegions)[0]]
+
 function guessCountry(): string {
   const regions = navigator.languages.flatMap(listRegions)
 

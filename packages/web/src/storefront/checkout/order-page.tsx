@@ -1,3 +1,4 @@
+import { followsEuRules } from '@bazaar/contract/region'
 import { useEffect } from 'preact/hooks'
 import { isServerUnresponsive } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -50,7 +51,7 @@ export function BuyerOrderPage() {
             )
           })}
           {state !== 'ended' && <OrderDelivery order={order} />}
-          <OrderHelp canWithdraw={isActive && !isWhollyWithdrawn(order)} />
+          <OrderHelp canWithdraw={followsEuRules(storefrontInfo.value) && isActive && !isWhollyWithdrawn(order)} />
         </div>
         <OrderSummary order={order} />
       </div>

@@ -1,11 +1,12 @@
 import type { CartItem, ProductContent, ProductPageVariant } from '@bazaar/contract'
+import { followsEuRules } from '@bazaar/contract/region'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useLiveVariants } from '../live-stock.ts'
 import { RichText } from '../rich-text.tsx'
 import { formatPriceFrom, isOutOfStock, StockLine } from '../stock-text.tsx'
-import { getLanguageQuery, getTaxNote, storeState, toStoreUrl } from '../store-info.ts'
+import { getLanguageQuery, getTaxNote, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
 import { StoreStatus } from '../store-status.tsx'
 import { Gallery } from './gallery.tsx'
 import {
@@ -127,17 +128,22 @@ function describeObstacle({ options, selection }: ProductContent, matches: AddTo
 
 function ProductDetails({ product: { delivery, manufacturer, safety } }: { product: ProductContent }) {
   const safetyText = [manufacturer, safety].filter(Boolean).join('\n')
+  const shippingNote = getShippingNote(delivery)
+  const canWithdraw = followsEuRules(storefrontInfo.value)
   const renderWithdrawalLink = (words: ComponentChildren) => <a href={toStoreUrl('withdraw')}>{words}</a>
 
   return (
     <div>
-      <details>
-        <summary>{t('Shipping and returns')}</summary>
-        <p>
-          {getShippingNote(delivery)}{' '}
-          {t('If you have a right of withdrawal, you can <a>withdraw online</a>.', { a: renderWithdrawalLink })}
-        </p>
-      </details>
+      {(canWithdraw || shippingNote !== '') && (
+        <details>
+          <summary>{canWithdraw ? t('Shipping and returns') : t('Shipping')}</summary>
+          <p>
+            {shippingNote}{' '}
+            {canWithdraw &&
+              t('If you have a right of withdrawal, you can <a>withdraw online</a>.', { a: renderWithdrawalLink })}
+          </p>
+        </details>
+      )}
       {safetyText !== '' && (
         <details open>
           <summary>{t('Manufacturer and safety')}</summary>

@@ -14,7 +14,7 @@ export function InventoryCard(editor: EditorProps) {
   const hints = {
     stock: describeStockTotals(form),
     sku: t('Optional. Used for imports and scanning.'),
-    limit: t('Per customer. Leave blank for no limit.'),
+    limit: t('Per online order. Leave blank for no limit.'),
   }
 
   return (

@@ -5,6 +5,7 @@ import { useAction } from '../../../shared/ui/hooks.ts'
 import { formatPlainAmount } from '../../format.ts'
 import { buildHref, newProductId, replaceRoute, route } from '../../router.ts'
 import { areProductsLoaded, pollOnHandStock, products, shopInfo } from '../../shop-state.ts'
+import { isEuStore } from '../../store-info.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
 import { SaveBar } from '../../ui/fields.tsx'
 import { getErrorMessages } from '../../ui/form.tsx'
@@ -120,7 +121,7 @@ function EditorForm(props: EditorFormProps) {
           <div class="stack">
             <PublishingCard {...editor} link={hasStore ? listing?.link : undefined} />
             <ShippingCard {...editor} />
-            <ManufacturerCard {...editor} />
+            {(isEuStore.value || Boolean(listing?.manufacturer || listing?.safety)) && <ManufacturerCard {...editor} />}
             {listing && !isArchived && <ProductActions form={editor.form} isDirty={isDirty} />}
           </div>
         </fieldset>

@@ -35,7 +35,7 @@ export function VariantMatrix(props: VariantMatrixProps) {
     stock: describeStockTotals(form),
     price: t('Leave a price blank to use the product’s price.'),
     sku: t('Optional. Used for imports and scanning.'),
-    limit: t('How many of each variant a customer can buy. Leave blank for no limit.'),
+    limit: t('How many of each variant one online order can have. Leave blank for no limit.'),
     manage: props.listing ? '' : t('To split a variant off into its own product, save your changes first.'),
   }
 

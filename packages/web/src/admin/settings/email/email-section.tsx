@@ -5,6 +5,7 @@ import { language, t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
 import { alerts, refreshAlerts } from '../../alerts.ts'
 import { buildHref } from '../../router.ts'
+import { isEuStore } from '../../store-info.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { ErrorAlert, getErrorMessages } from '../../ui/form.tsx'
@@ -130,11 +131,12 @@ const buyerEmails: Readonly<Record<EmailKind, { title: string; hint: string }>> 
 
 function BuyerEmailsCard() {
   const [previewKind, setPreviewKind] = useState<EmailKind | null>(null)
+  const emails = Object.entries(buyerEmails).filter(([kind]) => kind !== 'withdrawal' || isEuStore.value)
 
   return (
     <>
       <Card isList title={t('Emails to customers')}>
-        {Object.entries(buyerEmails).map(([kind, { title, hint }]) => (
+        {emails.map(([kind, { title, hint }]) => (
           <ListRow key={kind} title={title} hint={hint}>
             <Button
               variant="link"
