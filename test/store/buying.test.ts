@@ -206,6 +206,55 @@ t.test('when two customers want the last unit, one pays and the other continues 
   t.same(posterOrders.map(({ state }) => state).sort(), ['cancelled', 'placed'])
 })
 
+t.test('a customer isn’t locked out by their own reservation, and emptying the cart releases it', async t => {
+  await putProduct('vase', 'Vase', 80, 1)
+  const readVase = async () => (await store.requestAsBuyer('GET', '/page/cart?name=vase')).data[0]
+  const page = await openCart(t, 'vase')
+  const { id } = await checkOut(page)
+  await waitFor('the reserved unit to show', async () => (await readVase()).inCarts === 1)
+
+  await page.goto(`${store.url}/p/vase`)
+  await page.getByText('Only 1 left').waitFor()
+
+  await page.goto(`${store.url}/cart`)
+  await getButton(page, 'Remove Vase').click()
+  await waitFor('the vase to be released', async () => (await readVase()).available === 1)
+  t.equal(stripe.get(id).status, 'expired')
+
+  await addByLink(page, 'vase')
+  const paid = await checkOut(page)
+  await pay(page)
+  t.match(await store.requestAsBuyer('DELETE', `/page/checkout/${paid.id}`), { error: { reason: 'ALREADY_PAID' } })
+})
+
+t.test('a product with a launch time counts down, and its extra shipping is charged', async t => {
+  await putProduct('BOWL', 'Bowl', 60, 5)
+  const opensAt = Date.now() + 3_600_000
+  const { id } = await createListing('BOWL', { title: 'Bowl', opens: new Date(opensAt), extraShipping: 7.5 })
+  await t.rejects(store.requestOrThrow('PUT', `/listings/${id}`, { extraShipping: 0.001 }), /at most 2 decimals/)
+
+  const page = await openCart(t, 'BOWL&quantity=2')
+  await waitForAlert(page, '“Bowl” goes on sale')
+  t.ok(await getButton(page, 'Order and pay').isDisabled())
+
+  await page.goto(`${store.url}/p/${id}`)
+  await page
+    .getByRole('timer')
+    .getByText(/^\d+:\d\d/)
+    .waitFor()
+  t.ok(await getButton(page, 'Coming soon').isDisabled())
+  t.match(await page.locator('.buy').textContent(), 'Shipping from €12.40.')
+
+  // The page opens by its own clock, without a response from the server.
+  await page.evaluate(`Object.defineProperty(document, 'hidden', { value: true })`)
+  await page.evaluate('{ const { now } = Date; Date.now = () => now() + 7_200_000 }')
+  await getButton(page, 'Add to cart').waitFor()
+
+  await store.requestOrThrow('PUT', `/listings/${id}`, { opens: null })
+  await page.goto(`${store.url}/cart`)
+  t.equal((await checkOut(page, 'Order and pay €141.40')).amount_total, 14_140)
+})
+
 t.test('a link from another website adds its product once, or says why it can’t', async t => {
   const page = await openCart(t, 'Night+Trains&quantity=2')
   await page.reload()

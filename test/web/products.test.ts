@@ -313,6 +313,27 @@ t.test("a product's images are added, reordered and removed, by keyboard too", a
   t.strictSame(await getWidths('CAFE'), [40, 30, 800])
 })
 
+t.test('a launch time and extra shipping are checked, saved, and cleared', async t => {
+  await store.requestOrThrow('PUT', '/products/BOWL', { price: 60, quantity: 1 })
+  await openEditor('BOWL')
+  await page.getByLabel('Launch time').fill('2020-12-24T18:00')
+  await getField('Extra shipping').fill('heavy')
+  await click('Save')
+  await page.getByText('Choose a time in the future').waitFor()
+  await page.getByText('“heavy” isn’t a valid price.').waitFor()
+
+  await page.getByLabel('Launch time').fill('2099-12-24T18:00')
+  await getField('Extra shipping').fill('7.50')
+  await save()
+  const opens = await page.evaluate(`new Date('2099-12-24T18:00').toISOString()`)
+  t.has(await getListing('BOWL'), { opens, extraShipping: 7.5 })
+
+  await page.getByLabel('Launch time').fill('')
+  await getField('Extra shipping').fill('')
+  await save()
+  t.has(await getListing('BOWL'), { opens: null, extraShipping: 0 })
+})
+
 t.test('the browser logged no errors', async t => {
   t.same(browserErrors, [])
 })

@@ -39,6 +39,25 @@ function withSizes(title: string, ...sizes: string[]): ListingChange {
 const shirts = { S: 'Shirt, S', M: 'Shirt, M', L: 'Shirt, L' }
 const listPacks = (log: FakeRecordLog) => [...log.records.keys()].filter(path => path.includes('listing-texts'))
 
+t.test('a launch time and extra shipping reach every server, and a split keeps the launch time', async t => {
+  const { start } = createShop(t, shirts)
+  const { listings } = await start()
+  const terms = { opens: '2099-12-24T17:00:00.000Z', extraShipping: 7.5 }
+  const change = { ...withSizes('Shirt', 'S', 'M'), ...terms, opens: '2099-12-24T18:00+01:00' }
+  const { id } = await listings.editor.create(change)
+
+  t.has(await listings.editor.update(id, { safety: 'Keep dry' }), terms)
+  t.has((await start()).listings.findBySku('M'), terms)
+  await t.rejects(listings.editor.update(id, { opens: '2099-12-24T18:00' }), /opens must be a time such as/)
+
+  const split = await listings.editor.create({ title: 'Small', variants: [{ name: 'S', values: [] }] })
+  t.equal(split.opens, terms.opens)
+
+  const before = await listings.get(id)
+  t.has(await listings.editor.update(id, { opens: null, extraShipping: 0 }), { opens: null, extraShipping: 0 })
+  t.not((await listings.get(id))?.revision, before?.revision, 'a waiting page learns of the change')
+})
+
 t.test('a product is a listing of its own, with an id that never changes', async t => {
   const names = ['mug', 'Mug', 'A B', 'a-b', 'レコード', 'Пластинка', 'constructor', '__proto__']
   const { log, catalog, start } = createShop(t, shirts)

@@ -1,7 +1,7 @@
 // The storefront and the checkout share these rules, so that the buyer is charged what the cart showed.
 
 import type { ListingDelivery } from './listing.ts'
-import { calculateShippingPrice } from './money.ts'
+import { calculateShippingPrice, sumAmounts, sumLineItems } from './money.ts'
 import { expandCountries } from './shipping-rules.ts'
 import type { ShippingMethod } from './store-settings.ts'
 
@@ -11,6 +11,8 @@ export const maxCartLookupItems = 25
 export interface DeliveryLine {
   readonly quantity: number
   readonly delivery: ListingDelivery
+  /** Per unit. */
+  readonly extraShipping?: number
 }
 
 /** A shipping method with its price for one cart. It's a pickup if it has no countries. */
@@ -40,11 +42,16 @@ export function listDeliveryOptions(
   if (need === 'none') return []
 
   const itemCount = lines.reduce((sum, { quantity, delivery }) => (delivery === 'none' ? sum : sum + quantity), 0)
+  const extraShipping = sumLineItems(
+    lines.map(line => ({ ...line, price: line.extraShipping ?? 0 })),
+    ({ quantity, delivery }) => (delivery === 'ship' ? quantity : 0),
+  )
+
   const options = methods.map((method, index) => ({
     ...method,
     index,
     countries: expandCountries(method.countries),
-    price: calculateShippingPrice(method, itemCount),
+    price: sumAmounts([calculateShippingPrice(method, itemCount), isPickupMethod(method) ? 0 : extraShipping]),
   }))
 
   if (need === 'pickup') return options.some(isPickupMethod) ? options.filter(isPickupMethod) : [fallbackPickup]

@@ -39,9 +39,7 @@ export const listingsPerPage = 24
 export const maxStockPollItems = 100
 
 interface ListingFieldRule {
-  /** In characters. */
-  readonly max: number
-  readonly default: string
+  readonly default: string | number | null
   /** The header in an exported spreadsheet. */
   readonly column: string
   /** Other headers that an import recognizes, in lowercase and without spaces or accents. */
@@ -52,11 +50,13 @@ interface ListingFieldRule {
   readonly description?: string
 }
 
-/**
- * The plain fields of a listing, in the order of their JSON members and columns. The API, the stored listing, imports,
- * exports, and the editor's form all follow this table.
- */
-export const listingFieldRules = {
+interface ListingTextRule extends ListingFieldRule {
+  /** In characters. */
+  readonly max: number
+}
+
+/** The fields that hold free text. They are stored apart from the listing, and only its page reads them. */
+const listingTextRules = {
   manufacturer: {
     max: 2000,
     default: '',
@@ -73,10 +73,33 @@ export const listingFieldRules = {
       'safetyinformation warnings sicherheitshinweise warnhinweise securite avertissements seguridad advertencias sicurezza avvertenze veiligheid waarschuwingen seguranca',
     changeSummary: 'new safety information',
   },
+} satisfies Record<string, ListingTextRule>
+
+/**
+ * The plain fields of a listing, in the order of their JSON members and columns. The API, the stored listing, imports,
+ * exports, and the editor's form all follow this table.
+ */
+export const listingFieldRules = {
+  ...listingTextRules,
+  opens: {
+    default: null as string | null,
+    column: 'launch time',
+    otherColumns: 'opens verkaufsstart',
+    changeSummary: 'new launch times',
+    description: "The listing is visible before this time, but can't be checked out.",
+  },
+  extraShipping: {
+    default: 0,
+    column: 'extra shipping',
+    otherColumns: 'versandaufschlag',
+    changeSummary: 'new extra shipping',
+    description: 'An amount per unit that is added to any shipping method, but not to pickup.',
+  },
 } satisfies Record<string, ListingFieldRule>
 
+export type ListingTextName = keyof typeof listingTextRules
 export type ListingFieldName = keyof typeof listingFieldRules
-export type ListingFieldValues = Record<ListingFieldName, string>
+export type ListingFieldValues = { [Name in ListingFieldName]: (typeof listingFieldRules)[Name]['default'] }
 
 export const listingFieldNames = Object.keys(listingFieldRules) as ListingFieldName[]
 
@@ -88,9 +111,18 @@ export function mapListingFields<Value>(
   return Object.fromEntries(entries)
 }
 
+/** Like `mapListingFields`, for only the texts. */
+export function mapListingTexts<Value>(
+  getValue: (name: ListingTextName, rule: ListingTextRule) => Value,
+): Record<ListingTextName, Value> {
+  const names = Object.keys(listingTextRules) as ListingTextName[]
+  const entries = names.map(name => [name, getValue(name, listingTextRules[name])])
+  return Object.fromEntries(entries) as Record<ListingTextName, Value>
+}
+
 /** Returns only the fields of `source`, with defaults for the missing ones. */
 export function pickListingFields(source: Partial<ListingFieldValues>): ListingFieldValues {
-  return mapListingFields((name, rule) => source[name] ?? rule.default)
+  return mapListingFields((name, rule) => source[name] ?? rule.default) as ListingFieldValues
 }
 
 export const listingIdPattern = '^[a-z0-9]+(-[a-z0-9]+)*$'

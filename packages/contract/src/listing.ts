@@ -1,9 +1,10 @@
 import Type, { type Static } from 'typebox'
-import { Name, strictObject } from './api.ts'
+import { Name, Price, strictObject } from './api.ts'
 import { ListingImage } from './image.ts'
 import {
+  listingFieldRules,
   listingIdPattern,
-  mapListingFields,
+  mapListingTexts,
   maxListingDescriptionLength,
   maxListingIdLength,
   maxListingImages,
@@ -71,7 +72,9 @@ export const Listing = Type.Object({
   options: Type.Array(ListingOption),
   variants: Type.Array(ListingVariant),
   images: Type.Array(ListingImage),
-  ...mapListingFields((_name, { description }) => Type.String(description ? { description } : {})),
+  ...mapListingTexts((_name, { description }) => Type.String(description ? { description } : {})),
+  opens: Type.Union([Type.String(), Type.Null()], { description: listingFieldRules.opens.description }),
+  extraShipping: Type.Number({ description: listingFieldRules.extraShipping.description }),
   imageSources: Type.Record(Type.String(), Type.String(), {
     description: "For imports: each downloaded image's id by a hash of its URL, so that it isn't downloaded again.",
   }),
@@ -92,7 +95,9 @@ const changeMembers = {
   options: Type.Optional(Type.Array(ListingOption, { maxItems: maxListingOptions })),
   variants: Type.Optional(Type.Array(ListingVariant, { minItems: 1, maxItems: maxListingVariants })),
   images: Type.Optional(Type.Array(ImageReference, { maxItems: maxListingImages })),
-  ...mapListingFields((_name, { max }) => Type.Optional(longText(max))),
+  ...mapListingTexts((_name, { max }) => Type.Optional(longText(max))),
+  opens: Type.Optional(Type.Union([Type.String(), Type.Null()])),
+  extraShipping: Type.Optional(Price),
   imageSources: Type.Optional(ImageSources),
 }
 

@@ -75,6 +75,9 @@ export interface CartItem {
   readonly link: string
   readonly image: ListingImage | null
   readonly delivery: ListingDelivery
+  readonly extraShipping: number
+  /** The listing's launch time, if that is still to come. */
+  readonly opens: string | null
   readonly price: number
   readonly available: number
   /** The units that are reserved for checkouts that aren't paid yet. */

@@ -28,7 +28,9 @@ export const StockPoll = Type.Object({
   products: Type.Array(SkuStockOrNull),
   variants: Type.Union([
     Type.Object({
-      revision: Type.String({ description: 'Changes when variants are added, removed, or reordered.' }),
+      revision: Type.String({
+        description: 'Changes when variants are added, removed, or reordered, and with `opens`.',
+      }),
       stock: Type.Array(SkuStockOrNull),
     }),
     Type.Null(),
@@ -50,6 +52,7 @@ export interface ListingTile extends ListingStock {
   readonly title: string
   readonly image: ListingImage | null
   readonly variantCount: number
+  readonly opens: string | null
 }
 
 export interface StoreVariant {

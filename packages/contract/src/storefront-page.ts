@@ -41,6 +41,7 @@ export interface ProductTile extends StorefrontLink, StockLevel {
   readonly id: string
   readonly image: ListingImage | null
   readonly maxPrice: number
+  readonly opens: string | null
 }
 
 export interface BrowseContent {

@@ -27,4 +27,6 @@ export const fieldLabels = {
   delivery: phrase('delivery'),
   manufacturer: phrase('manufacturer'),
   safety: phrase('safety information'),
+  opens: phrase('launch time'),
+  extraShipping: phrase('extra shipping'),
 }

@@ -91,7 +91,8 @@ function validateOrThrow(
     const product = validProducts.get(index)
     return product === undefined ? [] : { ...row, product }
   })
-  const { listings, notes: remarks } = table === null ? { listings: [], notes: [] } : readListings(table, validRows)
+  const { listings, notes: remarks } =
+    table === null ? { listings: [], notes: [] } : readListings(table, validRows, decimals)
   if (errors.length === 0)
     return { products, listings, notes: formatImportNotes([...notes, ...skippedDrafts, ...remarks]) }
 

@@ -15,6 +15,8 @@ const details = {
   position: 0,
   manufacturer: '',
   safety: '',
+  opens: null,
+  extraShipping: 0,
 } as const
 
 const tee: ShopListing = {
@@ -62,6 +64,15 @@ t.test('rows without options change the details of a listing, but not its varian
     },
     { id: 'mug', isNew: false, title: 'Big mug', category: 'Kitchen', options: [], variants: mug.variants },
   ])
+})
+
+t.test('a launch time that can’t be read keeps the product from going on sale', async t => {
+  const planMug = async (cells: string) =>
+    (await plan(`SKU,Price,Launch time,Extra shipping\nMUG,9,${cells}\n`)).listings[0]
+
+  t.has(await planMug('2030-12-24T18:00+01:00,$7.50'), { opens: '2030-12-24T17:00:00.000Z', extraShipping: 7.5 })
+  for (const time of ['Friday', '2030-12-24 18:00', '12-24-2030']) t.has(await planMug(`${time},`), { isDraft: true })
+  for (const amount of ['-1', 'heavy', '0.001']) t.equal(await planMug(`,${amount}`), undefined)
 })
 
 t.test('a file with only a new variant adds it to the listing', async t => {

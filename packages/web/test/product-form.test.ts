@@ -33,6 +33,8 @@ const listing: Listing = {
   images: [],
   manufacturer: '',
   safety: '',
+  opens: null,
+  extraShipping: 0,
   imageSources: {},
   version: 1,
 }

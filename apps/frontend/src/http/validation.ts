@@ -1,4 +1,5 @@
 import { BazaarError, isDateOrTimestamp } from '@bazaar/contract'
+import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/launch-time'
 
 /** How much of an invalid value an error message quotes. */
 const maxExcerptLength = 80
@@ -18,6 +19,14 @@ export function parseOrderNumberParam(text: string): number {
 export function validatePriceDecimals(price: number, decimals: number, field = 'price'): void {
   if (Number(price.toFixed(decimals)) === price) return
   throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${price}`)
+}
+
+/** Returns the `opens` of a store or a listing in UTC. */
+export function requireLaunchTime(text: string): string {
+  const time = parseLaunchTime(text)
+  if (time !== null) return time
+
+  throw new BazaarError('INVALID', `opens must be a time such as ${exampleLaunchTime}, got ${quoteExcerpt(text)}`)
 }
 
 /** Validates `from` and `to` as dates or timestamps. A missing parameter is also missing from the result. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { BazaarError, CoalescedCall, type MailAccount, recordPaths, rethrowUnexpected } from '@bazaar/contract'
+import { isBeforeLaunch } from '@bazaar/contract/launch-time'
 import type { SharedState } from '../records/shared-state.ts'
 import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts'
 import type { LegacyImport } from './legacy/file-import.ts'
@@ -85,7 +86,7 @@ export class OnlineStore {
     const { isOpen, opens } = this.settings
     if (!this.exists) return 'none'
     if (this.stripe === null || !isOpen || this.isPaused) return 'closed'
-    if (opens !== null && Date.parse(opens) > Date.now()) return 'soon'
+    if (isBeforeLaunch(opens, Date.now())) return 'soon'
 
     return this.#deps.health.isDown ? 'down' : 'open'
   }

@@ -41,8 +41,8 @@ export async function applyImport(plan: Changes, target: ImportTarget, options: 
 
   const shopListingsById = new Map(shopListings.map(listing => [listing.id, listing]))
   const updates = plan.listings.map(listing => toListingUpdate(listing, shopListingsById.get(listing.id)))
-  const drafts = updates.filter(({ isDraft }) => isDraft)
-  const others = updates.filter(({ isDraft }) => !isDraft)
+  const withheld = updates.filter(({ isDraft, opens }) => isDraft || opens)
+  const others = updates.filter(({ isDraft, opens }) => !isDraft && !opens)
 
   const saveListings = (listings: typeof updates, onBatch: (done: number) => void = () => {}) =>
     saveInBatches(target, listings, {
@@ -53,9 +53,9 @@ export async function applyImport(plan: Changes, target: ImportTarget, options: 
       onProgress: onBatch,
     })
 
-  // Drafts are saved before their SKUs, because the storefront shows any SKU that no listing contains.
-  const rejectedDrafts = await saveListings(drafts)
-  const hiddenNames = new Set([...rejectedDrafts.keys()].flatMap(({ variants }) => variants.map(({ name }) => name)))
+  // Drafts and launch times are saved before their SKUs, because the store sells any SKU that no listing contains.
+  const rejectedWithheld = await saveListings(withheld)
+  const hiddenNames = new Set([...rejectedWithheld.keys()].flatMap(({ variants }) => variants.map(({ name }) => name)))
   const changes = plan.changes.filter(({ name }) => !hiddenNames.has(name))
 
   const rejectedProducts = await saveInBatches(target, changes, {
@@ -69,7 +69,7 @@ export async function applyImport(plan: Changes, target: ImportTarget, options: 
   const rejectedOthers = await saveListings(others, done =>
     onProgress({ step: 'listings', done, total: others.length }),
   )
-  const rejectedListings = new Map([...rejectedDrafts, ...rejectedOthers])
+  const rejectedListings = new Map([...rejectedWithheld, ...rejectedOthers])
 
   const stockRejections = await applyCountsAndRemovals(plan, target, onProgress)
 
@@ -81,7 +81,7 @@ export async function applyImport(plan: Changes, target: ImportTarget, options: 
   })
 
   const skipped = plan.changes.filter(({ name }) => hiddenNames.has(name))
-  const skipMessages = skipped.map(({ name }) => `${quoteValue(name)}: skipped, because its draft wasn't saved`)
+  const skipMessages = skipped.map(({ name }) => `${quoteValue(name)}: skipped, because its listing wasn't saved`)
   const rejections = [...rejectedProducts.values(), ...rejectedListings.values(), ...skipMessages, ...stockRejections]
   return { rejections, ...imageResults }
 }

@@ -67,6 +67,11 @@ function getListingCells({ listing, variants, imageUrls }: ExportGroup): ExportR
     return rowOrder.join('\n') === values.join('\n') ? '' : toCell(values.join('\n'))
   })
 
+  const fieldCells = listingFieldNames.map(name => {
+    const value = listing[name] || ''
+    return [listingFieldRules[name].column, typeof value === 'string' ? toCell(value) : value]
+  })
+
   return {
     'listing title': hasOwnTitle ? toCell(listing.title) : '',
     'description (Markdown)': escapeSpreadsheetText(listing.description.trim()),
@@ -80,6 +85,6 @@ function getListingCells({ listing, variants, imageUrls }: ExportGroup): ExportR
     ),
     ...numberCells('option # order', orders),
     'image URLs': imageUrls.join(' '),
-    ...Object.fromEntries(listingFieldNames.map(name => [listingFieldRules[name].column, toCell(listing[name])])),
+    ...Object.fromEntries(fieldCells),
   }
 }

@@ -1,11 +1,14 @@
 import type { ListingDelivery } from '@bazaar/contract'
+import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/launch-time'
+import { priceMax } from '@bazaar/contract/limits'
 import {
-  type ListingFieldName,
-  mapListingFields,
+  type ListingTextName,
+  mapListingTexts,
   maxListingDescriptionLength,
   maxListingLabelLength,
   maxListingPosition,
 } from '@bazaar/contract/listing-rules'
+import { parseAmount } from '../amount.ts'
 import { isNoOrZero, parseWholeNumber, splitWooCommerceList, toMultiline, toSingleLine } from '../cell-values.ts'
 import { decodeHtmlEntities } from '../csv.ts'
 import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
@@ -32,10 +35,13 @@ const uncategorizedPattern =
 export class DetailsReader {
   readonly #table: ProductTable
   readonly #remarks: ListingRemarks
+  /** How many decimals the shop's currency has. */
+  readonly #decimals: number
 
-  constructor(table: ProductTable, remarks: ListingRemarks) {
+  constructor(table: ProductTable, remarks: ListingRemarks, decimals: number) {
     this.#table = table
     this.#remarks = remarks
+    this.#decimals = decimals
   }
 
   /** The result has no member for a column that the file doesn't have. */
@@ -49,7 +55,9 @@ export class DetailsReader {
       isDraft: hasStatus ? variants.some(({ isDraft }) => isDraft) : undefined,
       delivery: this.#readDelivery(group, variants),
       position: this.#readPosition(group),
-      ...mapListingFields((name, { max }) => this.#readText(group, name, max)),
+      ...mapListingTexts((name, { max }) => this.#readText(group, name, max)),
+      ...this.#readLaunch(group),
+      extraShipping: this.#readExtraShipping(group),
     }
 
     return Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined))
@@ -160,7 +168,38 @@ export class DetailsReader {
     return undefined
   }
 
-  #readText(group: RowGroup, field: ListingFieldName, maxLength: number): string | undefined {
+  /** Ignoring a time that can't be read would put the product on sale early. */
+  #readLaunch(group: RowGroup): Pick<ListingDetails, 'opens' | 'isDraft'> {
+    if (!this.#has('opens')) return {}
+
+    const row = this.#findRow(group, 'opens')
+    const text = toSingleLine(row.get('opens'))
+    const opens = parseLaunchTime(text)
+    if (opens !== null || text === '') return { opens }
+
+    const label = phrase("made a draft because the launch time isn't written like {example}", {
+      example: exampleLaunchTime,
+    })
+    this.#remarks.add(label, row, text)
+    return { isDraft: true }
+  }
+
+  #readExtraShipping(group: RowGroup): number | undefined {
+    if (!this.#has('extraShipping')) return undefined
+
+    const row = this.#findRow(group, 'extraShipping')
+    const text = row.get('extraShipping')
+
+    // `parseAmount` finds 1.250 ambiguous. In a currency with three decimals, it's a fraction.
+    const amount = parseAmount(this.#decimals === 3 ? text.replace(/^\d+[.,]\d{3}$/, '$&0') : text, null)
+    const value = text === '' ? 0 : (amount?.value ?? Number.NaN)
+    if (value >= 0 && value <= priceMax && Number(value.toFixed(this.#decimals)) === value) return value
+
+    this.#remarks.add(phrase("extra shipping ignored because it isn't a valid price"), row, text)
+    return undefined
+  }
+
+  #readText(group: RowGroup, field: ListingTextName, maxLength: number): string | undefined {
     if (!this.#has(field)) return undefined
 
     const row = this.#findRow(group, field)

@@ -23,11 +23,12 @@ export interface ValidRow extends SelectedRow {
 export function readListings(
   table: ProductTable,
   rows: readonly ValidRow[],
+  decimals: number,
 ): { listings: ImportedListing[]; notes: ImportNote[] } {
   const hasListingColumns = [...listingColumns, 'variant' as const].some(field => table.columns[field].length > 0)
   if (!hasListingColumns && table.format === 'spreadsheet') return { listings: [], notes: [] }
 
-  const reader = new ListingReader(table)
+  const reader = new ListingReader(table, decimals)
   const listings = [...Map.groupBy(rows, ({ group }) => group)].flatMap(([group, rows]) => reader.read(group, rows))
 
   // The file's own handles come first, so that a slug of a title can't take one of them.
@@ -45,9 +46,9 @@ class ListingReader {
   readonly #details: DetailsReader
   readonly #options: OptionReader
 
-  constructor(table: ProductTable) {
+  constructor(table: ProductTable, decimals: number) {
     this.#table = table
-    this.#details = new DetailsReader(table, this.remarks)
+    this.#details = new DetailsReader(table, this.remarks, decimals)
     this.#options = new OptionReader(table, this.remarks)
   }
 

@@ -105,3 +105,12 @@ export function downloadCsv(fileName: string, csv: string): void {
   Object.assign(document.createElement('a'), { href: url, download: fileName }).click()
   URL.revokeObjectURL(url)
 }
+
+/** A launch time in the past no longer matters, so its field is empty. */
+export function toLaunchTimeInput(opens: string | null): string {
+  const opensAt = new Date(opens ?? 0)
+  if (opensAt.getTime() <= Date.now()) return ''
+
+  const localTime = new Date(opensAt.getTime() - opensAt.getTimezoneOffset() * 60_000)
+  return localTime.toISOString().slice(0, 16)
+}

@@ -2,6 +2,7 @@ import type { ProductContent, ProductPageVariant, ProductTile, StockPoll } from 
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import type { watchStock as WatchStock } from './live-data.ts'
+import { ownReservedUnits } from './store-info.ts'
 
 /** The browser provides this. Polling needs the browser's globals, so it's kept out of the server bundle. */
 export const StockWatcher = createContext<typeof WatchStock>(() => () => {})
@@ -23,7 +24,7 @@ export function useLiveTiles(tiles: readonly ProductTile[]): readonly ProductTil
   return tiles.map((tile, index) => ({ ...tile, ...(stock[index] ?? { available: 0, inCarts: 0 }) }))
 }
 
-/** Returns a product's variants with current prices and stock. Reloads the page if the seller changes the variants. */
+/** Returns a product's variants with current prices and stock. Reloads the page if its `revision` changes. */
 export function useLiveVariants({ id, revision, variants }: ProductContent): readonly ProductPageVariant[] {
   const watchStock = useContext(StockWatcher)
   const [stock, setStock] = useState<StockPoll['products'] | null>(null)
@@ -38,6 +39,9 @@ export function useLiveVariants({ id, revision, variants }: ProductContent): rea
   if (stock === null) return variants
   return variants.map((variant, index) => {
     const [available, inCarts, price] = stock[index] ?? [0, 0, variant.price]
-    return { ...variant, available, inCarts, price }
+
+    // What the visitor has reserved is available to them, because their next checkout takes it over.
+    const own = Math.min(ownReservedUnits.value.get(variant.name) ?? 0, inCarts)
+    return { ...variant, available: available + own, inCarts: inCarts - own, price }
   })
 }

@@ -6,7 +6,7 @@ import { hydrate } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
-import { addToStoreCart, cartCount, rememberTitles } from './checkout/cart.ts'
+import { addToStoreCart, cart, cartCount, rememberTitles } from './checkout/cart.ts'
 import { formatItemTitle } from './checkout/cart-items.ts'
 import { listVisitorCountries } from './checkout/cart-totals.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
@@ -15,7 +15,7 @@ import { findLegacyRedirect } from './legacy-urls.ts'
 import { startStoreClock, watchStock } from './live-data.ts'
 import { StockWatcher } from './live-stock.ts'
 import type { ChosenItem } from './pages/product-page.tsx'
-import { setPageData, toStoreUrl, visitorCountries } from './store-info.ts'
+import { ownReservedUnits, setPageData, toStoreUrl, visitorCountries } from './store-info.ts'
 import { Storefront } from './storefront.tsx'
 
 /** How long the other images wait for a page's first ones, which can be large if they have no thumbnails. */
@@ -84,6 +84,7 @@ if (!followLegacyUrl()) {
   startStoreClock()
   effect(() => {
     visitorCountries.value = listVisitorCountries()
+    ownReservedUnits.value = new Map(Object.entries(cart.value.kept ?? {}))
   })
   if (checkoutKind === null) void checkPreviousCheckout(kind === 'home')
 }

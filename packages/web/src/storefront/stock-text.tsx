@@ -1,6 +1,6 @@
-import type { StockLevel } from '@bazaar/contract'
+import type { ProductTile, StockLevel } from '@bazaar/contract'
 import { t } from '../shared/i18n.ts'
-import { formatStorePrice, storefrontInfo } from './store-info.ts'
+import { formatStorePrice, isUpcoming, storefrontInfo } from './store-info.ts'
 
 /** The remaining stock is shown from this number down. */
 const lowStockThreshold = 5
@@ -15,7 +15,8 @@ export function formatPriceFrom(price: number, hasPriceRange: boolean): string {
 const LowStock = ({ count }: { count: number }) => <span class="low">{t('Only {count} left', { count })}</span>
 
 /** The few words on a tile. */
-export function StockBadge({ stock }: { stock: StockLevel }) {
+export function StockBadge({ stock }: { stock: ProductTile }) {
+  if (isUpcoming(stock.opens)) return <b>{t('Coming soon')}</b>
   if (isOutOfStock(stock)) return <b>{t('Sold out')}</b>
   if (stock.available <= 0) return <span class="low">{t('Reserved for now')}</span>
 

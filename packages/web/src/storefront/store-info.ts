@@ -1,4 +1,5 @@
 import type { StorefrontInfo, StorefrontPageData } from '@bazaar/contract'
+import { isBeforeLaunch } from '@bazaar/contract/launch-time'
 import { chooseCurrencyDisplay } from '@bazaar/contract/region'
 import { formatTaxNote } from '@bazaar/contract/tax-note'
 import { computed, signal } from '@preact/signals'
@@ -27,6 +28,13 @@ export const storeState = computed(() => {
   const { state, opens } = storefrontInfo.value
   return state === 'soon' && (storeTime.value ?? 0) >= Date.parse(opens ?? '') ? 'open' : state
 })
+
+/** Whether a listing's launch is still to come. Until the page knows the time, it is. */
+export const isUpcoming = (opens: string | null): opens is string =>
+  opens !== null && isBeforeLaunch(opens, storeTime.value ?? 0)
+
+/** The units that this visitor's own unpaid checkout holds, by name. Only the browser knows them. */
+export const ownReservedUnits = signal<ReadonlyMap<string, number>>(new Map())
 
 export function formatStorePrice(amount: number): string {
   const { currency } = storefrontInfo.value

@@ -1,7 +1,7 @@
 import { dayMs } from '@bazaar/contract/days'
 import { formatCountdown } from '../shared/format.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
-import { storefrontInfo, storeState, storeTime } from './store-info.ts'
+import { isUpcoming, storefrontInfo, storeState, storeTime } from './store-info.ts'
 
 /** Says why the store takes no orders right now. An open store shows nothing. */
 export function StoreStatus() {
@@ -17,7 +17,19 @@ export function StoreStatus() {
   )
 }
 
-function LaunchCountdown({ opensAt }: { opensAt: Date }) {
+/** Counts down to a listing's launch, unless the store's own countdown ends later. */
+export function ProductLaunch({ opens }: { opens: string | null }) {
+  const isStoreLater = storeState.value === 'soon' && (storefrontInfo.value.opens ?? '') >= (opens ?? '')
+  if (!isUpcoming(opens) || isStoreLater) return null
+
+  return (
+    <div class="notice store-status">
+      <LaunchCountdown opensAt={new Date(opens)} isProduct />
+    </div>
+  )
+}
+
+function LaunchCountdown({ opensAt, isProduct = false }: { opensAt: Date; isProduct?: boolean }) {
   const now = storeTime.value
 
   // The server doesn't know the visitor's time zone.
@@ -25,13 +37,14 @@ function LaunchCountdown({ opensAt }: { opensAt: Date }) {
   const date = opensAt.toLocaleDateString(dateLocale, { day: 'numeric', month: 'long', timeZone })
   const timeFormat = { hour: 'numeric', minute: '2-digit', timeZoneName: 'short', timeZone } as const
   const time = opensAt.toLocaleTimeString(dateLocale, timeFormat)
+  const soon = isProduct ? t('Coming soon') : t('Opening soon')
 
   return (
     <>
       <b class="countdown" role="timer">
-        {now === null ? t('Opening soon') : formatTimeLeft(opensAt.getTime() - now)}
+        {now === null ? soon : formatTimeLeft(opensAt.getTime() - now)}
       </b>
-      <p>{t('Opens {date} at {time}.', { date, time })}</p>
+      <p>{isProduct ? t('On sale {date} at {time}.', { date, time }) : t('Opens {date} at {time}.', { date, time })}</p>
       <small>{t('This page updates automatically.')}</small>
     </>
   )

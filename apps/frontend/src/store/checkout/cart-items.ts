@@ -1,4 +1,5 @@
 import type { CartItem } from '@bazaar/contract'
+import { isBeforeLaunch } from '@bazaar/contract/launch-time'
 import type { ProductCache } from '../../products/cache.ts'
 import type { Listings } from '../listings/listings.ts'
 import type { OnlineStore } from '../online-store.ts'
@@ -26,7 +27,7 @@ async function findCartItem({ store, listings, cache }: CartItemDeps, name: stri
   const product = await cache.getProduct(name)
   if (product === null) return null
 
-  const { id, title, link, image, delivery, variant } = listing
+  const { id, title, link, image, delivery, extraShipping, opens, variant } = listing
   return {
     name,
     title,
@@ -34,6 +35,8 @@ async function findCartItem({ store, listings, cache }: CartItemDeps, name: stri
     link,
     image: variant.image ?? image,
     delivery,
+    extraShipping,
+    opens: isBeforeLaunch(opens, Date.now()) ? opens : null,
     price: product.price,
     available: product.quantity,
     inCarts: variant.inCarts,

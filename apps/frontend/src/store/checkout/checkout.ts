@@ -17,6 +17,7 @@ import {
   waitAtMost,
   wasPaid,
 } from '@bazaar/contract'
+import { isBeforeLaunch } from '@bazaar/contract/launch-time'
 import type { TaxSettings } from '@bazaar/contract/tax-note'
 import type { ProductCache } from '../../products/cache.ts'
 import { toMinorUnits } from '../amounts.ts'
@@ -60,8 +61,10 @@ export interface CheckoutAccount extends PaymentAccount {
 
 /** What a checkout needs to know about a product's listing. */
 interface ItemFacts {
-  readonly isDraft: boolean
-  readonly delivery: DeliveryLine['delivery']
+  readonly isDraft?: boolean
+  readonly delivery?: DeliveryLine['delivery']
+  readonly opens?: string | null
+  readonly extraShipping?: number
   /** Relative to the shop's URL. */
   readonly imageUrl?: string | undefined
 }
@@ -127,6 +130,16 @@ export class Checkout {
     throw new BazaarError('OVERLOADED', 'the store is busy; retry the request with the same Idempotency-Key')
   }
 
+  /** Closes an unpaid session, and puts its items back on sale. Safe to repeat. @throws BazaarError `ALREADY_PAID` */
+  async release(sessionId: string): Promise<void> {
+    // A paused copy's sessions belong to the shop that it was copied from.
+    if (this.#deps.account.isPaused) throw createPaymentDownError()
+
+    const order = await this.#findUnpaid(sessionId)
+    const closed = order && (await this.#closePrevious(order))
+    if (closed !== null) await this.#cancelPrevious(closed)
+  }
+
   /** The key is logged forever, so it gets a hash of the address. The mark, which isn't logged, prevents guessing. */
   #scopeKey({ key, clientAddress }: CheckoutRequest): string {
     if (key.length >= minGlobalKeyLength) return key
@@ -150,7 +163,9 @@ export class Checkout {
     const { key, network, lines } = request
     await this.#waitForRecovery()
 
-    const previous = await this.#findReplaceable(request)
+    // A retry that names its own session must not cancel it.
+    const unpaid = await this.#findUnpaid(request.instead)
+    const previous = unpaid?.key === storeKeyPrefix + key ? null : unpaid
     const products = await Promise.all(lines.map(({ name }) => cache.getProduct(name)))
 
     // A product can be named in several ways, which must all count as one.
@@ -181,10 +196,15 @@ export class Checkout {
 
   /** A draft gets the same error as a product that doesn't exist. */
   #toItem(name: string, quantity: number): LineRequest & DeliveryLine {
-    const { isDraft = false, delivery = 'ship' } = this.#deps.describeItem(name) ?? {}
+    const { isDraft, delivery = 'ship', opens = null, extraShipping = 0 } = this.#deps.describeItem(name) ?? {}
     if (isDraft) throw new BazaarError('PRODUCT_NOT_FOUND', `there is no product named ${JSON.stringify(name)}`)
 
-    return { name, quantity, delivery }
+    if (isBeforeLaunch(opens, this.#deps.now())) {
+      const message = `${JSON.stringify(name)} goes on sale at ${opens}`
+      throw new BazaarError('STORE_CLOSED', message, undefined, { cause: 'before-launch', name })
+    }
+
+    return { name, quantity, delivery, extraShipping }
   }
 
   async #waitForRecovery(): Promise<void> {
@@ -197,16 +217,13 @@ export class Checkout {
     }
   }
 
-  /** Returns the unpaid order that a new cart replaces. Null if the id is unknown or its time is up. */
-  async #findReplaceable({ instead: sessionId, key }: CheckoutRequest): Promise<StoreOrder | null> {
+  /** Returns the order of a session that the buyer left without paying. Null if the id is unknown or its time is up. */
+  async #findUnpaid(sessionId: string | undefined): Promise<StoreOrder | null> {
     const { orders, account, now } = this.#deps
     const order = sessionId === undefined ? null : await orders.findByStripeId(sessionId)
     if (order === null || order.payment.sessionId !== sessionId) return null
     if (order.payment.isVoid || order.payment.isTest !== requireStripe(account).isTest) return null
     if (wasPaid(order)) throw createEndedError(order)
-
-    // A retry that names its own session must not cancel it.
-    if (order.key === storeKeyPrefix + key) return null
 
     const { status, deadline = Number.POSITIVE_INFINITY } = order.payment
     return order.state === 'held' && status === 'open' && deadline > now() ? order : null

@@ -2,9 +2,10 @@ import {
   BazaarError,
   type BulkListingChange,
   type ListingChange,
-  mapListingFields,
+  mapListingTexts,
   normalizeProductName,
 } from '@bazaar/contract'
+import { requireLaunchTime } from '../../http/validation.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory, ListingImageSource } from './directory.ts'
 import { chooseListingId } from './listing-ids.ts'
@@ -81,15 +82,21 @@ function createListing({ transaction, mirror }: ListingChangeContext, change: Bu
   const title = change.title ?? mirror.findActive(firstVariant.name)?.title ?? firstVariant.name
   const id = change.id ?? chooseListingId(title, candidate => transaction.isIdTaken(candidate, skus))
 
-  // Splitting a draft must not put a part of it on sale by accident.
-  const isDraft = variants.some(({ name }) => transaction.findBySku(name)?.isDraft)
-  return { ...createUnsavedListing(id, title, variants), options: change.options ?? [], isDraft }
+  // Splitting a draft, or a listing before its launch, must not put a part of it on sale by accident.
+  const sources = variants.flatMap(({ name }) => transaction.findBySku(name) ?? [])
+  const isDraft = sources.some(source => source.isDraft)
+  const launchTimes = sources.flatMap(source => source.opens ?? [])
+  const opens = launchTimes.sort().at(-1) ?? null
+
+  return { ...createUnsavedListing(id, title, variants), options: change.options ?? [], isDraft, opens }
 }
 
 function mergeMembers({ mirror }: ListingChangeContext, before: StoredListing, change: ListingChange): StoredListing {
   const { position = before.position, isDraft = before.isDraft, delivery = before.delivery } = change
   const title = change.title === undefined ? before.title : cleanListingLabel('title', change.title)
   const category = change.category === undefined ? before.category : normalizeProductName(change.category ?? '') || null
+  const { opens: launchTime = before.opens, extraShipping = before.extraShipping } = change
+  const opens = launchTime === null ? null : requireLaunchTime(launchTime)
 
   const options = change.options === undefined ? before.options : cleanOptions(change.options)
   const images = change.images === undefined ? before.images : [...new Set(change.images)]
@@ -98,7 +105,20 @@ function mergeMembers({ mirror }: ListingChangeContext, before: StoredListing, c
   const onlySku = options.length === 0 ? variants[0]?.name : undefined
   const skuTitle = onlySku === undefined ? undefined : (mirror.findActive(onlySku)?.title ?? title)
 
-  return { ...before, title, skuTitle, category, position, isDraft, delivery, options, variants, images }
+  return {
+    ...before,
+    title,
+    skuTitle,
+    category,
+    position,
+    isDraft,
+    delivery,
+    opens,
+    extraShipping,
+    options,
+    variants,
+    images,
+  }
 }
 
 function mergeVariants(before: StoredListing, change: ListingChange, images: readonly string[]) {
@@ -119,7 +139,7 @@ function mergeTexts(before: ListingTexts, change: ListingChange, skuDescriptions
 
   return {
     description: repeatsSkus ? undefined : description,
-    ...mapListingFields(name => (change[name] ?? before[name])?.trim() || undefined),
+    ...mapListingTexts(name => (change[name] ?? before[name])?.trim() || undefined),
     imageSources: Object.keys(imageSources ?? {}).length > 0 ? imageSources : undefined,
   }
 }

@@ -144,7 +144,7 @@ export class ListingDirectory {
       options: [...options],
       variants: variants.map(({ name, values, image }) => ({ name, values, image: this.describeImage(image)?.id })),
       images: this.describeImages(images),
-      ...pickListingFields(texts),
+      ...pickListingFields({ ...listing, ...texts }),
       imageSources: texts.imageSources ?? {},
       version,
     }

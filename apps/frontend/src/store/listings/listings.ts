@@ -43,6 +43,8 @@ export interface SkuListing {
   readonly title: string
   readonly isDraft: boolean
   readonly delivery: ListingDelivery
+  readonly opens: string | null
+  readonly extraShipping: number
   /** Null if the SKU isn't active. */
   readonly variant: StoreVariant | null
   /** The variant's image, or else the listing's cover. */
@@ -156,7 +158,7 @@ export class Listings {
       variants: variants.flatMap(variant => this.#toVariant(variant) ?? []),
       revision: getVariantRevision(item),
       images: directory.describeImages(images),
-      ...pickListingFields(texts),
+      ...pickListingFields({ ...item.listing, ...texts }),
     }
   }
 
@@ -167,11 +169,12 @@ export class Listings {
     const listing = this.#shelf.current.index.findBySku(sku)
     if (listing === undefined) return undefined
 
-    const { id, title, isDraft, delivery, variants, images } = directory.withSkuImages(listing)
+    const { id, title, isDraft, delivery, opens, extraShipping, variants, images } = directory.withSkuImages(listing)
     const variant = variants.find(candidate => candidate.name === sku) as ListingVariant
     const image = directory.describeImage(variant.image) ?? this.#findCover(images)
 
-    return { id, link: getListingLink(id), title, isDraft, delivery, variant: this.#toVariant(variant), image }
+    const link = getListingLink(id)
+    return { id, link, title, isDraft, delivery, opens, extraShipping, variant: this.#toVariant(variant), image }
   }
 
   readStock({ listingIds, names, variantsOf }: StockQuery): Omit<StockPoll, 'state'> {
@@ -212,12 +215,12 @@ export class Listings {
   }
 
   #toTile({ listing, variants, stock }: ShelfItem): ListingTile {
-    const { id, title } = listing
+    const { id, title, opens } = listing
     const withImages = this.directory.withSkuImages(listing)
     const image =
       this.#findCover(withImages.images) ?? this.#findCover(withImages.variants.map(variant => variant.image))
 
-    return { id, link: getListingLink(id), title, image, variantCount: variants.length, ...stock }
+    return { id, link: getListingLink(id), title, image, variantCount: variants.length, opens, ...stock }
   }
 
   #toVariant({ name, values, image }: ListingVariant): StoreVariant | null {

@@ -116,9 +116,11 @@ export class Shelf {
   }
 }
 
-/** Identifies the item's variants and their order. */
+/** Identifies the item's variants, their order, and its launch time. An open page reloads when it changes. */
 export function getVariantRevision(item: ShelfItem): string {
-  item.revision ??= hashToDigits(JSON.stringify(item.variants.map(({ name, values }) => [name, values])))
+  item.revision ??= hashToDigits(
+    JSON.stringify(item.variants.map(({ name, values }) => [name, values])) + (item.listing.opens ?? ''),
+  )
   return item.revision
 }
 

@@ -1,4 +1,4 @@
-import type { ListingDelivery, ListingFieldValues, ListingOption, ListingVariant } from '@bazaar/contract'
+import type { ListingDelivery, ListingOption, ListingTextName, ListingVariant } from '@bazaar/contract'
 
 /** A listing without its long texts. Every server keeps all of these in memory. */
 export interface StoredListing {
@@ -12,6 +12,8 @@ export interface StoredListing {
   readonly position: number
   readonly isDraft: boolean
   readonly delivery: ListingDelivery
+  readonly opens: string | null
+  readonly extraShipping: number
   readonly options: readonly ListingOption[]
   readonly variants: readonly ListingVariant[]
   readonly images: readonly string[]
@@ -25,7 +27,7 @@ export interface ListingRedirect {
   readonly movedTo: readonly string[]
 }
 
-export interface ListingTexts extends Readonly<Partial<ListingFieldValues>> {
+export interface ListingTexts extends Readonly<Partial<Record<ListingTextName, string>>> {
   /** Missing if the listing has no description of its own, and shows those of its SKUs. */
   readonly description?: string | undefined
   readonly imageSources?: Readonly<Record<string, string>> | undefined
@@ -39,6 +41,8 @@ const defaults = {
   position: 0,
   isDraft: false,
   delivery: 'ship',
+  opens: null,
+  extraShipping: 0,
   options: noItems,
   images: noItems,
 } as const
@@ -59,6 +63,8 @@ export function encodeListing(listing: StoredListing): string {
     position: position || undefined,
     isDraft: isDraft || undefined,
     delivery: delivery === defaults.delivery ? undefined : delivery,
+    opens: listing.opens ?? undefined,
+    extraShipping: listing.extraShipping || undefined,
     options: options.length > 0 ? options.map(({ name, values }) => ({ name, values })) : undefined,
     variants: variants.map(({ name, values, image }) => ({ name, values, image })),
     images: images.length > 0 ? images : undefined,

@@ -16,7 +16,7 @@ export function registerStoreApi(app: Service, core: Core, services: StoreServic
   const { store, listings } = services
 
   // These catch up with the other servers anyway, so that staff see each other's changes.
-  registerListingRoutes(app, listings)
+  registerListingRoutes(app, listings, core.getPriceDecimals)
 
   registerAfter(app, [store], scope => {
     registerStoreRoutes(scope, core, services)

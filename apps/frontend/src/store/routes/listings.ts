@@ -15,7 +15,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import Type from 'typebox'
 import { dataEnvelope } from '../../http/responses.ts'
 import { routeOptions } from '../../http/route-options.ts'
-import { quoteExcerpt } from '../../http/validation.ts'
+import { quoteExcerpt, validatePriceDecimals } from '../../http/validation.ts'
 import { createListingNotFoundError } from '../listings/editor.ts'
 import type { Listings } from '../listings/listings.ts'
 import type { StoredListing } from '../listings/stored-listing.ts'
@@ -57,11 +57,19 @@ const validateBulkChange = createValidator(BulkListingChange, 'the listing')
 const bulkBody = <Item extends Type.TSchema>(item: Item) =>
   strictObject({ listings: Type.Array(item, { minItems: 1, maxItems: maxListingsPerRequest }) })
 
+/** Returns the change, if the shop's currency can express its amounts. */
+type AmountCheck = <Change extends ListingChange>(change: Change) => Change
+
 /** Adds the routes with which staff group SKUs into listings. */
-export function registerListingRoutes(app: Service, listings: Listings): void {
+export function registerListingRoutes(app: Service, listings: Listings, getPriceDecimals: () => number): void {
+  const checkAmounts: AmountCheck = change => {
+    validatePriceDecimals(change.extraShipping ?? 0, getPriceDecimals(), 'extraShipping')
+    return change
+  }
+
   registerReadRoutes(app, listings)
-  registerCreateRoutes(app, listings)
-  registerChangeRoutes(app, listings)
+  registerCreateRoutes(app, listings, checkAmounts)
+  registerChangeRoutes(app, listings, checkAmounts)
 }
 
 function registerReadRoutes(app: Service, listings: Listings): void {
@@ -118,7 +126,7 @@ function registerReadRoutes(app: Service, listings: Listings): void {
   )
 }
 
-function registerCreateRoutes(app: Service, { editor }: Listings): void {
+function registerCreateRoutes(app: Service, { editor }: Listings, checkAmounts: AmountCheck): void {
   const createOptions = routeOptions({
     schema: { body: ListingChange },
     requires: 'stock',
@@ -132,7 +140,7 @@ function registerCreateRoutes(app: Service, { editor }: Listings): void {
   })
 
   app.post('/listings', { bodyLimit: maxListingRequestBytes, ...createOptions }, async ({ body }, reply) =>
-    respondWithVersion(reply, await editor.create(body)),
+    respondWithVersion(reply, await editor.create(checkAmounts(body))),
   )
 
   const bulkOptions = routeOptions({
@@ -150,14 +158,14 @@ function registerCreateRoutes(app: Service, { editor }: Listings): void {
   })
 
   app.put('/listings', { bodyLimit: maxListingRequestBytes, ...bulkOptions }, async ({ body }) => {
-    const items = body.listings.map(parseBulkItem)
+    const items = body.listings.map(item => parseBulkItem(item, checkAmounts))
     const results = await editor.saveAll(items.flatMap(item => ('change' in item ? item.change : [])))
 
     return { data: items.map(item => ('change' in item ? results.shift() : item)) }
   })
 }
 
-function registerChangeRoutes(app: Service, { editor }: Listings): void {
+function registerChangeRoutes(app: Service, { editor }: Listings, checkAmounts: AmountCheck): void {
   const updateOptions = routeOptions({
     schema: { params: Params, body: ListingChange },
     requires: 'stock',
@@ -171,7 +179,10 @@ function registerChangeRoutes(app: Service, { editor }: Listings): void {
   })
 
   app.put('/listings/:id', { bodyLimit: maxListingRequestBytes, ...updateOptions }, async (request, reply) =>
-    respondWithVersion(reply, await editor.update(request.params.id, request.body, parseVersion(request))),
+    respondWithVersion(
+      reply,
+      await editor.update(request.params.id, checkAmounts(request.body), parseVersion(request)),
+    ),
   )
 
   app.delete(
@@ -194,9 +205,9 @@ function registerChangeRoutes(app: Service, { editor }: Listings): void {
   )
 }
 
-function parseBulkItem(item: unknown): { change: BulkListingChange } | BulkListingResult {
+function parseBulkItem(item: unknown, checkAmounts: AmountCheck): { change: BulkListingChange } | BulkListingResult {
   try {
-    return { change: validateBulkChange(item) }
+    return { change: checkAmounts(validateBulkChange(item)) }
   } catch (error) {
     if (!(error instanceof BazaarError)) throw error
 

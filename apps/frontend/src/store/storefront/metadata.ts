@@ -59,6 +59,7 @@ function findPreviewImage({ store, content }: StorefrontPageData): BrandImage | 
 
 function toSchema(product: ProductContent, { store }: StorefrontPageData, shopUrl: string): object {
   const url = shopUrl + product.link
+  const launchTimes = [product.opens, store.state === 'soon' ? store.opens : null].filter(time => time !== null)
 
   const offers = product.variants.map(({ name, values, price, available, inCarts }) => {
     const query = new URLSearchParams(values.map((value, index): [string, string] => [`option${index + 1}`, value]))
@@ -70,7 +71,7 @@ function toSchema(product: ProductContent, { store }: StorefrontPageData, shopUr
       price,
       priceCurrency: store.currency,
       availability: `https://schema.org/${available + inCarts > 0 ? 'InStock' : 'OutOfStock'}`,
-      availabilityStarts: store.state === 'soon' ? store.opens : undefined,
+      availabilityStarts: launchTimes.toSorted().at(-1),
     }
   })
 

@@ -10,6 +10,7 @@ import type {
   StorefrontPageData,
   StoreListing,
 } from '@bazaar/contract'
+import { isBeforeLaunch } from '@bazaar/contract/launch-time'
 import { pickListingFields } from '@bazaar/contract/listing-rules'
 import { getPolicyLinks } from '../policy-links.ts'
 import { parseMarkdown } from './markdown.ts'
@@ -102,8 +103,14 @@ function browse(
   }
 }
 
-function toProductTile({ id, link, title, image, price, maxPrice, available, inCarts }: ListingTile): ProductTile {
-  return { id, link, title, image, price, maxPrice, available, inCarts }
+function toProductTile(tile: ListingTile): ProductTile {
+  const { id, link, title, image, price, maxPrice, available, inCarts } = tile
+  return { id, link, title, image, price, maxPrice, available, inCarts, opens: getUpcomingLaunch(tile) }
+}
+
+/** A cached page may outlast the launch, so it gets the time, and the browser decides whether that has passed. */
+function getUpcomingLaunch({ opens }: ListingTile): string | null {
+  return isBeforeLaunch(opens, Date.now()) ? opens : null
 }
 
 function toProductContent(listing: StoreListing, requested: readonly string[], manufacturer: string): ProductContent {
@@ -134,6 +141,7 @@ function toProductContent(listing: StoreListing, requested: readonly string[], m
     variantImages: [...otherImages.values()],
     ...pickListingFields(listing),
     manufacturer: listing.manufacturer || manufacturer,
+    opens: getUpcomingLaunch(listing),
     selection,
   }
 }

@@ -2,7 +2,7 @@
 import type { ShippingMethod, StoreChange } from '@bazaar/contract'
 import { findNewDuplicateTitle } from '@bazaar/contract/shipping-rules'
 import { t } from '../../shared/i18n.ts'
-import { formatPlainAmount } from '../format.ts'
+import { formatPlainAmount, toLaunchTimeInput } from '../format.ts'
 import { isParseError, parsePriceInput } from '../products/number-input.ts'
 import type { OwnerSettings } from './store-settings.ts'
 
@@ -107,15 +107,6 @@ export function toFormValues(store: OwnerSettings): FormValues {
     pages,
     eraseAfterMonths: String(store.eraseAfterMonths ?? ''),
   }
-}
-
-/** A launch time in the past no longer matters, so its field is empty. */
-function toLaunchTimeInput(opens: string | null): string {
-  const opensAt = new Date(opens ?? 0)
-  if (opensAt.getTime() <= Date.now()) return ''
-
-  const localTime = new Date(opensAt.getTime() - opensAt.getTimezoneOffset() * 60_000)
-  return localTime.toISOString().slice(0, 16)
 }
 
 export function toMethodDraft({ title, text = '', countries, price, extraItemPrice = 0 }: ShippingMethod): MethodDraft {

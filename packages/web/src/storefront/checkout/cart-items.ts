@@ -4,7 +4,7 @@ import type { CartItem } from '@bazaar/contract'
 import { maxCartLookupItems } from '@bazaar/contract/cart-delivery'
 import { computed, signal } from '@preact/signals'
 import { getAnonymously, reloadStorefrontInfo } from '../live-data.ts'
-import { storeState } from '../store-info.ts'
+import { isUpcoming, storeState } from '../store-info.ts'
 import { cart, countUnits, rememberTitles } from './cart.ts'
 
 /** By name. Null for a product that is no longer for sale. */
@@ -70,9 +70,12 @@ export const cartLines = computed((): CartLine[] =>
 /** The lines that ask for more units than are available or allowed. */
 export const reducedLines = computed(() => cartLines.value.filter(({ requested, quantity }) => quantity < requested))
 
+/** The first line that isn't on sale yet. */
+export const upcomingLine = computed(() => cartLines.value.find(({ item }) => isUpcoming(item?.opens ?? null)))
+
 /** What a checkout would order. */
 export const orderableLines = computed(() =>
   cartLines.value.flatMap(({ name, item, quantity }) =>
-    item !== null && quantity > 0 ? [{ name, quantity, price: item.price, delivery: item.delivery }] : [],
+    item !== null && quantity > 0 ? [{ ...item, name, quantity }] : [],
   ),
 )

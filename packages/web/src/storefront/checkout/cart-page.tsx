@@ -6,11 +6,11 @@ import { Picture } from '../picture.tsx'
 import { formatStorePrice, toStoreUrl } from '../store-info.ts'
 import { addLinkProblem, followAddLink, hasAddLink } from './add-link.ts'
 import { cartMessage, checkoutStatus } from './begin-checkout.ts'
-import { cart, countUnits, setCartQuantities, type UnitsByName } from './cart.ts'
+import { cart, cartCount, countUnits, setCartQuantities, type UnitsByName } from './cart.ts'
 import { type CartLine, cartLines, isCartLoaded, loadCartItems } from './cart-items.ts'
 import { CartSummary } from './cart-summary.tsx'
 import { LoadingPage, MessagePage } from './components.tsx'
-import { checkPreviousCheckout } from './order-data.ts'
+import { checkPreviousCheckout, releasePreviousCheckout } from './order-data.ts'
 
 export function CartPage() {
   const lines = cartLines.value
@@ -36,6 +36,12 @@ export function CartPage() {
   useEffect(() => {
     if (!isLoaded && lines.length > 0) void catchApiError(() => loadCartItems())
   }, [isLoaded])
+
+  // Emptying the cart releases what is still reserved for it.
+  const unwantedSession = cartCount.value === 0 && !hasAddLink() ? cart.value.page : undefined
+  useEffect(() => {
+    if (unwantedSession !== undefined) void releasePreviousCheckout(unwantedSession)
+  }, [unwantedSession])
 
   if (hasAddLink() || (lines.length === 0 && !isLoaded)) {
     return <LoadingPage title={t('Cart')} isUnreachable={isServerUnresponsive.value} />

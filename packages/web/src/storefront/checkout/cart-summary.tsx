@@ -3,16 +3,20 @@ import { t } from '../../shared/i18n.ts'
 import { formatStorePrice, getTaxNote, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
 import { beginCheckout, cartMessage, checkoutStatus } from './begin-checkout.ts'
 import { setCartQuantities } from './cart.ts'
-import { isCartLoaded, orderableLines, reducedLines } from './cart-items.ts'
+import { isCartLoaded, orderableLines, reducedLines, upcomingLine } from './cart-items.ts'
 import { cartSubtotal, cartTotal, isCountryUnserved, selectedDelivery } from './cart-totals.ts'
-import { describeShortage, describeStoreState } from './checkout-errors.ts'
+import { describeShortage, describeStoreState, describeUpcomingLine } from './checkout-errors.ts'
 import { AmountRow, formatShippingPrice } from './components.tsx'
 import { DeliveryChoice } from './delivery-choice.tsx'
 
 /** Everything that the law wants a customer to see before they order, and the order button. */
 export function CartSummary() {
   const { guarantee, paymentMethods, payMinutes } = storefrontInfo.value
-  const problem = reducedLines.value.map(describeShortage).join(' ') || describeStoreState() || cartMessage.value
+  const problem =
+    reducedLines.value.map(describeShortage).join(' ') ||
+    describeStoreState() ||
+    describeUpcomingLine() ||
+    cartMessage.value
 
   const submit = (event: Event) => {
     event.preventDefault()
@@ -82,7 +86,7 @@ function OrderButton() {
 
   const isOpen = storeState.value === 'open' || storeState.value === 'down'
   const lacksDelivery = isCountryUnserved.value && selectedDelivery.value === undefined
-  const canOrder = status === 'none' && isOpen && isCartLoaded.value && !lacksDelivery
+  const canOrder = status === 'none' && isOpen && isCartLoaded.value && !lacksDelivery && !upcomingLine.value
 
   return (
     <button type="submit" class="button primary large" disabled={!canOrder}>

@@ -3,7 +3,7 @@
 import { type ApiRequestError, isRetryableApiError } from '../../shared/api.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatStorePrice, storefrontInfo, storeState } from '../store-info.ts'
-import { type CartLine, cartLines } from './cart-items.ts'
+import { type CartLine, cartLines, upcomingLine } from './cart-items.ts'
 
 const paymentDownMessage = t('We can’t take payments right now. Your cart is saved, so try again in a few minutes.')
 
@@ -21,6 +21,8 @@ export function describeCheckoutError(error: ApiRequestError): string {
       return t('An item in your cart is no longer available.')
     case 'STORE_CLOSED':
       return t('The store is closed right now. Your cart is saved.')
+    case 'before-launch':
+      return t('“{title}” wasn’t on sale yet. Your cart is saved.', { title })
     case 'CUSTOMER_LIMIT':
     case 'quantity-limit':
       return t('Your cart is over the per-order limit for “{title}”.', { title })
@@ -75,9 +77,20 @@ export function describeStoreState(): string {
   if (state === 'down') return paymentDownMessage
   if (state !== 'soon') return t('The store is closed right now. Your cart is saved.')
 
-  const opens = new Date(storefrontInfo.value.opens ?? '')
-  const time = opens.toLocaleString(dateLocale, { dateStyle: 'long', timeStyle: 'short' })
-  return t('You can check out from {time}. Your cart is saved.', { time })
+  return t('You can check out from {time}. Your cart is saved.', { time: formatLaunchTime(storefrontInfo.value.opens) })
+}
+
+/** Returns '' if everything in the cart is on sale. */
+export function describeUpcomingLine(): string {
+  const { title = '', item } = upcomingLine.value ?? {}
+  if (!item) return ''
+
+  const time = formatLaunchTime(item.opens)
+  return t('“{title}” goes on sale {time}. To order other items before then, remove it.', { title, time })
+}
+
+function formatLaunchTime(opens: string | null): string {
+  return new Date(opens ?? '').toLocaleString(dateLocale, { dateStyle: 'long', timeStyle: 'short' })
 }
 
 /** Explains why the customer can have only `max` units. */

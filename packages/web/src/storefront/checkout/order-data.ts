@@ -1,6 +1,6 @@
 import type { BuyerOrder, Extra, OrderLine } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { catchApiError, delay } from '../../shared/api.ts'
+import { catchApiError, delay, requestWithRetry } from '../../shared/api.ts'
 import { getAnonymously } from '../live-data.ts'
 import { toStoreUrl } from '../store-info.ts'
 import { cart, clearCheckoutSession, readStoredCart, removePaidItems } from './cart.ts'
@@ -72,4 +72,11 @@ export async function checkPreviousCheckout(shouldShowOrder: boolean): Promise<v
   })
 
   if (error?.reason === 'ORDER_NOT_FOUND') clearCheckoutSession()
+}
+
+/** Gives up the Checkout Session that the customer last left. If this fails, its reservation expires by itself. */
+export async function releasePreviousCheckout(sessionId: string): Promise<void> {
+  const path = `/page/checkout/${encodeURIComponent(sessionId)}`
+  await catchApiError(() => requestWithRetry('DELETE', path, { authToken: null }))
+  await checkPreviousCheckout(false)
 }

@@ -6,8 +6,8 @@ import { t } from '../../shared/i18n.ts'
 import { useLiveVariants } from '../live-stock.ts'
 import { RichText } from '../rich-text.tsx'
 import { formatPriceFrom, isOutOfStock, StockLine } from '../stock-text.tsx'
-import { getLanguageQuery, getTaxNote, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
-import { StoreStatus } from '../store-status.tsx'
+import { getLanguageQuery, getTaxNote, isUpcoming, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
+import { ProductLaunch, StoreStatus } from '../store-status.tsx'
 import { Gallery } from './gallery.tsx'
 import {
   describePictured,
@@ -68,12 +68,13 @@ export function StoreProductPage({ content, onAddToCart }: ProductPageProps) {
             </p>
             <h1 class={title.length > maxLargeTitleLength ? 'long' : undefined}>{title}</h1>
             <p class="price">{formatPriceFrom(lowestPrice, Math.max(...prices) > lowestPrice)}</p>
-            <small>{`${getTaxNote()} ${getShippingNote(content.delivery)}`.trim()}</small>
+            <small>{`${getTaxNote()} ${getShippingNote(content)}`.trim()}</small>
           </div>
           {options.map(({ name }, index) => (
             <OptionPicker key={name} product={product} optionIndex={index} onSelect={select} />
           ))}
           <AddToCartForm product={product} matches={matches} onAddToCart={onAddToCart} />
+          <ProductLaunch opens={content.opens} />
           {description.length > 0 && <RichText nodes={description} />}
           <ProductDetails product={product} />
         </div>
@@ -114,8 +115,12 @@ function AddToCartForm({ product, matches, onAddToCart }: AddToCartProps) {
 }
 
 /** Returns why the selection can't be added to the cart, or null if it can. */
-function describeObstacle({ options, selection }: ProductContent, matches: AddToCartProps['matches']): string | null {
+function describeObstacle(
+  { options, selection, opens }: ProductContent,
+  matches: AddToCartProps['matches'],
+): string | null {
   if (matches.length === 0) return t('Unavailable')
+  if (isUpcoming(opens)) return t('Coming soon')
   if (matches.every(isOutOfStock)) return t('Sold out')
   if (storeState.value === 'soon') return t('Opening soon')
   if (storeState.value !== 'open') return t('Unavailable')
@@ -126,9 +131,9 @@ function describeObstacle({ options, selection }: ProductContent, matches: AddTo
   return matches.some(({ available }) => available > 0) ? null : t('Reserved for now')
 }
 
-function ProductDetails({ product: { delivery, manufacturer, safety } }: { product: ProductContent }) {
+function ProductDetails({ product: { delivery, extraShipping, manufacturer, safety } }: { product: ProductContent }) {
   const safetyText = [manufacturer, safety].filter(Boolean).join('\n')
-  const shippingNote = getShippingNote(delivery)
+  const shippingNote = getShippingNote({ delivery, extraShipping })
   const canWithdraw = followsEuRules(storefrontInfo.value)
   const renderWithdrawalLink = (words: ComponentChildren) => <a href={toStoreUrl('withdraw')}>{words}</a>
 

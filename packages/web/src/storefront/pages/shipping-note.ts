@@ -5,7 +5,10 @@ import { formatStorePrice, storefrontInfo } from '../store-info.ts'
 const regionNames = new Intl.DisplayNames(language, { type: 'region' })
 
 /** Says how a product reaches the customer, and the least that this costs. */
-export function getShippingNote(delivery: ProductContent['delivery']): string {
+export function getShippingNote({
+  delivery,
+  extraShipping,
+}: Pick<ProductContent, 'delivery' | 'extraShipping'>): string {
   if (delivery === 'none') return t('No shipping needed.')
 
   const allMethods = storefrontInfo.value.delivery
@@ -15,11 +18,11 @@ export function getShippingNote(delivery: ProductContent['delivery']): string {
   const [cheapest] = methods.sort((a, b) => a.price - b.price)
   if (cheapest === undefined) return ''
 
-  const price = formatStorePrice(cheapest.price)
+  const price = formatStorePrice(cheapest.price + extraShipping)
   const [code = '', ...otherCodes] = cheapest.countries
   if (otherCodes.length > 0) return t('Shipping from {price}.', { price })
 
   const country = regionNames.of(code) ?? code
-  if (cheapest.price === 0) return t('Free shipping to {country}.', { country })
+  if (cheapest.price + extraShipping === 0) return t('Free shipping to {country}.', { country })
   return t('Shipping to {country} from {price}.', { country, price })
 }

@@ -4,7 +4,7 @@ import type { Listing, Product } from '@bazaar/contract'
 import {
   formatVariantTitle,
   type ListingFieldName,
-  mapListingFields,
+  mapListingTexts,
   pickListingFields,
 } from '@bazaar/contract/listing-rules'
 import { getDisplayedSku } from '../../sku.ts'
@@ -49,6 +49,9 @@ type CopiedMember = 'title' | 'description' | 'isDraft' | 'delivery' | 'images' 
 export interface ProductForm extends Pick<Listing, CopiedMember> {
   price: string
   category: string
+  /** What the user typed for `opens` and `extraShipping`, which may not be valid yet. */
+  opensText?: string | undefined
+  extraShippingText?: string | undefined
   options: OptionForm[]
   variants: VariantForm[]
   /** The saved variants whose option value was removed. Saving archives them. */
@@ -159,7 +162,8 @@ export function toListingFields(form: ProductForm): EditableListing {
     category: form.category.trim() || null,
     isDraft: form.isDraft,
     delivery: form.delivery,
-    ...mapListingFields(name => form[name].trim()),
+    ...pickListingFields(form),
+    ...mapListingTexts(name => form[name].trim()),
     images,
     options: options.map(({ name, values }) => ({ name: name.trim(), values })),
     variants,

@@ -30,6 +30,8 @@ const memberLabels: Readonly<Record<keyof EditableListing, string> & Record<stri
   delivery: t('Shipping'),
   manufacturer: t('Manufacturer'),
   safety: t('Safety information'),
+  opens: t('Launch time'),
+  extraShipping: t('Extra shipping per item'),
   images: t('Images'),
   options: t('Options and variants'),
   variants: t('Options and variants'),

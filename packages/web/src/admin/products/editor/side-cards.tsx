@@ -1,13 +1,15 @@
-import type { ListingFieldName } from '@bazaar/contract/listing-rules'
+import type { ListingTextName } from '@bazaar/contract/listing-rules'
 import { maxListingLabelLength } from '@bazaar/contract/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
+import { formatPlainAmount, toLaunchTimeInput } from '../../format.ts'
 import { baseUrl, externalUrl } from '../../shop-state.ts'
 import { Button } from '../../ui/button.tsx'
-import { Field, TextField } from '../../ui/fields.tsx'
+import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast.tsx'
 import { listingCategories } from '../listing-state.ts'
+import { isParseError, parsePriceInput } from '../number-input.ts'
 import type { EditorProps } from './editor-state.ts'
 import type { ProductForm } from './product-form.ts'
 
@@ -17,7 +19,7 @@ const newCategory = '\n'
 const createSetter = (edit: EditorProps['edit']) => (changes: Partial<ProductForm>) =>
   edit(form => ({ ...form, ...changes }))
 
-export function PublishingCard({ form, edit, link }: EditorProps & { link: string | undefined }) {
+export function PublishingCard({ form, errors, edit, link }: EditorProps & { link: string | undefined }) {
   const set = createSetter(edit)
   const [isNaming, setNaming] = useState(false)
   const categories = listingCategories.value
@@ -39,6 +41,7 @@ export function PublishingCard({ form, edit, link }: EditorProps & { link: strin
           <option value="draft">{t('Draft')}</option>
         </select>
       </Field>
+      <LaunchTimeField form={form} errors={errors} edit={edit} />
       <Field label={t('Category')}>
         <select
           value={isNewCategory ? newCategory : form.category}
@@ -67,6 +70,25 @@ export function PublishingCard({ form, edit, link }: EditorProps & { link: strin
   )
 }
 
+function LaunchTimeField({ form, errors, edit }: EditorProps) {
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
+  const onValueChange = (text: string) =>
+    createSetter(edit)({ opensText: text || undefined, opens: new Date(text).toJSON() })
+
+  return (
+    <TextField
+      type="datetime-local"
+      label={t('Launch time')}
+      hint={t('Optional. Until then, customers see this product with a countdown. Time zone: {timeZone}.', {
+        timeZone,
+      })}
+      error={errors.opens}
+      value={form.opensText ?? toLaunchTimeInput(form.opens)}
+      onValueChange={onValueChange}
+    />
+  )
+}
+
 /** The Copy button is hidden over plain HTTP, where browsers provide no clipboard API. */
 function ProductLink({ url }: { url: string }) {
   const copy = () => navigator.clipboard.writeText(url).then(() => showToast(t('Link copied.')))
@@ -88,7 +110,7 @@ const deliveryChoices = [
   ['none', t('Needs no shipping'), t('For tickets and services.')],
 ] as const
 
-export const ShippingCard = ({ form, edit }: EditorProps) => (
+export const ShippingCard = ({ form, errors, edit }: EditorProps) => (
   <Card title={t('Shipping')}>
     <div class="items" role="radiogroup" aria-label={t('Shipping')}>
       {deliveryChoices.map(([delivery, label, hint]) => (
@@ -106,8 +128,30 @@ export const ShippingCard = ({ form, edit }: EditorProps) => (
         </label>
       ))}
     </div>
+    {form.delivery === 'ship' && <ExtraShippingField form={form} errors={errors} edit={edit} />}
   </Card>
 )
+
+function ExtraShippingField({ form, errors, edit }: EditorProps) {
+  const onValueChange = (text: string) => {
+    const amount = parsePriceInput(text.trim())
+    createSetter(edit)({ extraShippingText: text || undefined, extraShipping: isParseError(amount) ? 0 : amount })
+  }
+
+  return (
+    <Field
+      label={t('Extra shipping per item')}
+      hint={t('For bulky products. It’s added to your shipping rates, but not to pickup.')}
+      error={errors.extraShipping}
+    >
+      <MoneyInput
+        value={form.extraShippingText ?? (form.extraShipping ? formatPlainAmount(form.extraShipping) : '')}
+        aria-invalid={errors.extraShipping ? true : undefined}
+        onValueChange={onValueChange}
+      />
+    </Field>
+  )
+}
 
 export function ManufacturerCard({ form, errors, edit }: EditorProps) {
   const set = createSetter(edit)
@@ -119,7 +163,7 @@ export function ManufacturerCard({ form, errors, edit }: EditorProps) {
     if (choice === 'store') set({ manufacturer: '' })
   }
 
-  const renderTextArea = (member: ListingFieldName, label: string) => (
+  const renderTextArea = (member: ListingTextName, label: string) => (
     <Field label={label} error={errors[member]}>
       <textarea
         value={form[member]}

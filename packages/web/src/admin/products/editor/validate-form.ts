@@ -1,5 +1,5 @@
 import { nameLengthMax, priceMax, quantityMax } from '@bazaar/contract/limits'
-import { mapListingFields, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/listing-rules'
+import { mapListingTexts, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency, formatInteger } from '../../format.ts'
@@ -18,7 +18,10 @@ export function validateProductForm(form: ProductForm): ProductErrors {
     title: checkTitle(form),
     price: form.price.trim() === '' ? t('Enter a price.') : checkPrice(form.price),
     description: checkLength(form.description, maxListingDescriptionLength),
-    ...mapListingFields((name, { max }) => checkLength(form[name], max)),
+    ...mapListingTexts((name, { max }) => checkLength(form[name], max)),
+    opens: form.opensText && checkLaunchTime(form.opensText),
+    extraShipping:
+      form.delivery === 'ship' && form.extraShippingText?.trim() ? checkPrice(form.extraShippingText) : undefined,
     variants: checkVariantCount(form),
   }
 
@@ -68,6 +71,10 @@ function checkOption({ options }: ProductForm, index: number): Problem {
   if (name === '') return hasValues ? t('Name this option, such as Size or Color.') : undefined
   if (!hasValues) return t('Add a value, or remove this option.')
   return names.indexOf(name) < index ? t('Another option has this name.') : undefined
+}
+
+function checkLaunchTime(text: string): Problem {
+  return Date.parse(text) > Date.now() ? undefined : t('Choose a time in the future, or leave this empty.')
 }
 
 function checkPrice(text: string): Problem {

@@ -1,0 +1,13 @@
+// When a store or a listing goes on sale.
+
+export const exampleLaunchTime = '2026-12-24T18:00+01:00'
+
+/** Returns the time in UTC, or null. It needs a time zone, because the server's may differ from the seller's. */
+export function parseLaunchTime(text: string): string | null {
+  const timeMs = Date.parse(text)
+  const hasTimeZone = /(\dZ|:[\d.]+[+-]\d\d:?\d\d)$/.test(text)
+  return hasTimeZone && !Number.isNaN(timeMs) ? new Date(timeMs).toISOString() : null
+}
+
+export const isBeforeLaunch = (opens: string | null, nowMs: number): boolean =>
+  opens !== null && Date.parse(opens) > nowMs
