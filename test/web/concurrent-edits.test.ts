@@ -285,6 +285,62 @@ t.test('editing the stock doesn’t overwrite a sale made in the meantime', asyn
   await onHandField.press('Escape')
 })
 
+t.test('stock that someone else has corrected is never corrected twice', async t => {
+  const readStock = async () => (await callApi<{ quantity: number }>('GET', '/products/VASE')).quantity
+  const adjust = (quantity: number) => callApi('POST', '/products/VASE/stock', { quantity })
+  const sellOne = () => callApi('POST', '/orders', { name: 'VASE', quantity: 1 })
+  const click = async (page: Page, name: string | RegExp) => {
+    await page.mouse.move(0, 0)
+    await page.getByRole('button', { name, exact: true }).click()
+  }
+  await callApi('PUT', '/products/VASE', { title: 'Vase', price: 80, quantity: 0 })
+
+  const page = await openPage(t, browser, signInUrl)
+  await Promise.all([openView(page, 'Products'), openView(ben, 'Products')])
+  const enterStock = async (tab: Page, text: string) => {
+    await tab.getByLabel('Stock of Vase').fill(text)
+    await tab.getByLabel('Stock of Vase').press('Enter')
+  }
+  await page.getByLabel('Stock of Vase').fill('1')
+  await enterStock(ben, '1')
+  await getRow(ben, 'Vase').getByText('Saved. Stock was 0.').waitFor()
+  await page.getByLabel('Stock of Vase').press('Enter')
+  await getRow(page, 'Vase').getByText('Not saved. Someone else changed it to 1.').waitFor()
+  t.equal(await readStock(), 1, 'two tabs change 0 to 1')
+
+  await enterStock(page, '5')
+  await click(page, 'Save 5')
+  await getRow(page, 'Vase').getByText('Saved. Stock was 1.').waitFor()
+  t.equal(await readStock(), 5, 'the chosen number replaces the other one')
+  await page.context().close()
+
+  await ben.getByRole('link', { name: 'Vase' }).click()
+  const editorField = ben.getByLabel('Stock', { exact: true })
+  await waitFor('5 in the editor', async () => (await editorField.inputValue()) === '5')
+  await editorField.fill('10')
+  await adjust(3)
+  await sellOne()
+  await click(ben, 'Save')
+  await getDialog(ben).getByText('Stock: 8').waitFor()
+  await click(ben, 'Overwrite')
+  await ben.getByText('Product saved.').waitFor()
+  t.equal(await readStock(), 9, 'the editor overwrites the adjustment, but not the sale')
+
+  await openView(ben, 'Products')
+  await ben.getByRole('link', { name: 'Import', exact: true }).click()
+  const buffer = Buffer.from('name,price,quantity\nVASE,80,20\n')
+  await ben.locator('input[type=file]').setInputFiles({ name: 'stock.csv', mimeType: 'text/csv', buffer })
+  await ben.getByLabel('Update stock from the file').check()
+  await adjust(6)
+  await click(ben, /^Import 1 product/)
+  await ben.getByText('Someone else changed the stock.').waitFor()
+  t.equal(await readStock(), 15)
+
+  await sellOne()
+  await click(ben, /^Import 1 product/)
+  await waitFor('the import to keep the sale', async () => (await readStock()) === 19)
+})
+
 t.test('a slow response to an older search doesn’t replace the newer results', async t => {
   await reserve('SLOW')
   await reserve('FAST')

@@ -2,9 +2,12 @@ import { type ImportPlan, planImport } from '@bazaar/products'
 import { listImageHosts, reuseImportedImages } from '@bazaar/products/apply'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import { ApiRequestError, requestConcurrently } from '../../shared/api.ts'
+import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { capitalize, formatInteger } from '../format.ts'
+import { sumCorrectionsSince } from '../products/stock-corrections.ts'
 import { buildHref } from '../router.ts'
 import { baseUrl, hasOnlySampleProducts, remainingSampleProducts } from '../shop-state.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
@@ -25,16 +28,20 @@ interface Choices {
   shouldRemoveSamples: boolean
 }
 
+/** The catalog that a file is compared with, and when it was read. */
+type LoadedCatalog = { contents: Upload['contents']; catalog: ProductsAndListings; atMs: number }
+
 /** Shows what a file would change, and imports it once the user confirms. */
 export function ImportPreview({ upload }: { upload: Upload }) {
   const { run, error } = useAction()
-  const [loaded, setLoaded] = useState<{ contents: Upload['contents']; catalog: ProductsAndListings } | null>(null)
+  const [loaded, setLoaded] = useState<LoadedCatalog | null>(null)
 
   const { contents } = upload
-  const load = () => run(async () => setLoaded({ contents, catalog: await fetchProductsAndListings() }))
+  const reload = async () => setLoaded({ contents, catalog: await fetchProductsAndListings(), atMs: serverNow.peek() })
+  const load = () => run(reload)
   useEffect(() => void load(), [contents])
 
-  if (loaded?.contents === contents) return <Review upload={upload} catalog={loaded.catalog} />
+  if (loaded?.contents === contents) return <Review upload={upload} loaded={loaded} reload={reload} />
 
   return (
     <>
@@ -46,7 +53,20 @@ export function ImportPreview({ upload }: { upload: Upload }) {
   )
 }
 
-function Review({ upload, catalog }: { upload: Upload; catalog: ProductsAndListings }) {
+async function wasStockCorrected(counts: ImportPlan['counts'], { catalog, atMs }: LoadedCatalog): Promise<boolean> {
+  const countedNames = new Set(counts.map(({ name }) => name))
+  const counted = catalog.products.filter(({ name }) => countedNames.has(name))
+
+  let wasCorrected = false
+  await requestConcurrently(counted, async ({ name, quantity }) => {
+    if (!wasCorrected && (await sumCorrectionsSince(name, { available: quantity, atMs })) !== 0) wasCorrected = true
+  })
+  return wasCorrected
+}
+
+function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCatalog; reload: () => Promise<void> }) {
+  const { catalog } = loaded
+  const { run, isBusy, error } = useAction()
   const [choices, setChoices] = useState<Choices>({
     shouldDownloadImages: true,
     shouldReplaceImages: false,
@@ -63,7 +83,12 @@ function Review({ upload, catalog }: { upload: Upload; catalog: ProductsAndListi
   )
   const productCount = rows.length + counts.filter(({ name }) => !changedNames.has(name)).length
 
-  const confirm = () => {
+  const confirm = async () => {
+    if (await wasStockCorrected(counts, loaded)) {
+      await reload()
+      throw new ApiRequestError('CHANGED', t('Someone else changed the stock. Review the import and try again.'))
+    }
+
     rememberColumnRoles(upload)
     void runImport({ ...choices, plan: { ...plan, counts }, shopListings: catalog.listings, productCount })
   }
@@ -76,10 +101,16 @@ function Review({ upload, catalog }: { upload: Upload; catalog: ProductsAndListi
       >
         <ButtonLink href={buildHref('import')} label={t('Change file')} />
         {productCount > 0 && (
-          <Button variant="primary" onClick={confirm} label={t('Import {count} products', { count: productCount })} />
+          <Button
+            variant="primary"
+            disabled={isBusy}
+            onClick={() => run(confirm)}
+            label={t('Import {count} products', { count: productCount })}
+          />
         )}
       </PageHeader>
       <div class="stack">
+        <ErrorAlert error={error} />
         <FileProblems file={file} />
         {rows.length > 0 && <PlanFigures plan={plan} rows={rows} />}
         <ImportChoices file={file} plan={plan} catalog={catalog} choices={choices} onChange={setChoices} />

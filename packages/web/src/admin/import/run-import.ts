@@ -75,11 +75,12 @@ async function applyConfirmedImport(
   signal: AbortSignal,
 ): Promise<EndedImport> {
   const { plan, shopListings, productCount, shouldRemoveSamples, shouldDownloadImages } = confirmed
-  const samples = new Set(shouldRemoveSamples ? remainingSampleProducts.peek().map(({ name }) => name) : [])
+  const sampleProducts = shouldRemoveSamples ? remainingSampleProducts.peek() : []
+  const samples = new Set(sampleProducts.map(({ name }) => name))
 
   // A new product with the name of a sample or of an inactive product must not inherit that product's stock.
   const withStock = plan.changes.map(change => (samples.has(change.name) ? { quantity: 0, ...change } : change))
-  const counts = [...plan.counts, ...(await getStockCorrections(withStock))]
+  const counts = [...plan.counts, ...(await getStockCorrections(withStock, sampleProducts))]
   for (const { name } of plan.changes) samples.delete(name)
 
   const options = { shopListings, shouldDownloadImages, onProgress, signal }

@@ -11,6 +11,7 @@ import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
+import { type StockSnapshot, sumCorrectionsSince, takeStockSnapshot } from './stock-corrections.ts'
 
 const fieldLabels = {
   price: t('Price'),
@@ -29,7 +30,7 @@ function describePreviousValue(before: string, field: FieldName): string {
 }
 
 /** Text that isn't saved yet. `seen` is the value that the field had when the user started typing. */
-type Draft = { text: string; seen: string }
+type Draft = { text: string; seen: string; snapshot?: StockSnapshot }
 
 /** The outcome of the last edit to a field, which is shown next to it. */
 interface FieldStatus {
@@ -101,28 +102,35 @@ async function submitDraft(key: string, draft: Draft, overwrite: boolean): Promi
   const newText = formatFieldValue({ name, [field]: value }, field)
   if (newText === draft.seen) return discardDraft(key)
 
-  // A stock count can't conflict, because the server applies it as a difference.
-  const serverText = formatFieldValue(await fetchLatestProduct(name), field)
-  const hasConflict = field !== 'onShelf' && serverText !== draft.seen && serverText !== newText
+  // Sales don't conflict with a new stock level, because the server applies it as a difference.
+  const isStock = field === 'onShelf'
+  const serverText = isStock
+    ? String(Number(draft.seen) + (await sumCorrectionsSince(name, draft.snapshot)))
+    : formatFieldValue(await fetchLatestProduct(name), field)
+  const hasConflict = serverText !== draft.seen && (isStock || serverText !== newText)
   if (hasConflict && !overwrite) {
     const message = t('Not saved. Someone else changed it to {value}.', { value: serverText })
     const discardLabel = t('Keep {value}', { value: serverText })
+    if (serverText === newText) {
+      return setStatus(key, { text: message, choices: { [discardLabel]: () => discardDraft(key) } })
+    }
     return offerSaveOrDiscard(key, message, newText, discardLabel, () => saveDraft(key, { overwrite: true }))
   }
 
-  const { data } = await (field === 'onShelf'
-    ? saveStockCount({ name, counted: value, seen: Number(draft.seen) })
+  const { data } = await (isStock
+    ? saveStockCount({ name, counted: value, seen: Number(serverText) })
     : sendMutation<{ data: Product }>(getFieldLabel(field, name), 'PUT', getProductPath(name), { [field]: value }))
   applyProductChanges([data])
 
   // Text that was typed during the request stays a draft, now based on the value that was just saved.
   const latestDraft = drafts.peek().get(key)
+  const saved = { seen: newText, snapshot: takeStockSnapshot(data) }
   const hasNewInput = latestDraft !== undefined && latestDraft !== draft
-  setMapEntry(drafts, key, hasNewInput ? { text: latestDraft.text, seen: newText } : null)
+  setMapEntry(drafts, key, hasNewInput ? { ...saved, text: latestDraft.text } : null)
 
   const previousText = overwrite ? serverText : draft.seen
   const onUndo = () => {
-    setMapEntry(drafts, key, { text: previousText, seen: newText })
+    setMapEntry(drafts, key, { ...saved, text: previousText })
     void saveDraft(key)
   }
   setStatus(key, { text: describePreviousValue(previousText, field), onUndo })
@@ -141,14 +149,20 @@ async function fetchLatestProduct(name: string): Promise<Partial<Product>> {
 export function InlineEditField({ product, field }: { product: Product; field: FieldName }) {
   const key = `${field} ${product.name}`
   const savedText = formatFieldValue(product, field)
+  const isAsking = () => statuses.peek().get(key)?.choices !== undefined
   const inputProps: InputProps & { 'data-field': string; 'data-key': string } = {
     inputMode: 'decimal',
     maxLength: 255,
     'data-field': field,
     'data-key': key,
     value: drafts.value.get(key)?.text ?? savedText,
-    onValueChange: text => setMapEntry(drafts, key, { text, seen: drafts.peek().get(key)?.seen ?? savedText }),
-    onBlur: () => saveDraft(key),
+    onValueChange: text => {
+      const draft = drafts.peek().get(key) ?? { seen: savedText, snapshot: takeStockSnapshot(product) }
+      setMapEntry(drafts, key, { ...draft, text })
+      if (isAsking()) setMapEntry(statuses, key, null)
+    },
+    // Clicking an answer also leaves the field, and another attempt to save would get in its way.
+    onBlur: () => isAsking() || saveDraft(key),
     onKeyDown: event => {
       if (event.key === 'Escape' && drafts.peek().has(key)) {
         event.stopPropagation()

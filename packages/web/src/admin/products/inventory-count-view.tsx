@@ -1,6 +1,6 @@
 import type { Product, ProductChange } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet, catchApiError, type PaginatedResponse, requestConcurrently } from '../../shared/api.ts'
+import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage, setMapEntry } from '../../shared/storage.ts'
@@ -19,6 +19,7 @@ import { focusNextRow } from './inline-edit.tsx'
 import { isParseError, parseQuantityInput } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
 import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
+import { sumCountsSince } from './stock-corrections.ts'
 import { DataTable, SummaryTable } from './tables.tsx'
 
 interface StockCount {
@@ -45,25 +46,6 @@ function getDiscrepancy({ text, seen }: StockCount): number | null {
 }
 
 const setDraftCount = (name: string, count: StockCount | null): void => setMapEntry(draftCounts, name, count)
-
-/** Returns the net stock change from all counts of this product that were saved after `since`. */
-async function sumCorrectionsSince(name: string, since: string): Promise<number> {
-  let sum = 0
-  let cursorQuery = ''
-
-  while (true) {
-    const { data, next } = await apiGet<PaginatedResponse<ProductChange>>(
-      `${getProductPath(name)}/history${cursorQuery}`,
-    )
-    const newerChanges = data.filter(({ at }) => (at ?? '') > since)
-    for (const { what, change } of newerChanges) {
-      if (what === 'counted') sum += change
-    }
-
-    if (next === null || newerChanges.length < data.length) return sum
-    cursorQuery = `?before=${next}`
-  }
-}
 
 /** The inventory count. It hides the expected quantity until a count is typed, so the user can't just copy it. */
 export function InventoryCountView() {
@@ -190,7 +172,7 @@ export function DiscrepanciesView() {
 
       const error = await catchApiError(async () => {
         // If someone else has counted this product meanwhile, their correction must not be applied twice.
-        const alreadyCorrected = await sumCorrectionsSince(name, since)
+        const alreadyCorrected = await sumCountsSince(name, since)
         await saveStockCount({ name, counted: seen + difference, seen: seen + alreadyCorrected })
       })
       if (error?.reason === 'PRODUCT_NOT_FOUND') setDraftCount(name, null)

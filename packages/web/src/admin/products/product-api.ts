@@ -4,7 +4,7 @@ import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
 import { buildHref } from '../router.ts'
-import { getProductTitle, indexByName, products } from '../shop-state.ts'
+import { getProductTitle, indexByName } from '../shop-state.ts'
 
 /** The result of counting a product. `seen` is the quantity that the shop expected at the time. */
 type StockCorrection = { name: string; counted: number; seen: number }
@@ -41,12 +41,13 @@ export function saveStockCount({ name, ...body }: StockCorrection): Promise<{ da
   return sendMutation(t('{units} {product} counted', values), 'POST', `${getProductPath(name)}/stock`, body)
 }
 
-/** Returns the corrections that bring existing products to the target quantities. New products need none. */
+/** Returns the corrections that bring inactive products and the given samples to the target quantities. */
 export async function getStockCorrections(
   targets: readonly { name: string; quantity?: number }[],
+  samples: readonly Product[],
 ): Promise<StockCorrection[]> {
   const inactiveProducts = await fetchInactiveProducts()
-  const existing = indexByName([...inactiveProducts, ...products.peek().values()])
+  const existing = indexByName([...inactiveProducts, ...samples])
 
   return targets.flatMap(({ name, quantity }) => {
     const product = existing.get(name)

@@ -1,3 +1,4 @@
+import type { Product } from '@bazaar/contract'
 import { findKnownSku } from '../listing-state.ts'
 import type { ProductForm, VariantForm } from './product-form.ts'
 
@@ -12,10 +13,11 @@ export interface EditorProps {
   edit: (change: (form: ProductForm) => ProductForm) => void
 }
 
-/** Returns a variant's current stock on hand, which keeps changing while the editor is open. */
-export function getVariantStock({ saved }: VariantForm): number {
-  if (saved === null) return 0
+/** Returns a variant's SKU with its current stock, which keeps changing while the editor is open. */
+export const getVariantProduct = ({ saved }: VariantForm): Product | undefined =>
+  saved === null ? undefined : (findKnownSku(saved.product.name)?.product ?? saved.product)
 
-  const product = findKnownSku(saved.product.name)?.product ?? saved.product
-  return product.onShelf ?? product.quantity
+export function getVariantStock(variant: VariantForm): number {
+  const product = getVariantProduct(variant)
+  return product?.onShelf ?? product?.quantity ?? 0
 }

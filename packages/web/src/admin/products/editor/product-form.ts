@@ -8,11 +8,13 @@ import {
   pickListingFields,
 } from '@bazaar/contract/listing-rules'
 import { getDisplayedSku } from '../../sku.ts'
+import type { StockSnapshot } from '../stock-corrections.ts'
 
 /** A stock level that the user typed. `seen` is the level at the time, so only the difference is saved. */
 interface StockEdit {
   text: string
   seen: number
+  snapshot?: StockSnapshot | undefined
   /** True once the outbox has the change. The outbox delivers it even after a reload, so it's never sent again. */
   isSent?: boolean
 }

@@ -10,6 +10,7 @@ import { sendMutation } from '../../outbox.ts'
 import { applyProductChanges, shopInfo } from '../../shop-state.ts'
 import { archiveSku, fetchListingBySku, findKnownSku, writeListing } from '../listing-state.ts'
 import { fetchProductsByName, getProductPath, saveStockCount } from '../product-api.ts'
+import { sumCorrectionsSince } from '../stock-corrections.ts'
 import { type ProductDraft, storeProductDraft } from './product-drafts.ts'
 import {
   createProductForm,
@@ -38,12 +39,15 @@ const memberLabels: Readonly<Record<keyof EditableListing, string> & Record<stri
   price: t('Price'),
   perCustomer: t('Purchase limit'),
   sku: t('SKU'),
+  stock: t('Stock'),
 }
 
 export class ProductSave {
   readonly #key: string
   #draft: ProductDraft
   #latestListing: Listing | null = null
+  /** By variant key: the level that someone else has meanwhile given a stock that this form changes too. */
+  readonly #correctedStock = new Map<string, number>()
 
   constructor(key: string, draft: ProductDraft) {
     this.#key = key
@@ -68,6 +72,7 @@ export class ProductSave {
 
     const variants = form.variants.filter(({ isActive }) => isActive)
     const latestProducts = await fetchProductsByName(variants.flatMap(({ saved }) => saved?.product.name ?? []))
+    await requestConcurrently(variants, variant => this.#loadCorrectedStock(variant))
     const skuConflicts = variants.flatMap(variant => this.#findSkuConflicts(variant, latestProducts))
 
     return [...new Set([...listingConflicts, ...skuConflicts])]
@@ -104,20 +109,28 @@ export class ProductSave {
     return fallback
   }
 
+  async #loadCorrectedStock({ key, saved, stock }: VariantForm): Promise<void> {
+    if (saved === null || stock === null || readQuantity(stock.text) === stock.seen) return
+
+    const corrected = await sumCorrectionsSince(saved.product.name, stock.snapshot)
+    if (corrected !== 0) this.#correctedStock.set(key, stock.seen + corrected)
+  }
+
   #findSkuConflicts(variant: VariantForm, latestProducts: ReadonlyMap<string, Product>): string[] {
     const { form } = this.#draft
-    const { saved } = variant
-    if (!saved?.isActive) return []
+    const { key, saved } = variant
+    const product = getVariantLabel(form, variant)
+    const suffix = form.variants.length > 1 ? ` (${product})` : ''
+    const stock = this.#correctedStock.get(key)
+    const stockConflicts = stock === undefined ? [] : [describeConflict('stock', String(stock)) + suffix]
+    if (!saved?.isActive) return stockConflicts
 
     const changes = getSkuChanges(form, variant)
     const latest = latestProducts.get(saved.product.name)
-    const product = getVariantLabel(form, variant)
     if (latest === undefined) return Object.keys(changes).length > 0 ? [t('{product} was archived.', { product })] : []
 
-    const suffix = form.variants.length > 1 ? ` (${product})` : ''
-    return findConflictingMembers(changes, saved.product, latest).map(
-      member => describeConflict(member, latest[member]) + suffix,
-    )
+    const members = findConflictingMembers(changes, saved.product, latest)
+    return [...members.map(member => describeConflict(member, latest[member]) + suffix), ...stockConflicts]
   }
 
   async #archive({ key, saved }: VariantForm): Promise<void> {
@@ -157,7 +170,8 @@ export class ProductSave {
 
     this.#recordVariant(key, { stock: { ...stock, isSent: true } })
     const error = await catchApiError(async () => {
-      const { data } = await saveStockCount({ name, counted: readQuantity(stock.text), seen: stock.seen })
+      const seen = this.#correctedStock.get(key) ?? stock.seen
+      const { data } = await saveStockCount({ name, counted: readQuantity(stock.text), seen })
       applyProductChanges([data])
     })
 
@@ -198,7 +212,7 @@ function describeConflict(member: string, value: unknown): string {
   const label = memberLabels[member] ?? member
   if (member === 'price') return `${label}: ${formatCurrency(Number(value))}`
 
-  const isShort = ['title', 'category', 'perCustomer', 'sku'].includes(member)
+  const isShort = ['title', 'category', 'perCustomer', 'sku', 'stock'].includes(member)
   return isShort && value ? `${label}: ${value}` : label
 }
 

@@ -2,7 +2,8 @@ import { nameLengthMax } from '@bazaar/contract/limits'
 import { t } from '../../../shared/i18n.ts'
 import { formatInteger } from '../../format.ts'
 import { getCommittedUnits, products } from '../../shop-state.ts'
-import { type EditorProps, getVariantStock } from './editor-state.ts'
+import { takeStockSnapshot } from '../stock-corrections.ts'
+import { type EditorProps, getVariantProduct, getVariantStock } from './editor-state.ts'
 import { type ProductForm, updateVariant, type VariantForm } from './product-form.ts'
 
 export const variantFieldLabels = { stock: t('Stock'), price: t('Price'), sku: t('SKU'), limit: t('Purchase limit') }
@@ -12,14 +13,15 @@ const inputModes = { stock: 'numeric', price: 'decimal', sku: 'text', limit: 'nu
 
 /** Returns the props of the input for one of a variant's fields. */
 export function getVariantInputProps({ form, edit }: EditorProps, variant: VariantForm, field: VariantField) {
+  const product = getVariantProduct(variant)
   const onHand = getVariantStock(variant)
 
   const toChanges = (text: string): Partial<VariantForm> => {
     if (field !== 'stock') return { [field]: text }
 
-    const seen = variant.stock?.seen ?? onHand
+    const { seen, snapshot } = variant.stock ?? { seen: onHand, snapshot: product && takeStockSnapshot(product) }
     const isUnchanged = text === String(seen) && seen === onHand
-    return { stock: isUnchanged ? null : { text, seen } }
+    return { stock: isUnchanged ? null : { text, seen, snapshot } }
   }
 
   return {
