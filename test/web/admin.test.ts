@@ -112,8 +112,9 @@ t.test('the Register sells a product with a purchase limit, up to that limit in 
 
   await add.click()
   await add.click()
-  await page.getByRole('button', { name: 'Card' }).click()
-  t.match(await page.getByRole('alert').textContent(), 'Dolphin has a purchase limit. This customer can buy 1 more.')
+  await page.getByText('To take payment, reduce Dolphin to 1.').waitFor()
+  t.ok(await page.getByRole('button', { name: 'Card' }).isDisabled())
+  t.ok(await page.getByRole('button', { name: 'Cash', exact: true }).isDisabled())
 
   await page.getByRole('button', { name: 'Decrease quantity of Dolphin' }).click()
   await page.getByRole('button', { name: 'Card' }).click()

@@ -64,7 +64,7 @@ export function CartPanel() {
         </>
       )}
       <ErrorAlert error={registerError.value} />
-      {lines.length > 0 && <CartActions total={total} />}
+      {lines.length > 0 && <CartActions total={total} obstacle={describeObstacle(lines)} />}
     </section>
   )
 }
@@ -94,8 +94,24 @@ function CartRow({ line: { name, units, available, price, perCustomer } }: { lin
   )
 }
 
+/** Says why the shop would reject the sale, so that nobody takes money for it. Null if it wouldn't. */
+function describeObstacle(lines: readonly CartLine[]): string | null {
+  for (const { name, units, available, perCustomer = available } of lines) {
+    const maxUnits = Math.min(available, perCustomer)
+    if (units <= maxUnits) continue
+
+    const values = { product: getProductTitle(name), units: formatInteger(maxUnits) }
+    return maxUnits === 0
+      ? t('To take payment, remove {product}.', values)
+      : t('To take payment, reduce {product} to {units}.', values)
+  }
+  return null
+}
+
+type PaymentProps = { total: number; obstacle: string | null }
+
 /** The cart's buttons. If there isn't enough stock, they offer to order only the available units. */
-function CartActions({ total }: { total: number }) {
+function CartActions(payment: PaymentProps) {
   const [isPayingLater, setPayingLater] = useState(false)
   const shortages = registerError.value?.details.short ?? []
   const isBusy = isRegisterBusy.value
@@ -107,7 +123,7 @@ function CartActions({ total }: { total: number }) {
 
   return (
     <>
-      <PaymentControls total={total} />
+      <PaymentControls {...payment} />
       <div class="row wrap between">
         <Button
           variant="link"
@@ -129,13 +145,13 @@ function describeReduction([shortage, ...others]: readonly { name: string; stock
 }
 
 /** Takes an in-person payment, and calculates the change from the amount that the customer hands over. */
-function PaymentControls({ total }: { total: number }) {
+function PaymentControls({ total, obstacle }: PaymentProps) {
   const [input, setInput] = useState('')
   const hasInput = input.trim() !== ''
   const tendered = hasInput ? parsePriceInput(input) : total
   const change = typeof tendered === 'number' ? tendered - total : 0
   const isEnough = typeof tendered === 'number' && change >= 0
-  const isBusy = isRegisterBusy.value
+  const isBlocked = isRegisterBusy.value || obstacle !== null
 
   const changeMessage = isEnough
     ? t('Change due: {amount}', { amount: formatCurrency(change) })
@@ -156,13 +172,15 @@ function PaymentControls({ total }: { total: number }) {
       <div class="pair">
         <Button
           variant="primary"
-          disabled={isBusy || !isEnough}
+          disabled={isBlocked || !isEnough}
           onClick={() => completeSale('cash', change)}
           label={t('Cash')}
         />
-        <Button variant="primary" disabled={isBusy} onClick={() => completeSale('card')} label={t('Card')} />
+        <Button variant="primary" disabled={isBlocked} onClick={() => completeSale('card')} label={t('Card')} />
       </div>
-      <small>{t('Charge cards on your own terminal first.')}</small>
+      <small class={obstacle === null ? undefined : 'due'} aria-live="polite">
+        {obstacle ?? t('Charge cards on your own terminal first.')}
+      </small>
     </>
   )
 }
