@@ -507,6 +507,15 @@ t.test('the settings show why Stripe rejects checkouts, and reconcile on request
 })
 
 t.test('going live asks first, voids the test orders, and leaves a closed store closed', async t => {
+  const sellAtRegister = async (key: string) => {
+    const headers = { authorization: `Bearer ${cluster.adminToken}`, 'idempotency-key': `page-${key}` }
+    const body = JSON.stringify({ lines: [{ name: 'BOWL', quantity: 1 }], data: { payment: 'cash' } })
+    const response = await fetch(`${cluster.url}/orders`, { method: 'POST', headers, body })
+    return ((await response.json()) as { data: OrderDetails }).data.number
+  }
+  await request('PUT', '/products/BOWL', { price: 20, quantity: 5 })
+  const [practiceSale, realSale] = [await sellAtRegister('practice'), await sellAtRegister('real')]
+
   await request('PUT', '/store', { isOpen: false })
   await click('Go live')
   await page.getByLabel(/^Secret key/).fill(stripeKey)
@@ -518,9 +527,20 @@ t.test('going live asks first, voids the test orders, and leaves a closed store 
   await dialog.getByText('All test orders are voided').waitFor()
   t.match(await read('/store'), { isTest: true })
 
+  await dialog.getByLabel(`#${practiceSale} ·`).check()
   await click('Go live', dialog)
   await page.getByLabel(/^Secret key/).waitFor({ state: 'detached' })
   t.match(await read('/store'), { isTest: false, state: 'closed' })
+
+  t.match(await read(`/orders/${practiceSale}`), { state: 'cancelled', refunded: 20 })
+  t.match(await read(`/orders/${realSale}`), { state: 'placed' })
+  t.match(await read('/products/BOWL'), { quantity: 4 })
+  const sales = await read<{ name: string }[]>('/sales?from=2020-01-01T00:00Z')
+  t.match(
+    sales.find(({ name }) => name === 'BOWL'),
+    { sold: 1, returned: 0 },
+    'only the real sale is reported',
+  )
 
   await openAdmin('orders/1')
   await page.getByText('This test order was voided.').waitFor()

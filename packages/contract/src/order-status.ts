@@ -131,3 +131,9 @@ function isBeingFullyRefunded(order: StatusOrder): boolean {
 function getChargedAmount(order: StatusOrder): number {
   return order.payment?.amount ?? calculateOrderTotal(order)
 }
+
+/** The `data` that takes a canceled practice sale from the Register out of the reports, like a voided test order. */
+export const voidPracticeSaleData = { voided: 'practice sale' } as const
+
+export const isVoidPracticeSale = ({ state, data }: Pick<StatusOrder, 'state' | 'data'>): boolean =>
+  state === 'cancelled' && data?.voided === voidPracticeSaleData.voided

@@ -1,8 +1,14 @@
-import { getOrderPayment, isPaymentActive, isStoreOrder, type OrderLogEvent } from '@bazaar/contract'
+import {
+  getOrderPayment,
+  isPaymentActive,
+  isStoreOrder,
+  isVoidPracticeSale,
+  type OrderLogEvent,
+} from '@bazaar/contract'
 import { binarySearch, Uint32Column } from '../columns.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
 
-/** Keeps track of the orders that were placed in the online store. */
+/** Keeps track of the orders that were placed in the online store, and of the practice sales voided with them. */
 export class StoreOrderIndex {
   /** In ascending order. */
   readonly #numbers = new Uint32Column()
@@ -16,9 +22,13 @@ export class StoreOrderIndex {
 
   apply(entry: OrderLogEvent, isNew: boolean): void {
     const key = entry.orderKey ?? entry.key
-    if (!isStoreOrder({ key })) return
-
     const { number } = entry
+    if (!isStoreOrder({ key })) {
+      if (isVoidPracticeSale(entry)) this.#voidNumbers.add(number)
+      else this.#voidNumbers.delete(number)
+      return
+    }
+
     const order = { ...entry, key }
     if (isNew) this.#numbers.push(number)
     if (isPaymentActive(order)) this.#activeNumbers.add(number)

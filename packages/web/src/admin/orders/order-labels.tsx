@@ -1,6 +1,7 @@
 /** The small parts that the order list and the order panel share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { createTimeFormatter } from '@bazaar/contract/days'
+import { isVoidPracticeSale } from '@bazaar/contract/order-status'
 import { computed } from '@preact/signals'
 import { serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
@@ -17,9 +18,10 @@ export function StatusBadge({ order }: { order: OrderWithBuyer }) {
   return <Badge tone={isProblem ? 'warn' : openTone}>{label}</Badge>
 }
 
-export function TestBadge({ order: { payment } }: { order: OrderWithBuyer }) {
-  if (!payment?.isTest) return null
-  return <Badge tone="test">{payment.isVoid ? t('Voided test') : t('Test')}</Badge>
+export function TestBadge({ order }: { order: OrderWithBuyer }) {
+  const isVoid = order.payment?.isVoid || isVoidPracticeSale(order)
+  if (!isVoid && !order.payment?.isTest) return null
+  return <Badge tone="test">{isVoid ? t('Voided test') : t('Test')}</Badge>
 }
 
 /** Returns what the seller knows the customer by, or undefined if the order says nothing about them. */

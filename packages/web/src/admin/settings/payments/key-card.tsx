@@ -12,6 +12,7 @@ import { linkTo } from '../controls.tsx'
 import { getFormValues, saveDrafts } from '../drafts.ts'
 import { showFirstError } from '../save-bar.tsx'
 import { loadStoreSettings, type OwnerSettings, type SectionProps, saveStoreSettings } from '../store-settings.ts'
+import { PracticeSales, voidPracticeSales } from './practice-sales.tsx'
 import { explainStripeRejection } from './stripe-errors.ts'
 
 export type StripeMode = 'test' | 'live'
@@ -32,9 +33,13 @@ export function KeyCard({ store, wantedMode, onClose }: KeyCardProps) {
   const missingSteps = store.state === 'none' ? listMissingSteps(store) : []
   const isLive = store.stripe !== null && !store.isTest && !store.stripe.isLocked
 
-  const connect = async () => {
+  const connect = async (practiceSales: readonly number[] = []) => {
     setStep('checking')
-    const failure = await catchApiError(() => saveKey(key, onClose))
+    const failure = await catchApiError(async () => {
+      // These go first, because the dialog doesn't come back once the store is live.
+      await voidPracticeSales(practiceSales)
+      await saveKey(key, onClose)
+    })
     setStep('typing')
 
     if (failure === null) return
@@ -173,16 +178,22 @@ function KeyInstructions({ wantedMode }: Pick<KeyCardProps, 'wantedMode'>) {
   )
 }
 
-type ModeDialogProps = SectionProps & { mode: StripeMode; onConfirm: () => void; onClose: () => void }
+type ModeDialogProps = SectionProps & {
+  mode: StripeMode
+  onConfirm: (practiceSales?: readonly number[]) => void
+  onClose: () => void
+}
 
 function ModeDialog({ store, mode, onConfirm, onClose }: ModeDialogProps) {
+  const [practiceSales, setPracticeSales] = useState<readonly number[]>([])
+
   if (mode === 'test') {
     return (
       <Dialog title={t('Switch to test mode?')} onClose={onClose}>
         <p>{t('Customers won’t be able to pay for real, and anyone can reserve your stock with a test card.')}</p>
         <p>{t('You can’t refund real orders until you go live again.')}</p>
         <DialogActions onCancel={onClose}>
-          <Button variant="danger" onClick={onConfirm} label={t('Switch to test mode')} />
+          <Button variant="danger" onClick={() => onConfirm()} label={t('Switch to test mode')} />
         </DialogActions>
       </Dialog>
     )
@@ -199,9 +210,12 @@ function ModeDialog({ store, mode, onConfirm, onClose }: ModeDialogProps) {
       {store.isTest && (
         <p>{t('All test orders are voided: their items are restocked, and they no longer count toward your sales.')}</p>
       )}
+      {store.isTest && store.stripe && (
+        <PracticeSales since={store.stripe.since ?? ''} selected={practiceSales} onChange={setPracticeSales} />
+      )}
       {openSteps.length > 0 && <StepsNotice title={t('Still to do')} steps={openSteps} />}
       <DialogActions onCancel={onClose}>
-        <Button variant="primary" onClick={onConfirm} label={t('Go live')} />
+        <Button variant="primary" onClick={() => onConfirm(practiceSales)} label={t('Go live')} />
       </DialogActions>
     </Dialog>
   )
