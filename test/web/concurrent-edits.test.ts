@@ -315,7 +315,7 @@ t.test('stock that someone else has corrected is never corrected twice', async t
   await page.context().close()
 
   await ben.getByRole('link', { name: 'Vase' }).click()
-  const editorField = ben.getByLabel('Stock', { exact: true })
+  const editorField = ben.locator('.product-editor').getByLabel(/^Stock/)
   await waitFor('5 in the editor', async () => (await editorField.inputValue()) === '5')
   await editorField.fill('10')
   await adjust(3)
