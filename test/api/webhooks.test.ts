@@ -599,16 +599,15 @@ await t.test('a second server that never had the webhook takes it over', { skip:
   await firstNode.kill('frontend-1', { keepDown: true })
   receiver.getReply = () => 200
   await receiver.waitForOrder(await order(second))
+  const listAccepted = () => receiver.accepted.map(({ order }) => order.number)
+  t.strictSame(listAccepted(), [1, 2, 3], 'the new job runner starts from the shared position')
 
+  // The first server may know a later attempt at order 2 than it has shared, so events from there on can be repeated.
   await firstNode.start('order-1')
   await firstNode.start('frontend-1')
   await waitForList(firstNode, /sent up to position/)
   await receiver.waitForOrder(await order(second))
-  t.strictSame(
-    receiver.accepted.map(({ order }) => order.number),
-    [1, 2, 3, 4],
-    'the new job runner starts from the shared position',
-  )
+  t.strictSame([...new Set(listAccepted().slice(1))], [2, 3, 4], 'no event is skipped when the first server returns')
   for (const { body, headers } of receiver.received) t.ok(new Webhook(secret).verify(body, headers))
 
   await bazaar(['hooks', 'remove', receiver.url], firstNode.data)
