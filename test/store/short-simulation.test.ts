@@ -4,7 +4,7 @@ import { simulateTrade } from '../support/payment-simulation/runs.ts'
 // The quick tier's share of simulation.test.ts. It ends before the shop is restored from a backup.
 
 t.test('a week of trade', async t => {
-  const { shopAmounts, stripeAmounts, problems } = await simulateTrade(2, 7)
+  const { shopAmounts, stripeAmounts, problems } = await simulateTrade(2, 7, 'coarse')
 
   t.ok(stripeAmounts.charged > 0, 'the shop has sold something')
   t.strictSame(shopAmounts, stripeAmounts, "the sales report has Stripe's amounts, to the cent")

@@ -6,17 +6,16 @@ import { isSoak } from '../support/soak.ts'
 // BAZAAR_SEED replays a run, and BAZAAR_SEED_COUNT runs that many seeds from there on.
 
 const firstSeed = Number(process.env.BAZAAR_SEED ?? (isSoak ? Date.now() % 1_000_000 : 1))
-const seedCount = Number(process.env.BAZAAR_SEED_COUNT ?? (isSoak ? 20 : 1))
+const seedCount = Number(process.env.BAZAAR_SEED_COUNT ?? (isSoak ? 200 : 2))
 
 /** Ends a run that hangs. */
 const timeout = 300_000
 
-t.setTimeout(timeout * (seedCount + 1))
+t.setTimeout(timeout * (seedCount + 2))
 
 for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
   t.test(`90 days of trade with BAZAAR_SEED=${seed}`, { timeout }, async t => {
-    const { counts, shopAmounts, stripeAmounts, problems, warnings, worstUsage } = await simulateTrade(seed, 90)
-    const { reads, allowance } = worstUsage
+    const { counts, shopAmounts, stripeAmounts, problems, warnings } = await simulateTrade(seed, 90, 'coarse')
     t.comment(JSON.stringify({ ...counts, ...stripeAmounts }))
 
     t.ok(stripeAmounts.charged > 0 && counts.restores === 1, 'the shop has sold something, and was restored')
@@ -27,9 +26,16 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
       [],
       'the shop warns only about Stripe',
     )
-    t.ok(reads <= allowance, `the worst 30 days took ${reads} of ${allowance} reads`)
   })
 }
+
+t.test('a busy store stays within its reads', { timeout }, async t => {
+  const { problems, worstUsage } = await simulateTrade(firstSeed, isSoak ? 90 : 30, 'real')
+  const { reads, allowance } = worstUsage
+
+  t.ok(reads <= allowance, `the worst 30 days took ${reads} of ${allowance} reads`)
+  t.strictSame(problems, [])
+})
 
 t.test('an idle store needs less than a third of its reads', { timeout }, async t => {
   const { problems, warnings, worstUsage } = await simulateIdleStore(30)

@@ -93,7 +93,7 @@ function hasCause(world: World, { kind, order: number }: Alert): boolean {
     case 'payment-mismatch':
       return world.counts.restores === 1 && (order === null || order.reference !== undefined)
     case 'stripe-unreachable':
-      return world.isPaused || world.now() - stripe.lastFailureAt < hourMs
+      return world.isPaused || world.now() - stripe.lastFailureAt < hourMs + world.tickIntervalsMs.idle
     default:
       return false
   }

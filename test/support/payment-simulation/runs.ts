@@ -10,7 +10,7 @@ import {
 } from './audit.ts'
 import { dayMs } from './durations.ts'
 import { changeTax, interruptStripe, loseDisks, repeat, restock, retryRefunds, rush, visit } from './stories.ts'
-import { World } from './world.ts'
+import { type Pace, World } from './world.ts'
 
 /** After the last event, the shop gets this long to catch up. An outage may take up more than a day of it. */
 const quietMs = 3 * dayMs
@@ -33,8 +33,8 @@ export interface Outcome extends Pick<World, 'problems' | 'warnings' | 'counts'>
   readonly worstUsage: ReadUsage
 }
 
-export async function simulateTrade(seed: number, days: number): Promise<Outcome> {
-  const world = await openShop(seed, days)
+export async function simulateTrade(seed: number, days: number, pace: Pace): Promise<Outcome> {
+  const world = await openShop(seed, days, pace)
   for (const [story, gapDays] of recurringStories) world.start(repeat(world, gapDays * dayMs, story))
   world.start(loseDisks(world))
 
@@ -43,14 +43,14 @@ export async function simulateTrade(seed: number, days: number): Promise<Outcome
 }
 
 export async function simulateIdleStore(days: number): Promise<Outcome> {
-  const world = await openShop(0, days)
+  const world = await openShop(0, days, 'real')
 
   await world.clock.advance(days * dayMs)
   return audit(world)
 }
 
-async function openShop(seed: number, days: number): Promise<World> {
-  const world = new World(seed, days * dayMs)
+async function openShop(seed: number, days: number, pace: Pace): Promise<World> {
+  const world = new World(seed, days * dayMs, pace)
   await world.shop.seed()
   await restock(world)
   world.start(world.runServers())

@@ -3,15 +3,23 @@ import type { PaymentSystem } from '../../../apps/frontend/src/store/payment-sys
 import { defaultSettings, type StoreSettings } from '../../../apps/frontend/src/store/settings.ts'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { createSeededRandom, type SeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
-import { minuteMs } from './durations.ts'
+import { hourMs, minuteMs } from './durations.ts'
 import { Server } from './server.ts'
 import { ShopState } from './shop-state.ts'
 import { UnreliableStripe } from './unreliable-stripe.ts'
 
 export const startTime = Date.UTC(2027, 0, 1)
 
-/** Real servers tick every second. To skip idle time, these tick only as often as the fastest poll that can be due. */
-const tickIntervalsMs = { busy: 5000, waiting: 30_000, idle: 15 * minuteMs }
+/**
+ * Real servers tick every second. To skip idle time, these tick only as often as the fastest poll that can be due. The
+ * coarse pace also skips most polls, which makes a run much cheaper, but its count of Stripe reads meaningless.
+ */
+const tickIntervalsByPace = {
+  real: { busy: 5000, waiting: 30_000, idle: 15 * minuteMs },
+  coarse: { busy: 60_000, waiting: 20 * minuteMs, idle: 12 * hourMs },
+}
+
+export type Pace = keyof typeof tickIntervalsByPace
 
 /** The errors that a request may get from a healthy shop with an unreliable Stripe. */
 const expectedReasons = [
@@ -49,11 +57,13 @@ export class World {
   /** The first one is the job runner. */
   servers: Server[] = []
   isPaused = false
+  readonly tickIntervalsMs: (typeof tickIntervalsByPace)[Pace]
   readonly #endsAt: number
   #busyUntil = 0
   #idling = new AbortController()
 
-  constructor(seed: number, durationMs: number) {
+  constructor(seed: number, durationMs: number, pace: Pace) {
+    this.tickIntervalsMs = tickIntervalsByPace[pace]
     this.random = createSeededRandom(seed)
     this.#endsAt = startTime + durationMs
   }
@@ -99,7 +109,7 @@ export class World {
     const servers = this.servers.filter(({ isAlive }) => isAlive)
     if (servers.length === 0) return null
 
-    this.#busyUntil = this.now() + 2 * tickIntervalsMs.busy
+    this.#busyUntil = this.now() + 2 * this.tickIntervalsMs.busy
     this.#idling.abort(null)
     return this.random.pick(servers).request(send)
   }
@@ -133,16 +143,17 @@ export class World {
 
       this.#idling = new AbortController()
       const intervalMs = this.#getTickIntervalMs()
-      await sleep(this.clock, intervalMs, intervalMs === tickIntervalsMs.busy ? undefined : this.#idling.signal)
+      await sleep(this.clock, intervalMs, intervalMs === this.tickIntervalsMs.busy ? undefined : this.#idling.signal)
     }
   }
 
   #getTickIntervalMs(): number {
     const now = this.now()
     const open = this.shop.listOrders('active').filter(({ payment }) => payment?.status === 'open')
-    if (now < this.#busyUntil || open.some(({ created }) => now - created < 5 * minuteMs)) return tickIntervalsMs.busy
+    if (now < this.#busyUntil || open.some(({ created }) => now - created < 5 * minuteMs))
+      return this.tickIntervalsMs.busy
 
     const hasJustFailed = now - this.stripe.lastFailureAt < minuteMs
-    return open.length > 0 || hasJustFailed ? tickIntervalsMs.waiting : tickIntervalsMs.idle
+    return open.length > 0 || hasJustFailed ? this.tickIntervalsMs.waiting : this.tickIntervalsMs.idle
   }
 }
