@@ -7,7 +7,8 @@ import { hash } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
+import { promisify } from 'node:util'
+import { brotliCompress, brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 import { createTranslator, languages } from './translate.js'
 
@@ -51,6 +52,7 @@ export async function buildPages(distDirectory, { runBuild = build, isDraft = fa
   const metafiles = []
   for (const options of [...builds, describeApiDocs(output)]) metafiles.push((await runBuild(options))?.metafile)
   if (!isDraft) for (const translator of translators) translator.finish()
+  await Promise.all(output.compressions)
 
   return metafiles
 }
@@ -172,18 +174,21 @@ function writePage(output, name, html, policyDirectives) {
 }
 
 function createOutput(directory, isDraft) {
-  // At its highest quality, Brotli takes two thirds of the time that the pages need.
-  const quality = isDraft ? constants.BROTLI_MIN_QUALITY : constants.BROTLI_MAX_QUALITY
+  const compressions = []
   const write = (file, content) => writeFileSync(join(directory, file), content)
   mkdirSync(directory, { recursive: true })
 
   return {
     directory,
+    compressions,
     writeJson: (name, value) => write(`${name}.json`, JSON.stringify(value)),
     writeCompressed(file, text) {
       write(file, text)
-      write(`${file}.br`, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: quality } }))
       write(`${file}.gz`, gzipSync(text, { level: 9 }))
+
+      // At its highest quality, Brotli takes two thirds of the time that the pages need, so it runs beside the builds.
+      if (isDraft) write(`${file}.br`, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } }))
+      else compressions.push(promisify(brotliCompress)(text).then(compressed => write(`${file}.br`, compressed)))
     },
   }
 }
