@@ -1,10 +1,12 @@
 import type { Product } from '@bazaar/contract'
+import { isBeforeLaunch } from '@bazaar/contract/launch-time'
 import { useState } from 'preact/hooks'
 import { requestConcurrently } from '../../shared/api.ts'
+import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { formatCurrency, formatInteger } from '../format.ts'
+import { formatCurrency, formatDateTime, formatInteger } from '../format.ts'
 import { getCommittedUnits } from '../shop-state.ts'
 import { getDisplayedSku } from '../sku.ts'
 import { Button } from '../ui/button.tsx'
@@ -108,6 +110,9 @@ const TitleCells = ({ group: { key, title, listing }, children }: Slots<'childre
         {title}
       </a>{' '}
       {listing?.isDraft && <Badge>{t('Draft')}</Badge>}{' '}
+      {listing && isBeforeLaunch(listing.opens, serverNow.peek()) && (
+        <Badge>{t('Launches {time}', { time: formatDateTime(listing.opens) })}</Badge>
+      )}{' '}
       {listing && productDrafts.value.has(listing.id) && <Badge tone="warn">{t('Unsaved changes')}</Badge>}
       {children}
     </td>

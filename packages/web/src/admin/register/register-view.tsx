@@ -39,9 +39,7 @@ export function RegisterView() {
     registerMessage.value = { title: t('No product has the code {code}.', { code }), detail: '', isProblem: true }
   })
 
-  const legalNote = t(
-    'This isn’t a certified cash register. Some countries, such as Germany, Austria, and France, require one.',
-  )
+  const legalNote = t('This isn’t a certified cash register, which some countries require.')
 
   return (
     <>

@@ -18,11 +18,15 @@ export function getShippingNote({
   const [cheapest] = methods.sort((a, b) => a.price - b.price)
   if (cheapest === undefined) return ''
 
-  const price = formatStorePrice(cheapest.price + extraShipping)
-  const [code = '', ...otherCodes] = cheapest.countries
+  const note = describeRate(cheapest.price + extraShipping, cheapest.countries)
+  return methods.length < allMethods.length ? `${note} ${t('Pickup is available too.')}` : note
+}
+
+function describeRate(amount: number, [code = '', ...otherCodes]: readonly string[]): string {
+  const price = formatStorePrice(amount)
   if (otherCodes.length > 0) return t('Shipping from {price}.', { price })
 
   const country = regionNames.of(code) ?? code
-  if (cheapest.price + extraShipping === 0) return t('Free shipping to {country}.', { country })
+  if (amount === 0) return t('Free shipping to {country}.', { country })
   return t('Shipping to {country} from {price}.', { country, price })
 }

@@ -181,7 +181,7 @@ function CheckoutCard({ store }: SectionProps) {
         name="paymentMethods"
         maxLength={200}
         placeholder={t('Visa, Mastercard, Apple Pay, and PayPal')}
-        hint={t('List the payment methods that you turned on in Stripe. The cart shows them, as EU law requires.')}
+        hint={t('List the payment methods that you turned on in Stripe. The cart shows them.')}
       />
     </Card>
   )

@@ -193,7 +193,12 @@ function PickupFields({ methods, method, index, isRemovable }: MethodProps & { i
   return (
     <div class="pickup">
       <TextField label={t('Name')} maxLength={100} error={getError('title')} {...bind('title')} />
-      <TextField label={t('Where and when')} maxLength={200} {...bind('text')} />
+      <TextField
+        label={t('Where and when')}
+        hint={t('Earlier orders keep the old directions. Tell those customers about a change.')}
+        maxLength={200}
+        {...bind('text')}
+      />
       <Field label={t('Fee')} error={getError('price')}>
         <MoneyInput aria-invalid={getError('price') ? true : undefined} {...bind('price')} />
       </Field>
