@@ -7,6 +7,7 @@ import { Mailer, retryBackoff } from '../src/store/email/mailer.ts'
 import { Outbox } from '../src/store/email/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox-records.ts'
 import { createSampleOrder } from '../src/store/email/sample-order.ts'
+import { quoteSmtpError } from '../src/store/email/smtp-errors.ts'
 import { defaultSettings } from '../src/store/settings.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
@@ -101,6 +102,11 @@ t.test('a server that keeps deferring everything is reported, until it takes an 
   server.rejectRecipient = () => null
   t.equal(await runRounds(1), 'sent sent')
   t.strictSame(mailer.problems.get(), {})
+})
+
+t.test('only a connection that times out names the ports that hosts block', async t => {
+  t.match(quoteSmtpError(new Error('Connection timeout')), /^Connection timeout\. .* block ports 25, 465 or 587/)
+  t.equal(quoteSmtpError(new Error('Greeting never received')), 'Greeting never received')
 })
 
 t.test("an email isn't sent again because the outbox couldn't be written", async t => {

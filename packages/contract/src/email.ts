@@ -55,12 +55,12 @@ export interface MailPreset {
   readonly dailyLimit?: number
 }
 
-/** The SMTP servers of common providers. */
+/** The SMTP servers of common providers. They use port 587, because hosts such as Hetzner block 465. */
 export const mailPresets: readonly MailPreset[] = [
   {
     name: 'Gmail',
     host: 'smtp.gmail.com',
-    port: 465,
+    port: 587,
     domains: ['gmail.com', 'googlemail.com'],
     caveats: ['app-password', 'daily-limit'],
     dailyLimit: 500,
@@ -72,11 +72,11 @@ export const mailPresets: readonly MailPreset[] = [
     domains: ['icloud.com', 'me.com', 'mac.com'],
     caveats: ['app-password'],
   },
-  { name: 'Fastmail', host: 'smtp.fastmail.com', port: 465, domains: ['fastmail.com'], caveats: ['app-password'] },
+  { name: 'Fastmail', host: 'smtp.fastmail.com', port: 587, domains: ['fastmail.com'], caveats: ['app-password'] },
   { name: 'GMX', host: 'mail.gmx.net', port: 587, domains: ['gmx.de', 'gmx.net'], caveats: ['enable-smtp'] },
   { name: 'WEB.DE', host: 'smtp.web.de', port: 587, domains: ['web.de'], caveats: ['enable-smtp'] },
-  { name: 'mailbox.org', host: 'smtp.mailbox.org', port: 465, domains: ['mailbox.org'], caveats: [] },
-  { name: 'Posteo', host: 'posteo.de', port: 465, domains: ['posteo.de', 'posteo.net'], caveats: [] },
+  { name: 'mailbox.org', host: 'smtp.mailbox.org', port: 587, domains: ['mailbox.org'], caveats: [] },
+  { name: 'Posteo', host: 'posteo.de', port: 587, domains: ['posteo.de', 'posteo.net'], caveats: [] },
   { name: 'Brevo', host: 'smtp-relay.brevo.com', port: 587, domains: [], caveats: ['smtp-credentials'] },
   { name: 'Postmark', host: 'smtp.postmarkapp.com', port: 587, domains: [], caveats: ['smtp-credentials'] },
   { name: 'Microsoft 365', host: 'smtp.office365.com', port: 587, domains: [], caveats: ['enable-smtp'] },

@@ -51,6 +51,14 @@ export function describeFailure({ reason, code }: EmailFailure): string {
   return code === undefined ? `${descriptions[reason]}.` : `${descriptions[reason]} (SMTP ${code}).`
 }
 
+/** Returns Nodemailer's message. A blocked port drops packets, so a connection that times out gets a hint. */
+export function quoteSmtpError(error: unknown): string {
+  const { message } = error as SmtpError
+  if (!/Connection timeout|connect ETIMEDOUT/.test(message)) return message
+
+  return `${message}. Some hosting providers block ports 25, 465 or 587. Try another port, or ask yours to open it.`
+}
+
 function findReason({ code, command, responseCode, response = '' }: SmtpError): EmailFailureReason {
   const reply = response.replaceAll(/\S+@\S+/g, '')
   const isAboutRecipient = recipientPattern.test(reply)

@@ -1,6 +1,7 @@
 import { isLocalMachineAddress } from '@bazaar/client'
 import { BazaarError, type MailAccount } from '@bazaar/contract'
 import { createTransport, type Transporter } from 'nodemailer'
+import { quoteSmtpError } from './smtp-errors.ts'
 
 /** How many emails are sent at the same time. Some providers refuse more connections than this. */
 export const maxSmtpConnections = 3
@@ -46,8 +47,7 @@ export async function verifyMailAccount(account: MailAccount): Promise<void> {
   try {
     await transporter.verify()
   } catch (error) {
-    const { message } = error as Error
-    throw new BazaarError('INVALID', `mail must be an account that ${account.host} accepts: ${message}`)
+    throw new BazaarError('INVALID', `mail must be an account that ${account.host} accepts: ${quoteSmtpError(error)}`)
   } finally {
     transporter.close()
   }

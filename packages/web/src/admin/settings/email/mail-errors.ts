@@ -19,6 +19,15 @@ export function explainMailError(report: string, host: string): MailProblem {
   }
   if (/shop is paused/.test(report))
     return { field: 'from', message: t('This shop is paused, so it isn’t sending emails.') }
+  if (/hosting providers block/.test(report)) {
+    return {
+      field: 'port',
+      message: t(
+        'The connection to {host} timed out. Some hosting providers block ports 25, 465 or 587. Try another port, or ask yours to open it.',
+        { host },
+      ),
+    }
+  }
   if (/ENOTFOUND|EAI_AGAIN|ENODATA/.test(report)) {
     return { field: 'host', message: t('There’s no mail server named {host}. Check the spelling.', { host }) }
   }
