@@ -181,6 +181,13 @@ t.test('the seller gets further orders as one digest, and no alert twice', async
   t.equal(subjects.filter(subject => /Withdrawal/.test(subject)).length, 1)
 })
 
+t.test('the seller hears of an outage while it lasts', async t => {
+  await store.runOrThrow('kill', 'order-1', '--hold')
+
+  const { text } = await waitForEmail(seller, /Replica down/)
+  t.match(text, /Replica order-1 is down\. The shop can't take orders/)
+})
+
 t.test("the order log and the process logs hold no buyer's address", async t => {
   const files = globSync(join(store.directory, '**/{log.jsonl,*.log}'))
   t.ok(files.length > 0)

@@ -17,12 +17,12 @@ export class ReplicaAlerts {
     const running = replicas.filter(replica => replica.role !== 'down')
     const downNames = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
     const isClosed = readinessError !== null && readinessError.reason !== 'STANDBY'
-
-    // A full disk has its own alert.
-    const isExplained = downNames.length > 0 || running.some(({ diskFull }) => diskFull)
-    const onsets = this.#onsets.observe(isClosed && !isExplained ? [wholeShop] : downNames, now)
-
     const hasQuorum = isPostgresBacked(running) || running.length > replicas.length / 2
+
+    // A lost quorum and a full disk have their own alerts.
+    const isExplained = !hasQuorum || running.some(({ diskFull }) => diskFull)
+    const onsets = this.#onsets.observe(isClosed && !isExplained ? [wholeShop, ...downNames] : downNames, now)
+
     return [...onsets]
       .filter(([, since]) => now - since >= outageGraceMs)
       .map(([name, since]) => ({

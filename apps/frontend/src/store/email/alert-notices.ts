@@ -4,7 +4,7 @@ import type { Alert } from '@bazaar/contract'
 export const digestIntervalMs = 15 * 60_000
 
 /** How long an alert must be gone to count as new again. Alerts flicker while a server starts or takes over. */
-const forgetAfterMs = 60 * 60_000
+const flickerMs = 60 * 60_000
 
 /** Which alerts the seller knows of. Times are in ms since 1970. */
 export interface AlertNotices {
@@ -14,8 +14,18 @@ export interface AlertNotices {
   readonly sentAt: Readonly<Record<string, number>>
 }
 
+/** Whether orders can't be taken or stored. The job runner may have stopped too, so it doesn't email these. */
+export function isOutageAlert({ kind, cause }: Alert): boolean {
+  return (kind === 'replica-down' && cause !== 'degraded') || (kind === 'disk-low' && cause === 'full')
+}
+
 /** Notes which known alerts have gone away or come back, and forgets those that have been gone for long. */
-export function observeAlerts(notices: AlertNotices, alerts: readonly Alert[], now: number): AlertNotices {
+export function observeAlerts(
+  notices: AlertNotices,
+  alerts: readonly Alert[],
+  now: number,
+  forgetAfterMs = flickerMs,
+): AlertNotices {
   const currentKeys = new Set(alerts.map(getNoticeKey))
   const known: Record<string, number | null> = {}
 

@@ -77,6 +77,15 @@ export class EmailComposer {
     return this.#render(createAlertsEmail(alerts, format, publicUrl.adminUrl))
   }
 
+  /** It has no logo, because reading one takes a replica. */
+  composeOutage(alerts: readonly Alert[]): RenderedEmail {
+    const { account, publicUrl } = this.#deps
+    const { name, accentColor } = account.settings
+    const document = createAlertsEmail(alerts, { currency: account.currency, timeZone: 'UTC' }, publicUrl.adminUrl)
+
+    return renderEmail(document, { name, accentColor, header: null, logo: null })
+  }
+
   composeTest(): Promise<RenderedEmail> {
     return this.#render(createTestEmail(this.#deps.publicUrl.adminUrl))
   }

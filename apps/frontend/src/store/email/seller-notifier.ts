@@ -5,6 +5,7 @@ import {
   findDueAlerts,
   getNoticeKey,
   isDigestDue,
+  isOutageAlert,
   markAlertsSent,
   observeAlerts,
 } from './alert-notices.ts'
@@ -103,7 +104,9 @@ export class SellerNotifier {
     const { listAlerts, composer, now } = this.#deps
 
     // An email about email being down could only arrive once that is no longer true.
-    const alerts = (await listAlerts()).filter(({ kind, order }) => kind !== 'email-failed' || order !== undefined)
+    const alerts = (await listAlerts())
+      .filter(({ kind, order }) => kind !== 'email-failed' || order !== undefined)
+      .filter(alert => !isOutageAlert(alert))
     await this.#updateNotices(notices => observeAlerts(notices, alerts, now()))
 
     const notices = await this.#readNotices()
