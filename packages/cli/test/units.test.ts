@@ -68,6 +68,32 @@ t.test('the frontend may write to its backup directory, and settings stay text i
   t.notMatch(readUnit('frontend-1'), /^User=root|^ReadWritePaths="/m)
 })
 
+t.test("only the frontend gets the bucket's access key, from a private file", async t => {
+  const directory = t.testdir({ units: {}, data: {} })
+  const env = { ...process.env, AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'se$ame' }
+  t.intercept(process, 'env', { value: env })
+  const printed = t.capture(console, 'log')
+  const keyPath = join(directory, 'secrets-backup')
+  const readUnit = (name: string) => readFileSync(join(directory, `units/bazaar-${name}.service`), 'utf8')
+
+  const writeUnits = async () => {
+    const paths = ['--to', `${directory}/units`, '--data', `${directory}/data`, '--secrets', `${directory}/secrets`]
+    await runCommand(deployUnitsCommand, [...paths, '--backup-to', 's3://bucket/shop'])
+    return printed.args().flat()
+  }
+
+  await writeUnits()
+  t.match(readFileSync(keyPath, 'utf8'), 'AWS_ACCESS_KEY_ID="id"\nAWS_SECRET_ACCESS_KEY="se\\$ame"\n')
+  t.equal(statSync(keyPath).mode & 0o777, 0o600)
+  t.match(readUnit('frontend-1'), `\nEnvironmentFile=-${keyPath}\n`)
+  t.notMatch(readUnit('order-1'), keyPath)
+
+  env.AWS_SECRET_ACCESS_KEY = 'other'
+  t.same(await writeUnits(), ['bazaar-frontend-1.service'])
+  env.AWS_SECRET_ACCESS_KEY = ''
+  t.same(await writeUnits(), [], 'the saved key stays')
+})
+
 t.test('deploy check waits longer for a long log, even one that grows while it waits', async t => {
   const dataDirectory = t.testdir()
   const logPath = join(dataDirectory, 'order-1/copy.jsonl')

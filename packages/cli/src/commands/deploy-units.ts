@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { destinationVariables, isS3Url } from '@bazaar/backup'
 import {
   assertStorageMatches,
   buildTopology,
@@ -48,14 +49,24 @@ export const deployUnitsCommand = defineCommand({
     const clusterSettings = { ...defaultClusterSettings, ...settings, orders, host: '0.0.0.0', products: null }
     const processes = buildTopology(clusterSettings, dataDirectory).map(addSignInDigest)
 
-    const secrets = `BAZAAR_DATABASE="${settings.database.replace(/["\\$`]/g, '\\$&')}"\n`
+    const secrets = formatVariable('BAZAAR_DATABASE', settings.database)
     const secretsChanged = usesDatabase && (await writeIfChanged(secretsPath, secrets, 0o600))
+    const bucketKeyPath = isS3Url(settings.backupTo) ? `${secretsPath}-backup` : undefined
+    const bucketKeyChanged = bucketKeyPath !== undefined && (await saveBucketKey(bucketKeyPath))
 
     // The boot script restarts the units printed here.
-    const units = renderUnitFiles(processes, { dataDirectory, user, secretsPath, nodePath: process.execPath })
+    const units = renderUnitFiles(processes, {
+      dataDirectory,
+      user,
+      secretsPath,
+      bucketKeyPath,
+      nodePath: process.execPath,
+    })
     for (const { name, text } of units) {
       const unitChanged = await writeIfChanged(join(unitDirectory, name), text, 0o644)
-      if (unitChanged || (secretsChanged && text.includes(secretsPath))) console.log(name)
+      const hasNewSecrets = secretsChanged && text.includes(`=${secretsPath}\n`)
+      const hasNewBucketKey = bucketKeyChanged && text.includes(`=-${bucketKeyPath}\n`)
+      if (unitChanged || hasNewSecrets || hasNewBucketKey) console.log(name)
     }
   },
 })
@@ -66,6 +77,24 @@ function addSignInDigest(spec: ProcessSpec): ProcessSpec {
   if (signInDigest === null || getServiceName(spec.name) !== 'frontend') return spec
 
   return { ...spec, env: { ...spec.env, BAZAAR_SIGN_IN_DIGEST: formatSignInDigest(signInDigest) } }
+}
+
+/** Returns whether the file was written. Without a key in the environment, the saved one stays. */
+async function saveBucketKey(path: string): Promise<boolean> {
+  const { env } = process
+  if (env.AWS_ACCESS_KEY_ID && env.AWS_SECRET_ACCESS_KEY) {
+    const lines = destinationVariables.flatMap(name => (env[name] ? formatVariable(name, env[name]) : []))
+    return writeIfChanged(path, lines.join(''), 0o600)
+  }
+
+  const fix = 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and run this command again'
+  if (!existsSync(path)) console.error(`bazaar: --backup-to has no access key, so backups will fail; ${fix}`)
+  return false
+}
+
+/** Returns a line of a systemd environment file. */
+function formatVariable(name: string, value: string): string {
+  return `${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`
 }
 
 /** Returns whether the file was written. */

@@ -7,6 +7,8 @@ export interface SystemdUnitOptions {
   user: string
   nodePath: string
   secretsPath?: string
+  /** The file with the access key for `--backup-to s3://`, which only the frontend gets. It may be missing. */
+  bucketKeyPath?: string | undefined
 }
 
 const firstUnprivilegedPort = 1024
@@ -49,11 +51,12 @@ WantedBy=multi-user.target
 }
 
 function renderProcessUnit({ name, entry, env }: ProcessSpec, options: SystemdUnitOptions): string {
-  const { dataDirectory, user, nodePath, secretsPath } = options
+  const { dataDirectory, user, nodePath, secretsPath, bucketKeyPath } = options
   const { BAZAAR_DATABASE: databaseUrl, ...publicEnv } = env
   const variables = Object.entries(publicEnv).map(([key, value]) => `Environment=${quoteUnitValue(`${key}=${value}`)}`)
   if (databaseUrl) variables.push(`EnvironmentFile=${secretsPath}`)
   const isFrontend = getServiceName(name) === 'frontend'
+  if (isFrontend && bucketKeyPath) variables.push(`EnvironmentFile=-${bucketKeyPath}`)
   const memory = isFrontend ? frontendMemoryLimits : defaultMemoryLimits
   const backupTo = env.BAZAAR_BACKUP_TO ?? ''
   const backupDirectoryDirectives = isAbsolute(backupTo) ? renderBackupDirectoryDirectives(backupTo) : ''
