@@ -13,7 +13,7 @@ export const storageProviders = {
   backblaze: {
     name: 'Backblaze B2',
     instructions: t(
-      'In Backblaze, create a private bucket and copy its endpoint. Then add an application key with read and write access to it. Enter the keyID as the access key ID, and the applicationKey as the secret.',
+      'In Backblaze, create a private bucket and copy its endpoint. Set its lifecycle to “Keep only the last version”, or Backblaze keeps every deleted backup. Then add an application key with read and write access to it. Enter the keyID as the access key ID, and the applicationKey as the secret.',
     ),
     examples: { endpoint: 's3.eu-central-003.backblazeb2.com' },
   },
