@@ -82,3 +82,15 @@ t.test('a backup that stops the server every time is tried five times, unless th
   schedule.outcome = 'succeeded'
   t.same(schedule.run('2026-01-01T12:00', '2026-01-01T13:00'), ['01-01T12:00'])
 })
+
+t.test('unfinished attempts are remembered, also one that an older release started', async t => {
+  const first = startAttempt(initialProgress, 1000, 'UTC')
+  t.same(startAttempt(first, 2000, 'UTC').unverifiedTimes, [1000, 2000])
+
+  const { unverifiedTimes = [] } = startAttempt(
+    { ...initialProgress, state: 'started', changedAt: 1000 },
+    60_000,
+    'UTC',
+  )
+  t.same([unverifiedTimes[0], ...unverifiedTimes.slice(-2)], [1000, 11_000, 60_000])
+})

@@ -85,3 +85,18 @@ t.test("leftover keys don't write the first record", async t => {
   await startServer(records, oldToken, dataDirectory).vault.rewrapKeys()
   t.ok(records.isEmpty)
 })
+
+t.test('a renewal is reported until that succeeds, and then no more', async t => {
+  const { vault, owner } = await createShop()
+  let calls = 0
+  vault.onTokenRenewed = async () => {
+    if (++calls === 1) throw new Error('no leader')
+  }
+
+  await vault.rewrapKeys()
+  owner.token = newToken
+  await t.rejects(vault.rewrapKeys(), /no leader/)
+  await vault.rewrapKeys()
+  await vault.rewrapKeys()
+  t.equal(calls, 2)
+})

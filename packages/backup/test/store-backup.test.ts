@@ -19,6 +19,8 @@ const existingNames = [
   'notes.txt',
 ]
 
+const series = { shopId, startedAt: Date.now(), verifiedNames: existingNames, unverifiedTimes: [] }
+
 function setUp(t: Test) {
   const directory = t.testdir(Object.fromEntries(existingNames.map(name => [name, 'earlier'])))
   return { directory, destination: new DirectoryDestination(directory), list: () => readdirSync(directory).sort() }
@@ -38,7 +40,7 @@ t.test("a verified backup replaces the shop's expired ones and the remains of a 
   const { directory, destination, list } = setUp(t)
   writeFileSync(join(directory, `${nameBackup(5)}.0a.incomplete`), 'half')
 
-  const { backups, cleanupProblem } = await storeBackup(destination, shopId, produce)
+  const { backups, cleanupProblem } = await storeBackup(destination, series, produce)
   const names = backups.map(({ name }) => name)
   t.match(names, [/-000005-/, nameBackup(4), nameBackup(3), nameBackup(1)])
   t.same(list(), [...names, nameBackup(2, 'ffffffffffff'), 'notes.txt'].sort())
@@ -55,10 +57,48 @@ for (const [part, from, to] of [
       yield Buffer.from(readFileSync(join(directory, name), 'utf8').replace(from, to))
     }
 
-    await t.rejects(storeBackup(destination, shopId, produce), { name: 'UnusableBackupError' })
+    await t.rejects(storeBackup(destination, series, produce), { name: 'UnusableBackupError' })
     t.same(list(), existingNames.toSorted())
   })
 }
+
+t.test('an unverified backup counts only once it has been read back', async t => {
+  const { directory, destination, list } = setUp(t)
+  const unverifiedTimes = [1000, 2500, 3000]
+  const { get } = destination
+  const refuse = () => {
+    throw new DestinationError('unreachable', 'no response')
+  }
+
+  destination.get = refuse
+  for (const startedAt of unverifiedTimes) await t.rejects(storeBackup(destination, { ...series, startedAt }, produce))
+  const [damaged = '', intact, unreadable] = list().filter(name => name.includes('-1970'))
+  writeFileSync(join(directory, damaged), 'half')
+
+  destination.get = name => (name === unreadable ? refuse() : get.call(destination, name))
+  const result = await storeBackup(destination, { ...series, unverifiedTimes }, produce)
+  t.match(
+    result.backups.map(({ name }) => name),
+    [/-000008-/, intact, nameBackup(4), nameBackup(1)],
+  )
+  t.same([result.unverifiedTimes, result.foreignBackups], [[3000], []])
+  t.same(
+    list().filter(name => name.includes('-1970')),
+    [intact, unreadable],
+  )
+})
+
+t.test('backups that a copy of the shop wrote are kept and reported', async t => {
+  const { destination, list } = setUp(t)
+  const result = await storeBackup(destination, { ...series, verifiedNames: [nameBackup(1)] }, produce)
+
+  t.same(
+    result.foreignBackups.map(({ name }) => name),
+    [nameBackup(4), nameBackup(3), nameBackup(2)],
+  )
+  t.equal(result.backups.length, 2)
+  t.equal(list().length, existingNames.length + 1)
+})
 
 t.test('a backup that fails midway leaves the destination as it was', async t => {
   const { destination, list } = setUp(t)
@@ -67,7 +107,7 @@ t.test('a backup that fails midway leaves the destination as it was', async t =>
     throw new Error('the replicas are gone')
   }
 
-  await t.rejects(storeBackup(destination, shopId, failMidway), /the replicas are gone/)
+  await t.rejects(storeBackup(destination, series, failMidway), /the replicas are gone/)
   t.same(list(), existingNames.toSorted())
 })
 
@@ -75,7 +115,7 @@ t.test('a destination that forbids deleting keeps the new backup, and the proble
   const { destination } = setUp(t)
   destination.delete = () => Promise.reject(new DestinationError('no-permission', 'no permission to delete'))
 
-  const { backups, cleanupProblem } = await storeBackup(destination, shopId, produce)
+  const { backups, cleanupProblem } = await storeBackup(destination, series, produce)
   t.equal(backups.length, 5)
   t.match(cleanupProblem, { cause: 'cleanup-failed', message: 'no permission to delete' })
 })

@@ -16,6 +16,7 @@ export const alertKinds = [
   'email-failed',
   'webhook-stuck',
   'backup-failed',
+  'backup-conflict',
   'backup-missing',
 ] as const
 

@@ -17,6 +17,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   'replica-down': 'owner',
   'webhook-stuck': 'owner',
   'backup-failed': 'owner',
+  'backup-conflict': 'owner',
   'backup-missing': 'owner',
 }
 

@@ -97,10 +97,12 @@ export class NightlyBackupJob {
     const unsubscribe = source === 'admin' ? records.subscribe(recordPaths.backupBucket, () => changed.abort()) : null
 
     try {
-      const shopId = await progress.update(key, current => startAttempt(current, now(), zone))
+      const startedAt = now()
+      const shopId = await progress.update(key, current => startAttempt(current, startedAt, zone))
       if (target === null) return { problem: lockedBucketProblem }
 
-      const outcome = await runTask({ type: 'store', shop, shopId, target }, canceled).outcome
+      const series = await progress.getSeries(key, shopId, startedAt)
+      const outcome = await runTask({ type: 'store', shop, series, target }, canceled).outcome
       return canceled.aborted ? null : outcome
     } finally {
       unsubscribe?.()
@@ -117,7 +119,16 @@ export class NightlyBackupJob {
 }
 
 function finishAttempt(progress: DestinationProgress, result: StoreResult, now: number): DestinationProgress {
-  const { backups, cleanupProblem } = result
+  const { backups, foreignBackups, unverifiedTimes, cleanupProblem } = result
   const failure = cleanupProblem && failAttempt(progress, cleanupProblem, now).failure
-  return { ...progress, state: 'succeeded', changedAt: now, lastSuccessAt: now, failure, backups }
+  return {
+    ...progress,
+    state: 'succeeded',
+    changedAt: now,
+    lastSuccessAt: now,
+    failure,
+    backups,
+    foreignBackups,
+    unverifiedTimes,
+  }
 }

@@ -1,3 +1,4 @@
+import type { BackupSeries } from '@bazaar/backup'
 import { createBackupShopId } from '@bazaar/backup/names'
 import { type RecordWrite, recordPaths } from '@bazaar/contract'
 import type { SharedState } from '../records/shared-state.ts'
@@ -26,6 +27,19 @@ export class BackupProgressRecord {
   async get(key: string): Promise<DestinationProgress> {
     const { progress } = await this.#load()
     return progress?.destinations[key] ?? initialProgress
+  }
+
+  /** Describes the shop's backups to the attempt that has just started. */
+  async getSeries(key: string, shopId: string, startedAt: number): Promise<BackupSeries> {
+    const { progress } = await this.#load()
+    const verifiedNames = progress?.destinations[key]?.backups.map(({ name }) => name) ?? []
+
+    // The same place may have had another key, as when a disk is mounted elsewhere after a restore.
+    const unverifiedTimes = Object.values(progress?.destinations ?? {}).flatMap(({ backups, unverifiedTimes = [] }) => [
+      ...unverifiedTimes,
+      ...backups.map(({ madeAt }) => Date.parse(madeAt)),
+    ])
+    return { shopId, startedAt, verifiedNames, unverifiedTimes }
   }
 
   /**

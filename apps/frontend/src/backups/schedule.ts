@@ -8,6 +8,12 @@ const nightlyDelayMs = 3 * hourMs
 /** The pauses before the retries of a failed backup. After the last retry, the next attempt is the next night's. */
 const backupRetryDelaysMs = [hourMs / 12, hourMs / 2, 2 * hourMs, 6 * hourMs]
 
+/** How many attempts without a verified backup are remembered. It's enough for 20 nights of failures. */
+const maxUnverifiedTimes = 100
+
+/** An older release named a backup up to this many seconds after it had started the attempt. */
+const maxNamingDelaySeconds = 10
+
 /** How the backups to one destination have gone. */
 export interface DestinationProgress {
   /** The night of the last attempt, and how many attempts it has had. Null before the first one. */
@@ -22,7 +28,11 @@ export interface DestinationProgress {
   readonly lastSuccessAt: number | null
   /** What went wrong last, and since when backups have been failing. A successful backup clears it. */
   readonly failure: (BackupProblem & { readonly at: number; readonly since: number }) | null
+  /** The backups that the shop has written and verified. It deletes no others by age. */
   readonly backups: BackupListEntry[]
+  /** When the attempts started that may have left a backup which isn't in `backups`. */
+  readonly unverifiedTimes?: readonly number[]
+  readonly foreignBackups?: readonly BackupListEntry[]
 }
 
 export const initialProgress: DestinationProgress = {
@@ -56,7 +66,16 @@ export function startAttempt(progress: DestinationProgress, now: number, zone: s
     ? { night: getNight(now, zone), attempts: 1 }
     : { attempts: progress.attempts + 1 }
 
-  return { ...progress, ...series, state: 'started', changedAt: now, isRequested: false }
+  const unverifiedTimes = [...listUnverifiedTimes(progress), now].slice(-maxUnverifiedTimes)
+  return { ...progress, ...series, state: 'started', changedAt: now, isRequested: false, unverifiedTimes }
+}
+
+function listUnverifiedTimes({ state, changedAt, unverifiedTimes = [] }: DestinationProgress): readonly number[] {
+  const isFromOlderRelease = state === 'started' && !unverifiedTimes.includes(changedAt)
+  if (!isFromOlderRelease) return unverifiedTimes
+
+  const possibleTimes = Array.from({ length: maxNamingDelaySeconds + 1 }, (_, seconds) => changedAt + seconds * 1000)
+  return [...unverifiedTimes, ...possibleTimes]
 }
 
 export function failAttempt(progress: DestinationProgress, problem: BackupProblem, now: number): DestinationProgress {

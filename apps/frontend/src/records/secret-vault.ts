@@ -32,6 +32,9 @@ export type Secret<Data> = { version: number } & ({ isLocked: false; data: Data 
  * record, wrapped with the owner's token, so that another server or a restored shop needs only the token to read it.
  */
 export class SecretVault {
+  /** Called once the keys are wrapped with a renewed token. If it fails, the next `rewrapKeys` calls it again. */
+  onTokenRenewed: () => Promise<void> = async () => {}
+  #isRenewalUnreported = false
   readonly #deps: SecretVaultDeps
   /** Everything that touches the key file runs in turn. */
   readonly #enqueue = createSerialQueue()
@@ -78,8 +81,12 @@ export class SecretVault {
    * the old token unlocks nothing new. Also saves keys that a backup left out, and unwraps those of other
    * servers, which would be lost with their server after a renewal. Does nothing in the usual case.
    */
-  rewrapKeys(): Promise<void> {
-    return this.#enqueue(() => this.#rewrapKeys())
+  async rewrapKeys(): Promise<void> {
+    await this.#enqueue(() => this.#rewrapKeys())
+    if (!this.#isRenewalUnreported) return
+
+    await this.onTokenRenewed()
+    this.#isRenewalUnreported = false
   }
 
   async #rewrapKeys(): Promise<void> {
@@ -94,6 +101,7 @@ export class SecretVault {
       const isRenewed = ownerTokenHash !== hashToken(token)
       if (!isRenewed && records.get(recordPaths.secretKeys + id) !== undefined) continue
 
+      this.#isRenewalUnreported ||= isRenewed
       if (isRenewed && file.currentKeyId === id) file.currentKeyId = null
       await this.#publishKey(id, Buffer.from(key, 'base64'), token)
     }

@@ -41,12 +41,12 @@ async function runTask(task: BackupTask): Promise<BackupTaskResults[BackupTask['
   yieldToShop()
   if (task.type === 'download') return backUp(task.shop, writeToStdout)
 
-  const { shop, shopId, target } = task
-  if ('bucket' in target) return storeBackup(await openBucket(target.bucket), shopId, output => backUp(shop, output))
+  const { shop, series, target } = task
+  if ('bucket' in target) return storeBackup(await openBucket(target.bucket), series, output => backUp(shop, output))
 
   const config = parseDestination(target.backupTo, process.env)
   const guard = (output: BackupOutput) => (config.kind === 'directory' ? guardFreeSpace(config.path, output) : output)
-  return storeBackup(await openDestination(config), shopId, output => backUp(shop, guard(output)))
+  return storeBackup(await openDestination(config), series, output => backUp(shop, guard(output)))
 }
 
 /** A web session may choose an endpoint on a private network only if the shop's environment names it, too. */

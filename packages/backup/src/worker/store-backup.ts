@@ -9,7 +9,7 @@ import { CpuThrottle } from '../format/priority.ts'
 import type { BackupSummary } from '../format/write-backup.ts'
 import { selectExpiredBackups } from '../retention.ts'
 import { describeCleanupProblem } from './problems.ts'
-import type { BackupProblem, StoreResult } from './tasks.ts'
+import type { BackupProblem, BackupSeries, StoreResult } from './tasks.ts'
 
 /** The most backups in a result. Retention keeps far fewer, unless the destination forbids deleting. */
 const maxListedBackups = 100
@@ -19,11 +19,12 @@ type BackupProducer = (output: BackupOutput) => Promise<Pick<BackupSummary, 'war
 /** Stores a new backup and reads it back. Only if it is intact are the shop's expired backups deleted. */
 export async function storeBackup(
   destination: BackupDestination,
-  shopId: string,
+  series: BackupSeries,
   produce: BackupProducer,
 ): Promise<StoreResult> {
+  const { shopId, startedAt } = series
   const earlier = await listStoredBackups(destination)
-  const name = createBackupName(shopId, earlier, Date.now())
+  const name = createBackupName(shopId, earlier, startedAt)
 
   // This comes first, because the leftovers may take the space that the new backup needs.
   const discardProblem = await tryCleanup(() => destination.discardIncomplete(getBackupNamePrefix(shopId)))
@@ -35,8 +36,12 @@ export async function storeBackup(
     throw error
   })
 
-  const kept = new Set((await listStoredBackups(destination)).filter(backup => backup.shopId === shopId))
+  const { kept, damaged, unreadable, foreign } = await classifyBackups(destination, series, name)
   const cleanupProblem = await tryCleanup(async () => {
+    for (const backup of damaged) {
+      await destination.delete(backup.name)
+      unreadable.delete(backup)
+    }
     for (const expired of selectExpiredBackups([...kept], name)) {
       await destination.delete(expired.name)
       kept.delete(expired)
@@ -45,9 +50,41 @@ export async function storeBackup(
 
   return {
     backups: [...kept].slice(0, maxListedBackups).map(toListEntry),
+    foreignBackups: foreign.slice(0, maxListedBackups).map(toListEntry),
+    unverifiedTimes: [...unreadable].map(({ madeAt }) => madeAt),
     warnings: discardProblem === null ? warnings : [...warnings, `unfinished uploads remain: ${discardProblem.detail}`],
     cleanupProblem,
   }
+}
+
+/** Reads back what an earlier attempt left unverified. That includes the backup from which the shop was restored. */
+async function classifyBackups(destination: BackupDestination, series: BackupSeries, newName: string) {
+  const verifiedNames = new Set([newName, ...series.verifiedNames])
+  const unverifiedSeconds = new Set(series.unverifiedTimes.map(time => Math.floor(time / 1000)))
+  const kept = new Set<StoredBackup>()
+  const unreadable = new Set<StoredBackup>()
+  const damaged: StoredBackup[] = []
+  const foreign: StoredBackup[] = []
+
+  for (const backup of await listStoredBackups(destination)) {
+    if (backup.shopId !== series.shopId) continue
+
+    if (verifiedNames.has(backup.name)) {
+      kept.add(backup)
+    } else if (unverifiedSeconds.has(backup.madeAt / 1000)) {
+      try {
+        await readBack(destination, backup.name)
+        kept.add(backup)
+      } catch (error) {
+        unreadable.add(backup)
+        if (error instanceof UnusableBackupError) damaged.push(backup)
+      }
+    } else {
+      foreign.push(backup)
+    }
+  }
+
+  return { kept, damaged, unreadable, foreign }
 }
 
 async function upload(
@@ -73,14 +110,20 @@ async function upload(
   return { warnings: (await producing).warnings, sha256: hash.digest('hex') }
 }
 
-/** Checks the stored backup as a restore would. The hash also covers the trailer, which has no checksum of its own. */
+/** The hash also covers the trailer, which has no checksum of its own. */
 async function verify(destination: BackupDestination, name: string, sha256: string): Promise<void> {
+  const storedSha256 = await readBack(destination, name)
+  if (storedSha256 !== sha256) throw new UnusableBackupError(`${name} differs from what was written`)
+}
+
+/** Checks a stored backup as a restore would, and returns its SHA-256 hash. */
+async function readBack(destination: BackupDestination, name: string): Promise<string> {
   const discard = async () => {}
   const sink: BackupSink = { writeBody: discard, writeLog: discard, appendToStoreFile: discard }
   const hash = createHash('sha256')
 
   await readBackup({ name, chunks: hashSlowly(destination.get(name), hash) }, new BackupLog(), sink)
-  if (hash.digest('hex') !== sha256) throw new UnusableBackupError(`${name} differs from what was written`)
+  return hash.digest('hex')
 }
 
 async function* hashSlowly(chunks: AsyncIterable<Buffer>, hash: Hash): AsyncIterable<Buffer> {

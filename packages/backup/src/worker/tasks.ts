@@ -13,16 +13,35 @@ export type BucketSettings = Omit<S3Config, 'kind' | 'sessionToken'>
 /** The bucket from the admin, or the value of `--backup-to`. */
 export type BackupTarget = { readonly bucket: BucketSettings } | { readonly backupTo: string }
 
+/** Which files at a destination are the shop's own. Its ID doesn't tell, because a copy of the shop has the same. */
+export interface BackupSeries {
+  readonly shopId: string
+  /** The time in the new backup's name. */
+  readonly startedAt: number
+  readonly verifiedNames: readonly string[]
+  /** When the shop started other backups, which count once they have been read back. */
+  readonly unverifiedTimes: readonly number[]
+}
+
 export type BackupTask =
   | { readonly type: 'check'; readonly bucket: BucketSettings }
-  | { readonly type: 'store'; readonly shop: ShopToBackUp; readonly shopId: string; readonly target: BackupTarget }
+  | {
+      readonly type: 'store'
+      readonly shop: ShopToBackUp
+      readonly series: BackupSeries
+      readonly target: BackupTarget
+    }
   | { readonly type: 'download'; readonly shop: ShopToBackUp }
 
 export type BackupProblem = Omit<BackupFailure, 'at'>
 
 export interface StoreResult {
-  /** The shop's backups at the destination, newest first. */
+  /** The shop's verified backups at the destination, newest first. */
   readonly backups: BackupListEntry[]
+  /** The backups with the shop's ID that it didn't write, newest first. */
+  readonly foreignBackups: BackupListEntry[]
+  /** The times of the shop's backups that still can't be read back. */
+  readonly unverifiedTimes: number[]
   readonly warnings: readonly string[]
   /** Set if the new backup is intact, but expired ones couldn't be deleted. */
   readonly cleanupProblem: BackupProblem | null

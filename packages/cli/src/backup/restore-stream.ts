@@ -83,6 +83,11 @@ export async function streamBackup(
     messages.push(`orders archived: ${archivedCount}; keep the backup, which has the sales before ${archive.since}`)
   }
   messages.push(...storeMessages, ...(secrets?.messages ?? []), ...plan.messages)
+  if (process.env.ADMIN_TOKEN && !secrets?.ownerToken) {
+    messages.push(
+      "ADMIN_TOKEN wasn't saved; set it whenever you start the shop, or use the token in the admin-token file",
+    )
+  }
   if (source.stored !== null) messages.push('if the old shop ran with --backup-to, pass that option again')
 
   return { messages, trailer, store, needsStoreFiles, isPaused: plan.isPaused, ownerToken: secrets?.ownerToken ?? null }

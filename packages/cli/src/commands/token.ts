@@ -30,6 +30,10 @@ const sharePollIntervalMs = 20
 /** A frontend has the number of its node. */
 const frontendNames = Array.from({ length: 9 }, (_, index) => `frontend-${index + 1}`)
 
+const backupNotice =
+  'Save the new token, and keep the old one: only the old one unlocks the secrets in your existing backups.\n' +
+  'A shop with secrets and nightly backups makes a new backup now, or when it starts. Otherwise, make one yourself.'
+
 export const tokenCommand = defineCommand({
   meta: {
     name: 'token',
@@ -100,7 +104,9 @@ async function renewToken(dataDirectory: string, name: string, keepOld: string |
     throw new CommandLineError(`--keep-old cannot be used with ${ownerTokenName}: the owner can only have one token`)
   }
 
-  return rotateAdminToken(dataDirectory)
+  const token = await rotateAdminToken(dataDirectory)
+  console.error(backupNotice)
+  return token
 }
 
 function printToken(token: string): void {

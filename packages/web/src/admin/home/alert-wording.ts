@@ -80,6 +80,15 @@ const describers: Record<AlertKind, Describe> = {
     text: subject,
     action: toSettings(t('Fix backups'), 'backups'),
   }),
+  'backup-conflict': ({ subject = '', detail = '' }) => ({
+    icon: 'backup',
+    title: t('Another copy of this shop made backups'),
+    text: t(
+      'If that copy still runs, stop one of the two. Then move or delete these files from {location}, and start a backup: {names}',
+      { location: subject, names: detail },
+    ),
+    action: toSettings(t('Fix backups'), 'backups'),
+  }),
   'backup-missing': ({ count }) => ({
     icon: 'backup',
     title: count === undefined ? t('No backup yet') : t('No backup for {count} days', { count }),
