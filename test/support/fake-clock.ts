@@ -11,6 +11,7 @@ export class FakeClock {
   constructor({ directory, environment }: TestShop) {
     this.#offsetFile = join(directory, 'offset')
 
+    // `process.uptime` moves along, so that a running shop takes a change for time that has passed, and not for a jump.
     // The clock module patches `Date.now`. It also points `process.execPath` at a wrapper script that loads the module
     // again, so that child processes get the same clock.
     const clockModule = join(directory, 'clock.mjs')
@@ -23,6 +24,8 @@ export class FakeClock {
       `import { readFileSync } from 'node:fs'
       const { now } = Date
       Date.now = () => now() + Number(readFileSync(${JSON.stringify(this.#offsetFile)}, 'latin1'))
+      const { uptime } = process
+      process.uptime = () => uptime() + (Date.now() - now()) / 1000
       process.execPath = ${JSON.stringify(nodeWrapper)}`,
     )
 

@@ -24,6 +24,7 @@ async function setUp(t: Test) {
   const listings: ImageUse[] = []
   let time = 0
   const maintenance = new ImageMaintenance({
+    isClockTrusted: () => true,
     records,
     images,
     listings: { listSaved: () => listings },

@@ -13,6 +13,7 @@ export const alertKinds = [
   'open-ordering',
   'disk-low',
   'replica-down',
+  'clock-jumped',
   'email-failed',
   'webhook-stuck',
   'backup-failed',

@@ -13,6 +13,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   paused: 'read',
   'proxy-misconfigured': 'owner',
   'open-ordering': 'owner',
+  'clock-jumped': 'owner',
   'disk-low': 'owner',
   'replica-down': 'owner',
   'webhook-stuck': 'owner',

@@ -8,6 +8,7 @@ import type { Feature } from './feature.ts'
 
 /** Starts the core and the features, and keeps them running until `signal` aborts. Throws if the process must restart. */
 export async function runFrontend(core: Core, features: readonly Feature[], signal: AbortSignal): Promise<void> {
+  core.clockGuard.start(signal)
   if (core.nodeNumber !== undefined) void watchForPartition(core, signal)
 
   await Promise.all([
@@ -38,7 +39,7 @@ async function runOnceLoaded(core: Core, features: readonly Feature[], signal: A
   const { shared, buyers, queries, orderSearch, accessSync, clock, warn } = core
   if (!(await shared.whenLoaded(signal))) return
 
-  const getMonths = () => core.store.eraseAfterMonths
+  const getMonths = () => (core.clockGuard.isTrusted() ? core.store.eraseAfterMonths : null)
   const erasure = new AutomaticErasure({
     buyers,
     records: shared.records,

@@ -19,6 +19,7 @@ const alertTitles: Record<AlertKind, string> = {
   'checkout-rejected': 'Checkout isn’t working',
   'stripe-unreachable': 'Problem with Stripe',
   'open-ordering': 'Anyone can order without paying',
+  'clock-jumped': 'Check the server’s clock',
   'disk-low': 'Disk almost full',
   'replica-down': 'Replica down',
   'email-failed': 'Email not delivered',

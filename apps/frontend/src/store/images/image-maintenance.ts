@@ -29,6 +29,7 @@ export interface ImageMaintenanceDeps extends BackgroundDeps {
   /** Includes drafts and the listings of inactive SKUs. */
   readonly listings: { listSaved(): Iterable<ImageUse> }
   readonly now: () => number
+  readonly isClockTrusted: () => boolean
 }
 
 /** Deletes the images that no listing uses, and measures older releases' pictures. Every step is safe to repeat. */
@@ -78,7 +79,7 @@ export class ImageMaintenance {
    * image or adding it to a listing removes its mark, which makes a deletion that is under way fail.
    */
   async sweep(): Promise<void> {
-    const { records, images, now } = this.#deps
+    const { records, images, now, isClockTrusted } = this.#deps
     if (images.listIds().length === 0) return
 
     await records.refresh()
@@ -91,7 +92,7 @@ export class ImageMaintenance {
 
       if (!isUnused(id)) return mark === undefined ? [] : [[{ path }]]
       if (mark === undefined) return [[{ path, value: String(now()), ifVersion: 0 }]]
-      if (now() - Number(mark.value) < unusedImageGraceMs) return []
+      if (now() - Number(mark.value) < unusedImageGraceMs || !isClockTrusted()) return []
 
       return [createImageDeletion(id).map(write => (write.path === path ? { path, ifVersion: mark.version } : write))]
     })

@@ -58,6 +58,11 @@ const describers: Record<AlertKind, Describe> = {
     title: t('The shop is paused'),
     text: t('It was restored or copied. If it’s the real one, the owner can confirm that at the top of this page.'),
   }),
+  'clock-jumped': () => ({
+    icon: 'system',
+    title: t('Check the server’s date and time'),
+    text: t('The clock jumped, or the shop was off for over a day. Nothing is erased automatically for 24 hours.'),
+  }),
   'open-ordering': alert => ({
     icon: 'alert',
     isUrgent: true,
