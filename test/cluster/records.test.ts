@@ -54,6 +54,25 @@ await t.test('records on three replicas', async t => {
     t.same(readFileSync(path), intact)
   })
 
+  await t.test('a body counts as lost only while every replica responds without it', async t => {
+    await shop.write([{ path: 'lost', body: Buffer.from('intact') }])
+    await waitForExactBodies(t, shop, listBodies)
+    const paths = await Promise.all(shop.replicaNames.map(name => getBodyPath(shop, name, 'lost')))
+    const readDetails = () =>
+      shop
+        .replica('order-1')
+        .records.readBody('lost')
+        .catch(error => error.details)
+
+    await cluster.kill('order-3', { keepDown: true })
+    for (const path of paths) writeFileSync(path, 'garbage')
+    t.strictSame(await readDetails(), {})
+
+    await cluster.start('order-3')
+    await waitFor('the loss', async () => (await readDetails()).cause === 'body-lost')
+    await shop.write([{ path: 'lost' }])
+  })
+
   await t.test('a wiped replica gets all bodies back', async t => {
     await cluster.kill('order-3', { keepDown: true })
     rmSync(join(cluster.data, 'order-3'), { recursive: true })

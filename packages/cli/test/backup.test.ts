@@ -180,13 +180,17 @@ t.test('the overwrite guard', async t => {
 
 t.test('copying bodies', async t => {
   /** `list` gets the number of the listing, which is also its log index. */
-  async function copy(list: (index: number) => RecordChange[], isReadable: (id: string) => boolean) {
+  async function copy(
+    list: (index: number) => RecordChange[],
+    isReadable: (id: string) => boolean,
+    lostBodyIds: string[] = [],
+  ) {
     let index = 0
     const records = {
       async getUpdates() {
         index++
         const listed = list(index).map((change): StoredRecord => ({ ...change, version: index }))
-        return { index, isSnapshot: true, records: listed, deletedPaths: [] }
+        return { index, isSnapshot: true, records: listed, deletedPaths: [], lostBodyIds }
       },
       readSaltedBody: async ({ id }: BodyRef) => (isReadable(id) ? salted : null),
     }
@@ -212,7 +216,10 @@ t.test('copying bodies', async t => {
     copy(() => [settings(1)], never),
     /no reachable replica has an intact copy of store\/settings/,
   )
-  t.strictSame((await copy(() => [image], never)).lostImages, [image.path], 'goes on without a lost image')
+  t.strictSame((await copy(() => [image], never)).lostPaths, [image.path], 'goes on without a lost image')
+
+  const lost = await copy(() => [settings(1)], never, ['2-1'])
+  t.strictSame(lost.lostPaths, [recordPaths.storeSettings], 'goes on without any body that no replica has')
 
   const secrets = [
     { path: `${recordPaths.sessions}a`, body: createBodyRef('3-1') },

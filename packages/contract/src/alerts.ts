@@ -11,6 +11,7 @@ export const alertKinds = [
   'stripe-unreachable',
   'proxy-misconfigured',
   'open-ordering',
+  'record-lost',
   'disk-low',
   'replica-down',
   'clock-jumped',

@@ -29,6 +29,8 @@ export const recordPaths = {
   backupBucket: 'secret/backup-bucket',
   /** Body: the ID in the names of the shop's backups, and how the nightly backups have gone. */
   backupProgress: 'backup-progress',
+  /** Values: when the body of the record whose path follows was found to be lost. See `getBodyLoss`. */
+  bodyLosses: 'body-loss/',
   /** Value: who may order. */
   orderAccess: 'order-access',
   /** Values: the digests and permissions of API tokens. */
@@ -49,7 +51,7 @@ export const recordPaths = {
   buyerBackfill: 'store/buyer-backfill',
   /** Encrypted body: the Stripe API key and the email account. */
   storeSecrets: 'secret/store',
-  /** Body: the online store's settings. The shop has an online store if this record exists. */
+  /** Body: the online store's settings. Value: its marks and currency. The shop has a store if this record exists. */
   storeSettings: 'store/settings',
   /** Values: the saved listings without their long texts, and where the ids of former listings lead. */
   listings: 'store/listing/',
@@ -151,6 +153,34 @@ export interface RecordUpdates {
   readonly leader: string | null
   /** Identifies the data directory or database that the replica runs on. Null until it is known. */
   readonly location: string | null
+  /** The bodies that this replica has found to be lost. Older releases omit it. */
+  readonly lostBodyIds?: readonly string[]
+}
+
+/** The `cause` of a `NO_QUORUM` error if every replica has responded, and none has an intact copy of a body. */
+export const bodyLostCause = 'body-lost'
+
+interface RecordLookup {
+  get(path: string): StoredRecord | undefined
+}
+
+/** Returns the write that notes the loss of a body. The note outlasts the body's replacement. */
+export function createBodyLossWrite(path: string, { id }: BodyRef, at: number): RecordWrite {
+  return { path: recordPaths.bodyLosses + path, value: JSON.stringify({ id, at }) }
+}
+
+/** Returns when a record last lost its body, in ms since 1970, or null if it never has. */
+export function getBodyLoss(records: RecordLookup, path: string): { at: number; isReplaced: boolean } | null {
+  const value = records.get(recordPaths.bodyLosses + path)?.value
+  if (value === undefined) return null
+
+  const { id, at } = JSON.parse(value)
+  return { at, isReplaced: records.get(path)?.body?.id !== id }
+}
+
+/** Whether the record's current body has been noted as lost. */
+export function isBodyLost(records: RecordLookup, path: string): boolean {
+  return getBodyLoss(records, path)?.isReplaced === false
 }
 
 type WriteHeader = Omit<RecordWrite, 'body'> & { readonly bodySize?: number | undefined }

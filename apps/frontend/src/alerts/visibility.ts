@@ -14,6 +14,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   'proxy-misconfigured': 'owner',
   'open-ordering': 'owner',
   'clock-jumped': 'owner',
+  'record-lost': 'owner',
   'disk-low': 'owner',
   'replica-down': 'owner',
   'webhook-stuck': 'owner',

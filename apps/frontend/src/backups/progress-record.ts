@@ -73,7 +73,7 @@ export class BackupProgressRecord {
     if (version === this.#cached.version) return this.#cached
 
     const body = await records.readBody(recordPaths.backupProgress)
-    this.#cached = { version: body?.version ?? 0, progress: body && JSON.parse(body.bytes.toString()) }
+    this.#cached = { version: body?.version ?? version, progress: body && JSON.parse(body.bytes.toString()) }
     return this.#cached
   }
 }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { createSerialQueue, type RecordWrite, recordPaths, type SecretKeyInfo } from '@bazaar/contract'
+import { createSerialQueue, isBodyLost, type RecordWrite, recordPaths, type SecretKeyInfo } from '@bazaar/contract'
 import {
   decrypt,
   decryptWithToken,
@@ -46,7 +46,7 @@ export class SecretVault {
     this.#deps = deps
   }
 
-  /** Returns null if there is no such secret. */
+  /** Returns null if there is no such secret, or if it is lost. */
   async read<Data>(path: string): Promise<Secret<Data> | null> {
     const { records } = this.#deps
     const body = await records.readBody(path)
@@ -78,7 +78,7 @@ export class SecretVault {
 
   /**
    * After the owner's token was renewed, wraps this server's keys with the new one, and retires the current key so that
-   * the old token unlocks nothing new. Also saves keys that a backup left out, and unwraps those of other
+   * the old token unlocks nothing new. Also saves keys that are lost or weren't backed up, and unwraps those of other
    * servers, which would be lost with their server after a renewal. Does nothing in the usual case.
    */
   async rewrapKeys(): Promise<void> {
@@ -99,7 +99,8 @@ export class SecretVault {
 
     for (const [id, { key, ownerTokenHash }] of Object.entries(file.keys)) {
       const isRenewed = ownerTokenHash !== hashToken(token)
-      if (!isRenewed && records.get(recordPaths.secretKeys + id) !== undefined) continue
+      const path = recordPaths.secretKeys + id
+      if (!isRenewed && records.get(path) !== undefined && !isBodyLost(records, path)) continue
 
       this.#isRenewalUnreported ||= isRenewed
       if (isRenewed && file.currentKeyId === id) file.currentKeyId = null

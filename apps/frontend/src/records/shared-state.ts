@@ -88,5 +88,6 @@ export class SharedState {
     if (locationWrites.length > 0 && this.jobs.isLeaderLocal) await this.records.write(locationWrites)
 
     await this.vault.rewrapKeys()
+    await this.records.noteLostBodies()
   }
 }

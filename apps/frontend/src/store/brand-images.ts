@@ -1,4 +1,4 @@
-import { type BrandImage, recordPaths } from '@bazaar/contract'
+import { type BrandImage, isBodyLost, recordPaths } from '@bazaar/contract'
 import type { RecordStore } from '../records/record-store.ts'
 import { type ImageSize, inspectImage, type StoredImage, toStoredImage, versionLength } from './images/inspect.ts'
 import type { LegacyImport } from './legacy/file-import.ts'
@@ -21,6 +21,7 @@ export class BrandImages {
 
   /** Returns a string that changes whenever the image does, or null if there is none. */
   getVersion(kind: BrandImageKind): string | null {
+    if (isBodyLost(this.#records, recordPaths.brandImages + kind)) return null
     return this.#records.get(recordPaths.brandImages + kind)?.body?.hash.slice(0, versionLength) ?? null
   }
 

@@ -159,7 +159,7 @@ export class SettingsEditor {
     const { settings, versions } = store.snapshot
     const hasNewKey = change.credentials !== undefined
     const currency = this.#resolveCurrency(change.settings.currency, hasNewKey)
-    const needsNewMark = change.needsNewMark || (hasNewKey && settings.marks.length === 0)
+    const needsNewMark = change.needsNewMark || ((hasNewKey || store.exists) && settings.marks.length === 0)
     const marks = needsNewMark ? [randomBytes(9).toString('base64url'), ...settings.marks] : settings.marks
 
     const { hasVAT, stripeTax } = change.settings

@@ -37,9 +37,12 @@ export async function readSnapshot(shared: SharedState): Promise<StoreSnapshot> 
 
   const body = (await records.readBody(recordPaths.storeSettings)) ?? (await records.readBody(draftSettingsPath))
   const secret = await vault.read<StoreSecrets>(recordPaths.storeSecrets)
+  const identity = JSON.parse(records.get(recordPaths.storeSettings)?.value ?? '{}')
 
   return {
-    settings: body ? { ...defaultSettings, ...JSON.parse(body.bytes.toString()) } : newStoreSettings,
+    settings: body
+      ? { ...defaultSettings, ...JSON.parse(body.bytes.toString()) }
+      : { ...newStoreSettings, ...identity },
     secrets: secret === null || secret.isLocked ? null : secret.data,
     isLocked: secret?.isLocked === true,
     versions,
@@ -56,9 +59,12 @@ export async function createSnapshotWrites(
   const body = Buffer.from(JSON.stringify(settings))
   const isDraft = settings.marks.length === 0
 
+  // The value outlasts a lost body. Without it, the store wouldn't recognize its own payments.
+  const value = JSON.stringify({ marks: settings.marks, currency: settings.currency })
+
   // Deleting the other record also makes the write fail if another server has just created it.
   const writes: RecordWrite[] = [
-    { path: recordPaths.storeSettings, body: isDraft ? undefined : body },
+    { path: recordPaths.storeSettings, ...(!isDraft && { value, body }) },
     { path: draftSettingsPath, body: isDraft ? body : undefined },
   ]
   if (secrets !== null) writes.push(await vault.encrypt(recordPaths.storeSecrets, secrets))

@@ -42,10 +42,12 @@ export class PostgresBodyStore implements BodyStore {
   /** When this replica last listed the table, to find the bodies that earlier leaders left behind. */
   #lastListing = { term: 0, atMs: 0 }
   readonly missingCount = 0
+  readonly lostIds = new Set<string>()
 
   constructor(deps: PostgresBodyStoreDeps) {
     this.#deps = deps
     deps.ledger.records.onBodyChange = (id, isLive) => {
+      this.lostIds.delete(id)
       if (isLive) this.#unreferencedIds.delete(id)
       else if (deps.log.leadership.isLeader) this.#unreferencedIds.add(id)
     }
@@ -63,7 +65,13 @@ export class PostgresBodyStore implements BodyStore {
   async read({ id, hash }: BodyRef): Promise<Buffer | null> {
     const [row] = await this.#deps.session.query(bodyStatements.select, [id])
     const bytes = row?.[0] as Buffer | undefined
-    return bytes !== undefined && hashBody(bytes) === hash ? bytes : null
+    if (bytes !== undefined && hashBody(bytes) === hash) {
+      this.lostIds.delete(id)
+      return bytes
+    }
+
+    if (this.#deps.ledger.records.liveBodies.has(id)) this.lostIds.add(id)
+    return null
   }
 
   start(): void {

@@ -53,17 +53,20 @@ export class BodyPeers {
     })
   }
 
-  /** Returns the first intact copy that a peer has, or null. */
-  async fetch({ id, hash }: BodyRef): Promise<Buffer | null> {
+  /** Returns the first intact copy that a peer has. Otherwise null, or undefined if some peer didn't respond. */
+  async fetch({ id, hash }: BodyRef): Promise<Buffer | null | undefined> {
+    let haveAllResponded = true
+
     for (const state of this.#peers) {
       const bytes = await state.peer.getBody(id).catch(rethrowUnexpected)
       if (bytes && hashBody(bytes) === hash) return bytes
+      if (bytes === undefined) haveAllResponded = false
 
       // This peer may hang, so later fetches try it last.
       this.#peers = [...this.#peers.filter(other => other !== state), state]
     }
 
-    return null
+    return haveAllResponded ? null : undefined
   }
 }
 

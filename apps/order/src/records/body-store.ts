@@ -5,6 +5,9 @@ export interface BodyStore {
   /** How many live bodies this replica has no intact copy of. */
   readonly missingCount: number
 
+  /** The live bodies that, when last read, every replica responded about, and none had an intact copy of. */
+  readonly lostIds: ReadonlySet<string>
+
   /** Resolves once the body would survive the loss of a minority of the replicas. `bytes` includes the salt. */
   store(id: string, bytes: Buffer): Promise<void>
 

@@ -1,4 +1,4 @@
-import { BazaarError, type BodyRef, type Clock, sleep } from '@bazaar/contract'
+import { BazaarError, type BodyRef, type Clock, rethrowUnexpected, sleep } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
 import type { RecordTable } from '../domain/record-table.ts'
 import type { BodyDirectory } from './body-directory.ts'
@@ -41,6 +41,7 @@ export class FileBodyStore implements BodyStore {
   readonly #unreferencedIds: Set<string>
   /** Live bodies that this disk has no intact copy of. */
   readonly #missingIds: Set<string>
+  readonly lostIds = new Set<string>()
 
   private constructor(deps: FileBodyStoreDeps, storedIds: ReadonlySet<string>) {
     const { liveBodies } = deps.records
@@ -57,6 +58,7 @@ export class FileBodyStore implements BodyStore {
       } else {
         // Even a missing body may have a damaged file, which must be erased too.
         this.#missingIds.delete(id)
+        this.lostIds.delete(id)
         this.#unreferencedIds.add(id)
       }
     }
@@ -99,6 +101,7 @@ export class FileBodyStore implements BodyStore {
     }
 
     this.#missingIds.delete(id)
+    this.lostIds.delete(id)
     if (!records.liveBodies.has(id)) this.#unreferencedIds.add(id)
   }
 
@@ -109,18 +112,23 @@ export class FileBodyStore implements BodyStore {
   /** If this replica's copy is missing or damaged, gets the body from another replica and repairs the copy. */
   async read(body: BodyRef): Promise<Buffer | null> {
     const { id, hash } = body
-    const localCopy = await this.readLocalCopy(id)
-    if (localCopy !== null && hashBody(localCopy) === hash) {
+    const localCopy = await this.readLocalCopy(id).catch(rethrowUnexpected)
+    if (localCopy && hashBody(localCopy) === hash) {
       this.#missingIds.delete(id)
+      this.lostIds.delete(id)
       return localCopy
     }
 
     if (this.#deps.records.liveBodies.has(id)) this.#missingIds.add(id)
     const fetched = await this.#peers.fetch(body)
 
+    const isLost = localCopy !== undefined && fetched === null && this.#deps.records.liveBodies.has(id)
+    if (isLost) this.lostIds.add(id)
+    else this.lostIds.delete(id)
+
     // If the disk is full, the body stays missing, and a later repair tries again.
-    if (fetched !== null) await this.storeLocalCopy(id, fetched).catch(() => {})
-    return fetched
+    if (fetched) await this.storeLocalCopy(id, fetched).catch(() => {})
+    return fetched ?? null
   }
 
   start(): void {

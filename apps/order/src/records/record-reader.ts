@@ -1,6 +1,7 @@
 import {
   BazaarError,
   type BodyRef,
+  bodyLostCause,
   bodySaltBytes,
   type Clock,
   type RecordUpdates,
@@ -37,6 +38,7 @@ export class RecordReader {
       ...ledger.records.getChangesAfter(afterIndex),
       leader: log.leadership.leader,
       location: bodies.location,
+      lostBodyIds: [...bodies.lostIds],
     }
   }
 
@@ -59,7 +61,7 @@ export class RecordReader {
   /**
    * Returns a record's body without its salt, or null if the record has none.
    *
-   * @throws BazaarError `NO_QUORUM` if no intact copy can be reached
+   * @throws BazaarError `NO_QUORUM` if no intact copy can be reached, with `bodyLostCause` if none exists
    */
   async readBody(path: string): Promise<{ version: number; bytes: Buffer } | null> {
     const { ledger, bodies } = this.#deps
@@ -71,7 +73,10 @@ export class RecordReader {
 
       const salted = await bodies.read(record.body)
       if (salted !== null) return { version: record.version, bytes: salted.subarray(bodySaltBytes) }
-      if (ledger.records.get(path) === record) throw new BazaarError('NO_QUORUM', `no reachable replica has ${path}`)
+      if (ledger.records.get(path) !== record) continue
+
+      const details = bodies.lostIds.has(record.body.id) ? { cause: bodyLostCause } : {}
+      throw new BazaarError('NO_QUORUM', `no reachable replica has ${path}`, undefined, details)
     }
   }
 }

@@ -37,7 +37,7 @@ export interface BackupTrailer {
   /** Missing in backups from older releases, which kept the online store in a separate `.store` file. */
   readonly isSelfContained?: true
   readonly secrets?: BackupSecrets
-  /** The paths of the image records that had no intact copy when the backup was made. */
+  /** The paths of the records, of any kind, whose bodies had no intact copy when the backup was made. */
   readonly lostImages?: readonly string[]
 }
 

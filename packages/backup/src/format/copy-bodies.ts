@@ -2,6 +2,7 @@ import type { OrderClient } from '@bazaar/client'
 import {
   BazaarError,
   type BodyRef,
+  isBodyLost,
   type RecordUpdates,
   recordPaths,
   rethrowUnexpected,
@@ -42,7 +43,7 @@ export interface CopiedBodies {
   /** The backup has the bodies of the records at this log index, so its log must end exactly here. */
   readonly index: number
   readonly records: LiveRecords
-  readonly lostImages: string[]
+  readonly lostPaths: string[]
 }
 
 /**
@@ -68,6 +69,7 @@ class BodyCopier {
   /** The replicas that failed most recently come last. */
   #replicas: readonly RecordSource[]
   #index = 0
+  #lostBodyIds: readonly string[] = []
 
   constructor(
     replicas: readonly RecordSource[],
@@ -86,7 +88,7 @@ class BodyCopier {
 
       const failedRounds = missing.map(({ body }) => this.#failedRoundsById.get(body.id) ?? 0)
       if (failedRounds.every(count => count >= maxRoundsWithoutBody)) {
-        return { index: this.#index, records: this.#records, lostImages: missing.map(toLostImage) }
+        return { index: this.#index, records: this.#records, lostPaths: missing.map(record => this.#leaveOut(record)) }
       }
       if (failedRounds.some(count => count > 1)) await sleep(systemClock, retryPauseMs)
     }
@@ -102,6 +104,7 @@ class BodyCopier {
 
         this.#records.applyUpdates(updates)
         this.#index = updates.index
+        this.#lostBodyIds = updates.lostBodyIds ?? []
         return
       }
 
@@ -153,6 +156,14 @@ class BodyCopier {
     return result
   }
 
+  /** Of the bodies that may only be out of reach, none but an image is left out: a later backup can have them. */
+  #leaveOut({ path, body }: RecordWithBody): string {
+    const isLost = this.#lostBodyIds.includes(body.id) || isBodyLost(this.#records, path)
+    if (isLost || path.startsWith(recordPaths.images)) return path
+
+    throw new BazaarError('NO_QUORUM', `no reachable replica has an intact copy of ${path}; check 'bazaar status'`)
+  }
+
   async #flush(): Promise<void> {
     for (const { id, salted } of this.#readAhead.splice(0)) await this.#writer.writeBody(id, salted)
   }
@@ -168,12 +179,6 @@ type RecordWithBody = StoredRecord & { readonly body: BodyRef }
 
 function hasBody(record: StoredRecord): record is RecordWithBody {
   return record.body !== undefined
-}
-
-/** A lost image must not keep the orders from being backed up. Without any other body, a restore would be unsafe. */
-function toLostImage({ path }: StoredRecord): string {
-  if (path.startsWith(recordPaths.images)) return path
-  throw new BazaarError('NO_QUORUM', `no reachable replica has an intact copy of ${path}; check 'bazaar status'`)
 }
 
 async function fetchUpdates(replica: RecordSource, afterIndex: number): Promise<RecordUpdates> {

@@ -59,7 +59,7 @@ export async function writeBackup(
   if (readIndex === null) throw new BazaarError('NO_QUORUM', `no leader was elected within ${leaderTimeoutMs} ms`)
 
   const sources = await sortFollowersFirst(replicas)
-  const { index, records, lostImages } = await copyBodies(sources, readIndex, writer, progress)
+  const { index, records, lostPaths } = await copyBodies(sources, readIndex, writer, progress)
   const hasStore = access.hasStore || records.hasStoreSettings
 
   progress?.startStage('copying', index)
@@ -82,9 +82,9 @@ export async function writeBackup(
   const secrets = await encryptSecrets({ ...localSecrets, store }, dataDirectory)
   const sharedAccess = records.get(recordPaths.orderAccess)?.value
   const isClosed = sharedAccess === undefined ? access.isClosed : sharedAccess !== 'open'
-  await writer.writeTrailer(log, { access: { ...access, isClosed, hasStore }, secrets, lostImages })
+  await writer.writeTrailer(log, { access: { ...access, isClosed, hasStore }, secrets, lostImages: lostPaths })
 
-  const warnings = lostImages.length > 0 ? [describeLostImages(lostImages)] : []
+  const warnings = lostPaths.length > 0 ? [describeLostBodies(lostPaths)] : []
   if (hasUnsharedChanges)
     warnings.push('the backup is missing the latest changes to tokens; check the frontend, and back up again')
   if (lacksSecrets(records, secrets)) {
@@ -97,8 +97,8 @@ export async function writeBackup(
   return { orders: log.orders, hasStore, warnings }
 }
 
-export function describeLostImages(paths: readonly string[]): string {
-  return `damaged product images left out of the backup: ${paths.length}; upload the missing ones again`
+export function describeLostBodies(paths: readonly string[]): string {
+  return `damaged records left out of the backup: ${paths.length}; the shop's alerts say how to replace them`
 }
 
 function lacksSecrets(records: LiveRecords, localSecrets: BackupSecrets | undefined): boolean {

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { type BackupTrailer, describeLostImages, type LiveRecords } from '@bazaar/backup'
+import { type BackupTrailer, describeLostBodies, type LiveRecords } from '@bazaar/backup'
 import { type RecordChange, recordPaths } from '@bazaar/contract'
 import { localFilePath, readSavedLocation, readSecretKeys, unconfirmedLocation } from '@bazaar/data-directory'
 
@@ -30,10 +30,11 @@ export async function planRestore(
   const isPaused = !isOriginal && (records.hasStore || hasStoreFiles || hasWebhooks || hasBackups)
 
   // A shop without records stays without them, so that an older release can still open it.
-  const recordChanges: RecordChange[] = records.listOmitted(lostImages).map(({ path }) => ({ path }))
+  const recordChanges: RecordChange[] = records.listOmitted().map(({ path }) => ({ path }))
   if (isPaused && !records.isEmpty) recordChanges.push({ path: recordPaths.location, value: unconfirmedLocation })
 
-  const messages = lostImages.length > 0 ? [describeLostImages(lostImages)] : []
+  // A record whose body is lost stays, and so does its alert. Without its settings record, a store would be gone.
+  const messages = lostImages.length > 0 ? [describeLostBodies(lostImages)] : []
   return { recordChanges, isOriginal, isPaused, messages }
 }
 

@@ -40,8 +40,9 @@ export class BackupSecretsCheck {
 
   /** Tries ADMIN_TOKEN or the data directory's token, and then asks for one if there is a terminal. */
   async unlock(records: LiveRecords, trailer: BackupTrailer, dataDirectory: string): Promise<UnlockResult> {
-    const secrets = stepsForLockedSecrets.flatMap(([prefix]) => records.list(prefix))
-    const keys = records.listBackedUp().filter(key => secrets.some(secret => this.#isEncryptedWith(secret, key)))
+    const backedUp = records.listBackedUp(trailer.lostImages)
+    const secrets = backedUp.filter(({ path }) => stepsForLockedSecrets.some(([prefix]) => path.startsWith(prefix)))
+    const keys = backedUp.filter(key => secrets.some(secret => this.#isEncryptedWith(secret, key)))
 
     if (keys.length === 0 && trailer.secrets?.encrypted === undefined) {
       const cause = `the owner's token had fewer than ${minBackupTokenLength} characters`

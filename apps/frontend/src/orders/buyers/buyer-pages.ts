@@ -68,8 +68,10 @@ export class BuyerPages {
     const cached = this.#cache.get(path)
     if (cached !== undefined) return cached
 
+    // A lost page counts as empty, and the next edit replaces it.
+    const version = this.#records.get(path)?.version ?? 0
     const body = await this.#records.readBody(path)
-    if (body === null) return { version: 0, entries: new Map() }
+    if (body === null) return { version, entries: new Map() }
 
     const page = { version: body.version, entries: decodeBuyerPage(body.bytes) }
     this.#cacheIfCurrent(path, page)

@@ -20,6 +20,7 @@ const alertTitles: Record<AlertKind, string> = {
   'stripe-unreachable': 'Problem with Stripe',
   'open-ordering': 'Anyone can order without paying',
   'clock-jumped': 'Check the server’s clock',
+  'record-lost': 'Data lost',
   'disk-low': 'Disk almost full',
   'replica-down': 'Replica down',
   'email-failed': 'Email not delivered',

@@ -1,6 +1,7 @@
 import {
   BazaarError,
   CoalescedCall,
+  isBodyLost,
   type ListingImage,
   maxThumbnailSidePx,
   type RecordWrite,
@@ -55,7 +56,12 @@ export class ProductImages {
 
   /** Calls `listener` after any image, or its thumbnail or size, has changed. Returns a function that ends that. */
   subscribe(listener: () => void): () => void {
-    return this.#records.subscribe(recordPaths.images, listener)
+    const prefixes = [recordPaths.images, recordPaths.bodyLosses + recordPaths.images]
+    const subscriptions = prefixes.map(prefix => this.#records.subscribe(prefix, listener))
+
+    return () => {
+      for (const unsubscribe of subscriptions) unsubscribe()
+    }
   }
 
   /** Lists all images, newest first. */
@@ -232,7 +238,9 @@ export class ProductImages {
     return image
   }
 
+  /** A lost image counts as missing, so that pages leave it out. */
   #getBodyVersion(path: string): string | undefined {
+    if (isBodyLost(this.#records, path)) return undefined
     return this.#records.get(path)?.body?.hash.slice(0, versionLength)
   }
 

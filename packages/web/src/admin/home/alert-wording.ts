@@ -35,6 +35,21 @@ const emailFailures: Readonly<Record<string, string>> = {
   'no-address': t('The order has no email address'),
 }
 
+/** How to replace each kind of lost record. */
+const lossFixes: Readonly<Record<string, string>> = {
+  buyers: t(
+    'Customer details and notes were lost. Stripe fills in what it knows. Repeat any corrections and erasures.',
+  ),
+  texts: t('Enter the lost descriptions again under Products.'),
+  image: t('Upload the lost image again under Products.'),
+  'brand-image': t('Upload your store’s lost image again in Settings.'),
+  settings: t('Enter your store’s settings again, and reopen it.'),
+  secrets: t('Enter your Stripe API key and email account again in Settings.'),
+  bucket: t('Enter your backup bucket’s access key again in Settings.'),
+  webhook: t('Remove the lost webhook and add it again.'),
+  emails: t('Resend any emails to customers that hadn’t gone out.'),
+}
+
 const describers: Record<AlertKind, Describe> = {
   withdrawal: describeWithdrawal,
   'refund-failed': describeFailedRefund,
@@ -44,6 +59,11 @@ const describers: Record<AlertKind, Describe> = {
   'stripe-unreachable': describeStripeProblem,
   'replica-down': describeOutage,
   'disk-low': describeDisk,
+  'record-lost': ({ cause = '', subject }) => ({
+    icon: 'alert',
+    title: t('Damaged data on the server’s disk'),
+    text: [subject, lossFixes[cause] ?? t('The shop goes on without it.')].filter(Boolean).join(' · '),
+  }),
   'proxy-misconfigured': describeProxyProblem,
   'checkout-rejected': ({ detail }) => ({
     icon: 'register',
