@@ -221,6 +221,10 @@ t.test('copying bodies', async t => {
   const lost = await copy(() => [settings(1)], never, ['2-1'])
   t.strictSame(lost.lostPaths, [recordPaths.storeSettings], 'goes on without any body that no replica has')
 
+  const key = { path: `${recordPaths.secretKeys}lost`, value: '{"isBackedUp":true}', body: createBodyRef('4-1') }
+  const keyless = await copy(() => [key], never, ['4-1'])
+  t.strictSame(keyless.records.listBackedUp(keyless.lostPaths), [], "a restore doesn't expect a lost key")
+
   const secrets = [
     { path: `${recordPaths.sessions}a`, body: createBodyRef('3-1') },
     { path: `${recordPaths.secretKeys}weak`, value: '{"isBackedUp":false}', body: createBodyRef('3-2') },

@@ -33,12 +33,12 @@ export class LiveRecords {
 
   /** The records that a backup has in full. */
   listBackedUp(lostPaths: readonly string[] = []): StoredRecord[] {
-    return this.list().filter(record => !isOmitted(record, lostPaths))
+    return this.list().filter(record => !isOmitted(record) && !lostPaths.includes(record.path))
   }
 
-  /** The records whose bodies a backup doesn't have, and which a restore therefore deletes. */
-  listOmitted(lostPaths: readonly string[] = []): StoredRecord[] {
-    return this.list().filter(record => isOmitted(record, lostPaths))
+  /** The records whose bodies a backup leaves out on purpose, and which a restore therefore deletes. */
+  listOmitted(): StoredRecord[] {
+    return this.list().filter(isOmitted)
   }
 
   /** Applies the changes of the log entry at `index`. */
@@ -58,7 +58,7 @@ export class LiveRecords {
 }
 
 /** Nobody stays signed in through a restore. A key wrapped with a short token could be cracked from the backup. */
-function isOmitted({ path, value = '{}' }: StoredRecord, lostPaths: readonly string[]): boolean {
+function isOmitted({ path, value = '{}' }: StoredRecord): boolean {
   if (path.startsWith(recordPaths.secretKeys)) return !(JSON.parse(value) as SecretKeyInfo).isBackedUp
-  return path.startsWith(recordPaths.sessions) || lostPaths.includes(path)
+  return path.startsWith(recordPaths.sessions)
 }
