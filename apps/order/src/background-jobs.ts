@@ -1,6 +1,7 @@
 import type { Clock, Command, Timer } from '@bazaar/contract'
 import type { LogFormatPolicy } from './domain/batch.ts'
 import type { Ledger } from './domain/ledger.ts'
+import { canExpire } from './domain/order-lifecycle.ts'
 import type { Sequencer } from './sequencer.ts'
 
 /** The delay before the first attempt to upgrade the log format. It doubles after each attempt. */
@@ -104,10 +105,10 @@ export class BackgroundJobs {
       retryDelayMs = maxCheckIntervalMs
     }
 
-    // Requeue the orders that are still reserved: their expiry failed, or their reservation was extended.
+    // Requeue the orders that can still expire: their expiry failed, or their reservation was extended.
     for (const number of dueOrders) {
       const order = ledger.getOrderState(number) === 'held' ? ledger.record(number) : null
-      if (order !== null) ledger.reservations.add(number, order.until)
+      if (order !== null && canExpire(order)) ledger.reservations.add(number, order.until)
     }
 
     this.#isBusy = false

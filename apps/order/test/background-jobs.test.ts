@@ -7,7 +7,7 @@ import { createTestShop } from './test-shop.ts'
 const second = 1000
 
 /** A shop with the given number of tickets, whose leader runs background jobs. */
-async function createShopWithJobs(t: Test, tickets: number, format: 1 | 2 = 2) {
+async function createShopWithJobs(t: Test, tickets: number, format: 1 | 2 | 6 = 2) {
   const shop = await createTestShop({ Ticket: tickets }, format)
   const { ledger, sequencer, clock, wallClock } = shop
 
@@ -82,6 +82,24 @@ t.test('an extended reservation expires later, and a shortened one sooner', asyn
 
   await clock.advance(540 * second)
   t.equal(ledger.getOrderState(extended), 'expired')
+})
+
+t.test('a clock that jumps ahead ends the reservation of a cart, but not that of a bank debit', async t => {
+  const { clock, wallTime, ledger, execute, hold, stock, internalBatches } = await createShopWithJobs(t, 10, 6)
+  const cart = await hold(60)
+  await execute({ type: 'order', key: 'store cart', lines: [{ name: 'Ticket', quantity: 2 }], hold: 60 })
+  const debit = ledger.lastOrderNumber
+  const payment = { sessionId: 'cs_live_a', status: 'processing', isTest: false } as const
+  const ifIndex = ledger.record(debit)?.index as number
+  await execute({ type: 'payment', key: 'store payment', number: debit, ifIndex, update: { payment } })
+
+  wallTime.start += 400 * 86_400 * second
+  await clock.advance(second)
+  t.same([ledger.getOrderState(cart), ledger.getOrderState(debit), stock()], ['expired', 'held', 8])
+
+  const batchCount = internalBatches.length
+  await clock.advance(60 * second)
+  t.equal(internalBatches.length, batchCount, 'the leader does not keep trying')
 })
 
 t.test('setting the clock back delays an expiry but does not lose it', async t => {

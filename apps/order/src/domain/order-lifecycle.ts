@@ -87,8 +87,13 @@ function dispatchChange(
   throw new BazaarError('INVALID', 'lines must all have quantity, or all have returned')
 }
 
+/** A pending bank debit keeps its items until Stripe reports the outcome, so that a wrong clock can't release them. */
+export function canExpire({ state, payment }: LoggedOrder): boolean {
+  return state === 'held' && payment?.status !== 'processing'
+}
+
 export function expireOrder(order: LoggedOrder, now: number): OrderTransition | null {
-  if (order.state !== 'held' || order.until > now) return null
+  if (!canExpire(order) || order.until > now) return null
   return { ...moveToState(order, 'expired', order.until), expired: sumQuantities(order.lines) }
 }
 

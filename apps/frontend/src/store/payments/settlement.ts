@@ -12,7 +12,7 @@ import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
-/** A bank debit takes up to 14 business days, so its items get the longest possible reservation. */
+/** A bank debit takes up to 14 business days. Only a leader of an older release ends its reservation after this. */
 const debitReservationSeconds = holdSecondsMax
 
 /**
