@@ -12,7 +12,7 @@ import { defaultSettings } from '../src/store/settings.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 /** Queues a confirmation for each of `count` orders. The buyer of order 1 is `1@example.org`. */
-async function setUp(t: Test, count: number) {
+async function setUp(t: Test, count: number, isClockTrusted = true) {
   const server = await startMockSmtpServer()
   const records = new FakeRecords()
   const outbox = new Outbox(new OutboxRecords(records))
@@ -37,6 +37,7 @@ async function setUp(t: Test, count: number) {
     orders: { findWithPayment: async () => createSampleOrder('confirmation', defaultSettings, 'EUR', 0) },
     settler: { update: async () => null },
     isJobRunner: () => true,
+    isClockTrusted: () => isClockTrusted,
     onIdle: () => {},
   } as unknown as BuyerSenderDeps)
 
@@ -80,6 +81,11 @@ t.test('emails go out once an unreachable server is back, and fail after a week'
   await server.start()
   t.match(await runRounds(1), /queued sent|sent queued/)
   t.match(await runRounds(1, 7 * 86_400_000), /failed sent|sent failed/)
+})
+
+t.test('a queued email still goes out after the clock has jumped ahead', async t => {
+  const { runRounds } = await setUp(t, 1, false)
+  t.equal(await runRounds(1, 400 * 86_400_000), 'sent')
 })
 
 t.test('an email that breaks the connection or is deferred holds up no other', async t => {

@@ -34,7 +34,7 @@ export class EmailJob {
 
   constructor(deps: EmailJobDeps) {
     const { account, outbox, outboxRecords, mailer, composer, buyers, orders, settler, clock, now, warn } = deps
-    const { shared, orderEvents, positions, listAlerts } = deps
+    const { shared, orderEvents, positions, listAlerts, isClockTrusted } = deps
     const isJobRunner = () => shared.jobs.isActive
     const onIdle = () => void this.#buyerRound.run()
 
@@ -51,6 +51,7 @@ export class EmailJob {
       onIdle,
       clock,
       now,
+      isClockTrusted,
       warn,
     })
     this.#notifier = new SellerNotifier({
