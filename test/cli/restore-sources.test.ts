@@ -76,6 +76,17 @@ t.test('a directory yields its newest backup, as documented', async t => {
   t.match(output, 'ran with --backup-to, pass that option again')
 })
 
+t.test("a directory's newest backup is refused if it's incomplete, and the one before it is named", async t => {
+  for (const length of [0, newest.length >> 1]) {
+    fillDirectory(pathOf('cut'), { ...bothBackups, [newestName]: newest.subarray(0, length) })
+    const { status, stderr } = await shop.run('restore', 'cut', '--data', 'failed/data')
+
+    t.equal(status, 2)
+    t.match(stderr, new RegExp(`nothing was restored\n.*Run the same command with:\n  \\S+/cut/${olderName}\n`))
+    t.notOk(existsSync(pathOf('failed')))
+  }
+})
+
 t.test('a bucket', { skip: s3SkipReason }, async t => {
   const server = await S3Server.start()
   t.teardown(() => server.stop())
@@ -117,6 +128,7 @@ t.test('a bucket', { skip: s3SkipReason }, async t => {
     )
 
     t.match(output, /^restored 1 order .*orders archived: 0.*the token in ADMIN_TOKEN doesn't unlock/s)
+    t.match(output, "ADMIN_TOKEN wasn't saved; set it whenever you start the shop")
     t.notMatch(readdirSync(pathOf('named')).join(), /admin-token|restoring/)
   })
 
