@@ -306,7 +306,7 @@ https() {
   ensure_installed caddy
   systemctl disable --quiet caddy
   # Over plain HTTP, Caddy serves only the three public routes that `bazaar deploy` uses, and redirects the rest to the
-  # domain. `lb_try_duration` makes requests wait while the frontend restarts.
+  # domain. `lb_try_duration` makes GET requests wait while the frontend restarts. A POST may still get a 502.
   cat >/etc/caddy/Caddyfile <<END
 {
   admin off
