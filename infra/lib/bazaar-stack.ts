@@ -7,7 +7,7 @@ import { DataVolume, ShopInstance, withGenerationSuffix } from './shop-instance.
 import { getSignInResourceName, signInPath } from './sign-in.ts'
 import { renderUserData } from './user-data.ts'
 
-/** How long an instance may take from boot until it takes orders. Ten minutes is typical, more with a long log. */
+/** How long an instance may take from boot until it takes orders. A new t3.micro may need 20 minutes. */
 const readyTimeoutSeconds = 3600
 
 /**

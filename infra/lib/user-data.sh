@@ -19,8 +19,9 @@ readonly steps=(swap known_volume resume code toolchain build volume secrets ser
 readonly metadata=http://169.254.169.254 parameter_store=https://ssm.REGION.amazonaws.com
 readonly rds_certificates=https://truststore.pki.rds.amazonaws.com/global/global-bundle.pem
 
-# Timeouts, in seconds.
-readonly attach_timeout=300 download_timeout=120 build_timeout=600 ready_timeout=180
+# Timeouts, in seconds. A new t3.micro has no CPU credits, so it gets a fifth of a core, which it shares with Ubuntu's
+# own updates. With that fifth to itself, the build takes 170 s, the shop's start 50 s, and `apt-get update` about 80 s.
+readonly attach_timeout=300 download_timeout=300 build_timeout=1200 ready_timeout=180
 # After this time, a success counts as too late. CloudFormation waits for 3,600 s, but starts up to a minute earlier.
 readonly signal_timeout=3400
 readonly max_attempts=4 builds_to_keep=2 max_reason_bytes=1500

@@ -141,6 +141,15 @@ t.test('the instance is a t2.micro that requires IMDSv2, with an encrypted disk 
   t.same(getOnlyResource(template, 'AWS::EC2::EIP').Properties.InstanceId, instance)
 })
 
+t.test('each step may take twice as long as it does on a t3.micro without CPU credits', async t => {
+  const userData = getUserData(getTemplate())
+  const neededSeconds = { download_timeout: 80, build_timeout: 170, ready_timeout: 52 }
+
+  for (const [name, seconds] of Object.entries(neededSeconds)) {
+    t.ok(Number(new RegExp(`\\b${name}=(\\d+)`).exec(userData)?.[1]) >= 2 * seconds, name)
+  }
+})
+
 t.test('only burstable instance types get a credit specification', async t => {
   const credits = (instanceType: string) =>
     getOnlyResource(getTemplate({ instanceType }), 'AWS::EC2::Instance').Properties.CreditSpecification

@@ -50,7 +50,7 @@ export async function deploy(
 async function deployStack({ aws, settings, context }: Deployment, instance: DeployedInstance | null): Promise<void> {
   if (instance === null) saveCdkContext(context, cachedImageKeyPattern)
   else saveCdkContext(context)
-  console.log('deploying; this finishes when the shop is ready, which takes five to ten minutes the first time')
+  console.log('deploying; this finishes when the shop is ready, which may take 20 minutes the first time')
 
   // An existing instance keeps its Ubuntu image (AMI), because a different image would make CloudFormation replace it.
   const image = instance === null ? {} : { ami: instance.imageId }

@@ -159,7 +159,7 @@ async function findNewestImage(aws: AwsClient): Promise<string> {
 }
 
 /** How long the credentials must remain valid. If they expired mid-deployment, the stack would be left half built. */
-const minValidityMinutes = 15
+const minValidityMinutes = 20
 
 const credentialsHelp =
   'in a Learner Lab: start the lab, open AWS Details, and copy the "AWS CLI" text into ~/.aws/credentials; ' +
