@@ -1,3 +1,4 @@
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { getRefundedCents, liveKey, startStripe, TestStore } from '../support/test-store.ts'
@@ -91,4 +92,39 @@ t.test('a lost order without stock has an alert until the seller restocks, and i
   const { number } = await restored.getBuyerOrder(lostWithoutStock.page)
   await restored.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
   t.strictSame(await restored.listAlerts(), [])
+})
+
+t.test("a rebuilt order's original number still leads to it", async t => {
+  const { number, originalNumber } = await restored.getBuyerOrder(lost.page)
+  t.equal(originalNumber, lost.number)
+  t.not(number, lost.number)
+
+  for (const { number } of [lost, orphaned]) {
+    await restored.requestOrThrow('POST', '/orders', {
+      lines: [{ name: record.name, quantity: 1 }],
+      reference: String(number),
+    })
+  }
+  t.equal(
+    (await restored.request('GET', `/orders/${orphaned.number}`)).status,
+    404,
+    "a client's reference doesn't count",
+  )
+  t.equal((await restored.requestAsBuyer('GET', `/orders/${lost.number}`)).status, 401)
+
+  await restored.requestOrThrow('PUT', `/orders/${lost.number}/note`, { text: 'Gift' })
+  t.match(await restored.getOrder(lost.number), { number, note: 'Gift' })
+  t.match(await restored.requestOrThrow('POST', `/orders/${lost.number}/refund`, { total: 1 }), { number })
+
+  const found = await restored.requestOrThrow('GET', `/orders?search=%23${lost.number}`)
+  t.match(found, { length: 1, 0: { number } })
+
+  const trackingPath = join(restored.directory, 'tracking.csv')
+  await writeFile(trackingPath, `Order number,Tracking number\n${lost.number},00340434161094042557\n`)
+  await restored.runOrThrow('orders', '--tracking', trackingPath)
+  t.match(await restored.getOrder(number), { tracking: { number: '00340434161094042557' } })
+
+  const { email } = await restored.requestOrThrow('GET', `/orders/${lost.number}/address`)
+  t.match(await restored.withdraw({ number: lost.number, email: 'other@example.org' }), { status: 404 })
+  t.match(await restored.withdraw({ number: lost.number, email }), { data: { number } })
 })

@@ -101,6 +101,9 @@ export type BuyerWithdrawal = Static<typeof BuyerWithdrawal>
 /** An order as its buyer sees it. */
 export const BuyerOrder = Type.Object({
   number: Type.Integer(),
+  originalNumber: Type.Optional(
+    Type.Integer({ description: 'The number before a restore, if the order was rebuilt.' }),
+  ),
   state: Type.Union([
     Type.Literal('unpaid'),
     Type.Literal('paid'),

@@ -13,6 +13,7 @@ import {
   storeKeyPrefix,
   toScopedKey,
 } from '@bazaar/contract'
+import { rebuiltKeyPrefix } from '@bazaar/contract/original-numbers'
 import type { CommandSender } from '../orders/command-sender.ts'
 import type { OrderQueries } from '../orders/queries.ts'
 import type { StoreOrder } from './payments/settlement-types.ts'
@@ -84,7 +85,7 @@ export class StoreOrders {
 
   /** Creates a paid order again that was lost with a disk. @throws BazaarError OUT_OF_STOCK or PRODUCT_NOT_FOUND */
   async rebuild(order: RebuiltOrder): Promise<StoreOrder> {
-    const key = `${storeKeyPrefix}rebuilt ${order.payment.sessionId.slice(-200)}`
+    const key = rebuiltKeyPrefix + order.payment.sessionId.slice(-200)
     return withPayment(await this.#submit({ type: 'rebuild', key, ...order })) as StoreOrder
   }
 

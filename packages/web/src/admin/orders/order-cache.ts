@@ -3,6 +3,7 @@ import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/order-status'
 import { computed, signal } from '@preact/signals'
 import { apiGet, apiGetAll, type PaginatedResponse, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
+import { buildHref, replaceRoute, route } from '../router.ts'
 import { getVersionNumber, isRegisterOrder } from './order-helpers.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
@@ -107,10 +108,21 @@ async function refreshList(previous: readonly OrderWithBuyer[], fresh: readonly 
   await requestConcurrently(dropped, ({ number }) => loadOrder(number))
 }
 
+/** The result has another number if `number` is the original one of an order that was rebuilt after a restore. */
 export async function loadOrder(number: number): Promise<OrderWithBuyer> {
   const { data } = await apiGet<{ data: OrderWithBuyer }>(`/orders/${number}`)
   cacheFetchedOrders([data])
   return data
+}
+
+/** Loads the order that the URL names. If it has a new number since a restore, the URL changes to that. */
+export async function loadRoutedOrder(number: number): Promise<void> {
+  const order = await loadOrder(number)
+  const { view, segments } = route.peek()
+  const index = segments.indexOf(String(number))
+  if (order.number !== number && index >= 0) {
+    replaceRoute(buildHref(view, ...segments.map((segment, i) => (i === index ? order.number : segment))))
+  }
 }
 
 /** Caches orders from an event or a write's response. These may lack the buyer and the note, so those are kept. */

@@ -1,5 +1,6 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
 import { storeKeyPrefix } from '@bazaar/contract/order-status'
+import { getOriginalNumber } from '@bazaar/contract/original-numbers'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 
@@ -38,6 +39,10 @@ export const countUnreturnedUnits = (order: OrderDetails): number =>
 
 export const isOnlineOrder = ({ key, payment }: OrderDetails): boolean =>
   payment !== undefined || key?.startsWith(storeKeyPrefix) === true
+
+/** Whether the order has this number, or had it before a restore. */
+export const isKnownAs = (order: OrderDetails, number: number | null): boolean =>
+  order.number === number || getOriginalNumber(order) === number
 
 /** Orders from the Register are recognized by the prefix of the admin's idempotency keys. */
 export const isRegisterOrder = ({ key }: OrderDetails): boolean => key?.startsWith('page-') === true

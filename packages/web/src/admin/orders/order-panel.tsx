@@ -12,7 +12,7 @@ import { CustomerSection } from './customer-section.tsx'
 import { CancelDialog, ReservationDialog, TrackingDialog } from './fulfillment-dialogs.tsx'
 import { LinksDialog } from './links-dialog.tsx'
 import { OrderActions, useOrderControls } from './order-actions.tsx'
-import { cachedOrders, loadOrder } from './order-cache.ts'
+import { cachedOrders, loadRoutedOrder } from './order-cache.ts'
 import { ActionError, type DialogName, type DialogState, openDialog, useDialogState } from './order-dialog.tsx'
 import { OrderLineItems } from './order-items.tsx'
 import { StatusBadge, TestBadge } from './order-labels.tsx'
@@ -45,7 +45,7 @@ export function OrderPanel({ number }: { number: number }) {
   // The list may have an older version of the order, and a link from elsewhere mustn't open a dialog on that.
   // The event for a new withdrawal lacks the customer's words, so that reloads the order too.
   const withdrawalCount = order?.payment?.withdrawals?.length
-  useEffect(() => void run(() => loadOrder(number)).then(() => setFresh(true)), [withdrawalCount])
+  useEffect(() => void run(() => loadRoutedOrder(number)).then(() => setFresh(true)), [withdrawalCount])
 
   if (order === undefined) {
     const header = error ? <ActionError error={error} /> : <p class="quiet">{t('Loading the order…')}</p>

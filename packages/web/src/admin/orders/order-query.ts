@@ -7,7 +7,7 @@ import { alerts } from '../alerts.ts'
 import { toShopDate } from '../format.ts'
 import { today } from '../shop-state.ts'
 import { loadOrder, type OrderListPage } from './order-cache.ts'
-import { isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { isKnownAs, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { parseOrderSearch } from './order-search.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 
@@ -79,7 +79,7 @@ function createFilterMatcher(query: OrderListFilter): (order: OrderWithBuyer) =>
     range === null || (toShopDate(createdAt) >= range[0] && toShopDate(createdAt) <= range[1])
 
   return order => {
-    if (order.number === number) return true
+    if (isKnownAs(order, number)) return true
     if (!showsAbandoned && isAbandonedCart(order)) return false
     return (text !== '' || tabs[tab].matches(order)) && channelMatchers[channel](order) && isInRange(order)
   }
@@ -121,7 +121,7 @@ export async function fetchOrderPage(query: OrderListFilter, before: number, lim
   const cursor = Math.max(0, ...pages.map(page => page.next ?? 0))
   const ordersByNumber = new Map(pages.flatMap(page => page.data).map(order => [order.number, order]))
   const orders = [...ordersByNumber.values()]
-    .filter(({ number }) => number >= cursor || numbers.includes(number))
+    .filter(order => order.number >= cursor || numbers.some(number => isKnownAs(order, number)))
     .filter(createFilterMatcher(query))
 
   return { data: orders.sort((a, b) => b.number - a.number), next: cursor === 0 ? null : cursor }

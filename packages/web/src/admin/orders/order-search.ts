@@ -6,7 +6,7 @@ import { language, t } from '../../shared/i18n.ts'
 import { toShopDate } from '../format.ts'
 import { createSearchMatcher } from '../products/product-search.tsx'
 import { today } from '../shop-state.ts'
-import { getLineTitle } from './order-helpers.ts'
+import { getLineTitle, isKnownAs } from './order-helpers.ts'
 
 /** An order number with a prefix, such as "#17" or "order 17". It searches for that order and nothing else. */
 const prefixedNumberPattern = /^(?:order|bestellung|no\.?|nr\.?|#)\s*#?([1-9]\d{0,14})$/i
@@ -29,7 +29,7 @@ export function parseOrderSearch(text: string): OrderSearch {
   const prefixedNumber = prefixedNumberPattern.exec(text.trim())?.[1]
   if (prefixedNumber !== undefined) {
     const number = Number(prefixedNumber)
-    return { number, date: null, filters: [], matches: order => order.number === number }
+    return { number, date: null, filters: [], matches: order => isKnownAs(order, number) }
   }
 
   const { date, keywords } = extractDate(text.trim(), new Date(today.peek()))
@@ -46,7 +46,7 @@ export function parseOrderSearch(text: string): OrderSearch {
     number,
     date,
     filters,
-    matches: order => order.number === number || (matchesDate(order) && matchesKeywords(order)),
+    matches: order => isKnownAs(order, number) || (matchesDate(order) && matchesKeywords(order)),
   }
 }
 

@@ -5,7 +5,7 @@ import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatInteger } from '../format.ts'
-import { cachedOrders, loadOrder, loadOrdersToShip } from '../orders/order-cache.ts'
+import { cachedOrders, loadOrdersToShip, loadRoutedOrder } from '../orders/order-cache.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { useProductSearch } from '../products/product-search.tsx'
 import { buildHref } from '../router.ts'
@@ -54,7 +54,7 @@ export function SingleSlip({ number }: { number: number }) {
   return (
     <Slips
       orders={order && !obstacle ? [order] : []}
-      load={() => loadOrder(number)}
+      load={() => loadRoutedOrder(number)}
       backHref={buildHref('orders', number)}
     >
       {obstacle && <Notice title={t('Don’t ship this order')}>{obstacle}</Notice>}

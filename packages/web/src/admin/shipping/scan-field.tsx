@@ -1,3 +1,4 @@
+import { isUnopenedCart } from '@bazaar/contract/original-numbers'
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
@@ -75,17 +76,20 @@ async function scanSlip(orderNumber: number): Promise<ScanResult> {
   forgetScannedOrder()
   if (document.activeElement?.matches('[data-order]')) (document.activeElement as HTMLElement).blur()
 
-  const error = cachedOrders.peek().has(orderNumber) ? null : await catchApiError(() => loadOrder(orderNumber))
-  const order = cachedOrders.peek().get(orderNumber)
+  // A slip from before a restore may have an order's original number, which the server resolves.
+  let order = cachedOrders.peek().get(orderNumber)
+  const error = await catchApiError(async () => {
+    if (order === undefined || isUnopenedCart(order)) order = await loadOrder(orderNumber)
+  })
   if (order === undefined) return { message: error ? getErrorMessages(error).join(' ') : '', isProblem: true }
 
-  const number = String(orderNumber)
+  const number = String(order.number)
   const pickupMessage = isForPickup(order) ? t('Order #{number} is for pickup.', { number }) : null
   const obstacle = describeObstacle(order) ?? pickupMessage
   if (obstacle !== null) return { message: obstacle, isProblem: true }
 
-  setSelected([orderNumber], true)
-  scannedOrderNumber.value = orderNumber
+  setSelected([order.number], true)
+  scannedOrderNumber.value = order.number
   return { message: t('Order #{number} is selected. Now scan its label.', { number }) }
 }
 

@@ -1,5 +1,7 @@
 /** Matches the rows of a carrier's file with orders. */
+
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { chooseOrder, getOriginalNumber } from '@bazaar/contract/original-numbers'
 import { parseTrackingFile } from '@bazaar/products'
 import { apiGet, type PaginatedResponse } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -53,6 +55,10 @@ export function planTrackingImport({ rows, problems, otherOrders }: TrackingUplo
   const shipments: Shipment[] = []
   const skipped = [...problems]
   const rowsByTrackingNumber = new Map<string, number>()
+  const rowsByOrder = new Map<number, number>()
+
+  const orders = new Map([...otherOrders, ...cachedOrders.value])
+  const rebuiltOrders = [...orders.values()].filter(order => getOriginalNumber(order) !== undefined)
 
   const findProblem = (order: OrderWithBuyer, trackingNumber: string): string | null => {
     const number = String(order.number)
@@ -61,12 +67,16 @@ export function planTrackingImport({ rows, problems, otherOrders }: TrackingUplo
     if (obstacle !== null) return obstacle
     if (isForPickup(order)) return t('Order #{number} is for pickup.', { number })
 
+    // A file can name a rebuilt order by both of its numbers.
+    const orderRow = rowsByOrder.get(order.number)
+    if (orderRow !== undefined) return t('This order is already in row {row}.', { row: orderRow })
+
     const trackingRow = rowsByTrackingNumber.get(trackingNumber)
     return trackingRow === undefined ? null : t('This tracking number is already in row {row}.', { row: trackingRow })
   }
 
   for (const { row, order: orderNumber, carrier, number } of rows) {
-    const order = cachedOrders.value.get(orderNumber) ?? otherOrders.get(orderNumber)
+    const order = chooseOrder(orderNumber, orders.get(orderNumber), rebuiltOrders)
     if (order === undefined) {
       skipped.push({ row, message: t('There’s no order #{number}.', { number: String(orderNumber) }) })
       continue
@@ -80,6 +90,7 @@ export function planTrackingImport({ rows, problems, otherOrders }: TrackingUplo
 
     shipments.push({ order, tracking: { carrier, number } })
     rowsByTrackingNumber.set(number, row)
+    rowsByOrder.set(order.number, row)
   }
 
   return { shipments, skipped: skipped.sort((a, b) => a.row - b.row) }

@@ -28,13 +28,17 @@ export function BuyerOrderPage() {
   }
   if (order === null) return <LoadingPage title={t('Your order')} isUnreachable={isServerUnresponsive.value} />
 
-  const { number, createdAt, state, withdrawals } = order
+  const { number, originalNumber, createdAt, state, withdrawals } = order
   const [heading, detail] = describeOrderStatus(order)
   const isActive = state === 'paid' || state === 'packed'
 
   return (
     <div class="page">
-      <p class="quiet">{t('Order #{number} · {date}', { number, date: formatOrderDate(createdAt) })}</p>
+      <p class="quiet">
+        {originalNumber === undefined
+          ? t('Order #{number} · {date}', { number, date: formatOrderDate(createdAt) })
+          : t('Order #{number} · originally #{originalNumber}', { number, originalNumber })}
+      </p>
       <div role="status">
         <h1>{heading}</h1>
       </div>
