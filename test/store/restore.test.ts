@@ -85,6 +85,7 @@ t.test('a lost order without stock has an alert until the seller restocks, and i
   t.match(await restored.listAlerts(), [{ kind: 'payment-mismatch', message }])
 
   await restored.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })
+  t.equal((await restored.tryCheckout(poster.cart)).error.reason, 'PAYMENT_DOWN', 'nobody else gets that unit')
   t.equal((await restored.reconcile()).rebuilt, 1)
   t.equal((await restored.reconcile()).rebuilt, 0)
   t.equal(getRefundedCents(stripe, lostWithoutStock.page), 0)

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { wayNames } from '../support/payment-simulation/data-loss.ts'
 import { simulateIdleStore, simulateTrade } from '../support/payment-simulation/runs.ts'
 import { isSoak } from '../support/soak.ts'
 
@@ -18,7 +19,11 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
     const { counts, shopAmounts, stripeAmounts, problems, warnings } = await simulateTrade(seed, 90, 'coarse')
     t.comment(JSON.stringify({ ...counts, ...stripeAmounts }))
 
-    t.ok(stripeAmounts.charged > 0 && counts.restores === 1, 'the shop has sold something, and was restored')
+    t.ok(stripeAmounts.charged > 0, 'the shop has sold something')
+    t.ok(
+      wayNames.every(way => counts[way] === 1),
+      'it went back in time in each way',
+    )
     t.strictSame(shopAmounts, stripeAmounts, "the sales report has Stripe's amounts, to the cent")
     t.strictSame(problems, [], 'nothing is oversold, no refund is too high or lost, and every alert has a cause')
     t.strictSame(
@@ -28,6 +33,11 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
     )
   })
 }
+
+t.test('without the rule that a shop catches up first, units are paid for twice', { timeout }, async t => {
+  const { problems } = await simulateTrade(1, 90, 'coarse', { hasRecoveryRule: false })
+  t.match(problems.join('\n'), 'units were paid for, but there were only')
+})
 
 t.test('a busy store stays within its reads', { timeout }, async t => {
   const { problems, worstUsage } = await simulateTrade(firstSeed, isSoak ? 90 : 30, 'real')

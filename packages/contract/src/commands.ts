@@ -95,7 +95,7 @@ export const Command = Type.Union([
     ifIndex: Type.Integer({ minimum: 1 }),
     update: PaymentUpdate,
   }),
-  /** Creates a paid, unshipped order of the online store that was lost, at the prices that its buyer paid. */
+  /** Creates an unshipped order of the online store that was lost, at the prices that its buyer paid. */
   strictObject({
     type: Type.Literal('rebuild'),
     key: IdempotencyKey,
@@ -104,6 +104,8 @@ export const Command = Type.Union([
       minItems: 1,
     }),
     extras: PaymentExtras,
+    /** Only reserves the items, for this many seconds, because the payment is pending. */
+    hold: Type.Optional(Type.Integer({ minimum: 1 })),
     payment: OrderPayment,
   }),
   /** Creates a product or changes its price. With `quantity` (the initial stock), an existing product is unchanged. */

@@ -4,6 +4,8 @@ export interface PositionJump {
   readonly position: number
   /** The cutoff date, if the backup was restored with `--since DATE`, which drops orders completed before that date. */
   readonly since?: string
+  /** With `since`: no order with a higher number was dropped. Replicas of older releases don't report it. */
+  readonly lastOrder?: number
 }
 
 /**
@@ -17,15 +19,20 @@ export class PositionMap {
     this.steps = [...steps]
   }
 
-  addJump({ index, position, since }: PositionJump): void {
+  addJump({ index, position, since, lastOrder }: PositionJump): void {
     if (since !== undefined || position !== this.toPosition(index)) {
-      this.steps.push({ index, position, ...(since && { since }) })
+      this.steps.push({ index, position, ...(since && { since, lastOrder }) })
     }
+  }
+
+  /** The last `restore --since`, if any. */
+  get archive(): PositionJump | undefined {
+    return this.steps.findLast(({ since }) => since)
   }
 
   /** The cutoff date given to `restore --since`: orders completed earlier are gone. Undefined if none were dropped. */
   get since(): string | undefined {
-    return this.steps.findLast(({ since }) => since)?.since
+    return this.archive?.since
   }
 
   toPosition(index: number): number {

@@ -62,6 +62,31 @@ export function checkStock(world: World): void {
   }
 }
 
+/** Buyers never hold more units than the seller has had, whatever the shop has forgotten. */
+export function checkUnits(world: World): void {
+  const shops = [...world.lostShops, world.shop]
+  const kept = new Map<string, number>()
+
+  for (const { id } of listPaidSessions(world)) {
+    const orders = shops.flatMap(({ ledger }) => ledger.findOrderByStripeId(id) ?? [])
+    const paidOrders = orders.filter(wasPaid)
+
+    // A payment that came too late is refunded, and a canceled order's items are back on the shelf.
+    if (paidOrders.some(({ state }) => state === 'cancelled')) continue
+    if (paidOrders.length === 0 && world.shop.ledger.findOrderByStripeId(id) !== null) continue
+
+    for (const [index, { name, quantity }] of (orders[0]?.lines ?? []).entries()) {
+      const returned = Math.max(...orders.map(({ lines }) => lines[index]?.returned ?? 0))
+      kept.set(name, (kept.get(name) ?? 0) + quantity - returned)
+    }
+  }
+
+  for (const [name, units] of kept) {
+    const produced = world.producedUnits.get(name) ?? 0
+    if (units > produced) world.report(`${name}: ${units} units were paid for, but there were only ${produced}`)
+  }
+}
+
 export async function checkAlerts(world: World): Promise<Alert[]> {
   const response = await world.request(async payments => [
     ...(await payments.listOrderAlerts()),
@@ -91,7 +116,8 @@ function hasCause(world: World, { kind, order: number }: Alert): boolean {
     case 'refund-failed':
       return wasDisputed || stripe.troubledIntentIds.has(intentId) || stripe.sumRefunds(intentId, 'failed') > 0
     case 'payment-mismatch':
-      return world.counts.restores === 1 && (order === null || order.reference !== undefined)
+      return world.lostShops.length > 0 && (order === null || order.reference !== undefined)
+    case 'checkout-rejected':
     case 'stripe-unreachable':
       return world.isPaused || world.now() - stripe.lastFailureAt < hourMs + world.tickIntervalsMs.idle
     default:

@@ -2,14 +2,16 @@ import {
   checkAlerts,
   checkSettled,
   checkStock,
+  checkUnits,
   findWorstReadUsage,
   type GrossAmounts,
   type ReadUsage,
   readShopAmounts,
   readStripeAmounts,
 } from './audit.ts'
+import { loseData } from './data-loss.ts'
 import { dayMs } from './durations.ts'
-import { changeTax, interruptStripe, loseDisks, repeat, restock, retryRefunds, rush, visit } from './stories.ts'
+import { changeTax, interruptStripe, repeat, restock, retryRefunds, rush, visit } from './stories.ts'
 import { type Pace, World } from './world.ts'
 
 /** After the last event, the shop gets this long to catch up. An outage may take up more than a day of it. */
@@ -24,6 +26,7 @@ const recurringStories = [
   [interruptStripe, 12],
   [retryRefunds, 3],
   [checkStock, 2],
+  [checkUnits, 2],
   [checkAlerts, 1],
 ] as const
 
@@ -33,10 +36,16 @@ export interface Outcome extends Pick<World, 'problems' | 'warnings' | 'counts'>
   readonly worstUsage: ReadUsage
 }
 
-export async function simulateTrade(seed: number, days: number, pace: Pace): Promise<Outcome> {
+export async function simulateTrade(
+  seed: number,
+  days: number,
+  pace: Pace,
+  { hasRecoveryRule = true } = {},
+): Promise<Outcome> {
   const world = await openShop(seed, days, pace)
+  world.hasRecoveryRule = hasRecoveryRule
   for (const [story, gapDays] of recurringStories) world.start(repeat(world, gapDays * dayMs, story))
-  world.start(loseDisks(world))
+  world.start(loseData(world))
 
   await world.clock.advance(days * dayMs + quietMs)
   return audit(world)
@@ -61,6 +70,7 @@ async function openShop(seed: number, days: number, pace: Pace): Promise<World> 
 async function audit(world: World): Promise<Outcome> {
   const { problems, warnings, counts } = world
   checkStock(world)
+  checkUnits(world)
   await checkSettled(world)
 
   return {

@@ -2,7 +2,10 @@ import {
   BazaarError,
   type Command,
   type CommandSuccess,
+  createDataLossEvents,
+  encodeLogEvent,
   type LoggedOrder,
+  nextOrderNumberAfterDataLoss,
   type OrderQuery,
   type OrderQueryResult,
   paymentLogFormat,
@@ -41,6 +44,8 @@ export class ShopState {
   readonly records = new FakeRecords()
   /** How many units the seller has added to the stock, by product name. */
   deliveredUnits = new Map<string, number>()
+  /** The records here have versions of their own, so this is the first version after the restore. */
+  dataLossIndex = 0
   readonly #log = new RecordingLog()
   readonly ledger = new Ledger(index => this.#log.readLines(index, index), 3)
   readonly #recordWrites = new Map<string, RecordWrite>()
@@ -97,7 +102,7 @@ export class ShopState {
 
   async deliver(name: string, quantity: number): Promise<void> {
     const total = (this.deliveredUnits.get(name) ?? 0) + quantity
-    await this.submit({ type: 'stock', key: `delivery:${name}:${total}`, name, quantity })
+    await this.submit({ type: 'stock', key: `delivery:${name}:${total}:${this.#log.payloads.length}`, name, quantity })
     this.deliveredUnits.set(name, total)
   }
 
@@ -118,7 +123,10 @@ export class ShopState {
 
   async restore({ payloads, recordWrites, deliveredUnits }: Backup): Promise<void> {
     await this.#log.propose(payloads)
-    await this.writeRecords(recordWrites.map(write => ({ ...write, ifVersion: 0 })))
+    const { end } = this.ledger
+    await this.#log.propose(createDataLossEvents(end, nextOrderNumberAfterDataLoss(end.lastOrder)).map(encodeLogEvent))
+
+    this.dataLossIndex = (await this.writeRecords(recordWrites.map(write => ({ ...write, ifVersion: 0 })))) + 1
     this.deliveredUnits = new Map(deliveredUnits)
   }
 }

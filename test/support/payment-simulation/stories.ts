@@ -9,7 +9,7 @@ import {
 import type { Session } from '../mocks/stripe-api/types.ts'
 import { toCents } from './audit.ts'
 import { dayMs, hourMs, minuteMs } from './durations.ts'
-import { productNames, ShopState } from './shop-state.ts'
+import { productNames } from './shop-state.ts'
 import type { World } from './world.ts'
 
 // What buyers, banks and the seller do. Each story runs alongside the others, on the world's clock.
@@ -87,7 +87,7 @@ async function pay(world: World, sessionId: string): Promise<Session | null> {
   if (world.chance(0.6)) await world.request(({ buyerOrders }) => buyerOrders.find(sessionId))
   if (session.payment_status !== 'unpaid') return session
 
-  // A few debits outlast their reservation.
+  // A few debits take far longer than Stripe says.
   if (!(await world.waitUpTo(world.chance(0.2) ? 45 * dayMs : 7 * dayMs))) return null
   const isPaid = world.chance(0.7)
   world.count(isPaid ? 'debits' : 'failed debits')
@@ -187,16 +187,22 @@ export async function retryRefunds(world: World): Promise<void> {
     const order = kind === 'refund-failed' && shop === world.shop ? shop.ledger.record(number ?? 0) : null
     if (!order?.payment) continue
 
-    const { failedRefund, refundAttempt, refunded = 0, pendingRefunds = 0 } = order.payment
+    const { amount = 0, failedRefund, refundAttempt, refunded = 0, pendingRefunds = 0 } = order.payment
     const total = failedRefund?.total ?? sumAmounts([refunded, pendingRefunds, refundAttempt?.amount ?? 0])
-    await requestRefund(world, order, total, false)
+
+    // A restored order can have an attempt that the seller has already repeated.
+    await requestRefund(world, order, Math.min(total, amount), false)
   }
 }
 
 export async function restock(world: World, level = 8): Promise<void> {
   const { shop } = world
   for (const name of productNames) {
-    if (shop.getStock(name) < level) await shop.deliver(name, level - shop.getStock(name))
+    const quantity = level - shop.getStock(name)
+    if (quantity <= 0) continue
+
+    world.producedUnits.set(name, (world.producedUnits.get(name) ?? 0) + quantity)
+    await shop.deliver(name, quantity)
   }
 }
 
@@ -211,36 +217,4 @@ export async function interruptStripe(world: World): Promise<void> {
 
   world.count('outages')
   world.stripe.beginOutage(world.random.pick([2 * minuteMs, 10 * minuteMs, 40 * minuteMs, 3 * hourMs, 26 * hourMs]))
-}
-
-/** The disks are lost, and the shop comes back from a backup that is some days old. */
-export async function loseDisks(world: World): Promise<void> {
-  await world.wait(20 * dayMs + world.random.nextInt(40 * dayMs))
-  await startRushAndWait(world)
-  const backup = world.shop.backUp()
-
-  await world.wait(dayMs + world.random.nextInt(6 * dayMs))
-  await startRushAndWait(world)
-
-  const restored = new ShopState(world.now)
-  await restored.restore(backup)
-  for (const server of world.servers) server.kill()
-  world.shop = restored
-  world.isPaused = true
-  world.count('restores')
-
-  await world.wait(10 * minuteMs + world.random.nextInt(12 * hourMs))
-  while ((await world.request(({ reconciler }) => reconciler.beginRecovery())) === null) await world.wait(minuteMs)
-  world.isPaused = false
-
-  // The deliveries since the backup are lost too, so some orders can only be rebuilt after the seller has restocked.
-  await world.wait(hourMs)
-  await restock(world, 60)
-  await world.request(({ reconciler }) => reconciler.reconcile())
-}
-
-/** Leaves some checkouts unfinished. */
-async function startRushAndWait(world: World): Promise<void> {
-  rush(world)
-  await world.waitUpTo(minuteMs)
 }

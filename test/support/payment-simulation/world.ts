@@ -54,9 +54,16 @@ export class World {
   /** The highest refund total that the seller has requested from the shop, by PaymentIntent. */
   readonly requestedRefunds = new Map<string, number>()
   shop = new ShopState(this.now)
+  /** The states that were lost. What was shipped from them is gone all the same. */
+  readonly lostShops: ShopState[] = []
+  /** How many units the seller has really had, by product name. */
+  readonly producedUnits = new Map<string, number>()
+  /** False hides every step back in time from the servers, to show that the simulation notices. */
+  hasRecoveryRule = true
   /** The first one is the job runner. */
   servers: Server[] = []
   isPaused = false
+  isDown = false
   readonly tickIntervalsMs: (typeof tickIntervalsByPace)[Pace]
   readonly #endsAt: number
   #busyUntil = 0
@@ -109,14 +116,19 @@ export class World {
     const servers = this.servers.filter(({ isAlive }) => isAlive)
     if (servers.length === 0) return null
 
+    this.wakeUp()
+    return this.random.pick(servers).request(send)
+  }
+
+  wakeUp(): void {
     this.#busyUntil = this.now() + 2 * this.tickIntervalsMs.busy
     this.#idling.abort(null)
-    return this.random.pick(servers).request(send)
   }
 
   /** Sometimes dooms a server, so that kills hit the moments in which money moves. */
   maybeKillSoon(probability: number): void {
-    if (this.chance(probability)) this.random.pick(this.servers).killAfter(this.random.nextInt(40))
+    if (this.servers.length > 0 && this.chance(probability))
+      this.random.pick(this.servers).killAfter(this.random.nextInt(40))
   }
 
   /** Call this whenever Stripe has carried out one of the shop's refunds. */
@@ -136,7 +148,7 @@ export class World {
   async runServers(): Promise<never> {
     for (;;) {
       this.servers = this.servers.filter(({ isAlive }) => isAlive)
-      while (this.servers.length < 2) this.servers.push(new Server(this))
+      while (this.servers.length < 2 && !this.isDown) this.servers.push(new Server(this))
 
       await this.shop.expireReservations()
       for (const server of this.servers) this.start(server.tick())

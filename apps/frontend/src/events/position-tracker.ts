@@ -11,12 +11,18 @@ const dataLossCheckIntervalMs = 1000
 export class PositionTracker extends PositionMap {
   readonly #replicas: ReplicaClients<'status'>
   readonly #clock: Clock
+  #isLoaded = false
   #isPostgresBacked = false
 
   constructor(replicas: ReplicaClients<'status'>, clock: Clock) {
     super()
     this.#replicas = replicas
     this.#clock = clock
+  }
+
+  /** The log index at which the shop last went back in time: 0 if it never did, and null until that is known. */
+  get dataLossIndex(): number | null {
+    return this.#isLoaded ? (this.steps.at(-1)?.index ?? 0) : null
   }
 
   /** Loads the mapping from a replica that has applied the log up to `index`. */
@@ -28,6 +34,7 @@ export class PositionTracker extends PositionMap {
       if (current !== undefined) {
         this.steps.push(...(current.steps ?? []))
         this.#isPostgresBacked = current.confirmed !== undefined
+        this.#isLoaded = true
         return
       }
 
@@ -38,14 +45,18 @@ export class PositionTracker extends PositionMap {
   /** Throws if the database loses log entries. The frontend must then restart, since it may have served lost data. */
   async watchForDataLoss(signal: AbortSignal): Promise<void> {
     while (this.#isPostgresBacked && !signal.aborted) {
-      const statuses = await fetchStatuses(this.#replicas, statusTimeoutMs)
-      const leader = [...statuses.values()].find(({ confirmed }) => confirmed)
-      const step = leader?.steps?.at(-1)
-      if (step !== undefined && this.toPosition(step.index) !== step.position) {
-        throw new Error('the database has lost entries from the order log')
-      }
-
+      if (await this.hasNewDataLoss()) throw new Error('the database has lost entries from the order log')
       await sleep(this.#clock, dataLossCheckIntervalMs, signal)
     }
+  }
+
+  /** Whether the database has lost log entries since this process started. */
+  async hasNewDataLoss(): Promise<boolean> {
+    if (!this.#isPostgresBacked) return false
+
+    const isLeader = ({ confirmed }: OrderStatus) => confirmed === true
+    const statuses = await fetchStatuses(this.#replicas, statusTimeoutMs, received => received.some(isLeader))
+    const step = [...statuses.values()].find(isLeader)?.steps?.at(-1)
+    return step !== undefined && this.toPosition(step.index) !== step.position
   }
 }

@@ -27,15 +27,18 @@ const tickMs = 1000
 /** The pause after a reconciliation has failed: while a restored shop waits for it, and otherwise. */
 const reconcileRetryMs = { recovering: 10_000, routine: 60 * 60 * 1000 }
 
+const catchingUpMessage =
+  'The shop was restored or has lost data, so online checkout stays closed until it has caught up with Stripe. ' +
+  'That needs a working API key: check it in Settings.'
+
 export interface PaymentSystemDeps
   extends StoreOrdersDeps,
-    PaymentBasics<'records' | 'buyers' | 'isJobRunner' | 'clock' | 'now' | 'warn'>,
+    PaymentBasics<'records' | 'positions' | 'buyers' | 'isJobRunner' | 'clock' | 'now' | 'warn'>,
     Pick<CheckoutDeps, 'describeItem'> {
   readonly account: CheckoutAccount
   readonly health: StripeHealth
   readonly allowance: ReadAllowance
   readonly cache: Pick<ProductCache, 'getProduct'>
-  readonly getArchiveDate: () => string | undefined
 }
 
 /** Puts together `checkout/`, which buyers use, and `payments/` below it, and runs their periodic work. */
@@ -54,15 +57,16 @@ export class PaymentSystem {
   readonly #rebuilder: OrderRebuilder
   readonly #orderJobs: OrderJobs
   readonly #backfill: BuyerBackfill
+  readonly #startedAt: number
   #reconcileFailedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: PaymentSystemDeps) {
     const { account, health, allowance, records, buyers, cache, isJobRunner, clock, now, warn } = deps
-    const { commands, queries, describeItem, getArchiveDate } = deps
+    const { commands, queries, describeItem, positions } = deps
     const orders = new StoreOrders({ commands, queries })
     const sessions = new SessionCache(account)
     const checkoutImport = new CheckoutImport({ buyers, account, orders, now, warn })
-    const isRecovering = () => this.reconciler.isRecovering
+    const isRecovering = () => positions.dataLossIndex === null || this.reconciler.isRecovering
 
     const onSettled: SettlerDeps['onSettled'] = (_order, session, isNewSale) => {
       sessions.remember(session)
@@ -71,10 +75,20 @@ export class PaymentSystem {
     const settler = new Settler({ account, orders, checkoutImport, isJobRunner, onSettled, clock, now })
 
     // What keeps the orders in line with Stripe.
-    const rebuilder = new OrderRebuilder({ account, orders, settler, records, getArchiveDate, now })
+    const rebuilder = new OrderRebuilder({ account, orders, settler, records, positions, now })
     const feed = new StripeEventFeed({ account, orders, settler, rebuilder, records, isRecovering, now, warn })
     const testOrders = new TestOrders({ account, orders, settler, buyers, records, now })
-    this.reconciler = new Reconciler({ account, orders, settler, checkoutImport, feed, rebuilder, records, now })
+    this.reconciler = new Reconciler({
+      account,
+      orders,
+      settler,
+      checkoutImport,
+      feed,
+      rebuilder,
+      records,
+      positions,
+      now,
+    })
     this.refunds = new Refunds({ account, orders, settler, isJobRunner, clock, now, warn })
     this.#orderJobs = new OrderJobs({ account, orders, settler, testOrders, allowance, clock, now, warn })
     this.#backfill = new BuyerBackfill({ account, orders, buyers, allowance, records, isJobRunner, now })
@@ -102,11 +116,14 @@ export class PaymentSystem {
       cache,
       describeItem,
       isRecovering,
+      rebuilder,
+      positions,
       clock,
       now,
     })
 
     this.#deps = deps
+    this.#startedAt = now()
     this.#rebuilder = rebuilder
     this.#feed = feed
     this.orders = orders
@@ -129,7 +146,14 @@ export class PaymentSystem {
 
   /** The alerts about the Stripe account, which are known without a quorum. */
   get accountAlerts(): Alert[] {
-    return [this.#deps.health, this.reconciler, this.#rebuilder, this.testOrders].flatMap(({ alerts }) => alerts)
+    const { account, health } = this.#deps
+    const alerts = [health, this.reconciler, this.#rebuilder, this.testOrders].flatMap(({ alerts }) => alerts)
+
+    const lacksStripe = account.stripe === null || health.alerts.length > 0
+    if (!this.reconciler.isRecovering || account.isPaused || !lacksStripe) return alerts
+
+    const since = health.alerts[0]?.since ?? new Date(this.#startedAt).toISOString()
+    return [...alerts, { kind: 'checkout-rejected', cause: 'catching-up', since, message: catchingUpMessage }]
   }
 
   /** Tests the API key if there are reads to spare. The outcome shows in the alerts, even if it comes too late. */

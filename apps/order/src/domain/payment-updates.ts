@@ -133,7 +133,7 @@ export function preservePayment(
 
 /** The log entry for a `rebuild` command. The caller must check the stock. */
 export function createRebuiltOrder(batch: Batch, command: Command & { type: 'rebuild' }): OrderLogEvent {
-  const { key, reference, extras, payment } = command
+  const { key, reference, extras, hold, payment } = command
   const lines = command.lines.map(({ name: input, quantity, price }) => {
     const name = batch.resolveName(input)
     batch.requireActiveProduct(name)
@@ -144,23 +144,26 @@ export function createRebuiltOrder(batch: Batch, command: Command & { type: 'reb
   if (hasDuplicates) throw new BazaarError('INVALID', 'lines must name each product only once')
   validateOrderTotal(lines, extras)
 
+  const state = hold === undefined ? 'placed' : 'held'
+  const quantities = lines.map(({ quantity }) => quantity)
   return {
     type: 'order',
     number: batch.nextOrderNumber,
-    state: 'placed',
-    until: 0,
+    state,
+    until: hold === undefined ? 0 : batch.now + hold * 1000,
     at: batch.now,
-    held: 0,
+    held: hold === undefined ? 0 : quantities.reduce((sum, quantity) => sum + quantity, 0),
     expired: 0,
     returned: 0,
     key,
     lines,
     created: batch.now,
+    hold,
     reference,
-    data: toPaymentData({ key, state: 'placed', lines, extras, payment }),
+    data: toPaymentData({ key, state, lines, extras, payment }),
     extras: extras.length > 0 ? extras : undefined,
     packed: false,
-    toPack: lines.map(({ quantity }) => quantity),
+    toPack: hold === undefined ? quantities : undefined,
     payment,
   }
 }

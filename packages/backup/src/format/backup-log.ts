@@ -115,7 +115,9 @@ export function buildPostRestoreEntries(
     const rule = `--next-number must be above ${lastOrderNumber}, the last order number in the backup`
     throw new UnusableBackupError(`${rule}, got ${nextOrder}; nothing was restored`)
   }
-  if (nextOrder === lastOrderNumber + 1) return { lines: Buffer.alloc(0), nextOrder }
+
+  // An online store needs the entries even without a gap, because they make it catch up with Stripe.
+  if (nextOrder === lastOrderNumber + 1 && !log.records.hasStore) return { lines: Buffer.alloc(0), nextOrder }
 
   const logEnd = { lastOrder: lastOrderNumber, position: lastIndex + positionOffset, format }
   const events = createDataLossEvents(logEnd, nextOrder)

@@ -21,6 +21,8 @@ import { isBeforeLaunch } from '@bazaar/contract/launch-time'
 import type { TaxSettings } from '@bazaar/contract/tax-note'
 import type { ProductCache } from '../../products/cache.ts'
 import { toMinorUnits } from '../amounts.ts'
+import type { PaymentBasics } from '../payments/basics.ts'
+import type { OrderRebuilder } from '../payments/order-rebuilder.ts'
 import { type PaymentAccount, requireStripe } from '../payments/payment-account.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { Settler } from '../payments/settler.ts'
@@ -87,7 +89,7 @@ export interface CheckoutRequest extends ShippingChoice {
   readonly language: Language
 }
 
-export interface CheckoutDeps {
+export interface CheckoutDeps extends PaymentBasics<'positions'> {
   readonly account: CheckoutAccount
   readonly orders: StoreOrders
   readonly settler: Settler
@@ -98,6 +100,7 @@ export interface CheckoutDeps {
   /** Takes a product's own name. Null if the store knows nothing special about it. */
   readonly describeItem: (name: string) => ItemFacts | null
   readonly isRecovering: () => boolean
+  readonly rebuilder: Pick<OrderRebuilder, 'isOwed'>
   readonly clock: Clock
   readonly now: () => number
 }
@@ -199,6 +202,8 @@ export class Checkout {
     const { isDraft, delivery = 'ship', opens = null, extraShipping = 0 } = this.#deps.describeItem(name) ?? {}
     if (isDraft) throw new BazaarError('PRODUCT_NOT_FOUND', `there is no product named ${JSON.stringify(name)}`)
 
+    if (this.#deps.rebuilder.isOwed(name)) throw createPaymentDownError()
+
     if (isBeforeLaunch(opens, this.#deps.now())) {
       const message = `${JSON.stringify(name)} goes on sale at ${opens}`
       throw new BazaarError('STORE_CLOSED', message, undefined, { cause: 'before-launch', name })
@@ -295,10 +300,13 @@ export class Checkout {
     request: CheckoutRequest,
     shipping: Shipping | null,
   ): Promise<CheckoutSession> {
-    const { account, orders, health } = this.#deps
-    const idempotencyKey = hash('sha256', `${account.mark} ${order.key}`)
+    const { account, orders, health, positions } = this.#deps
+    const idempotencyKey = hash('sha256', `${account.mark} ${order.number} ${order.key}`)
 
     try {
+      // This process is about to restart then, and the stock that it has just reserved may have been sold before.
+      if (await positions.hasNewDataLoss()) throw createPaymentDownError()
+
       const sessionRequest = toSessionRequest(order, request, shipping, this.#deps)
       const session = await requireStripe(account).createSession(sessionRequest, idempotencyKey)
       health.observeCheckout(null)

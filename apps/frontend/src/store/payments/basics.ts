@@ -1,3 +1,4 @@
+import type { PositionTracker } from '../../events/position-tracker.ts'
 import type { BuyerDirectory } from '../../orders/buyers/buyer-directory.ts'
 import type { BackgroundDeps } from '../../tasks/background-task.ts'
 import type { ValueRecords } from '../shared-value.ts'
@@ -10,6 +11,7 @@ interface Basics extends BackgroundDeps {
   readonly orders: StoreOrders
   readonly buyers: BuyerDirectory
   readonly records: ValueRecords
+  readonly positions: Pick<PositionTracker, 'archive' | 'dataLossIndex' | 'hasNewDataLoss'>
   readonly allowance: Pick<ReadAllowance, 'hasSpareReads'>
   readonly isJobRunner: () => boolean
   /** The wall clock, in ms since 1970. `clock` is for timers. */

@@ -5,7 +5,7 @@ import { isRejection, type RebuiltOrder } from '../store-orders.ts'
 import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
-import { bookAdjustments, describeCharge, getLineTotals } from './settlement.ts'
+import { bookAdjustments, debitReservationSeconds, describeCharge, getLineTotals } from './settlement.ts'
 import type { Settler } from './settler.ts'
 
 /** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
@@ -18,15 +18,15 @@ interface LostPayment {
   readonly since: number
   readonly message: string
   readonly amount?: number
+  /** The names of its products. */
+  readonly names?: readonly string[]
 }
 
-export interface OrderRebuilderDeps extends PaymentBasics<'account' | 'orders' | 'records' | 'now'> {
+export interface OrderRebuilderDeps extends PaymentBasics<'account' | 'orders' | 'records' | 'positions' | 'now'> {
   readonly settler: Settler
-  /** The date given to `restore --since`. Orders that were finished earlier are missing on purpose. */
-  readonly getArchiveDate: () => string | undefined
 }
 
-/** Creates orders again that buyers paid for after the backup that this shop was restored from. */
+/** Creates orders again that buyers paid for, or began a bank debit for, in a time that the shop has lost. */
 export class OrderRebuilder {
   readonly #deps: OrderRebuilderDeps
   readonly #lostPayments: SharedValue<LostPayment[]>
@@ -51,13 +51,21 @@ export class OrderRebuilder {
     return this.#lostPayments.get().map(({ sessionId }) => sessionId)
   }
 
+  /** Whether a product's stock may include units that were paid for, but whose order couldn't be rebuilt. */
+  isOwed(name: string): boolean {
+    const payments = this.#lostPayments.get()
+    return payments.length >= maxLostPayments || payments.some(({ names }) => names?.includes(name))
+  }
+
   /** Whether this shop opened the session, and should have its order. A session without a mark could be anyone's. */
   expectsOrder({ metadata, createdAt }: CheckoutSession): boolean {
-    const { account, getArchiveDate } = this.#deps
-    const archiveDate = getArchiveDate()
+    const { account, positions } = this.#deps
+    const { since, lastOrder = Number.POSITIVE_INFINITY } = positions.archive ?? {}
 
-    // The date is in the shop's time zone, so this takes the latest moment at which it begins anywhere.
-    const isArchived = archiveDate !== undefined && createdAt < Date.parse(`${archiveDate}T00:00-12:00`)
+    // What `restore --since` left out is missing on purpose, but its date can be later than the backup. The date is in
+    // the shop's time zone, so this takes the latest moment at which it begins anywhere.
+    const isOld = since !== undefined && createdAt < Date.parse(`${since}T00:00-12:00`)
+    const isArchived = isOld && Number(metadata.order) <= lastOrder
     return metadata.shop !== undefined && account.isOwnMark(metadata.shop) && !isArchived
   }
 
@@ -94,7 +102,7 @@ export class OrderRebuilder {
 
   /** Even a refunded payment needs its order, because it belongs in the reports, and its refund can still fail. */
   async #isOrderMissing(session: CheckoutSession): Promise<boolean> {
-    if (session.status !== 'paid' || !this.expectsOrder(session)) return false
+    if (!['paid', 'processing'].includes(session.status) || !this.expectsOrder(session)) return false
 
     return (await this.#deps.orders.findByStripeId(session.id)) === null
   }
@@ -109,9 +117,10 @@ export class OrderRebuilder {
     const { currency } = this.#deps.account
     const amount = fromMinorUnits(total, currency)
     const payment = `${amount} ${currency} (${intentId ?? id})`
-    const message = `A customer paid ${payment} for order ${metadata.order}, which was lost and can't be rebuilt: ${reason}, or refund the payment in Stripe.`
+    const message = `A customer paid ${payment} for order ${metadata.order}, which was lost and can't be rebuilt: ${reason}, or refund the payment in Stripe. Until then, its products can't be bought online.`
+    const names = snapshot.lines.flatMap(({ name }) => name ?? [])
 
-    await this.#setLostPayment(id, { sessionId: id, intentId, message, amount, since: this.#deps.now() })
+    await this.#setLostPayment(id, { sessionId: id, intentId, message, amount, names, since: this.#deps.now() })
     return false
   }
 
@@ -145,14 +154,23 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
   const shipping = delivery ? [{ title: delivery, price: fromMinorUnits(session.shipping, currency) }] : []
   const message = `This order was lost with a disk, and has been rebuilt from Stripe. It may already have shipped as order ${oldNumber}.`
 
+  const order = { reference: oldNumber, lines: lines.map(({ name, quantity, price }) => ({ name, quantity, price })) }
+  const payment = {
+    sessionId: session.id,
+    isTest: session.isTest,
+    delivery: delivery ? { title: delivery, isPickup: session.buyer.address === null } : undefined,
+  }
+
+  // The rest is booked when the debit arrives, as for any other order.
+  if (session.status === 'processing') {
+    return { ...order, extras: shipping, hold: debitReservationSeconds, payment: { ...payment, status: 'processing' } }
+  }
+
   return {
-    reference: oldNumber,
-    lines: lines.map(({ name, quantity, price }) => ({ name, quantity, price })),
+    ...order,
     extras: bookAdjustments({ lines, extras: shipping }, snapshot, currency).extras,
     payment: {
-      sessionId: session.id,
-      isTest: session.isTest,
-      delivery: delivery ? { title: delivery, isPickup: session.buyer.address === null } : undefined,
+      ...payment,
       ...describeCharge(session, currency),
       lineTotals: getLineTotals({ lines }, snapshot, currency),
       mismatch: { message, since: now },

@@ -13,7 +13,7 @@ import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
 /** A bank debit takes up to 14 business days. Only a leader of an older release ends its reservation after this. */
-const debitReservationSeconds = holdSecondsMax
+export const debitReservationSeconds = holdSecondsMax
 
 /**
  * Decides on the next step that brings an order in line with Stripe. The caller carries it out and asks again, until

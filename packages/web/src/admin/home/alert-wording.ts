@@ -65,11 +65,14 @@ const describers: Record<AlertKind, Describe> = {
     text: [subject, lossFixes[cause] ?? t('The shop goes on without it.')].filter(Boolean).join(' · '),
   }),
   'proxy-misconfigured': describeProxyProblem,
-  'checkout-rejected': ({ detail }) => ({
+  'checkout-rejected': ({ cause, detail }) => ({
     icon: 'register',
     isUrgent: true,
     title: t('Customers can’t check out'),
-    text: detail && t('Stripe says: {reason}', { reason: detail }),
+    text:
+      cause === 'catching-up'
+        ? t('The shop was restored, and has to catch up with Stripe first. That needs a working API key.')
+        : detail && t('Stripe says: {reason}', { reason: detail }),
     action: toSettings(t('Fix payments'), 'payments'),
   }),
   paused: () => ({

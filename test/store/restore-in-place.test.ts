@@ -1,0 +1,59 @@
+import { readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { startStripe, TestStore } from '../support/test-store.ts'
+import { waitFor } from '../support/wait.ts'
+
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const store = new TestStore(t, stripe)
+await store.start()
+await store.open()
+
+const ways = {
+  'a restore': () => [],
+  'a restore with --since': () => ['--since', new Date().toISOString().slice(0, 10)],
+  'a restore that skips no numbers': (lastOrder: number) => ['--next-number', String(lastOrder + 1)],
+}
+
+for (const [index, [way, getOptions]] of Object.entries(ways).entries()) {
+  t.test(`after ${way} into its own directory, a shop sells nothing until it has caught up`, async t => {
+    const [paid, debited, inCart] = [await store.addProduct(), await store.addProduct(), await store.addProduct()]
+    const { number } = await store.buy((await store.addProduct()).cart)
+    await store.reconcile()
+    await store.runOrThrow('backup', `${index}.copy`)
+
+    await store.buy(paid.cart)
+    const debit = await store.checkOut(debited.cart)
+    stripe.pay(debit.page, { delayed: true })
+    const cart = await store.checkOut(inCart.cart)
+
+    await store.runOrThrow('down')
+    for (const name of readdirSync(store.dataDirectory).filter(name => /^(order|catalog)-\d$/.test(name))) {
+      rmSync(join(store.dataDirectory, name), { recursive: true })
+    }
+    await store.runOrThrow('restore', `${index}.copy`, ...getOptions(number))
+
+    if (index === 0) stripe.rule = () => refusal(401, 'Invalid API key.')
+    await store.start()
+    if (index === 0) {
+      await waitFor('the alert', async () => (await store.listAlerts()).some(({ cause }) => cause === 'catching-up'))
+      t.equal((await store.tryCheckout(paid.cart)).error.reason, 'PAYMENT_DOWN')
+      stripe.rule = null
+      await store.reconcile()
+    }
+
+    t.equal((await store.tryCheckout(paid.cart)).error.reason, 'OUT_OF_STOCK')
+    t.equal((await store.tryCheckout(debited.cart)).error.reason, 'OUT_OF_STOCK')
+    t.equal(stripe.get(cart.page).status, 'expired')
+    await store.buy(inCart.cart)
+
+    stripe.finishDebit(debit.page, true)
+    await store.reconcile()
+    const order = await store.getOrder((await store.getBuyerOrder(debit.page)).number)
+    t.match(order, { state: 'placed', packed: false, reference: String(debit.number), total: debit.total })
+    t.notOk((await store.listAlerts()).some(({ kind }) => kind === 'checkout-rejected'))
+  })
+}
