@@ -128,6 +128,8 @@ function hasCause(world: World, { kind, order: number }: Alert): boolean {
 /** Call this after some quiet days, when the shop must have caught up with every payment. */
 export async function checkSettled(world: World): Promise<void> {
   const { stripe, shop } = world
+  for (const server of world.servers) server.killAfter(Number.POSITIVE_INFINITY)
+
   const alerts = await checkAlerts(world)
   const disputes = stripe.mock.all('dispute')
 

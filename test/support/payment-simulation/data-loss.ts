@@ -66,8 +66,13 @@ async function goBackInTime(world: World, way: Way): Promise<void> {
 
   // Deliveries and returns are lost too, so some orders can only be rebuilt after the seller has restocked.
   await restock(world, 60)
-  await world.request(({ reconciler }) => reconciler.reconcile())
+  while (!(await reconcile(world))) await world.wait(hourMs)
   await removeSurplus(world)
+}
+
+async function reconcile(world: World): Promise<boolean> {
+  const result = await world.request(({ reconciler }) => reconciler.reconcile())
+  return result !== null && 'rebuilt' in result
 }
 
 async function runUnawareServer(world: World): Promise<void> {
