@@ -442,7 +442,7 @@ tap.test('the cluster status reflects the state of each process', async t => {
     catalogs: [{ name: 'catalog-1', role: 'catalog', lag: 0 }],
     frontend: {
       name: 'frontend-1',
-      cache: { entriesMax: 10, entries: 1, hits: 1, misses: 1, hitRatio: 0.5, feed: 'up' },
+      cache: { entriesMax: 10_000, entries: 1, hits: 1, misses: 1, hitRatio: 0.5, feed: 'up' },
     },
   })
   t.match((await internalApp.inject('/metrics')).body, /bazaar_cache_hits_total 1\n/)
@@ -487,7 +487,7 @@ tap.test('the configuration has defaults and reports invalid values', async t =>
   // During an upgrade, a supervisor from another release starts the frontend and lists the disabled settings.
   const off = { BAZAAR_RATE_LIMIT: '0', BAZAAR_CORS: '', BAZAAR_TLS_CERT: '' }
   const environment = { BAZAAR_NAME: 'frontend-1', BAZAAR_DATA: '/data', ...off }
-  const defaults = { port: 8080, cache: 10, catalogs: 1, host: '127.0.0.1', rateLimit: 0, keyPair: null }
+  const defaults = { port: 8080, cache: 10_000, catalogs: 1, host: '127.0.0.1', rateLimit: 0, keyPair: null }
   t.match(readFrontendConfig(environment), defaults)
   t.throws(() => readFrontendConfig({ ...environment, BAZAAR_CACHE: 'many' }), {
     message: /BAZAAR_CACHE must be an integer 0\.\.1000000, got "many"/,

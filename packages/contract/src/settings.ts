@@ -55,7 +55,7 @@ export const frontendSettings = {
   cache: integerSetting({
     hint: 'N|off',
     help: 'number of products to cache',
-    defaultValue: 10,
+    defaultValue: 10_000,
     min: 0,
     max: maxCacheEntries,
   }),

@@ -7,6 +7,7 @@ import {
   type CommandSuccess,
   normalizeProductName,
   type Product,
+  shopSettings,
   sleep,
 } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
@@ -21,7 +22,11 @@ export interface CacheLimits {
   maxPendingFetches: number
 }
 
-export const defaultCacheLimits: CacheLimits = { maxEntries: 10, feedTimeoutMs: 900, maxPendingFetches: 4096 }
+export const defaultCacheLimits: CacheLimits = {
+  maxEntries: shopSettings.cache.defaultValue,
+  feedTimeoutMs: 900,
+  maxPendingFetches: 4096,
+}
 
 /** A request to a catalog for one product. Several lookups may be waiting for it. */
 export interface PendingFetch {

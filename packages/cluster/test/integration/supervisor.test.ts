@@ -90,7 +90,7 @@ t.test('the topology names every process and gives each its environment', async 
     BAZAAR_STOCK: '100',
     BAZAAR_RESTOCK_MS: '5000',
   })
-  t.match(specs[7]?.env, { BAZAAR_PORT: '8080', BAZAAR_CACHE: '10', BAZAAR_CATALOGS: '2', ADMIN_TOKEN: 'secret' })
+  t.match(specs[7]?.env, { BAZAAR_PORT: '8080', BAZAAR_CACHE: '10000', BAZAAR_CATALOGS: '2', ADMIN_TOKEN: 'secret' })
   t.notOk(
     specs.slice(0, 7).some(({ env }) => 'ADMIN_TOKEN' in env),
     'only the frontend knows the token',

@@ -31,11 +31,13 @@ export interface CacheReplacementStep {
 
 export type CacheReplacementResult = Awaited<ReturnType<typeof traceCacheReplacement>>
 
+/** Fewer than a test shop's twelve products, so that evictions happen. */
+const cacheEntries = 10
 const orderProbability = 0.125
 
 export function runCacheReplacement(options: BenchOptions): Promise<CacheReplacementResult> {
   return withCleanup(async cleanup => {
-    const target = await openBenchmarkTarget('on', options, cleanup)
+    const target = await openBenchmarkTarget('on', options, cleanup, cacheEntries)
     // In an existing shop (--url), test orders are placed only if the stock can be restored afterward.
     const canOrder = options.url === null || (await addTemporaryStock(target, cleanup)) !== null
     return traceCacheReplacement(target, options.runLength.iterations, canOrder ? orderProbability : 0, options.seed)

@@ -128,10 +128,7 @@ At a low p, Bazaar's lead comes mostly from its lookups. But orders take much lo
 
 The hops cost more than the disk. With one client, the median order takes 1.20 ms, and one disk sync accounts for only 17% of that. Most of the rest is spent handling HTTP and passing messages between processes. \`./bin/bazaar bench --limits\` prints the full breakdown.
 
-Two other possible causes were tested in separate, interleaved runs on a two-core machine:
-
-- With five clients, the frontend waits up to 2 ms for a batch to fill. Removing that wait made no measurable difference at p = 0.2 or 0.4, and it cut throughput by about a quarter when the clients only placed orders.
-- The default cache is too small for all the products. One that holds them all made iterations about a third shorter at p = 0, but only about a tenth shorter at p = 0.2 and 0.4, which was within the margin of error.
+With five clients, the frontend also waits up to 2 ms for a batch to fill. Without that wait, iterations are no faster, and clients that only place orders lose about a quarter of their throughput.
 
 ## Throughput compared with PostgreSQL
 
@@ -162,9 +159,9 @@ This benchmark runs the main workload, a lookup followed by an order with probab
 
 ![Average latency of lookups and orders at each p, with and without the cache](pictures/latency.svg)
 
-The cache holds 1 product and served 83% of the lookups. A hit saves one request from the frontend to the catalog, which is cheap when both run on the same machine. Orders always go to the leader, so the cache only helps them by leaving more CPU time.
+The cache served 83% of the lookups. A hit saves one request from the frontend to the catalog, which is cheap when both run on the same machine. Orders always go to the leader, so the cache only helps them by leaving more CPU time.
 
-In a separate trace, the hits and misses matched those of a least recently used (LRU) cache. Of the 21,656 orders that were read back, 0 differed from their confirmation.
+In a separate trace with \`--cache 1\`, the hits and misses matched those of a least recently used (LRU) cache. Of the 21,656 orders that were read back, 0 differed from their confirmation.
 
 ## The original course report
 

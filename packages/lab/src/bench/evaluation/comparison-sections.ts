@@ -81,11 +81,8 @@ function renderBottlenecks(result: MainWorkloadResult, { loads, parts }: LimitsR
     `The hops cost more than the disk. With one client, the median order takes ${formatMs(orderMs)} ms, and one disk ` +
       `sync accounts for only ${formatPercent(parts.disk / orderMs)} of that. Most of the rest is spent handling ` +
       'HTTP and passing messages between processes. `./bin/bazaar bench --limits` prints the full breakdown.',
-    'Two other possible causes were tested in separate, interleaved runs on a two-core machine:',
-    '- With five clients, the frontend waits up to 2 ms for a batch to fill. Removing that wait made no measurable ' +
-      'difference at p = 0.2 or 0.4, and it cut throughput by about a quarter when the clients only placed orders.\n' +
-      '- The default cache is too small for all the products. One that holds them all made iterations about a third ' +
-      'shorter at p = 0, but only about a tenth shorter at p = 0.2 and 0.4, which was within the margin of error.',
+    'With five clients, the frontend also waits up to 2 ms for a batch to fill. Without that wait, iterations are no ' +
+      'faster, and clients that only place orders lose about a quarter of their throughput.',
   ]
 }
 

@@ -81,11 +81,12 @@ function renderCacheExperiment({ benchmark, replacement }: EvaluationResult): st
     ...formatUnreliableRunNotes(benchmark),
     ...formatCpuContentionWarning(benchmark.disturbance),
     '![Average latency of lookups and orders at each p, with and without the cache](pictures/latency.svg)',
-    `The cache holds ${pluralize(replacement.entriesMax, 'product')} and served ${formatPercent(hitRatio)} of the ` +
+    `The cache served ${formatPercent(hitRatio)} of the ` +
       'lookups. A hit saves one request from the frontend to the catalog, which is cheap when both run on the same ' +
       'machine. Orders always go to the leader, so the cache only helps them by leaving more CPU time.',
-    `In a separate trace, the hits and misses ${isLru ? 'matched' : 'did **not** match'} those of a least recently ` +
-      `used (LRU) cache. Of the ${formatCount(verified.orders)} orders that were read back, ` +
+    `In a separate trace with \`--cache ${replacement.entriesMax}\`, the hits and misses ` +
+      `${isLru ? 'matched' : 'did **not** match'} those of a least recently used (LRU) cache. ` +
+      `Of the ${formatCount(verified.orders)} orders that were read back, ` +
       `${formatCount(verified.mismatches)} differed from their confirmation.${unreadNote}`,
   ]
 }

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { progress } from '@bazaar/cli/terminal'
-import { BazaarError, ConnectionError, type Order, type Product, quantityMax } from '@bazaar/contract'
+import { BazaarError, ConnectionError, type Order, type Product, quantityMax, shopSettings } from '@bazaar/contract'
 import { createCheckoutClient, type Shopper } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { getConnectionTarget } from '../../workload/http-connection.ts'
@@ -14,13 +14,16 @@ import type { BenchOptions, CacheMode } from '../bench-options.ts'
 /** A shop under test: its connected clients, its products at the start, and the orders placed since. */
 export type BenchmarkTarget = Awaited<ReturnType<typeof openBenchmarkTarget>>
 
-/** The size of a test shop's cache. It's smaller than the shop's twelve products, so that evictions happen. */
-const cacheEntries = 10
 const latencySampleCount = 9
 const connectTimeoutMs = 5_000
 
 /** Connects the clients to the shop at `url`, or to a new test shop. Throws if there is no shop at `url`. */
-export async function openBenchmarkTarget(cache: CacheMode, options: BenchOptions, cleanup: CleanupStack) {
+export async function openBenchmarkTarget(
+  cache: CacheMode,
+  options: BenchOptions,
+  cleanup: CleanupStack,
+  cacheEntries: number = shopSettings.cache.defaultValue,
+) {
   progress.startStage('connecting to the shop', null)
   const { preload, clients } = options
   const cacheSize = cache === 'off' ? 0 : cacheEntries
