@@ -9,10 +9,13 @@ const unsupportedByStripe = new Set('AS CC CP CQ CU CX DG EA FM HM IC IR KP MH M
 /** These codes have a name, but stand for a group of countries or for nothing real. */
 const groupCodes = new Set(['EU', 'EZ', 'QO', 'UN', 'XA', 'XB', 'ZZ'])
 
-const regionNames = new Intl.DisplayNames('en', { type: 'region', fallback: 'none' })
+/** Created on first use, because loading the names slows down the start of every process. */
+let regionNames: Intl.DisplayNames | undefined
 
 /** Says what is wrong with a two-letter code and how to fix it. Returns null if the store can ship there. */
 export function findCountryProblem(code: string): string | null {
+  regionNames ??= new Intl.DisplayNames('en', { type: 'region', fallback: 'none' })
+
   if (code === 'EU') return `EU isn't a country, so list its members: ${euCountries.join(', ')}`
   if (groupCodes.has(code) || regionNames.of(code) === undefined) {
     return `${code} isn't a country, so use an ISO 3166 code such as DE or GB`

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { rm, stat } from 'node:fs/promises'
-import { RecordsClient } from '@bazaar/client'
 import { systemClock as clock } from '@bazaar/contract'
 import { bodiesDirectoryPath, socketPath } from '@bazaar/data-directory'
 import type { ReplicatedLogOptions } from '../log/replicated-log.ts'
 import type { Replica } from '../replica.ts'
 import { openBodyDirectory } from './body-directory.ts'
 import { createBodyPacer, unpaced } from './body-pacer.ts'
+import type { BodyPeer } from './body-peers.ts'
 import { FileBodyStore } from './file-body-store.ts'
 import type { RecordStorage } from './record-storage.ts'
 import { RecordWriter } from './record-writer.ts'
@@ -22,7 +22,7 @@ export async function openFileRecords(options: ReplicatedLogOptions, replica: Re
 
   const bodies = await FileBodyStore.open({
     directory: await openBodyDirectory(bodiesDirectoryPath(dataDirectory, name)),
-    peers: peerNames.map(peerName => new RecordsClient(socketPath(dataDirectory, peerName))),
+    peers: peerNames.map(peerName => createPeer(socketPath(dataDirectory, peerName))),
     createPacer: () => (isMultiNode ? createBodyPacer(clock) : unpaced),
     location: await getLocation(options),
     records: ledger.records,
@@ -32,6 +32,20 @@ export async function openFileRecords(options: ReplicatedLogOptions, replica: Re
 
   const writer = new RecordWriter({ log, ledger, sequencer, bodies, clock, randomBytes })
   return { bodies, writer, start: () => bodies.start(), stop: () => bodies.stop() }
+}
+
+/** Loads the HTTP client on first use. It's a third of a replica's start, which takes CPU time from the others. */
+function createPeer(socket: string): BodyPeer {
+  let client: Promise<BodyPeer> | undefined
+  const connect = (): Promise<BodyPeer> => {
+    client ??= import('@bazaar/client').then(({ RecordsClient }) => new RecordsClient(socket))
+    return client
+  }
+
+  return {
+    putBody: async (id, bytes) => (await connect()).putBody(id, bytes),
+    getBody: async id => (await connect()).getBody(id),
+  }
 }
 
 /** A data directory that was copied to a cluster node has the other replicas' bodies, which nobody would erase. */
