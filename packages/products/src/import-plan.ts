@@ -2,6 +2,7 @@ import { normalizeProductName } from '@bazaar/contract/product-name'
 import { indexListingsBySku } from './listings/match-listings.ts'
 import { isSameText, planListings } from './listings/plan-listings.ts'
 import type { ImportedListing, ListingPlan, ShopListing } from './listings/types.ts'
+import { findShopNames } from './product-names.ts'
 import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } from './validation.ts'
 
 export interface ShopProduct {
@@ -47,7 +48,7 @@ const changeLabels = { price: 'new prices', title: 'new titles', perCustomer: 'n
 const comparedFields = Object.keys(changeLabels) as (keyof typeof changeLabels)[]
 
 export function planImport(
-  fileProducts: readonly ImportedProduct[],
+  products: readonly ImportedProduct[],
   shopProducts: readonly ShopProduct[],
   options: ImportOptions,
 ): ImportPlan {
@@ -55,8 +56,15 @@ export function planImport(
   const { shopListings = [], replaceImages = false } = options
   const plan: Pick<ImportPlan, 'changes' | 'counts' | 'gone'> = { changes: [], counts: [], gone: [] }
   const notes: ImportNote[] = []
-  const matches = matchProducts(fileProducts, shopProducts)
-  const fileListings = renameVariants(options.fileListings ?? [], matches, isPriceList)
+
+  const names = findShopNames(products, options.fileListings ?? [], shopProducts, shopListings)
+  const fileProducts = products.map(product => {
+    const name = names.get(product.name)
+    return name === undefined ? product : { ...product, name, title: getDisplayTitle(product) }
+  })
+
+  const matches = matchProducts(fileProducts, shopProducts, new Set(names.values()))
+  const fileListings = renameVariants(options.fileListings ?? [], names, matches, isPriceList)
   const unchangedTitles = findUnchangedTitles(fileListings, shopListings)
 
   for (const imported of fileProducts) {
@@ -100,6 +108,7 @@ export function planImport(
 /** Gives the variants the names that their products have in the shop, and drops those that a price list skips. */
 function renameVariants(
   listings: readonly ImportedListing[],
+  names: ReadonlyMap<string, string>,
   matches: ReadonlyMap<ImportedProduct, ShopProduct>,
   isPriceList: boolean,
 ): ImportedListing[] {
@@ -107,6 +116,7 @@ function renameVariants(
 
   return listings.flatMap(listing => {
     const variants = listing.variants
+      .map(variant => ({ ...variant, name: names.get(variant.name) ?? variant.name }))
       .filter(({ name }) => !isPriceList || shopNames.has(name))
       .map(variant => ({ ...variant, name: shopNames.get(variant.name) ?? variant.name }))
 
@@ -171,10 +181,12 @@ function diffProduct(
 /**
  * Pairs each product in the file with the same product in the shop. A product's `name` is its SKU, or its title if it
  * has no SKU. Adding SKUs to a file changes the names, so titles are compared as a fallback to avoid duplicates.
+ * The names in `settled` get no fallback.
  */
 function matchProducts(
   fileProducts: readonly ImportedProduct[],
   shopProducts: readonly ShopProduct[],
+  settled: ReadonlySet<string>,
 ): Map<ImportedProduct, ShopProduct> {
   // The shop's names are normalized again, because an older release may have stored them in another form.
   const byName = new Map(shopProducts.map(existing => [normalizeProductName(existing.name), existing]))
@@ -189,7 +201,7 @@ function matchProducts(
 
   const taken = new Set(matches.values())
   for (const imported of fileProducts) {
-    if (matches.has(imported)) continue
+    if (matches.has(imported) || settled.has(imported.name)) continue
 
     const [existing, duplicate] =
       imported.title === undefined ? (byTitle.get(imported.name) ?? []) : [byName.get(imported.title)]

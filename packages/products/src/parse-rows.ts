@@ -1,7 +1,9 @@
 import { type DecimalSeparator, getUsualDecimalSeparator, parseAmount } from './amount.ts'
-import { noPattern, yesPattern } from './cell-values.ts'
+import { noPattern, toSingleLine, yesPattern } from './cell-values.ts'
 import { formatColumnHint } from './columns.ts'
+import { handleToListingId } from './listings/ids.ts'
 import { fieldLabels, phrase } from './phrase.ts'
+import { qualifyName } from './product-names.ts'
 import { type SelectedRow, selectProductRows } from './select-rows.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 import { CellError, type ImportNote, quoteValue, type RawProduct } from './validation.ts'
@@ -15,6 +17,9 @@ const noLimitPattern =
 
 /** What other platforms write for a product that is out of stock, even if they still take orders for it. */
 const soldOutPattern = /^(?:0|out.?of.?stock|(?:on)?backorder|preorder)$/i
+
+/** What Shopify and WooCommerce write for a product that stays on sale when its stock runs out. */
+const backordersPattern = /^(?:continue|notify)$/i
 
 /** A number that a spreadsheet has shortened in a narrow column: 4006381333931 becomes 4.00638E+12. */
 const truncatedNumberPattern = /^\d(?:[.,]\d+)?E\+?\d+$/i
@@ -45,7 +50,12 @@ export function parseProductRows(
   const rows = selectProductRows(table, includeDrafts, skipped)
 
   const parser = new RowParser(table, { today, decimals, decimalSeparator: inferDecimalSeparator(rows, currency) })
-  const rawProducts = flagTotalsRow(rows.map(row => parser.parse(row)))
+  const rawProducts = flagTotalsRow(
+    nameNamesakes(
+      rows.map(row => parser.parse(row)),
+      rows,
+    ),
+  )
   return { rawProducts, rows, notes: [...columnNotes, ...parser.notes, ...skipped] }
 }
 
@@ -166,7 +176,8 @@ class RowParser {
   /** The sum of a row's quantity columns. Undefined if the file tracks no stock, so that the default stock applies. */
   #parseQuantity(row: ProductRow, name: string): number | CellError | undefined {
     const texts = row.getAll('quantity').filter(text => text !== '')
-    if (texts.length === 0) return this.#inferMissingQuantity(row, name)
+    const isUnlimited = this.#isSoldWithoutCounting(row)
+    if (texts.length === 0) return this.#inferMissingQuantity(row, name, isUnlimited)
     if (texts.includes('parent')) {
       return new CellError(phrase('this variant shares its stock with other variants; enter a quantity for each one'))
     }
@@ -177,21 +188,41 @@ class RowParser {
       if (quantity instanceof CellError) return quantity
       total += quantity
     }
+
+    if (isUnlimited) {
+      const label =
+        total > 0
+          ? phrase("sold without a stock limit before, but here only up to the file's quantity")
+          : phrase('sold without a stock limit before, so enter their stock to keep selling them')
+      this.notes.push([label, quoteValue(name)])
+      return total > 0 ? total : undefined
+    }
     if (total >= 0) return total
 
     this.notes.push([phrase('negative stock set to 0'), quoteValue(name)])
     return 0
   }
 
-  #inferMissingQuantity(row: ProductRow, name: string): number | CellError | undefined {
+  /** Whether the platform that wrote the file sells the product whatever its quantity is. */
+  #isSoldWithoutCounting(row: ProductRow): boolean {
+    const { format, columns } = this.#table
+    const available = row.get('available')
+    const backorders = row.get('backorders')
+    const allowsBackorders = backordersPattern.test(backorders) || yesPattern.test(backorders)
+
+    if (format === 'shopify') return allowsBackorders || (columns.available.length > 0 && available === '')
+    return format === 'woocommerce' && (available === 'backorder' || (allowsBackorders && available !== '0'))
+  }
+
+  #inferMissingQuantity(row: ProductRow, name: string, isUnlimited: boolean): number | CellError | undefined {
     const { columns } = this.#table
     const available = row.get('available')
-    if (soldOutPattern.test(available) || noPattern.test(available)) return 0
+    if (!isUnlimited && (soldOutPattern.test(available) || noPattern.test(available))) return 0
     if (columns.quantity.length === 0 && columns.available.length === 0) return undefined
 
     // An empty quantity is an error, except in another platform's export, where it means that stock isn't tracked.
     const isExport = [columns.available, columns.group, columns.variant, columns.type].some(list => list.length > 0)
-    const isTrackedByShopify = available === 'shopify'
+    const isTrackedByShopify = available === 'shopify' && !isUnlimited
     if (!isExport || isTrackedByShopify) {
       return new CellError(phrase('the {field} is missing', { field: fieldLabels.quantity }))
     }
@@ -219,6 +250,29 @@ class RowParser {
         : phrase('use digits only, such as 1234')
     return new CellError(phrase('the {field} {text} is ambiguous; {fix}', { ...values, fix }))
   }
+}
+
+/**
+ * Products without a SKU are named after their titles. If several have one title, the first that isn't a draft keeps
+ * that name, and the others add their handle or WooCommerce's ID.
+ */
+function nameNamesakes(products: readonly RawProduct[], rows: readonly SelectedRow[]): RawProduct[] {
+  const named = [...products]
+  const firstHandles = new Map<string, string>()
+  const draftsLast = [...rows.entries()].sort(([, a], [, b]) => Number(a.isDraft) - Number(b.isDraft))
+
+  for (const [index, { row, group }] of draftsLast) {
+    const product = products[index] as RawProduct
+    const handle = handleToListingId(group.handle || group.head.get('id'))
+    if (row.get('sku') !== '' || handle === '' || product.name === '') continue
+
+    const title = toSingleLine(String(product.name))
+    const firstHandle = firstHandles.get(title) ?? handle
+    firstHandles.set(title, firstHandle)
+    if (handle !== firstHandle) named[index] = { ...product, name: qualifyName(title, handle), title }
+  }
+
+  return named
 }
 
 function createTruncatedSkuError(sku: string): CellError {

@@ -1,7 +1,7 @@
 import { maxProducts, nameLengthMax } from '@bazaar/contract/limits'
 import { formatVariantTitle } from '@bazaar/contract/listing-rules'
 import { parseAmount } from './amount.ts'
-import { isNoOrZero, noPattern, yesPattern } from './cell-values.ts'
+import { isNoOrZero, noPattern, toSingleLine, yesPattern } from './cell-values.ts'
 import { getRowValues, groupRows, isVariationRow, normalizeHandle, type RowGroup } from './listings/groups.ts'
 import { phrase } from './phrase.ts'
 import type { ProductRow, ProductTable } from './table.ts'
@@ -145,13 +145,17 @@ function findRowsWithAmbiguousTitles(groups: ReadonlySet<RowGroup>): Set<Product
   for (const { rows, head } of groups) {
     if (rows.length === 1 || head.getAll('optionValue').length === 0) continue
 
-    for (const namesakes of Map.groupBy(rows, row => row.get('title') || head.get('title')).values()) {
+    for (const namesakes of Map.groupBy(rows, row => toSingleLine(row.get('title') || head.get('title'))).values()) {
       const combinations = new Set(namesakes.map(row => getRowValues(row).join('\n')))
       if (combinations.size > 1) for (const row of namesakes) ambiguous.add(row)
     }
   }
 
   return ambiguous
+}
+
+function endsWithWords(text: string, words: string): boolean {
+  return text.endsWith(words) && !/[\p{L}\p{N}]/u.test(text.at(-words.length - 1) ?? '')
 }
 
 /** Returns a product's full title. For a variant, this includes its options, such as `T-Shirt - Red, L`. */
@@ -162,10 +166,11 @@ function buildTitle(row: ProductRow, { head }: RowGroup, isAmbiguous: boolean): 
 
   // A product without a SKU is named after this title, so another format would duplicate it in the next import.
   const attributes = isVariationRow(row) ? row.getAll('attribute') : []
-  const values = [...row.getAll('variant'), ...attributes].filter(text => !defaultVariantPattern.test(text))
+  const values = [...row.getAll('variant'), ...attributes].filter(
+    text => !defaultVariantPattern.test(toSingleLine(text)),
+  )
   const variant = values.join(', ')
-  const titleIncludesVariant = title.endsWith(variant) && !/[\p{L}\p{N}]/u.test(title.at(-variant.length - 1) ?? '')
-  if (titleIncludesVariant || variant === '') return title
+  if (variant === '' || endsWithWords(toSingleLine(title), values.map(toSingleLine).join(', '))) return title
 
   const fullTitle = title === '' ? variant : `${title} - ${variant}`
   return [...fullTitle].length > nameLengthMax ? formatVariantTitle(title, values) : fullTitle

@@ -47,12 +47,20 @@ export function findProductTable(
   savedMappings: SavedColumnMappings,
 ): ProductTable {
   let firstError: unknown = null
+  let syntaxError: unknown = null
   const noTableMessage = phrase('the file has no header row; add one with columns such as name, price, and quantity')
   let closest = { score: 0, error: new ProductFileError(noTableMessage, {}) }
 
   for (const sheet of sheets) {
+    // With the wrong separator, correct quotes look unbalanced. With the right one, reading the rows throws again.
+    const topRows: string[][] = []
     try {
-      const topRows = readTopRows(sheet)
+      readTopRows(sheet, topRows)
+    } catch (error) {
+      syntaxError ??= error
+    }
+
+    try {
       for (const [index, cells] of topRows.entries()) {
         const mapping = mapHeaders(cells, overrides, savedMappings)
         const { columns } = mapping
@@ -79,7 +87,7 @@ export function findProductTable(
   }
 
   if (firstError === null && closest.score > 0) assertOverridesExist(closest.error.columns, overrides)
-  throw firstError ?? closest.error
+  throw firstError ?? (closest.score > 0 ? null : syntaxError) ?? closest.error
 }
 
 function createMissingColumnError(
@@ -98,9 +106,8 @@ function createMissingColumnError(
   return new ProductFileError(message, { columns })
 }
 
-/** The rows in which a header row is looked for. */
-export function readTopRows(sheet: Sheet): string[][] {
-  const rows: string[][] = []
+/** The rows in which a header row is looked for. If one can't be read, `rows` has those above it. */
+export function readTopRows(sheet: Sheet, rows: string[][] = []): string[][] {
   for (const row of sheet.rows()) {
     rows.push(row)
     if (rows.length === maxHeaderSearchRows) break

@@ -24,12 +24,12 @@ old,Old tee,,Acme,Shirts,,false,Title,Default Title,,,OLD,shopify,5,deny,2.00,,,
 `,
     products: [
       { name: 'TEE-S-R', title: 'Tee "Sun" - S, Red', price: 24.9, quantity: 4 },
-      { name: 'TEE-M-R', title: 'Tee "Sun" - M, Red', price: 24.9, quantity: 0 },
+      { name: 'TEE-M-R', title: 'Tee "Sun" - M, Red', price: 24.9 },
       { name: 'Wrapping', price: 2 },
     ],
     expectedNotes: [
       /^not used/,
-      /^negative stock set to 0: "TEE-M-R"$/,
+      /^sold without a stock limit before, so enter .*: "TEE-M-R"$/,
       /^no quantity in the file.*: "Wrapping"$/,
       /^skipped .*"OLD"$/,
     ],
@@ -140,6 +140,22 @@ for (const [system, { file, products, expectedNotes }] of Object.entries(exports
     t.match(result.notes, expectedNotes)
   })
 }
+
+t.test('what was sold without counting is named, and gets a quantity only if it has stock', async t => {
+  for (const file of [
+    'Handle,Title,Variant Price,Variant Inventory Tracker,Variant Inventory Qty,Variant Inventory Policy\n' +
+      'a,A,1,,0,deny\nb,B,1,shopify,-1,continue\nc,C,1,shopify,3,continue\nd,D,1,shopify,-1,deny\n',
+    'Type,Name,Regular price,In stock?,Stock,Backorders allowed?\n' +
+      'simple,A,1,backorder,0,\nsimple,B,1,1,-1,notify\nsimple,C,1,1,3,1\nsimple,D,1,0,-1,0\n',
+  ]) {
+    const { products, notes } = await read(file)
+    t.strictSame(
+      products.map(({ quantity }) => quantity),
+      [undefined, undefined, 3, 0],
+    )
+    t.match(notes, [/enter their stock .*: "A", "B"$/, /the file's quantity: "C"$/, /^negative stock set to 0: "D"$/])
+  }
+})
 
 t.test('an ambiguous export is rejected with the row and the value', async t => {
   const woo = 'Type,SKU,Name,In stock?,Stock,Sale price,Date sale price ends,Regular price\n'

@@ -47,7 +47,7 @@ for (const [language, headings] of Object.entries(wooCommerce)) {
       { name: 'TEA', price: 5.5, title: 'Green tea', quantity: 40 },
       { name: 'OLD-SALE', price: 7, title: 'Black tea', quantity: 9 },
       { name: 'OUT', price: 3, title: 'Sold out', quantity: 0 },
-      { name: 'LATE', price: 3, title: 'On its way', quantity: 0 },
+      { name: 'LATE', price: 3, title: 'On its way' },
       { name: 'FREE', price: 3, title: 'Not counted' },
     ])
     t.match(notes, [/the sale price: "Green tea"$/, /"FREE"$/, /^skipped .*: "DRAFT", "PRIVATE", "REVIEW"$/])

@@ -1,5 +1,12 @@
 import t from 'tap'
-import { type ImportOptions, openProductFile, planImport, readProducts, type ShopListing } from '../src/index.ts'
+import {
+  type ImportOptions,
+  openProductFile,
+  planImport,
+  readProducts,
+  type ShopListing,
+  type ShopProduct,
+} from '../src/index.ts'
 
 const products = [
   { name: 'TEE-S', title: 'Tee - S', price: 20, quantity: 1 },
@@ -136,4 +143,59 @@ t.test('a SKU that only gets a title needs no saved listing', async t => {
     saved.listings.map(({ id, title }) => [id, title]),
     [['mug', 'Blue mug']],
   )
+})
+
+/** Imports a file into `shop`, and returns the names of the products and the IDs of the listings that changed. */
+async function importInto(shop: { products: ShopProduct[]; listings: ShopListing[] }, text: string) {
+  const file = readProducts(await openProductFile(Buffer.from(text), 'products.csv'), { includeDrafts: true })
+  const options = { fileListings: file.listings, shopListings: shop.listings }
+  const { changes, listings } = planImport(file.products, shop.products, options)
+
+  shop.products.push(...changes.map(change => ({ price: 0, quantity: 0, ...change })))
+  for (const { id, title, options, variants } of listings) {
+    shop.listings.push({ ...mug, id, title, options, variants: variants.map(({ name, values }) => ({ name, values })) })
+  }
+
+  return [...changes.map(({ name }) => name), ...listings.map(({ id }) => id)]
+}
+
+const shopify = (...rows: string[]) => `Handle,Title,Option1 Name,Option1 Value,Variant Price\n${rows.join('\n')}\n`
+const black = 'tシャツ-黒,Tee,Size,S,1'
+const white = 'tシャツ-白,Tee,Size,S,2'
+
+t.test('products with one title and different handles stay apart, in any order and script', async t => {
+  const shop = { products: [], listings: [] }
+  t.strictSame(await importInto(shop, shopify(black)), ['Tee - S', 't-h327de90b'])
+  t.strictSame(await importInto(shop, shopify(white)), ['Tee - S - t-he8d7d23a', 't-he8d7d23a'])
+
+  const [first, second] = ['mug,Mug,Size,S,1', 'mug-1,Mug,Size,S,2']
+  t.strictSame(await importInto(shop, shopify(first, second)), ['Mug - S', 'Mug - S - mug-1', 'mug', 'mug-1'])
+
+  for (const rows of [[black, white], [white, black], [white], [second, first], [second]]) {
+    t.strictSame(await importInto(shop, shopify(...rows)), [], rows.join(' '))
+  }
+  t.strictSame(await importInto(shop, shopify('mug-0,Mug,Size,S,3', first)), ['Mug - S - mug-0', 'mug-0'])
+})
+
+t.test('what an older release imported keeps its names and IDs', async t => {
+  const createShop = (name: string) => ({
+    products: [{ name, price: 1, quantity: 0 }],
+    listings: [
+      {
+        ...mug,
+        id: 't',
+        title: 'Tee',
+        options: [{ name: 'Size', values: ['S'] }],
+        variants: [{ name, values: ['S'] }],
+      },
+    ],
+  })
+
+  t.strictSame(await importInto(createShop('Tee - S'), shopify(black)), [])
+  t.strictSame(await importInto(createShop('Tee - S'), shopify(black, white)), ['Tee - S - t-he8d7d23a', 't-he8d7d23a'])
+  t.strictSame(await importInto(createShop('Tee'), 'Name,Price,Size\nTee\u200b,1,S\nTee,1,M\n'), [
+    'Tee',
+    'Tee - M',
+    't',
+  ])
 })

@@ -255,3 +255,24 @@ tee,Tee,Color,Red,Size,S,A,1\nTee.,,,Red,,M,B,1\ntea,,,Red,,L,C,1\n`)
 "1,044",variable,,Tee,(1),1.0,,,S\n"1,045",variation,A,Tee,1-,0.0,5,id:1044,S\n`)
   t.hasStrict(wooCommerce, { products: [{ perCustomer: 1 }], listings: [{ title: 'Tee', isDraft: true }] })
 })
+
+t.test('invisible differences in titles and options change nothing', async t => {
+  const getTitles = async (text: string) => (await read(text)).products.map(({ title }) => title)
+
+  t.strictSame(await getTitles('SKU,Name,Price,Size\nA,A\u00a0Tee,1,S\nB,A Tee,1,M\n'), ['A Tee - S', 'A Tee - M'])
+  t.strictSame(await getTitles('SKU,Name,Price,Variant Values\nA,Tea - 1\u00a0kg,1,1 kg\n'), ['Tea - 1 kg'])
+})
+
+t.test('shortcodes are removed from descriptions, and words in brackets stay', async t => {
+  for (const [html, description] of [
+    ['[vc_row][vc_column width=""1/2""]Soft[/vc_column][/vc_row]', 'Soft'],
+    ['[tabs]One[/tabs][gallery][contact-form-7 id=3]two', 'One two'],
+    ['[vc_raw_html]JTNDcCUzRQ==[/vc_raw_html]Soft', 'Soft'],
+    ['[Limited Edition] [new] [2 pack]', '\\[Limited Edition\\] \\[new\\] \\[2 pack\\]'],
+    ['&#91;vc_row]', '\\[vc_row\\]'],
+  ] as const) {
+    const { listings, notes } = await read(`Type,Name,Published,Regular price,Description\nsimple,A,1,1,"${html}"\n`)
+    t.equal(listings[0]?.description, description)
+    t.equal(notes.length, description.includes('[') ? 0 : 1)
+  }
+})

@@ -117,8 +117,7 @@ async function exportAndPlan(source: Shop, target: ExportTarget, destination: Sh
   assert.equal(file.isThirdPartyExport, target !== 'spreadsheet')
 
   const options = { counted: true, removeOthers: true, fileListings: file.listings, shopListings: destination.listings }
-  const notes = file.notes.filter(note => note !== 'not used: "Continue selling when out of stock"')
-  return { notes, ...planImport(file.products, destination.products, options) }
+  return { notes: file.notes, ...planImport(file.products, destination.products, options) }
 }
 
 /** Returns the shop that an export becomes when it's imported into an empty one. */

@@ -1,5 +1,6 @@
 import { formatAmount } from '@bazaar/contract/money'
 import { markdownToHtml } from '../descriptions/markdown.ts'
+import { escapeShortcodes } from '../descriptions/shortcodes.ts'
 import { ListingIdAllocator, toListingId } from '../listings/ids.ts'
 import {
   type ExportGroup,
@@ -83,7 +84,7 @@ function getListingCells({ listing, title }: ExportGroup): ExportRow<string> {
     Status: listing?.isDraft ? 'Draft' : 'Active',
     'Option1 name': 'Title',
     ...numberCells('Option# name', listing?.options.map(({ name }) => escapeForPlatform(name)) ?? []),
-    Description: markdownToHtml(listing?.description ?? ''),
+    Description: escapeShortcodes(markdownToHtml(listing?.description ?? '')),
     Type: escapeForPlatform(listing?.category ?? ''),
   }
 }

@@ -1,6 +1,7 @@
 import { formatAmount } from '@bazaar/contract/money'
 import { joinWooCommerceList } from '../cell-values.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
+import { escapeShortcodes } from '../descriptions/shortcodes.ts'
 import type { ShopProduct } from '../import-plan.ts'
 import { ListingIdAllocator } from '../listings/ids.ts'
 import type { ShopListing } from '../listings/types.ts'
@@ -89,7 +90,7 @@ function getListingCells({ listing, title, imageUrls }: ExportGroup): ExportRow<
     Name: toCell(title),
     Published: listing?.isDraft ? -1 : 1,
     // WooCommerce would read `\n` as a line break.
-    Description: markdownToHtml(listing?.description ?? '').replaceAll('\\n', '\\\\n'),
+    Description: escapeShortcodes(markdownToHtml(listing?.description ?? '')).replaceAll('\\n', '\\\\n'),
     Categories: toListCell(listing?.category ? [listing.category] : []),
     Images: imageUrls.join(', '),
     Position: listing?.position ?? 0,

@@ -13,6 +13,7 @@ import { isNoOrZero, parseWholeNumber, splitWooCommerceList, toMultiline, toSing
 import { decodeHtmlEntities } from '../csv.ts'
 import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
 import { plainTextToMarkdown } from '../descriptions/markdown.ts'
+import { removeShortcodes } from '../descriptions/shortcodes.ts'
 import type { ProductField } from '../export-formats.ts'
 import { fieldLabels, phrase } from '../phrase.ts'
 import type { SelectedRow } from '../select-rows.ts'
@@ -95,8 +96,11 @@ export class DetailsReader {
       const source = toMultiline(row.getSource(field))
       if (source === '') continue
 
+      const text = field === 'markdown' ? source : removeShortcodes(source)
+      if (text !== source) this.#remarks.add(phrase('shortcodes removed from the description'), row, row.get('title'))
+
       const { markdown, hasMedia } =
-        field === 'markdown' ? { markdown: source, hasMedia: false } : convertDescription(source, this.#table.format)
+        field === 'markdown' ? { markdown: source, hasMedia: false } : convertDescription(text, this.#table.format)
       if (hasMedia) this.#remarks.add(phrase('images and videos removed from the description'), row, row.get('title'))
 
       parts.push(markdown)

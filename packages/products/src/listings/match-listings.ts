@@ -1,4 +1,5 @@
 import { listingFieldNames, maxListingImages } from '@bazaar/contract/listing-rules'
+import { toSingleLine } from '../cell-values.ts'
 import type { ImportedListing, ListingDetails, ShopListing } from './types.ts'
 
 export interface ListingMatch {
@@ -68,7 +69,8 @@ export function matchListings(
 }
 
 export function hasSameOptionNames(imported: ImportedListing, existing: ShopListing): boolean {
-  const getNames = ({ options }: ImportedListing | ShopListing) => options.map(({ name }) => name).join('\n')
+  const getNames = ({ options }: ImportedListing | ShopListing) =>
+    options.map(({ name }) => toSingleLine(name)).join('\n')
   return imported.options.length > 0 && getNames(imported) === getNames(existing)
 }
 

@@ -118,7 +118,7 @@ function keepOtherVariants(
 
   const combinations = new Set(imported.variants.map(({ values }) => values.join('\n')))
   const fitting = hasSameOptionNames(imported, existing)
-    ? others.filter(({ values }) => !combinations.has(values.join('\n')))
+    ? others.filter(({ values }) => !combinations.has(values.map(toSingleLine).join('\n')))
     : []
   const kept = new Set(fitting.slice(0, maxListingVariants - imported.variants.length))
   for (const { name } of others.filter(variant => !kept.has(variant))) {

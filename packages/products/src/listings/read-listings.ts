@@ -8,7 +8,7 @@ import type { ImportedProduct, ImportNote } from '../validation.ts'
 import { DetailsReader } from './details.ts'
 import { getBaseTitle, getOptionColumns, isVariationRow, type RowGroup } from './groups.ts'
 import { listingColumns } from './headers.ts'
-import { ListingIdAllocator, toListingId } from './ids.ts'
+import { handleToListingId, ListingIdAllocator } from './ids.ts'
 import { readImageUrls } from './images.ts'
 import { type FileOption, OptionReader } from './options.ts'
 import { ListingRemarks } from './remarks.ts'
@@ -71,7 +71,7 @@ class ListingReader {
       return { name: product.name, values: getValues(options, row), ...(imageUrl !== undefined && { imageUrl }) }
     }
 
-    const handle = toListingId(group.handle)
+    const handle = handleToListingId(group.handle)
     const hasOwnHandle = handle !== '' && getOptionColumns(this.#table).length > 0
 
     return this.#split(rows, options).map((part, index) => {

@@ -1,0 +1,70 @@
+import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { normalizeProductName } from '@bazaar/contract/product-name'
+import { toSingleLine } from './cell-values.ts'
+import type { ShopProduct } from './import-plan.ts'
+import { hasHandleHash } from './listings/ids.ts'
+import { indexListingsBySku } from './listings/match-listings.ts'
+import type { ImportedListing, ShopListing } from './listings/types.ts'
+import type { ImportedProduct } from './validation.ts'
+
+/** Returns the name of a product that has no SKU and shares its title with another, such as `Mug - blue-mug`. */
+export const qualifyName = (title: string, handle: string): string => formatVariantTitle(title, [handle])
+
+const getVariantKey = (title: string, values: readonly string[]) => [title, ...values].map(toSingleLine).join('\n')
+
+/**
+ * A product without a SKU is named after its title, which need not be unique. Returns the names that such products
+ * have or get in this shop, by their names in the file, wherever their listings settle the question.
+ */
+export function findShopNames(
+  fileProducts: readonly ImportedProduct[],
+  fileListings: readonly ImportedListing[],
+  shopProducts: readonly ShopProduct[],
+  shopListings: readonly ShopListing[],
+): Map<string, string> {
+  const titles = new Map(fileProducts.map(({ name, title = name }) => [name, title]))
+  const shopNames = new Set(shopProducts.map(({ name }) => normalizeProductName(name)))
+  const shopTitles = new Set(shopProducts.map(({ title }) => title))
+  const owners = indexListingsBySku(shopListings)
+
+  const untitled = new Set(shopProducts.filter(({ title, sku }) => !title && !sku).map(({ name }) => name))
+  const unmentioned = new Map(
+    shopListings.flatMap(({ title, variants }) =>
+      variants
+        .filter(({ name, values }) => values.length > 0 && untitled.has(name) && !titles.has(name))
+        .map(({ name, values }) => [getVariantKey(title, values), name] as const),
+    ),
+  )
+
+  const names = new Map<string, string>()
+  for (const listing of fileListings) {
+    const { handle, format } = listing
+
+    for (const { name, values } of listing.variants) {
+      const title = titles.get(name) ?? name
+      const qualified = qualifyName(title, handle)
+      if (name !== title && name !== qualified) continue
+
+      const ownerId = owners.get(title)?.id
+      const isOwnedByOther =
+        ownerId !== undefined &&
+        ownerId !== handle &&
+        (titles.has(qualifyName(title, ownerId)) || (format === 'shopify' && hasHandleHash(ownerId)))
+
+      // An older release composed another name if the title or an option had invisible differences.
+      const key = getVariantKey(listing.title, values)
+      const formerName = shopNames.has(title) || shopTitles.has(title) ? undefined : unmentioned.get(key)
+
+      if (shopNames.has(qualified) || isOwnedByOther) {
+        names.set(name, qualified)
+      } else if (ownerId === handle && name === qualified) {
+        names.set(name, title)
+      } else if (formerName !== undefined) {
+        names.set(name, formerName)
+        unmentioned.delete(key)
+      }
+    }
+  }
+
+  return names
+}
