@@ -1,11 +1,15 @@
 import { hash } from 'node:crypto'
 import { mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { gunzipSync } from 'node:zlib'
 import { type ListingChange, maxLogLineBytes, recordPaths } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createImage } from '../../../test/support/store/store-setup.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { compareOptionValues } from '../src/store/listings/size-order.ts'
+import { encodeListEnding, StorefrontList } from '../src/store/storefront-list.ts'
 import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
 import { createDataDirectory, FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 
@@ -303,4 +307,66 @@ t.test('sizes and amounts are sorted as customers expect', async t => {
   ]) {
     t.strictSame(sorted.toReversed().sort(compareOptionValues), sorted)
   }
+})
+
+async function readList(list: StorefrontList) {
+  const body = await list.get()
+  const ending = encodeListEnding('open')
+  const plain = await buffer(Readable.from(body.readPlain(ending)))
+  const isSameInGzip = gunzipSync(Buffer.concat([...body.readGzipped(ending)])).equals(plain)
+
+  return { ...JSON.parse(plain.toString()), isSameInGzip }
+}
+
+t.test("the store's product list is built again only after a change", async t => {
+  const { catalog, start } = createShop(t, { ...shirts, cap: undefined })
+  const server = await start()
+  let nowMs = 0
+  const list = new StorefrontList(server.shared.records, server, { now: () => nowMs })
+  const { id } = await server.listings.editor.create({ ...withSizes('Shirt', 'S', 'M'), description: 'It’s "soft"' })
+  catalog.deactivate('L')
+
+  const stock = { price: 10, quantity: 5, inBaskets: 0 }
+  const shirt = { ...stock, text: 'It’s "soft"', link: 'p/shirt' }
+  const { data, now, ...rest } = await readList(list)
+  t.strictSame(rest, { state: 'open', isSameInGzip: true })
+  t.type(now, 'number')
+  t.strictSame(data, [
+    { name: 'S', title: 'Shirt, S', ...shirt },
+    { name: 'M', title: 'Shirt, M', ...shirt },
+    { name: 'cap', ...stock, link: 'p/cap' },
+  ])
+
+  const first = await list.get()
+  nowMs += 60_000
+  t.equal(await list.get(), first)
+
+  catalog.put('S', { quantity: 4 })
+  const [second, third] = await Promise.all([list.get(), list.get()])
+  t.equal(second, third)
+  t.equal((await readList(list)).data[0].quantity, 4)
+
+  await server.listings.editor.update(id, { isDraft: true })
+  t.equal((await readList(list)).data.length, 1, 'a listing changes at once')
+})
+
+t.test('a long product list is kept only compressed, and one beyond the limit is refused', async t => {
+  const sizes = Array.from({ length: 1000 }, (_, index) => `size-${index}`)
+  const server = await createShop(t, Object.fromEntries(sizes.map(size => [size, size]))).start()
+  for (let start = 0; start < sizes.length; start += 250) {
+    const listing = withSizes(`Shirt ${start}`, ...sizes.slice(start, start + 250))
+    await server.listings.editor.create({ ...listing, description: '綿'.repeat(3000) })
+  }
+
+  const list = new StorefrontList(server.shared.records, server)
+  const { data, isSameInGzip } = await readList(list)
+  t.equal((await list.get()).plain, null)
+  t.strictSame([data.length, data[999].text, isSameInGzip], [1000, `${'綿'.repeat(1999)}…`, true])
+
+  const limited = new StorefrontList(server.shared.records, server, { maxBytes: 1000 })
+  await t.rejects(limited.get(), { reason: 'INVALID' }, 'the descriptions are too long')
+
+  const bare = await createShop(t, shirts).start()
+  const tiny = new StorefrontList(bare.shared.records, bare, { maxBytes: 10 })
+  await t.rejects(tiny.get(), { reason: 'INVALID' }, 'the compressed list is too long')
 })

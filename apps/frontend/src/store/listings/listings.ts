@@ -20,7 +20,7 @@ import {
 import type { SharedState } from '../../records/shared-state.ts'
 import type { ProductDescriptions } from '../descriptions.ts'
 import type { LegacyImport } from '../legacy/file-import.ts'
-import type { CatalogMirror } from './catalog-mirror.ts'
+import type { CatalogMirror, MirroredProduct } from './catalog-mirror.ts'
 import { ListingDirectory, type ListingImageSource } from './directory.ts'
 import { ListingEditor } from './editor.ts'
 import { LiveShelf, type LiveShelfDeps } from './live-shelf.ts'
@@ -65,7 +65,7 @@ export interface StockQuery {
   readonly variantsOf: string | undefined
 }
 
-/** The store's listings. Except for `findBySku` and the saved ones, it shows only what customers may see. */
+/** The store's listings. Except for the SKUs and the saved listings, it shows only what customers may see. */
 export class Listings {
   readonly #deps: ListingsDeps
   readonly #shelf: LiveShelf
@@ -194,6 +194,11 @@ export class Listings {
         ? { revision: getVariantRevision(item), stock: item.variants.map(({ name }) => readSku(name)) }
         : null,
     }
+  }
+
+  /** Includes the SKUs of drafts. */
+  listActiveSkus(): MirroredProduct[] {
+    return [...this.#deps.mirror.products.values()].filter(({ isActive }) => isActive)
   }
 
   /** Includes drafts. @throws BazaarError `NO_QUORUM` until the records are loaded */
