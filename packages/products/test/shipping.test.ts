@@ -79,6 +79,9 @@ t.test('a row that could send a buyer the wrong number is left out, with its cau
     t.match(file.problems, [{ message: cause }])
   }
 
+  const pirateShip = 'Order ID,Tracking Number,Status,Tracking Status\n1,X1,Refunded,New\n2,X2,Purchased,Cancelled'
+  t.match((await parse(pirateShip)).problems, [{ message: /1 was canceled/ }, { message: /2 was canceled/ }])
+
   await t.rejects(parse('Name,Tracking Number\nZoë,1'), /no order numbers/)
   await t.rejects(parse('Order Number,Name\n1,Zoë'), /no tracking numbers/)
 })

@@ -1,5 +1,7 @@
 /** Where a tracking file has its values. -1 means that it has no such column. */
-export type TrackingColumns = Record<keyof typeof knownHeadings, number>
+export interface TrackingColumns extends Record<keyof typeof knownHeadings, number> {
+  statuses: number[]
+}
 
 /** The headings of each column as `toHeadingKey` returns them. If a file has several, the first in the list wins. */
 const knownHeadings = {
@@ -50,20 +52,22 @@ const knownHeadings = {
     'dienstleister',
   ],
   service: ['shippingservice', 'service', 'shippingmethod', 'versandart', 'produkt'],
-  status: ['labelstatus', 'trackingstatus', 'sendungsstatus', 'status'],
 } as const
+
+/** All of these are read: Pirate Ship has one status for the label, and another for the package. */
+const statusHeadings = ['labelstatus', 'trackingstatus', 'sendungsstatus', 'status']
 
 export function mapTrackingColumns(cells: readonly string[]): TrackingColumns {
   const keys = cells.map(toHeadingKey)
   const find = (headings: readonly string[]) => headings.map(key => keys.indexOf(key)).find(index => index >= 0) ?? -1
 
-  const { order, number, carrier, service, status } = knownHeadings
+  const { order, number, carrier, service } = knownHeadings
   return {
     order: find(order),
     number: find(number),
     carrier: find(carrier),
     service: find(service),
-    status: find(status),
+    statuses: keys.flatMap((key, index) => (statusHeadings.includes(key) ? index : [])),
   }
 }
 

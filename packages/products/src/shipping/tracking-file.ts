@@ -43,7 +43,7 @@ interface TrackingTable {
   readonly columns: TrackingColumns
 }
 
-type RowValues = Record<keyof TrackingColumns, string>
+type RowValues = Record<Exclude<keyof TrackingColumns, 'statuses'>, string> & { statuses: string[] }
 
 const voidedStatusPattern = /^(?:label )?(?:void|cancel|refund|storn|erstattet)/i
 
@@ -126,7 +126,9 @@ function parseRow(
 
   const order = Number(orderNumberPattern.exec(values.order)?.[1]?.replaceAll(/\D/g, '') ?? 0)
   if (order === 0) return phrase("{value} isn't an order number.", { value: quoteValue(values.order) })
-  if (voidedStatusPattern.test(values.status)) return phrase('The label for order {order} was canceled.', { order })
+
+  const isVoided = values.statuses.some(status => voidedStatusPattern.test(status))
+  if (isVoided) return phrase('The label for order {order} was canceled.', { order })
   if (values.number === '') return phrase('Order {order} has no tracking number.', { order })
 
   const number = normalizeTrackingNumber(values.number).replace(/^(\d+)[.,]00?$/, '$1')
@@ -145,7 +147,10 @@ function parseRow(
 }
 
 /** Exports protect long numbers from spreadsheets as `="0034…"` or `'0034…`. */
-function readValues({ order, number, carrier, service, status }: TrackingColumns, cells: readonly string[]): RowValues {
+function readValues(
+  { order, number, carrier, service, statuses }: TrackingColumns,
+  cells: readonly string[],
+): RowValues {
   const read = (column: number) =>
     (cells[column] ?? '')
       .replace(/^="(.*)"$/, '$1')
@@ -156,7 +161,7 @@ function readValues({ order, number, carrier, service, status }: TrackingColumns
     number: read(number),
     carrier: read(carrier),
     service: read(service),
-    status: read(status),
+    statuses: statuses.map(read),
   }
 }
 
