@@ -44,6 +44,7 @@ t.test('an image is stored as it is, cached forever, and gets its thumbnail late
   t.strictSame(image, { id: image.id, url: `images/${image.id}`, thumbnailUrl: null, width: 800, height: 400 })
   t.strictSame(await client.uploadImage(red), image)
   t.strictSame(await download(image.url), red)
+  t.strictSame(await download(`${image.url}.jpg`), red)
   t.strictSame(await store.requestOrThrow('GET', '/page/missing-thumbnails'), [image])
 
   const thumbnail = createPng(600, 300)

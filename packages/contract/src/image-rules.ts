@@ -25,3 +25,10 @@ export function fitDimensions({ width, height }: Dimensions, maxSidePx: number):
   const scale = Math.min(1, maxSidePx / Math.max(width, height))
   return { width: Math.max(1, Math.round(width * scale)), height: Math.max(1, Math.round(height * scale)) }
 }
+
+/**
+ * WooCommerce rejects an image whose URL has no file extension, so an image is also served under `ID.jpg`. That suits
+ * every format, because WordPress renames a download according to its content.
+ */
+export const addImageExtension = (url: string): string => url.replace(/\?|$/, '.jpg$&')
+export const removeImageExtension = (url: string): string => url.replace(/\.jpg(?=\?|$)/, '')

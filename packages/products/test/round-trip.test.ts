@@ -123,7 +123,12 @@ async function exportAndPlan(source: Shop, target: ExportTarget, destination: Sh
 /** Returns the shop that an export becomes when it's imported into an empty one. */
 async function move(source: Shop, target: ExportTarget, decimalSeparator: '.' | ',' = '.') {
   const plan = await exportAndPlan(source, target, { products: [], listings: [] }, decimalSeparator)
-  const getId = (image: PlannedImage) => ('url' in image ? image.url.replace(`${shopUrl}/images/`, '') : image.id)
+  const getId = (image: PlannedImage) => {
+    if ('id' in image) return image.id
+
+    assert.equal(image.url.endsWith('.jpg'), target === 'woocommerce')
+    return image.url.replace(`${shopUrl}/images/`, '').replace('.jpg', '')
+  }
 
   const listings = plan.listings.map(({ isNew, images = [], variants, ...listing }) => ({
     ...listing,

@@ -1,3 +1,4 @@
+import { removeImageExtension } from '@bazaar/contract/image-rules'
 import { maxListingImages, maxListingVariants } from '@bazaar/contract/listing-rules'
 import type { PlannedImage, PlannedListing } from '../listings/types.ts'
 import { runWithConcurrency } from './concurrency.ts'
@@ -75,7 +76,7 @@ export async function importImages(
 
 /** An export may name an image that no listing uses anymore. The shop keeps those for a while. */
 async function obtainImage(target: ImportTarget, url: string): Promise<StoredImageResult> {
-  const id = /\/images\/([0-9a-f]{32})$/.exec(url)?.[1]
+  const id = /\/images\/([0-9a-f]{32})$/.exec(removeImageExtension(url))?.[1]
   return id !== undefined && (await target.hasImage(id)) ? { id } : target.storeImage(url)
 }
 

@@ -1,3 +1,4 @@
+import { addImageExtension } from '@bazaar/contract/image-rules'
 import { formatAmount } from '@bazaar/contract/money'
 import { joinWooCommerceList } from '../cell-values.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
@@ -72,7 +73,7 @@ function buildVariableRows(group: ExportGroup, listing: ShopListing, parentSku: 
     ...getProductCells(product, 'variation', listing),
     Name: toCell(listing.title),
     Published: 1,
-    Images: imageUrl,
+    Images: imageUrl && addImageExtension(imageUrl),
     Parent: parentSku,
     Position: index + 1,
     ...optionNames,
@@ -92,7 +93,7 @@ function getListingCells({ listing, title, imageUrls }: ExportGroup): ExportRow<
     // WooCommerce would read `\n` as a line break.
     Description: escapeShortcodes(markdownToHtml(listing?.description ?? '')).replaceAll('\\n', '\\\\n'),
     Categories: toListCell(listing?.category ? [listing.category] : []),
-    Images: imageUrls.join(', '),
+    Images: imageUrls.map(addImageExtension).join(', '),
     Position: listing?.position ?? 0,
   }
 }

@@ -1,3 +1,4 @@
+import { removeImageExtension } from '@bazaar/contract/image-rules'
 import { type ImportNote, quoteValue } from '../validation.ts'
 import type { ImportedListing, PlannedImage, PlannedListing, ShopListing } from './types.ts'
 
@@ -55,7 +56,7 @@ export class ImagePlanner {
   /** The shop's own images are recognized by their path, because a shop may be reachable under several URLs. */
   #resolve(url: string): PlannedImage {
     for (const { index } of url.matchAll(/\//g)) {
-      const id = this.#idsByPath.get(url.slice(index + 1))
+      const id = this.#idsByPath.get(removeImageExtension(url.slice(index + 1)))
       if (id !== undefined) return { id }
     }
 

@@ -1,5 +1,6 @@
 import { downloadImage } from '@bazaar/client/image-download'
 import { BazaarError, ImageDownload, ListingImage, maxImageBytes, maxThumbnailBytes } from '@bazaar/contract'
+import { removeImageExtension } from '@bazaar/contract/image-rules'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
 import { dataEnvelope } from '../../http/responses.ts'
@@ -40,7 +41,8 @@ function registerReadRoutes(app: Service, { images }: StoreServices): void {
   app.get<ImageRoute>(
     '/images/:id',
     routeOptions({ ...readOperation, id: 'getImage', summary: 'Get an image' }),
-    async ({ params: { id }, query }, reply) => {
+    async ({ params, query }, reply) => {
+      const id = removeImageExtension(params.id)
       await images.catchUp([id])
 
       const version = images.getImageVersion(id)
