@@ -48,15 +48,26 @@ t.test('a product page has its content, link preview, and structured data', asyn
   t.notMatch(body, 'secret-mark')
 
   t.match(readSchema(body), {
-    '@type': 'Product',
+    '@type': 'ProductGroup',
     name: 'Tour T-Shirt',
-    offers: [
-      { sku: 'TS-S', price: 25, priceCurrency: 'EUR', availability: /\/InStock$/, url: /p\/shirt\?option1=S$/ },
+    productGroupID: 'shirt',
+    variesBy: ['https://schema.org/size'],
+    hasVariant: [
+      {
+        name: 'Tour T-Shirt - S',
+        sku: 'TS-S',
+        size: 'S',
+        offers: { price: 25, priceCurrency: 'EUR', availability: /\/InStock$/, url: /p\/shirt\?option1=S$/ },
+      },
       {},
       {},
-      { sku: 'TS-XL', price: 28, availability: /\/OutOfStock$/ },
+      { sku: 'TS-XL', offers: { price: 28, availability: /\/OutOfStock$/ } },
     ],
   })
+
+  const lamp = makeStoreListing('lamp', { variants: [makeVariant('Desk lamp 2')] })
+  const lampPage = await serveStorefront(t, makeStorefrontSources([lamp]))('/p/lamp')
+  t.hasStrict(readSchema(lampPage.body), { '@type': 'Product', sku: 'Desk-lamp-2', offers: { price: 25 } })
 
   const style = /<style>(.*)<\/style>/s.exec(body)?.[1] ?? ''
   t.match(headers['content-security-policy'], `style-src 'sha256-${hash('sha256', style, 'base64')}'`)

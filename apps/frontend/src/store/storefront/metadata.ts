@@ -1,9 +1,10 @@
-/** What search engines and link previews read: https://ogp.me and https://schema.org/Product. */
+/** What search engines and link previews read: https://ogp.me. */
 
-import type { BrandImage, ProductContent, StorefrontPageData } from '@bazaar/contract'
+import type { BrandImage, StorefrontPageData } from '@bazaar/contract'
 import { truncate } from '@bazaar/contract'
 import { flattenRichText } from './markdown.ts'
 import { escapeMarkup, toEmbeddedJson } from './markup.ts'
+import { toStructuredData } from './structured-data.ts'
 
 /** Search results and link previews show about this many characters of a description. */
 const maxSummaryLength = 200
@@ -40,7 +41,7 @@ export function renderMetadata(data: StorefrontPageData, title: string, shopUrl:
 
   if (image) tags.push('<meta name="twitter:card" content="summary_large_image">')
   if (product)
-    tags.push(`<script type="application/ld+json">${toEmbeddedJson(toSchema(product, data, shopUrl))}</script>`)
+    tags.push(`<script type="application/ld+json">${toEmbeddedJson(toStructuredData(product, data, shopUrl))}</script>`)
 
   return tags
 }
@@ -55,35 +56,4 @@ function findPreviewImage({ store, content }: StorefrontPageData): BrandImage | 
 
   const tileImage = 'tiles' in content ? content.tiles.find(({ image }) => image !== null)?.image : null
   return (content.kind === 'category' ? tileImage : null) ?? store.header ?? tileImage ?? store.logo
-}
-
-function toSchema(product: ProductContent, { store }: StorefrontPageData, shopUrl: string): object {
-  const url = shopUrl + product.link
-  const launchTimes = [product.opens, store.state === 'soon' ? store.opens : null].filter(time => time !== null)
-
-  const offers = product.variants.map(({ name, values, price, available, inCarts }) => {
-    const query = new URLSearchParams(values.map((value, index): [string, string] => [`option${index + 1}`, value]))
-    return {
-      '@type': 'Offer',
-      sku: name,
-      name: values.join(' / ') || undefined,
-      url: query.size === 0 ? url : `${url}?${query}`,
-      price,
-      priceCurrency: store.currency,
-      availability: `https://schema.org/${available + inCarts > 0 ? 'InStock' : 'OutOfStock'}`,
-      availabilityStarts: launchTimes.toSorted().at(-1),
-    }
-  })
-
-  return {
-    '@context': 'https://schema.org',
-    '@type': 'Product',
-    name: product.title,
-    description: flattenRichText(product.description) || undefined,
-    url,
-    image: product.images.map(image => shopUrl + image.url),
-    category: product.category?.title,
-    sku: offers.length === 1 ? offers[0]?.sku : undefined,
-    offers,
-  }
 }
