@@ -116,6 +116,22 @@ t.test('the seller opens a store', async t => {
   t.match(await getText('/no/such/page', 'text/html'), 'Page not found')
   t.match(await getText('/no/such/page'), 'ROUTE_NOT_FOUND')
   t.match(await getText('/', 'application/json'), 'ROUTE_NOT_FOUND')
+
+  const oldLinks = [
+    '/products/tour-shirt?variant=4711',
+    '/product/tour-shirt/',
+    '/collections/all/products/tour-shirt',
+    '/products/TS-Black-S',
+  ]
+  for (const path of oldLinks) {
+    const { url } = await fetch(cluster.url + path, { headers: { accept: 'text/html' } })
+    t.equal(url, `${cluster.url}/p/tour-shirt`, path)
+  }
+
+  t.match(await getText('/products/desk-lamp?variant=4711', 'text/html'), 'Page not found')
+  for (const accept of ['*/*', 'text/html, application/json', 'text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2']) {
+    t.match(await getText('/products/TAPE', accept), /^\{"data"/, accept)
+  }
 })
 
 t.test('the store can be browsed without JavaScript', async t => {
