@@ -13,7 +13,7 @@ const storedOrders = [
 /** A leader of the previous release, which rejects every request that has a member it doesn't know. */
 function createDeps() {
   const validate = (request: unknown) => {
-    const [unknownMember] = /tracking|abandoned|refunded|orderCounts/.exec(JSON.stringify(request)) ?? []
+    const [unknownMember] = /tracking|abandoned|refunded|orderCounts|2000000/.exec(JSON.stringify(request)) ?? []
     if (unknownMember !== undefined) throw new BazaarError('INVALID', `unknown member ${unknownMember}`)
   }
 
@@ -41,6 +41,23 @@ t.test("a tracking number that the leader can't take doesn't fail the orders in 
   const requests = [buy('a'), buy('b'), sender.submit({ type: 'change', key: 'c', number: 1, change }), buy('d')]
   const fulfilled = { status: 'fulfilled' }
   t.match(await Promise.allSettled(requests), [fulfilled, fulfilled, { reason: { reason: 'UPGRADING' } }, fulfilled])
+})
+
+t.test('a price above the old limit waits for the upgrade, wherever a command has it', async t => {
+  const sender = new CommandSender({ ...createDeps(), onResult: () => {} })
+  const line = { name: 'Tux', quantity: 1 }
+  const price = 2_000_000
+  const commands: Command[] = [
+    { type: 'product', key: 'a', name: 'Tux', price },
+    { type: 'buy', key: 'b', ...line, price },
+    { type: 'order', key: 'c', lines: [{ ...line, price }] },
+    { type: 'change', key: 'd', number: 1, change: { extras: [{ title: 'Discount', price: -price }] } },
+    { type: 'change', key: 'e', number: 1, change: { refunded: price } },
+  ]
+
+  const rejections = commands.map(command => t.rejects(sender.submit(command), { reason: 'UPGRADING' }))
+  await t.resolves(sender.submit({ type: 'buy', key: 'f', ...line, price: 1_000_000 }))
+  await Promise.all(rejections)
 })
 
 t.test('the order list keeps its filters, and the counts wait for the upgrade', async t => {

@@ -432,6 +432,7 @@ tap.test('prices are limited to the decimals of the currency, and names to the m
   for (const [price, status] of [
     [0.1, 200],
     [1_000_000, 200],
+    [1_000_001, 400],
     [19.99, 200],
     [19.999, 400],
     [0.1 + 0.2, 400],
@@ -459,6 +460,8 @@ tap.test('prices are limited to the decimals of the currency, and names to the m
   t.match((await whole.owner.put('/products/Fox', { price: 1.5 })).json(), {
     error: { reason: 'INVALID', message: 'price must have at most 0 decimals, got 1.5' },
   })
+  t.equal((await whole.owner.put('/products/Fox', { price: 99_999_999 })).statusCode, 200)
+  t.equal((await whole.owner.put('/products/Fox', { price: 100_000_000 })).statusCode, 400)
 })
 
 tap.test('in a bulk update, each product is rejected individually, whatever its name is', async t => {

@@ -66,6 +66,7 @@ export async function buildReplica(options: ReplicaOptions) {
   const feed = new LogFeed(log, clock)
   const formatPolicy = {
     canUpgradeTo: (version: number) => log.maxSupportedFormat >= version && canUpgradeFormat(),
+    isUpgrading: () => !canUpgradeFormat(),
     get zone() {
       return options.defaultTimeZone ?? getSystemTimeZone()
     },

@@ -379,6 +379,19 @@ t.test('stock can be removed, but never falls below 0', async t => {
   t.match(decodeLogLine(log.proposedLines.at(-1) as string), { type: 'stock', quantity: -2, reason: 'damaged' })
 })
 
+t.test('a price that older releases reject waits for the end of an upgrade', async t => {
+  const { ledger, formatLimit, run, execute } = await createShop({ Tux: 9 }, 1)
+  const command: Command = { type: 'product', key: 'a', name: 'Tux', price: 99_999_999 }
+
+  formatLimit.isUpgrading = true
+  t.same(await run(command), ['UPGRADING'])
+
+  formatLimit.isUpgrading = false
+  await execute(command)
+  t.equal(ledger.product('Tux')?.price, 99_999_999)
+  t.equal(ledger.format, 1)
+})
+
 t.test('while a rollback is possible, nothing is logged that the older release cannot read', async t => {
   const { log, ledger, formatLimit, wallClock, run, execute } = await createShop({ Tux: 9 }, 1)
   const entryCount = log.proposedLines.length

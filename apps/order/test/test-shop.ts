@@ -24,8 +24,12 @@ export async function createTestShop(stock: Readonly<Record<string, number>>, fo
   const listeners = { onApplied: () => {} }
 
   /** The log may be upgraded up to this format when a feature needs it. */
-  const formatLimit = { maxVersion: format }
-  const formatPolicy = { canUpgradeTo: (version: number) => version <= formatLimit.maxVersion, zone: 'Europe/Berlin' }
+  const formatLimit = { maxVersion: format, isUpgrading: false }
+  const formatPolicy = {
+    canUpgradeTo: (version: number) => version <= formatLimit.maxVersion,
+    isUpgrading: () => formatLimit.isUpgrading,
+    zone: 'Europe/Berlin',
+  }
   const sequencer = new Sequencer({
     log,
     ledger,

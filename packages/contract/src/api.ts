@@ -1,5 +1,5 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
-import { nameLengthMax, namePattern, priceMax, quantityMax } from './limits.ts'
+import { nameLengthMax, namePattern, quantityMax, wholePriceMax } from './limits.ts'
 import { PaymentDetails } from './order-payment.ts'
 import { maxCarrierLength, maxTrackingNumberLength, trackingNumberPattern } from './shipping.ts'
 
@@ -33,8 +33,11 @@ export const Name = Type.String({
 
 export const Quantity = Type.Integer({ minimum: 1, maximum: quantityMax })
 
-/** A price in the shop's currency, such as 25.99. */
-export const Price = Type.Number({ minimum: 0, maximum: priceMax })
+/** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getPriceMax`. */
+export const Price = Type.Number({ minimum: 0, maximum: wholePriceMax })
+
+/** The total of an order's refunds. Its limit is the order's total, which can exceed any price. */
+export const RefundTotal = Type.Number({ minimum: 0 })
 
 /** Whether the customer buys units from the shop or returns them (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
@@ -91,7 +94,7 @@ export const Extra = strictObject({
     pattern: `^[^\\p{Cc}\\p{Cs}]{1,${extraTitleLengthMax}}$`,
     description: `1–${extraTitleLengthMax} characters without control characters`,
   }),
-  price: Type.Number({ minimum: -priceMax, maximum: priceMax }),
+  price: Type.Number({ minimum: -wholePriceMax, maximum: wholePriceMax }),
 })
 
 export type Extra = Static<typeof Extra>
@@ -183,7 +186,7 @@ export const OrderChange = strictObject({
   restock: Type.Optional(Type.Boolean()),
   /** Replaces all adjustments, such as shipping, of an unpaid order. */
   extras: Type.Optional(Extras),
-  refunded: Type.Optional(Price),
+  refunded: Type.Optional(RefundTotal),
   packed: Type.Optional(Packed),
   /** Only a shipped order can have tracking. Null removes it, and so does `"packed": false`. */
   tracking: Type.Optional(Type.Union([TrackingRequest, Type.Null()])),

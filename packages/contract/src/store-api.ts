@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { LineRequest, linesMax, Price, strictObject, TrackingDetails } from './api.ts'
+import { LineRequest, linesMax, RefundTotal, strictObject, TrackingDetails } from './api.ts'
 import { Address, Buyer, OrderTerms } from './buyer.ts'
 import type { ListingImage } from './image.ts'
 import { maxWithdrawnItemsLength } from './limits.ts'
@@ -156,7 +156,7 @@ export type WithdrawalRequest = Static<typeof WithdrawalRequest>
 export type WithdrawalReceipt = BuyerWithdrawal & { readonly number: number; readonly isMailed: boolean }
 
 export const RefundBody = strictObject({
-  total: Price,
+  total: RefundTotal,
   cancel: Type.Optional(Type.Boolean()),
   release: Type.Optional(Type.Boolean({ title: 'Gives up on a refund that Stripe has not confirmed for 23 hours.' })),
 })

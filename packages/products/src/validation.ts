@@ -1,4 +1,4 @@
-import { nameLengthMax, namePattern, priceMax, quantityMax } from '@bazaar/contract/limits'
+import { getPriceMax, nameLengthMax, namePattern, quantityMax } from '@bazaar/contract/limits'
 import { normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/product-name'
 import { fieldLabels, phrase } from './phrase.ts'
 
@@ -125,10 +125,11 @@ const decimalsLabels = [
 function checkPrice(price: unknown, decimals: number): string | null {
   if (price === undefined) return phrase('the {field} is missing', { field: fieldLabels.price })
 
+  const max = getPriceMax(decimals)
+
   // The `toFixed` comparison rejects a price with more decimals than the currency has.
-  const isValid =
-    typeof price === 'number' && price >= 0 && price <= priceMax && Number(price.toFixed(decimals)) === price
-  const values = { max: priceMax, decimals: decimalsLabels[decimals], got: quoteValue(price) }
+  const isValid = typeof price === 'number' && price >= 0 && price <= max && Number(price.toFixed(decimals)) === price
+  const values = { max, decimals: decimalsLabels[decimals], got: quoteValue(price) }
   return isValid ? null : phrase('the price must be a number from 0 to {max} with {decimals}, got {got}', values)
 }
 

@@ -202,5 +202,5 @@ t.test('an invalid product file makes the catalog exit with status 2', async t =
   writeFileSync(file, '[{"name":"Tux","price":-1}]')
   const catalog = start({ BAZAAR_PRODUCTS: file })
   t.equal(await catalog.exited, 2)
-  t.match(catalog.output(), /products\.json: 0\.price must be 0\.\.1000000, got -1\n$/)
+  t.match(catalog.output(), /products\.json: 0\.price must be 0\.\.99999999, got -1\n$/)
 })

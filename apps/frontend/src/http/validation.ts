@@ -1,4 +1,4 @@
-import { BazaarError, isDateOrTimestamp } from '@bazaar/contract'
+import { BazaarError, getPriceMax, isDateOrTimestamp } from '@bazaar/contract'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/launch-time'
 
 /** How much of an invalid value an error message quotes. */
@@ -16,7 +16,17 @@ export function parseOrderNumberParam(text: string): number {
   throw new BazaarError('INVALID', `number must be ${rule}, got ${quoteExcerpt(text)}`)
 }
 
-export function validatePriceDecimals(price: number, decimals: number, field = 'price'): void {
+/** Checks a price, or a discount if it's negative, against the limits of a currency with this many decimals. */
+export function validatePrice(price: number, decimals: number, field = 'price'): void {
+  const max = getPriceMax(decimals)
+  if (Math.abs(price) > max) {
+    throw new BazaarError('INVALID', `${field} must be ${price < 0 ? -max : 0}..${max}, got ${price}`)
+  }
+
+  validatePriceDecimals(price, decimals, field)
+}
+
+export function validatePriceDecimals(price: number, decimals: number, field: string): void {
   if (Number(price.toFixed(decimals)) === price) return
   throw new BazaarError('INVALID', `${field} must have at most ${decimals} decimals, got ${price}`)
 }

@@ -6,6 +6,7 @@ import {
   type LoggedOrder,
   type OrderPage,
   type OrderQuery,
+  priceMax,
 } from '@bazaar/contract'
 
 // During a rolling upgrade, the leader may still run the previous release. It rejects a whole request as INVALID if
@@ -18,8 +19,18 @@ export function isInvalidRequest(error: unknown): error is BazaarError {
 }
 
 export function isNewCommand(command: Command): boolean {
+  if (listAmounts(command).some(amount => Math.abs(amount) > priceMax)) return true
   if (command.type === 'change') return command.change.tracking !== undefined
   return command.type === 'payment' || command.type === 'rebuild'
+}
+
+function listAmounts(command: Command): number[] {
+  if ('price' in command) return [command.price ?? 0]
+  if (command.type !== 'order' && command.type !== 'change') return []
+
+  const { lines = [], extras = [] } = command.type === 'order' ? command : command.change
+  const prices = [...lines, ...extras].map(({ price = 0 }) => price)
+  return command.type === 'order' ? prices : [...prices, command.change.refunded ?? 0]
 }
 
 export function isNewQuery(query: OrderQuery): boolean {

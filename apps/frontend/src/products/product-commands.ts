@@ -9,7 +9,7 @@ import {
   type StockRequest,
 } from '@bazaar/contract'
 import { createValidator } from '@bazaar/service'
-import { validatePriceDecimals } from '../http/validation.ts'
+import { validatePrice } from '../http/validation.ts'
 
 export const validateName = createValidator(Name, 'name')
 
@@ -18,7 +18,7 @@ export function createPutCommand(request: NamedProductRequest, key: string, pric
   const { name, ...changes } = request
   const { price, title, sku, ...otherChanges } = changes
   validateProductName(name)
-  if (price !== undefined) validatePriceDecimals(price, priceDecimals)
+  if (price !== undefined) validatePrice(price, priceDecimals)
 
   // A change of only the price uses a command type that older releases understand.
   if (price !== undefined && Object.keys(changes).length === 1) return { type: 'product', key, name, price }

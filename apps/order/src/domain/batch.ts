@@ -9,6 +9,7 @@ import {
   type LoggedOrder,
   maxLogLineBytes,
   type OrderLogEvent,
+  priceMax,
   type ShopTimeZone,
   type SimpleOrder,
   toLoggedOrder,
@@ -144,6 +145,11 @@ export class Batch {
       throw new BazaarError('INVALID', `${rule}, got ${payload.length}: order fewer products at a time`)
     }
 
+    // Older releases can read a higher price, but can't sell at it, so it waits until they can't take over again.
+    if (event.type === 'product' && event.price > priceMax && this.#formatPolicy.isUpgrading?.()) {
+      throw new BazaarError('UPGRADING', `a price above ${priceMax} has to wait until the shop is upgraded`)
+    }
+
     const formatUpgrade = this.#raiseFormat(getMinFormatVersion(event))
     this.#lastIndex++
     if ('number' in event && event.number > this.#lastOrderNumber) this.#lastOrderNumber = event.number
@@ -211,6 +217,8 @@ export interface LogFormatPolicy {
    * out.
    */
   readonly canUpgradeTo: (version: number) => boolean
+  /** True during a software upgrade that may still be rolled back. */
+  readonly isUpgrading?: () => boolean
   /**
    * The default time zone for a log that has none. This is a lazy getter, because Node loads 17 MB of time zone data
    * for it.

@@ -20,7 +20,12 @@ import Type from 'typebox'
 import { idempotencyKeyHeader, parseIdempotencyKey } from '../../http/idempotency-key.ts'
 import { dataEnvelope, PlacedOrder } from '../../http/responses.ts'
 import { routeOptions } from '../../http/route-options.ts'
-import { parseDateRangeQuery, parseOrderNumberParam, validatePriceDecimals } from '../../http/validation.ts'
+import {
+  parseDateRangeQuery,
+  parseOrderNumberParam,
+  validatePrice,
+  validatePriceDecimals,
+} from '../../http/validation.ts'
 import type { BuyerDirectory } from '../buyers/buyer-directory.ts'
 import { toOrderDetails } from '../order-details.ts'
 import { parseCartRequest, parseIfMatch, validateOrderChange, validateOrderRequest } from '../order-requests.ts'
@@ -335,5 +340,5 @@ function respondWithETag(reply: FastifyReply, order: LoggedOrder, currency: stri
 }
 
 function validateAdjustments(adjustments: readonly Extra[] | undefined, priceDecimals: number): void {
-  for (const { price } of adjustments ?? []) validatePriceDecimals(price, priceDecimals, 'extras.price')
+  for (const { price } of adjustments ?? []) validatePrice(price, priceDecimals, 'extras.price')
 }

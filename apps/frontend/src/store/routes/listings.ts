@@ -15,7 +15,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import Type from 'typebox'
 import { dataEnvelope } from '../../http/responses.ts'
 import { routeOptions } from '../../http/route-options.ts'
-import { quoteExcerpt, validatePriceDecimals } from '../../http/validation.ts'
+import { quoteExcerpt, validatePrice } from '../../http/validation.ts'
 import { createListingNotFoundError } from '../listings/editor.ts'
 import type { Listings } from '../listings/listings.ts'
 import type { StoredListing } from '../listings/stored-listing.ts'
@@ -63,7 +63,7 @@ type AmountCheck = <Change extends ListingChange>(change: Change) => Change
 /** Adds the routes with which staff group SKUs into listings. */
 export function registerListingRoutes(app: Service, listings: Listings, getPriceDecimals: () => number): void {
   const checkAmounts: AmountCheck = change => {
-    validatePriceDecimals(change.extraShipping ?? 0, getPriceDecimals(), 'extraShipping')
+    validatePrice(change.extraShipping ?? 0, getPriceDecimals(), 'extraShipping')
     return change
   }
 

@@ -1,8 +1,8 @@
-import { nameLengthMax, priceMax, quantityMax } from '@bazaar/contract/limits'
+import { getPriceMax, nameLengthMax, quantityMax } from '@bazaar/contract/limits'
 import { mapListingTexts, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { t } from '../../../shared/i18n.ts'
-import { formatCurrency, formatInteger } from '../../format.ts'
+import { formatCurrency, formatInteger, getShopDecimals } from '../../format.ts'
 import { getCommittedUnits, getProductTitle, products } from '../../shop-state.ts'
 import { findKnownSku } from '../listing-state.ts'
 import { isParseError, parsePriceInput, parseQuantityInput } from '../number-input.ts'
@@ -80,7 +80,9 @@ function checkLaunchTime(text: string): Problem {
 function checkPrice(text: string): Problem {
   const price = parsePriceInput(text.trim())
   if (isParseError(price)) return price
-  return price > priceMax ? t('The highest possible price is {max}.', { max: formatCurrency(priceMax) }) : undefined
+
+  const max = getPriceMax(getShopDecimals())
+  return price > max ? t('The highest possible price is {max}.', { max: formatCurrency(max) }) : undefined
 }
 
 function checkQuantity(text: string, min: number, max = quantityMax): Problem {
