@@ -1,7 +1,8 @@
+import { toListingId } from '@bazaar/contract/handle-id'
 import { formatAmount } from '@bazaar/contract/money'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import { escapeShortcodes } from '../descriptions/shortcodes.ts'
-import { ListingIdAllocator, toListingId } from '../listings/ids.ts'
+import { ListingIdAllocator } from '../listings/ids.ts'
 import {
   type ExportGroup,
   type ExportRow,

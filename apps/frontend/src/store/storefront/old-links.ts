@@ -1,5 +1,5 @@
 /** Links to the platform that a store has moved from, which live on in bookmarks and search engines. */
-import { slugify } from '@bazaar/contract'
+import { toHandleId } from '@bazaar/contract/handle-id'
 import type { Listings } from '../listings/listings.ts'
 
 /** Shopify's `/products/HANDLE` and WooCommerce's `/product/SLUG/`, also below a collection or a language. */
@@ -14,7 +14,7 @@ export async function findMovedProduct(
   const handle = decodeURIComponent(productPathPattern.exec(url)?.[1] ?? '')
   if (handle === '') return null
 
-  for (const id of [handle, listings.findBySku(handle)?.id, slugify(handle)]) {
+  for (const id of [toHandleId(handle.normalize('NFKC').toLowerCase()), listings.findBySku(handle)?.id]) {
     const listing = id === undefined ? null : await listings.get(id)
     if (listing !== null) return listing.link
   }
