@@ -2,7 +2,6 @@ import { hasHandleHash } from '@bazaar/contract/handle-id'
 import { formatVariantTitle } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { toSingleLine } from './cell-values.ts'
-import type { ShopProduct } from './import-plan.ts'
 import { indexListingsBySku } from './listings/match-listings.ts'
 import type { ImportedListing, ShopListing } from './listings/types.ts'
 import type { ImportedProduct } from './validation.ts'
@@ -19,7 +18,7 @@ const getVariantKey = (title: string, values: readonly string[]) => [title, ...v
 export function findShopNames(
   fileProducts: readonly ImportedProduct[],
   fileListings: readonly ImportedListing[],
-  shopProducts: readonly ShopProduct[],
+  shopProducts: readonly { name: string; title?: string; sku?: string }[],
   shopListings: readonly ShopListing[],
 ): Map<string, string> {
   const titles = new Map(fileProducts.map(({ name, title = name }) => [name, title]))
