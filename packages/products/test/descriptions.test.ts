@@ -77,3 +77,11 @@ t.test('text that looks like Markdown stays text', async t => {
 
   t.equal(plainTextToMarkdown('5*3*2 cm, size_m & more'), '5\\*3\\*2 cm, size_m & more')
 })
+
+t.test('exports and imports keep the words, however deeply they nest', async t => {
+  for (const marker of ['>', '- ', '1. ']) t.match(markdownToHtml(`${marker.repeat(4000)}deep\n\nend`), /deep.*end/)
+  for (const tag of ['<b>', '<ul><li>', '<blockquote>']) t.match(convert(`${tag.repeat(4000)}deep`), 'deep')
+
+  const stars = '*'.repeat(9000)
+  t.equal(markdownToHtml(`${stars}deep${stars}`), `<p>${'<strong>'.repeat(10)}deep${'</strong>'.repeat(10)}</p>`)
+})

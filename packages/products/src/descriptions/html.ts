@@ -161,7 +161,7 @@ class MarkdownWriter {
 
   /** The first line of an item gets its marker, and later lines are indented by as much. */
   #takeLinePrefix(): string {
-    const lists = [...this.#lists.slice(0, -1).slice(0, maxListDepth - 1), ...this.#lists.slice(-1)]
+    const lists = [...this.#lists.slice(0, maxListDepth).slice(0, -1), ...this.#lists.slice(-1)]
     const prefix = lists.map(({ marker, isMarkerWritten }) => (isMarkerWritten ? ' '.repeat(marker.length) : marker))
     for (const list of lists) list.isMarkerWritten = true
 

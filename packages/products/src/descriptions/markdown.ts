@@ -1,3 +1,4 @@
+import { limitMarkdownNesting } from '@bazaar/contract/markdown-nesting'
 import MarkdownIt from 'markdown-it'
 
 /** A stretch of text in one style. */
@@ -15,7 +16,11 @@ const blockRules = ['heading', 'list', 'blockquote', 'hr']
 const inlineRules = ['newline', 'escape', 'entity', 'emphasis', 'link', 'autolink', 'linkify']
 
 function getRenderer(): InstanceType<typeof MarkdownIt> {
-  renderer ??= new MarkdownIt('zero', { breaks: true, linkify: true }).enable([...blockRules, ...inlineRules])
+  if (renderer === null) {
+    renderer = new MarkdownIt('zero', { breaks: true, linkify: true }).enable([...blockRules, ...inlineRules])
+    limitMarkdownNesting(renderer)
+  }
+
   return renderer
 }
 

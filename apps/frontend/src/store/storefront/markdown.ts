@@ -1,8 +1,6 @@
 import type { RichTextElement, RichTextNode } from '@bazaar/contract'
+import { limitMarkdownNesting } from '@bazaar/contract/markdown-nesting'
 import MarkdownIt, { type MarkdownIt as Parser, type Token } from 'markdown-it'
-
-/** How deeply lists and quotes may nest. Each list takes two levels. */
-const maxNesting = 20
 
 const safeLinkPattern = /^(https?:\/\/|mailto:|tel:)/i
 
@@ -13,10 +11,11 @@ let parser: Parser | undefined
 
 /** HTML and images are off. So is indented code, because policies written as plain text often indent lines. */
 function createParser(): Parser {
-  const created = new MarkdownIt('zero', { linkify: true, maxNesting })
+  const created = new MarkdownIt('zero', { linkify: true })
   created.enable(['heading', 'list', 'blockquote', 'hr', 'newline', 'escape', 'entity', 'emphasis'])
   created.enable(['link', 'autolink', 'linkify'])
   created.validateLink = url => safeLinkPattern.test(url)
+  limitMarkdownNesting(created)
 
   return created
 }
