@@ -1,4 +1,4 @@
-/** Call this before caching compressed bytes. zlib returns slices of larger buffers, which would stay in memory too. */
+/** Call this before caching bytes. zlib and `Buffer.from` return slices of larger buffers, which would stay too. */
 export function copyBytes(bytes: Buffer): Buffer {
   return Buffer.from(new Uint8Array(bytes).buffer)
 }

@@ -9,11 +9,16 @@ import type { StorefrontSources } from './sources.ts'
 /** The memory for cached pages in all encodings. That is about 300 product pages. */
 const maxCacheBytes = 12 * 1024 * 1024
 
+/** What an entry takes besides its text: its objects, its ETag, and the bookkeeping of three buffers. */
+const entryOverheadBytes = 2048
+
 /** How long a page may show an outdated stock count. A flash sale renders each page at most this often. */
 const maxStockAgeMs = 1000
 
 /** Higher qualities take many times as long and save only a few percent. */
 const brotliQuality = 4
+
+const redirectBodies = { identity: Buffer.alloc(0), br: Buffer.alloc(0), gzip: Buffer.alloc(0) }
 
 export interface RenderedPage {
   readonly status: number
@@ -40,8 +45,7 @@ export class PageCache {
   readonly #renders = new Map<string, { stamp: Stamp; page: Promise<CachedPage> }>()
   readonly #pages = new LRUCache<string, { stamp: Stamp; page: CachedPage }>({
     maxSize: maxCacheBytes,
-    sizeCalculation: ({ page: { bodies, policy } }, key) =>
-      2 * (key.length + policy.length) + bodies.identity.length + bodies.gzip.length + bodies.br.length,
+    sizeCalculation: ({ page }, key) => measureEntry(key, page),
   })
 
   constructor(sources: StorefrontSources, now: () => number = () => performance.now()) {
@@ -84,16 +88,24 @@ export class PageCache {
   }
 }
 
+function measureEntry(key: string, { bodies, policy, location = '' }: CachedPage): number {
+  const textBytes = 2 * (key.length + policy.length + location.length)
+  return entryOverheadBytes + textBytes + bodies.identity.length + bodies.gzip.length + bodies.br.length
+}
+
 function isCurrent(rendered: Stamp, current: Stamp): boolean {
   if (rendered.settings !== current.settings || rendered.content !== current.content) return false
   return rendered.stockVersion === current.stockVersion || current.time - rendered.time < maxStockAgeMs
 }
 
 function compressPage({ text, ...page }: RenderedPage): CachedPage {
+  // Even for no text, a compressor takes native memory that only a later garbage collection frees.
+  if (page.location !== undefined) return { ...page, etag: '', bodies: redirectBodies }
+
   const identity = Buffer.from(text)
   const br = brotliCompressSync(identity, { params: { [constants.BROTLI_PARAM_QUALITY]: brotliQuality } })
 
-  const bodies = { identity, br: copyBytes(br), gzip: copyBytes(gzipSync(identity)) }
+  const bodies = { identity: copyBytes(identity), br: copyBytes(br), gzip: copyBytes(gzipSync(identity)) }
 
   return { ...page, etag: `"${hash('sha256', identity, 'base64url')}"`, bodies }
 }
