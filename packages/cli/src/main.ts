@@ -74,6 +74,11 @@ async function main([name, ...args]: readonly string[]): Promise<number> {
     console.log(readVersion())
     return exitCodes.ok
   }
+  if (name === '--parse-seed-file' && process.connected) {
+    const { serveSeedFile } = await import('./startup/seed-file.ts')
+    serveSeedFile()
+    return exitCodes.ok
+  }
   if (name === 'deploy') return (await import('./commands/deploy.ts')).runDeploy(args)
 
   const loadCommand = Object.hasOwn(commands, name) ? commands[name] : undefined

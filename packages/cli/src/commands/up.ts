@@ -10,19 +10,14 @@ import {
 import { getCurrencyDecimals, shopSettings } from '@bazaar/contract'
 import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
 import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
-import {
-  columnOption,
-  loadColumnMappings,
-  parseColumnOptions,
-  readProductFile,
-  saveColumnMappings,
-} from '../products/product-file.ts'
+import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMappings } from '../products/product-file.ts'
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
 import { startDetached } from '../startup/detach.ts'
 import { checkEnvironmentVariables } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
 import { reportStartupProgress } from '../startup/progress.ts'
+import { readSeedFile } from '../startup/seed-file.ts'
 import {
   type ArgumentValues,
   booleanOption,
@@ -145,9 +140,9 @@ async function loadSeedProducts(
   if (source === 'none') return { products: [], notes: [] }
 
   // A new shop is seeded with SKUs only. Listings need a running shop, and downloads need the seller's consent.
-  const { products, listings, notes } = await readProductFile(source, options)
+  const { products, hasListings, notes } = await readSeedFile(source, options)
   const skippedNote = `skipped options, descriptions, categories, and images; add them with: bazaar products import ${source}`
-  return { products, notes: listings.length === 0 ? notes : [...notes, skippedNote] }
+  return { products, notes: hasListings ? [...notes, skippedNote] : notes }
 }
 
 /** Starts the shop and supervises it until a termination signal arrives. */

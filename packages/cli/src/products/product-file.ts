@@ -55,15 +55,29 @@ export async function saveColumnMappings(dataDirectory: string, overrides: Colum
 
 /** Reads a product file. If it's invalid, throws a `ClusterError` (`PRODUCTS_UNREADABLE`) that lists the problems. */
 export async function readProductFile(path: string, options: ReadProductsOptions = {}): Promise<ProductFile> {
+  return parseProductFile(await readProductBytes(path), path, options)
+}
+
+export function readProductBytes(path: string): Promise<Buffer> {
+  return readFileWithLimit(path).catch(error => throwUnreadable(path, error))
+}
+
+export async function parseProductFile(
+  bytes: Uint8Array,
+  path: string,
+  options: ReadProductsOptions,
+): Promise<ProductFile> {
   try {
-    const bytes = await readFileWithLimit(path)
     return readProducts(await openProductFile(bytes, path, options.decimals), options)
   } catch (error) {
-    const { message } = error as Error
-    // Errors about individual rows each go on their own line.
-    const separator = /^\w+ \d+: |\n/.test(message) ? '\n  ' : ' '
-    throw new ClusterError('PRODUCTS_UNREADABLE', `cannot read products from ${path}:${separator}${message}`)
+    return throwUnreadable(path, error as Error)
   }
+}
+
+function throwUnreadable(path: string, { message }: Error): never {
+  // Errors about individual rows each go on their own line.
+  const separator = /^\w+ \d+: |\n/.test(message) ? '\n  ' : ' '
+  throw new ClusterError('PRODUCTS_UNREADABLE', `cannot read products from ${path}:${separator}${message}`)
 }
 
 async function readFileWithLimit(path: string): Promise<Buffer> {
