@@ -40,6 +40,8 @@ export class ListingDirectory {
   readonly #records = new Map<string, StoredListing | ListingRedirect>()
   readonly #getImplicitId = createImplicitIdCache()
   #built: { index: ListingIndex; catalogRevision: number; groupsByTitle: boolean } | null = null
+  /** The listings whose records have changed since the index was built. */
+  readonly #changedIds = new Set<string>()
 
   constructor(deps: ListingDirectoryDeps) {
     const { records } = deps
@@ -55,17 +57,21 @@ export class ListingDirectory {
     const { products, revision: catalogRevision } = this.#deps.mirror
     const { groupsByTitle } = this
 
-    if (this.#built?.catalogRevision !== catalogRevision || this.#built.groupsByTitle !== groupsByTitle) {
-      const index = new ListingIndex({
-        records: this.#records,
-        products,
-        groupsByTitle,
-        getImplicitId: this.#getImplicitId,
-      })
-      this.#built = { index, catalogRevision, groupsByTitle }
-    }
+    const isReusable = this.#built?.catalogRevision === catalogRevision && this.#built.groupsByTitle === groupsByTitle
+    if (!isReusable) this.#built = null
+    if (this.#built !== null && this.#changedIds.size === 0) return this.#built.index
 
-    return this.#built.index
+    const records = this.#records
+    const changed = Array.from(this.#changedIds, id => records.get(id))
+    const updated = groupsByTitle ? null : this.#built?.index.withSaved(changed)
+
+    // The old index is let go first, because a large shop has little memory for two.
+    this.#built = null
+    const index = updated ?? new ListingIndex({ records, products, groupsByTitle, getImplicitId: this.#getImplicitId })
+
+    this.#built = { index, catalogRevision, groupsByTitle }
+    this.#changedIds.clear()
+    return index
   }
 
   /** Whether this is an older store whose groups aren't saved yet, as during a rolling upgrade. */
@@ -157,8 +163,7 @@ export class ListingDirectory {
 
       if (record?.value === undefined) this.#records.delete(id)
       else this.#records.set(id, decodeListing(id, record.version, record.value))
+      this.#changedIds.add(id)
     }
-
-    this.#built = null
   }
 }

@@ -13,14 +13,14 @@ export interface ListingIndexInput {
 
 /** All listings at one moment: the saved ones, and one for each active SKU that none of them has. */
 export class ListingIndex {
-  readonly #products: ListingIndexInput['products']
+  #products: ListingIndexInput['products']
   readonly #getImplicitId: ListingIndexInput['getImplicitId']
-  readonly #byId = new Map<string, StoredListing>()
-  readonly #bySku = new Map<string, StoredListing>()
+  #byId = new Map<string, StoredListing>()
+  #bySku = new Map<string, StoredListing>()
   /** The ids of deleted and merged listings, and the SKUs that each may lead to. */
-  readonly #redirects = new Map<string, readonly string[]>()
+  #redirects = new Map<string, readonly string[]>()
   /** The ids that SKUs have, or once had, as listings of their own. */
-  readonly #implicitIds = new Map<string, string>()
+  #implicitIds = new Map<string, string>()
   #sortedById: StoredListing[] | null = null
   readonly saved: StoredListing[] = []
   /** An older store's groups that have yet to be saved. */
@@ -48,6 +48,38 @@ export class ListingIndex {
       if (this.#bySku.has(name)) continue
       this.#add(createUnsavedListing(this.#reserveImplicitId(name), title, [{ name, values: [] }]))
     }
+  }
+
+  /**
+   * Returns the index after these records were saved, or null if it must be built anew. An import saves hundreds of
+   * batches, and building takes most of a second in a large shop.
+   */
+  withSaved(records: readonly (StoredListing | ListingRedirect | undefined)[]): ListingIndex | null {
+    const listings = records.filter(record => record !== undefined && 'id' in record)
+    if (listings.length < records.length || !listings.every(listing => this.#keepsOtherIds(listing))) return null
+
+    const next = new ListingIndex({
+      records: new Map(),
+      products: new Map(),
+      groupsByTitle: false,
+      getImplicitId: this.#getImplicitId,
+    })
+    next.#products = this.#products
+    next.#redirects = this.#redirects
+    next.#implicitIds = this.#implicitIds
+    next.#byId = new Map(this.#byId)
+    next.#bySku = new Map(this.#bySku)
+
+    const saved = new Map(this.saved.map(listing => [listing.id, listing]))
+    for (const record of listings) {
+      const listing = followSkuTitle(record, this.#products)
+      for (const { name } of listing.variants) next.#byId.delete(this.#bySku.get(name)?.id ?? '')
+      next.#add(listing)
+      saved.set(listing.id, listing)
+    }
+    for (const listing of saved.values()) next.saved.push(listing)
+
+    return next
   }
 
   /** Returns the listing that has exactly this id. */
@@ -78,6 +110,20 @@ export class ListingIndex {
   get sortedById(): readonly StoredListing[] {
     this.#sortedById ??= [...this.#byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
     return this.#sortedById
+  }
+
+  /** Whether a listing keeps all of its SKUs, gains only ones that were on their own, and takes no id that is in use. */
+  #keepsOtherIds({ id, variants }: StoredListing): boolean {
+    if (this.findFormerSku(id) !== undefined) return false
+
+    const keptCount = variants.filter(({ name }) => this.#bySku.get(name)?.id === id).length
+    if (keptCount !== (this.#byId.get(id)?.variants.length ?? 0)) return false
+
+    return variants.every(({ name }) => {
+      const current = this.#bySku.get(name)
+      const hasFirstChoice = this.#implicitIds.get(this.#getImplicitId(name, 0)) === name
+      return hasFirstChoice && (current?.id === id || current?.version === 0)
+    })
   }
 
   #add(listing: StoredListing): void {
