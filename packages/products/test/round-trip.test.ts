@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { formatVariantTitle, mapListingFields } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import * as fc from 'fast-check'
 import t from 'tap'
@@ -161,10 +161,11 @@ t.test('the spreadsheet export rebuilds the whole shop', async t => {
   await t.resolves(fc.assert(property, { numRuns: 150 }))
 })
 
-t.test("Shopify's and WooCommerce's exports carry all that those platforms have a column for", async t => {
+t.test("Shopify's and WooCommerce's exports carry all that fits their columns and custom fields", async t => {
   const summarize = ({ products, listings }: Awaited<ReturnType<typeof move>> | Shop, target: ExportTarget) => ({
     products: products.map(({ name, price, quantity }) => [name, price, quantity]),
-    listings: listings.map(({ id, title, isDraft, delivery, position, options, variants, images }) => ({
+    listings: listings.map(({ id, title, isDraft, delivery, position, options, variants, images, ...fields }) => ({
+      ...mapListingFields(name => fields[name] || null),
       title,
       isDraft,
       images,

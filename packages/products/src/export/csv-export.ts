@@ -2,9 +2,14 @@ import type { DecimalSeparator } from '../amount.ts'
 import { formatCsv } from '../csv.ts'
 import type { ShopProduct } from '../import-plan.ts'
 import { type ExportedListings, groupForExport } from './export-rows.ts'
-import { buildShopifyTable, shopifyListingHeaders, shopifyProductHeaders } from './shopify.ts'
+import { buildShopifyTable, shopifyCustomFields, shopifyListingHeaders, shopifyProductHeaders } from './shopify.ts'
 import { buildSpreadsheet } from './spreadsheet.ts'
-import { buildWooCommerceTable, wooCommerceListingHeaders, wooCommerceProductHeaders } from './woocommerce.ts'
+import {
+  buildWooCommerceTable,
+  wooCommerceCustomFields,
+  wooCommerceListingHeaders,
+  wooCommerceProductHeaders,
+} from './woocommerce.ts'
 
 export const exportTargets = ['spreadsheet', 'shopify', 'woocommerce'] as const
 export type ExportTarget = (typeof exportTargets)[number]
@@ -25,7 +30,12 @@ export function exportProductsCsv(
 
 /** Whether a file has exactly the columns that `exportProductsCsv` writes for Shopify or WooCommerce. */
 export function hasThirdPartyColumns(columns: readonly { heading: string }[]): boolean {
-  const headerLine = columns.map(({ heading }) => heading).join()
+  const customHeaders = [...shopifyCustomFields.allHeaders, ...wooCommerceCustomFields.allHeaders]
+  const headerLine = columns
+    .map(({ heading }) => heading)
+    .filter(heading => !customHeaders.includes(heading))
+    .join()
+
   return [
     shopifyProductHeaders,
     [...shopifyProductHeaders, ...shopifyListingHeaders],

@@ -3,6 +3,7 @@ import { formatAmount } from '@bazaar/contract/money'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import { escapeShortcodes } from '../descriptions/shortcodes.ts'
 import { ListingIdAllocator } from '../listings/ids.ts'
+import { CustomFields } from './custom-fields.ts'
 import {
   type ExportGroup,
   type ExportRow,
@@ -39,6 +40,11 @@ export const shopifyListingHeaders = [
   'Variant image URL',
 ]
 
+export const shopifyCustomFields = new CustomFields(
+  column => `${column} (product.metafields.bazaar.${column.replaceAll(' ', '_')})`,
+  escapeForPlatform,
+)
+
 export function buildShopifyTable(groups: readonly ExportGroup[]): (string | number)[][] {
   const listingIds = groups.flatMap(({ listing }) => listing?.id ?? [])
   const handles = new ListingIdAllocator(listingIds)
@@ -48,7 +54,8 @@ export function buildShopifyTable(groups: readonly ExportGroup[]): (string | num
     return buildRows(group, group.listing?.id ?? handles.take(toListingId(skus.join())))
   })
 
-  return toTable([...shopifyProductHeaders, ...(listingIds.length > 0 ? shopifyListingHeaders : [])], rows)
+  const listingHeaders = listingIds.length > 0 ? shopifyListingHeaders : []
+  return toTable([...shopifyProductHeaders, ...listingHeaders, ...shopifyCustomFields.getUsedHeaders(groups)], rows)
 }
 
 /** Shopify takes one variant and one image from each row, and the rest from a product's first row. */
@@ -87,5 +94,6 @@ function getListingCells({ listing, title }: ExportGroup): ExportRow<string> {
     ...numberCells('Option# name', listing?.options.map(({ name }) => escapeForPlatform(name)) ?? []),
     Description: escapeShortcodes(markdownToHtml(listing?.description ?? '')),
     Type: escapeForPlatform(listing?.category ?? ''),
+    ...shopifyCustomFields.getCells(listing),
   }
 }

@@ -6,6 +6,7 @@ import { escapeShortcodes } from '../descriptions/shortcodes.ts'
 import type { ShopProduct } from '../import-plan.ts'
 import { ListingIdAllocator } from '../listings/ids.ts'
 import type { ShopListing } from '../listings/types.ts'
+import { CustomFields } from './custom-fields.ts'
 import {
   type ExportGroup,
   type ExportRow,
@@ -32,6 +33,8 @@ const escapeFormula = (text: string) => (/^[=+\-@\t\r]/.test(text) ? `'${text}` 
 const toCell = (text: string) => escapeFormula(escapeForPlatform(text))
 const toListCell = (items: readonly string[]) => toCell(joinWooCommerceList(items))
 
+export const wooCommerceCustomFields = new CustomFields(column => `Meta: bazaar_${column.replaceAll(' ', '_')}`, toCell)
+
 export function buildWooCommerceTable(groups: readonly ExportGroup[]): (string | number)[][] {
   // A parent row needs a SKU of its own, and WooCommerce compares SKUs without regard to case.
   const skus = groups.flatMap(({ variants }) => variants.map(({ product }) => getExportSku(product).toLowerCase()))
@@ -48,8 +51,9 @@ export function buildWooCommerceTable(groups: readonly ExportGroup[]): (string |
     }))
   })
 
-  const hasListings = groups.some(({ listing }) => listing !== undefined)
-  return toTable([...wooCommerceProductHeaders, ...(hasListings ? wooCommerceListingHeaders : [])], rows)
+  const listingHeaders = groups.some(({ listing }) => listing !== undefined) ? wooCommerceListingHeaders : []
+  const customHeaders = wooCommerceCustomFields.getUsedHeaders(groups)
+  return toTable([...wooCommerceProductHeaders, ...listingHeaders, ...customHeaders], rows)
 }
 
 function buildVariableRows(group: ExportGroup, listing: ShopListing, parentSku: string): ExportRow<string>[] {
@@ -95,6 +99,7 @@ function getListingCells({ listing, title, imageUrls }: ExportGroup): ExportRow<
     Categories: toListCell(listing?.category ? [listing.category] : []),
     Images: imageUrls.map(addImageExtension).join(', '),
     Position: listing?.position ?? 0,
+    ...wooCommerceCustomFields.getCells(listing),
   }
 }
 

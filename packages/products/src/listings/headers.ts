@@ -33,7 +33,10 @@ export const listingHeaderAliases = {
   draft: ['draft entwurf brouillon borrador bozza concept rascunho'],
   delivery: ['delivery lieferung livraison entrega consegna levering'],
   requiresShipping: ['variantrequiresshipping requiresshipping'],
-  ...mapListingFields((_name, { column, otherColumns }) => [`${column.replaceAll(' ', '')} ${otherColumns}`]),
+  ...mapListingFields((_name, { column, otherColumns }) => {
+    const header = column.replaceAll(' ', '')
+    return [`${header} metabazaar${header} ${otherColumns}`]
+  }),
   optionName: [
     'option#name attribute#name attribut#name nombredelatributo# nomdelattribut# attributo#nome attribuut#naam nomedoatributo# atributo#nome',
   ],

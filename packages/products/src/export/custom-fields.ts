@@ -1,0 +1,36 @@
+import { listingFieldNames, listingFieldRules } from '@bazaar/contract/listing-rules'
+import { formatAmount } from '@bazaar/contract/money'
+import type { ShopListing } from '../listings/types.ts'
+import type { ExportGroup, ExportRow } from './export-rows.ts'
+
+/** The columns for the fields of a listing that another platform doesn't have, written as its custom fields. */
+export class CustomFields {
+  readonly #getHeader: (column: string) => string
+  readonly #toCell: (text: string) => string
+
+  constructor(getHeader: (column: string) => string, toCell: (text: string) => string) {
+    this.#getHeader = getHeader
+    this.#toCell = toCell
+  }
+
+  get allHeaders(): string[] {
+    return listingFieldNames.map(name => this.#getHeader(listingFieldRules[name].column))
+  }
+
+  /** A field that no listing uses gets no column, so that the platform sees as few unknown ones as possible. */
+  getUsedHeaders(groups: readonly ExportGroup[]): string[] {
+    return listingFieldNames
+      .filter(name => groups.some(({ listing }) => listing?.[name]))
+      .map(name => this.#getHeader(listingFieldRules[name].column))
+  }
+
+  getCells(listing: ShopListing | undefined): ExportRow<string> {
+    const cells = listingFieldNames.map(name => {
+      const value = listing?.[name] || ''
+      const cell = typeof value === 'string' ? this.#toCell(value) : formatAmount(value)
+      return [this.#getHeader(listingFieldRules[name].column), cell]
+    })
+
+    return Object.fromEntries(cells)
+  }
+}
