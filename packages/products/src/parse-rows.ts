@@ -223,6 +223,11 @@ class RowParser {
     // An empty quantity is an error, except in another platform's export, where it means that stock isn't tracked.
     const isExport = [columns.available, columns.group, columns.variant, columns.type].some(list => list.length > 0)
     const isTrackedByShopify = available === 'shopify' && !isUnlimited
+    if (isTrackedByShopify && columns.quantity.length === 0) {
+      return new CellError(
+        phrase('the file has no stock, as when a Shopify store has several locations; add a column named quantity'),
+      )
+    }
     if (!isExport || isTrackedByShopify) {
       return new CellError(phrase('the {field} is missing', { field: fieldLabels.quantity }))
     }

@@ -166,7 +166,14 @@ t.test('an ambiguous export is rejected with the row and the value', async t => 
       `${woo}simple,A,One,1,2,4,24.12.2026,5\n`,
       /^row 2: the sale date "24.12.2026" has the wrong format; write it like 2026-12-21$/,
     ],
-    ['Handle,Title,Variant Inventory Tracker,Variant Price\ntee,Tee,shopify,5\n', /^row 2: the quantity is missing$/],
+    [
+      'Handle,Title,Variant Inventory Tracker,Variant Price\ntee,Tee,shopify,5\n',
+      /^row 2: the file has no stock, .* add a column named quantity$/,
+    ],
+    [
+      'Handle,Title,Variant Inventory Tracker,Variant Price,quantity\ntee,Tee,shopify,5,\n',
+      /^row 2: the quantity is missing$/,
+    ],
     [
       'Title,Price,Currency code,Quantity\nA,1,EUR,1\nB,2,USD,1\n',
       /^row 3: the price "2" isn't in €; all prices must use the same currency/,
