@@ -38,13 +38,13 @@ network round trip 0.090 ms (p50 of 3 connections); 40,000 warm-up iterations no
 
 Average time of a lookup and, with probability p, an order (ms)
 
-  p  cache      n  average  ± 95%    p50   p99   max  original (overseas)
-─────────────────────────────────────────────────────────────────────────
-  0  on     1,000    0.310  0.010  0.310  1.24  6.20                45.98
-  0  off    1,000    0.620  0.010  0.620  2.48  12.4                45.98
-0.8  on     1,000     1.62  0.010   1.62  6.48  32.4               111.17
-0.8  off    1,000     1.97  0.010   1.97  7.86  39.3               111.17
-original: the 2023 report, measured over the internet from a laptop to us-east-1, so not comparable
+  p  cache      n  average  ± 95%    p50   p99   max  original
+──────────────────────────────────────────────────────────────
+  0  on     1,000    0.310  0.010  0.310  1.24  6.20     45.98
+  0  off    1,000    0.620  0.010  0.620  2.48  12.4     45.98
+0.8  on     1,000     1.62  0.010   1.62  6.48  32.4    111.17
+0.8  off    1,000     1.97  0.010   1.97  7.86  39.3    111.17
+original: the 2023 report, measured against a server on AWS under unknown conditions, so not comparable
 ± 95%: applies to this run only; another run may differ by more
 
 Lookups only (ms)
@@ -165,7 +165,7 @@ In a separate trace with \`--cache 1\`, the hits and misses matched those of a l
 
 ## The original course report
 
-The main workload comes from the course project that Bazaar is based on. That project's report measured it from a laptop overseas, against a server on AWS. Its figures include the trip across the internet, so they are **not comparable** with the others on this page.
+The main workload comes from the course project that Bazaar is based on. That project's report measured it against a server on AWS under unknown conditions, so its figures are **not comparable** with the others on this page.
 
 | Original report | p = 0 | p = 0.2 | p = 0.4 | p = 0.6 | p = 0.8 |
 | --- | ---: | ---: | ---: | ---: | ---: |

@@ -95,9 +95,9 @@ function renderOriginalReport(): string[] {
   const figures = Object.entries(originalReportMs)
 
   return [
-    "The main workload comes from the course project that Bazaar is based on. That project's report measured it from " +
-      'a laptop overseas, against a server on AWS. Its figures include the trip across the internet, so they are ' +
-      '**not comparable** with the others on this page.',
+    "The main workload comes from the course project that Bazaar is based on. That project's report measured it " +
+      'against a server on AWS under unknown conditions, so its figures are **not comparable** with the others on ' +
+      'this page.',
     formatMarkdownTable(
       [alignLeft('Original report'), ...figures.map(([p]) => `p = ${p}`)],
       [['Average iteration (ms)', ...figures.map(([, milliseconds]) => milliseconds.toFixed(2))]],
@@ -154,9 +154,8 @@ function renderGrowth({ growth, large }: EvaluationResult): string[] {
       'keeps an index of the orders in memory, so restart time and memory grow with the number of orders. The other ' +
       'two replicas keep accepting orders in the meantime, but they share the CPUs and the disk with the one that is ' +
       'restarting or catching up.',
-    ...(large === null
-      ? []
-      : [[formatShopSizeNote(large), ...formatCpuContentionWarning(large.disturbance)].join(' ')]),
+    // A result that other programs have disturbed isn't published.
+    ...(large === null || formatCpuContentionWarning(large.disturbance).length > 0 ? [] : [formatShopSizeNote(large)]),
   ]
 }
 

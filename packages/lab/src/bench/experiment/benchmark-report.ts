@@ -62,8 +62,8 @@ function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
 
   return (
     `Average time of a lookup and, with probability p, an order (ms)\n\n` +
-    `${formatLatencyTable(['p', alignLeft('cache')], rows, ['original (overseas)'])}\n` +
-    'original: the 2023 report, measured over the internet from a laptop to us-east-1, so not comparable\n' +
+    `${formatLatencyTable(['p', alignLeft('cache')], rows, ['original'])}\n` +
+    'original: the 2023 report, measured against a server on AWS under unknown conditions, so not comparable\n' +
     '± 95%: applies to this run only; another run may differ by more'
   )
 }
