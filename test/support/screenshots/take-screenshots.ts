@@ -16,7 +16,7 @@ import { withPracticeClass } from './practice-class.ts'
 import { createSampleStore } from './sample-store.ts'
 import '../build.ts'
 
-const pageOptions = { viewport: { width: 1440, height: 840 }, locale: 'en-US', reducedMotion: 'reduce' } as const
+const pageOptions = { viewport: { width: 1440, height: 880 }, locale: 'en-US', reducedMotion: 'reduce' } as const
 
 const browser = await startChromium()
 if (browser === null) throw new Error('the screenshots need chromium on the PATH')
