@@ -301,7 +301,7 @@ export class Checkout {
     shipping: Shipping | null,
   ): Promise<CheckoutSession> {
     const { account, orders, health, positions } = this.#deps
-    const idempotencyKey = hash('sha256', `${account.mark} ${order.number} ${order.key}`)
+    const idempotencyKey = hash('sha256', `${account.mark} ${order.key}`)
 
     try {
       // This process is about to restart then, and the stock that it has just reserved may have been sold before.
