@@ -14,6 +14,7 @@ import { createTranslator, languages } from './translate.js'
 
 const sourceDirectory = join(import.meta.dirname, '../packages/web/src')
 const etagLength = 22
+const draftBrotliOptions = { params: { [constants.BROTLI_PARAM_QUALITY]: constants.BROTLI_MIN_QUALITY } }
 
 /** RapiDoc, which the frontend serves at `/docs`. */
 export const apiViewerPath = createRequire(join(import.meta.dirname, '../apps/frontend/')).resolve('rapidoc')
@@ -187,7 +188,7 @@ function createOutput(directory, isDraft) {
       write(`${file}.gz`, gzipSync(text, { level: 9 }))
 
       // At its highest quality, Brotli takes two thirds of the time that the pages need, so it runs beside the builds.
-      if (isDraft) write(`${file}.br`, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } }))
+      if (isDraft) write(`${file}.br`, brotliCompressSync(text, draftBrotliOptions))
       else compressions.push(promisify(brotliCompress)(text).then(compressed => write(`${file}.br`, compressed)))
     },
   }

@@ -1,5 +1,5 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
-import { nameLengthMax, namePattern, quantityMax, wholePriceMax } from './limits.ts'
+import { maxWholePrice, nameLengthMax, namePattern, quantityMax } from './limits.ts'
 import { PaymentDetails } from './order-payment.ts'
 import { maxCarrierLength, maxTrackingNumberLength, trackingNumberPattern } from './shipping.ts'
 
@@ -33,8 +33,8 @@ export const Name = Type.String({
 
 export const Quantity = Type.Integer({ minimum: 1, maximum: quantityMax })
 
-/** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getPriceMax`. */
-export const Price = Type.Number({ minimum: 0, maximum: wholePriceMax })
+/** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getMaxPrice`. */
+export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice })
 
 /** The total of an order's refunds. Its limit is the order's total, which can exceed any price. */
 export const RefundTotal = Type.Number({ minimum: 0 })
@@ -94,7 +94,7 @@ export const Extra = strictObject({
     pattern: `^[^\\p{Cc}\\p{Cs}]{1,${extraTitleLengthMax}}$`,
     description: `1–${extraTitleLengthMax} characters without control characters`,
   }),
-  price: Type.Number({ minimum: -wholePriceMax, maximum: wholePriceMax }),
+  price: Type.Number({ minimum: -maxWholePrice, maximum: maxWholePrice }),
 })
 
 export type Extra = Static<typeof Extra>

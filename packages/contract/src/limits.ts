@@ -6,10 +6,10 @@ export const priceMax = 1_000_000
 export const nameLengthMax = 255
 
 /** Replaces `priceMax` in currencies without decimals, such as the dong. */
-export const wholePriceMax = 99_999_999
+export const maxWholePrice = 99_999_999
 
 /** The highest price in a currency with this many decimals. */
-export const getPriceMax = (decimals: number): number => (decimals === 0 ? wholePriceMax : priceMax)
+export const getMaxPrice = (decimals: number): number => (decimals === 0 ? maxWholePrice : priceMax)
 
 /** Names have no control characters and no lone surrogates, which UTF-8 can't encode. */
 export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${nameLengthMax}}$`

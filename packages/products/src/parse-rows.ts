@@ -51,7 +51,7 @@ export function parseProductRows(
 
   const parser = new RowParser(table, { today, decimals, decimalSeparator: inferDecimalSeparator(rows, currency) })
   const rawProducts = flagTotalsRow(
-    nameNamesakes(
+    qualifyDuplicateNames(
       rows.map(row => parser.parse(row)),
       rows,
     ),
@@ -261,7 +261,7 @@ class RowParser {
  * Products without a SKU are named after their titles. If several have one title, the first that isn't a draft keeps
  * that name, and the others add their handle or WooCommerce's ID.
  */
-function nameNamesakes(products: readonly RawProduct[], rows: readonly SelectedRow[]): RawProduct[] {
+function qualifyDuplicateNames(products: readonly RawProduct[], rows: readonly SelectedRow[]): RawProduct[] {
   const named = [...products]
   const firstHandles = new Map<string, string>()
   const draftsLast = [...rows.entries()].sort(([, a], [, b]) => Number(a.isDraft) - Number(b.isDraft))

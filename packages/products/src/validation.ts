@@ -1,4 +1,4 @@
-import { getPriceMax, nameLengthMax, namePattern, quantityMax } from '@bazaar/contract/limits'
+import { getMaxPrice, nameLengthMax, namePattern, quantityMax } from '@bazaar/contract/limits'
 import { normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/product-name'
 import { fieldLabels, phrase } from './phrase.ts'
 
@@ -125,7 +125,7 @@ const decimalsLabels = [
 function checkPrice(price: unknown, decimals: number): string | null {
   if (price === undefined) return phrase('the {field} is missing', { field: fieldLabels.price })
 
-  const max = getPriceMax(decimals)
+  const max = getMaxPrice(decimals)
 
   // The `toFixed` comparison rejects a price with more decimals than the currency has.
   const isValid = typeof price === 'number' && price >= 0 && price <= max && Number(price.toFixed(decimals)) === price

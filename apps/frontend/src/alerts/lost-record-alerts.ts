@@ -1,8 +1,8 @@
-import { type Alert, getBodyLoss, ordersPerBuyerPage, recordPaths } from '@bazaar/contract'
+import { type Alert, dayMs, getBodyLoss, ordersPerBuyerPage, recordPaths } from '@bazaar/contract'
 import type { RecordCache } from '../records/record-cache.ts'
 
 /** How long an alert lasts if the shop goes on by itself, and so can't tell when the seller has dealt with the loss. */
-export const lossNoticeMs = 7 * 24 * 60 * 60 * 1000
+export const lossNoticeMs = 7 * dayMs
 
 /** How many of the affected listings an alert names. */
 const maxNamedListings = 10

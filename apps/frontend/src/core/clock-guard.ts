@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type Alert, dayMs, hourMs } from '@bazaar/contract'
 
-/** How much running time has to pass before a clock that jumped is believed. */
+/** How much running time has to pass before a clock that jumped is trusted. */
 const waitAfterJumpMs = dayMs
 
 /** A smaller step forward is an ordinary correction. */
@@ -16,7 +16,7 @@ const saveIntervalMs = 60_000
 interface ClockState {
   /** The last time that the clock showed. */
   seenAt: number
-  /** The running time that is left until the clock is believed. */
+  /** The running time that is left until the clock is trusted. */
   waitMs: number
   /** The time that the clock showed before the jump that caused the wait. */
   jumpedFrom: number | null

@@ -1,4 +1,4 @@
-import { BazaarError, getPriceMax, isDateOrTimestamp } from '@bazaar/contract'
+import { BazaarError, getMaxPrice, isDateOrTimestamp } from '@bazaar/contract'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/launch-time'
 
 /** How much of an invalid value an error message quotes. */
@@ -18,7 +18,7 @@ export function parseOrderNumberParam(text: string): number {
 
 /** Checks a price, or a discount if it's negative, against the limits of a currency with this many decimals. */
 export function validatePrice(price: number, decimals: number, field = 'price'): void {
-  const max = getPriceMax(decimals)
+  const max = getMaxPrice(decimals)
   if (Math.abs(price) > max) {
     throw new BazaarError('INVALID', `${field} must be ${price < 0 ? -max : 0}..${max}, got ${price}`)
   }

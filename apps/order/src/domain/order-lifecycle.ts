@@ -380,7 +380,7 @@ export function noopTransition({ state, until, lines }: LoggedOrder): OrderTrans
   return { state, until, held: 0, expired: 0, returned: 0, lines: lines.map(line => ({ ...line, stock: 0 })) }
 }
 
-function sumQuantities(lines: readonly OrderLine[]): number {
+export function sumQuantities(lines: readonly OrderLine[]): number {
   return lines.reduce((sum, { quantity }) => sum + quantity, 0)
 }
 

@@ -18,7 +18,13 @@ import {
 } from '@bazaar/contract'
 import type { Batch } from './batch.ts'
 import { upgradingError } from './errors.ts'
-import { applyDataChange, noopTransition, type OrderTransition, validateOrderTotal } from './order-lifecycle.ts'
+import {
+  applyDataChange,
+  noopTransition,
+  type OrderTransition,
+  sumQuantities,
+  validateOrderTotal,
+} from './order-lifecycle.ts'
 import { diffPaymentData, toPaymentData } from './payment-data.ts'
 
 /** A new version of an order, and the `change` that its log entry reports. */
@@ -145,14 +151,13 @@ export function createRebuiltOrder(batch: Batch, command: Command & { type: 'reb
   validateOrderTotal(lines, extras)
 
   const state = hold === undefined ? 'placed' : 'held'
-  const quantities = lines.map(({ quantity }) => quantity)
   return {
     type: 'order',
     number: batch.nextOrderNumber,
     state,
     until: hold === undefined ? 0 : batch.now + hold * 1000,
     at: batch.now,
-    held: hold === undefined ? 0 : quantities.reduce((sum, quantity) => sum + quantity, 0),
+    held: hold === undefined ? 0 : sumQuantities(lines),
     expired: 0,
     returned: 0,
     key,
@@ -163,7 +168,7 @@ export function createRebuiltOrder(batch: Batch, command: Command & { type: 'reb
     data: toPaymentData({ key, state, lines, extras, payment }),
     extras: extras.length > 0 ? extras : undefined,
     packed: false,
-    toPack: hold === undefined ? quantities : undefined,
+    toPack: hold === undefined ? lines.map(({ quantity }) => quantity) : undefined,
     payment,
   }
 }

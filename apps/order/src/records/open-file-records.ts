@@ -34,7 +34,7 @@ export async function openFileRecords(options: ReplicatedLogOptions, replica: Re
   return { bodies, writer, start: () => bodies.start(), stop: () => bodies.stop() }
 }
 
-/** Loads the HTTP client on first use. It's a third of a replica's start, which takes CPU time from the others. */
+/** Loads the HTTP client on first use. Loading it at startup would take CPU time from the other replicas. */
 function createPeer(socket: string): BodyPeer {
   let client: Promise<BodyPeer> | undefined
   const connect = (): Promise<BodyPeer> => {

@@ -1,6 +1,6 @@
 import type { ListingDelivery } from '@bazaar/contract'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/launch-time'
-import { getPriceMax } from '@bazaar/contract/limits'
+import { getMaxPrice } from '@bazaar/contract/limits'
 import {
   type ListingTextName,
   mapListingTexts,
@@ -197,7 +197,7 @@ export class DetailsReader {
     // `parseAmount` finds 1.250 ambiguous. In a currency with three decimals, it's a fraction.
     const amount = parseAmount(this.#decimals === 3 ? text.replace(/^\d+[.,]\d{3}$/, '$&0') : text, null)
     const value = text === '' ? 0 : (amount?.value ?? Number.NaN)
-    const isInRange = value >= 0 && value <= getPriceMax(this.#decimals)
+    const isInRange = value >= 0 && value <= getMaxPrice(this.#decimals)
     if (isInRange && Number(value.toFixed(this.#decimals)) === value) return value
 
     this.#remarks.add(phrase("extra shipping ignored because it isn't a valid price"), row, text)

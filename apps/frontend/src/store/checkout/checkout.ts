@@ -304,7 +304,7 @@ export class Checkout {
     const idempotencyKey = hash('sha256', `${account.mark} ${order.key}`)
 
     try {
-      // This process is about to restart then, and the stock that it has just reserved may have been sold before.
+      // If the database has just lost data, the items that were reserved a moment ago may already be sold.
       if (await positions.hasNewDataLoss()) throw createPaymentDownError()
 
       const sessionRequest = toSessionRequest(order, request, shipping, this.#deps)

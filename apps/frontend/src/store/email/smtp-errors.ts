@@ -56,7 +56,8 @@ export function quoteSmtpError(error: unknown): string {
   const { message } = error as SmtpError
   if (!/Connection timeout|connect ETIMEDOUT/.test(message)) return message
 
-  return `${message}. Some hosting providers block ports 25, 465 or 587. Try another port, or ask yours to open it.`
+  const fix = 'Try another port, or ask your provider to open it.'
+  return `${message}. Some hosting providers block ports 25, 465 or 587. ${fix}`
 }
 
 function findReason({ code, command, responseCode, response = '' }: SmtpError): EmailFailureReason {

@@ -26,7 +26,7 @@ export interface OrderRebuilderDeps extends PaymentBasics<'account' | 'orders' |
   readonly settler: Settler
 }
 
-/** Creates orders again that buyers paid for, or began a bank debit for, in a time that the shop has lost. */
+/** Recreates lost orders from Stripe: those that were paid, and those with a pending bank debit. */
 export class OrderRebuilder {
   readonly #deps: OrderRebuilderDeps
   readonly #lostPayments: SharedValue<LostPayment[]>

@@ -112,7 +112,7 @@ const describers: Record<AlertKind, Describe> = {
     icon: 'backup',
     title: t('Another copy of this shop made backups'),
     text: t(
-      'If that copy still runs, stop one of the two. Then move or delete these files from {location}, and start a backup: {names}',
+      'If that copy is still running, stop one of the two. Then move or delete these files from {location}, and start a backup: {names}',
       { location: subject, names: detail },
     ),
     action: toSettings(t('Fix backups'), 'backups'),

@@ -1,4 +1,4 @@
-import { getPriceMax, nameLengthMax, quantityMax } from '@bazaar/contract/limits'
+import { getMaxPrice, nameLengthMax, quantityMax } from '@bazaar/contract/limits'
 import { mapListingTexts, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { t } from '../../../shared/i18n.ts'
@@ -81,7 +81,7 @@ function checkPrice(text: string): Problem {
   const price = parsePriceInput(text.trim())
   if (isParseError(price)) return price
 
-  const max = getPriceMax(getShopDecimals())
+  const max = getMaxPrice(getShopDecimals())
   return price > max ? t('The highest possible price is {max}.', { max: formatCurrency(max) }) : undefined
 }
 

@@ -23,7 +23,7 @@ export function explainMailError(report: string, host: string): MailProblem {
     return {
       field: 'port',
       message: t(
-        'The connection to {host} timed out. Some hosting providers block ports 25, 465 or 587. Try another port, or ask yours to open it.',
+        'The connection to {host} timed out. Some hosting providers block ports 25, 465 or 587. Try another port, or ask your provider to open it.',
         { host },
       ),
     }

@@ -1,7 +1,7 @@
 import { pipeline, Readable, type Transform } from 'node:stream'
 import { constants, crc32, createDeflateRaw, createInflateRaw, deflateRawSync, inflateRawSync } from 'node:zlib'
 
-/** A body up to this size is also kept uncompressed. A longer one is unpacked for each client that needs that. */
+/** A body up to this size is also kept uncompressed. A longer one is decompressed for each client that needs that. */
 const maxPlainBytes = 4 * 1024 * 1024
 
 /** How much is written to a connection at a time. TLS copies each write, so this is what a slow reader costs. */
@@ -14,7 +14,7 @@ const gzipHeader = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
 const openEnded = { finishFlush: constants.Z_SYNC_FLUSH, chunkSize: chunkBytes }
 
 /** A long response body that is compressed once, and that each response completes with a short ending of its own. */
-export class PackedBody {
+export class CompressedBody {
   readonly #checksum: number
   readonly #plainLength: number
   readonly deflated: Buffer
@@ -29,7 +29,7 @@ export class PackedBody {
   }
 
   /** Compresses one part at a time. Returns null as soon as the result exceeds `maxBytes`. */
-  static async pack(parts: Iterable<Buffer>, maxBytes: number): Promise<PackedBody | null> {
+  static async compress(parts: Iterable<Buffer>, maxBytes: number): Promise<CompressedBody | null> {
     let checksum = 0
     let plainLength = 0
     function* measure(): Generator<Buffer> {
@@ -41,14 +41,14 @@ export class PackedBody {
     }
 
     const chunks: Buffer[] = []
-    let packedLength = 0
+    let compressedLength = 0
     for await (const chunk of transform(measure(), createDeflateRaw(openEnded))) {
-      packedLength += chunk.length
-      if (packedLength > maxBytes) return null
+      compressedLength += chunk.length
+      if (compressedLength > maxBytes) return null
       chunks.push(chunk)
     }
 
-    return new PackedBody(Buffer.concat(chunks), checksum, plainLength)
+    return new CompressedBody(Buffer.concat(chunks), checksum, plainLength)
   }
 
   async *readPlain(ending: Buffer): AsyncGenerator<Buffer> {
