@@ -297,23 +297,36 @@ scenario("a replacement node can start with an empty data directory, but not wit
   t.pass(`b has caught up; longest pause ${customers.getLongestGapMs([a, c], since)} ms`)
 })
 
+const maxUpgradeAttempts = isSoak ? 1 : 5
+
+/** How a node describes a lost link, in its output and in the error of a command. */
+const lostLinkPattern = /has stopped answering|is not responding|takes more than \d+ ms to respond/
+
 /**
  * Runs `upgrade` on a node. A busy machine can stall a node for long enough that its links drop, which aborts the
  * upgrade. Only in that case is the command run again, as its error message advises.
  */
 async function upgradeNode(node: ClusterNode): Promise<{ status: number; text: string }> {
-  const outputOffset = node.output.length
-  const result = await node.run('upgrade')
-  const hasLostLink = node.output.slice(outputOffset).includes('has stopped responding')
-  if (result.status === 0 || !hasLostLink || isSoak) return result
+  for (let attempt = 1; ; attempt += 1) {
+    const outputOffset = node.output.length
+    const result = await node.run('upgrade')
+    const hasLostLink = lostLinkPattern.test(node.output.slice(outputOffset) + result.text)
+    if (result.status === 0 || !hasLostLink || attempt === maxUpgradeAttempts) return result
 
-  await waitUntilHealthy()
-  return upgradeNode(node)
+    await waitUntilHealthy()
+  }
+}
+
+/** Returns the IDs of all processes. Each node reports its own, which doesn't depend on its links. */
+async function fetchPids(): Promise<(number | null)[]> {
+  const statuses = await Promise.all(clusterNodes.map(fetchStatus))
+  return statuses.flatMap(({ machine, processes }) =>
+    processes.filter(process => process.machine === machine).map(({ pid }) => pid),
+  )
 }
 
 scenario('simultaneous upgrades restart one node at a time', async t => {
-  const getPids = ({ processes }: SupervisorStatus) => processes.map(({ pid }) => pid)
-  const oldPids = getPids(await fetchStatus(c))
+  const oldPids = await fetchPids()
   const since = performance.now()
 
   let isDone = false
@@ -335,7 +348,7 @@ scenario('simultaneous upgrades restart one node at a time', async t => {
   ])
   t.equal(maxNodesRestarting, 1)
 
-  const wasRestarted = getPids(await fetchStatus(c)).map((pid, index) => pid !== oldPids[index])
+  const wasRestarted = (await fetchPids()).map((pid, index) => pid !== oldPids[index])
   t.strictSame(wasRestarted, [...Array(6).fill(true), ...Array(3).fill(false)], 'only a and b were restarted')
   t.pass(`longest pause on c: ${customers.getLongestGapMs([c], since)} ms`)
 })
