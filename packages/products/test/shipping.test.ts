@@ -84,4 +84,7 @@ t.test('a row that could send a buyer the wrong number is left out, with its cau
 
   await t.rejects(parse('Name,Tracking Number\nZoë,1'), /no order numbers/)
   await t.rejects(parse('Order Number,Name\n1,Zoë'), /no tracking numbers/)
+  await t.rejects(parse('Sipariş,Not,Takip\n1,"Cam\n",X1'), /no tracking numbers/, 'correct quotes are not blamed')
+  await t.rejects(parse('Order Number,Tracking Number\n1,"X1'), /row 2: unbalanced quotation marks/)
+  await t.rejects(parse('"Order Number,Tracking Number\n1,X1'), /row 1: unbalanced quotation marks/)
 })

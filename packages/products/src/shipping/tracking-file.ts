@@ -78,23 +78,30 @@ export async function parseTrackingFile(bytes: Uint8Array): Promise<TrackingFile
 }
 
 function findTrackingTable(sheets: readonly Sheet[]): TrackingTable {
-  let firstError: unknown = null
+  let syntaxError: unknown = null
   let hasTrackingColumn = false
+  let hasColumns = false
 
   for (const sheet of sheets) {
+    // With the wrong separator, correct quotes look unbalanced. With the right one, reading the rows throws again.
+    const topRows: string[][] = []
     try {
-      for (const [headerIndex, cells] of readTopRows(sheet).entries()) {
-        const columns = mapTrackingColumns(cells)
-        if (columns.number >= 0 && columns.order >= 0) return { sheet, headerIndex, columnCount: cells.length, columns }
-        hasTrackingColumn ||= columns.number >= 0
-      }
+      readTopRows(sheet, topRows)
     } catch (error) {
-      firstError ??= error
+      syntaxError ??= error
+    }
+
+    for (const [headerIndex, cells] of topRows.entries()) {
+      const columns = mapTrackingColumns(cells)
+      if (columns.number >= 0 && columns.order >= 0) return { sheet, headerIndex, columnCount: cells.length, columns }
+      hasTrackingColumn ||= columns.number >= 0
+      hasColumns ||= cells.length > 1
     }
   }
 
   if (hasTrackingColumn) throw new Error(phrase('The file has no order numbers. Name their column "Order Number".'))
-  throw firstError ?? new Error(phrase('The file has no tracking numbers. Name their column "Tracking Number".'))
+  if (syntaxError !== null && !hasColumns) throw syntaxError
+  throw new Error(phrase('The file has no tracking numbers. Name their column "Tracking Number".'))
 }
 
 /** Skips empty rows, and the headings that recur where several exports were pasted together. */
