@@ -18,6 +18,9 @@ import { formatTruncatedList, quoteValue } from './validation.ts'
 /** How many rows are searched for the header row. A table may have a title and a date above it. */
 const maxHeaderSearchRows = 100
 
+/** A value of WooCommerce's "Type" column, such as `simple` or `variation, virtual`. */
+const wooCommerceTypePattern = /^(?:simple|variable|variation|grouped|external)(?:,|$)/
+
 export interface ProductTable extends HeaderMapping {
   /** The table's data rows, which are parsed lazily. */
   rows: Iterable<ProductRow>
@@ -64,8 +67,12 @@ export function findProductTable(
       for (const [index, cells] of topRows.entries()) {
         const mapping = mapHeaders(cells, overrides, savedMappings)
         const { columns } = mapping
+        const dataRows = topRows.slice(index + 1)
+        const statusColumn = findTranslatedStatusColumn(columns, dataRows)
+        if (statusColumn !== null && !overrides.has(cells[statusColumn] ?? '')) columns.published.push(statusColumn)
+
         const hasNameColumn = columns.title.length + columns.sku.length > 0
-        const fileColumns = describeColumns(cells, columns, topRows.slice(index + 1))
+        const fileColumns = describeColumns(cells, columns, dataRows)
         if (hasNameColumn && columns.price.length > 0) {
           assertOverridesExist(fileColumns, overrides)
           return { ...mapping, headers: cells, fileColumns, rows: iterateRows(sheet, { index, cells, columns }) }
@@ -90,6 +97,22 @@ export function findProductTable(
   throw firstError ?? (closest.score > 0 ? null : syntaxError) ?? closest.error
 }
 
+/**
+ * Keeps the drafts of a WooCommerce export in an unknown language off sale. Only the headers are translated, so the
+ * file is recognized by its product types, and the status is the column after the name.
+ */
+function findTranslatedStatusColumn(columns: ColumnIndexes, dataRows: readonly string[][]): number | null {
+  const [titleColumn] = columns.title
+  if (titleColumn === undefined || columns.published.length > 0) return null
+
+  const statusColumn = titleColumn + 1
+  const rows = dataRows.filter(cells => cells[titleColumn])
+  const hasTypes = rows.some(cells => cells.slice(0, titleColumn).some(cell => wooCommerceTypePattern.test(cell)))
+  const hasStatuses = rows.every(cells => /^'?-?[0-2]$/.test(cells[statusColumn] ?? ''))
+  const isUnmapped = !Object.values(columns).flat().includes(statusColumn)
+  return hasTypes && hasStatuses && isUnmapped ? statusColumn : null
+}
+
 function createMissingColumnError(
   field: 'price' | 'title',
   rowNumber: number,
@@ -106,14 +129,12 @@ function createMissingColumnError(
   return new ProductFileError(message, { columns })
 }
 
-/** The rows in which a header row is looked for. If one can't be read, `rows` has those above it. */
-export function readTopRows(sheet: Sheet, rows: string[][] = []): string[][] {
+/** Adds the rows in which a header row is looked for to `rows`. If one can't be read, `rows` has those above it. */
+export function readTopRows(sheet: Sheet, rows: string[][]): void {
   for (const row of sheet.rows()) {
     rows.push(row)
     if (rows.length === maxHeaderSearchRows) break
   }
-
-  return rows
 }
 
 /** Throws if the owner has assigned a role to a header that the file doesn't have. */

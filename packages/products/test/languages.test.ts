@@ -151,3 +151,20 @@ t.test('a column mapping is reused for later files', async t => {
     'that a sale was on says nothing about today',
   )
 })
+
+t.test("a WooCommerce export in an unknown language doesn't put drafts on sale", async t => {
+  const overrides = new Map([['Имя', 'title'] as const, ['Базовая цена', 'price'] as const])
+  const readWith = async (rows: string) => {
+    const file = await openProductFile(Buffer.from(`ID,Тип,Имя,Опубликован,Базовая цена\n${rows}`), 'export.csv')
+    return readProducts(file, { overrides })
+  }
+
+  const { products, notes } = await readWith(`1,simple,Чай,1,5\n2,simple,Кофе,'-1,6\n3,"simple, virtual",Урок,0,7\n`)
+  t.strictSame(products, [{ name: 'Чай', price: 5 }])
+  t.match(JSON.stringify(notes), /aren't for sale.*Кофе.*Урок/)
+
+  t.equal((await readWith('1,чай,Чай,1,5\n2,кофе,Кофе,0,6\n')).products.length, 2, 'other files have no status')
+
+  overrides.set('Опубликован', 'not used')
+  t.equal((await readWith('1,simple,Чай,0,5\n')).products.length, 1, "the owner's choice wins")
+})
