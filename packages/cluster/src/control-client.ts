@@ -91,8 +91,11 @@ export function createRemoteActionRunner(dataDir: string, socketName: string): A
   }
 }
 
-/** Runs `work` under a shop-wide lock, so that only one command at a time restarts processes. Node 1 owns the lock. */
-export async function withRestartLock(dataDir: string, work: () => Promise<void>): Promise<void> {
+/**
+ * Runs `work` under a shop-wide lock, so that only one command at a time restarts processes. Node 1 owns the lock and
+ * passes it on if its link to this node drops, which aborts the signal that `work` gets.
+ */
+export async function withRestartLock(dataDir: string, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const signal = AbortSignal.timeout(restartLockTimeoutMs)
   const request = get({
     socketPath: socketPath(dataDir, nodeControlSocketName(1)),
@@ -102,14 +105,16 @@ export async function withRestartLock(dataDir: string, work: () => Promise<void>
   })
   request.on('error', () => {})
 
-  await once(request, 'response').catch(({ message }) => {
+  const [response] = await once(request, 'response').catch(({ message }) => {
     throw new ClusterError(
       'WRONG_STATE',
       `another upgrade or restart is still running, or the first node is unreachable: ${message}`,
     )
   })
 
-  await work().finally(() => request.destroy())
+  const lock = new AbortController()
+  response.on('close', () => lock.abort(new ClusterError('WRONG_STATE', 'lost the connection to the first node')))
+  await work(lock.signal).finally(() => request.destroy())
 }
 
 async function callSupervisor(

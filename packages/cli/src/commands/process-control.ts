@@ -123,9 +123,13 @@ export async function performRollingRestart(cluster: ClusterControl, nodeName?: 
 
   if (status.machines === undefined) return restartInOrder(cluster, nodeName)
 
-  await withRestartLock(status.data, async () => {
+  await withRestartLock(status.data, async signal => {
     await waitForReplicasToCatchUp(cluster)
-    await restartInOrder(cluster, nodeName)
+
+    // A command that lost the lock finishes its current restart. A process that never starts must not block an upgrade.
+    const isIdle = async () => (await cluster.status()).processes.every(({ state }) => state !== 'starting')
+    await pollUntil(isIdle, catchUpTimeoutMs)
+    await restartInOrder(cluster, nodeName, signal)
   })
 }
 
@@ -142,7 +146,7 @@ function assertSafeToRestart({ data: dataDirectory, machines, processes }: Super
 }
 
 /** Restarts the followers, then the leader, then everything else. That way, there's only one election. */
-async function restartInOrder(cluster: ClusterControl, nodeName: string | undefined): Promise<void> {
+async function restartInOrder(cluster: ClusterControl, nodeName?: string, signal?: AbortSignal): Promise<void> {
   const { processes, leader } = await cluster.status()
   const selected = processes.filter(process => nodeName === undefined || process.machine === nodeName)
   const replicas = selected.filter(isReplica)
@@ -152,10 +156,10 @@ async function restartInOrder(cluster: ClusterControl, nodeName: string | undefi
     ...replicas.filter(({ name }) => name === leader),
     ...selected.filter(process => !isReplica(process)),
   ]
-  for (const { name } of restartOrder) await restartProcess(cluster, name)
+  for (const { name } of restartOrder) await restartProcess(cluster, name, signal)
 }
 
-async function restartProcess(cluster: ClusterControl, name: string): Promise<void> {
+async function restartProcess(cluster: ClusterControl, name: string, signal?: AbortSignal): Promise<void> {
   // A frontend that reports a problem, such as a bad TLS certificate, might not start again.
   const { processes } = await cluster.status()
   const status = processes.find(process => process.name === name)
@@ -163,6 +167,7 @@ async function restartProcess(cluster: ClusterControl, name: string): Promise<vo
     throw stateError(`${name} was not restarted: ${status.trouble}`)
   }
 
+  signal?.throwIfAborted()
   const restartedName = await cluster.restart(name)
   await waitForReplicasToCatchUp(cluster)
   console.log(`${restartedName} restarted`)

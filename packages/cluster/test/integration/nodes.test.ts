@@ -10,6 +10,9 @@ import { parseNodeAddress, pollUntil } from '@bazaar/contract'
 import { readOrderAccessRequest, socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { waitFor } from '../../../../test/support/wait.ts'
+import { withRestartLock } from '../../src/control-client.ts'
+import { startControlServer } from '../../src/control-server.ts'
+import { nodeControlSocketName } from '../../src/data-directory.ts'
 import { assertDataDirectoryMatchesNode, createHandshake } from '../../src/handshake.ts'
 import { NodeLinks } from '../../src/machine-link.ts'
 import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes.ts'
@@ -296,4 +299,15 @@ t.test("a client without the cluster key gets no data and can't lock out a node"
   await once(latest, 'close')
   await t.resolves(waitFor('idle clients to be disconnected', () => closed.length === idle.length))
   t.notMatch(b.notices.slice(noticeCount).join(), /\ba /, 'but an idle link stays')
+})
+
+t.test('a command learns that it has lost the restart lock', async t => {
+  const dataDir = mkdtempSync(join(root, 'lock-'))
+  const server = await startControlServer(dataDir, nodeControlSocketName(1))
+
+  await withRestartLock(dataDir, async signal => {
+    t.notOk(signal.aborted)
+    await Promise.all([once(signal, 'abort'), server.close()])
+    t.throws(() => signal.throwIfAborted(), /lost the connection to the first node/)
+  })
 })
