@@ -33,6 +33,9 @@ const run = (program: string, ...args: string[]): string => execFileSync(program
 /** Runs a program without blocking the load generator, whose pauses are being measured. */
 const runAsync = promisify(execFile)
 
+// A real node has its own disk. Here, other tests that install Debian could stall every node's writes at once.
+if (!isSoak) run('mount', '-t', 'tmpfs', 'none', workDirectory)
+
 writeFileSync(keyFile, `${randomBytes(32).toString('hex')}\n`)
 run('ip', 'link', 'set', 'lo', 'up')
 mkdirSync('/run/netns', { recursive: true })

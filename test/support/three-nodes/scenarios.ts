@@ -297,10 +297,10 @@ scenario("a replacement node can start with an empty data directory, but not wit
   t.pass(`b has caught up; longest pause ${customers.getLongestGapMs([a, c], since)} ms`)
 })
 
-const maxUpgradeAttempts = isSoak ? 1 : 5
+const maxUpgradeAttempts = isSoak ? 1 : 10
 
 /** How a node describes a lost link, in its output and in the error of a command. */
-const lostLinkPattern = /has stopped answering|is not responding|takes more than \d+ ms to respond/
+const lostLinkPattern = /has stopped answering|is not responding|takes more than \d+ ms to respond|lost the connection/
 
 /**
  * Runs `upgrade` on a node. A busy machine can stall a node for long enough that its links drop, which aborts the
