@@ -40,6 +40,8 @@ async function measureRequestsPerSecond(url: string): Promise<number> {
   return Math.round((requestCount * 1000) / elapsedMs)
 }
 
+t.setTimeout(300_000)
+
 t.test('listings', { timeout: 300_000 }, async t => {
   const shop = new TestStore(t, await startStripe(t))
   await shop.start()

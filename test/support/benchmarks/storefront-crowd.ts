@@ -106,7 +106,8 @@ async function measureRounds(sockets: readonly Socket[], url: URL): Promise<Reco
 
 /** Returns the responses per second while every buyer requests `path` again and again. */
 async function measureRate(sockets: readonly Socket[], { host }: URL, path: string): Promise<number> {
-  const headers = `host: ${host}\r\naccept: text/html,*/*\r\naccept-encoding: gzip, br\r\naccept-language: en`
+  const accept = path === paths.page ? 'text/html,*/*' : 'application/json'
+  const headers = `host: ${host}\r\naccept: ${accept}\r\naccept-encoding: gzip, br\r\naccept-language: en`
   const request = Buffer.from(`GET ${path} HTTP/1.1\r\n${headers}\r\n\r\n`)
   const startedAtMs = performance.now()
 
