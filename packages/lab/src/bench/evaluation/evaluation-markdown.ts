@@ -53,7 +53,7 @@ function renderIntroduction({ benchmark, command, date }: EvaluationResult): str
       'how quickly it recovers from a crash. For the storefront and checkout, see the ' +
       '[online store measurements](measurements.md).',
     `The results were measured on ${date} on one machine: ${formatSystemInfo(benchmark.machine)}. This command runs ` +
-      'all the benchmarks and writes this page. With the default options, it takes about 15 minutes and needs about ' +
+      'all the benchmarks and writes this page. With the default options, it takes about 20 minutes and needs about ' +
       '4 GB of free disk space. The comparisons also need PostgreSQL to be installed.',
     `\`\`\`sh\n${command}\n\`\`\``,
   ]

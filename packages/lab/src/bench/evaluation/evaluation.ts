@@ -14,7 +14,7 @@ import { type EvaluationResult, runAllBenchmarks } from './evaluation-benchmarks
 import { renderEvaluationMarkdown } from './evaluation-markdown.ts'
 
 /**
- * Runs all benchmarks and writes the Markdown report, which takes 15 minutes and 4.2 GB of disk space. Returns true if
+ * Runs all benchmarks and writes the Markdown report, which takes 20 minutes and 4.2 GB of disk space. Returns true if
  * all checks pass.
  */
 export async function runEvaluation(file: string, options: BenchOptions): Promise<boolean> {
