@@ -85,7 +85,7 @@ exports[`packages/lab/test/bench.test.ts > TAP > the evaluation matches its snap
 
 This page shows how fast Bazaar handles lookups and orders, how that compares with a service on PostgreSQL, and how quickly it recovers from a crash. For the storefront and checkout, see the [online store measurements](measurements.md).
 
-The results were measured on 2026-11-23 on one machine: 2 × Test CPU, 4 GiB, Linux, Node.js 24. This command runs all the benchmarks and writes this page. With the default options, it takes about 15 minutes and needs about 4 GB of free disk space. The comparisons also need PostgreSQL to be installed.
+The results were measured on 2026-11-23 on one machine: 2 × Test CPU, 4 GiB, Linux, Node.js 24. This command runs all the benchmarks and writes this page. With the default options, it takes about 20 minutes and needs about 4 GB of free disk space. The comparisons also need PostgreSQL to be installed.
 
 \`\`\`sh
 ./bin/bazaar bench --evaluation docs/internals/evaluation.md
