@@ -164,6 +164,9 @@ function buildTitle(row: ProductRow, { head }: RowGroup, isAmbiguous: boolean): 
   const title = row.get('title') || (inheritsTitle ? head.get('title') : '')
   if (isAmbiguous && title !== '') return formatVariantTitle(title, getRowValues(row))
 
+  // Options alone, such as `S`, would be a worse title than the SKU or the one that the product already has.
+  if (title === '' && row.get('sku') !== '') return ''
+
   // A product without a SKU is named after this title, so another format would duplicate it in the next import.
   const attributes = isVariationRow(row) ? row.getAll('attribute') : []
   const values = [...row.getAll('variant'), ...attributes].filter(
