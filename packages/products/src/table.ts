@@ -55,13 +55,8 @@ export function findProductTable(
   let closest = { score: 0, error: new ProductFileError(noTableMessage, {}) }
 
   for (const sheet of sheets) {
-    // With the wrong separator, correct quotes look unbalanced. With the right one, reading the rows throws again.
-    const topRows: string[][] = []
-    try {
-      readTopRows(sheet, topRows)
-    } catch (error) {
-      syntaxError ??= error
-    }
+    const { topRows, readError } = readTopRows(sheet)
+    syntaxError ??= readError
 
     try {
       for (const [index, cells] of topRows.entries()) {
@@ -129,12 +124,22 @@ function createMissingColumnError(
   return new ProductFileError(message, { columns })
 }
 
-/** Adds the rows in which a header row is looked for to `rows`. If one can't be read, `rows` has those above it. */
-export function readTopRows(sheet: Sheet, rows: string[][]): void {
-  for (const row of sheet.rows()) {
-    rows.push(row)
-    if (rows.length === maxHeaderSearchRows) break
+/**
+ * Returns the rows in which to look for a header row, up to the first one that can't be read. That error isn't thrown,
+ * because correct quotes look unbalanced with the wrong separator. With the right one, reading the data throws it.
+ */
+export function readTopRows(sheet: Sheet): { topRows: string[][]; readError: unknown } {
+  const topRows: string[][] = []
+  try {
+    for (const row of sheet.rows()) {
+      topRows.push(row)
+      if (topRows.length === maxHeaderSearchRows) break
+    }
+  } catch (readError) {
+    return { topRows, readError }
   }
+
+  return { topRows, readError: null }
 }
 
 /** Throws if the owner has assigned a role to a header that the file doesn't have. */

@@ -269,7 +269,7 @@ t.test('an import applies changes, updates stock only if counted, and creates no
 
 t.test('a variant without a title is not named after its option', async t => {
   const text = 'Handle,Variant SKU,Option1 Value,Variant Price\nshirt,TS-S,S,19\nshirt,TS-M,M,21\n'
-  const { products } = readProducts(await openProductFile(Buffer.from(text), 'prices.csv'))
+  const { products } = await read(text)
   t.strictSame(products, [
     { name: 'TS-S', price: 19 },
     { name: 'TS-M', price: 21 },

@@ -83,13 +83,8 @@ function findTrackingTable(sheets: readonly Sheet[]): TrackingTable {
   let hasColumns = false
 
   for (const sheet of sheets) {
-    // With the wrong separator, correct quotes look unbalanced. With the right one, reading the rows throws again.
-    const topRows: string[][] = []
-    try {
-      readTopRows(sheet, topRows)
-    } catch (error) {
-      syntaxError ??= error
-    }
+    const { topRows, readError } = readTopRows(sheet)
+    syntaxError ??= readError
 
     for (const [headerIndex, cells] of topRows.entries()) {
       const columns = mapTrackingColumns(cells)
