@@ -4,7 +4,7 @@ import { totalmem } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@bazaar/contract'
 import { keepFormatFile, socketPath } from '@bazaar/data-directory'
-import { getRssMiB, runMain, startService } from '@bazaar/service'
+import { createLogger, getRssMiB, runMain, startService } from '@bazaar/service'
 import { buildOrderApp } from './app.ts'
 import { readOrderConfig } from './config.ts'
 import type { LogOpener, ReplicatedLogOptions } from './log/replicated-log.ts'
@@ -22,19 +22,19 @@ const smallServerMemoryBytes = 1.5 * 2 ** 30
 /** How often the replica checks whether the system clock has jumped. */
 const clockCheckIntervalMs = 1000
 
-/** The numeric log levels that pino uses. */
-const logLevels = { warn: 40, fatal: 60 }
-
 await runMain(async () => {
   const config = readOrderConfig()
   const { name, dataDirectory, supervised } = config
-  const warn = (message: string): void => writeLog(name, logLevels.warn, message)
+  const logger = createLogger(name)
+  const info = (message: string): void => logger.info(message)
+  const warn = (message: string): void => logger.warn(message)
 
   const storageOptions: ReplicatedLogOptions = {
     ...config,
+    info,
     warn,
     onFatalError: error => {
-      writeLog(name, logLevels.fatal, `cannot continue: ${error.stack}`)
+      logger.fatal(`cannot continue: ${error.stack}`)
       process.exit(1)
     },
   }
@@ -50,6 +50,7 @@ await runMain(async () => {
     canUpgradeFormat: () => !existsSync(join(dataDirectory, keepFormatFile)),
     seed: randomInt(2 ** 32),
     getRssMiB,
+    info,
   })
 
   const { log, ledger } = replica
@@ -99,8 +100,4 @@ function watchClock(replica: Replica, warn: (message: string) => void): void {
     if (warning !== undefined && warning !== previousWarning) warn(warning)
     previousWarning = warning
   }, clockCheckIntervalMs).unref()
-}
-
-function writeLog(name: string, level: number, message: string): void {
-  console.log(JSON.stringify({ level, time: new Date().toISOString(), name, msg: message }))
 }

@@ -9,6 +9,7 @@ export class MemoryLog implements ReplicatedLog {
   isWritable = true
   maxSupportedFormat = newestFormat
   appliedIndex = 0
+  readonly knownCommitIndex = 0
   /** Commits and barriers wait while this is true. */
   isPaused = false
   readonly #lines: string[] = []

@@ -196,6 +196,9 @@ export class ManagedProcess {
 
   #handleExit(code: number | null, signal: NodeJS.Signals | null): void {
     this.#child = null
+    const wasAskedToStop = this.#stopping || this.#restarting
+    if (!wasAskedToStop) this.#deps.log.writeExit(this.name, describeExit(code, signal))
+
     if (this.shouldStayDown) return
     if (this.#restarting) {
       this.#restarting = false

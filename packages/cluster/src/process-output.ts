@@ -12,6 +12,7 @@ const crashNoisePattern = /^(?:Node\.js v\d|[{}\]]|at )/
 
 /** The lowest log level that reports a problem. In pino, 40 is a warning. */
 const warnLevel = 40
+const errorLevel = 50
 const jsonLinePrefix = '{"level":'
 
 /** How many characters of an unfinished log line are kept until the rest arrives. */
@@ -36,6 +37,16 @@ export class ProcessOutput {
 
   write(chunk: Buffer): void {
     this.#updateLastError(chunk)
+    this.#append(chunk)
+  }
+
+  /** Logs how the process died, which it can't do itself. The line has the same format as the process's own. */
+  writeExit(name: string, exitReason: string): void {
+    const line = JSON.stringify({ level: errorLevel, time: new Date().toISOString(), name, msg: exitReason })
+    this.#append(Buffer.from(`${line}\n`))
+  }
+
+  #append(chunk: Buffer): void {
     this.#onOutput(chunk)
     if (this.#descriptor === null) return
 
@@ -84,8 +95,9 @@ export class ProcessOutput {
 function extractError(line: string): string {
   if (!line.startsWith(jsonLinePrefix)) return line
   try {
-    const { level, msg, err } = JSON.parse(line)
-    if (level < warnLevel) return ''
+    const { level, msg, err, requestId } = JSON.parse(line)
+    const isRejectedRequest = requestId !== undefined && err === undefined
+    if (level < warnLevel || isRejectedRequest) return ''
     return err === undefined ? (String(msg).split('\n', 1)[0] as string) : `${err.type}: ${err.message}`
   } catch {
     return ''

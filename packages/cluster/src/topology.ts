@@ -72,6 +72,7 @@ export function buildTopology(settings: ClusterSettings, dataDir: string, nodeNu
       BAZAAR_NAME: name,
       BAZAAR_DATA: dataDir,
       BAZAAR_REPLICAS: String(settings.replicas),
+      BAZAAR_LOG_LEVEL: settings.logLevel,
       NODE_OPTIONS: getNodeOptions(service),
       // All threads share one malloc arena. With one arena per thread, a replica would use 10 MB more.
       MALLOC_ARENA_MAX: '1',

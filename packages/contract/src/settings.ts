@@ -180,6 +180,11 @@ export const shopSettings = {
     help: 'write process logs only to files, or also to standard output (default: files)',
     defaultValue: 'files',
   }),
+  logLevel: choiceSetting({
+    choices: ['error', 'warn', 'info', 'debug'],
+    help: 'how much to log; warn adds each 503 response, info adds elections, and debug adds every request (default: info)',
+    defaultValue: 'info',
+  }),
 }
 
 export function toFlagName(name: string): string {

@@ -84,3 +84,6 @@ export interface FrontendStatus {
   isPaused?: true | undefined
   rssMiB: number
 }
+
+/** The request ID with which a supervisor polls `GET /ready`. A 503 is normal during startup, so it isn't logged. */
+export const readinessProbeId = 'readiness-probe'

@@ -1,6 +1,6 @@
 import { maxHeaderSize } from 'node:http'
 import type { Socket } from 'node:net'
-import { BazaarError, bodyBytesMax, type ErrorReason, retryAfterSeconds } from '@bazaar/contract'
+import { BazaarError, bodyBytesMax, type ErrorReason, readinessProbeId, retryAfterSeconds } from '@bazaar/contract'
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { PendingRequestTracker } from './client-limits.ts'
 import { closeAfterResponse, endWithError, getRequestId, requestIdHeader } from './http-server.ts'
@@ -24,10 +24,11 @@ export function handleRequestError(
 ): void {
   const apiError = toBazaarError(error, request)
   const requestId = getRequestId(request.headers)
-  if (apiError.reason === 'INTERNAL') {
-    // A search may be a buyer's name, and an erasure doesn't reach the logs.
-    const url = request.url.replaceAll(/([?&]search=)[^&]*/g, '$1…')
-    request.log.error({ err: error, requestId, method: request.method, url })
+  const { code: status, reason, message } = apiError
+  if (reason === 'INTERNAL') {
+    request.log.error({ err: error, requestId, ...describeRequest(request), status })
+  } else if (status >= 500 && requestId !== readinessProbeId) {
+    request.log.warn({ requestId, ...describeRequest(request), status, reason }, message)
   }
 
   const isRetryable = apiError.code === 503 || apiError.code === 429
@@ -36,6 +37,20 @@ export function handleRequestError(
   setConnectionHeader(apiError, request, reply)
 
   reply.code(apiError.code).send(apiError.toBody())
+}
+
+/** Logs a response at the debug level, unless `handleRequestError` has logged it already. */
+export function logResponse(reply: FastifyReply): void {
+  const { request, statusCode: status } = reply
+  if (status >= 500) return
+
+  const requestId = reply.getHeader(requestIdHeader) ?? getRequestId(request.headers)
+  request.log.debug({ requestId, ...describeRequest(request), status }, 'responded')
+}
+
+/** Leaves out a search, because it may be a buyer's name, and an erasure doesn't reach the logs. */
+function describeRequest({ method, url }: FastifyRequest): { method: string; url: string } {
+  return { method, url: url.replaceAll(/([?&]search=)[^&]*/g, '$1…') }
 }
 
 /** Closes the connection if an oversized body is still arriving, because the rest of it will never be read. */

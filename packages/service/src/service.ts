@@ -3,12 +3,12 @@ import { bodyBytesMax } from '@bazaar/contract'
 import type { KeyPair } from '@bazaar/data-directory'
 import type { TypeBoxTypeProvider } from '@fastify/type-provider-typebox'
 import fastify, { type FastifyBaseLogger, type FastifyInstance, LogController } from 'fastify'
-import { pino } from 'pino'
 import { PendingRequestTracker } from './client-limits.ts'
-import { handleClientError, handleRequestError, registerNotFoundHandler } from './error-handler.ts'
+import { handleClientError, handleRequestError, logResponse, registerNotFoundHandler } from './error-handler.ts'
 import { FairScheduler } from './fair-scheduler.ts'
 import { GracefulShutdown } from './graceful-shutdown.ts'
 import { createHttpServer, type HostFilter } from './http-server.ts'
+import { createLogger } from './logger.ts'
 import { createRequestValidator } from './validation.ts'
 
 /** How long a client may take to send a whole request, in ms. */
@@ -29,6 +29,8 @@ export type Service = FastifyInstance<Server, IncomingMessage, ServerResponse, F
 
 export interface ServiceOptions {
   name: string
+  /** Whether clients reach this server. Only their requests are logged at the debug level. */
+  isPublic?: boolean
   requestTimeoutMs?: number
   /** Whether the service can take more write requests, such as orders. While it cannot, writing clients are paused. */
   hasCapacity?: () => boolean
@@ -41,11 +43,12 @@ export interface ServiceOptions {
 
 /**
  * Creates a Fastify server whose error responses all use the codes in `packages/contract/src/errors.ts`. Use
- * `startService` to make it listen. It logs warnings and errors as JSON on standard output.
+ * `startService` to make it listen.
  */
 export function buildService(options: ServiceOptions): Service {
   const {
     name,
+    isPublic = false,
     requestTimeoutMs = defaultServerRequestTimeoutMs,
     hasCapacity = () => true,
     keyPair = null,
@@ -64,9 +67,9 @@ export function buildService(options: ServiceOptions): Service {
     keepAliveTimeout: keepAliveTimeoutMs,
   }
 
-  const log = pino({ level: 'warn', name, timestamp: pino.stdTimeFunctions.isoTime })
+  const log = createLogger(name)
   const service = fastify({
-    // Request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
+    // Fastify's request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
     logController: new LogController({ disableRequestLogging: true }),
     childLoggerFactory: () => log,
     bodyLimit: bodyBytesMax,
@@ -94,6 +97,8 @@ export function buildService(options: ServiceOptions): Service {
   }).withTypeProvider<TypeBoxTypeProvider>()
 
   service.log = log
+  if (isPublic && log.isLevelEnabled('debug'))
+    service.addHook('onResponse', async (_request, reply) => logResponse(reply))
   service.setValidatorCompiler(({ schema, httpPart = 'request' }) => createRequestValidator(schema, httpPart))
 
   // Without Fastify's parser for plain text, a text/plain body gets a 415.

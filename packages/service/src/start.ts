@@ -42,6 +42,7 @@ export async function startService({ listeners, isSupervised, onStop }: StartSer
     }
 
     // A signal and the end of standard input often arrive together, but the shutdown must run only once.
+    if (shutdown === undefined) log.info('stopping')
     shutdown ??= Promise.all(listeners.map(({ app }) => app.close())).then(() => onStop?.())
     await shutdown
   })
@@ -59,8 +60,11 @@ function stopWhenStdinCloses(stop: () => void): void {
 /** Where a service listens. `inherited` is the number of inherited sockets, starting at file descriptor 3. */
 export type ListenAddress = { socket: string } | { host: string; port: number } | { inherited: number }
 
+/** Fastify logs this text for each address that it listens on. */
+const listenTextResolver = (address: string): string => `started on ${address}`
+
 async function listen(app: Service, address: ListenAddress): Promise<void> {
-  if ('port' in address) await app.listen({ ...address, backlog })
+  if ('port' in address) await app.listen({ ...address, backlog, listenTextResolver })
   else if ('inherited' in address) await listenOnInherited(app, address.inherited)
   else await listenOnSocket(app, address.socket)
 }
@@ -69,7 +73,7 @@ async function listenOnSocket(app: Service, socket: string): Promise<void> {
   const isFree = await removeStaleSocket(socket)
   if (!isFree) throw new Error(`${socket}: another process is already listening on this socket`)
 
-  await app.listen({ path: socket })
+  await app.listen({ path: socket, listenTextResolver })
   // The umask has already made the socket owner-only (0o700). This drops the execute bit, which sockets don't use.
   await chmod(socket, 0o600)
 }
@@ -81,7 +85,7 @@ async function listenOnSocket(app: Service, socket: string): Promise<void> {
 async function listenOnInherited(app: Service, count: number): Promise<void> {
   const { server } = app
   // `host` is a dummy. With its default, `localhost`, Fastify would also bind localhost's other addresses, such as ::1.
-  await app.listen({ fd: firstInheritedFd, host: '127.0.0.1' } as object)
+  await app.listen({ fd: firstInheritedFd, host: '127.0.0.1', listenTextResolver } as object)
 
   const otherFds = Array.from({ length: count - 1 }, (_, index) => firstInheritedFd + 1 + index)
   const acceptors = await Promise.all(otherFds.map(fd => startAcceptor(server, fd)))

@@ -53,6 +53,7 @@ export interface ReplicatedLogOptions {
   /** The PostgreSQL URL, possibly with several hosts; '' if the log is stored in files. */
   readonly databaseUrl: string
   readonly isMultiNode?: boolean
+  readonly info?: (message: string) => void
   readonly warn: (message: string) => void
   /** Called after an error that leaves the stored data in an unknown state. Must exit the process. */
   readonly onFatalError: (error: Error) => void
@@ -78,6 +79,8 @@ export interface ReplicatedLog {
   readonly isWritable: boolean
   /** The index of the last entry that was passed to `onCommitted`. */
   readonly appliedIndex: number
+  /** The highest commit index that this replica has heard of. It's beyond `appliedIndex` while catching up. */
+  readonly knownCommitIndex: number
   readonly status: LogStatus
   /** This replica's recent responses to Raft vote requests. Absent if the log is in a database, where nobody votes. */
   readonly voteHistory?: { readonly votes: readonly VoteRecord[] }

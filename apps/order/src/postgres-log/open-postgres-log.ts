@@ -14,7 +14,7 @@ import { ensureCreatedAtIndex, ensureTables, SqlViewManager } from './views.ts'
 
 /** Opens a log that is stored in a database, which replicas on any number of servers can share. */
 export function openPostgresLog(options: ReplicatedLogOptions): LogOpener {
-  const { name, replicaCount, dataDirectory, databaseUrl, warn, onFatalError } = options
+  const { name, replicaCount, dataDirectory, databaseUrl, info, warn, onFatalError } = options
   const members = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
   const getDirectory = (member: string): string => join(dataDirectory, member)
   const getCachePath = (member: string): string => join(dataDirectory, member, 'copy.jsonl')
@@ -51,7 +51,18 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener {
     }
 
     const lostEntries = new LostEntryTracker(getDirectory(name), members.map(getDirectory), stateMachine)
-    return new PostgresLog({ name, hostId, openSession, cache, stateMachine, lostEntries, views, warn, onFatalError })
+    return new PostgresLog({
+      name,
+      hostId,
+      openSession,
+      cache,
+      stateMachine,
+      lostEntries,
+      views,
+      info,
+      warn,
+      onFatalError,
+    })
   }
 }
 

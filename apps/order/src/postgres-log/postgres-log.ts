@@ -63,6 +63,7 @@ export interface PostgresLogOptions {
   readonly stateMachine: StateMachine
   readonly lostEntries: LostEntryTracker
   readonly views: SqlViewManager
+  readonly info?: ((message: string) => void) | undefined
   readonly warn: (message: string) => void
   /** Exits the process, which is then restarted. */
   readonly onFatalError: (error: Error) => void
@@ -135,6 +136,11 @@ export class PostgresLog implements ReplicatedLog {
 
   get isWritable(): boolean {
     return !this.#isLocalDiskFull && this.#databaseDiskFull === null
+  }
+
+  /** A follower catches up before it reports a leader. */
+  get knownCommitIndex(): number {
+    return this.appliedIndex
   }
 
   get status(): LogStatus {

@@ -7,6 +7,7 @@ const reconnectBackoff: BackoffOptions = { initialMs: 20, maxMs: 250 }
 
 interface SessionManagerOptions {
   readonly openSession: () => Promise<PostgresSession>
+  readonly info?: ((message: string) => void) | undefined
   readonly warn: (message: string) => void
   /** Called once with each new session. */
   readonly onConnect: (session: PostgresSession) => Promise<void>
@@ -76,9 +77,15 @@ export class PostgresSessionManager {
 
     while (session.isOpen) {
       await poll(session)
+      if (this.#lastWarning !== '' && session.isOpen) this.#reportRecovery()
       this.#consecutiveFailures = 0
       this.errorMessage = null
     }
+  }
+
+  #reportRecovery(): void {
+    this.#lastWarning = ''
+    this.#options.info?.('the database is available again')
   }
 
   /**

@@ -16,7 +16,7 @@ const getMemberName = (id: number): string => `order-${id}`
 
 /** Opens a log that is replicated with Raft. Each replica stores the log in its own files. */
 export function openRaftLog(options: ReplicatedLogOptions): LogOpener {
-  const { id, replicaCount, dataDirectory, isMultiNode, warn, onFatalError } = options
+  const { id, replicaCount, dataDirectory, isMultiNode, info, warn, onFatalError } = options
 
   return async stateMachine => {
     const members = Array.from({ length: replicaCount }, (_, index) => index + 1)
@@ -45,6 +45,7 @@ export function openRaftLog(options: ReplicatedLogOptions): LogOpener {
       clock: systemClock,
       random: Math.random,
       maxFastRetries: isMultiNode ? multiNodeMaxFastRetries : undefined,
+      info,
       onFatalError,
     })
   }

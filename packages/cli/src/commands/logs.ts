@@ -11,6 +11,15 @@ const initialTailBytes = 16_384
 const pollIntervalMs = 250
 const logExtension = '.log'
 
+/** Matches the time in a process's JSON line, or at the start of a line from `bazaar up`. */
+const timePattern = /^(?:\{"level":\d+,"time":")?(\d{4}-\d\d-\d\dT[\d:.]+Z)/
+
+interface LogLine {
+  /** An ISO timestamp. A line without one, such as part of a stack trace, has the time of the line before it. */
+  time: string
+  text: string
+}
+
 export const logsCommand = defineCommand({
   meta: { name: 'logs', description: 'Show recent logs from all processes, or from one.' },
   args: {
@@ -31,15 +40,21 @@ export const logsCommand = defineCommand({
       const prefix = names.length > 1 ? `${name}  ` : ''
       return createTail(join(logDirectory, name + logExtension), prefix)
     })
-    for (const printNewLines of tails) printNewLines()
+    printNewLines(tails)
     await printJournalHint(dataDirectory)
 
     while (args.follow) {
       await sleep(pollIntervalMs)
-      for (const printNewLines of tails) printNewLines()
+      printNewLines(tails)
     }
   },
 })
+
+/** Prints the lines of all logs in the order in which things happened. */
+function printNewLines(tails: readonly (() => LogLine[])[]): void {
+  const lines = tails.flatMap(readNewLines => readNewLines())
+  for (const { text } of lines.sort((a, b) => a.time.localeCompare(b.time))) console.log(text)
+}
 
 /** Returns the requested log's name, or all names if none was requested. */
 function selectLogs(logDirectory: string, requestedName: string | undefined): string[] {
@@ -59,18 +74,19 @@ async function printJournalHint(dataDirectory: string): Promise<void> {
   if (unit !== null) console.error(`the output of bazaar up is in the journal: journalctl --unit ${unit}`)
 }
 
-/** Returns a function that prints a file's new lines. Like `tail -F`, it follows the file across log rotation. */
-function createTail(path: string, prefix: string): () => void {
+/** Returns a function that reads a file's new lines. Like `tail -F`, it follows the file across log rotation. */
+function createTail(path: string, prefix: string): () => LogLine[] {
   const initialStats = statSync(path)
   let inode = initialStats.ino
   let offset = Math.max(0, initialStats.size - initialTailBytes)
 
   // Reading may start in the middle of a line. If so, an ellipsis marks the missing part.
   let partialLine = offset > 0 ? '…' : ''
+  let time = ''
 
   return () => {
     const stats = statSync(path, { throwIfNoEntry: false })
-    if (stats === undefined) return
+    if (stats === undefined) return []
 
     const wasRotated = stats.ino !== inode || stats.size < offset
     if (wasRotated) offset = 0
@@ -83,6 +99,9 @@ function createTail(path: string, prefix: string): () => void {
 
     const lines = (partialLine + bytes).split('\n')
     partialLine = lines.pop() as string
-    for (const line of lines) console.log(prefix + line)
+    return lines.map(line => {
+      time = timePattern.exec(line)?.[1] ?? time
+      return { time, text: prefix + line }
+    })
   }
 }

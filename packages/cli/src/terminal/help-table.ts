@@ -13,7 +13,7 @@ export type OptionGroups = Readonly<Record<string, readonly string[]>>
 export const shopOptionGroups: OptionGroups = {
   'Products and sales': ['products', 'column', 'stock', 'restock', 'currency', 'timeZone'],
   'Network and access': ['port', 'host', 'publicUrl', 'tlsCert', 'tlsKey', 'trustProxy', 'cors', 'orders', 'rateLimit'],
-  'Storage and processes': ['backupTo', 'database', 'replicas', 'catalogs', 'cache', 'logs'],
+  'Storage and processes': ['backupTo', 'database', 'replicas', 'catalogs', 'cache', 'logs', 'logLevel'],
   Cluster: ['machines', 'machine', 'clusterKey'],
 }
 

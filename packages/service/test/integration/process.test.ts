@@ -165,12 +165,15 @@ t.test("a request's errors are logged, both before and after its response", asyn
   service.child.kill('SIGTERM')
   await service.exitCode
   const lines = service.output().match(/^\{.*\}$/gm) ?? []
-  t.equal(lines.length, 2)
+  t.equal(lines.length, 5)
   t.match(
     lines.map(line => JSON.parse(line)),
     [
+      { level: 30, name: 'order-1', msg: `started on ${socket}` },
+      { level: 30, name: 'order-1', msg: 'started on http://127.0.0.1:' },
       { level: 50, name: 'order-1', method: 'GET', url: '/bug', err: { message: 'something failed', stack: String } },
       { level: 50, name: 'order-1', err: { message: 'something failed after the response' } },
+      { level: 30, name: 'order-1', msg: 'stopping' },
     ],
   )
 })

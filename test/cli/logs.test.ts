@@ -1,0 +1,50 @@
+import t from 'tap'
+import { TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
+
+const readLeader = async (shop: TestShop) => JSON.parse((await shop.run('status', '--json')).stdout).leader
+
+t.test('the logs tell who died, who was elected, and when the old leader had caught up', async t => {
+  const shop = new TestShop(t)
+  await shop.up()
+  const oldLeader = await readLeader(shop)
+  await shop.runOrThrow('kill', 'leader')
+  await shop.request('POST', '/orders', { name: 'Tux', quantity: 1 }, { 'x-request-id': 'an-order' })
+  const newLeader = await readLeader(shop)
+  await waitFor('the old leader has caught up', () => /SIGKILL.*caught up/s.test(shop.readLog(oldLeader)))
+
+  const logs = await shop.runOrThrow('logs')
+  const line = (name: string, message: string) => `"name":"${name}","msg":"${message}`
+  const inOrder = (...lines: string[]) => new RegExp(lines.join('.*'), 's')
+  const lastLines = [
+    line(oldLeader, 'started on'),
+    line(oldLeader, `follows ${newLeader}`),
+    line(oldLeader, 'caught up'),
+  ]
+  t.match(logs, inOrder(line(oldLeader, 'was elected'), line(oldLeader, 'was killed by SIGKILL'), ...lastLines))
+  t.match(logs, inOrder(line(newLeader, `lost the connection to ${oldLeader}`), line(newLeader, 'was elected')))
+  t.match(logs, inOrder('SIGKILL', line(newLeader, `connected to ${oldLeader}`)))
+  t.notMatch(logs, /an-order|\/ready/, 'successful requests and the probes during startup are not logged')
+
+  await t.test('a 503 is logged with the request ID of its response', async t => {
+    for (const name of ['order-1', 'order-2']) await shop.runOrThrow('kill', name, '--hold')
+    const response = await fetch(`${shop.url}/ready`)
+    t.equal(response.status, 503)
+
+    const requestId = `"requestId":"${response.headers.get('x-request-id')}"`
+    await waitFor('the response is logged', () => shop.readLog('frontend-1').includes(requestId))
+    t.match(shop.readLog('frontend-1'), `${requestId},"method":"GET","url":"/ready","status":503,"reason":"NO_QUORUM"`)
+  })
+})
+
+t.test('the owner sets the level', async t => {
+  const shop = new TestShop(t)
+  await shop.up('--replicas', '1', '--log-level', 'warn')
+  await shop.runOrThrow('down')
+  t.equal(shop.readLog('order-1'), '')
+
+  await shop.up('--replicas', '1', '--log-level', 'debug')
+  await shop.request('GET', '/orders?search=Ada', undefined, { 'x-request-id': 'a-search' })
+  await waitFor('the request is logged', () => shop.readLog('frontend-1').includes('a-search'))
+  t.match(shop.readLog('frontend-1'), '"requestId":"a-search","method":"GET","url":"/orders?search=…","status":200')
+})
