@@ -13,7 +13,6 @@ import { ProductCache } from '../../apps/frontend/src/products/cache.ts'
 import { CatalogPool } from '../../apps/frontend/src/products/catalog-pool.ts'
 import { buildOrderApp } from '../../apps/order/src/app.ts'
 import { buildReplica } from '../../apps/order/src/replica.ts'
-import { maxQueuedCommands } from '../../apps/order/src/sequencer.ts'
 import { MemoryLog } from '../../apps/order/test/memory-log.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -64,7 +63,7 @@ t.test('the catalog drops lookups that the frontend abandoned, and responds to t
   t.strictSame(await results, Array(lookupCount).fill(null), 'every lookup finds that the product does not exist')
 })
 
-t.test('while the order log is stalled, retried orders leave room in the queue for new ones', async t => {
+t.test('while the order log is stalled, the frontend waits instead of sending its orders again', async t => {
   const socket = join(createSocketDirectory(t), 'order-1.sock')
   const log = new MemoryLog()
   const replica = await buildReplica({
@@ -81,7 +80,7 @@ t.test('while the order log is stalled, retried orders leave room in the queue f
   let receivedCount = 0
   const execute = replica.sequencer.execute.bind(replica.sequencer)
   replica.sequencer.execute = (commands, callerGone) => {
-    receivedCount += commands.length
+    receivedCount += commands.filter(({ type }) => type === 'buy' || type === 'product').length
     return execute(commands, callerGone)
   }
 
@@ -90,18 +89,25 @@ t.test('while the order log is stalled, retried orders leave room in the queue f
   log.becomeLeader()
 
   const replicas = new Map([['order-1', new OrderClient(socket)]])
+  let pollCount = 0
+  const follower = {
+    async status() {
+      pollCount++
+      return { ...replica.getStatus(), name: 'order-2', role: 'follower' }
+    },
+  }
   t.teardown(async () => {
     await replicas.get('order-1')?.close()
     await app.close()
   })
 
-  const leader = new LeaderTracker(replicas, systemClock)
+  const leader = new LeaderTracker(new Map([...replicas, ['order-2', follower]]), systemClock)
   const orders = new CommandSender({
     replicas,
     leader,
     clock: systemClock,
     onResult: () => {},
-    limits: { attemptTimeoutMs: 50, orderDeadlineMs: deadlineMs },
+    limits: { orderDeadlineMs: deadlineMs },
   })
 
   await orders.submit({ type: 'product', key: 'product', name: 'Tux', price: 1, quantity: 2000 })
@@ -109,17 +115,14 @@ t.test('while the order log is stalled, retried orders leave room in the queue f
 
   log.isPaused = true
   const earlyOrders = Array.from({ length: 1000 }, (_, index) => orders.submit(buy(`early ${index}`)))
-  await waitFor('more retries than the queue can hold', () => receivedCount > 2 * maxQueuedCommands)
+  const pollsBefore = pollCount
+  await waitFor('the frontend has found the orders slow', () => pollCount > pollsBefore + 5)
 
   const lateOrders = Array.from({ length: 500 }, (_, index) => orders.submit(buy(`late ${index}`)))
-  const countBeforeLateOrders = receivedCount
-  await Promise.race([
-    Promise.all(lateOrders),
-    waitFor('the late orders to be sent too', () => receivedCount > countBeforeLateOrders + 2000),
-  ])
   log.resume()
 
   const numbers = (await Promise.all([...earlyOrders, ...lateOrders])).map(({ order }) => order?.number)
   t.equal(new Set(numbers).size, 1500, 'every order is accepted exactly once')
   t.equal(replica.ledger.orderCount, 1500)
+  t.equal(receivedCount, 1501, 'and was sent only once, like the product')
 })

@@ -11,6 +11,7 @@ import { OrderReader } from '../../apps/order/src/order-reader.ts'
 import { RaftLog } from '../../apps/order/src/raft-log/raft-log.ts'
 import { recoverReplica, type StateFile, type StoredReplicaState } from '../../apps/order/src/raft-log/recovery.ts'
 import { buildReplica } from '../../apps/order/src/replica.ts'
+import { runToEnd } from '../../apps/order/test/run-to-end.ts'
 import { type DiskHealth, SimulatedDisk } from './disk.ts'
 import type { InjectedBug } from './injected-bug.ts'
 import { PeerTransport } from './peer-transport.ts'
@@ -170,7 +171,7 @@ function readAllSales(log: RaftLog, ledger: Ledger): SalesReportPage[] {
   let after: string | null | undefined
   while (after !== null) {
     const query = { soldFrom: '1970-01-01', soldTo: '2100-01-01', ...(after !== undefined && { after }) }
-    const page = readSales(log, ledger, 'UTC', query)
+    const page = runToEnd(readSales(log, ledger, 'UTC', query))
     pages.push(page)
     after = page.next
   }

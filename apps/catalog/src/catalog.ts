@@ -124,7 +124,7 @@ export class Catalog {
   }
 }
 
-/** How long a lookup may wait for the log. Shorter than the frontend's timeout, so that the frontend gets the error. */
+/** How long a lookup may wait for the log. The frontend then asks again, so abandoned lookups don't pile up. */
 export const lookupWaitTimeoutMs = 400
 
 /** How many lookups may wait for the log at once. This equals a frontend's limit on pending lookups. */

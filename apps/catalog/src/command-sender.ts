@@ -13,9 +13,6 @@ import {
 /** How long to wait for a leader. An election takes less time. */
 export const leaderSearchTimeoutMs = 2_000
 
-/** The timeout of one request to the leader. It can be generous, because no customer waits for a catalog's commands. */
-const attemptTimeoutMs = 2_000
-
 /** How many times `execute` tries to send the commands before it throws. Its callers try again later anyway. */
 const maxAttempts = 3
 
@@ -40,7 +37,7 @@ export class CatalogCommandSender {
       }
 
       try {
-        return await replica.execute(commands, { timeoutMs: attemptTimeoutMs })
+        return await this.#leaderTracker.watch(leaderName, replica.execute(commands))
       } catch (error) {
         rethrowUnexpected(error)
         this.#leaderTracker.reportFailure(leaderName, error)

@@ -9,12 +9,11 @@ import { readProductList } from './seed.ts'
 await runMain(async () => {
   const config = readCatalogConfig()
   const { BAZAAR_NAME: name, BAZAAR_DATA: dataDirectory } = config
-  const isMultiNode = config.BAZAAR_ON_MACHINES === 1
 
   const replicas = new Map<string, OrderClient>()
   for (let id = 1; id <= config.BAZAAR_REPLICAS; id++) {
     const replicaName = `order-${id}`
-    replicas.set(replicaName, new OrderClient(socketPath(dataDirectory, replicaName), isMultiNode))
+    replicas.set(replicaName, new OrderClient(socketPath(dataDirectory, replicaName)))
   }
 
   const catalog = await buildCatalogService({

@@ -74,6 +74,7 @@ export class FakeCluster {
 
   /** Starts a new term with this leader, and appends the term's first entry. */
   elect(leader: string): void {
+    this.replicas.find(({ name, isPaused }) => name === this.leader && name !== leader && !isPaused)?.closeStreams()
     this.leader = leader
     this.term += 1
     this.append({ type: 'noop' })

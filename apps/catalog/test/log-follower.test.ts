@@ -49,7 +49,7 @@ t.test('the follower streams from the leader, however the lines are chunked', as
   })
   await waitFor('ready', () => catalog.isReady && isCaughtUp())
   t.equal(getQuantity(), 950)
-  t.equal(follower.following, 'order-3')
+  await waitFor('the leader is followed', () => follower.following === 'order-3')
 
   for (let count = 0; count < 50; count += 1) cluster.buy('Tux')
   await waitFor('all applied', isCaughtUp)

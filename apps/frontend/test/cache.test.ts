@@ -601,8 +601,13 @@ tap.test('a lookup fails over to the next catalog until its deadline', async t =
   catalogs[1].lastRequest('Tux').respond({ index: 1, data: tux(5) })
   t.equal(await result, json(tux(5)))
 
-  void cache.fetch('Fox')
+  const fox = cache.fetch('Fox')
   t.equal(catalogs[1].requests.length, 2, 'the catalog that responded is tried first')
+
+  await clock.advance(slowCallMs)
+  t.ok(catalogs[0].lastRequest('Fox'), 'the other one is asked as well if it is slow')
+  catalogs[1].lastRequest('Fox').respond({ index: 1, data: null })
+  t.equal(await fox, null, 'and its late response still counts')
 
   const rejected = t.rejects(cache.fetch('Whale'), {
     name: 'BazaarError',
@@ -636,6 +641,7 @@ tap.test('each catalog is tried once without delay, and a late failure does not 
   catalogs[2].lastRequest('Owl').respond({ index: 1, data: null })
   await owl
   await fail(0, 'Late')
+  await fail(1, 'Late')
   catalogs[2].lastRequest('Late').respond({ index: 1, data: null })
   await late
   void cache.fetch('Fox')

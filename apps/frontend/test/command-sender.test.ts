@@ -30,7 +30,7 @@ async function setUpSender(t: Test, limits: Partial<OrderLimits> = {}) {
   const leader = new LeaderTracker(replicas, systemClock)
   const results: (CommandSuccess | null)[] = []
   const onResult = (_command: Command, success: CommandSuccess | null) => results.push(success)
-  const deps = { replicas, leader, clock: systemClock, limits: { attemptTimeoutMs: 60, ...limits } }
+  const deps = { replicas, leader, clock: systemClock, limits }
   t.teardown(async () => {
     await Promise.all([...replicas.values()].map(replica => replica.close()))
     await cluster.stop()
@@ -57,7 +57,7 @@ function holdResponses(cluster: FakeCluster): { release: () => void } {
 }
 
 tap.test('orders that arrive during a request are batched into the next one', async t => {
-  const { cluster, orders, results } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { cluster, orders, results } = await setUpSender(t)
   const { release } = holdResponses(cluster)
   const all = Array.from({ length: 20 }, () => orders.submit(buy()))
   await waitFor('the first request', () => cluster.batches.length === 1)
@@ -77,7 +77,7 @@ tap.test('orders that arrive during a request are batched into the next one', as
 })
 
 tap.test('the number of orders in a batch is limited', async t => {
-  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { cluster, orders } = await setUpSender(t)
   const { release } = holdResponses(cluster)
   const all = Array.from({ length: maxCommandBatchSize + 2 }, () => orders.submit(buy()))
   await waitFor('the first request', () => cluster.batches.length === 1)
@@ -90,7 +90,7 @@ tap.test('the number of orders in a batch is limited', async t => {
 })
 
 tap.test('a batch always fits in a request, even with the longest product names', async t => {
-  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { cluster, orders } = await setUpSender(t)
 
   const cart = (lines: number): Command => {
     const names = Array.from({ length: lines }, (_, index) => `${'🦊'.repeat(nameLengthMax - 3)}${100 + index}`)
@@ -127,7 +127,7 @@ tap.test('a batch always fits in a request, even with the longest product names'
 })
 
 tap.test('clients that reorder immediately end up in the same batch', async t => {
-  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { cluster, orders } = await setUpSender(t)
   const { release } = holdResponses(cluster)
 
   const client = async () => {
@@ -211,7 +211,7 @@ tap.test('a batch waits briefly for returning clients, backs off, and never dela
 })
 
 tap.test('each order in a batch gets its own result', async t => {
-  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { cluster, orders } = await setUpSender(t)
   const { release } = holdResponses(cluster)
   const first = orders.submit(buy())
   await waitFor('the first request', () => cluster.batches.length === 1)
@@ -256,8 +256,7 @@ tap.test('a wrong leader hint does not cause a loop', async t => {
 })
 
 tap.test('when the leader is killed, the order is retried on its successor and placed exactly once', async t => {
-  // The attempt timeout exceeds the order deadline, so the orders only succeed if the closed connection is noticed.
-  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 60_000, orderDeadlineMs: 20_000 })
+  const { cluster, orders } = await setUpSender(t, { orderDeadlineMs: 20_000 })
   await orders.submit(buy())
   const { release } = holdResponses(cluster)
   const waiting = [orders.submit(buy()), orders.submit(buy())]
@@ -277,7 +276,7 @@ tap.test('when the leader is killed, the order is retried on its successor and p
   t.equal(cluster.orders, 3)
 })
 
-tap.test('a paused leader delays orders for no longer than one attempt', async t => {
+tap.test('a paused leader delays orders only until it has a successor', async t => {
   const { cluster, orders } = await setUpSender(t)
   await orders.submit(buy())
   cluster.peer('order-3').isPaused = true
@@ -293,7 +292,7 @@ tap.test('a paused leader delays orders for no longer than one attempt', async t
 })
 
 tap.test('retrying an order does not delay other orders', async t => {
-  const { cluster, orders } = await setUpSender(t, { attemptTimeoutMs: 5000 })
+  const { cluster, orders } = await setUpSender(t)
   const retried = buy()
   const { promise: held, resolve: release } = Promise.withResolvers<void>()
   let attempts = 0
@@ -321,7 +320,7 @@ tap.test('an order that may have been placed is retried after OVERLOADED until i
   let attempts = 0
   cluster.beforeResponse = async () => {
     attempts++
-    if (attempts === 1) await new Promise(() => undefined)
+    if (attempts === 1) throw new BazaarError('NOT_LEADER', 'stepped down after storing the order')
     if (attempts < 4) throw rejection
   }
   t.equal((await orders.submit(buy())).order?.number, 2)
@@ -371,7 +370,7 @@ tap.test('an order is retried on the new leader when the old one was deposed', a
 })
 
 tap.test('OVERLOADED is passed to the client, whether from the leader or from the queue', async t => {
-  const { cluster, orders } = await setUpSender(t, { maxPendingOrders: 2, attemptTimeoutMs: 5000 })
+  const { cluster, orders } = await setUpSender(t, { maxPendingOrders: 2 })
   const { release } = holdResponses(cluster)
   const waiting = [orders.submit(buy()), orders.submit(buy())]
   await t.rejects(orders.submit(buy()), {

@@ -66,6 +66,7 @@ function setUpStore(t: Test) {
   const leader = {
     partitionError: null,
     find: async () => leaderName,
+    watch: (_name, response) => response,
     reportFailure: () => (leaderName = 'order-2'),
   } as unknown as LeaderTracker
 

@@ -29,7 +29,11 @@ type BodyCounts = Pick<BodyStore, 'missingCount'>
 const Commands = Type.Array(Command, { minItems: 1, maxItems: maxCommandsPerRequest })
 const validateCommands = createValidator(Commands, 'the command list')
 const validateQuery = createValidator(OrderQuery, 'the query')
-const LogQuery = Type.Object({ after: Type.String({ pattern: '^(0|[1-9][0-9]{0,15})$' }) })
+const LogQuery = Type.Object({
+  after: Type.String({ pattern: '^(0|[1-9][0-9]{0,15})$' }),
+  whileLeader: Type.Optional(Type.String()),
+})
+const StatusQuery = Type.Object({ confirm: Type.Optional(Type.String()) })
 
 /**
  * Builds a replica's HTTP server. Other processes upgrade connections at `/commands` and `/queries` and then send one
@@ -64,7 +68,7 @@ export function buildOrderApp(name: string, replica: Replica, bodies: BodyCounts
     reply.hijack()
     reply.raw.writeHead(200, { 'content-type': 'application/x-ndjson' })
     reply.raw.flushHeaders()
-    feed.subscribe(reply.raw, Number(request.query.after))
+    feed.subscribe(reply.raw, Number(request.query.after), request.query.whileLeader !== undefined)
   })
 
   registerStatusRoutes(app, replica, bodies)
@@ -80,8 +84,8 @@ export function buildOrderApp(name: string, replica: Replica, bodies: BodyCounts
 
 function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica, bodies: BodyCounts): void {
   registerHealthRoute(app)
-  app.get('/status', async (): Promise<OrderStatus> => {
-    const status = await getConfirmedStatus()
+  app.get('/status', { schema: { querystring: StatusQuery } }, async (request): Promise<OrderStatus> => {
+    const status = await getConfirmedStatus(request.query.confirm !== undefined)
     return bodies.missingCount > 0 ? { ...status, missingBodies: bodies.missingCount } : status
   })
   app.get('/disk', (): DiskStatus => {

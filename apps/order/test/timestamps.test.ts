@@ -3,6 +3,7 @@ import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
 import { listOrders } from '../src/domain/order-list.ts'
 import { readSales } from '../src/domain/sales-reader.ts'
+import { runToEnd } from './run-to-end.ts'
 import { createTestShop } from './test-shop.ts'
 
 const hourMs = 60 * 60 * 1000
@@ -31,7 +32,9 @@ async function createShop() {
   const readReport = (day: string): number[] => {
     const orders: number[] = []
     for (let after: string | null | undefined; after !== null; ) {
-      const page = readSales(shop.log, shop.ledger, getZone(), { soldFrom: day, soldTo: day, payments: true, after })
+      const page = runToEnd(
+        readSales(shop.log, shop.ledger, getZone(), { soldFrom: day, soldTo: day, payments: true, after }),
+      )
       orders.push(...(page.payments ?? []).map(({ order }) => order))
       after = page.next
     }

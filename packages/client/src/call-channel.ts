@@ -9,13 +9,12 @@ import {
   type RpcResponse,
 } from '@bazaar/contract'
 import { afterPendingIO, type Requester, requestTimeoutMs } from './requester.ts'
+import { deadConnectionMs } from './slow-peers.ts'
 
 interface PendingCall<Result> {
   resolve: (result: Result) => void
   reject: (error: Error) => void
-  timer: NodeJS.Timeout
-  /** The channel's response count when the call was sent. It shows whether the server has been silent since. */
-  responsesWhenSent: number
+  timer?: NodeJS.Timeout
 }
 
 /**
@@ -40,20 +39,20 @@ export class CallChannel<Payload, Result> {
   /**
    * Sends a call and returns its result.
    *
-   * @throws BazaarError if the server responds with an error; ConnectionError after `timeoutMs`. If the connection was
-   * silent for all that time, it counts as dead and all pending calls fail.
+   * @throws BazaarError if the server responds with an error; ConnectionError after `timeoutMs`. If the connection is
+   * silent for `deadConnectionMs`, it is closed and all pending calls fail.
    */
   call(payload: Payload, timeoutMs: number = requestTimeoutMs): Promise<Result> {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) return reject(this.#createError('closed'))
 
       const id = ++this.#lastId
-      const timer = setTimeout(() => afterPendingIO(() => this.#onTimeout(id, timeoutMs)), timeoutMs)
-      this.#pending.set(id, { resolve, reject, timer, responsesWhenSent: this.#responseCount })
+      this.#pending.set(id, { resolve, reject })
+      this.#watch(id, timeoutMs, timeoutMs)
 
       const line = `${JSON.stringify({ id, call: payload } satisfies RpcRequest<Payload>)}\n`
       if (this.#socket !== null) this.#socket.write(line)
-      else this.#sendWhenConnected(line, id, timeoutMs)
+      else this.#sendWhenConnected(line, id)
     })
   }
 
@@ -62,8 +61,8 @@ export class CallChannel<Payload, Result> {
     this.#disconnect('closed')
   }
 
-  #sendWhenConnected(line: string, id: number, timeoutMs: number): void {
-    this.#connecting ??= this.#connect(timeoutMs)
+  #sendWhenConnected(line: string, id: number): void {
+    this.#connecting ??= this.#connect()
     this.#connecting.then(
       socket => {
         if (this.#pending.has(id)) socket.write(line)
@@ -72,10 +71,10 @@ export class CallChannel<Payload, Result> {
     )
   }
 
-  async #connect(timeoutMs: number): Promise<Duplex> {
+  async #connect(): Promise<Duplex> {
     const { path, protocol } = this.#endpoint
     try {
-      const socket = await this.#requester.upgrade(path, protocol, { timeoutMs })
+      const socket = await this.#requester.upgrade(path, protocol, { timeoutMs: deadConnectionMs })
       if (this.#isClosed) socket.destroy()
       else this.#listen(socket)
       return socket
@@ -123,12 +122,21 @@ export class CallChannel<Payload, Result> {
     return pending
   }
 
-  /** Fails this call. If no response at all has arrived since it was sent, the server is hung, so all calls fail. */
-  #onTimeout(id: number, timeoutMs: number): void {
-    const reason = `no response within ${timeoutMs} ms`
-    const wasSilent = this.#responseCount === this.#pending.get(id)?.responsesWhenSent
-    if (wasSilent) this.#disconnect(reason)
-    else this.#takePending(id)?.reject(this.#createError(reason))
+  /** Fails this call at its deadline, or all calls if no response at all arrives for `deadConnectionMs`. */
+  #watch(id: number, timeoutMs: number, remainingMs: number): void {
+    const pending = this.#pending.get(id) as PendingCall<Result>
+    const waitMs = Math.min(Math.max(0, remainingMs), deadConnectionMs)
+    const responsesBefore = this.#responseCount
+
+    const check = (): void => {
+      if (!this.#pending.has(id)) return
+
+      const isDead = waitMs === deadConnectionMs && this.#responseCount === responsesBefore
+      if (isDead) this.#disconnect(`no response within ${deadConnectionMs} ms`)
+      else if (remainingMs > waitMs) this.#watch(id, timeoutMs, remainingMs - waitMs)
+      else this.#takePending(id)?.reject(this.#createError(`no response within ${Math.round(timeoutMs)} ms`))
+    }
+    pending.timer = setTimeout(() => afterPendingIO(check), waitMs)
   }
 
   /** Closes the connection and fails all pending calls, although the server may have executed them. */

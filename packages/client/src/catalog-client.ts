@@ -95,8 +95,8 @@ export class CatalogClient {
     return this.#requester.get('/list-changes', options)
   }
 
-  status(options?: RequestOptions): Promise<CatalogStatus> {
-    return this.#requester.get('/status', options)
+  status(): Promise<CatalogStatus> {
+    return this.#requester.get('/status')
   }
 
   metrics(options?: RequestOptions): Promise<string> {

@@ -7,14 +7,21 @@ import type {
   OrderStatus,
   VoteRecord,
 } from '@bazaar/contract'
-import { commandEndpoint, maxRoundTripMs, queryEndpoint } from '@bazaar/contract'
+import { commandEndpoint, queryEndpoint } from '@bazaar/contract'
 import { CallChannel } from './call-channel.ts'
 import { RecordsClient } from './records-client.ts'
 import type { RequestOptions } from './request-options.ts'
-import { Requester, requestTimeoutMs } from './requester.ts'
+import { Requester } from './requester.ts'
+import type { StatusOptions } from './slow-peers.ts'
 
 /** A client for each order replica, by name. `Methods` lists only what the caller needs, to keep mocks small. */
 export type ReplicaClients<Methods extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Methods>>
+
+interface LogOptions {
+  idleMs?: number
+  signal?: AbortSignal
+  whileLeader?: boolean
+}
 
 /**
  * The client for one order replica. Methods throw a BazaarError if the replica rejects the request, and a
@@ -25,11 +32,8 @@ export class OrderClient {
   readonly #requester: Requester
   readonly #commands: CallChannel<readonly Command[], CommandResult[]>
   readonly #queries: CallChannel<OrderQuery, unknown>
-  readonly #networkAllowanceMs: number
 
-  /** In a cluster with several nodes, timeouts are extended by two network round trips. */
-  constructor(socket: string, isMultiNode = false) {
-    this.#networkAllowanceMs = isMultiNode ? 2 * maxRoundTripMs : 0
+  constructor(socket: string) {
     this.records = new RecordsClient(socket)
     this.#requester = new Requester(socket)
     this.#commands = new CallChannel(this.#requester, commandEndpoint)
@@ -43,7 +47,7 @@ export class OrderClient {
    * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID` if the replica rejects the whole batch
    */
   execute(commands: readonly Command[], options?: Pick<RequestOptions, 'timeoutMs'>): Promise<CommandResult[]> {
-    return this.#commands.call(commands, this.#getTimeoutMs(options))
+    return this.#commands.call(commands, options?.timeoutMs)
   }
 
   /**
@@ -55,12 +59,15 @@ export class OrderClient {
     query: Query,
     options?: Pick<RequestOptions, 'timeoutMs'>,
   ): Promise<OrderQueryResult<Query>> {
-    return this.#queries.call(query, this.#getTimeoutMs(options)) as Promise<OrderQueryResult<Query>>
+    return this.#queries.call(query, options?.timeoutMs) as Promise<OrderQueryResult<Query>>
   }
 
-  /** Streams the committed log lines after index `after`. Empty lines are heartbeats. Throws if idle for `idleMs`. */
-  log(after: number, options?: { idleMs?: number; signal?: AbortSignal }): Promise<AsyncIterable<Buffer>> {
-    return this.#requester.lines(`/log?after=${after}`, options)
+  /**
+   * Streams the committed log lines after index `after`. Empty lines are heartbeats. Throws if idle for `idleMs`, and
+   * with `whileLeader`, once the replica isn't the leader.
+   */
+  log(after: number, options?: LogOptions): Promise<AsyncIterable<Buffer>> {
+    return this.#requester.lines(`/log?after=${after}${options?.whileLeader ? '&whileLeader' : ''}`, options)
   }
 
   /** `GET /votes`: how the replica voted in recent elections. Empty with PostgreSQL, where replicas don't vote. */
@@ -70,11 +77,11 @@ export class OrderClient {
 
   /** `GET /disk`: the free space and the last backup on the replica's server. */
   disk(options?: RequestOptions): Promise<DiskStatus> {
-    return this.#requester.get('/disk', { ...options, timeoutMs: this.#getTimeoutMs(options) })
+    return this.#requester.get('/disk', options)
   }
 
-  status(options?: RequestOptions): Promise<OrderStatus> {
-    return this.#requester.get('/status', { ...options, timeoutMs: this.#getTimeoutMs(options) })
+  status(options?: RequestOptions & StatusOptions): Promise<OrderStatus> {
+    return this.#requester.get(options?.confirm ? '/status?confirm' : '/status', options)
   }
 
   metrics(options?: RequestOptions): Promise<string> {
@@ -85,9 +92,5 @@ export class OrderClient {
     this.#commands.close()
     this.#queries.close()
     await Promise.all([this.#requester.close(), this.records.close()])
-  }
-
-  #getTimeoutMs(options?: Pick<RequestOptions, 'timeoutMs'>): number {
-    return (options?.timeoutMs ?? requestTimeoutMs) + this.#networkAllowanceMs
   }
 }

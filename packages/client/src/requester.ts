@@ -4,6 +4,7 @@ import { BazaarError, ConnectionError, LineSplitter } from '@bazaar/contract'
 import { type Dispatcher, Pool } from 'undici'
 import { isLocalMachineAddress } from './addresses.ts'
 import type { RequestOptions } from './request-options.ts'
+import { deadConnectionMs } from './slow-peers.ts'
 
 /** How many connections a client opens to one process. Each carries one request at a time; further requests wait. */
 export const defaultMaxConnections = 32
@@ -13,9 +14,6 @@ export const requestTimeoutMs = 5_000
 
 /** The longest line that a client accepts in a stream, in bytes. Order log lines are always shorter. */
 export const maxStreamLineBytes = 256 * 1024
-
-/** How long a stream may be silent before it counts as broken. Heartbeats come much more often. */
-export const streamIdleTimeoutMs = 1_000
 
 export interface JSONResponse {
   status: number
@@ -125,7 +123,7 @@ export class Requester {
     options: { idleMs?: number | undefined } & Pick<RequestOptions, 'signal' | 'headers'> = {},
   ): Promise<AsyncIterable<Buffer>> {
     const operation = `GET ${path}`
-    const deadline = new Deadline(options.idleMs ?? streamIdleTimeoutMs, options.signal)
+    const deadline = new Deadline(options.idleMs ?? deadConnectionMs, options.signal)
     try {
       const headers = { ...this.headers, ...options.headers }
       const response = await this.#pool.request({ method: 'GET', path, signal: deadline.signal, headers })

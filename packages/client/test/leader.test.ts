@@ -5,11 +5,19 @@ import {
   type OrderStatus,
   pollDelayMs,
   remoteLeaderName,
+  sleep,
 } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../contract/test/fake-clock.ts'
-import { discoverLeader, fetchStatuses, findHighestTermLeader, findQuorumLeader, LeaderTracker } from '../src/leader.ts'
+import {
+  discoverLeader,
+  fetchReadIndex,
+  findHighestTermLeader,
+  findQuorumLeader,
+  LeaderTracker,
+} from '../src/leader.ts'
 import type { ReplicaClients } from '../src/order-client.ts'
+import { fetchStatuses, sleepWhileRunning } from '../src/slow-peers.ts'
 
 const never = new Promise<never>(() => {})
 
@@ -85,17 +93,84 @@ t.test('a standby quickly learns that the leader is remote, and finds a local on
 t.test('discoverLeader returns as soon as a majority agrees', async t => {
   const [a, b] = [buildStatus('a', 2, 'a'), buildStatus('b', 2, 'a')]
   const replicas = mockReplicas({ a: async () => a, b: async () => b, c: () => never })
-  t.strictSame(await discoverLeader(replicas, 100), { leader: a, statuses: [a, b] })
+  const clock = new FakeClock()
+  const stop = new AbortController()
+  t.equal(await discoverLeader(replicas, clock, stop.signal), a)
 
   const failing = mockReplicas({ a: async () => a, b: () => Promise.reject(new ConnectionError('killed')) })
-  t.strictSame(await discoverLeader(failing, 100), { leader: null, statuses: [a] })
+  const search = discoverLeader(failing, clock, stop.signal)
+  await clock.advance(1000)
+  stop.abort()
+  t.equal(await search, null)
 })
 
-t.test('fetchStatuses skips a replica that responds with an error, but rethrows a bug', async t => {
+t.test('fetchStatuses skips a replica that is silent or responds with an error, but rethrows a bug', async t => {
+  const clock = new FakeClock()
   const failing = (error: Error) =>
-    mockReplicas({ a: async () => buildStatus('a', 1, 'a'), b: () => Promise.reject(error) })
-  t.strictSame([...(await fetchStatuses(failing(new BazaarError('INTERNAL', 'a bug')), 100)).keys()], ['a'])
-  await t.rejects(fetchStatuses(failing(new TypeError('not a function')), 100), TypeError)
+    mockReplicas({ a: async () => buildStatus('a', 1, 'a'), b: () => Promise.reject(error), c: () => never })
+  const statuses = fetchStatuses(failing(new BazaarError('INTERNAL', 'a bug')), clock, 100)
+  await clock.advance(100)
+  t.strictSame([...(await statuses).keys()], ['a'])
+  await t.rejects(fetchStatuses(failing(new TypeError('not a function')), clock, 100), TypeError)
+})
+
+t.test('time in which the process was not running does not count', async t => {
+  const clock = new FakeClock()
+  const throttledClock = {
+    now: () => clock.now(),
+    setTimer: (callback, delayMs) => clock.setTimer(callback, 10 * delayMs),
+    clearTimer: timer => clock.clearTimer(timer),
+  }
+  const awake = sleepWhileRunning(throttledClock, 300).then(() => clock.now())
+  await clock.advance(5000)
+  t.equal(await awake, 3000)
+})
+
+t.test('replies count however late they are, and each replica is asked only once meanwhile', async t => {
+  const clock = new FakeClock()
+  let requestCount = 0
+  const slowly = (name: string) => async () => {
+    requestCount++
+    await sleep(clock, 3000)
+    return { ...buildStatus(name, 1, 'a'), lastIndex: 7, commitIndex: 7 }
+  }
+  const replicas = mockReplicas({ a: slowly('a'), b: slowly('b'), c: () => never })
+
+  const leader = new LeaderTracker(replicas, clock).find(10_000)
+  const readIndex = fetchReadIndex(replicas, clock, new AbortController().signal)
+  await clock.advance(3000)
+  t.strictSame([await leader, await readIndex, requestCount], ['a', 7, 4])
+})
+
+t.test('a slow call is waited for until another replica leads a newer term', async t => {
+  const clock = new FakeClock()
+  let statusOfB = buildStatus('b', 1, 'a')
+  const replicas = mockReplicas({ a: async () => buildStatus('a', 1, 'a'), b: async () => statusOfB, c: () => never })
+  const tracker = new LeaderTracker(replicas, clock)
+  await tracker.find(1000)
+
+  const slowResponse = sleep(clock, 4000).then(() => 'placed')
+  const slowCall = tracker.watch('a', slowResponse)
+  await clock.advance(2000)
+  statusOfB = buildStatus('b', 2, null)
+  await clock.advance(2000)
+  t.equal(await slowCall, 'placed', 'an election without a winner changes nothing')
+
+  const rejection = t.rejects(tracker.watch('a', never), { reason: 'NOT_LEADER' })
+  statusOfB = buildStatus('b', 2, 'c')
+  await clock.advance(300)
+  await rejection
+  t.equal(tracker.name, 'c', "a follower's word is enough for a newer term")
+})
+
+t.test('a slow call ends when the node is cut off', async t => {
+  const clock = new FakeClock()
+  const replicas = mockReplicas({ a: () => never, b: () => Promise.reject(new ConnectionError('refused')) })
+  const tracker = new LeaderTracker(replicas, clock)
+  const rejection = t.rejects(tracker.watch('a', never), { reason: 'NOT_LEADER' })
+  tracker.partitionError = new BazaarError('NO_QUORUM', 'cut off')
+  await clock.advance(300)
+  await rejection
 })
 
 t.test("without a leader, polling slows down, and a silent replica doesn't block it", async t => {

@@ -28,7 +28,7 @@ import {
 import { waitUntilReady } from './wait-until-ready.ts'
 
 /** How long a health or readiness probe waits. It must outlast the frontend's collection of the cluster status. */
-export const probeTimeoutMs = 1000
+export const probeTimeoutMs = 5000
 
 type Cleanup = () => unknown
 

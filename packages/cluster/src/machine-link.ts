@@ -1,26 +1,22 @@
 import { once } from 'node:events'
 import http2, { type ClientHttp2Session, type Http2Session, type Http2Stream, type ServerHttp2Stream } from 'node:http2'
-import { connect, createServer, type Server, type Socket } from 'node:net'
+import { connect, createServer, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
+import { deadConnectionMs } from '@bazaar/client'
 import { maxRoundTripMs, sleep, systemClock } from '@bazaar/contract'
 import { claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
 import { nodeControlSocketName } from './data-directory.ts'
 import { throwNodeConfigError } from './errors.ts'
 import type { Handshake, HandshakeMessage } from './handshake.ts'
+import { maxUntimelyPings, watchLink } from './link-watch.ts'
 import type { SupervisorNotice } from './managed-process.ts'
 import type { ClusterNode, ClusterNodes } from './nodes.ts'
 
 /** TLS with a pre-shared key instead of certificates. Pre-shared keys work only with SHA-256 ciphers. */
 const tlsOptions = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const
 
-/** The interval between pings. Missed pings reveal a dead leader, so a short interval makes failover fast. */
-const pingIntervalMs = 100
-
-/** How many pings a node may miss before it counts as down. A timer would give false alarms if this process stalls. */
-const maxMissedPings = 4
-
-/** The timeout for connecting to a node. An incoming connection is also closed if no ping arrives for this long. */
-const idleTimeoutMs = 1500
+/** The timeout for connecting to a node, which takes four round trips. */
+const connectTimeoutMs = 4 * maxRoundTripMs
 const reconnectDelayMs = 200
 
 /** How many incoming connections may be in the TLS handshake at once. Beyond that, the oldest one is closed. */
@@ -57,6 +53,8 @@ export class NodeLinks {
   readonly #runIds = new Map<string, string>()
   /** The incoming connection of each node whose handshake was accepted. */
   readonly #incomingSessions = new Map<string, Http2Session>()
+  /** The local socket that carries each node's Raft messages to this node's replica. */
+  readonly #raftSockets = new WeakMap<Http2Session, Socket>()
   /** The notices that were already shown, so that they aren't repeated. Cleared when a node connects. */
   readonly #shownNotices = new Set<string>()
 
@@ -82,7 +80,7 @@ export class NodeLinks {
   async #listen(): Promise<void> {
     const { local, deriveSecret } = this.#deps.nodes
     const { name, host, port } = local
-    const limits = { handshakeTimeout: idleTimeoutMs, settings: { maxConcurrentStreams: 4 * maxConnections } }
+    const limits = { handshakeTimeout: connectTimeoutMs, settings: { maxConcurrentStreams: 4 * maxConnections } }
     const server = http2.createSecureServer({
       ...tlsOptions,
       ...limits,
@@ -104,7 +102,7 @@ export class NodeLinks {
 
   #acceptSession(session: Http2Session): void {
     const disconnect = () => session.destroy()
-    const idleTimer = setTimeout(disconnect, idleTimeoutMs).unref()
+    const idleTimer = setTimeout(disconnect, deadConnectionMs).unref()
 
     session.on('ping', () => idleTimer.refresh())
     session.on('stream', (stream: ServerHttp2Stream, headers: http2.IncomingHttpHeaders) => {
@@ -127,7 +125,9 @@ export class NodeLinks {
     }
 
     stream.respond()
-    pipeBothWays(connect(socketPath(dataDir, socketName)), stream)
+    const socket = connect(socketPath(dataDir, socketName))
+    if (socketName.endsWith('.peer')) this.#raftSockets.set(session, socket)
+    pipeBothWays(socket, stream)
   }
 
   async #handleHandshake(session: Http2Session, stream: ServerHttp2Stream, peer: HandshakeMessage): Promise<void> {
@@ -158,7 +158,9 @@ export class NodeLinks {
     this.disconnectReasons.set(name, 'has not responded yet')
     while (!signal.aborted) {
       const socket = connectTls({ ...tlsOptions, ...authOptions, host, port, ALPNProtocols: ['h2'] }).setNoDelay(true)
-      const session = http2.connect('https://bazaar', { createConnection: () => socket }).on('error', ignore)
+      const session = http2
+        .connect('https://bazaar', { createConnection: () => socket, maxOutstandingPings: 2 * maxUntimelyPings })
+        .on('error', ignore)
       const reason = await this.#runLink(node, session).catch(({ code, cause }) => {
         const isTlsAlert = /^ERR_SSL_.*ALERT/.test(cause?.code ?? code)
         return isTlsAlert ? 'has a different --cluster-key' : `is not responding at ${host}:${port}`
@@ -175,7 +177,7 @@ export class NodeLinks {
   /** Connects to a peer and makes its Unix sockets available locally. Resolves with the reason when the link breaks. */
   async #runLink(node: ClusterNode, session: ClientHttp2Session): Promise<string> {
     const { dataDir, handshake } = this.#deps
-    const signal = AbortSignal.timeout(idleTimeoutMs)
+    const signal = AbortSignal.timeout(connectTimeoutMs)
     await once(session, 'remoteSettings', { signal })
 
     const greeting = JSON.stringify(await handshake.createMessage())
@@ -190,19 +192,34 @@ export class NodeLinks {
     if (peer.machine !== node.name) return `is not at its address: node ${peer.machine} responds there`
     if (headers[':status'] !== 200) return 'is already linked to another node with the same name as this one'
 
-    const servers: Server[] = []
+    const replicaName = `order-${node.number}`
+    const proxies = new Map<string, SocketProxy>()
+    const openProxy = async (name: string) => proxies.set(name, await startSocketProxy(dataDir, name, session))
+
+    // A silent node may only be slow, so its link stays open. But calls to its replica fail at once, and ending its
+    // Raft messages starts an election if it was the leader. If it's a follower, neither disturbs the shop.
+    const onChange = async (isAnswering: boolean): Promise<void> => {
+      if (isAnswering) {
+        await openProxy(replicaName)
+      } else {
+        proxies.get(replicaName)?.close()
+        const incomingSession = this.#incomingSessions.get(node.name)
+        if (incomingSession !== undefined) this.#raftSockets.get(incomingSession)?.destroy()
+      }
+    }
+
     try {
-      for (const name of getSocketNames(node)) servers.push(await startSocketProxy(dataDir, name, session))
+      for (const name of getSocketNames(node)) await openProxy(name)
       this.#runIds.set(node.name, peer.run)
       this.disconnectReasons.delete(node.name)
       this.#shownNotices.clear()
       this.#notify(node.name, 'is linked')
-      await waitForDisconnect(session, this.#closed.signal)
+      await watchLink(session, this.#closed.signal, onChange)
 
       return 'has stopped answering'
     } finally {
       this.#runIds.delete(node.name)
-      for (const server of servers) server.close()
+      for (const proxy of proxies.values()) proxy.close()
       // Closing the lost node's incoming connection, too, starts an election at once if the leader ran there.
       this.#incomingSessions.get(node.name)?.destroy()
     }
@@ -233,9 +250,16 @@ function limitPendingHandshakes(server: http2.Http2SecureServer): void {
   server.prependListener('secureConnection', socket => pending.delete(getKey(socket)))
 }
 
+interface SocketProxy {
+  /** Removes the socket, and closes its connections. */
+  close(): void
+}
+
 /** Listens on the named socket and forwards each connection to the peer's socket of the same name. */
-async function startSocketProxy(dataDir: string, name: string, session: ClientHttp2Session): Promise<Server> {
+async function startSocketProxy(dataDir: string, name: string, session: ClientHttp2Session): Promise<SocketProxy> {
+  const sockets = new Set<Socket>()
   const server = createServer(socket => {
+    sockets.add(socket.on('close', () => sockets.delete(socket)))
     if (session.closed || session.destroyed) socket.destroy()
     else pipeBothWays(socket, session.request({ ':method': 'POST', ':path': `/${name}` }))
   })
@@ -243,7 +267,12 @@ async function startSocketProxy(dataDir: string, name: string, session: ClientHt
   if (!(await claimSocket(server, socketPath(dataDir, name))))
     throw new Error(`another process is listening as ${name}`)
 
-  return server
+  return {
+    close() {
+      server.close()
+      for (const socket of sockets) socket.destroy()
+    },
+  }
 }
 
 /** Pipes a socket and an HTTP/2 stream into each other. Never resets the stream, because servers rate-limit resets. */
@@ -255,16 +284,4 @@ function pipeBothWays(socket: Socket, stream: Http2Stream): void {
   stream.on('close', () => {
     if (!stream.readableEnded) socket.destroy()
   })
-}
-
-/** Resolves once the connection closes or misses `maxMissedPings` pings. TCP would take minutes to notice. */
-async function waitForDisconnect(session: Http2Session, signal: AbortSignal): Promise<void> {
-  let missedPings = 0
-  while (missedPings < maxMissedPings && !session.closed && !session.destroyed && !signal.aborted) {
-    missedPings += 1
-    session.ping((error, roundTripMs) => {
-      if (error === null && roundTripMs <= maxRoundTripMs) missedPings = 0
-    })
-    await sleep(systemClock, pingIntervalMs, signal)
-  }
 }

@@ -1,4 +1,4 @@
-import { ConnectionError } from '@bazaar/contract'
+import { ConnectionError, maxRoundTripMs } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import type { ProcessGroup } from './control.ts'
 import { createRemoteActionRunner } from './control-client.ts'
@@ -9,7 +9,7 @@ import {
   fetchProcessStatus,
   type ProcessStatus,
   type SupervisorStatus,
-  sendProcessRequest,
+  sendStatusRequest,
   statusTimeoutMs,
 } from './status.ts'
 import { getNodeProcessNames } from './topology.ts'
@@ -24,7 +24,7 @@ export function createMultiNodeProcessGroup(
 
   const fetchNodeProcesses = async (node: ClusterNode): Promise<ProcessStatus[]> => {
     const target = socketPath(dataDir, nodeControlSocketName(node.number))
-    const response = await sendProcessRequest(target, '/status', { timeoutMs: 2 * statusTimeoutMs }).catch(() => null)
+    const response = await sendStatusRequest(target, 2 * statusTimeoutMs + maxRoundTripMs)
     const reported = (response?.body as Partial<SupervisorStatus> | undefined)?.processes
 
     const processes = reported ?? (await listAsDown(node))

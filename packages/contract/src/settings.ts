@@ -24,7 +24,7 @@ export const maxRateLimit = 1_000_000
 export const maxRestockIntervalMs = 24 * 60 * 60 * 1000
 
 /** The longest acceptable network round trip between cluster nodes. A slower node is treated as down. */
-export const maxRoundTripMs = 250
+export const maxRoundTripMs = 500
 
 /** The most items in a comma-separated setting, such as `--cors`. */
 const maxListItems = 100

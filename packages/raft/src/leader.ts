@@ -36,7 +36,7 @@ export class Leader implements RoleHandler {
   /** The number of ticks until the leader next has work: sending entries, sending a heartbeat, or stepping down. */
   get ticksUntilDue(): number {
     if (this.#followers.some(follower => this.#countUnsent(follower) > 0 && this.#isUrgent(follower))) return 1
-    return Math.min(this.#ticksUntilHeartbeat, this.#member.options.electionTicks - this.#ticksSinceQuorumContact)
+    return Math.min(this.#ticksUntilHeartbeat, this.#member.timer.timeoutTicks - this.#ticksSinceQuorumContact)
   }
 
   /** For how many ticks the leader has not heard from a majority of the members. */
@@ -77,7 +77,7 @@ export class Leader implements RoleHandler {
   tick(): void {
     this.#ticks += 1
     this.#ticksUntilHeartbeat -= 1
-    if (this.#ticksSinceQuorumContact >= this.#member.options.electionTicks) {
+    if (this.#ticksSinceQuorumContact >= this.#member.timer.timeoutTicks) {
       this.#transitions.becomeFollower()
       return
     }

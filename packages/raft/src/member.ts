@@ -92,6 +92,8 @@ export class Member {
   /** Enters a newer term, in which the member has not voted yet (Raft paper, figure 2, "All Servers"). */
   advanceTerm(term: number): void {
     assert(this.isTermKnown ? term > this.term : term >= this.term, `a term never falls from ${this.term}`, term)
+    if (this.voting && this.term > 0 && this.log.lastTerm < this.term) this.timer.recordFailedTerm()
+
     this.term = term
     this.vote = null
     this.#hardStateChanged = true

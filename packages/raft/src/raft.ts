@@ -72,6 +72,7 @@ export class Raft {
   step(event: RaftEvent): Effects {
     switch (event.type) {
       case 'tick':
+        if (this.#role.hasActiveLeader) this.#member.timer.recordCalmTick()
         this.#role.tick()
         break
       case 'message':

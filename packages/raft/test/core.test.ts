@@ -1,4 +1,5 @@
 import { test } from 'tap'
+import { ElectionTimer } from '../src/election-timer.ts'
 import type { MemberId } from '../src/index.ts'
 import { Log } from '../src/log.ts'
 import { quorumSize, quorumValue } from '../src/voting.ts'
@@ -17,6 +18,22 @@ test('the majority value is the highest that more than half have reached', async
   t.equal(quorumValue([0, 0, 9]), 0)
   t.equal(quorumValue([4, 1, 3, 2]), 2)
   t.equal(quorumValue([1, 2, 3, 4, 5]), 3)
+})
+
+test('the election timeout grows while elections keep failing, and shrinks again in calm', async t => {
+  const timer = new ElectionTimer({ ...defaultTuning, electionTicks: 10, id: 1, members: [1], random: () => 0 })
+  const after = (step: () => void, count: number) =>
+    Array.from({ length: count }, () => {
+      step()
+      return timer.timeoutTicks
+    })
+  const passCalmTime = () => after(() => timer.recordCalmTick(), 100)
+
+  t.same(
+    after(() => timer.recordFailedTerm(), 5),
+    [10, 20, 40, 80, 80],
+  )
+  t.same(after(passCalmTime, 4), [40, 20, 10, 10])
 })
 
 test('the log knows the term of every index', async t => {

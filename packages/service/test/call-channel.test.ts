@@ -154,7 +154,7 @@ tap.test("a handler's error reaches the caller, but an unexpected error's cause 
   t.match(bugs, [{ message: 'the password is swordfish' }])
 })
 
-tap.test('a timeout on a silent connection closes it, and the next call reconnects', async t => {
+tap.test('a connection is closed only after a long silence, and the next call reconnects', async t => {
   let isResponding = true
   const { client, connections } = await createChannel(t, commands =>
     isResponding ? executeAll(commands) : new Promise<never>(() => undefined),
@@ -167,7 +167,8 @@ tap.test('a timeout on a silent connection closes it, and the next call reconnec
     name: 'ConnectionError',
     message: /no response within 20 ms/,
   })
-  await t.rejects(pendingCall, ConnectionError, 'the other pending calls fail too')
+  t.notOk(connections[0]?.destroyed, 'a short timeout ends only its own call')
+  await t.rejects(pendingCall, { name: 'ConnectionError', message: /no response within 5000 ms/ })
 
   const [first] = connections as [Socket]
   if (!first.destroyed) await once(first, 'close')

@@ -1,8 +1,5 @@
-import { fetchStatuses, type ReplicaClients } from '@bazaar/client'
+import { pollStatuses, type ReplicaClients } from '@bazaar/client'
 import { type Clock, type OrderStatus, PositionMap, sleep } from '@bazaar/contract'
-
-/** The timeout for a status request to the replicas, and also the delay before a retry. */
-const statusTimeoutMs = 250
 
 /** How often to check whether a database failover or restore has lost log entries, which would invalidate caches. */
 const dataLossCheckIntervalMs = 1000
@@ -28,18 +25,12 @@ export class PositionTracker extends PositionMap {
   /** Loads the mapping from a replica that has applied the log up to `index`. */
   async load(index: number, signal: AbortSignal): Promise<void> {
     const isCurrent = ({ appliedIndex }: OrderStatus) => appliedIndex >= index
-    while (!signal.aborted) {
-      const statuses = await fetchStatuses(this.#replicas, statusTimeoutMs, received => received.some(isCurrent))
-      const current = [...statuses.values()].find(isCurrent)
-      if (current !== undefined) {
-        this.steps.push(...(current.steps ?? []))
-        this.#isPostgresBacked = current.confirmed !== undefined
-        this.#isLoaded = true
-        return
-      }
+    const current = await pollStatuses(this.#replicas, { clock: this.#clock, signal }, all => all.find(isCurrent))
+    if (current === undefined) return
 
-      await sleep(this.#clock, statusTimeoutMs, signal)
-    }
+    this.steps.push(...(current.steps ?? []))
+    this.#isPostgresBacked = current.confirmed !== undefined
+    this.#isLoaded = true
   }
 
   /** Throws if the database loses log entries. The frontend must then restart, since it may have served lost data. */
@@ -54,9 +45,12 @@ export class PositionTracker extends PositionMap {
   async hasNewDataLoss(): Promise<boolean> {
     if (!this.#isPostgresBacked) return false
 
-    const isLeader = ({ confirmed }: OrderStatus) => confirmed === true
-    const statuses = await fetchStatuses(this.#replicas, statusTimeoutMs, received => received.some(isLeader))
-    const step = [...statuses.values()].find(isLeader)?.steps?.at(-1)
+    const leader = await pollStatuses(this.#replicas, { clock: this.#clock, confirm: true }, (statuses, replies) => {
+      const haveAllReplied = replies.size === this.#replicas.size
+      return statuses.find(({ confirmed }) => confirmed) ?? (haveAllReplied ? null : undefined)
+    })
+
+    const step = leader?.steps?.at(-1)
     return step !== undefined && this.toPosition(step.index) !== step.position
   }
 }

@@ -1,4 +1,4 @@
-import type { CatalogClient } from '@bazaar/client'
+import { type CatalogClient, deadConnectionMs } from '@bazaar/client'
 import { type CatalogChange, type Clock, rethrowUnexpected, sleep } from '@bazaar/contract'
 
 /** How long to wait before connecting to the next catalog after a change feed ends. */
@@ -32,11 +32,14 @@ export async function consumeChangeFeed({
   signal,
   isPartitioned,
 }: ChangeFeedConsumerDeps): Promise<void> {
+  // The cache is bypassed while the feed is silent. Reconnecting only helps if there's another catalog.
+  const idleMs = catalogs.length > 1 ? feedTimeoutMs : deadConnectionMs
+
   for (let attempt = 0; !signal.aborted; attempt++) {
     let isConnected = false
     try {
       const catalog = catalogs[attempt % catalogs.length] as ChangeSource
-      for await (const changes of catalog.changes({ idleMs: feedTimeoutMs, signal })) {
+      for await (const changes of catalog.changes({ idleMs, signal })) {
         if (isPartitioned?.()) break
         for (const change of changes) {
           for (const listener of listeners) {

@@ -1,9 +1,8 @@
-import { fetchReadIndex, fetchStatuses, type OrderClient } from '@bazaar/client'
-import { type Clock, remoteLeaderName, sleep } from '@bazaar/contract'
+import { fetchReadIndex, type OrderClient, pollStatuses } from '@bazaar/client'
+import { type Clock, remoteLeaderName } from '@bazaar/contract'
 
-/** How often to check whether this server is a standby, and how long a replica has to respond. */
+/** How often to check whether this server is a standby. */
 const standbyPollIntervalMs = 100
-const statusTimeoutMs = 1000
 
 /**
  * Returns the log index up to which the records must be loaded, or null if `signal` aborts. A standby server has no
@@ -17,17 +16,12 @@ export async function fetchRecordsIndex(
   const found = new AbortController()
   const searching = AbortSignal.any([signal, found.signal])
 
-  const fetchStandbyIndex = async () => {
-    while (!searching.aborted) {
-      const statuses = await fetchStatuses(replicas, statusTimeoutMs)
-      const standby = [...statuses.values()].find(({ leader }) => leader === remoteLeaderName)
-      if (standby !== undefined) return standby.appliedIndex
+  const standbyIndex = pollStatuses(
+    replicas,
+    { clock, signal: searching, minDelayMs: standbyPollIntervalMs },
+    statuses => statuses.find(({ leader }) => leader === remoteLeaderName)?.appliedIndex,
+  )
 
-      await sleep(clock, standbyPollIntervalMs, searching)
-    }
-
-    return null
-  }
-
-  return Promise.race([fetchReadIndex(replicas, clock, searching), fetchStandbyIndex()]).finally(() => found.abort())
+  const indexes = [fetchReadIndex(replicas, clock, searching), standbyIndex]
+  return (await Promise.race(indexes).finally(() => found.abort())) ?? null
 }

@@ -356,6 +356,8 @@ export class PostgresLog implements ReplicatedLog {
 
   /** Applies the leader's new entries, and tries to take over if the leader is gone. */
   async #followOrTakeOver(session: PostgresSession): Promise<void> {
+    // The lease is judged as of this moment, so that a pause of this replica can't count against the leader.
+    const askedAtMs = clock.now()
     const leader = await readLeaderState(session)
     const { term, lastIndex, isDisconnected } = leader
     await this.#catchUp(session, lastIndex)
@@ -367,7 +369,7 @@ export class PostgresLog implements ReplicatedLog {
     const isLocal = leader.hostId === this.#options.hostId
     const hasNeverHadLeader = leader.hostId === ''
     const canTakeOverNow = isDisconnected && (isLocal || hasNeverHadLeader)
-    const hasLeaseExpired = now - this.#leaderActivity.firstSeenAtMs > leaderLeaseMs
+    const hasLeaseExpired = askedAtMs - this.#leaderActivity.firstSeenAtMs > leaderLeaseMs
     if (canTakeOverNow || hasLeaseExpired) return this.#tryBecomeLeader(session, term)
 
     // Forget a full disk from this replica's time as leader, because a follower makes no write that would clear it.

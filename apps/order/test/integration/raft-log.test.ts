@@ -814,36 +814,27 @@ t.test('ticks are counted on demand, and the replica only wakes up when one is d
 
   ticker.scheduleAfter(3)
   expectAfter(29.6, { wakeups: 0, ticks: 2 }, 'another event comes first: two ticks have passed')
-  ticker.scheduleAfter(25)
+  ticker.scheduleAfter(15)
   expectAfter(0.9, { wakeups: 1, ticks: 1 }, 'a timer that is set is left alone')
   ticker.scheduleAfter(25)
   ticker.scheduleAfter(1)
   expectAfter(11, { wakeups: 2, ticks: 1 }, 'unless it would fire too late')
+  ticker.scheduleAfter(1)
   ticker.scheduleAfter(25)
-  expectAfter(250, { wakeups: 3, ticks: 25 }, 'a scheduled wait counts in full')
+  expectAfter(100, { wakeups: 2, ticks: 10 }, 'or much too early')
+  expectAfter(150, { wakeups: 3, ticks: 15 }, 'a scheduled wait counts in full')
   ticker.scheduleAfter(25)
-  expectAfter(
-    60_000,
-    { wakeups: 4, ticks: 24 },
-    'a frozen process gets a chance to read its messages before it times out',
-  )
+  expectAfter(60_000, { wakeups: 4, ticks: 26 }, 'the time in which the process was frozen does not count')
   ticker.scheduleAfter(1)
   expectAfter(10, { wakeups: 5, ticks: 1 }, 'then counting resumes')
-  ticker.scheduleAfter(2)
-  expectAfter(70, { wakeups: 6, ticks: 1 }, 'one late wakeup is ignored')
-  ticker.scheduleAfter(1)
-  expectAfter(5, { wakeups: 6, ticks: 0 }, 'an event between wakeups changes nothing')
-  expectAfter(55, { wakeups: 7, ticks: 6 }, 'a second late wakeup in a row counts, because the server is just slow')
-  ticker.scheduleAfter(1)
-  expectAfter(60, { wakeups: 8, ticks: 6 }, 'so does a third')
-  ticker.scheduleAfter(1)
-  expectAfter(10, { wakeups: 9, ticks: 1 }, 'one wakeup is on time')
-  ticker.scheduleAfter(1)
-  expectAfter(60, { wakeups: 10, ticks: 0 }, 'after that, a late wakeup is ignored again')
+  for (const wakeups of [6, 7, 8]) {
+    ticker.scheduleAfter(1)
+    expectAfter(100, { wakeups, ticks: 2 }, 'on a server that is always slow, time passes slowly')
+  }
   ticker.scheduleAfter(1)
   ticker.stop()
   advanceClock(100)
-  t.equal(wakeups, 10)
+  t.equal(wakeups, 8)
 })
 
 t.test("a second process on a replica's directory exits before it touches anything", async t => {

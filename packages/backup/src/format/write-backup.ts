@@ -123,7 +123,7 @@ async function copyLog(sources: readonly LogSource[], log: BackupLog, writer: Ba
 
 /** Sorts the replicas so that the busy leader and unreachable replicas come last. */
 async function sortFollowersFirst(replicas: ReadonlyMap<string, LogSource>): Promise<LogSource[]> {
-  const statuses = await fetchStatuses(replicas, statusTimeoutMs)
+  const statuses = await fetchStatuses(replicas, systemClock, statusTimeoutMs)
   const followers: LogSource[] = []
   const fallbacks: LogSource[] = []
 
@@ -164,7 +164,7 @@ async function waitForTokenChanges(dataDirectory: string, replicas: ReadonlyMap<
   const areShared = async () => (await readTokenChanges(dataDirectory)).length === 0
   if (await areShared()) return true
 
-  const statuses = await fetchStatuses(replicas, statusTimeoutMs)
+  const statuses = await fetchStatuses(replicas, systemClock, statusTimeoutMs)
   const usesRecords = [...statuses.values()].some(({ format }) => format >= recordsLogFormat)
   return !usesRecords || (await pollUntil(areShared, tokenChangesTimeoutMs)) !== null
 }

@@ -62,7 +62,7 @@ export function registerClusterRoutes(
       errors: ['NO_QUORUM', 'STANDBY'],
     }),
     async () => {
-      const readinessError = await cluster.getReadinessError()
+      const readinessError = await cluster.confirmReadinessError()
       if (readinessError !== null) throw readinessError
       return { status: 'ready' }
     },

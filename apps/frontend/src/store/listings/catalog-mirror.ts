@@ -1,5 +1,4 @@
 import { type CatalogChange, CoalescedCall, type Command, type CommandSuccess, type Product } from '@bazaar/contract'
-import { productListTimeoutMs } from '../../products/cache.ts'
 import type { CatalogPool } from '../../products/catalog-pool.ts'
 import type { ChangeFeedListener } from '../../products/change-feed.ts'
 
@@ -118,7 +117,7 @@ export class CatalogMirror implements ChangeFeedListener {
 
     try {
       const { index, data } = await catalogs.read(
-        catalog => catalog.listProductsJSON(minIndex, { timeoutMs: productListTimeoutMs }),
+        (catalog, options) => catalog.listProductsJSON(minIndex, options),
         catalogs.createDeadline(),
       )
       const products: Product[] = JSON.parse(data)
@@ -140,7 +139,7 @@ export class CatalogMirror implements ChangeFeedListener {
     const { index, data } = await catalogs.read(async (catalog, options) => {
       // Reading a page makes the catalog wait until it has reached the index, which `changedSince` doesn't.
       await catalog.listProductsPage({ index: minIndex, limit: 1 }, options)
-      return catalog.changedSince(since, { timeoutMs: productListTimeoutMs })
+      return catalog.changedSince(since, options)
     }, catalogs.createDeadline())
 
     for (const change of data) this.#apply(change)
