@@ -1,4 +1,4 @@
-import { fetchReadIndex, type ReplicaClients } from '@bazaar/client'
+import { fetchReadIndex, type ReplicaClients, slowCallMs } from '@bazaar/client'
 import {
   BazaarError,
   type Command,

@@ -186,7 +186,8 @@ const faults = {
   'unable to receive': createPartition(node => dropPackets(null, node)),
   'delayed by 20 ms each way': createDelay(20, 'their orders'),
   'delayed by 80 ms each way': createDelay(80, 'their orders'),
-  'delayed by 200 ms each way': createDelay(200, 'a rejection'),
+  'delayed by 200 ms each way': createDelay(200, 'their orders'),
+  'delayed by 400 ms each way': createDelay(400, 'a rejection'),
 } satisfies Record<string, Fault>
 
 type FaultName = keyof typeof faults
@@ -297,26 +298,6 @@ scenario("a replacement node can start with an empty data directory, but not wit
   t.pass(`b has caught up; longest pause ${customers.getLongestGapMs([a, c], since)} ms`)
 })
 
-const maxUpgradeAttempts = isSoak ? 1 : 10
-
-/** How a node describes a lost link, in its output and in the error of a command. */
-const lostLinkPattern = /has stopped answering|is not responding|takes more than \d+ ms to respond|lost the connection/
-
-/**
- * Runs `upgrade` on a node. A busy machine can stall a node for long enough that its links drop, which aborts the
- * upgrade. Only in that case is the command run again, as its error message advises.
- */
-async function upgradeNode(node: ClusterNode): Promise<{ status: number; text: string }> {
-  for (let attempt = 1; ; attempt += 1) {
-    const outputOffset = node.output.length
-    const result = await node.run('upgrade')
-    const hasLostLink = lostLinkPattern.test(node.output.slice(outputOffset) + result.text)
-    if (result.status === 0 || !hasLostLink || attempt === maxUpgradeAttempts) return result
-
-    await waitUntilHealthy()
-  }
-}
-
 /** Returns the IDs of all processes. Each node reports its own, which doesn't depend on its links. */
 async function fetchPids(): Promise<(number | null)[]> {
   const statuses = await Promise.all(clusterNodes.map(fetchStatus))
@@ -330,7 +311,7 @@ scenario('simultaneous upgrades restart one node at a time', async t => {
   const since = performance.now()
 
   let isDone = false
-  const upgrades = Promise.all([upgradeNode(a), upgradeNode(b)]).finally(() => {
+  const upgrades = Promise.all([a.run('upgrade'), b.run('upgrade')]).finally(() => {
     isDone = true
   })
 
@@ -373,7 +354,11 @@ scenario('the shop keeps taking orders while a node has a slow network', async t
 
   enableDelayProxies()
   await waitFor('the nodes reconnect through the proxies', () => clusterNodes.every(hasReconnected))
-  await injectFaults(t, ['delayed by 80 ms each way'], ['delayed by 20 ms each way', 'delayed by 200 ms each way'])
+  await injectFaults(
+    t,
+    ['delayed by 80 ms each way'],
+    ['delayed by 20 ms each way', 'delayed by 200 ms each way', 'delayed by 400 ms each way'],
+  )
 })
 
 scenario('the logs are identical and linearizable, each confirmed order appears once, and stock is exact', async t => {
