@@ -16,7 +16,7 @@ export const slowCallMs = 250
 const runningStepMs = 20
 
 /** The delays between polls are short at first, because an election takes only about 150 ms. */
-const pollDelays = { initialMs: 5, maxMs: 100, share: 1 / 20 }
+const pollDelays = { initialMs: 5, maxMs: 200, share: 1 / 20 }
 
 export interface StatusOptions {
   /** Makes a leader on PostgreSQL wait until the database has confirmed it, however far away that is. */
