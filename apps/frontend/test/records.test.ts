@@ -2,6 +2,7 @@ import type { LeaderTracker, OrderClient, RecordUpdatesOptions } from '@bazaar/c
 import {
   BazaarError,
   ConnectionError,
+  Notifier,
   type RecordUpdates,
   recordPollMs,
   type StoredRecord,
@@ -185,6 +186,7 @@ function setUpRunner(t: Test) {
   const runner = new JobRunner({
     localReplicaNames: ['order-1'],
     isPaused: () => state.isPaused,
+    changes: new Notifier(clock),
     clock,
     warn: message => state.warnings.push(message),
   })

@@ -1,7 +1,13 @@
-import { BazaarError, type Clock } from '@bazaar/contract'
+import { EventEmitter, once } from 'node:events'
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { BazaarError, type Clock, Notifier } from '@bazaar/contract'
+import { writeFileAtomic } from '@bazaar/data-directory'
 import t from 'tap'
+import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { Refunds, type RefundsDeps } from '../src/store/payments/refunds.ts'
 import { BackgroundTask } from '../src/tasks/background-task.ts'
+import { watchFiles } from '../src/tasks/file-watch.ts'
 import { retryOnConflict } from '../src/tasks/retry-on-conflict.ts'
 
 /** Its timers fire at once, and move it forward. */
@@ -48,6 +54,80 @@ t.test('a task stops when its signal aborts, and says nothing about the errors t
   )
 
   t.equal(runCount, 3)
+})
+
+t.test('periodic tasks that start at different times wake together', async t => {
+  const clock = new FakeClock()
+  const shutdown = new AbortController()
+  t.teardown(() => shutdown.abort())
+  const runTimes: number[] = []
+  const schedule = { intervalMs: 1000, signal: shutdown.signal }
+  const start = () =>
+    new BackgroundTask('work', { clock, warn: t.fail }).repeat(schedule, () => runTimes.push(clock.now()))
+
+  void start()
+  await clock.advance(300)
+  void start()
+  await clock.advance(2000)
+
+  t.same(runTimes, [0, 300, 1000, 1000, 2000, 2000])
+})
+
+t.test('a task that follows changes runs after a change, a failure, or its due time, and never otherwise', async t => {
+  const clock = new FakeClock()
+  const changes = new Notifier(clock)
+  const shutdown = new AbortController()
+  const runTimes: number[] = []
+  let version = 0
+  const change = () => {
+    version++
+    changes.notify()
+  }
+
+  const schedule = { getVersion: () => `${version}`, changes, retryPauseMs: 500, signal: shutdown.signal }
+  const running = new BackgroundTask('work', { clock, warn: t.fail }).repeatOnChange(schedule, async () => {
+    const runCount = runTimes.push(clock.now())
+    if (runCount === 2) throw new BazaarError('NO_QUORUM', 'down')
+    if (runCount === 4) change()
+    return runCount === 3 ? 3000 : Number.POSITIVE_INFINITY
+  })
+
+  await clock.advance(5000)
+  changes.notify()
+  await clock.advance(5000)
+  t.same(runTimes, [0])
+
+  change()
+  await clock.advance(60_000)
+  t.same(runTimes, [0, 10_000, 10_500, 13_500, 13_700], "a change during a run isn't lost")
+
+  shutdown.abort()
+  await running
+})
+
+t.test('a file watch reports that a file is created, replaced or deleted, also behind a symbolic link', async t => {
+  const directory = t.testdir({ other: { target: 'a' }, link: t.fixture('symlink', 'other/target') })
+  const path = join(directory, 'tokens.json')
+  const events = new EventEmitter()
+  const shutdown = new AbortController()
+  watchFiles([path, join(directory, 'link')], () => events.emit('change'), shutdown.signal)
+
+  // The watch alone doesn't keep the process running.
+  const keepAlive = setInterval(() => {}, 60_000)
+  t.teardown(() => {
+    shutdown.abort()
+    clearInterval(keepAlive)
+  })
+
+  const edits = {
+    created: () => writeFileAtomic(path, 'a'),
+    replaced: () => writeFileAtomic(path, 'b'),
+    deleted: () => rmSync(path),
+    'changed behind a link': () => writeFileSync(join(directory, 'other/target'), 'longer'),
+  }
+  for (const [name, edit] of Object.entries(edits)) {
+    await t.resolves(Promise.all([once(events, 'change'), edit()]), name)
+  }
 })
 
 t.test('a conflict is retried on fresh data, up to a limit, and other errors are not', async t => {

@@ -2,15 +2,12 @@ import { CoalescedCall, recordPaths, rethrowUnexpected, sleep, waitAtMost } from
 import { localFilePath } from '@bazaar/data-directory'
 import type { SharedState } from '../records/shared-state.ts'
 import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts'
+import { watchFiles } from '../tasks/file-watch.ts'
 import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
 import type { AccessControl, Credentials, SharedAccess } from './access-control.ts'
-import { getFilesVersion } from './file-version.ts'
 import { OrderAccessSync } from './order-access-sync.ts'
 import { SessionSync } from './session-sync.ts'
 import { TokenSync } from './token-sync.ts'
-
-/** How often to look for changes. It is a small part of the two seconds in which a removal reaches every server. */
-const checkIntervalMs = 200
 
 /** How long a request waits for the other servers. After that, this server goes by what it knows. */
 const maxWaitMs = 2000
@@ -53,7 +50,8 @@ export class AccessSync implements SharedAccess {
   readonly #pushes: readonly SyncStep[]
   readonly #refresher = new CoalescedCall(() => this.#refreshNow())
   #refreshedAt = Number.NEGATIVE_INFINITY
-  #recordChangeCount = 0
+  /** Counts the changes to the records and files that the steps read. */
+  #changeCount = 0
 
   constructor(deps: AccessSyncDeps) {
     const { shared, access, dataDirectory } = deps
@@ -76,7 +74,7 @@ export class AccessSync implements SharedAccess {
 
     for (const prefix of [recordPaths.tokens, recordPaths.sessions, recordPaths.orderAccess]) {
       shared.records.subscribe(prefix, () => {
-        this.#recordChangeCount++
+        this.#noteChange()
         access.applyRecords()
       })
     }
@@ -124,37 +122,27 @@ export class AccessSync implements SharedAccess {
 
   /** Runs each step after each change, and again after a failure. Call this once the records are loaded. */
   async run(signal: AbortSignal): Promise<void> {
-    // The steps share one look at the files.
-    const versionReader = new CoalescedCall(() => this.#readVersion())
-    await Promise.all([...this.#pulls, ...this.#pushes].map(step => this.#repeat(step, versionReader, signal)))
+    const paths = watchedFiles.map(name => localFilePath(this.#deps.dataDirectory, name))
+    watchFiles(paths, () => this.#noteChange(), signal)
+
+    await Promise.all([...this.#pulls, ...this.#pushes].map(step => this.#repeat(step, signal)))
   }
 
-  #repeat(step: SyncStep, versionReader: CoalescedCall<string>, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#deps
-    const sharing = new BackgroundTask('share the access settings', this.#deps)
-    let syncedVersion = ''
-    let retryAt = Number.POSITIVE_INFINITY
+  #repeat({ call, retryPauseMs, isIncomplete }: SyncStep, signal: AbortSignal): Promise<void> {
+    const { records, changes } = this.#deps.shared
+    const getVersion = () =>
+      `${this.#changeCount} ${records.isEmpty} ${records.location} ${this.#tokens.sharesExistingTokens}`
 
-    const syncIfDue = async () => {
-      const version = await versionReader.run()
-      if (version === syncedVersion && clock.now() < retryAt) return
-
-      const isComplete = (await sharing.attempt(() => step.call.run(), signal)) && !step.isIncomplete?.()
-      syncedVersion = version
-      retryAt = isComplete ? Number.POSITIVE_INFINITY : clock.now() + step.retryPauseMs
-    }
-
-    const checking = new BackgroundTask('check the access settings', this.#deps)
-    return checking.repeat({ intervalMs: checkIntervalMs, signal }, syncIfDue)
+    const task = new BackgroundTask('share the access settings', this.#deps)
+    return task.repeatOnChange({ getVersion, changes, retryPauseMs, signal }, async () => {
+      await call.run()
+      return isIncomplete?.() ? retryPauseMs : Number.POSITIVE_INFINITY
+    })
   }
 
-  /** Returns a string that changes with anything that the steps depend on. */
-  async #readVersion(): Promise<string> {
-    const { shared, dataDirectory } = this.#deps
-    const { isEmpty, location } = shared.records
-    const files = await getFilesVersion(watchedFiles.map(name => localFilePath(dataDirectory, name)))
-
-    return [files, this.#recordChangeCount, isEmpty, location, this.#tokens.sharesExistingTokens].join()
+  #noteChange(): void {
+    this.#changeCount++
+    this.#deps.shared.changes.notify()
   }
 
   #createPull(sync: { pull(): Promise<void> }): CoalescedCall<void> {

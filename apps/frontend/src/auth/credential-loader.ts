@@ -1,14 +1,10 @@
-import { watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { CoalescedCall } from '@bazaar/contract'
 import { localFilePath, readTokenChanges, readTokens } from '@bazaar/data-directory'
+import { getFilesVersion, watchFiles } from '../tasks/file-watch.ts'
 import type { AccessControl } from './access-control.ts'
-import { getFilesVersion } from './file-version.ts'
 import { SessionStore, type StoredSession } from './session-store.ts'
 import { createTokenUsageRecorder } from './token-usage.ts'
-
-/** How often to check the token and session files for changes, so that a removed token stops working in a second. */
-const filePollIntervalMs = 500
 
 const watchedFiles = ['ownerToken', 'tokens', 'tokenChanges', 'sessions'] as const
 
@@ -28,7 +24,7 @@ export async function watchCredentials(deps: CredentialLoaderDeps): Promise<void
   const reload = () => reloader.run()
 
   access.connectFiles({ reload, recordTokenUse: await createTokenUsageRecorder(dataDirectory, warn) })
-  for (const path of loader.paths) watchFile(path, { interval: filePollIntervalMs, persistent: false }, reload)
+  watchFiles(loader.paths, reload)
   await reload()
 }
 
@@ -47,7 +43,7 @@ class CredentialLoader {
   async loadIfChanged(): Promise<void> {
     const { access, warn } = this.#deps
     const { isLoaded } = access
-    const version = `${isLoaded} ${await getFilesVersion(this.paths)}`
+    const version = `${isLoaded} ${getFilesVersion(this.paths)}`
     if (version === this.#loadedVersion) return
 
     try {

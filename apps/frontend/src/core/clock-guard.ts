@@ -10,7 +10,7 @@ const maxStepMs = hourMs
 /** A longer gap between two runs counts as a jump, because nothing tells it apart from one. */
 const maxDowntimeMs = dayMs
 
-const checkIntervalMs = 1000
+const checkIntervalMs = 10_000
 const saveIntervalMs = 60_000
 
 interface ClockState {

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '@bazaar/contract'
+import { type Clock, type Notifier, sleep } from '@bazaar/contract'
 import { BackgroundTask } from '../tasks/background-task.ts'
 
 /** How long jobs keep running without word that the leader is on this server. It outlasts an election. */
@@ -7,9 +7,6 @@ const leaderGraceMs = 3000
 /** The pause before a failed job starts again, so that a lasting failure doesn't flood the logs. */
 const restartDelayMs = 3000
 
-/** How often the runner checks whether its jobs should start or stop. */
-const checkIntervalMs = 100
-
 /** Runs until `signal` aborts. Two servers can overlap briefly, so every step of a job must be safe to repeat. */
 export type BackgroundJob = (signal: AbortSignal) => Promise<void>
 
@@ -17,6 +14,8 @@ export interface JobRunnerDeps {
   /** The names of the order replicas on this server. */
   readonly localReplicaNames: readonly string[]
   readonly isPaused: () => boolean
+  /** Starts and stops the jobs. The runner notifies it of the leader, and its owner of a pause. */
+  readonly changes: Notifier
   readonly clock: Clock
   readonly warn: (message: string) => void
 }
@@ -32,7 +31,7 @@ export class JobRunner {
 
   /** Whether the leader is on this server. */
   get isLeaderLocal(): boolean {
-    return this.#deps.clock.now() - this.#localLeaderSeenAt < leaderGraceMs
+    return this.#graceLeftMs > 0
   }
 
   /** Whether this server runs the jobs right now. Check it before each step that can't be taken back. */
@@ -40,37 +39,43 @@ export class JobRunner {
     return this.isLeaderLocal && !this.#deps.isPaused()
   }
 
-  observeLeader(leader: string | null): void {
-    if (leader === null) return
+  get #graceLeftMs(): number {
+    return this.#localLeaderSeenAt + leaderGraceMs - this.#deps.clock.now()
+  }
 
-    const { localReplicaNames, clock } = this.#deps
-    this.#localLeaderSeenAt = localReplicaNames.includes(leader) ? clock.now() : Number.NEGATIVE_INFINITY
+  observeLeader(leader: string | null): void {
+    const { localReplicaNames, changes, clock } = this.#deps
+    if (leader !== null) {
+      this.#localLeaderSeenAt = localReplicaNames.includes(leader) ? clock.now() : Number.NEGATIVE_INFINITY
+    }
+
+    changes.notify()
   }
 
   /** Starts `job` whenever this server becomes the runner, and aborts it when that ends or `signal` aborts. */
   async run(job: BackgroundJob, signal: AbortSignal): Promise<void> {
+    const { changes, clock } = this.#deps
     const task = new BackgroundTask('run a background job', this.#deps)
 
-    while (await this.#waitUntil(() => this.isActive, signal)) {
+    while (true) {
+      await changes.waitUntil(() => this.isActive, signal)
+      if (signal.aborted) return
+
       const ended = new AbortController()
       const running = task
         .attempt(() => job(ended.signal), ended.signal)
         .then(async hasSucceeded => {
           if (hasSucceeded) return
 
-          await sleep(this.#deps.clock, restartDelayMs, ended.signal)
+          await sleep(clock, restartDelayMs, ended.signal)
           ended.abort()
+          changes.notify()
         })
 
-      await this.#waitUntil(() => !this.isActive || ended.signal.aborted, signal)
+      const isOver = () => signal.aborted || ended.signal.aborted || !this.isActive
+      while (!isOver()) await changes.waitUntil(isOver, signal, this.#graceLeftMs)
       ended.abort()
       await running
     }
-  }
-
-  /** Returns false if `signal` aborts first. */
-  async #waitUntil(condition: () => boolean, signal: AbortSignal): Promise<boolean> {
-    while (!signal.aborted && !condition()) await sleep(this.#deps.clock, checkIntervalMs, signal)
-    return !signal.aborted
   }
 }

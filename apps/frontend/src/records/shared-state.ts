@@ -1,5 +1,5 @@
 import { once, setMaxListeners } from 'node:events'
-import { BazaarError, sleep } from '@bazaar/contract'
+import { BazaarError, Notifier, sleep } from '@bazaar/contract'
 import { BackgroundTask } from '../tasks/background-task.ts'
 import { JobRunner } from './job-runner.ts'
 import { PauseGuard, type PauseGuardDeps } from './pause-guard.ts'
@@ -21,6 +21,8 @@ export class SharedState {
   readonly vault: SecretVault
   readonly pause: PauseGuard
   readonly jobs: JobRunner
+  /** Wakes the background loops. It is notified once everything is loaded, and after each response with records. */
+  readonly changes: Notifier
   readonly #deps: SharedStateDeps
   /** Aborts once everything is loaded, which wakes the waiting requests. */
   readonly #loading = new AbortController()
@@ -28,11 +30,14 @@ export class SharedState {
   constructor(deps: SharedStateDeps) {
     const { replicas, localReplicaNames, leader, dataDirectory, getOwnerToken, hasIntegrations, clock, warn } = deps
     const records = new RecordStore({ replicas, localReplicaNames, leader, clock })
+    const changes = new Notifier(clock)
+    const isPaused = () => !this.isLoaded || this.pause.isPaused
 
+    this.changes = changes
     this.records = records
     this.vault = new SecretVault({ records, dataDirectory, getOwnerToken })
     this.pause = new PauseGuard({ records, dataDirectory, hasIntegrations })
-    this.jobs = new JobRunner({ localReplicaNames, isPaused: () => !this.isLoaded || this.pause.isPaused, clock, warn })
+    this.jobs = new JobRunner({ localReplicaNames, isPaused, changes, clock, warn })
     this.#deps = deps
 
     // Every request that waits for the records listens to this signal.
@@ -75,6 +80,7 @@ export class SharedState {
     await this.pause.load()
     await loadFeatures()
     this.#loading.abort()
+    this.changes.notify()
 
     const task = new BackgroundTask("save the shop's keys or location", this.#deps)
     await task.repeat({ intervalMs: maintenanceIntervalMs, signal }, () => this.#maintain())

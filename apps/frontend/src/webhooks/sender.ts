@@ -1,5 +1,4 @@
 import { once } from 'node:events'
-import { unwatchFile, watchFile } from 'node:fs'
 import type { OrderEvent } from '@bazaar/client'
 import {
   backoffDelayMs,
@@ -12,11 +11,10 @@ import {
 } from '@bazaar/contract'
 import { readLocalWebhooks, type StoredWebhook, updateLocalWebhooks, webhooksFilePath } from '@bazaar/data-directory'
 import type { OrderEventReader } from '../events/order-event-reader.ts'
+import { watchFiles } from '../tasks/file-watch.ts'
 import { getEventTimeMs, postWebhookEvent } from './delivery.ts'
 import { getProgress, isNewerProgress } from './merge.ts'
 
-/** How often to check whether the webhook file has changed. */
-const pollIntervalMs = 500
 const retryBackoff = { initialMs: 1000, maxMs: 30 * 60_000 }
 
 /** A webhook is stopped after this many failed attempts. With backoff, that takes about three days. */
@@ -64,10 +62,9 @@ export class WebhookSender {
         .run()
         .catch(error => warn(`can't reload the webhooks, so the previous ones stay in effect: ${error.message}`))
 
-    watchFile(webhooksFilePath(dataDirectory), { interval: pollIntervalMs, persistent: false }, reload)
+    watchFiles([webhooksFilePath(dataDirectory)], reload, signal)
     await reload()
     await aborted
-    unwatchFile(webhooksFilePath(dataDirectory), reload)
 
     // The next run starts from the file, so it must have the last delivery.
     if (this.#active.size > 0) await this.#progressSaver.run()

@@ -1,19 +1,22 @@
 import { type Clock, CoalescedCall, recordPaths } from '@bazaar/contract'
-import { type LocalWebhooks, readLocalWebhooks, updateLocalWebhooks } from '@bazaar/data-directory'
+import { type LocalWebhooks, localFilePath, readLocalWebhooks, updateLocalWebhooks } from '@bazaar/data-directory'
 import type { SharedState } from '../records/shared-state.ts'
 import { BackgroundTask } from '../tasks/background-task.ts'
+import { watchFiles } from '../tasks/file-watch.ts'
 import { isConflict } from '../tasks/retry-on-conflict.ts'
 import { findUnsharedChanges, mergeWebhooks } from './merge.ts'
 import { WebhookRecords, type WebhookSnapshot } from './webhook-records.ts'
-
-/** How often the working copy is compared with the records. `bazaar hooks add` waits for the next time. */
-const syncIntervalMs = 250
 
 /** How often a working webhook's position is shared. A server that takes over repeats the events of this period. */
 const progressIntervalMs = 30_000
 
 /** The pause before retrying a failed write, or a locked webhook. Both usually wait for the owner. */
 const retryIntervalMs = 2000
+
+/** The pause after the records or the working copy couldn't be read. */
+const readRetryPauseMs = 250
+
+const watchedFiles = ['webhooks', 'webhookState'] as const
 
 export interface WebhookSyncDeps {
   dataDirectory: string
@@ -31,6 +34,8 @@ export class WebhookSync {
   readonly #puller = new CoalescedCall(() => this.#pull())
   /** Null if the records have changed since they were read. */
   #snapshot: Promise<WebhookSnapshot> | null = null
+  /** Counts the changes to the webhooks' records and files. */
+  #changeCount = 0
   #readAtMs = 0
   #sharedAtMs: number
   #failedAtMs: number | null = null
@@ -46,25 +51,46 @@ export class WebhookSync {
 
     deps.shared.records.subscribe(recordPaths.webhookProgress, () => {
       this.#snapshot = null
+      this.#noteChange()
     })
   }
 
   /** Call this once the records are loaded. */
   run(signal: AbortSignal): Promise<void> {
-    return new BackgroundTask('sync the webhooks', this.#deps).repeat(
-      { intervalMs: syncIntervalMs, signal },
-      async () => {
-        await this.pull()
+    const { dataDirectory, shared } = this.#deps
+    const { records, pause, jobs, changes } = shared
+    const paths = watchedFiles.map(name => localFilePath(dataDirectory, name))
+    watchFiles(paths, () => this.#noteChange(), signal)
 
-        const isWaiting = this.#failedAtMs !== null && this.#deps.clock.now() - this.#failedAtMs < retryIntervalMs
-        if (!isWaiting) await this.#pushing.attempt(() => this.#push(), signal)
-      },
-    )
+    const getVersion = () =>
+      [this.#changeCount, this.#failedAtMs, records.isEmpty, pause.isPaused, jobs.isActive].join()
+    const schedule = { getVersion, changes, retryPauseMs: readRetryPauseMs, signal }
+    return new BackgroundTask('sync the webhooks', this.#deps).repeatOnChange(schedule, () => this.#sync(signal))
   }
 
-  /** Brings the working copy up to date with the records. If that fails, the working copy stays in effect. */
-  async pull(): Promise<void> {
-    await this.#pulling.attempt(() => this.#puller.run())
+  /** Brings the working copy up to date with the records. Returns false if that fails, which leaves it in effect. */
+  pull(): Promise<boolean> {
+    return this.#pulling.attempt(() => this.#puller.run())
+  }
+
+  #noteChange(): void {
+    this.#changeCount++
+    this.#deps.shared.changes.notify()
+  }
+
+  /** Returns the milliseconds until the next round is due. */
+  async #sync(signal: AbortSignal): Promise<number> {
+    const hasPulled = await this.pull()
+
+    let pushDueInMs = this.#failedAtMs === null ? 0 : this.#failedAtMs + retryIntervalMs - this.#deps.clock.now()
+    if (pushDueInMs <= 0) {
+      await this.#pushing.attempt(async () => {
+        pushDueInMs = await this.#push()
+      }, signal)
+    }
+
+    if (!hasPulled) return readRetryPauseMs
+    return this.lockedCount > 0 ? Math.min(pushDueInMs, retryIntervalMs) : pushDueInMs
   }
 
   async #pull(): Promise<void> {
@@ -89,31 +115,38 @@ export class WebhookSync {
     this.lockedCount = merged.locked.length
   }
 
-  async #push(): Promise<void> {
+  /** Returns the milliseconds until the next push is due. */
+  async #push(): Promise<number> {
     const { dataDirectory, shared, clock } = this.#deps
     this.#failedAtMs = null
 
     // The first record prevents a rollback, so the webhooks that an older release added don't write it.
     const local = await readLocalWebhooks(dataDirectory)
-    if (shared.records.isEmpty && local.webhooks.every(({ addedAt }) => addedAt === undefined)) return
+    if (shared.records.isEmpty && local.webhooks.every(({ addedAt }) => addedAt === undefined)) {
+      return Number.POSITIVE_INFINITY
+    }
 
     const snapshot = await this.#readRecords()
     const changes = findUnsharedChanges(local, snapshot)
-    const isProgressDue = !shared.jobs.isActive || clock.now() - this.#sharedAtMs >= progressIntervalMs
-    if (!changes.some(change => change.type !== 'progress' || change.isUrgent || isProgressDue)) return
+    if (changes.length === 0) return Number.POSITIVE_INFINITY
+
+    const progressDueInMs = shared.jobs.isActive ? this.#sharedAtMs + progressIntervalMs - clock.now() : 0
+    const canWait = changes.every(change => change.type === 'progress' && !change.isUrgent)
+    if (canWait && progressDueInMs > 0) return progressDueInMs
 
     try {
       await this.#records.write(changes, snapshot)
       this.#sharedAtMs = clock.now()
     } catch (error) {
       // Another server was faster. The next round starts from what it wrote.
-      if (isConflict(error)) return
+      if (isConflict(error)) return 0
 
       this.#failedAtMs = clock.now()
       throw error
     }
 
     await this.pull()
+    return 0
   }
 
   #readRecords(): Promise<WebhookSnapshot> {

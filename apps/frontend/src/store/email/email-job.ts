@@ -7,7 +7,7 @@ import { EventFollower, type EventFollowerDeps } from './event-follower.ts'
 import { SellerNotifier, type SellerNotifierDeps } from './seller-notifier.ts'
 
 /** How often the job looks for emails whose wait is over, and for changed settings. New emails don't wait for it. */
-const tickMs = 500
+const tickMs = 1000
 
 /** How long a server waits after taking over, so that the previous job runner can record the emails in flight. */
 const takeoverDelayMs = 3000
@@ -71,13 +71,15 @@ export class EmailJob {
 
   /** `startIndex` is where the log ended when this server started. Call this once the event positions are loaded. */
   async run(startIndex: number, signal: AbortSignal): Promise<void> {
-    const noteIfEmailIsOff = () => {
-      this.#hasSeenEmailOff ||= this.#isEmailOff
+    const { jobs, changes } = this.#deps.shared
+    const noteWhenEmailIsOff = async () => {
+      await changes.waitUntil(() => this.#isEmailOff, signal)
+      this.#hasSeenEmailOff = !signal.aborted
     }
 
     await Promise.all([
-      this.#deps.shared.jobs.run(jobSignal => this.#runWhileJobRunner(startIndex, jobSignal), signal),
-      this.#repeat({ signal }, noteIfEmailIsOff),
+      jobs.run(jobSignal => this.#runWhileJobRunner(startIndex, jobSignal), signal),
+      noteWhenEmailIsOff(),
     ])
   }
 
