@@ -20,7 +20,7 @@ import { buildReplica, type Replica } from './replica.ts'
 const smallServerMemoryBytes = 1.5 * 2 ** 30
 
 /** How often the replica checks whether the system clock has jumped. */
-const clockCheckIntervalMs = 1000
+const clockCheckIntervalMs = 5000
 
 await runMain(async () => {
   const config = readOrderConfig()

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { systemClock as clock } from '@bazaar/contract'
+import { systemClock as clock, Notifier } from '@bazaar/contract'
 import type { RecordStorage } from '../records/record-storage.ts'
 import { RecordWriter } from '../records/record-writer.ts'
 import type { Replica } from '../replica.ts'
@@ -10,15 +10,17 @@ import { WriteForwarder } from './write-forwarder.ts'
 /** Keeps the bodies of records in the shop's database. */
 export function openPostgresRecords(databaseUrl: string, { log, ledger, sequencer }: Replica): RecordStorage {
   const session = new RecordSession(databaseUrl)
-  const bodies = new PostgresBodyStore({ session, ledger, log, clock })
+  const changes = new Notifier(clock)
+  const bodies = new PostgresBodyStore({ session, ledger, log, changes, clock })
   const writer = new RecordWriter({ log, ledger, sequencer, bodies, clock, randomBytes })
-  const forwarder = new WriteForwarder({ session, log, writer, clock })
+  const forwarder = new WriteForwarder({ session, log, writer, changes, clock })
 
   // After a failover, the old primary may still respond. So this session reconnects whenever the log's session does.
   const { onLeadershipChange } = log
   log.onLeadershipChange = leadership => {
     if (leadership.leader === null) session.close()
     onLeadershipChange(leadership)
+    changes.notify()
   }
 
   return {

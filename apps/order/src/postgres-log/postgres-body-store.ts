@@ -1,4 +1,4 @@
-import { type BodyRef, type Clock, recordsLogFormat, rethrowUnexpected, sleep } from '@bazaar/contract'
+import { type BodyRef, type Clock, type Notifier, recordsLogFormat, rethrowUnexpected, sleep } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
 import type { Ledger } from '../domain/ledger.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
@@ -30,6 +30,8 @@ export interface PostgresBodyStoreDeps {
   readonly session: RecordSession
   readonly ledger: Ledger
   readonly log: ReplicatedLog
+  /** Is notified when the leadership changes. */
+  readonly changes: Notifier
   readonly clock: Clock
 }
 
@@ -50,6 +52,7 @@ export class PostgresBodyStore implements BodyStore {
       this.lostIds.delete(id)
       if (isLive) this.#unreferencedIds.delete(id)
       else if (deps.log.leadership.isLeader) this.#unreferencedIds.add(id)
+      deps.changes.notify()
     }
   }
 
@@ -59,6 +62,7 @@ export class PostgresBodyStore implements BodyStore {
 
   async store(id: string, bytes: Buffer): Promise<void> {
     this.#unreferencedIds.add(id)
+    this.#deps.changes.notify()
     await this.#deps.session.query(bodyStatements.insert, [id, bytes])
   }
 
@@ -83,13 +87,23 @@ export class PostgresBodyStore implements BodyStore {
   }
 
   async #maintain(): Promise<void> {
+    const { changes, clock } = this.#deps
     const { signal } = this.#stopping
 
     while (!signal.aborted) {
       // The replica already reports an unreachable database, and the next round tries again.
       await this.#eraseDeadBodies().catch(rethrowUnexpected)
-      await sleep(this.#deps.clock, eraseIntervalMs, signal)
+      await sleep(clock, eraseIntervalMs, signal)
+      await changes.waitUntil(() => this.#hasWork, signal, listIntervalMs)
     }
+  }
+
+  get #hasWork(): boolean {
+    const { ledger, log } = this.#deps
+    const { isLeader, term } = log.leadership
+    if (!isLeader || ledger.format < recordsLogFormat) return false
+
+    return this.#unreferencedIds.size > 0 || term !== this.#lastListing.term
   }
 
   async #eraseDeadBodies(): Promise<void> {

@@ -1,4 +1,4 @@
-import { BazaarError, systemClock as clock, LineCursor, remoteLeaderName, sleep } from '@bazaar/contract'
+import { BazaarError, systemClock as clock, LineCursor, Notifier, remoteLeaderName, sleep } from '@bazaar/contract'
 import type { Entry } from '@bazaar/raft'
 import { isDiskFull } from '@bazaar/service'
 import { createLogEntry, type LogFile } from '../log/log-file.ts'
@@ -22,9 +22,12 @@ import type { SqlViewManager } from './views.ts'
 /** How often a replica polls the database for new log lines and for the current leader. */
 export const databasePollIntervalMs = 25
 
-/** After this long without a new log line, polling slows down to `idlePollIntervalMs`. */
+/** After this long without a new log line, a follower's polling slows down to `idlePollIntervalMs`. */
 const idleAfterMs = 2000
 const idlePollIntervalMs = 250
+
+/** Node's timers may fire a little early, which would cost a second wakeup. */
+const timerSlackMs = 2
 
 /** The leader's heartbeat interval: it writes to the database at least this often, to show that it is alive. */
 export const leaderHeartbeatIntervalMs = 300
@@ -87,6 +90,7 @@ export class PostgresLog implements ReplicatedLog {
   maxSupportedFormat = 0
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadershipChange: (leadership: Leadership) => void = () => {}
+  readonly #disconnects = new Notifier(clock)
 
   readonly #options: PostgresLogOptions
   readonly #sessionManager: PostgresSessionManager
@@ -281,6 +285,7 @@ export class PostgresLog implements ReplicatedLog {
   #onDisconnect(): void {
     this.#lastIndex = this.appliedIndex
     this.#setLeadership({ ...noLeader, term: this.leadership.term })
+    this.#disconnects.notify()
   }
 
   #setLeadership(leadership: Leadership): void {
@@ -328,8 +333,12 @@ export class PostgresLog implements ReplicatedLog {
     if (isHeartbeatDue) await this.readBarrier().catch(() => {})
 
     await this.#probeDiskSpace(session)
-    await views.updateStockTable(session, this.appliedIndex, true)
-    await sleep(clock, databasePollIntervalMs, this.#sessionManager.stopSignal)
+    const wasStockLagging = await views.updateStockTable(session, this.appliedIndex, true)
+
+    const heartbeatDueAtMs = this.#leadershipConfirmedAtMs + leaderHeartbeatIntervalMs
+    const dueInMs = Math.min(heartbeatDueAtMs, this.#lastPeerCheckAtMs + peerCheckIntervalMs) - clock.now()
+    const pauseMs = Math.max(databasePollIntervalMs, wasStockLagging ? 0 : dueInMs + timerSlackMs)
+    await this.#disconnects.waitUntil(() => !session.isOpen, this.#sessionManager.stopSignal, pauseMs)
   }
 
   async #pollAsFollower(session: PostgresSession): Promise<void> {

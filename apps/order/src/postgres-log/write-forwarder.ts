@@ -5,6 +5,7 @@ import {
   decodeRecordWrites,
   type ErrorBody,
   encodeRecordWrites,
+  type Notifier,
   type RecordWrite,
   remoteLeaderName,
   rethrowUnexpected,
@@ -15,11 +16,14 @@ import { maxPendingRecordWrites, type RecordWriter } from '../records/record-wri
 import type { RecordSession } from './record-session.ts'
 import type { PreparedStatement } from './statements.ts'
 
-/** How often the leader looks for forwarded writes. */
+/** How often the leader looks for forwarded writes while they keep coming. */
 const requestPollIntervalMs = 100
 
-/** The leader's pause after a failed poll, so that it doesn't flood a troubled database with connections. */
-const failedPollPauseMs = 500
+/** After this long without a forwarded write, polling slows down to `idlePollIntervalMs`. */
+const idleAfterMs = 5000
+
+/** It is also the pause after a failed poll, so that the leader doesn't flood a troubled database with connections. */
+const idlePollIntervalMs = 500
 
 /** How often a standby server looks for the leader's response. */
 const responsePollIntervalMs = 20
@@ -61,6 +65,8 @@ export interface WriteForwarderDeps {
   readonly session: RecordSession
   readonly log: ReplicatedLog
   readonly writer: RecordWriter
+  /** Is notified when the leadership changes. */
+  readonly changes: Notifier
   readonly clock: Clock
 }
 
@@ -73,6 +79,7 @@ export class WriteForwarder {
   readonly #stopping = new AbortController()
   #forwardingCount = 0
   #servingCount = 0
+  #lastRequestAtMs = Number.NEGATIVE_INFINITY
 
   constructor(deps: WriteForwarderDeps) {
     this.#deps = deps
@@ -148,24 +155,27 @@ export class WriteForwarder {
   }
 
   async #serveRequests(): Promise<void> {
+    const { log, changes, clock } = this.#deps
     const { signal } = this.#stopping
 
     while (!signal.aborted) {
       const pauseMs = await this.#takeRequests().then(
-        () => requestPollIntervalMs,
-        () => failedPollPauseMs,
+        () => (clock.now() - this.#lastRequestAtMs < idleAfterMs ? requestPollIntervalMs : idlePollIntervalMs),
+        () => idlePollIntervalMs,
       )
-      await sleep(this.#deps.clock, pauseMs, signal)
+      await sleep(clock, pauseMs, signal)
+      await changes.waitUntil(() => log.leadership.isLeader, signal)
     }
   }
 
   async #takeRequests(): Promise<void> {
-    const { session, log } = this.#deps
+    const { session, log, clock } = this.#deps
 
     while (log.leadership.isLeader && this.#servingCount < maxConcurrentRequests) {
       const [row] = await session.query(requestStatements.takeOldest)
       if (row === undefined) return
 
+      this.#lastRequestAtMs = clock.now()
       this.#servingCount++
       void this.#serve(row[0] as string, row[1] as Buffer).finally(() => this.#servingCount--)
     }

@@ -1,4 +1,4 @@
-import { BazaarError, type BodyRef, type Clock, rethrowUnexpected, sleep } from '@bazaar/contract'
+import { BazaarError, type BodyRef, type Clock, Notifier, rethrowUnexpected, sleep } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
 import type { RecordTable } from '../domain/record-table.ts'
 import type { BodyDirectory } from './body-directory.ts'
@@ -6,7 +6,7 @@ import type { BodyPacer } from './body-pacer.ts'
 import { type BodyPeer, BodyPeers } from './body-peers.ts'
 import type { BodyStore } from './body-store.ts'
 
-/** The pause between rounds of erasing and of repairing. It also gives a body time to arrive from the leader. */
+/** The pause before a round of erasing or of repairing. It also gives a body time to arrive from the leader. */
 const maintenanceIntervalMs = 250
 
 /** The pause after a repair round that found no body, as when the only copies are on replicas that are down. */
@@ -36,6 +36,7 @@ export class FileBodyStore implements BodyStore {
   readonly #deps: FileBodyStoreDeps
   readonly #peers: BodyPeers
   readonly #paceRepair: BodyPacer
+  readonly #changes: Notifier
   readonly #stopping = new AbortController()
   /** Bodies on this disk that no record refers to. They are dead, or their log entry hasn't been applied yet. */
   readonly #unreferencedIds: Set<string>
@@ -48,6 +49,7 @@ export class FileBodyStore implements BodyStore {
     this.#deps = deps
     this.#peers = new BodyPeers(deps.peers, deps.createPacer)
     this.#paceRepair = deps.createPacer()
+    this.#changes = new Notifier(deps.clock)
     this.#unreferencedIds = new Set([...storedIds].filter(id => !liveBodies.has(id)))
     this.#missingIds = new Set([...liveBodies.keys()].filter(id => !storedIds.has(id)))
 
@@ -61,6 +63,8 @@ export class FileBodyStore implements BodyStore {
         this.lostIds.delete(id)
         this.#unreferencedIds.add(id)
       }
+
+      this.#changes.notify()
     }
   }
 
@@ -103,6 +107,7 @@ export class FileBodyStore implements BodyStore {
     this.#missingIds.delete(id)
     this.lostIds.delete(id)
     if (!records.liveBodies.has(id)) this.#unreferencedIds.add(id)
+    this.#changes.notify()
   }
 
   readLocalCopy(id: string): Promise<Buffer | null> {
@@ -120,6 +125,7 @@ export class FileBodyStore implements BodyStore {
     }
 
     if (this.#deps.records.liveBodies.has(id)) this.#missingIds.add(id)
+    this.#changes.notify()
     const fetched = await this.#peers.fetch(body)
 
     const isLost = localCopy !== undefined && fetched === null && this.#deps.records.liveBodies.has(id)
@@ -132,17 +138,21 @@ export class FileBodyStore implements BodyStore {
   }
 
   start(): void {
-    void this.#repeat(maintenanceIntervalMs, () => this.#eraseDeadBodies())
-    void this.#repeat(maintenanceIntervalMs, () => this.#repairMissingBodies())
-    void this.#repeat(verifyIntervalMs, () => this.#verifyAllBodies())
+    void this.#repeat(this.#unreferencedIds, maintenanceIntervalMs, () => this.#eraseDeadBodies())
+    void this.#repeat(this.#missingIds, maintenanceIntervalMs, () => this.#repairMissingBodies())
+    void this.#repeat(this.#deps.records.liveBodies, verifyIntervalMs, () => this.#verifyAllBodies())
   }
 
   stop(): void {
     this.#stopping.abort()
   }
 
-  async #repeat(pauseMs: number, job: () => Promise<void>): Promise<void> {
-    while (await this.#pause(pauseMs)) {
+  /** Repeats `job` while there are `bodies` for it, and waits without a timer while there are none. */
+  async #repeat(bodies: { readonly size: number }, pauseMs: number, job: () => Promise<void>): Promise<void> {
+    while (true) {
+      await this.#changes.waitUntil(() => bodies.size > 0, this.#stopping.signal)
+      if (!(await this.#pause(pauseMs))) return
+
       await job().catch(error => this.#deps.warn(`couldn't maintain the stored images and settings: ${error.message}`))
     }
   }
