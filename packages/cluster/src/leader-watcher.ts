@@ -9,8 +9,8 @@ const tickMs = 500
 /** An election is likely after a process starts, dies, or is paused, so every tick polls for this many ticks. */
 const fastPollTicks = 20
 
-/** While all processes are stable, only every tenth tick polls, because polls wake idle processes. */
-const ticksPerIdlePoll = 10
+/** While all processes are stable, a poll comes only every 30 seconds, because it wakes every process. */
+const ticksPerIdlePoll = 60
 
 /** Reports the first leader and every leader change until the shop stops. */
 export async function watchLeader(

@@ -14,8 +14,11 @@ import { createRequestValidator } from './validation.ts'
 /** How long a client may take to send a whole request, in ms. */
 export const defaultServerRequestTimeoutMs = 10_000
 
-/** How often Node looks for timed-out requests within one timeout. By default, it would look only every 30 s. */
-const checksPerTimeout = 10
+/**
+ * How often Node looks for timed-out requests within one timeout. By default, it would look only every 30 s. Each look
+ * wakes the process, so a service that only the shop's own processes call looks less often.
+ */
+const checksPerTimeout = { public: 10, internal: 2 }
 
 /** The idle timeout of a connection during a request. It must exceed the 10 s that an order may take. */
 export const connectionTimeoutMs = 30_000
@@ -63,7 +66,7 @@ export function buildService(options: ServiceOptions): Service {
     requestTimeout: requestTimeoutMs,
     // Both timeouts get the same value, because a longer `headersTimeout` would override `requestTimeout` in Node.
     headersTimeout: requestTimeoutMs,
-    connectionsCheckingInterval: requestTimeoutMs / checksPerTimeout,
+    connectionsCheckingInterval: requestTimeoutMs / checksPerTimeout[isPublic ? 'public' : 'internal'],
     keepAliveTimeout: keepAliveTimeoutMs,
   }
 
