@@ -8,15 +8,42 @@ permissions:
   contents: read
 jobs:
   test:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     # The system that Bazaar is tested on. Some tests make networks and file systems of their own.
     container:
       image: node:24-bookworm
-      options: --privileged
-    timeout-minutes: 45
+      # Without the host's cgroup namespace, a test can't limit memory. --init reaps the processes that tests orphan.
+      options: --privileged --cgroupns=host --init
+      volumes:
+        - /tmp # Podman's storage is here, and it can't be on the container's own overlayfs.
+    timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the test of upgrades begins with an earlier commit
       - run: git config --global --add safe.directory '*'
       - run: bash .ci/run
+
+  # The README's two commands, on the oldest Node.js that it names and on the one that Bazaar is developed with.
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-latest, ubuntu-24.04-arm]
+        node: ["20.18.1", "24"]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ${{ matrix.node }}
+      - name: Start the shop, order, and stop it
+        run: |
+          ./bin/bazaar up &
+          shop=$!
+          curl --fail --silent --retry 120 --retry-delay 5 --retry-all-errors http://127.0.0.1:8080/ready
+          curl --fail-with-body --silent --show-error http://127.0.0.1:8080/orders -d '{"name":"Tux","quantity":1}'
+          kill "$shop"
+          wait "$shop"
+      - run: ./bin/bazaar test

@@ -17,19 +17,18 @@ jobs:
     strategy:
       matrix:
         include:
-          # Node 20 is the oldest that users may have. The package is also tried on the Node 24 that comes with the
-          # dependencies, but that one is only for x86-64.
-          - { arch: amd64, runner: ubuntu-24.04, node: 20 }
-          - { arch: arm64, runner: ubuntu-24.04-arm, node: 24 }
+          - { arch: amd64, runner: ubuntu-24.04 }
+          - { arch: arm64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
-          node-version: ${{ matrix.node }}
+          # The oldest that users may have. The package is also tried on the Node 24 that comes with the dependencies.
+          node-version: 20
       - name: Refuse a tag that differs from the version
         run: |
           version=$(node -p 'require("./package.json").version')
@@ -52,7 +51,7 @@ jobs:
         run: |
           sudo env "PATH=$PATH" "PACKAGE_FILE=$(echo "$RUNNER_TEMP"/release/*.tgz)" \
             "IMAGE_FILE=$RUNNER_TEMP/release/image.tar" ./bin/bazaar test test/release/package-and-container.test.ts
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.arch }}
           path: ${{ runner.temp }}/release
@@ -69,7 +68,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v4 # puts each artifact in a directory of its name
+      - uses: actions/download-artifact@v8 # puts each artifact in a directory of its name
       - name: Publish the image
         run: |
           image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}

@@ -7,14 +7,16 @@ permissions:
   contents: read
 jobs:
   test:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     # The same system as in ci.yml.
     container:
       image: node:24-bookworm
-      options: --privileged
+      options: --privileged --cgroupns=host --init
+      volumes:
+        - /tmp
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the tests of upgrades begin with earlier commits
       - run: git config --global --add safe.directory '*'

@@ -1,20 +1,22 @@
-import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 const cgroupRoot = '/sys/fs/cgroup'
+const isCgroupV2 = existsSync(join(cgroupRoot, 'cgroup.controllers'))
 
 /** A cgroup that limits the combined memory of its processes. */
 export class MemoryLimit {
-  /** The cgroup's directory. A process joins by writing its pid to `cgroup.procs` there. */
-  readonly directory: string
+  readonly #directory: string
 
   private constructor(directory: string) {
-    this.directory = directory
+    this.#directory = directory
   }
 
-  /** Returns null if this host doesn't allow creating a memory cgroup. */
+  /**
+   * Returns null if this host doesn't allow creating a memory cgroup. With cgroup v2, a container allows it only if it
+   * shares the host's cgroup namespace.
+   */
   static create(name: string, bytes: number): MemoryLimit | null {
-    const isCgroupV2 = existsSync(join(cgroupRoot, 'cgroup.controllers'))
     const directory = join(cgroupRoot, isCgroupV2 ? name : `memory/${name}`)
 
     try {
@@ -28,15 +30,30 @@ export class MemoryLimit {
     return new MemoryLimit(directory)
   }
 
+  /** Returns the directory of a cgroup under this limit. A process joins by writing its pid to `cgroup.procs` there. */
+  prepareCgroup(): string {
+    // systemd-nspawn hands a v2 cgroup's controllers to its children, and after that no process can join the cgroup.
+    return isCgroupV2 ? mkdtempSync(join(this.#directory, 'boot-')) : this.#directory
+  }
+
   /** Counts the processes that the kernel has killed for lack of memory. */
   countOomKills(): number {
     const file = ['memory.events', 'memory.oom_control']
-      .map(name => join(this.directory, name))
+      .map(name => join(this.#directory, name))
       .find(existsSync) as string
     return Number(/^oom_kill (\d+)$/m.exec(readFileSync(file, 'utf8'))?.[1])
   }
 
   remove(): void {
-    rmdirSync(this.directory)
+    removeCgroup(this.#directory)
   }
+}
+
+/** A cgroup's files can't be deleted, and don't have to be. Its child cgroups do. */
+function removeCgroup(directory: string): void {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    if (entry.isDirectory()) removeCgroup(join(directory, entry.name))
+  }
+
+  rmdirSync(directory)
 }

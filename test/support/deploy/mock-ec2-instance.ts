@@ -109,7 +109,7 @@ export class MockEc2Instance {
     this.#container.boot({
       networkPid: this.#mockAws?.pid,
       nspawnOptions: [`--bind=${this.disk.device}:/dev/xvdf`, `--bind-ro=${this.#repository}:/srv/bazaar`],
-      cgroup: this.memoryLimit?.directory,
+      cgroup: this.memoryLimit?.prepareCgroup(),
     })
 
     return this.#waitForSignal()
