@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ContextKey, parseDeployOptions } from '@bazaar/cli/deploy'
 import { App, Aspects } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { BazaarStack } from '../lib/bazaar-stack.ts'
 import { replaceSignInDigest } from '../lib/deploy/login.ts'
 import { toPublicRepositoryUrl } from '../lib/git-checkout.ts'
 import { parseStackSettings, type StackSettings } from '../lib/settings.ts'
 import { generateSignInCode, toSignInDigest } from '../lib/sign-in.ts'
 import { renderUserData } from '../lib/user-data.ts'
-import { repositoryRoot } from './mock-aws.ts'
 
 /** The size limits for an inline CloudFormation template and for EC2 user data. */
 const maxTemplateBytes = 50 * 1024
@@ -410,55 +408,3 @@ t.test('cdk-nag finds nothing except the documented exceptions', async t => {
     [],
   )
 })
-
-t.test('cdk synth works offline without credentials, and its output passes cfn-lint and shellcheck', async t => {
-  const env = {
-    ...process.env,
-    AWS_EC2_METADATA_DISABLED: 'true',
-    AWS_CONFIG_FILE: '/dev/null',
-    AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
-  }
-
-  // With a code in its context, the app leaves this checkout's context file alone.
-  const home = mkdtempSync(join(tempDir, 'home-'))
-  const context = { 'signIn:Bazaar': generateSignInCode(Date.now()) }
-  writeFileSync(join(home, '.cdk.json'), JSON.stringify({ context }))
-
-  const synth = [
-    'node_modules/.bin/cdk',
-    'synth',
-    '--quiet',
-    '--output',
-    tempDir,
-    '-c',
-    `repository=${baseContext.repository}`,
-  ]
-
-  const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
-  const [program = '', ...args] = [...offline, ...synth]
-  const { status, stderr } = spawnSync(program, args, {
-    cwd: join(repositoryRoot, 'infra'),
-    env: { ...env, HOME: home },
-    encoding: 'utf8',
-  })
-  t.equal(status, 0, stderr)
-
-  const file = join(tempDir, 'Bazaar.template.json')
-  const template = JSON.parse(readFileSync(file, 'utf8')) as Template
-  t.same(Object.values(template.Parameters ?? {}), [
-    { Type: 'AWS::EC2::Image::Id', Description: 'Ubuntu 24.04 for amd64; looked up when there are credentials' },
-  ])
-
-  lint(t, 'cfn-lint', [file])
-  const script = join(tempDir, 'user-data.sh')
-  const [, shell = ''] = /\n(#!\/bin\/bash\n[\s\S]*?)\n--\+AWS/.exec(getUserData(template)) ?? []
-  writeFileSync(script, shell)
-  lint(t, 'bash', ['-n', script])
-  lint(t, 'shellcheck', [script])
-})
-
-function lint(t: Test, program: string, args: string[]): void {
-  const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' })
-  if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT') t.pass(program, { skip: 'not installed' })
-  else t.equal(status, 0, `${program}: ${stdout}${stderr}`)
-}

@@ -12,7 +12,7 @@ import {
 } from '../terminal/index.ts'
 import { runTestFile, type TestFileOptions, type TestFileResult } from '../testing/run-test-file.ts'
 import { runStaticCheck, staticChecksByTier } from '../testing/static-checks.ts'
-import { needsAwsTools, needsBuild, planTests, type TestTier } from '../testing/test-plan.ts'
+import { needsAwsTools, needsBuild, planTests, type TestTier, templateTestFile } from '../testing/test-plan.ts'
 import { installOptionalTools } from './install.ts'
 
 /** These only end a hang. The longest file boots two Debian systems, while other tests compete for the CPU. */
@@ -57,6 +57,10 @@ export const testCommand = defineCommand({
       ...(await pMap(tasks, runAndPrint, { concurrency: availableParallelism() + 1 })),
       ...(await pMap(serial, file => runAndPrint(() => runTestFile(file, options)), { concurrency: 1 })),
     ]
+
+    if (tier === 'quick' && !files.includes(templateTestFile)) {
+      console.log("left out the CDK template's tests; to include them, run ./bin/bazaar install --aws")
+    }
 
     const passed = results.reduce((sum, result) => sum + result.passed, 0)
     const failed = results.reduce((sum, result) => sum + result.failed, 0)

@@ -8,6 +8,7 @@ import { removeLeftovers } from './leftovers.ts'
 
 export interface TestFileResult {
   file: string
+  /** The counts are of the file's top-level tests, however many assertions and subtests each one has. */
   passed: number
   failed: number
   skipped: string[]
@@ -62,17 +63,34 @@ export async function runTestFile(file: string, options: TestFileOptions): Promi
   return result
 }
 
-/** Creates a TAP parser that counts each assertion in `result`. */
+/** Creates a TAP parser that lists each failure and skip in `result`, and counts the tests when the output ends. */
 function createParser(result: TestFileResult, failsOnSkip: boolean): Parser {
   const parser = new Parser()
-  parser.on('pass', () => result.passed++)
-  parser.on('fail', (assertion: Result) => addFailure(result, formatFailedAssertion(assertion)))
-  parser.on('skip', ({ fullname, skip }: Result) => {
+  const tests: Result[] = []
+  const failedIndexes = new Set<number>()
+
+  const failTest = (assertion: Result, description: string) => {
+    // A test is reported after the assertions inside it, so those belong to the next index.
+    failedIndexes.add(assertion === tests.at(-1) ? tests.length - 1 : tests.length)
+    result.failures.push(description)
+  }
+
+  // `assert` fires only for the top level, and before `fail` and `skip`, which fire for every level.
+  parser.on('assert', (test: Result) => tests.push(test))
+  parser.on('fail', (assertion: Result) => failTest(assertion, formatFailedAssertion(assertion)))
+  parser.on('skip', (assertion: Result) => {
+    const { fullname, skip } = assertion
     const description = skip === true ? fullname : `${fullname}: ${skip}`
     const isSoakOnly = String(skip).startsWith(soakOnlyReason)
 
-    if (failsOnSkip && !isSoakOnly) addFailure(result, `only soak tests may be skipped here: ${description}`)
+    if (failsOnSkip && !isSoakOnly) failTest(assertion, `only soak tests may be skipped here: ${description}`)
     else result.skipped.push(description)
+  })
+  parser.on('complete', () => {
+    result.passed = tests.filter(
+      ({ ok, skip, todo }, index) => ok && !skip && !todo && !failedIndexes.has(index),
+    ).length
+    result.failed = failedIndexes.size
   })
 
   return parser

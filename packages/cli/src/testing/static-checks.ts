@@ -29,7 +29,7 @@ export const staticChecksByTier: Readonly<Record<TestTier, readonly StaticCheck[
   all: [checkTypes('types', '.', 'infra'), ...linters],
 }
 
-/** Runs a check, and reports it as a test file with one assertion. */
+/** Runs a check, and reports it as a test file with one test. */
 export async function runStaticCheck(check: StaticCheck, { cwd, env }: TestFileOptions): Promise<TestFileResult> {
   const startedAt = performance.now()
   const child = spawn(check.command, check.args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })

@@ -1,4 +1,5 @@
-import { globSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
+import { join } from 'node:path'
 
 /** The quick tier includes the unit tests and needs only Node.js. The slow tier has every other test. */
 export type TestTier = 'unit' | 'quick' | 'slow' | 'all'
@@ -36,6 +37,9 @@ const quickFiles = [
   'test/store/short-simulation.test.ts',
 ]
 
+/** This test is quick too, but the AWS tools take long to install. Without them, it's in the slow tier. */
+export const templateTestFile = 'infra/test/template.test.ts'
+
 /** Patterns of the slow test files, the slowest first. */
 const slowFilePatterns = [
   /^test\/deploy\//,
@@ -55,9 +59,10 @@ const soakBenchmarkFiles = [
 
 /** Finds the selected test files below `root`, and decides in which order they run. */
 export function planTests(root: string, { tier, filter, isSoak }: TestSelection): TestPlan {
+  const hasAwsTools = existsSync(join(root, 'infra/node_modules/aws-cdk-lib'))
   const files = ['.', 'packages/*', 'apps/*', 'infra']
     .flatMap(directory => globSync(`${directory}/test/**/*.test.ts`, { cwd: root }).sort())
-    .filter(file => file.includes(filter) && isInTier(file, tier))
+    .filter(file => file.includes(filter) && isInTier(file, tier, hasAwsTools))
 
   const serial = isSoak ? files.filter(file => soakBenchmarkFiles.includes(file)) : []
   const parallel = files.filter(file => !serial.includes(file)).sort((a, b) => rankBySpeed(a) - rankBySpeed(b))
@@ -67,16 +72,16 @@ export function planTests(root: string, { tier, filter, isSoak }: TestSelection)
 
 /** Unit tests run the source. Any other test may start a shop, which runs the bundles. */
 export function needsBuild(file: string): boolean {
-  return !isInTier(file, 'unit')
+  return !unitTestPattern.test(file)
 }
 
 export function needsAwsTools(file: string): boolean {
   return file.startsWith('infra/') || file.startsWith('test/deploy/')
 }
 
-function isInTier(file: string, tier: TestTier): boolean {
+function isInTier(file: string, tier: TestTier, hasAwsTools: boolean): boolean {
   const isUnit = unitTestPattern.test(file)
-  const isQuick = isUnit || quickFiles.includes(file)
+  const isQuick = isUnit || quickFiles.includes(file) || (hasAwsTools && file === templateTestFile)
   return { unit: isUnit, quick: isQuick, slow: !isQuick, all: true }[tier]
 }
 

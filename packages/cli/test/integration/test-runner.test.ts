@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import t from 'tap'
 import { runTestFile } from '../../src/testing/run-test-file.ts'
 import { planTests, type TestTier } from '../../src/testing/test-plan.ts'
@@ -12,14 +13,14 @@ const failingFiles = {
         t.pass('one', { skip: 'no x' })
       })
       t.test('moon', { skip: 'too far' }, async () => {})`,
-    passed: 1,
+    passed: 0,
     skipped: ['sums > one: no x', 'moon: too far'],
     failure: /^not ok 2 - sums > one is two\n[\s\S]*mixed\.ts:4:[\s\S]*-2\n +\+1\n/,
   },
   endless: { source: 'for (;;) {}', passed: 0, failure: /^the file timed out after 1 s$/ },
   early: {
     source: `${importTap}t.test('exits', async t => { t.ok(1); process.exit() })`,
-    passed: 1,
+    passed: 0,
     failure: /test unfinished/,
   },
   killed: {
@@ -41,7 +42,7 @@ const failingFiles = {
   },
 }
 
-t.test('the runner counts every assertion, and reports each way in which a file can fail', async t => {
+t.test('the runner reports each way in which a file can fail', async t => {
   const cases = Object.entries(failingFiles)
   const cwd = t.testdir(Object.fromEntries(cases.map(([name, { source }]) => [`${name}.ts`, source])))
 
@@ -54,20 +55,41 @@ t.test('the runner counts every assertion, and reports each way in which a file 
   )
 })
 
+t.test('the runner counts tests, and lists every failed assertion', async t => {
+  const cwd = t.testdir({
+    'counts.ts': `${importTap}t.test('right', async t => { t.ok(1); t.ok(2); t.ok(3) })
+      t.test('wrong twice', async t => { t.fail('first'); t.ok(1); t.fail('second') })
+      t.test('wrong inside', async t => { t.test('inner', async t => t.fail('third')) })
+      t.test('throws', async () => { throw new Error('fourth') })
+      t.test('right inside', async t => { t.test('inner', async t => { t.ok(1); t.ok(2) }) })
+      t.test('later', { todo: true }, async () => {})`,
+  })
+  const result = await runTestFile('counts.ts', { cwd, env: process.env, timeoutSeconds: 120 })
+
+  t.match(result, { passed: 2, failed: 3, failures: [/> first/, /> second/, /inner > third/, /> fourth/] })
+  t.equal(result.failures.length, 4)
+})
+
 t.test('in CI, a skipped test fails the run unless it is soak-only', async t => {
   const cwd = t.testdir({
     'skips.ts': `${importTap}t.test('slow', { skip: 'soak only: takes hours' }, async () => {})
-      t.test('browser', { skip: 'needs Chromium' }, async () => {})`,
+      t.test('browser', { skip: 'needs Chromium' }, async () => {})
+      t.test('lint', async t => { t.ok(1); t.pass('shell', { skip: 'not installed' }) })
+      t.test('sum', async t => t.ok(1))`,
   })
   const options = { cwd, env: process.env, timeoutSeconds: 120 }
 
   const inCI = await runTestFile('skips.ts', { ...options, failsOnSkip: true })
   t.strictSame(inCI.skipped, ['slow: soak only: takes hours'])
-  t.strictSame(inCI.failures, ['only soak tests may be skipped here: browser: needs Chromium'])
+  t.strictSame(inCI.failures, [
+    'only soak tests may be skipped here: browser: needs Chromium',
+    'only soak tests may be skipped here: lint > shell: not installed',
+  ])
+  t.match(inCI, { passed: 1, failed: 2 })
 
   const elsewhere = await runTestFile('skips.ts', options)
-  t.equal(elsewhere.failed, 0)
-  t.equal(elsewhere.skipped.length, 2)
+  t.match(elsewhere, { passed: 2, failed: 0 })
+  t.equal(elsewhere.skipped.length, 3)
 })
 
 t.test('each file is in one tier, a filter searches both, and the slowest files start first', async t => {
@@ -83,4 +105,17 @@ t.test('each file is in one tier, a filter searches both, and the slowest files 
   t.strictSame(plan('quick'), ['test/cluster/orders.test.ts', 'apps/order/test/ledger.test.ts'])
   t.strictSame(plan('slow'), [...deployments, 'apps/order/test/integration/log.test.ts'])
   t.strictSame(plan('all', 'deploy'), deployments)
+})
+
+t.test("the template's tests are quick if the AWS tools are installed, and slow otherwise", async t => {
+  const root = t.testdir({
+    with: { infra: { test: { 'template.test.ts': '' }, node_modules: { 'aws-cdk-lib': {} } } },
+    without: { infra: { test: { 'template.test.ts': '' } } },
+  })
+  const plan = (clone: string, tier: TestTier) => planTests(join(root, clone), { tier, filter: '', isSoak: false })
+
+  t.strictSame(plan('with', 'quick').parallel, ['infra/test/template.test.ts'])
+  t.strictSame(plan('with', 'slow').parallel, [])
+  t.strictSame(plan('without', 'quick').parallel, [])
+  t.strictSame(plan('without', 'slow').parallel, ['infra/test/template.test.ts'])
 })

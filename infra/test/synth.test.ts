@@ -1,0 +1,64 @@
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { extractUserData, type Template } from '../../test/support/deploy/template.ts'
+import { generateSignInCode } from '../lib/sign-in.ts'
+import { repositoryRoot } from './mock-aws.ts'
+
+const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-synth-'))
+t.teardown(() => rmSync(tempDir, { recursive: true }))
+
+t.test('cdk synth works offline without credentials, and its output passes cfn-lint and shellcheck', async t => {
+  const env = {
+    ...process.env,
+    AWS_EC2_METADATA_DISABLED: 'true',
+    AWS_CONFIG_FILE: '/dev/null',
+    AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
+  }
+
+  // With a code in its context, the app leaves this checkout's context file alone.
+  const home = mkdtempSync(join(tempDir, 'home-'))
+  const context = { 'signIn:Bazaar': generateSignInCode(Date.now()) }
+  writeFileSync(join(home, '.cdk.json'), JSON.stringify({ context }))
+
+  const synth = [
+    'node_modules/.bin/cdk',
+    'synth',
+    '--quiet',
+    '--output',
+    tempDir,
+    '-c',
+    'repository=https://example.com/bazaar.git',
+  ]
+
+  const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
+  const [program = '', ...args] = [...offline, ...synth]
+  const { status, stderr } = spawnSync(program, args, {
+    cwd: join(repositoryRoot, 'infra'),
+    env: { ...env, HOME: home },
+    encoding: 'utf8',
+  })
+  t.equal(status, 0, stderr)
+
+  const file = join(tempDir, 'Bazaar.template.json')
+  const template = JSON.parse(readFileSync(file, 'utf8')) as Template & { Parameters?: object }
+  t.same(Object.values(template.Parameters ?? {}), [
+    { Type: 'AWS::EC2::Image::Id', Description: 'Ubuntu 24.04 for amd64; looked up when there are credentials' },
+  ])
+
+  lint(t, 'cfn-lint', [file])
+  const script = join(tempDir, 'user-data.sh')
+  const [, shell = ''] =
+    /\n(#!\/bin\/bash\n[\s\S]*?)\n--\+AWS/.exec(extractUserData(template, 'https://signal.example')) ?? []
+  writeFileSync(script, shell)
+  lint(t, 'bash', ['-n', script])
+  lint(t, 'shellcheck', [script])
+})
+
+function lint(t: Test, program: string, args: string[]): void {
+  const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' })
+  if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT') t.pass(program, { skip: 'not installed' })
+  else t.equal(status, 0, `${program}: ${stdout}${stderr}`)
+}
