@@ -66,11 +66,16 @@ async function visit(page: Page, url: string): Promise<void> {
   await Promise.all([page.waitForResponse(/store\/stock\?variants=/), page.goto(url)])
 }
 
+const getPostStatus = async (path: string) => (await fetch(cluster.url + path, { method: 'POST' })).status
+
 t.test('until there is a store, `/` is the admin and there are no other pages', async t => {
   t.match(await (await fetch(cluster.url)).text(), '<title>Bazaar</title>')
-  for (const path of ['/cart', '/p/pin-1', '/sitemap.xml']) {
+  for (const path of ['/cart', '/order', '/p/pin-1', '/sitemap.xml', '/robots.txt']) {
     t.match(await (await fetch(cluster.url + path)).json(), { error: { reason: 'ROUTE_NOT_FOUND' } }, path)
+    t.equal(await getPostStatus(path), 404, `POST ${path}`)
   }
+
+  for (const path of ['/', '/shop', '/cluster']) t.equal(await getPostStatus(path), 405, `POST ${path}`)
 })
 
 t.test('the seller opens a store', async t => {
@@ -132,6 +137,10 @@ t.test('the seller opens a store', async t => {
   for (const accept of ['*/*', 'text/html, application/json', 'text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2']) {
     t.match(await getText('/products/TAPE', accept), /^\{"data"/, accept)
   }
+})
+
+t.test("with a store, its pages exist but don't support POST", async t => {
+  t.equal(await getPostStatus('/order'), 405)
 })
 
 t.test('the store can be browsed without JavaScript', async t => {

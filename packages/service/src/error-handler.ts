@@ -143,23 +143,28 @@ function sendClientError(socket: Socket, code: string | undefined): void {
 /** Matches the slashes that the router ignores in a path: duplicate slashes and a trailing slash. */
 const redundantSlashes = /\/(?=\/)|(?<=.)\/$/g
 
+interface KnownRoute {
+  pattern: string
+  methods: readonly string[]
+  exists: () => boolean
+}
+
 /**
  * Responds to unknown routes with 404, or with 405 if the path supports other methods (RFC 9110, 15.5.6). Call this
- * before adding routes.
+ * before adding routes. A route that isn't always there says so with an `exists` function in its `config`.
  */
 export function registerNotFoundHandler<T extends Pick<FastifyInstance, 'addHook' | 'setNotFoundHandler'>>(
   service: T,
 ): void {
-  const methodsByPattern = new Map<string, Set<string>>()
-  service.addHook('onRoute', ({ url, method }) => {
-    const methods = methodsByPattern.get(url) ?? new Set()
-    methodsByPattern.set(url, methods)
-    for (const name of [method].flat()) methods.add(name)
+  const routes: KnownRoute[] = []
+  service.addHook('onRoute', ({ url, method, config }) => {
+    const { exists = () => true } = (config ?? {}) as Partial<Pick<KnownRoute, 'exists'>>
+    routes.push({ pattern: url, methods: [method].flat(), exists })
   })
 
   const rejectRequest = (request: FastifyRequest, reply: FastifyReply): never => {
     const path = request.url.split('?', 1)[0] as string
-    const methods = findAllowedMethods(methodsByPattern, path)
+    const methods = findAllowedMethods(routes, path)
 
     // 404 if no route has this path, or if a wildcard route matched both path and method but declined the request.
     if (methods.size === 0 || methods.has(request.method)) {
@@ -179,15 +184,10 @@ export function registerNotFoundHandler<T extends Pick<FastifyInstance, 'addHook
   service.setNotFoundHandler(hooks, rejectRequest)
 }
 
-function findAllowedMethods(methodsByPattern: ReadonlyMap<string, Set<string>>, path: string): Set<string> {
+function findAllowedMethods(routes: readonly KnownRoute[], path: string): Set<string> {
   const normalizedPath = path.replaceAll(redundantSlashes, '')
-  const allowed = new Set<string>()
-  for (const [pattern, methods] of methodsByPattern) {
-    if (!matchesRoute(pattern, normalizedPath)) continue
-    for (const method of methods) allowed.add(method)
-  }
-
-  return allowed
+  const matches = routes.filter(({ pattern, exists }) => matchesRoute(pattern, normalizedPath) && exists())
+  return new Set(matches.flatMap(({ methods }) => methods))
 }
 
 /** Whether a path matches a route pattern. `:name` matches one segment, and a trailing `*` matches the rest. */
