@@ -64,8 +64,35 @@ t.test('a link with a damaged token still opens the admin', async t => {
   await t.resolves(guest.getByText('Sign in').first().waitFor())
 })
 
+t.test('a new shop tells a visitor what it is, and each link leads on', async t => {
+  const guest = await open(t, cluster.url, { viewport: { width: 375, height: 700 } })
+  await guest.getByRole('heading', { name: 'Welcome to Bazaar' }).waitFor()
+  t.same(await findAccessibilityViolations(guest), [])
+
+  const headingsByLink = {
+    'Try an order': 'Register',
+    'Watch the replicas': 'System',
+    'Set up your shop': 'Sign in to Bazaar',
+  }
+  for (const [link, heading] of Object.entries(headingsByLink)) {
+    await guest.getByRole('link', { name: link }).click()
+    await guest.getByRole('heading', { name: heading, level: 1 }).waitFor()
+    await guest.goBack()
+  }
+
+  await guest.getByRole('link', { name: 'Explore the API' }).click()
+  await guest.waitForURL(`${cluster.url}/docs`)
+})
+
+t.test('a new shop offers its owner the next steps', async t => {
+  await page.getByRole('heading', { name: 'Welcome to Bazaar' }).waitFor()
+  await page.getByRole('link', { name: 'Add your products' }).waitFor()
+  t.equal(await page.getByRole('link', { name: 'Set up your shop' }).count(), 0)
+})
+
 t.test('a cart is reserved and paid, and another browser sees the stock drop', async t => {
-  const otherPage = await open(t, cluster.url)
+  await openSection(page, 'Register')
+  const otherPage = await open(t, `${cluster.url}/#shop`)
   await stockLabel(otherPage, 'Kite').filter({ hasText: '100' }).waitFor()
 
   await page.getByRole('button', { name: 'Add Kite' }).click()
@@ -155,7 +182,7 @@ t.test('a name and a note from the Register survive being offline and a reload, 
 })
 
 t.test('a guest can buy only one product at a time', async t => {
-  const guest = await open(t, cluster.url)
+  const guest = await open(t, `${cluster.url}/#register`)
   await guest.getByRole('button', { name: 'Add Fox' }).click()
   await guest.getByRole('button', { name: 'Add Crab' }).click()
   await guest.getByRole('button', { name: 'Buy' }).click()
@@ -171,7 +198,7 @@ t.test('a guest can buy only one product at a time', async t => {
 })
 
 t.test('a late response for a guest doesn’t undo a sign-in', async t => {
-  const guest = await open(t, cluster.url)
+  const guest = await open(t, `${cluster.url}/#register`)
   await guest.getByRole('button', { name: 'Add Fox' }).waitFor()
 
   const signedIn = Promise.withResolvers<void>()
@@ -192,6 +219,7 @@ t.test('a late response for a guest doesn’t undo a sign-in', async t => {
 
 t.test('every view passes axe and fits the width of a phone', async t => {
   const phone = await open(t, signInUrl, { viewport: { width: 375, height: 700 } })
+  await openSection(phone, 'Register')
   await phone.getByRole('button', { name: 'Add Kite' }).click()
 
   for (const [view, isUnderMore, landmark] of [

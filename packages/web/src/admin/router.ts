@@ -3,7 +3,9 @@ import { computed, signal } from '@preact/signals'
 import { consumeUrlCredentials } from './shop-state.ts'
 
 const adminViews = ['home', 'orders', 'ship', 'products', 'import', 'register', 'sales', 'settings', 'more'] as const
-export type AdminView = (typeof adminViews)[number]
+
+/** No URL names the welcome screen, so it appears only as the default view. */
+export type AdminView = (typeof adminViews)[number] | 'welcome'
 
 /** The first segments that earlier releases used, and what they stand for now. Bookmarks still rely on them. */
 const releasedFragments = {

@@ -2,6 +2,7 @@ import type { ComponentType } from 'preact'
 import { t } from '../shared/i18n.ts'
 import { MoreView } from './frame/more-view.tsx'
 import { HomeView } from './home/home-view.tsx'
+import { WelcomeView } from './home/welcome-view.tsx'
 import { ImportView } from './import/import-view.tsx'
 import { OrdersView } from './orders/orders-view.tsx'
 import { ProductsView } from './products/products-view.tsx'
@@ -17,6 +18,7 @@ interface ViewConfig {
 }
 
 export const views: Record<AdminView, ViewConfig> = {
+  welcome: { component: WelcomeView, label: t('Welcome') },
   home: { component: HomeView, label: t('Home') },
   orders: { component: OrdersView, label: t('Orders') },
   ship: { component: ShipView, label: t('Ship') },

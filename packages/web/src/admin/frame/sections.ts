@@ -15,6 +15,7 @@ import type { IconName } from '../ui/icon.tsx'
 
 /** What a user needs to open each view. Public views need nothing. */
 const requiredPermissions: Record<AdminView, 'owner' | 'orders' | 'stock' | 'sign-in' | null> = {
+  welcome: null,
   home: 'sign-in',
   orders: 'orders',
   ship: 'orders',
@@ -89,8 +90,9 @@ export function watchDefaultView(): void {
 }
 
 function chooseDefaultView(): AdminView {
-  const isGuestWhoCanBuy = !isSignedIn.value && canPlaceOrders.value
+  if (isSampleShop.value) return 'welcome'
 
   // Home asks any other guest to sign in.
-  return isSampleShop.value || isGuestWhoCanBuy ? 'register' : 'home'
+  const isGuestWhoCanBuy = !isSignedIn.value && canPlaceOrders.value
+  return isGuestWhoCanBuy ? 'register' : 'home'
 }
