@@ -69,7 +69,14 @@ type BoundSocket = Pick<net.BoundSocket, 'fd' | 'close'>
 
 function bind(host: string, port: number): BoundSocket[] {
   if (net.BoundSocket === undefined) return [bindOnOldNode(host, port)]
-  return Array.from({ length: socketsPerAddress }, () => new net.BoundSocket({ host, port, reusePort: true }))
+
+  try {
+    return Array.from({ length: socketsPerAddress }, () => new net.BoundSocket({ host, port, reusePort: true }))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOTSUP') throw error
+    // Some systems, such as macOS, can't spread a port's connections over several sockets.
+    return [new net.BoundSocket({ host, port })]
+  }
 }
 
 interface TcpHandle {

@@ -1,5 +1,5 @@
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import net, { type AddressInfo } from 'node:net'
 import t from 'tap'
 import { openPublicPort } from '../src/public-port.ts'
 
@@ -23,4 +23,21 @@ t.test('a port that is in use is reported with a fix', async t => {
 
 t.test("an address that this server doesn't have is reported", async t => {
   await t.rejects(openPublicPort('192.0.2.1', 0), { message: /doesn't have that address/ })
+})
+
+t.test('where sockets cannot share a port, as on macOS, one socket per address serves it', async t => {
+  // Node 22 has no BoundSocket, and always gets one socket per address.
+  if (net.BoundSocket !== undefined) {
+    class UnsharedSocket extends net.BoundSocket {
+      constructor(options: ConstructorParameters<typeof net.BoundSocket>[0]) {
+        if (options?.reusePort) throw Object.assign(new Error('bind ENOTSUP'), { code: 'ENOTSUP' })
+        super(options)
+      }
+    }
+    t.intercept(net, 'BoundSocket', { value: UnsharedSocket })
+  }
+
+  const opened = await openPublicPort('0.0.0.0', 0)
+  t.teardown(() => opened.close())
+  t.equal(opened.descriptors.length, 1)
 })
