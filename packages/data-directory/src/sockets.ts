@@ -52,8 +52,14 @@ async function tryListen(server: Server, path: string): Promise<boolean> {
     await once(server, 'listening')
     return true
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return false
-    throw error
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'EADDRINUSE') return false
+    if (code !== 'ENOTSUP' && code !== 'EPERM') throw error
+
+    throw new SocketPathError(
+      `the file system of ${dirname(path)} can't hold Unix sockets (${code}): ` +
+        'choose another data directory with --data; on WSL, choose one outside /mnt, such as ~/bazaar-data',
+    )
   }
 }
 
@@ -76,7 +82,7 @@ function hasListener(path: string): Promise<boolean> {
 /** One byte less than `sun_path`, which has 108 bytes on Linux (unix(7)) and 104 on macOS. */
 export const maxSocketPathBytes = process.platform === 'linux' ? 107 : 103
 
-/** Thrown if the data directory's path is too long for a Unix socket. */
+/** Thrown if the data directory can't hold a Unix socket, because of its file system or the length of its path. */
 export class SocketPathError extends Error {
   override readonly name = 'SocketPathError'
 }

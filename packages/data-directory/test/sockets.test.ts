@@ -43,3 +43,17 @@ t.test('a stale socket is replaced, even if its path has the maximum length', as
   t.strictSame(readdirSync(dataDir), [basename(path)], 'nothing else is left')
   await new Promise(resolve => first.close(resolve))
 })
+
+t.test("a file system that can't hold sockets is reported with a fix", async t => {
+  for (const code of ['ENOTSUP', 'EPERM']) {
+    const server = createServer()
+    t.capture(server, 'listen', () =>
+      process.nextTick(() => server.emit('error', Object.assign(new Error(), { code }))),
+    )
+
+    await t.rejects(claimSocket(server, '/mnt/c/shop/supervisor.sock'), {
+      name: 'SocketPathError',
+      message: `the file system of /mnt/c/shop can't hold Unix sockets (${code}): choose another data directory`,
+    })
+  }
+})
