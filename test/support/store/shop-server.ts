@@ -162,7 +162,7 @@ export class ShopServer {
 }
 
 function listProcessTree(pid: number): number[] {
-  const { stdout } = spawnSync('ps', ['-o', 'pid=', '--ppid', String(pid)], { encoding: 'latin1' })
+  const { stdout } = spawnSync('pgrep', ['-P', String(pid)], { encoding: 'latin1' })
   const childPids = stdout.match(/\d+/g)?.map(Number) ?? []
 
   return [pid, ...childPids.flatMap(listProcessTree)]

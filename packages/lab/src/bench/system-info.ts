@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { arch, availableParallelism, cpus, release, totalmem, type } from 'node:os'
 import { formatPercent } from '@bazaar/cli/terminal'
 
@@ -64,8 +64,15 @@ export const cpuTickMs = 10
 const sumTicksAsMs = (times: readonly string[]): number =>
   times.reduce((sum, ticks) => sum + Number(ticks) * cpuTickMs, 0)
 
-/** Reads the CPU time that these processes have used so far, in ms. Throws if one of them has exited. */
+/** Whether the system reports other processes' CPU time and shared memory in /proc. macOS doesn't. */
+export const hasProc = (): boolean => existsSync('/proc/self/stat')
+
+/**
+ * Reads the CPU time that these processes have used so far, in ms. Throws if one of them has exited. Without /proc it
+ * returns 0, and the reports leave the CPU time out.
+ */
 export function readCpuTimeMs(...pids: readonly number[]): number {
+  if (!hasProc()) return 0
   return pids.reduce((sum, pid) => sum + sumTicksAsMs(readProcessTicks(pid).slice(0, 2)), 0)
 }
 

@@ -105,7 +105,7 @@ export class PostgresServer {
   /** Kills all of the server's processes at once, as a power failure would. */
   kill(): void {
     const postmasterPid = this.pid
-    const { stdout } = spawnSync('ps', ['-o', 'pid=', '--ppid', `${postmasterPid}`], { encoding: 'latin1' })
+    const { stdout } = spawnSync('pgrep', ['-P', `${postmasterPid}`], { encoding: 'latin1' })
     const childPids = stdout.split('\n').map(Number)
     for (const pid of [postmasterPid, ...childPids]) {
       if (pid > 0) killQuietly(pid)

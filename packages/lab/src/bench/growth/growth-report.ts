@@ -33,12 +33,14 @@ function rateSlowdown({ order, query }: GrowthResult): Record<string, Rating> {
       'below',
       1.1,
     ),
-    growthOrderCpu: rateAgainstGoal(
-      'CPU time per order, relative to an empty shop',
-      computeSlowdown(order, 'cpuMs'),
-      'below',
-      1.1,
-    ),
+    ...(order.none.cpuMs > 0 && {
+      growthOrderCpu: rateAgainstGoal(
+        'CPU time per order, relative to an empty shop',
+        computeSlowdown(order, 'cpuMs'),
+        'below',
+        1.1,
+      ),
+    }),
     growthQuery: rateAgainstGoal(
       'Median order query latency, relative to an empty shop',
       computeSlowdown(query, 'p50'),

@@ -15,7 +15,7 @@ import {
   type ShopUnderTest,
   startShopUnderTest,
 } from '../load-generator.ts'
-import { monitorCpuContention } from '../system-info.ts'
+import { hasProc, monitorCpuContention } from '../system-info.ts'
 
 export type GrowthResult = Awaited<ReturnType<typeof runGrowthBenchmark>>
 export type LargeShopResult = Awaited<ReturnType<typeof runLargeShopBenchmark>>
@@ -89,11 +89,17 @@ async function pickFollower(cluster: Cluster): Promise<string> {
   return leader === 'order-1' ? 'order-2' : 'order-1'
 }
 
-/** Measures the memory of the largest replica and of the whole shop (`store`), in MiB. */
+/**
+ * Measures the memory of the largest replica and of the whole shop (`store`), in MiB. Without /proc, the total is too
+ * high, because it counts shared memory once per process.
+ */
 async function measureMemory(cluster: Cluster) {
   const { processes } = await cluster.status()
   const replicas = processes.filter(({ name }) => name.startsWith('order-'))
-  const totalKiB = processes.reduce((sum, { pid }) => sum + readPssKiB(pid), 0)
+  const totalKiB = processes.reduce(
+    (sum, { pid, rssMiB }) => sum + (hasProc() ? readPssKiB(pid) : (rssMiB ?? Number.NaN) * 1024),
+    0,
+  )
 
   return {
     replica: Math.max(...replicas.map(({ rssMiB }) => rssMiB ?? Number.NaN)),
