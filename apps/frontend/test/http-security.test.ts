@@ -120,7 +120,13 @@ tap.test('an unknown host name is also rejected on the default port, regardless 
 
 tap.test('one IP address cannot take all connections, unless it is a trusted proxy', async t => {
   const server = createServer()
-  limitConnections(server, 6, ['127.0.0.3'])
+  limitConnections(server, 6, ['192.0.2.3'])
+
+  // macOS has only one IPv4 loopback address, so the test tells the server where each connection is from.
+  let clientAddress = ''
+  server.prependListener('connection', socket =>
+    Object.defineProperty(socket, 'remoteAddress', { value: clientAddress }),
+  )
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => server.close())
@@ -128,19 +134,20 @@ tap.test('one IP address cannot take all connections, unless it is a trusted pro
   const { port } = server.address() as AddressInfo
   const open = new Set<Socket>()
 
-  const come = async (localAddress: string) => {
-    const socket = connect({ port, host: '127.0.0.1', localAddress })
+  const come = async (address: string) => {
+    clientAddress = address
+    const socket = connect(port, '127.0.0.1')
     open.add(socket)
     socket.on('error', () => {}).once('close', () => open.delete(socket))
-    await once(socket, 'connect')
+    await once(server, 'connection')
   }
 
-  for (let index = 0; index < 5; index++) await come('127.0.0.1')
+  for (let index = 0; index < 5; index++) await come('192.0.2.1')
   await waitFor('the last two are closed', () => open.size === 3)
-  await come('127.0.0.2')
+  await come('192.0.2.2')
   for (const socket of open) socket.destroy()
   await waitFor('all have left', () => open.size === 0)
-  for (let index = 0; index < 7; index++) await come('127.0.0.3')
+  for (let index = 0; index < 7; index++) await come('192.0.2.3')
   await waitFor('the last is closed', () => open.size === 6)
   for (const socket of open) socket.destroy()
 })

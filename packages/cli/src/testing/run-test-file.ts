@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync } from 'node:fs'
+import { mkdtempSync, realpathSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Parser, type Result } from 'tap-parser'
@@ -33,13 +33,16 @@ const soakOnlyReason = 'soak only'
 /** tap times out shortly before we do, so that it can report which test hangs before its process is killed. */
 const tapTimeoutRatio = 0.9
 
+/** Tests create Unix sockets a few directories below this path, and a socket's whole path must fit in 103 bytes. */
+const maxTempRootBytes = 32
+
 /** Runs a test file with plain Node, which is 0.5 s faster than `tap run`. A leftover process or file fails it. */
 export async function runTestFile(file: string, options: TestFileOptions): Promise<TestFileResult> {
   const { cwd, env, timeoutSeconds, failsOnSkip = false } = options
   const result: TestFileResult = { file, passed: 0, failed: 0, skipped: [], failures: [], durationMs: 0 }
   const parser = createParser(result, failsOnSkip)
 
-  const tempDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+  const tempDirectory = mkdtempSync(join(findTempRoot(), 'bz-'))
   const startedAt = performance.now()
   const child = spawn(process.execPath, [file], {
     cwd,
@@ -61,6 +64,12 @@ export async function runTestFile(file: string, options: TestFileOptions): Promi
   else if (leftovers.length > 0) addFailure(result, `the file left behind ${leftovers.join(', ')}`)
 
   return result
+}
+
+/** A short temporary directory without symlinks in its path. The default one on macOS is neither. */
+function findTempRoot(): string {
+  const path = realpathSync(tmpdir())
+  return Buffer.byteLength(path) <= maxTempRootBytes ? path : realpathSync('/tmp')
 }
 
 /** Creates a TAP parser that lists each failure and skip in `result`, and counts the tests when the output ends. */
