@@ -27,7 +27,9 @@ export function calculateReadyTimeoutMs(dataDir: string, names: readonly string[
  */
 export function createStartupTimeout(timeoutMs: number, idleMs: number, getCpuTimeMs = readCpuTimeMs) {
   const startedAtMs = performance.now()
-  let deadlineMs = startedAtMs + (existsSync('/proc/self/stat') ? idleMs : timeoutMs)
+  // Without /proc, as on macOS, a busy process looks idle, so it gets the whole timeout.
+  const canSeeProgress = getCpuTimeMs !== readCpuTimeMs || existsSync('/proc/self/stat')
+  let deadlineMs = startedAtMs + (canSeeProgress ? idleMs : timeoutMs)
   let previousCpuMs = 0
   let areAllUp = false
 
