@@ -28,10 +28,10 @@ t.test('a socket path that fits on Linux may be too long for macOS', async t => 
   }
 })
 
-t.test('a stale socket is replaced, even if its path has the maximum length', async t => {
+t.test('a stale socket is replaced, even if its path is as long as macOS allows', async t => {
   const dataDir = await mkdtemp(join(tmpdir(), 'bazaar-contract-'))
   t.teardown(() => rm(dataDir, { recursive: true }))
-  const path = join(dataDir, 'a'.repeat(maxSocketPathBytes - dataDir.length - '/'.length))
+  const path = join(dataDir, 'a'.repeat(103 - dataDir.length - '/'.length))
   const dead = createServer().listen(join(dataDir, 'b'))
   await once(dead, 'listening')
   renameSync(join(dataDir, 'b'), path)
