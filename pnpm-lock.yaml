@@ -147,6 +147,9 @@ importers:
       constructs:
         specifier: 10.8.1
         version: 10.8.1
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
     devDependencies:
       aws-cdk:
         specifier: 2.1148.1

@@ -7,8 +7,9 @@ try {
   }
 
   const { synthesizeApp } = await import('../lib/app.ts')
-  const { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region, BAZAAR_DEPLOY } = process.env
-  const directory = await synthesizeApp({ account, region, printsSignIn: BAZAAR_DEPLOY === undefined })
+  const { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region, BAZAAR_DEPLOY, BAZAAR_CDK_LAUNCHER } = process.env
+  const launcher = JSON.parse(BAZAAR_CDK_LAUNCHER ?? 'null')
+  const directory = await synthesizeApp({ account, region, isStandalone: BAZAAR_DEPLOY === undefined, launcher })
 
   // `cdk` sets CDK_OUTDIR and prints the template itself. When this program is run directly, print its location.
   if (process.env.CDK_OUTDIR === undefined) console.log(`the template is in ${directory}`)

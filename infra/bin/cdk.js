@@ -1,16 +1,24 @@
 #!/usr/bin/env node
 // `npx cdk` runs this file. Without it, npx would download an unrelated package called cdk if the tools are missing.
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
 
 const resolvePath = path => fileURLToPath(new URL(path, import.meta.url))
 
 if (existsSync(resolvePath('../node_modules/aws-cdk'))) {
   const hasOutputsFile = process.argv.some(arg => /^(-O|--outputs-?file)/i.test(arg))
-  if (process.argv[2] === 'deploy' && !hasOutputsFile) printSignInLinkOnExit()
+  const adviceFile = process.argv[2] === 'deploy' && !hasOutputsFile ? printNextStepOnExit() : undefined
+
+  // The CDK tells the app neither the profile nor which context values come from the command line.
+  const options = { context: { type: 'string', short: 'c', multiple: true }, profile: { type: 'string' } }
+  const { context = [], profile } = parseArgs({ options, strict: false }).values
+  const contextKeys = context.map(assignment => String(assignment).split('=')[0])
+  process.env.BAZAAR_CDK_LAUNCHER = JSON.stringify({ contextKeys, adviceFile })
+  if (typeof profile === 'string') process.env.AWS_PROFILE = profile
 
   await import('aws-cdk/bin/cdk')
 } else {
@@ -18,10 +26,14 @@ if (existsSync(resolvePath('../node_modules/aws-cdk'))) {
   process.exitCode = 1
 }
 
-/** The link needs the shop's address, which is known only after the CDK app has exited. */
-function printSignInLinkOnExit() {
+/**
+ * Prints the sign-in link, which needs the shop's address, after a deployment. After a failed one, prints the app's
+ * advice instead. Returns the file for that advice.
+ */
+function printNextStepOnExit() {
   const directory = mkdtempSync(join(tmpdir(), 'bazaar-outputs-'))
   const outputsFile = join(directory, 'outputs.json')
+  const adviceFile = join(directory, 'advice.txt')
   process.argv.splice(3, 0, `--outputs-file=${outputsFile}`)
 
   process.on('exit', status => {
@@ -30,7 +42,10 @@ function printSignInLinkOnExit() {
     if (status === 0 && existsSync(outputsFile)) {
       spawnSync('node', [resolvePath('print-sign-in.ts'), outputsFile], { env, stdio: 'inherit' })
     }
+    if (status !== 0 && existsSync(adviceFile)) console.error(`\n${readFileSync(adviceFile, 'utf8')}`)
 
     rmSync(directory, { recursive: true, force: true })
   })
+
+  return adviceFile
 }

@@ -1,9 +1,14 @@
+import { writeFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
+import type { ContextKey } from '@bazaar/cli/deploy'
 import { parseSignInDigest } from '@bazaar/contract'
 import { Annotations, App } from 'aws-cdk-lib'
 import { BazaarStack } from './bazaar-stack.ts'
+import { readCdkContext } from './context-file.ts'
+import type { AwsClient } from './deploy/aws-client.ts'
+import type { Choices } from './deploy/deployed-choices.ts'
 import { readGitCheckout } from './git-checkout.ts'
-import { parseStackSettings, type StackSettings } from './settings.ts'
+import { applyNewStackDefaults, parseStackLocation, parseStackSettings, type StackSettings } from './settings.ts'
 import {
   getSignInContextKey,
   parseSignInCode,
@@ -18,20 +23,41 @@ interface AppOptions {
   /** The account and region of the AWS credentials, if there are any. */
   account: string | undefined
   region: string | undefined
-  printsSignIn: boolean
+  /** False under `bazaar deploy`, which checks the instance type and prints the sign-in link itself. */
+  isStandalone: boolean
+  /** Null unless `npx cdk` has started the CDK. */
+  launcher: Launcher | null
+}
+
+/** What bin/cdk.js tells the app. */
+interface Launcher {
+  /** The context keys on the command line. */
+  contextKeys: string[]
+  /** A file whose text is printed if the deployment fails. */
+  adviceFile?: string
 }
 
 /** The settings after a look at the stack's last deployment. `target` is null if that couldn't be seen. */
 interface ResolvedStack {
   settings: StackSettings
   target: SignInTarget | null
+  warning: string | null
 }
 
 /** Writes the stack's template, and returns its directory. Only this function reads the CDK's context values. */
-export async function synthesizeApp({ account, region, printsSignIn }: AppOptions): Promise<string> {
+export async function synthesizeApp({ account, region, isStandalone, launcher }: AppOptions): Promise<string> {
   const app = new App()
-  const requested = parseStackSettings(key => app.node.tryGetContext(key), { account, region, ...readGitCheckout() })
-  const resolved = await applyPreviousDeployment(requested).catch((error: Error) => error)
+  const readContext = (key: string): unknown => app.node.tryGetContext(key)
+  const { stackName, environment } = parseStackLocation(readContext, { account, region })
+  const aws = environment && (await connectToAccount(environment))
+  const deployed = aws ? await fetchChoices(aws, stackName).catch((error: Error) => error) : {}
+
+  const context = deployed instanceof Error ? readContext : keepChoices(readContext, deployed, launcher)
+  const requested = parseStackSettings(context, { account, region, ...readGitCheckout() })
+  const resolved =
+    deployed instanceof Error
+      ? deployed
+      : await resolveStack(requested, aws, isStandalone).catch((error: Error) => error)
 
   // The error is attached to the stack instead of thrown, so that it blocks `cdk deploy` but not `cdk destroy`.
   if (resolved instanceof Error) {
@@ -39,9 +65,8 @@ export async function synthesizeApp({ account, region, printsSignIn }: AppOption
     return app.synth().directory
   }
 
-  const { settings, target } = resolved
-  const { stackName } = settings
-  const saved = parseSignInCode(app.node.tryGetContext(getSignInContextKey(stackName))) ?? readSignInCode(stackName)
+  const { settings, target, warning } = resolved
+  const saved = parseSignInCode(readContext(getSignInContextKey(stackName))) ?? readSignInCode(stackName)
   const plan = planSignIn(saved, target, Date.now())
   new BazaarStack(app, { ...settings, signIn: plan.signIn })
 
@@ -50,33 +75,66 @@ export async function synthesizeApp({ account, region, printsSignIn }: AppOption
   if (manifest.missing?.length) return directory
 
   if (plan.saved !== null && !isDeepStrictEqual(plan.saved, saved)) saveSignInCode(stackName, plan.saved)
-  if (printsSignIn) console.error(`\n${describeSignInPlan(plan, settings).join('\n')}\n`)
+  if (isStandalone) console.error(`\n${describeSignInPlan(plan, settings).join('\n')}\n`)
+  if (warning !== null) {
+    console.error(`${warning}\n`)
+    if (launcher?.adviceFile !== undefined) writeFileSync(launcher.adviceFile, warning)
+  }
+
   return directory
 }
 
-async function applyPreviousDeployment(requested: StackSettings): Promise<ResolvedStack> {
-  if (requested.environment === null) return { settings: requested, target: null }
-
+/** Returns null if this process has no credentials for the account. The AWS SDK is slow to load, so it loads late. */
+async function connectToAccount({ account, region }: { account: string; region: string }): Promise<AwsClient | null> {
   const { AwsClient } = await import('./deploy/aws-client.ts')
-  const { mergePreviousDeployment } = await import('./deploy/previous-deployment.ts')
-  const { account, region } = requested.environment
   const aws = await AwsClient.forRegion(region)
-  const credentialsAccount = await aws.getAccountId().catch(() => null)
+  return (await aws.getAccountId().catch(() => null)) === account ? aws : null
+}
 
-  if (credentialsAccount === account) {
-    const settings = await mergePreviousDeployment(requested, aws)
-    const previous = parseSignInDigest((await aws.getStackOutputs(settings.stackName)).SignInDigest)
-    const hasInstance = (await aws.findInstance(settings.stackName)) !== null
-    return { settings, target: { name: `${account}/${region}`, previous, hasInstance } }
+async function fetchChoices(aws: AwsClient, stackName: string): Promise<Choices> {
+  const { fetchDeployedChoices } = await import('./deploy/deployed-choices.ts')
+  return fetchDeployedChoices(aws, stackName)
+}
+
+/** A deployed choice fills in for a missing value, and overrides the context file, which may be out of date. */
+function keepChoices(readContext: (key: string) => unknown, deployed: Choices, launcher: Launcher | null) {
+  const saved = readCdkContext()
+  return (key: string): unknown => {
+    const value = readContext(key)
+    const isOnlySaved = launcher !== null && !launcher.contextKeys.includes(key) && value === saved[key]
+    return value === undefined || isOnlySaved ? (deployed[key as ContextKey] ?? value) : value
   }
+}
+
+async function resolveStack(
+  requested: StackSettings,
+  aws: AwsClient | null,
+  checksType: boolean,
+): Promise<ResolvedStack> {
+  const { stackName, environment } = requested
+  if (environment !== null && aws !== null) {
+    const { mergePreviousDeployment } = await import('./deploy/previous-deployment.ts')
+    const { checkInstanceTypeForCdk } = await import('./deploy/instance-types.ts')
+    const settings = await mergePreviousDeployment(requested, aws)
+    const previous = parseSignInDigest((await aws.getStackOutputs(stackName)).SignInDigest)
+    const hasInstance = (await aws.findInstance(stackName)) !== null
+    const warning = checksType && !hasInstance ? await checkInstanceTypeForCdk(aws, settings.instanceType) : null
+    return {
+      settings,
+      target: { name: `${environment.account}/${environment.region}`, previous, hasInstance },
+      warning,
+    }
+  }
+
+  const unseen = { settings: applyNewStackDefaults(requested), target: null, warning: null }
+  if (environment === null) return unseen
 
   // Without credentials for this AWS account, we can't see which database the last deployment used. Deploying with a
   // database is then unsafe, because it might be a different one that lacks the shop's orders.
-  const problem = `can't list the instances in account ${account}: set AWS_PROFILE instead of using --profile`
+  const problem = `can't list the instances in account ${environment.account}: set AWS_PROFILE instead of using --profile`
   if (requested.database !== null) throw new Error(problem)
 
-  console.error(
-    `infra: ${problem}. If this shop's instance was ever replaced, this deployment would start an EMPTY shop`,
-  )
-  return { settings: requested, target: null }
+  const risks =
+    "This deployment would forget the last one's options, and start an EMPTY shop if the instance was ever replaced"
+  return { ...unseen, warning: `infra: ${problem}. ${risks}` }
 }

@@ -10,6 +10,10 @@ import { renderUserData } from './user-data.ts'
 /** How long an instance may take from boot until it takes orders. A new t3.micro may need 20 minutes. */
 const readyTimeoutSeconds = 3600
 
+const openShopWarning =
+  'open to the internet: until the shop has an online store or requires tokens, anyone can place orders and sell ' +
+  'sample products back. To require tokens, deploy again with -c orders=token (bazaar deploy: --orders token)'
+
 /**
  * A shop on one EC2 instance, with the orders on a separate volume. A deployment succeeds only if the instance reports
  * that the shop is taking orders. Otherwise, it fails with the instance's error message.
@@ -102,12 +106,14 @@ export class BazaarStack extends cdk.Stack {
       addOutput('SignInDigest', "The code's SHA-256 digest, and when it expires", formatSignInDigest(settings.signIn))
     }
 
-    // The next deployment reads the following stack outputs, to learn this deployment's settings.
     const { database, variables, generation, dataVolume } = settings
+    if (variables.BAZAAR_ORDERS !== undefined) addOutput('Orders', 'Who may place orders', variables.BAZAAR_ORDERS)
+    if (variables.BAZAAR_ORDERS !== 'token') addOutput('Access', 'How to close the shop to strangers', openShopWarning)
+
+    // The next deployment reads the following stack outputs, to find the orders.
     if (database !== null) {
       addOutput('Database', 'The SSM parameter with the database URL', database)
     }
-    if (variables.BAZAAR_ORDERS !== undefined) addOutput('Orders', 'Who may place orders', variables.BAZAAR_ORDERS)
     if (generation > 1) addOutput('Generation', 'How many instances the stack has had', String(generation))
     if (dataVolume !== null) {
       addOutput('DataVolumeZone', 'The availability zone of the reused data volume', dataVolume.zone)

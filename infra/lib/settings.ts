@@ -5,7 +5,8 @@ import type { GitCheckout } from './git-checkout.ts'
 export type StackSettings = ReturnType<typeof parseStackSettings>
 
 /** Default values for settings, taken from the AWS credentials and from this git checkout. */
-type SettingDefaults = GitCheckout & Record<'account' | 'region', string | undefined>
+type SettingDefaults = GitCheckout & AwsDefaults
+type AwsDefaults = Record<'account' | 'region', string | undefined>
 
 /** The shortest CIDR prefix allowed in `sshFrom`. A shorter one would open SSH to too many addresses. */
 const minSshPrefixLength = 8
@@ -35,20 +36,14 @@ export function parseStackSettings(context: (key: string) => unknown, defaults: 
     rejectSetting('repositoryKey', "needs instanceProfile too, or the instance can't read the key")
   }
 
-  const { account } = defaults
-  const region = reader.get('region') ?? defaults.region
   return {
-    stackName: reader.required('stack', 'Bazaar', /^[A-Za-z][A-Za-z0-9-]{0,127}$/, 'letters, digits and hyphens'),
-    /** The account and region. Null without credentials; the template can then be read, but not deployed. */
-    environment: account === undefined || region === undefined ? null : { account, region },
+    ...parseStackLocation(context, defaults),
     instanceType: reader.required('instanceType', 't2.micro', /^[a-z0-9-]+\.[a-z0-9-]+$/, 'a type such as t2.micro'),
     /** The instance's image. Null means the newest Ubuntu 24.04 at the first deployment. */
     ami: reader.optional('ami', /^ami-[0-9a-f]{8,17}$/, 'an image id such as ami-0123456789abcdef0'),
     port,
     /** The domain for HTTPS. The instance gets a certificate for it. Null means HTTP only. */
     domain,
-    /** True if the user has neither set a domain nor turned it off. An existing shop then keeps its domain. */
-    isDomainOmitted: context('domain') === undefined,
     /** The URL from which the instance clones the code; empty if it is unknown. */
     repository: parseRepository(reader, defaults, repositoryKey !== null),
     /** The name of the SSM parameter with the repository's key or token. Null for a public repository. */
@@ -73,6 +68,26 @@ export function parseStackSettings(context: (key: string) => unknown, defaults: 
     /** An earlier instance's volume and its availability zone. Null for a new volume. */
     dataVolume: parseDataVolume(reader),
   }
+}
+
+/** Reads only the settings that are needed to find the stack. */
+export function parseStackLocation(context: (key: string) => unknown, defaults: AwsDefaults) {
+  const reader = new ContextReader(context)
+  const { account } = defaults
+  const region = reader.get('region') ?? defaults.region
+  return {
+    stackName: reader.required('stack', 'Bazaar', /^[A-Za-z][A-Za-z0-9-]{0,127}$/, 'letters, digits and hyphens'),
+    /** The account and region. Null without credentials; the template can then be read, but not deployed. */
+    environment: account === undefined || region === undefined ? null : { account, region },
+  }
+}
+
+/** A new shop with a domain is meant for the public, so it requires tokens unless the user has chosen otherwise. */
+export function applyNewStackDefaults(settings: StackSettings): StackSettings {
+  if (settings.domain === null) return settings
+
+  // Later deployments must assign the variables in the same order, or they would restart the instance.
+  return { ...settings, variables: { BAZAAR_ORDERS: 'token', ...settings.variables } }
 }
 
 /** Also accepts an ARN, as the AWS console shows it, and returns only the name at its end. */

@@ -10,7 +10,8 @@ import t, { type Test } from 'tap'
 import { AwsClient, type DeployedInstance } from '../lib/deploy/aws-client.ts'
 import { checkCommit, checkLogFormat, checkOnlineStore } from '../lib/deploy/commit-checks.ts'
 import { chooseDefaultInstanceType, describeDnsStatus } from '../lib/deploy/deploy.ts'
-import { describeVolumeLoss, environmentChecks } from '../lib/deploy/preflight.ts'
+import { checkInstanceTypeForCdk } from '../lib/deploy/instance-types.ts'
+import { accessChecks, describeVolumeLoss, environmentChecks } from '../lib/deploy/preflight.ts'
 import { mergePreviousDeployment } from '../lib/deploy/previous-deployment.ts'
 import { waitForSnapshot } from '../lib/deploy/snapshots.ts'
 import type { StackSettings } from '../lib/settings.ts'
@@ -172,8 +173,10 @@ t.test("a deployment keeps the previous deployment's orders, or is rejected", as
   /** Merges with a previous deployment that had these outputs, when only these instances and volumes still exist. */
   const merge = (overrides: Partial<StackSettings>, outputs: object, ...existingIds: string[]) => {
     const aws = {
-      getStackOutputs: async () => ({ InstanceId: 'i-1', DataVolumeId: 'vol-1', ...outputs }),
+      getStackOutputs: async () => ({ Url: 'http://192.0.2.7', InstanceId: 'i-1', DataVolumeId: 'vol-1', ...outputs }),
       findInstance: async (_: string, id: string) => (existingIds.includes(id) ? instance : null),
+      getTemplate: async () => 'Resources: { Machine: { Type: AWS::EC2::Instance, Properties: { ImageId: ami-1 } } }',
+      hasImage: async (id: string) => existingIds.includes(id),
       listDataVolumes: async (_: string, ids: string[]) =>
         [original, restored].filter(volume => ids.includes(volume?.id ?? '') && existingIds.includes(volume?.id ?? '')),
     }
@@ -185,10 +188,12 @@ t.test("a deployment keeps the previous deployment's orders, or is rejected", as
   const [database, Database] = ['/shop', '/shop']
   t.match(await merge({}, {}, 'i-1', 'vol-1'), { generation: 1, dataVolume: null })
 
-  const fromFreshClone = { domain: null, isDomainOmitted: true, port: 80 }
-  const httpsOutputs = { Url: 'https://shop.example' }
-  t.match(await merge(fromFreshClone, httpsOutputs, 'i-1'), { domain: 'shop.example' })
-  t.match(await merge({ ...fromFreshClone, isDomainOmitted: false }, httpsOutputs, 'i-1'), { domain: null })
+  const domain = 'shop.example'
+  t.same((await merge({ domain }, { Url: undefined })).variables, { BAZAAR_ORDERS: 'token' })
+  t.same((await merge({ domain }, {}, 'i-1')).variables, {}, 'an existing stack keeps its access')
+
+  t.equal((await merge({}, {}, 'vol-1', 'ami-1')).ami, 'ami-1')
+  t.equal((await merge({}, {}, 'vol-1')).ami, null, 'a withdrawn image gives way to the newest')
 
   t.match(await merge({}, {}, 'vol-1'), { generation: 2, dataVolume: original }, 'a remaining volume is reused')
   t.match(await merge({}, { Generation: '2', DataVolumeZone: 'us-east-1a' }, 'i-1'), {
@@ -198,19 +203,15 @@ t.test("a deployment keeps the previous deployment's orders, or is rejected", as
   t.match(await merge({ dataVolume: restored }, {}, 'vol-1', 'vol-2'), { generation: 2, dataVolume: restored })
   await t.rejects(merge({}, {}), { message: /^i-1 and its data volume vol-1 are gone: .*restore SNAPSHOT/ })
 
-  const privateShopOutputs = { Database, Orders: 'token', Generation: '2' }
-  t.match(await merge({ database, dataVolume: original }, privateShopOutputs), {
+  const databaseOutputs = { Database, Generation: '2' }
+  t.match(await merge({ database, dataVolume: original }, databaseOutputs), {
     generation: 3,
     dataVolume: null,
-    variables: { BAZAAR_ORDERS: 'token' },
-  })
-  t.match(await merge({ database, variables: { BAZAAR_ORDERS: 'open' } }, privateShopOutputs), {
-    variables: { BAZAAR_ORDERS: 'open' },
   })
   await t.rejects(merge({ database }, {}, 'i-1'), { message: /^Bazaar stores its orders on its volume: / })
 
   for (const otherDatabase of [null, '/other']) {
-    await t.rejects(merge({ database: otherDatabase }, privateShopOutputs), {
+    await t.rejects(merge({ database: otherDatabase }, databaseOutputs), {
       message: /in the database named by \/shop: pass --database \/shop /,
     })
   }
@@ -241,6 +242,36 @@ t.test('an account whose free tier lacks the default instance type is offered a 
   t.equal(await chooseType(['t3.micro', 1024]), 't3.micro')
   answer = 'no'
   t.equal(await chooseType(['t3.micro', 1024]), 't2.micro')
+})
+
+t.test("cdk deploy names a type that works if the region or the free plan can't launch the default", async t => {
+  const check = (InstanceTypeOfferings: object[], ...freeTypes: string[]) => {
+    const { aws } = mockAwsClient({
+      DescribeInstanceTypeOfferings: { InstanceTypeOfferings },
+      DescribeInstanceTypes: { InstanceTypes: freeTypes.map(InstanceType => ({ InstanceType })) },
+    })
+    return checkInstanceTypeForCdk(aws, 't2.micro')
+  }
+
+  t.equal(await check([{}], 't3.micro', 't2.micro'), null)
+  t.match(
+    await check([{}], 't3.micro'),
+    /free plan can't launch a t2\.micro.* npx cdk deploy -c instanceType=t3\.micro$/,
+  )
+  await t.rejects(check([]), { message: /does not offer t2\.micro.* npx cdk deploy -c instanceType=t3\.micro$/ })
+})
+
+t.test('credentials that expire soon are accepted if the SDK can renew them', async t => {
+  t.intercept(process, 'env', { value: { ...process.env, AWS_ACCESS_KEY_ID: 'exported' } })
+  const check = async (accessKeyId: string) => {
+    const { aws } = mockAwsClient({})
+    const credentials = async () => ({ accessKeyId, expiration: new Date(Date.now() + 15 * 60_000) })
+    Object.assign(aws.client, { config: { credentials } })
+    return accessChecks.credentials?.({ aws, settings: {} as StackSettings, instance: null })
+  }
+
+  t.match(await check('from-aws-login'), /renewed automatically/)
+  await t.rejects(check('exported'), { message: /^the credentials expire in 1\d minutes/ })
 })
 
 t.test("the quota check ignores EC2's obsolete instance limit", async t => {

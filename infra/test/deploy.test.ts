@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { format } from 'node:util'
@@ -11,6 +11,8 @@ import { extractUserData, type Template } from '../../test/support/deploy/templa
 import { isSoak, skipUnlessSoak } from '../../test/support/soak.ts'
 import { copyBuiltRepo } from '../../test/support/test-shop.ts'
 import { waitFor } from '../../test/support/wait.ts'
+import { readChoices } from '../lib/deploy/deployed-choices.ts'
+import { everyChoice } from './choices.ts'
 import {
   findFreeLoopbackPort,
   hasMoto,
@@ -155,6 +157,8 @@ if (!hasMoto()) {
     t.match(stdout, /ready, with 12 products$/m)
     t.match(stdout, new RegExp(`the shop +http://[0-9.]+:${port}`))
     t.match(stdout, /^encryption +none: .* --domain shop\.example$/m)
+
+    t.match(stdout, /^access +open to the internet: .*--orders token/m)
 
     firstLink = findSignInLink({ status, stdout, stderr })
     t.match(firstLink, new RegExp(`^http://[0-9.]+:${port}/shop#code=[\\w-]{32}$`))
@@ -317,8 +321,7 @@ if (!hasMoto()) {
     loginLink = findSignInLink(login)
 
     rmSync(contextFile)
-    const context = [`repository=file://${repository}`, `port=${port}`, `commit=${first}`]
-    t.equal(failureOutput(await cdk(...diff, ...context.flatMap(setting => ['--context', setting]))), '')
+    t.equal(failureOutput(await cdk(...diff, '--context', `commit=${first}`)), '')
   })
 
   await t.test("only the new link signs in, and it stays used after a store's backup is restored", async t => {
@@ -393,15 +396,15 @@ if (!hasMoto()) {
         await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database', '-c', 'orders=token'),
       )
       await deleteInstanceAndVolume(lost)
-      t.match(await cdk(...deployNow, ...stack), {
+      t.match(await cdk(...deployNow, ...stack, '-c', 'database='), {
         status: 1,
         stderr: /Fire stores its orders in the database named by /,
       })
 
-      const byCdk = parseOutputs(await cdk(...deployNow, ...stack, '-c', 'database=/bazaar/database'))
+      const byCdk = parseOutputs(await cdk(...deployNow, ...stack))
       t.match(byCdk, { Url: lost.Url, Generation: '2', Orders: 'token' })
       await deleteInstanceAndVolume(byCdk)
-      const result = await deploy('--stack', 'Fire', '--database', '/bazaar/database', '--commit', second)
+      const result = await deploy('--stack', 'Fire', '--commit', second)
       t.equal(failureOutput(result), '')
       t.match(result.stdout, /orders: in db\.example; the volume is gone/)
       t.notMatch(result.stdout + result.stderr + JSON.stringify(await aws.getTemplate('Fire')), 'sesame')
@@ -418,6 +421,30 @@ if (!hasMoto()) {
       )
     },
   )
+
+  await t.test('later deployments keep every choice, until an empty value clears it', async t => {
+    await client.send(new ec2.CreateKeyPairCommand({ KeyName: everyChoice.keyPair }))
+    await aws.createInstanceProfile(everyChoice.instanceProfile)
+    const zone = `${region}b`
+    const { VolumeId = '' } = await client.send(new ec2.CreateVolumeCommand({ AvailabilityZone: zone, Size: 4 }))
+
+    const npxCdk = (command: string[], context: object) => {
+      const settings = Object.entries({ stack: 'Choices', region, commit: first, ...context })
+      const args = ['cdk', ...command, ...settings.flatMap(([key, value]) => ['-c', `${key}=${value}`])]
+      return runToCompletion('npx', args, infra, { ...environment, npm_config_cache: join(tempDir, 'npm') })
+    }
+
+    rmSync(contextFile, { force: true })
+    const choices = { ...everyChoice, ami: mockImageId, dataVolume: VolumeId, zone }
+    t.equal(failureOutput(await npxCdk(deployNow, choices)), '')
+
+    writeFileSync(contextFile, JSON.stringify({ orders: 'token', currency: 'USD' }))
+    t.equal(failureOutput(await npxCdk(diff, {})), '', "outdated saved values don't count")
+
+    const { stdout } = await npxCdk(['synth'], { currency: 'USD', domain: '', instanceType: '', stock: '' })
+    const cleared = { currency: 'USD', domain: '', instanceType: 't2.micro', stock: '' }
+    t.strictSame(readChoices(stdout), { ...everyChoice, ...cleared })
+  })
 
   /** Returns the number of data volumes, and the first one's id. */
   async function countDataVolumes(): Promise<[number, string | undefined]> {

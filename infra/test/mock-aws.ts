@@ -91,6 +91,13 @@ print(json.dumps(yaml.safe_load(template) if isinstance(template, str) else temp
     return JSON.parse((await runToCompletion('python3', ['-c', script], tmpdir(), this.getEnv())).stdout)
   }
 
+  async createInstanceProfile(name: string): Promise<void> {
+    const script = `import boto3
+boto3.client("iam", "${region}").create_instance_profile(InstanceProfileName="${name}")`
+    const { status, stderr } = await runToCompletion('python3', ['-c', script], tmpdir(), this.getEnv())
+    if (status !== 0) throw new Error(`can't create the instance profile ${name}: ${stderr}`)
+  }
+
   async stop(): Promise<void> {
     const exit = new Promise(resolve => this.#server.once('exit', resolve))
     this.#server.kill()

@@ -8,11 +8,13 @@ import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag'
 import t from 'tap'
 import { BazaarStack } from '../lib/bazaar-stack.ts'
+import { readChoices } from '../lib/deploy/deployed-choices.ts'
 import { replaceSignInDigest } from '../lib/deploy/login.ts'
 import { toPublicRepositoryUrl } from '../lib/git-checkout.ts'
-import { parseStackSettings, type StackSettings } from '../lib/settings.ts'
+import { applyNewStackDefaults, parseStackSettings, type StackSettings } from '../lib/settings.ts'
 import { generateSignInCode, toSignInDigest } from '../lib/sign-in.ts'
 import { renderUserData } from '../lib/user-data.ts'
+import { everyChoice } from './choices.ts'
 
 /** The size limits for an inline CloudFormation template and for EC2 user data. */
 const maxTemplateBytes = 50 * 1024
@@ -305,6 +307,31 @@ t.test('the outputs show the URL, how to log in and how to benchmark', async t =
   t.match(getOutput({ instanceProfile: 'arn:aws:iam::1:instance-profile/Lab' }, 'Session'), /aws ssm start-session/)
   t.match(getOutput({ keyPair: 'vockey', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i labsuser.pem ubuntu@/)
   t.match(getOutput({ keyPair: 'mine', sshFrom: '192.0.2.7/32' }, 'Session'), /ssh -i mine.pem ubuntu@/)
+})
+
+t.test('every choice can be read back from the template', async t => {
+  const readBack = (context: Context) => readChoices(JSON.stringify(getTemplate(context)))
+  t.strictSame(readBack(everyChoice), everyChoice)
+
+  // The second stack creates its own instance profile.
+  for (const context of [{ port: '8080' }, { database: '/bazaar/database' }]) {
+    t.strictSame(buildSettings(readBack(context)), buildSettings(context))
+  }
+})
+
+t.test('a new stack with a domain requires tokens, and an open stack says how to close it', async t => {
+  const getAccess = (context: Context) => applyNewStackDefaults(buildSettings(context)).variables.BAZAAR_ORDERS
+  t.equal(getAccess({ domain: 'shop.example' }), 'token')
+  t.equal(getAccess({ domain: 'shop.example', orders: 'open' }), 'open')
+  t.equal(getAccess({}), undefined)
+
+  const context = { domain: 'shop.example', currency: 'EUR' }
+  const { variables } = applyNewStackDefaults(buildSettings(context))
+  const first = getTemplate(context, { variables })
+  t.strictSame(getTemplate(readChoices(JSON.stringify(first))), first, 'the next deployment changes nothing')
+  t.equal(first.Outputs.Access, undefined)
+
+  for (const open of [{}, everyChoice]) t.match(getTemplate(open).Outputs.Access?.Value, /^open .* -c orders=token/)
 })
 
 t.test('the error for an invalid setting names the setting, the rule and the value', async t => {

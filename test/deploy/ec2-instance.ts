@@ -51,7 +51,9 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   const context = { repository: 'file:///srv/bazaar', commit: firstCommit, registry: mockAwsUrl, port: String(port) }
   const cdkOutput = join(directory, 'cdk.out')
   const httpTemplate = await synthesizeTemplate(context, cdkOutput)
-  const httpsTemplate = image.hasCaddy ? await synthesizeTemplate({ ...context, domain }, cdkOutput) : httpTemplate
+  const httpsTemplate = image.hasCaddy
+    ? await synthesizeTemplate({ ...context, domain, orders: 'open' }, cdkOutput)
+    : httpTemplate
 
   /** Returns the user data that deploys a commit. It differs from the first commit's only in the commit id. */
   const getUserData = (commit: string, template = httpTemplate) =>

@@ -134,6 +134,12 @@ export class AwsClient {
     }
   }
 
+  async hasImage(id: string): Promise<boolean> {
+    const Filters = [{ Name: 'image-id', Values: [id] }]
+    const { Images = [] } = await this.client.send(new ec2.DescribeImagesCommand({ Filters }))
+    return Images.length > 0
+  }
+
   /** Lists the volumes of a stack or, if `ids` is given, the existing volumes with those ids. */
   async listDataVolumes(stack: string, ids?: string[]) {
     const Filters = [ids === undefined ? buildStackFilter(stack) : { Name: 'volume-id', Values: ids }]

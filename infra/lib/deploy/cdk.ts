@@ -17,7 +17,7 @@ export async function runCdk(
     ...process.env,
     PATH: [join(projectRoot, 'node_modules/.bin'), process.env.PATH].join(delimiter),
     AWS_REGION: region,
-    // Tells the CDK app not to print the sign-in code, because `bazaar deploy` ends with the whole link.
+    // Tells the CDK app that `bazaar deploy` checks the instance type and prints the sign-in link itself.
     BAZAAR_DEPLOY: '1',
   }
 

@@ -1,5 +1,4 @@
 import { lookup } from 'node:dns/promises'
-import * as ec2 from '@aws-sdk/client-ec2'
 import type { promptUser } from '@bazaar/cli/terminal'
 import type { StackSettings } from '../settings.ts'
 import { markSignInCodeDeployed } from '../sign-in.ts'
@@ -8,6 +7,7 @@ import type { AwsClient, DeployedInstance, StackOutputs } from './aws-client.ts'
 import { runBazaar, runCdk } from './cdk.ts'
 import { cachedImageKeyPattern, type Deployment, requireInstance, saveCdkContext } from './deployment.ts'
 import { formatRetainedVolumeNotice } from './destroy.ts'
+import { findFreeAlternative } from './instance-types.ts'
 import { accessChecks, environmentChecks, runPreflightChecks } from './preflight.ts'
 
 /** How long the shop may take to be ready after CloudFormation finishes. Matches `ready_timeout` in user-data.sh. */
@@ -27,7 +27,7 @@ export async function deploy(
 
   const instance =
     target === 'existing' ? await requireInstance(requested) : await aws.findInstance(requested.settings.stackName)
-  const deployment = await resolveInstanceType(requested, instance, prompt)
+  const deployment = await resolveInstanceType(requested, prompt)
   const { settings } = deployment
   await runPreflightChecks(environmentChecks, { aws, settings, instance })
 
@@ -68,7 +68,7 @@ async function deployStack({ aws, settings, context }: Deployment, instance: Dep
 }
 
 async function printSummary({ stackName }: StackSettings, outputs: StackOutputs): Promise<void> {
-  const { Url = '', PlainUrl = '', Session = '' } = outputs
+  const { Url = '', PlainUrl = '', Session = '', Access } = outputs
   const domain = Url.startsWith('https://') ? new URL(Url).hostname : null
   console.log(`\nthe shop     ${Url}`)
   console.log(`a session    ${Session}`)
@@ -79,18 +79,15 @@ async function printSummary({ stackName }: StackSettings, outputs: StackOutputs)
       ? 'none: orders and the admin token can be read in transit; for HTTPS, pass --domain shop.example'
       : await describeDnsStatus(domain, new URL(PlainUrl).hostname)
   console.log(`encryption   ${encryption}`)
+  if (Access !== undefined) console.log(`access       ${Access}`)
   printSignInLink('sign in      ', stackName, outputs)
 }
 
-/** Picks an EC2 instance type if the user didn't: the existing instance's type, or else a default. */
-async function resolveInstanceType(
-  requested: Deployment,
-  instance: DeployedInstance | null,
-  prompt: typeof promptUser,
-) {
+/** Picks an EC2 instance type for a new stack if the user didn't. */
+async function resolveInstanceType(requested: Deployment, prompt: typeof promptUser): Promise<Deployment> {
   const { aws, settings, context } = requested
-  if (context.instanceType !== undefined) return requested
-  const instanceType = instance?.type ?? (await chooseDefaultInstanceType(settings, aws, prompt))
+  if (context.instanceType || (await aws.getStackOutputs(settings.stackName)).Url !== undefined) return requested
+  const instanceType = await chooseDefaultInstanceType(settings, aws, prompt)
   if (instanceType === settings.instanceType) return requested
 
   return { ...requested, settings: { ...settings, instanceType }, context: { ...context, instanceType } }
@@ -114,9 +111,8 @@ export async function chooseDefaultInstanceType(
   aws: AwsClient,
   prompt: typeof promptUser,
 ): Promise<string> {
-  const freeTierTypes = await listFreeTierTypes(aws)
-  const [smallest] = freeTierTypes
-  if (smallest === undefined || freeTierTypes.includes(instanceType)) return instanceType
+  const smallest = await findFreeAlternative(aws, instanceType)
+  if (smallest === null) return instanceType
 
   console.log(`  free tier: this account's covers ${smallest} but not ${instanceType}, which AWS's free plan rejects`)
   const answer = await prompt(`Deploy on ${smallest} instead? (Y/n) `)
@@ -124,16 +120,4 @@ export async function chooseDefaultInstanceType(
 
   console.log(`  if the account is on the free plan, pass --instance-type ${smallest}`)
   return instanceType
-}
-
-/** The x86 instance types in the account's free tier, sorted by memory, smallest first. */
-async function listFreeTierTypes(aws: AwsClient): Promise<string[]> {
-  const Filters = [
-    { Name: 'free-tier-eligible', Values: ['true'] },
-    { Name: 'processor-info.supported-architecture', Values: ['x86_64'] },
-  ]
-  const { InstanceTypes = [] } = await aws.client.send(new ec2.DescribeInstanceTypesCommand({ Filters }))
-  const getMemoryMiB = ({ MemoryInfo }: ec2.InstanceTypeInfo) => MemoryInfo?.SizeInMiB ?? 0
-
-  return InstanceTypes.sort((a, b) => getMemoryMiB(a) - getMemoryMiB(b)).map(({ InstanceType = '' }) => InstanceType)
 }

@@ -2,15 +2,16 @@ import { type ContextKey, contextKeyDescriptions, type DeployOptions } from '@ba
 import { CommandLineError } from '@bazaar/cli/terminal'
 import { readCdkContext, writeCdkContext } from '../context-file.ts'
 import { readGitCheckout, resolveCommit } from '../git-checkout.ts'
-import { parseStackSettings, type StackSettings } from '../settings.ts'
+import { parseStackLocation, parseStackSettings, type StackSettings } from '../settings.ts'
 import { AwsClient, type DeployedInstance } from './aws-client.ts'
+import { type Choices, fetchDeployedChoices } from './deployed-choices.ts'
 import { DeployError } from './error.ts'
 
 export interface Deployment {
   aws: AwsClient
   settings: StackSettings
   /** The settings that the user chose, in this command or an earlier one. The CDK gets them as its context. */
-  context: Partial<Record<ContextKey, string>>
+  context: Choices
 }
 
 /** A placeholder commit id, so that commands that need no commit, like `status`, work outside a git checkout. */
@@ -20,12 +21,25 @@ export async function loadDeployment({ context: overrides, command, commandArgs 
   const revision = command === 'update' ? (commandArgs[0] ?? overrides.commit) : overrides.commit
   const commit = revision === undefined ? {} : { commit: resolveCommit(revision) ?? revision }
   const saved = Object.entries(readCdkContext()).filter(([key]) => Object.hasOwn(contextKeyDescriptions, key))
-  const context: Deployment['context'] = { ...Object.fromEntries(saved), ...overrides, ...commit }
+  const requested: Choices = { ...Object.fromEntries(saved), ...overrides }
+  const aws = await AwsClient.forRegion(requested.region)
+  const { stackName } = parseContext(parseStackLocation, requested)
 
-  return { settings: parseContext(context), aws: await AwsClient.forRegion(context.region), context }
+  // The preflight checks explain what is wrong with credentials that don't work.
+  const hasAccess = (await aws.getAccountId().catch(() => null)) !== null
+  const deployed = hasAccess ? await fetchDeployedChoices(aws, stackName) : {}
+
+  // A saved value is out of date if `cdk deploy` or another clone has changed it since.
+  const refreshed = saved.map(([key, value]) => [key, deployed[key as ContextKey] ?? value])
+  const context: Choices = { ...Object.fromEntries(refreshed), ...overrides, ...commit }
+
+  return { settings: parseContext(parseStackSettings, { ...deployed, ...context }), aws, context }
 }
 
-function parseContext(context: Deployment['context']): StackSettings {
+function parseContext<Result>(
+  parse: (...args: Parameters<typeof parseStackSettings>) => Result,
+  context: Choices,
+): Result {
   const checkout = readGitCheckout()
   const defaults = {
     ...checkout,
@@ -34,7 +48,7 @@ function parseContext(context: Deployment['context']): StackSettings {
     commit: checkout.commit ?? placeholderCommit,
   }
   try {
-    return parseStackSettings(key => context[key as ContextKey], defaults)
+    return parse(key => context[key as ContextKey], defaults)
   } catch (error) {
     throw new CommandLineError((error as Error).message)
   }

@@ -4,6 +4,7 @@ import { canonicalAccountId, type StackSettings, ubuntuImagePattern } from '../s
 import type { AwsClient, DeployedInstance } from './aws-client.ts'
 import { checkCommit, checkLogFormat, checkOnlineStore, type GitRepository } from './commit-checks.ts'
 import { DeployError } from './error.ts'
+import { countZonesOffering, fallbackInstanceType } from './instance-types.ts'
 import { mergePreviousDeployment } from './previous-deployment.ts'
 
 export interface PreflightContext {
@@ -85,13 +86,11 @@ async function checkVpc({ aws }: PreflightContext): Promise<string> {
 }
 
 async function checkInstanceType({ aws, settings: { instanceType } }: PreflightContext): Promise<string> {
-  const Filters = [{ Name: 'instance-type', Values: [instanceType] }]
-  const request = { LocationType: 'availability-zone', Filters } as const
-  const { InstanceTypeOfferings = [] } = await aws.client.send(new ec2.DescribeInstanceTypeOfferingsCommand(request))
-  if (InstanceTypeOfferings.length > 0) return `${instanceType} in ${InstanceTypeOfferings.length} zones`
+  const zoneCount = await countZonesOffering(aws, instanceType)
+  if (zoneCount > 0) return `${instanceType} in ${zoneCount} zones`
 
   throw new DeployError(
-    `${aws.region} does not offer ${instanceType}: try --instance-type t3.micro or a different --region`,
+    `${aws.region} does not offer ${instanceType}: try --instance-type ${fallbackInstanceType} or a different --region`,
   )
 }
 
@@ -163,12 +162,18 @@ const minValidityMinutes = 20
 
 const credentialsHelp =
   'in a Learner Lab: start the lab, open AWS Details, and copy the "AWS CLI" text into ~/.aws/credentials; ' +
-  'elsewhere: aws configure, or aws sso login'
+  'elsewhere: aws configure, aws login, or aws sso login'
 
 async function checkCredentials(aws: AwsClient): Promise<string> {
-  const { expiration, sessionToken } = await aws.client.config.credentials().catch(error => {
+  const { accessKeyId, expiration, sessionToken } = await aws.client.config.credentials().catch(error => {
     throw new DeployError(`no credentials (${(error as Error).message}): ${credentialsHelp}`)
   })
+
+  // The SDK renews expiring credentials, such as those of `aws login`, unless they come from environment variables.
+  if (expiration !== undefined && accessKeyId !== process.env.AWS_ACCESS_KEY_ID) {
+    await verifyCredentials(aws)
+    return `valid in ${aws.region}, and renewed automatically while your session lasts`
+  }
 
   const minutesLeft = expiration === undefined ? null : Math.floor((expiration.getTime() - Date.now()) / 60_000)
   if (minutesLeft !== null && minutesLeft < minValidityMinutes) {

@@ -132,5 +132,9 @@ ${formatHelpTable(Object.values(commands))}
 Options:
 ${formatHelpSections(optionRows, optionGroups)}
 
+A deployment keeps the stack's earlier settings, except the commit. To clear
+one, pass an empty value, as in --domain ''. A new stack with a domain defaults
+to --orders token.
+
 The settings and the sign-in code are saved in infra/cdk.context.json, which
 cdk deploy, cdk diff and cdk destroy also read.`

@@ -1,0 +1,77 @@
+import { type ContextKey, envSettings, httpPort } from '@bazaar/cli/deploy'
+import { toEnvVarName } from '@bazaar/contract'
+import { parse as parseYaml } from 'yaml'
+import type { AwsClient } from './aws-client.ts'
+
+/** Values of context keys. An empty value stands for the default. */
+export type Choices = Partial<Record<ContextKey, string>>
+
+interface Template {
+  Resources: Record<string, { Type: string; Properties: ResourceProperties }>
+}
+
+interface ResourceProperties {
+  ImageId?: unknown
+  InstanceType?: string
+  KeyName?: string
+  /** A reference instead of a name if the stack has created the profile. */
+  IamInstanceProfile?: unknown
+  UserData?: { 'Fn::Base64': { 'Fn::Join': [string, unknown[]] } }
+  SecurityGroupIngress?: { FromPort: number; CidrIp: string }[]
+}
+
+/** The settings that the user data assigns to a shell variable of the same name, such as ADMIN_TOKEN. */
+const scriptKeys = [
+  'repository',
+  'repositoryKey',
+  'registry',
+  'port',
+  'domain',
+  'cache',
+  'replicas',
+  'restock',
+  'database',
+  'adminToken',
+]
+
+/** Returns the choices of the stack's last successful deployment, or none if there wasn't one. */
+export async function fetchDeployedChoices(aws: AwsClient, stackName: string): Promise<Choices> {
+  const { Url } = await aws.getStackOutputs(stackName)
+  return Url === undefined ? {} : readChoices(await aws.getTemplate(stackName))
+}
+
+/**
+ * Reads the choices from a JSON or YAML template, which is the only record that stacks of all releases have. It leaves
+ * the image and the data volume to `mergePreviousDeployment`, because they may no longer exist.
+ */
+export function readChoices(template: string): Choices {
+  const { InstanceType = '', KeyName = '', IamInstanceProfile, UserData } = findResource(template, 'Instance')
+  const [, ...otherRules] = findResource(template, 'SecurityGroup').SecurityGroupIngress ?? []
+  const script = UserData?.['Fn::Base64']['Fn::Join'][1].filter(part => typeof part === 'string').join('') ?? ''
+  const readVariable = (name: string) => new RegExp(`^(?:readonly|export) ${name}='(.*)'$`, 'm').exec(script)?.[1] ?? ''
+
+  const choices: Choices = Object.fromEntries([
+    ...scriptKeys.map(key => [key, readVariable(toEnvVarName(key).replace('BAZAAR_', ''))]),
+    ...Object.keys(envSettings).map(key => [key, readVariable(toEnvVarName(key))]),
+  ])
+
+  return {
+    ...choices,
+    // With a domain, the script has the port behind the reverse proxy.
+    port: choices.domain ? String(httpPort) : choices.port,
+    instanceType: InstanceType,
+    instanceProfile: typeof IamInstanceProfile === 'string' ? IamInstanceProfile : '',
+    keyPair: KeyName,
+    sshFrom: otherRules.find(({ FromPort }) => FromPort === 22)?.CidrIp ?? '',
+  }
+}
+
+export function readImageId(template: string): string | null {
+  const { ImageId } = findResource(template, 'Instance')
+  return typeof ImageId === 'string' ? ImageId : null
+}
+
+function findResource(template: string, type: 'Instance' | 'SecurityGroup'): ResourceProperties {
+  const { Resources }: Template = parseYaml(template)
+  return Object.values(Resources).find(({ Type }) => Type === `AWS::EC2::${type}`)?.Properties ?? {}
+}

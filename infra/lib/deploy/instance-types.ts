@@ -1,0 +1,40 @@
+import * as ec2 from '@aws-sdk/client-ec2'
+import type { AwsClient } from './aws-client.ts'
+import { DeployError } from './error.ts'
+
+/** Every region offers this type, and AWS's free plan allows it. */
+export const fallbackInstanceType = 't3.micro'
+
+export async function countZonesOffering(aws: AwsClient, instanceType: string): Promise<number> {
+  const Filters = [{ Name: 'instance-type', Values: [instanceType] }]
+  const request = { LocationType: 'availability-zone', Filters } as const
+  const { InstanceTypeOfferings = [] } = await aws.client.send(new ec2.DescribeInstanceTypeOfferingsCommand(request))
+  return InstanceTypeOfferings.length
+}
+
+/** Returns the smallest x86 type in the account's free tier. Null if that tier is empty or includes `instanceType`. */
+export async function findFreeAlternative(aws: AwsClient, instanceType: string): Promise<string | null> {
+  const Filters = [
+    { Name: 'free-tier-eligible', Values: ['true'] },
+    { Name: 'processor-info.supported-architecture', Values: ['x86_64'] },
+  ]
+  const { InstanceTypes = [] } = await aws.client.send(new ec2.DescribeInstanceTypesCommand({ Filters }))
+  if (InstanceTypes.some(({ InstanceType }) => InstanceType === instanceType)) return null
+
+  const getMemoryMiB = ({ MemoryInfo }: ec2.InstanceTypeInfo) => MemoryInfo?.SizeInMiB ?? 0
+  return InstanceTypes.sort((a, b) => getMemoryMiB(a) - getMemoryMiB(b))[0]?.InstanceType ?? null
+}
+
+/**
+ * Checks the type of a new instance for `cdk deploy`, and throws a `DeployError` if the region lacks it. A type outside
+ * the free tier only returns a warning, because EC2 doesn't tell whether the account is on the free plan.
+ */
+export async function checkInstanceTypeForCdk(aws: AwsClient, instanceType: string): Promise<string | null> {
+  const alternative = await findFreeAlternative(aws, instanceType)
+  const advice = `keep your other options, and run: npx cdk deploy -c instanceType=${alternative ?? fallbackInstanceType}`
+  if ((await countZonesOffering(aws, instanceType)) === 0) {
+    throw new DeployError(`${aws.region} does not offer ${instanceType}; ${advice}`)
+  }
+
+  return alternative && `AWS's free plan can't launch a ${instanceType}. If your account is on that plan, ${advice}`
+}
