@@ -36,7 +36,10 @@ export class Leader implements RoleHandler {
   /** The number of ticks until the leader next has work: sending entries, sending a heartbeat, or stepping down. */
   get ticksUntilDue(): number {
     if (this.#followers.some(follower => this.#countUnsent(follower) > 0 && this.#isUrgent(follower))) return 1
-    return Math.min(this.#ticksUntilHeartbeat, this.#member.timer.timeoutTicks - this.#ticksSinceQuorumContact)
+
+    // A grown election timeout may shrink at any tick, so this counts with the shortest.
+    const ticksUntilStepDown = Math.max(1, this.#member.options.electionTicks - this.#ticksSinceQuorumContact)
+    return Math.min(this.#ticksUntilHeartbeat, ticksUntilStepDown)
   }
 
   /** For how many ticks the leader has not heard from a majority of the members. */
