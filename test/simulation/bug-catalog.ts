@@ -35,11 +35,11 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a miss answered without ReadIndex': {
-    seed: 83,
+    seed: 93,
     readLog: log => withOverrides(log, { readBarrier: async () => {} }),
   },
-  'a follower acknowledges before its fsync': { seed: 49, disk: skipFollowerSyncWait },
-  'truncation of a committed entry': { seed: 15, disk: truncateOnOpen },
+  'a follower acknowledges before its fsync': { seed: 57, disk: skipFollowerSyncWait },
+  'truncation of a committed entry': { seed: 17, disk: truncateOnOpen },
   'a start does not look into the ring': {
     seed: 24,
     disk: disk => withFileOverrides(disk, (_, path) => (path.endsWith('.ring') ? { read: () => Buffer.alloc(0) } : {})),
@@ -52,7 +52,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'the end of a hold overtakes its payment': {
-    seed: 7,
+    seed: 12,
     CommandProcessor: class extends CommandProcessor {
       /** Expires an order that has been paid since its expiry was requested. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
@@ -103,7 +103,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a conditional change is judged on old state': {
-    seed: 39,
+    seed: 49,
     CommandProcessor: class extends CommandProcessor {
       readonly #ledger: Ledger
 
@@ -134,7 +134,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a basket loses units while it changes': {
-    seed: 21,
+    seed: 25,
     CommandProcessor: class extends CommandProcessor {
       /** Forgets the lines that are removed from the cart entirely. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
@@ -252,7 +252,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a new leader forgets the holds': {
-    seed: 7,
+    seed: 10,
     replica({ log, ledger }) {
       const { onLeadershipChange } = log
       log.onLeadershipChange = leadership => {
@@ -261,14 +261,23 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
       }
     },
   },
+  'a slow call is dropped after 250 ms': {
+    seed: 2,
+    slow: true,
+    replicaClient: client => ({
+      ...client,
+      execute: commands => client.execute(commands, { timeoutMs: 250 }),
+      query: query => client.query(query, { timeoutMs: 250 }),
+    }),
+  },
   'a record is proposed before its body is on a majority': {
-    seed: 3,
+    seed: 5,
     records: {
       peer: peer => ({ ...peer, putBody: async (id, bytes) => void peer.putBody(id, bytes).catch(() => {}) }),
     },
   },
   'a body is erased before its entry arrives': {
-    seed: 1,
+    seed: 2,
     records: {
       table(table) {
         // Takes every body that has arrived for dead if no record refers to it yet.

@@ -9,16 +9,16 @@ export const listSeeds = (first: number, count: number): number[] =>
   Array.from({ length: count }, (_, index) => first + index)
 
 /** Simulates each seed, and fails the test for any that violates an invariant. */
-export async function checkSeeds(t: Test, seeds: readonly number[]): Promise<void> {
+export async function checkSeeds(t: Test, seeds: readonly number[], { slow = false } = {}): Promise<void> {
   const totals = { events: 0, operations: 0, orders: 0, faults: 0 }
 
   for (const seed of seeds) {
-    const result = await simulate({ seed })
+    const result = await simulate({ seed, slow })
     totals.events += result.events
     totals.operations += result.operations
     totals.orders += result.orders
     totals.faults += result.plan.length
-    if (result.violation !== null) await reportFailure(t, result)
+    if (result.violation !== null) await reportFailure(t, result, slow)
   }
 
   const { operations, orders, faults, events } = totals
@@ -27,10 +27,12 @@ export async function checkSeeds(t: Test, seeds: readonly number[]): Promise<voi
 }
 
 /** Fails the test and prints what is needed for debugging: the minimal faults, the end of the trace, and a command. */
-async function reportFailure(t: Test, { seed, violation }: SimulationResult): Promise<void> {
-  const smallest = await shrink(await simulate({ seed }), { seed })
+async function reportFailure(t: Test, { seed, violation }: SimulationResult, slow: boolean): Promise<void> {
+  const smallest = await shrink(await simulate({ seed, slow }), { seed, slow })
   const faults = smallest.plan.map(({ at, fault }) => `${at.toFixed(3)} ${JSON.stringify(fault)}`)
   for (const line of [...faults, ...smallest.trace.slice(-traceLinesShown)]) t.comment(line)
-  t.comment(`replay: ./node_modules/.bin/node test/simulation/replay.ts ${seed} --shrink --trace`)
+  t.comment(
+    `replay: ./node_modules/.bin/node test/simulation/replay.ts ${seed}${slow ? ' --slow' : ''} --shrink --trace`,
+  )
   t.fail(`seed ${seed}: ${violation}`)
 }

@@ -55,6 +55,12 @@ export class FaultInjector {
       case 'slow':
         this.#slowDown(this.#resolveTarget(fault.target), fault.factor, fault.durationMs)
         break
+      case 'throttle':
+        this.#throttle(fault)
+        break
+      case 'slowLinks':
+        this.#slowDownLinks(fault)
+        break
       case 'cut':
         this.#world.network.disconnect(fault.first, fault.second)
         break
@@ -85,6 +91,7 @@ export class FaultInjector {
       const instance = this.#supervisor.instance(name) as ProcessInstance
       instance.crashAfterCalls(Number.POSITIVE_INFINITY, () => {})
       instance.setSlowdownFactor(1)
+      instance.cpu.setThrottle(null)
       if (instance.isPaused) this.#supervisor.resume(name)
     }
   }
@@ -120,6 +127,19 @@ export class FaultInjector {
     this.#world.scheduler.after(durationMs, () => {
       instance.setSlowdownFactor(1)
     })
+  }
+
+  #throttle(fault: Fault & { type: 'throttle' }): void {
+    const cpu = this.#supervisor.instance(this.#resolveTarget(fault.target))?.cpu
+    cpu?.setThrottle(fault, this.#random.between(0, fault.periodMs))
+    this.#world.scheduler.after(fault.durationMs, () => cpu?.setThrottle(null))
+  }
+
+  #slowDownLinks({ target, delayMs, durationMs }: Fault & { type: 'slowLinks' }): void {
+    const { network, scheduler } = this.#world
+    const name = this.#resolveTarget(target)
+    network.slowLinks.set(name, delayMs)
+    scheduler.after(durationMs, () => network.slowLinks.delete(name))
   }
 
   #partition(fault: Partition, durationMs: number): void {

@@ -1,5 +1,7 @@
 import { generateFaultScenario } from './fault-scenarios.ts'
 import type { Random } from './random.ts'
+import { planSlowness } from './slowness.ts'
+import type { Throttle } from './throttled-cpu.ts'
 
 /**
  * A fault to inject. `target` is a process name, `leader` (whichever replica leads at that moment), `follower-n` (the
@@ -15,8 +17,12 @@ export type Fault =
   | { type: 'jump'; target: string; byMs: number }
   /** The machine's wall clock is set forward or back, which doesn't affect timers. */
   | { type: 'setClock'; target: string; byMs: number }
-  /** The process's timers take `factor` times as long, as if it were starved of CPU. */
+  /** The process's timers take `factor` times as long. */
   | { type: 'slow'; target: string; factor: number; durationMs: number }
+  /** The process is stopped and resumed in turns, and its work takes CPU time. */
+  | ({ type: 'throttle'; target: string; durationMs: number } & Throttle)
+  /** Every message from or to the process takes `delayMs` longer. */
+  | { type: 'slowLinks'; target: string; delayMs: number; durationMs: number }
   /** A network partition. With `replicasOnly`, frontends and catalogs can reach both sides. */
   | { type: 'split'; minority: readonly string[]; replicasOnly: boolean; durationMs: number }
   | { type: 'oneWay'; from: string; to: string; durationMs: number }
@@ -42,8 +48,11 @@ export interface FaultPlanOptions {
   readonly count: number
 }
 
+/** Slowness is planned separately. */
+type FailureType = Exclude<Fault['type'], 'throttle' | 'slowLinks'>
+
 /** How often each fault is drawn. Each run also scales these weights randomly. */
-const baseWeights: Readonly<Record<Fault['type'], number>> = {
+const baseWeights: Readonly<Record<FailureType, number>> = {
   kill: 10,
   crash: 8,
   powerCut: 8,
@@ -63,9 +72,10 @@ const baseWeights: Readonly<Record<Fault['type'], number>> = {
 }
 
 /** Plans a run's faults, sorted by time. They come alone, in bursts, and in the most dangerous combinations. */
-export function planFaults({ random, replicas, otherProcesses, durationMs, count }: FaultPlanOptions): PlannedFault[] {
+export function planFaults(options: FaultPlanOptions): PlannedFault[] {
+  const { random, replicas, otherProcesses, durationMs, count } = options
   const weights = { ...baseWeights }
-  for (const type of Object.keys(baseWeights) as Fault['type'][]) weights[type] *= random.pick([0, 1, 1, 3])
+  for (const type of Object.keys(baseWeights) as FailureType[]) weights[type] *= random.pick([0, 1, 1, 3])
   if (Object.values(weights).every(weight => weight === 0)) weights.kill = 1
 
   const plan: PlannedFault[] = []
@@ -77,12 +87,13 @@ export function planFaults({ random, replicas, otherProcesses, durationMs, count
     else plan.push({ at, fault: drawFault(random, random.pickWeighted(weights), replicas, otherProcesses) })
   }
 
+  plan.push(...planSlowness(options))
   return plan.filter(planned => planned.at < durationMs).sort((a, b) => a.at - b.at)
 }
 
 function drawFault(
   random: Random,
-  type: Fault['type'],
+  type: FailureType,
   replicas: readonly string[],
   otherProcesses: readonly string[],
 ): Fault {

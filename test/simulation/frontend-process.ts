@@ -29,7 +29,10 @@ export function startFrontendProcess({
   onFatalError,
 }: FrontendProcessOptions): void {
   const { clock, name } = instance
-  const replicas = new Map(world.replicas.map(replica => [replica, createReplicaClient(world, instance, replica)]))
+  const wrap = bug.replicaClient ?? (client => client)
+  const replicas = new Map(
+    world.replicas.map(replica => [replica, wrap(createReplicaClient(world, instance, replica))]),
+  )
   const catalogs = world.catalogNames.map(catalog => createCatalogClient(world, instance, catalog))
   const leader = new LeaderTracker(replicas, clock)
 

@@ -10,11 +10,14 @@ import type { StateFile } from '../../apps/order/src/raft-log/recovery.ts'
 import type { Transport } from '../../apps/order/src/raft-log/transport.ts'
 import type { BodyPeer } from '../../apps/order/src/records/body-peers.ts'
 import type { Replica } from '../../apps/order/src/replica.ts'
+import type { ReplicaClient } from './service-clients.ts'
 
 /** The hooks through which a bug replaces or wraps a component. Without any, the system runs as it ships. */
 export interface InjectedBug {
   /** A seed that is known to expose the bug. The test starts its search there. */
   readonly seed?: number
+  /** Whether the bug is searched for in slow runs. */
+  readonly slow?: boolean
   /** Replaces methods of the ledger. */
   readonly ledger?: Partial<Ledger>
   readonly CommandProcessor?: typeof CommandProcessor
@@ -30,6 +33,8 @@ export interface InjectedBug {
   readonly log?: (log: ReplicatedLog) => ReplicatedLog
   /** Wraps the log that order queries use. */
   readonly readLog?: (log: ReplicatedLog) => ReplicatedLog
+  /** Wraps a frontend's client for a replica. */
+  readonly replicaClient?: (client: ReplicaClient) => ReplicaClient
   readonly cache?: typeof ProductCache
   /** The hooks of a bug in records. Other bugs are searched for without records, which would only cost time. */
   readonly records?: {

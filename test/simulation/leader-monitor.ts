@@ -83,6 +83,8 @@ export class LeaderMonitor {
   }
 
   #isHealthy(name: string): boolean {
+    if (this.#world.network.slowLinks.has(name)) return false
+
     const instance = this.#supervisor.instance(name)
     const { isFull, failingSyncs, slowdownFactor } = this.#supervisor.health(name)
     const isResponsive = instance !== null && !instance.isPaused && !instance.isSlow && slowdownFactor === 1

@@ -121,7 +121,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     processorClass: bug.CommandProcessor,
   })
 
-  const { ledger, sequencer, feed, getStatus: status } = replica
+  const { ledger, sequencer, feed, getConfirmedStatus: status } = replica
   Object.assign(ledger, bug.ledger)
   bug.replica?.(replica)
   const { log, logFile, stateFile } = internals as LogInternals
@@ -134,7 +134,8 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     execute: sequencer.execute.bind(sequencer),
     query: <Query extends OrderQuery>(query: Query) => reader.read(query) as Promise<OrderQueryResult<Query>>,
     status,
-    log: (after: number, sink: object) => feed.subscribe(sink as Parameters<LogFeed['subscribe']>[0], after),
+    log: (after: number, sink: object, whileLeader?: boolean) =>
+      feed.subscribe(sink as Parameters<LogFeed['subscribe']>[0], after, whileLeader),
   }
 
   if (options.hasRecords) {

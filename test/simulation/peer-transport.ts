@@ -45,15 +45,11 @@ export class PeerTransport implements Transport {
 
     peers.set(id, this)
     instance.onExit(() => this.#shutDown())
-    network.onDisconnect(instance, (first, second) => {
-      for (const member of members) {
-        const pair = [getMemberName(id), getMemberName(member)]
-        if (pair.includes(first) && pair.includes(second) && first !== second) this.#close(member)
-      }
-    })
 
     for (const member of members) {
-      if (member !== id) this.#connect(member)
+      if (member === id) continue
+      instance.onExit(network.onDisconnect(instance.name, getMemberName(member), () => this.#close(member)))
+      this.#connect(member)
     }
   }
 
@@ -74,7 +70,7 @@ export class PeerTransport implements Transport {
     if (network.isBlocked(from, to)) return
 
     const chunk = encodeRaftMessage(message, lines)
-    for (const { delayMs, overtaken } of network.sampleDeliveries()) {
+    for (const { delayMs, overtaken } of network.sampleDeliveries(from, to)) {
       const arrival = overtaken ? now() + delayMs : Math.max(connection.lastArrival, now() + delayMs)
       if (!overtaken) connection.lastArrival = arrival
       connection.peer.#receive(connection, chunk, arrival - now())
@@ -92,9 +88,9 @@ export class PeerTransport implements Transport {
 
   #connect(member: MemberId): void {
     const { network, getMemberName, instance, peers, id } = this.#options
-    instance.after(network.sampleDelayMs(), () => {
-      const from = getMemberName(id)
-      const to = getMemberName(member)
+    const from = getMemberName(id)
+    const to = getMemberName(member)
+    instance.after(network.sampleDelayMs(from, to), () => {
       const peer = peers.get(member)
 
       // A paused process still accepts connections, because the kernel does that for it.
@@ -117,7 +113,8 @@ export class PeerTransport implements Transport {
     this.#outgoing.delete(member)
     connection.closed = true
     const { peer, isIdentified } = connection
-    if (isIdentified) peer.#options.instance.after(network.sampleDelayMs(), () => peer.onDisconnected(id))
+    const other = peer.#options.instance
+    if (isIdentified) other.after(network.sampleDelayMs(instance.name, other.name), () => peer.onDisconnected(id))
     instance.after(reconnectDelayMs, () => this.#connect(member))
   }
 

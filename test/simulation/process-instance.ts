@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '@bazaar/contract'
 import type { ScheduledEvent, Scheduler } from './scheduler.ts'
+import { ThrottledCpu } from './throttled-cpu.ts'
 
 /**
  * One run of a process, from start to exit. Every event reaches the process through this class, so a dead process
@@ -7,6 +8,7 @@ import type { ScheduledEvent, Scheduler } from './scheduler.ts'
  */
 export class ProcessInstance {
   readonly name: string
+  readonly cpu: ThrottledCpu
   readonly #scheduler: Scheduler
   readonly #timers = new Set<ProcessTimer>()
   readonly #exitListeners = new Set<() => void>()
@@ -24,6 +26,7 @@ export class ProcessInstance {
 
   constructor(name: string, scheduler: Scheduler) {
     this.name = name
+    this.cpu = new ThrottledCpu(scheduler)
     this.#scheduler = scheduler
   }
 
@@ -35,9 +38,9 @@ export class ProcessInstance {
     return this.#paused
   }
 
-  /** Whether the process's clock runs slower than normal. */
+  /** Whether the process's clock or CPU runs slower than normal. */
   get isSlow(): boolean {
-    return this.#slowdownFactor > 1
+    return this.#slowdownFactor > 1 || this.cpu.isThrottled
   }
 
   /** The process's own clock. It's monotonic, but it may jump ahead. */
@@ -52,11 +55,13 @@ export class ProcessInstance {
     this.#scheduler.after(delayMs, () => this.deliver(run))
   }
 
-  /** Delivers an event now, or when the process is resumed. */
+  /** Delivers an event as soon as the process is running and has CPU time for it. */
   deliver(run: () => void): void {
-    if (this.#dead) return
-    if (this.#paused) this.#backlog.push(run)
-    else run()
+    this.cpu.run(() => {
+      if (this.#dead) return
+      if (this.#paused) this.#backlog.push(run)
+      else run()
+    })
   }
 
   /** Resolves with the result of `compute` after `delayMs`. Never settles if the process is dead by then. */

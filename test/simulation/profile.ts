@@ -2,6 +2,7 @@ import type { Product } from '@bazaar/contract'
 import type { NetworkQuality } from './network.ts'
 import type { Random } from './random.ts'
 import type { ActionWeights } from './shopper.ts'
+import { slowRun } from './slowness.ts'
 
 /** The kind of run that a seed produces: the size of the shop, the load, and the severity of the faults. */
 export interface SimulationProfile {
@@ -35,6 +36,13 @@ const manyCarts = { cart: 50, changeOrder: 15, withdraw: 0.5, limit: 0 }
 const cartsWithLimits = { ...manyCarts, limit: 5 }
 
 const productNames = ['Tux', 'Fox', 'Crab', 'Gopher', 'Kite']
+
+/** A slow run loses no messages. It has no record clients, because they give up after a short time on purpose. */
+export function generateSlowProfile(random: Random): SimulationProfile {
+  const profile = generateProfile(random)
+  const quality = { ...profile.quality, lossRate: 0, duplicationRate: 0, reorderRate: 0 }
+  return { ...profile, quality, loadDurationMs: slowRun.loadDurationMs, recordClients: 0 }
+}
 
 export function generateProfile(random: Random): SimulationProfile {
   const names = productNames.slice(0, 2 + random.nextInt(4))

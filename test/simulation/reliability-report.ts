@@ -1,6 +1,6 @@
 import { formatCount, formatMarkdownTable } from '@bazaar/cli/terminal'
 import type { Fault } from './faults.ts'
-import { maxRunsPerBug, seedCounts } from './seeds.ts'
+import { maxRunsPerBug, seedCounts, slowSeedCounts } from './seeds.ts'
 
 interface SimulatedRun {
   readonly seed: number
@@ -38,13 +38,15 @@ const faultLabels: Readonly<Record<Fault['type'], readonly [category: string, de
   kill: ['Process', 'Killed'],
   crash: ['Process', 'Killed in the middle of disk or network I/O'],
   pause: ['Process', 'Frozen for a while'],
-  slow: ['Process', 'Slowed down, as if starved of CPU time'],
+  slow: ['Process', 'Its timers run slowly'],
+  throttle: ['Process', 'Stopped and resumed in turns, with little CPU time'],
   jump: ['Clock', 'Timers jump ahead'],
   setClock: ['Clock', 'The date is set forward or back'],
   split: ['Network', 'Partitioned into two sides'],
   oneWay: ['Network', 'Messages get through in only one direction'],
   ring: ['Network', 'Each replica hears only one other'],
   cut: ['Network', 'A connection breaks'],
+  slowLinks: ['Network', "A process's messages are delayed"],
   powerCut: ['Disk', 'The power fails, which can lose unsynced writes'],
   slowDisk: ['Disk', 'Slowed down'],
   eio: ['Disk', 'A sync fails'],
@@ -183,7 +185,9 @@ To watch one simulated run step by step, replay its seed. Add \`--shrink\` to re
 ./node_modules/.bin/node test/simulation/replay.ts 7 --trace
 \`\`\`
 
-The normal test suite runs ${known} known seeds and ${fresh} new seeds. The soak test runs ${formatCount(knownInSoak)} known seeds instead, and takes hours:
+Add \`--slow\` for a run in which every process, every link, or both are slow, and the only other fault is at most one killed leader. Every request must then succeed, and elections must stop.
+
+The normal test suite runs ${known} known seeds, ${fresh} new seeds, and ${slowSeedCounts.known} slow runs. The soak test runs ${formatCount(knownInSoak)} known seeds and ${slowSeedCounts.knownInSoak} slow runs instead, and takes hours:
 
 \`\`\`sh
 ./bin/bazaar test --soak

@@ -3,9 +3,10 @@ import { injectedBugs } from './bug-catalog.ts'
 import { shrink } from './shrink.ts'
 import { type SimulationResult, simulate } from './simulation.ts'
 
-const usage = `./node_modules/.bin/node test/simulation/replay.ts SEED [--to SEED] [--trace] [--messages] [--shrink] [--bug NAME]
+const usage = `./node_modules/.bin/node test/simulation/replay.ts SEED [--to SEED] [--slow] [--trace] [--messages] [--shrink] [--bug NAME]
 
 Replays the run with this seed, or every run up to the seed given with --to.
+  --slow      make the shop slow instead of faulty
   --trace     print everything that happened
   --messages  also print the messages between replicas
   --shrink    reduce a failing run to as few faults as possible
@@ -15,6 +16,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     to: { type: 'string' },
+    slow: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     messages: { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
@@ -40,7 +42,7 @@ if (!Number.isSafeInteger(firstSeed) || !Number.isSafeInteger(lastSeed) || bug =
 const totals = { seeds: 0, failed: 0, events: 0, operations: 0, orders: 0 }
 
 for (let seed = firstSeed; seed <= lastSeed; seed++) {
-  const options = { seed, bug, withMessages: values.messages }
+  const options = { seed, bug, slow: values.slow, withMessages: values.messages }
   let result = await simulate(options)
   if (result.violation !== null && values.shrink) result = await shrink(result, options)
   if (lastSeed === firstSeed || result.violation !== null) printResult(result)

@@ -4,7 +4,8 @@ import type { ProcessInstance } from './process-instance.ts'
 
 /**
  * Simulates requests between processes. A call ends with a response, a `BazaarError`, or a `ConnectionError` if the
- * server is down, exits, or doesn't respond in time.
+ * server is down, exits, or doesn't respond in time, or if the connection breaks. A request or response may be late,
+ * but it's never lost without one of these errors. The server handles a request even if its caller has given up.
  */
 export class SimulatedRpc<Service> {
   readonly #network: SimulatedNetwork
@@ -37,6 +38,7 @@ export class SimulatedRpc<Service> {
         if (!isPending) return
         isPending = false
         removeExitListener()
+        removeDisconnectListener()
         from.clock.clearTimer(timer)
         settle()
       }
@@ -44,18 +46,22 @@ export class SimulatedRpc<Service> {
       const fail = (reason: string): void =>
         finish(() => reject(new ConnectionError(`${from.name} to ${to}: ${reason}`)))
       const timer = from.clock.setTimer(() => fail(`no response within ${timeoutMs} ms`), timeoutMs)
+      const removeDisconnectListener = network.onDisconnect(from.name, to, () =>
+        from.after(0, () => fail('connection reset')),
+      )
 
-      const respond = (settle: () => void): void => {
-        if (!network.isBlocked(to, from.name)) from.after(network.sampleDelayMs(), () => finish(settle))
-      }
+      const sendBack = (onArrival: () => void): void => network.transmit(to, from.name, () => from.deliver(onArrival))
 
-      if (network.isBlocked(from.name, to)) return
-      from.after(network.sampleDelayMs(), () => {
+      network.transmit(from.name, to, () => {
         const server = network.findProcess(to)
         const service = server === null ? undefined : this.#services.get(server)
-        if (server === null || service === undefined) return fail('connection refused')
+        if (server === null || service === undefined) return sendBack(() => fail('connection refused'))
 
-        removeExitListener = server.onExit(() => from.after(network.sampleDelayMs(), () => fail('connection closed')))
+        const respond = (settle: () => void): void => {
+          if (!server.isDead) sendBack(() => finish(settle))
+        }
+
+        if (isPending) removeExitListener = server.onExit(() => sendBack(() => fail('connection closed')))
         server.deliver(() => {
           void handleRequest(service, invoke).then(
             value => respond(() => resolve(value)),

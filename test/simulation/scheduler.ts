@@ -25,7 +25,11 @@ export class Scheduler {
   }
 
   after(delayMs: number, run: () => void): ScheduledEvent {
-    const event: ScheduledEvent = { at: this.#now + Math.max(0, delayMs), sequence: this.#nextSequence++, run }
+    return this.at(this.#now + Math.max(0, delayMs), run)
+  }
+
+  at(at: number, run: () => void): ScheduledEvent {
+    const event: ScheduledEvent = { at, sequence: this.#nextSequence++, run }
     this.#push(event)
     return event
   }

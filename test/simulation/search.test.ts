@@ -4,7 +4,7 @@ import { isSoak } from '../support/soak.ts'
 import { injectedBugs } from './bug-catalog.ts'
 import { checkSeeds, listSeeds } from './check-seeds.ts'
 import { testCrashPoints } from './crash-points.ts'
-import { maxRunsPerBug, seedCounts } from './seeds.ts'
+import { maxRunsPerBug, seedCounts, slowSeedCounts } from './seeds.ts'
 import { simulate } from './simulation.ts'
 
 /** Outside of soak tests, only one in this many disk images is tested. */
@@ -20,6 +20,11 @@ t.test('I1–I8 hold for the other known seeds, and for new ones', async t => {
 
   const otherKnownSeeds = listSeeds(1, isSoak ? knownInSoak : known).slice(quick)
   await checkSeeds(t, [...otherKnownSeeds, ...listSeeds(firstFreshSeed, fresh)])
+})
+
+t.test('a slow shop serves every request for the other known seeds', t => {
+  const { quick, known, knownInSoak } = slowSeedCounts
+  return checkSeeds(t, listSeeds(1, isSoak ? knownInSoak : known).slice(quick), { slow: true })
 })
 
 t.test(`every injected bug is found within ${maxRunsPerBug} seeds`, async t => {

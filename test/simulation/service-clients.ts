@@ -1,3 +1,4 @@
+import { deadConnectionMs, type StatusOptions } from '@bazaar/client'
 import {
   type CatalogChange,
   type Command,
@@ -13,27 +14,37 @@ import type { ProcessInstance } from './process-instance.ts'
 import type { StreamOptions } from './streams.ts'
 import type { ProductPage, ProductPageQuery, World } from './world.ts'
 
-/** The default timeouts are the same as in the real clients. */
+/** The same default as in the real clients. */
 const requestTimeoutMs = 5_000
-const idleTimeoutMs = 1_000
 
 interface RequestOptions {
   readonly timeoutMs?: number | undefined
 }
 
+/** A call channel closes a silent connection before a longer timeout. Here, other calls' responses don't prevent that. */
+const getChannelTimeoutMs = (options?: RequestOptions): number =>
+  Math.min(options?.timeoutMs ?? requestTimeoutMs, deadConnectionMs)
+
+export type ReplicaClient = ReturnType<typeof createReplicaClient>
+
 /** Simulates the `OrderClient` that the process `caller` uses to reach the replica `name`. */
 export function createReplicaClient({ orderRpc, logStreams }: World, caller: ProcessInstance, name: string) {
   return {
     execute: (commands: readonly Command[], options?: RequestOptions): Promise<CommandResult[]> =>
-      orderRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.execute(commands)),
+      orderRpc.call(caller, name, getChannelTimeoutMs(options), service => service.execute(commands)),
     query: <Query extends OrderQuery>(query: Query, options?: RequestOptions): Promise<OrderQueryResult<Query>> =>
-      orderRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.query(query)),
-    status: (options?: RequestOptions): Promise<OrderStatus> =>
-      orderRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.status()),
-    log: async (after: number, options?: Partial<StreamOptions>): Promise<AsyncIterable<Buffer>> => {
-      const streamOptions = { idleMs: idleTimeoutMs, ...options }
+      orderRpc.call(caller, name, getChannelTimeoutMs(options), service => service.query(query)),
+    status: (options?: RequestOptions & StatusOptions): Promise<OrderStatus> =>
+      orderRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.status(options?.confirm)),
+    log: async (
+      after: number,
+      options?: Partial<StreamOptions> & { whileLeader?: boolean },
+    ): Promise<AsyncIterable<Buffer>> => {
+      const streamOptions = { idleMs: deadConnectionMs, ...options }
       return encodeLines(
-        await logStreams.open(caller, name, streamOptions, (service, sink) => service.log(after, sink)),
+        await logStreams.open(caller, name, streamOptions, (service, sink) =>
+          service.log(after, sink, options?.whileLeader),
+        ),
       )
     },
   }
@@ -43,7 +54,7 @@ export function createReplicaClient({ orderRpc, logStreams }: World, caller: Pro
 export function createCatalogClient({ catalogRpc, changeStreams }: World, caller: ProcessInstance, name: string) {
   return {
     product: (product: string, index: number, options?: RequestOptions): Promise<ReadResult<Product | null>> =>
-      catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.product(product, index)),
+      catalogRpc.call(caller, name, getChannelTimeoutMs(options), service => service.product(product, index)),
     listProductsJSON: (index: number, options?: RequestOptions): Promise<ReadResult<string>> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.list(index)),
     listProductsPage: (page: ProductPageQuery, options?: RequestOptions): Promise<ProductPage> =>
@@ -51,7 +62,7 @@ export function createCatalogClient({ catalogRpc, changeStreams }: World, caller
     changedSince: (index: number, options?: RequestOptions): Promise<ReadResult<CatalogChange[]>> =>
       catalogRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.changedSince(index)),
     async *changes(options?: Partial<StreamOptions>): AsyncGenerator<readonly CatalogChange[]> {
-      const streamOptions = { idleMs: idleTimeoutMs, ...options }
+      const streamOptions = { idleMs: deadConnectionMs, ...options }
       const chunks = await changeStreams.open(caller, name, streamOptions, (service, sink) => service.changes(sink))
       for await (const lines of encodeLines(chunks)) yield parseCatalogChanges(lines)
     },

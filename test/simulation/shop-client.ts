@@ -22,6 +22,8 @@ export interface ShopClientOptions {
   readonly frontends: readonly string[]
   /** Called when a request got no response in time. */
   readonly onTimeout: (frontend: string, sinceMs: number) => void
+  /** Called when a request failed because the shop was unavailable. */
+  readonly onUnavailable: (description: string) => void
 }
 
 /** A customer's API client. It calls random frontends, and records the requests and responses in the history. */
@@ -134,7 +136,7 @@ export class ShopClient {
     description: string,
     invoke: (service: Frontend) => Promise<T>,
   ): Promise<T | BazaarError | null> {
-    const { world, instance, onTimeout } = this.#options
+    const { world, instance, onTimeout, onUnavailable } = this.#options
     const startedAt = world.scheduler.now
     const traceResult = (result: string): void =>
       world.trace.log(`${instance.name} at ${frontend}: ${description} → ${result}`)
@@ -145,6 +147,8 @@ export class ShopClient {
       return response
     } catch (error) {
       traceResult(String(error))
+      if (!(error instanceof BazaarError) || retryableReasons.has(error.reason))
+        onUnavailable(`${description}: ${error}`)
       return error instanceof BazaarError ? error : null
     } finally {
       if (world.scheduler.now - startedAt > maxResponseMs) onTimeout(frontend, startedAt)

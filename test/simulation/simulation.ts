@@ -10,7 +10,7 @@ import { checkInvariants } from './invariants.ts'
 import { LeaderMonitor } from './leader-monitor.ts'
 import { getProcessDirectory, startOrderProcess } from './order-process.ts'
 import { ProcessInstance } from './process-instance.ts'
-import { generateProfile, type SimulationProfile } from './profile.ts'
+import { generateProfile, generateSlowProfile, type SimulationProfile } from './profile.ts'
 import { Random } from './random.ts'
 import { RecordClient } from './record-client.ts'
 import { ReservationMonitor } from './reservation-monitor.ts'
@@ -18,6 +18,7 @@ import { Violation } from './safety-monitor.ts'
 import { Scheduler } from './scheduler.ts'
 import { ShopClient } from './shop-client.ts'
 import { Shopper } from './shopper.ts'
+import { planSlowRun, slowRun } from './slowness.ts'
 import { SimulatedSupervisor } from './supervisor.ts'
 import { Trace } from './trace.ts'
 import { createWorld, type World } from './world.ts'
@@ -25,6 +26,8 @@ import { createWorld, type World } from './world.ts'
 export interface SimulationOptions {
   readonly seed: number
   readonly bug?: InjectedBug
+  /** Makes the shop slow instead of faulty. Every request must then succeed, and elections must stop. */
+  readonly slow?: boolean
   /** Replaces the faults that the seed would produce. */
   readonly plan?: readonly PlannedFault[]
   /** Traces every message between replicas. */
@@ -43,6 +46,8 @@ export interface SimulationResult {
   readonly operations: number
   readonly orders: number
 }
+
+type Client = Shopper | RecordClient
 
 /** How long the system may take to start, and to settle after the last fault, in ms. */
 const settleTimeoutMs = 30_000
@@ -89,11 +94,14 @@ class SimulationRun {
   readonly #injector: FaultInjector
   readonly #bodyMonitor: BodyMonitor
   readonly #frontends: readonly string[]
+  readonly #isSlow: boolean
 
-  constructor({ seed, plan, bug = {}, withMessages = false }: SimulationOptions) {
+  constructor({ seed, plan, bug = {}, slow = false, withMessages = false }: SimulationOptions) {
     const random = new Random(seed)
     const skipsRecords = Object.keys(bug).length > 0 && bug.records === undefined
-    const profile = { ...generateProfile(random.fork('profile')), ...(skipsRecords && { recordClients: 0 }) }
+    this.#isSlow = slow || bug.slow === true
+    const generate = this.#isSlow ? generateSlowProfile : generateProfile
+    const profile = { ...generate(random.fork('profile')), ...(skipsRecords && { recordClients: 0 }) }
     const scheduler = new Scheduler()
     const trace = new Trace(() => scheduler.now, withMessages)
     this.#random = random
@@ -108,7 +116,7 @@ class SimulationRun {
 
     this.plan =
       plan ??
-      planFaults({
+      (this.#isSlow ? planSlowRun : planFaults)({
         random: random.fork('faults'),
         replicas: this.world.replicas,
         otherProcesses: [...this.world.catalogNames, ...this.#frontends],
@@ -137,10 +145,15 @@ class SimulationRun {
     const shoppers = this.#startShoppers()
     const recordClients = this.#startRecordClients()
     const clients = [...shoppers, ...recordClients]
+    const start = this.world.scheduler.now
     await this.#injectFaults()
-    for (const client of clients) client.stop()
+    if (this.#isSlow) await this.#finishSlowLoad(start, clients)
 
-    await this.#waitUntil('every client is served', () => clients.every(({ isFinished }) => isFinished))
+    await this.#advanceTo(start + this.#profile.loadDurationMs)
+    this.#injector.heal()
+    this.world.trace.log('all faults are healed')
+
+    await this.#stopClients(clients)
     await this.#waitUntil('the due reservations have expired', () => !reservationMonitor.isExpiryPending)
     await this.#waitUntil('the replicas agree', () => this.#isSettled())
 
@@ -264,6 +277,9 @@ class SimulationRun {
         if (this.#supervisor.hasRunUninterruptedSince(frontend, since))
           world.safetyMonitor.reportViolation(`${frontend} didn't respond in time`)
       },
+      onUnavailable: description => {
+        if (this.#isSlow) world.safetyMonitor.reportViolation(`liveness: a slow shop failed ${description}`)
+      },
     })
   }
 
@@ -274,10 +290,22 @@ class SimulationRun {
       await this.#advanceTo(start + at)
       this.#injector.inject(fault)
     }
+  }
 
-    await this.#advanceTo(start + this.#profile.loadDurationMs)
-    this.#injector.heal()
-    this.world.trace.log('all faults are healed')
+  /** Serves the last requests while the shop is still slow, and checks that the elections have stopped. */
+  async #finishSlowLoad(start: number, clients: readonly Client[]): Promise<void> {
+    const getTerm = (): number => Math.max(...Array.from(this.world.probes.values(), probe => probe.leadership().term))
+
+    await this.#advanceTo(start + slowRun.calmAfterMs)
+    const calmTerm = getTerm()
+    await this.#advanceTo(start + slowRun.loadDurationMs)
+    await this.#stopClients(clients)
+    if (getTerm() > calmTerm) throw new Violation(`liveness: a slow shop still holds elections, in term ${getTerm()}`)
+  }
+
+  async #stopClients(clients: readonly Client[]): Promise<void> {
+    for (const client of clients) client.stop()
+    await this.#waitUntil('every client is served', () => clients.every(({ isFinished }) => isFinished))
   }
 
   /** Checks that the shop still accepts orders, every frontend serves lookups, and every order can be read back. */

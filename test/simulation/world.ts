@@ -28,8 +28,8 @@ import { WallClocks } from './wall-clocks.ts'
 interface OrderService {
   execute(commands: readonly Command[]): Promise<CommandResult[]>
   query<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>>
-  status(): OrderStatus
-  log(after: number, sink: Sink): void
+  status(confirm?: boolean): Promise<OrderStatus>
+  log(after: number, sink: Sink, whileLeader?: boolean): void
 }
 
 /** The API for an order replica's records. Responses are JSON, so bodies travel as text or in hexadecimal. */
@@ -128,7 +128,7 @@ export interface WorldOptions {
 
 export function createWorld(options: WorldOptions): World {
   const { scheduler, random, quality, trace, replicas, catalogs, files = new SimulatedFileSystem() } = options
-  const network = new SimulatedNetwork(quality, random.fork('network'))
+  const network = new SimulatedNetwork(quality, random.fork('network'), scheduler)
   const now = (): number => scheduler.now
   const createNames = (kind: string, count: number): string[] =>
     Array.from({ length: count }, (_, index) => `${kind}-${index + 1}`)
@@ -142,9 +142,9 @@ export function createWorld(options: WorldOptions): World {
     peers: new Map(),
     orderRpc: new SimulatedRpc(network),
     recordRpc: new SimulatedRpc(network),
-    logStreams: new SimulatedStreams(network, now),
+    logStreams: new SimulatedStreams(network),
     catalogRpc: new SimulatedRpc(network),
-    changeStreams: new SimulatedStreams(network, now),
+    changeStreams: new SimulatedStreams(network),
     frontendRpc: new SimulatedRpc(network),
     safetyMonitor: new SafetyMonitor(),
     wallClocks: new WallClocks(now),
