@@ -90,6 +90,20 @@ t.test('a standby quickly learns that the leader is remote, and finds a local on
   t.strictSame([await secondSearch, tracker.isRemote], ['a', false])
 })
 
+t.test('the leader is found again after a restored database has set the term back', async t => {
+  const clock = new FakeClock()
+  let term = 7
+  const getStatus = (name: string) => async () => buildStatus(name, term, 'a')
+  const tracker = new LeaderTracker(mockReplicas({ a: getStatus('a'), b: getStatus('b') }), clock)
+  t.equal(await tracker.find(1000), 'a')
+
+  term = 3
+  tracker.reportFailure('a', new ConnectionError('restarted'))
+  const search = tracker.find(1000)
+  await clock.advance(2000)
+  t.equal(await search, 'a')
+})
+
 t.test('discoverLeader returns as soon as a majority agrees', async t => {
   const [a, b] = [buildStatus('a', 2, 'a'), buildStatus('b', 2, 'a')]
   const replicas = mockReplicas({ a: async () => a, b: async () => b, c: () => never })
