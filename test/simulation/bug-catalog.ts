@@ -18,14 +18,14 @@ import type { InjectedBug } from './injected-bug.ts'
 export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   'no fsync': { seed: 52, disk: disk => withFileOverrides(disk, file => ({ sync: async () => void file.size })) },
   'acknowledge before a majority': { seed: 2, transport: acknowledgeOnSend },
-  'leader is simply the highest id, without a vote': { seed: 286, transport: grantAllVotes },
+  'leader is simply the highest id, without a vote': { seed: 310, transport: grantAllVotes },
   'no key memory': {
     seed: 1,
     ledger: { findEntryByKey: () => null },
   },
   'a deposed leader still answers': { seed: 146, log: trustOwnLeadership, readLog: trustOwnLeadership },
   'a cache fill without lease': {
-    seed: 2,
+    seed: 19,
     cache: class extends ProductCache {
       /** Ignores the changes that arrived while the product was being fetched. */
       protected override canCache(name: string, fetch: PendingFetch, index: number): boolean {
@@ -41,7 +41,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   'a follower acknowledges before its fsync': { seed: 57, disk: skipFollowerSyncWait },
   'truncation of a committed entry': { seed: 17, disk: truncateOnOpen },
   'a start does not look into the ring': {
-    seed: 24,
+    seed: 40,
     disk: disk => withFileOverrides(disk, (_, path) => (path.endsWith('.ring') ? { read: () => Buffer.alloc(0) } : {})),
   },
   'a request for a pre-vote counts as word of the leader': { seed: 8, transport: replayHeartbeatOnPreVote },
@@ -199,7 +199,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a repeated message with other data is a second sale': {
-    seed: 134,
+    seed: 213,
     CommandProcessor: class extends CommandProcessor {
       /** Doesn't record that the order was already paid. */
       override process(command: Command | InternalCommand): Decision {
