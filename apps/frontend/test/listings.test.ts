@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
-import { type ListingChange, maxLogLineBytes, recordPaths } from '@bazaar/contract'
+import { type BulkListingChange, type ListingChange, maxLogLineBytes, recordPaths } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createImage } from '../../../test/support/store/store-setup.ts'
 import { waitFor } from '../../../test/support/wait.ts'
@@ -60,6 +60,30 @@ t.test('a launch time and extra shipping reach every server, and a split keeps t
   const before = await listings.get(id)
   t.has(await listings.editor.update(id, { opens: null, extraShipping: 0 }), { opens: null, extraShipping: 0 })
   t.not((await listings.get(id))?.revision, before?.revision, 'a waiting page learns of the change')
+})
+
+t.test('no batch of an import goes through all products or listings', async t => {
+  const batches = [0, 1, 2].map(batch => ['a', 'b'].map(letter => `${letter}${batch}`))
+  const { start } = createShop(t, Object.fromEntries(batches.flat().map(name => [name, undefined])))
+  const { directory, editor } = (await start()).listings
+
+  const imports: Record<string, (name: string) => BulkListingChange> = {
+    'drafts, before their SKUs': name => ({ id: `draft-${name}`, ...withSizes('Draft', `new-${name}`), isDraft: true }),
+    'listings with the id of their SKU': name => ({ id: name, ...withSizes('Shirt', name), description: 'Soft' }),
+    'new descriptions': name => ({ id: name, description: 'Softer' }),
+  }
+
+  const { index } = directory
+  const scans = t.capture(index, 'listSaved', index.listSaved)
+
+  for (const [kind, toChange] of Object.entries(imports)) {
+    for (const names of batches) {
+      const results = await editor.saveAll(names.map(toChange))
+      t.match(results, [{ version: Number }, { version: Number }])
+    }
+    t.ok(directory.index === index, `${kind}: the index isn't built again`)
+    t.equal(scans().length, 0)
+  }
 })
 
 t.test('a product is a listing of its own, with an id that never changes', async t => {

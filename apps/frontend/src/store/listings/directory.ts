@@ -40,8 +40,9 @@ export class ListingDirectory {
   readonly #records = new Map<string, StoredListing | ListingRedirect>()
   readonly #getImplicitId = createImplicitIdCache()
   #built: { index: ListingIndex; catalogRevision: number; groupsByTitle: boolean } | null = null
-  /** The listings whose records have changed since the index was built. */
+  /** The listings whose records have changed since the index was last read. */
   readonly #changedIds = new Set<string>()
+  #recordChangeCount = 0
 
   constructor(deps: ListingDirectoryDeps) {
     const { records } = deps
@@ -52,22 +53,28 @@ export class ListingDirectory {
     records.subscribe(recordPaths.listings, paths => this.#readRecords(paths))
   }
 
-  /** Stays the same object until a listing is saved, or a product is added, retitled, or deactivated. */
+  /** Changes when a listing is saved, or a product is added, retitled, or deactivated. */
+  get revision(): string {
+    return `${this.#recordChangeCount} ${this.#deps.mirror.revision} ${this.groupsByTitle}`
+  }
+
+  /** A new `revision` may change the index in place, or replace it. */
   get index(): ListingIndex {
     const { products, revision: catalogRevision } = this.#deps.mirror
     const { groupsByTitle } = this
 
+    // The old index is let go first, because a large shop has little memory for two.
     const isReusable = this.#built?.catalogRevision === catalogRevision && this.#built.groupsByTitle === groupsByTitle
     if (!isReusable) this.#built = null
     if (this.#built !== null && this.#changedIds.size === 0) return this.#built.index
 
     const records = this.#records
-    const changed = Array.from(this.#changedIds, id => records.get(id))
-    const updated = groupsByTitle ? null : this.#built?.index.withSaved(changed)
+    for (const id of this.#changedIds) {
+      if (groupsByTitle || !this.#built?.index.update(records.get(id))) this.#built = null
+    }
 
-    // The old index is let go first, because a large shop has little memory for two.
-    this.#built = null
-    const index = updated ?? new ListingIndex({ records, products, groupsByTitle, getImplicitId: this.#getImplicitId })
+    const getImplicitId = this.#getImplicitId
+    const index = this.#built?.index ?? new ListingIndex({ records, products, groupsByTitle, getImplicitId })
 
     this.#built = { index, catalogRevision, groupsByTitle }
     this.#changedIds.clear()
@@ -164,6 +171,7 @@ export class ListingDirectory {
       if (record?.value === undefined) this.#records.delete(id)
       else this.#records.set(id, decodeListing(id, record.version, record.value))
       this.#changedIds.add(id)
+      this.#recordChangeCount++
     }
   }
 }

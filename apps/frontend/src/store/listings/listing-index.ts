@@ -11,18 +11,22 @@ export interface ListingIndexInput {
   readonly getImplicitId: (name: string, attempt: number) => string
 }
 
-/** All listings at one moment: the saved ones, and one for each active SKU that none of them has. */
+/** All listings: the saved ones, and one for each active SKU that none of them has. */
 export class ListingIndex {
-  #products: ListingIndexInput['products']
+  readonly #products: ListingIndexInput['products']
   readonly #getImplicitId: ListingIndexInput['getImplicitId']
-  #byId = new Map<string, StoredListing>()
-  #bySku = new Map<string, StoredListing>()
+  readonly #saved = new Map<string, StoredListing>()
+  readonly #byId = new Map<string, StoredListing>()
+  readonly #bySku = new Map<string, StoredListing>()
   /** The ids of deleted and merged listings, and the SKUs that each may lead to. */
-  #redirects = new Map<string, readonly string[]>()
+  readonly #redirects = new Map<string, readonly string[]>()
   /** The ids that SKUs have, or once had, as listings of their own. */
-  #implicitIds = new Map<string, string>()
+  readonly #implicitIds = new Map<string, string>()
+  /** How many saved listings have their texts in each pack. */
+  readonly #packUseCounts = new Map<string, number>()
+  /** True if two SKUs want the same id. Which one gets it depends on the order of all listings. */
+  #hasContestedId = false
   #sortedById: StoredListing[] | null = null
-  readonly saved: StoredListing[] = []
   /** An older store's groups that have yet to be saved. */
   readonly titleGroups: readonly StoredListing[] = []
 
@@ -32,9 +36,8 @@ export class ListingIndex {
 
     for (const [id, record] of records) {
       if ('movedTo' in record) this.#redirects.set(id, record.movedTo)
-      else this.saved.push(followSkuTitle(record, products))
+      else this.#addSaved(record)
     }
-    for (const listing of this.saved) this.#add(listing)
 
     const activeProducts = [...products.values()].filter(({ isActive }) => isActive)
     if (groupsByTitle) {
@@ -51,35 +54,31 @@ export class ListingIndex {
   }
 
   /**
-   * Returns the index after these records were saved, or null if it must be built anew. An import saves hundreds of
-   * batches, and building takes most of a second in a large shop.
+   * Works in a changed record, at a cost that doesn't depend on the size of the shop. Returns false if the change may
+   * affect other listings. The index must then be built anew.
    */
-  withSaved(records: readonly (StoredListing | ListingRedirect | undefined)[]): ListingIndex | null {
-    const listings = records.filter(record => record !== undefined && 'id' in record)
-    if (listings.length < records.length || !listings.every(listing => this.#keepsOtherIds(listing))) return null
+  update(record: StoredListing | ListingRedirect | undefined): boolean {
+    if (record === undefined || 'movedTo' in record || !this.#keepsOtherIds(record)) return false
 
-    const next = new ListingIndex({
-      records: new Map(),
-      products: new Map(),
-      groupsByTitle: false,
-      getImplicitId: this.#getImplicitId,
-    })
-    next.#products = this.#products
-    next.#redirects = this.#redirects
-    next.#implicitIds = this.#implicitIds
-    next.#byId = new Map(this.#byId)
-    next.#bySku = new Map(this.#bySku)
-
-    const saved = new Map(this.saved.map(listing => [listing.id, listing]))
-    for (const record of listings) {
-      const listing = followSkuTitle(record, this.#products)
-      for (const { name } of listing.variants) next.#byId.delete(this.#bySku.get(name)?.id ?? '')
-      next.#add(listing)
-      saved.set(listing.id, listing)
+    for (const { name } of record.variants) {
+      const current = this.#bySku.get(name)
+      if (current !== undefined) this.#byId.delete(current.id)
     }
-    for (const listing of saved.values()) next.saved.push(listing)
 
-    return next
+    this.#implicitIds.delete(record.id)
+    this.#addSaved(record)
+    for (const { name } of record.variants) this.#reserveImplicitId(name)
+
+    this.#sortedById = null
+    return !this.#hasContestedId
+  }
+
+  listSaved(): StoredListing[] {
+    return [...this.#saved.values()]
+  }
+
+  countPackUses(packId: string): number {
+    return this.#packUseCounts.get(packId) ?? 0
   }
 
   /** Returns the listing that has exactly this id. */
@@ -112,18 +111,32 @@ export class ListingIndex {
     return this.#sortedById
   }
 
-  /** Whether a listing keeps all of its SKUs, gains only ones that were on their own, and takes no id that is in use. */
+  /** Whether a listing keeps all of its SKUs, takes none from a saved listing, and takes no other product's id. */
   #keepsOtherIds({ id, variants }: StoredListing): boolean {
-    if (this.findFormerSku(id) !== undefined) return false
+    const skus = new Set(variants.map(({ name }) => name))
+    const formerSku = this.findFormerSku(id)
+    if (this.#redirects.has(id) || (formerSku !== undefined && !skus.has(formerSku))) return false
 
-    const keptCount = variants.filter(({ name }) => this.#bySku.get(name)?.id === id).length
-    if (keptCount !== (this.#byId.get(id)?.variants.length ?? 0)) return false
+    const keepsSkus = this.#saved.get(id)?.variants.every(({ name }) => skus.has(name)) ?? true
+    const owners = variants.flatMap(({ name }) => this.#bySku.get(name) ?? [])
+    return keepsSkus && owners.every(owner => owner.id === id || owner.version === 0)
+  }
 
-    return variants.every(({ name }) => {
-      const current = this.#bySku.get(name)
-      const hasFirstChoice = this.#implicitIds.get(this.#getImplicitId(name, 0)) === name
-      return hasFirstChoice && (current?.id === id || current?.version === 0)
-    })
+  #addSaved(record: StoredListing): void {
+    const listing = followSkuTitle(record, this.#products)
+    this.#countPackUse(this.#saved.get(listing.id)?.textPack, -1)
+    this.#countPackUse(listing.textPack, 1)
+
+    this.#saved.set(listing.id, listing)
+    this.#add(listing)
+  }
+
+  #countPackUse(packId: string | undefined, change: number): void {
+    if (packId === undefined) return
+
+    const count = this.countPackUses(packId) + change
+    if (count === 0) this.#packUseCounts.delete(packId)
+    else this.#packUseCounts.set(packId, count)
   }
 
   #add(listing: StoredListing): void {
@@ -135,6 +148,7 @@ export class ListingIndex {
   #reserveImplicitId(name: string): string {
     for (let attempt = 0; ; attempt++) {
       const id = this.#getImplicitId(name, attempt)
+      if ((this.#implicitIds.get(id) ?? name) !== name) this.#hasContestedId = true
       if (this.#byId.has(id) || (this.findFormerSku(id) ?? name) !== name) continue
 
       this.#implicitIds.set(id, name)

@@ -204,7 +204,7 @@ export class Listings {
   /** Includes drafts. @throws BazaarError `NO_QUORUM` until the records are loaded */
   listSaved(): readonly StoredListing[] {
     this.#assertRecordsLoaded()
-    return this.directory.index.saved
+    return this.directory.index.listSaved()
   }
 
   /** @throws BazaarError `NO_QUORUM` until the records are loaded */

@@ -4,7 +4,7 @@ import type { ListingDirectory } from './directory.ts'
 import { Shelf } from './shelf.ts'
 
 export interface LiveShelfDeps {
-  readonly directory: Pick<ListingDirectory, 'index'>
+  readonly directory: Pick<ListingDirectory, 'index' | 'revision'>
   readonly mirror: CatalogMirror
   readonly activeOrders: Pick<ActiveOrders, 'all' | 'countReservedUnits'>
 }
@@ -14,6 +14,7 @@ export class LiveShelf {
   readonly #deps: LiveShelfDeps
   readonly #changedSkus = new Set<string>()
   #shelf: Shelf | null = null
+  #directoryRevision = ''
   #countedOrders: ActiveOrders['all'] | null = null
   #unitsInCarts = new Map<string, number>()
   #version = 0
@@ -53,11 +54,15 @@ export class LiveShelf {
 
   #update(): Shelf {
     const { directory, mirror } = this.#deps
-    const { index } = directory
+    const { revision } = directory
     this.#countCarts()
 
-    if (this.#shelf?.index !== index) {
-      this.#shelf = new Shelf(index, mirror, name => this.getUnitsInCarts(name))
+    // The old shelf and its index are let go first, because a large shop has little memory for two.
+    if (this.#directoryRevision !== revision) this.#shelf = null
+
+    if (this.#shelf === null) {
+      this.#shelf = new Shelf(directory.index, mirror, name => this.getUnitsInCarts(name))
+      this.#directoryRevision = revision
       this.#changedSkus.clear()
       this.noteContentChange()
     }

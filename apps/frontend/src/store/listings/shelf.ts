@@ -26,7 +26,7 @@ export interface ShelfItem {
   searchText?: string
 }
 
-/** The public listings of one `ListingIndex`, in the storefront's order. Their stock is updated one SKU at a time. */
+/** The public listings at one moment, in the storefront's order. Their stock is updated one SKU at a time. */
 export class Shelf {
   readonly index: ListingIndex
   readonly #mirror: CatalogMirror

@@ -110,11 +110,13 @@ export class ListingTransaction {
   /** Also deletes the text packs that no listing needs anymore. */
   toWrites(): RecordWrite[] {
     const changedListings = [...this.#changed.values()].filter(record => 'id' in record)
-    const keptListings = this.#index.saved.filter(({ id }) => !this.has(id))
-    const usedPackIds = new Set([...changedListings, ...keptListings].map(({ textPack }) => textPack))
+    const usedPackIds = new Set(changedListings.map(({ textPack }) => textPack))
 
-    const formerPackIds = new Set([...this.#changed.keys()].flatMap(id => this.#index.get(id)?.textPack ?? []))
-    const unusedPackIds = [...formerPackIds].filter(packId => !usedPackIds.has(packId))
+    const otherUseCounts = new Map<string, number>()
+    for (const packId of [...this.#changed.keys()].flatMap(id => this.#index.get(id)?.textPack ?? [])) {
+      otherUseCounts.set(packId, (otherUseCounts.get(packId) ?? this.#index.countPackUses(packId)) - 1)
+    }
+    const unusedPackIds = [...otherUseCounts.keys()].filter(id => otherUseCounts.get(id) === 0 && !usedPackIds.has(id))
 
     return [
       ...Array.from(this.#changed, ([id, record]) => ({ path: recordPaths.listings + id, value: encode(record) })),
