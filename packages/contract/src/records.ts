@@ -17,7 +17,7 @@ export const maxRecordWriteBytes = 4 * 1024 * 1024
 export const bodySaltBytes = 16
 
 /** How long a replica holds a request for changes before it responds that there are none. */
-export const recordPollMs = 500
+export const recordPollMs = 750
 
 /** Where each kind of state is kept. A path that ends in a slash is the prefix of many records. */
 export const recordPaths = {

@@ -2,7 +2,7 @@ import { type Clock, type Notifier, sleep } from '@bazaar/contract'
 import { BackgroundTask } from '../tasks/background-task.ts'
 
 /** How long jobs keep running without word that the leader is on this server. It outlasts an election. */
-const leaderGraceMs = 3000
+export const leaderGraceMs = 3000
 
 /** The pause before a failed job starts again, so that a lasting failure doesn't flood the logs. */
 const restartDelayMs = 3000

@@ -7,7 +7,7 @@ const transientReasons: readonly ErrorReason[] = ['CHANGED', 'NO_QUORUM', 'STAND
 const alignmentMs = 1000
 
 /** The shortest pause between two runs that changes cause, so that a burst of changes costs only a few runs. */
-const minChangePauseMs = 200
+export const minChangePauseMs = 200
 
 export interface BackgroundDeps {
   readonly clock: Clock

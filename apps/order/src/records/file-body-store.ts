@@ -15,6 +15,9 @@ const failedRepairPauseMs = 2000
 /** One body is checked against its hash this often, so a shop with 3,000 images is checked in under two hours. */
 const verifyIntervalMs = 2000
 
+/** With few bodies, the checks are spread over this time, instead of reading the same files again and again. */
+const minVerifyRoundMs = 5 * 60_000
+
 /** Bodies leave a tenth of the disk to the order log, within these bounds. */
 const reservedDiskSpace = { share: 0.1, minBytes: 8 * 2 ** 20, maxBytes: 128 * 2 ** 20 }
 
@@ -195,9 +198,12 @@ export class FileBodyStore implements BodyStore {
 
   /** Finds damage while other replicas still have intact copies. */
   async #verifyAllBodies(): Promise<void> {
-    for (const body of this.#deps.records.liveBodies.values()) {
+    const { liveBodies } = this.#deps.records
+
+    for (const body of liveBodies.values()) {
+      const pauseMs = Math.max(verifyIntervalMs, Math.ceil(minVerifyRoundMs / liveBodies.size))
       await this.read(body)
-      if (!(await this.#pause(verifyIntervalMs))) return
+      if (!(await this.#pause(pauseMs))) return
     }
   }
 
