@@ -4,6 +4,9 @@ import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts
 /** How long the list waits for a source. A slower one contributes what it last reported, as it does after a failure. */
 export const alertSourceTimeoutMs = 1000
 
+/** How old a list `listRecent` accepts. It is a little longer than the pause between the background updates. */
+const maxRecentAgeMs = 6000
+
 export type AlertSource = () => Alert[] | Promise<Alert[]>
 
 interface SourceState {
@@ -20,6 +23,7 @@ export class AlertCenter {
   readonly #deps: BackgroundDeps
   readonly #sources: SourceState[] = []
   readonly #listing = new CoalescedCall(() => this.#list())
+  #listedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(deps: BackgroundDeps) {
     this.#deps = deps
@@ -33,6 +37,11 @@ export class AlertCenter {
   /** All alerts, whoever may see them, most urgent first. Never rejects. */
   list(): Promise<Alert[]> {
     return this.#listing.run()
+  }
+
+  /** Like `list`, but reuses a recent result, because a new one wakes every process. */
+  async listRecent(): Promise<Alert[]> {
+    return this.#deps.clock.now() - this.#listedAtMs < maxRecentAgeMs ? this.latest : this.list()
   }
 
   /** The alerts as of the last `list`, for callers that can't wait. */
@@ -49,6 +58,7 @@ export class AlertCenter {
     )
 
     for (const source of responsive) source.isOverdue = source.pending !== null
+    this.#listedAtMs = this.#deps.clock.now()
     return this.latest
   }
 

@@ -39,6 +39,8 @@ export interface PaymentSystemDeps
   readonly health: StripeHealth
   readonly allowance: ReadAllowance
   readonly cache: Pick<ProductCache, 'getProduct'>
+  /** How far the order log is known to go. Without it, the unfinished orders are read at every tick. */
+  readonly getLogIndex?: () => number
 }
 
 /** Puts together `checkout/`, which buyers use, and `payments/` below it, and runs their periodic work. */
@@ -207,8 +209,8 @@ export class PaymentSystem {
   }
 
   async #refresh(): Promise<void> {
-    const { health, allowance } = this.#deps
-    await this.activeOrders.refresh()
+    const { health, allowance, getLogIndex } = this.#deps
+    await (getLogIndex ? this.activeOrders.refreshIfChanged(getLogIndex()) : this.activeOrders.refresh())
     await health.save()
     await allowance.saveIfDue()
   }

@@ -14,6 +14,8 @@ export interface ActiveOrdersDeps {
 export class ActiveOrders {
   readonly #deps: ActiveOrdersDeps
   readonly #refreshing = new CoalescedCall(() => this.#refresh())
+  /** How far the log went before the last successful `refreshIfChanged`. */
+  #refreshedAtIndex = -1
   /** The orders for which `isPaymentActive` held at the last refresh. */
   all: readonly LoggedOrder[] = []
 
@@ -37,6 +39,15 @@ export class ActiveOrders {
 
   refresh(): Promise<void> {
     return this.#refreshing.run()
+  }
+
+  /** Spares an idle shop the query, which wakes every replica. `logIndex` is how far the order log is known to go. */
+  async refreshIfChanged(logIndex: number): Promise<void> {
+    const isIdle = this.all.length === 0 && this.#deps.limits.tickets.length === 0
+    if (isIdle && logIndex === this.#refreshedAtIndex) return
+
+    await this.refresh()
+    this.#refreshedAtIndex = logIndex
   }
 
   async #refresh(): Promise<void> {
