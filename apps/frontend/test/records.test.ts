@@ -33,10 +33,10 @@ function createReplica(clock: FakeClock) {
   }
 
   const records = {
-    async getUpdates(_after: number, { mode, timeoutMs = 10_000 }: RecordUpdatesOptions = {}) {
+    async getUpdates(after: number, { mode, timeoutMs = 10_000 }: RecordUpdatesOptions = {}) {
       if (state.error) throw state.error
 
-      const delayMs = state.delayMs + (mode === 'wait' ? recordPollMs : 0)
+      const delayMs = state.delayMs + (mode === 'wait' && state.index <= after ? recordPollMs : 0)
       if (delayMs > 0) await sleep(clock, Math.min(delayMs, timeoutMs))
       if (delayMs > timeoutMs) throw new ConnectionError('timed out')
       return createUpdates(state.index, state.stored, { isSnapshot: true, leader: state.leader })
