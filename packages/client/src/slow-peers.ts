@@ -31,7 +31,7 @@ export type Replies<Status> = ReadonlyMap<string, Status | null>
 export interface PollOptions extends StatusOptions {
   clock: Clock
   signal?: AbortSignal | undefined
-  /** The shortest pause between a peer's reply and the next request to it. */
+  /** The shortest pause between a peer's reply and the next request to it, in running time. */
   minDelayMs?: number
 }
 
@@ -85,8 +85,9 @@ export function pollStatuses<Status, Result>(
       const result = decide(statuses, replies)
       if (result !== undefined) return end(result)
 
-      const delayMs = Math.max(minDelayMs, pollDelayMs(clock.now() - startedAt, pollDelays))
-      await sleepWhileRunning(clock, delayMs, ended.signal)
+      const delayMs = pollDelayMs(clock.now() - startedAt, pollDelays)
+      if (delayMs > minDelayMs) await sleep(clock, delayMs, ended.signal)
+      else await sleepWhileRunning(clock, minDelayMs, ended.signal)
     }
   }
   for (const [name, peer] of peers) poll(name, () => peer.status({ confirm })).catch(reject)
