@@ -73,6 +73,19 @@ t.test("the seller sees Stripe's reason for rejecting checkouts, until one works
   t.strictSame(await store.listAlerts(), [])
 })
 
+t.test('a checkout without a key learns its key from a 503, so that a retry reserves nothing more', async t => {
+  const { name, cart } = await store.addProduct({ quantity: 2 })
+  stripe.rule = ({ method }) => (method === 'POST' ? refusal(400, 'Not now.') : undefined)
+  const response = await fetch(`${store.url}/checkout`, { method: 'POST', body: JSON.stringify(cart) })
+  t.equal(response.status, 503)
+
+  stripe.rule = null
+  const { error } = await store.tryCheckout(cart, { 'idempotency-key': response.headers.get('idempotency-key') ?? '' })
+  t.match(error, { reason: 'WRONG_STATE', state: 'cancelled' }, 'the key names the first order')
+  t.equal(await store.getStock(name), 2)
+  await store.buy(cart)
+})
+
 t.test('a cart that is too cheap or too long gets a message that says so', async t => {
   const { name, cart } = await store.addProduct({ price: 0.2 })
   t.match((await store.tryCheckout({ ...cart, delivery: 'Pickup' })).error, { reason: 'INVALID', message: 'minimum' })
@@ -158,6 +171,19 @@ t.test('items stay reserved during a bank debit, and are restocked if it fails',
   t.equal((await store.getOrder(good.number)).state, 'placed')
   t.equal((await store.getOrder(bad.number)).state, 'cancelled')
   t.equal(await store.getStock(name), 1)
+})
+
+t.test('a rejected "mark as paid" leaves the checkout open, and a payment at Stripe counts only once', async t => {
+  const { page, number } = await store.checkOut((await store.addProduct()).cart)
+
+  const rejected = await store.request('PATCH', `/orders/${number}`, { state: 'placed', ifState: 'expired' })
+  t.equal(rejected.error.reason, 'WRONG_STATE')
+  t.equal(stripe.get(page).status, 'open')
+
+  stripe.pay(page)
+  await store.request('PATCH', `/orders/${number}`, { state: 'placed' })
+  const { state, payment } = await store.getOrder(number)
+  t.strictSame([state, payment?.status, payment?.mismatch], ['placed', 'paid', undefined])
 })
 
 t.test('staff can mark an order as paid, and its buyer then cannot pay again', async t => {

@@ -167,15 +167,20 @@ export class PaymentSystem {
   }
 
   /**
-   * Expires an order's session before staff mark the order as paid, so that the buyer can't pay a second time. If
+   * Expires an order's session once staff have marked the order as paid, so that the buyer can't pay a second time. If
    * Stripe is down, the job runner expires it later.
    */
-  async prepareManualPayment(number: number): Promise<void> {
-    if (this.#deps.account.stripe === null) return
+  async withManualPayment<Result>(number: number, markAsPaid: () => Promise<Result>): Promise<Result> {
+    const { account, health } = this.#deps
+    const order = account.stripe === null || health.isDown ? null : await this.orders.findWithPayment(number)
+    if (order?.state !== 'held' || order.payment.status !== 'open') return markAsPaid()
 
-    const order = await this.orders.findWithPayment(number)
-    if (order?.state !== 'held' || order.payment.status !== 'open') return
+    // Staff may have seen a payment at Stripe that the shop hasn't noticed yet. It must not count as a second one.
+    await this.settler.settle(number, true).catch(rethrowUnexpected)
+
+    const result = await markAsPaid()
     await this.settler.closeSession(order).catch(rethrowUnexpected)
+    return result
   }
 
   /**

@@ -300,11 +300,12 @@ function registerChangeOrderRoute(app: Service, deps: OrderRouteDeps): void {
       }
 
       const ifMatch = parseIfMatch(request.headers['if-match'])
-      if (change.state === 'placed') await store.prepareManualPayment?.(number)
+      const submit = () =>
+        withIdempotencyKey(request, reply, key => commands.submit({ type: 'change', key, number, change, ifMatch }))
+      const submitting =
+        change.state === 'placed' && store.withManualPayment ? store.withManualPayment(number, submit) : submit()
 
-      const { record: changed, order } = await withIdempotencyKey(request, reply, key =>
-        commands.submit({ type: 'change', key, number, change, ifMatch }),
-      )
+      const { record: changed, order } = await submitting
       if (changed !== undefined) return respondWithETag(reply, changed, getCurrency())
       if (order === undefined) throw new Error(`the leader changed order ${number} without returning it`)
 
