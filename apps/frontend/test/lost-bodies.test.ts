@@ -45,6 +45,25 @@ t.test('lost buyers can be entered again, and their alert outlasts that', async 
   t.strictSame(listAlerts(Date.now() + lossNoticeMs), [])
 })
 
+t.test("Stripe can't fill in an erased buyer after their page is lost", async t => {
+  const { first, restartWithout } = await createShop(t)
+  const open = ({ records }: typeof first.shared) => new BuyerDirectory({ records, clock: systemClock, now: Date.now })
+  const buyer = { name: 'Kim', email: null, phone: null, address: null }
+
+  await open(first.shared).erase(1, undefined)
+  const olderReleasesPage = getBuyerPagePath(101)
+  await first.shared.records.write([{ path: olderReleasesPage, body: Buffer.from('{"101":{"isErased":true}}') }])
+  await open(first.shared).pages.noteErasures(olderReleasesPage)
+
+  const buyers = open((await restartWithout(recordPaths.buyers)).shared)
+  const names = []
+  for (const number of [2, 1, 101, 102]) {
+    await buyers.saveCheckout(number, { buyer, country: null, language: null, orderUrl: null })
+    names.push((await buyers.get(number))?.buyer?.name)
+  }
+  t.strictSame(names, ['Kim', undefined, undefined, 'Kim'])
+})
+
 t.test('a listing stays on sale without its texts and image, until they are replaced', async t => {
   const { first, restartWithout } = await createShop(t)
   const bytes = createImage(1000)

@@ -47,6 +47,8 @@ export const recordPaths = {
   webhookProgress: 'webhook-progress/',
   /** Bodies: the buyers and staff notes of a hundred orders each. */
   buyers: 'buyers/',
+  /** Values: the numbers of the orders whose buyers were erased, for the body of buyers whose path follows. */
+  erasures: 'erased/',
   /** Value: how far the buyers of earlier orders have been filled in from Stripe. */
   buyerBackfill: 'store/buyer-backfill',
   /** Encrypted body: the Stripe API key and the email account. */

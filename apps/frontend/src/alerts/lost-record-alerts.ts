@@ -10,7 +10,7 @@ const maxNamedListings = 10
 type Records = Pick<RecordCache, 'get' | 'list'>
 
 const problemsByCause = {
-  buyers: 'Customer details and notes were lost. Stripe fills in what it knows. Repeat any corrections and erasures.',
+  buyers: 'Customer details and notes were lost. Stripe fills in what it knows. Repeat any corrections.',
   texts: 'The descriptions of listings were lost. Enter them again under Products.',
   image: 'A product image was lost. Upload it again under Products.',
   'brand-image': "One of the store's own images was lost. Upload it again in Settings.",

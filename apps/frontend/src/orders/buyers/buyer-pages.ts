@@ -7,6 +7,7 @@ import {
   decodeBuyerPage,
   encodeBuyerPage,
   getBuyerPagePath,
+  type RecordWrite,
   recordPaths,
 } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
@@ -68,12 +69,12 @@ export class BuyerPages {
     const cached = this.#cache.get(path)
     if (cached !== undefined) return cached
 
-    // A lost page counts as empty, and the next edit replaces it.
+    // A lost page keeps only its tombstones, and the next edit replaces it.
     const version = this.#records.get(path)?.version ?? 0
     const body = await this.#records.readBody(path)
-    if (body === null) return { version, entries: new Map() }
+    if (body === null) return { version, entries: this.#withTombstones(path, new Map()) }
 
-    const page = { version: body.version, entries: decodeBuyerPage(body.bytes) }
+    const page = { version: body.version, entries: this.#withTombstones(path, decodeBuyerPage(body.bytes)) }
     this.#cacheIfCurrent(path, page)
     return page
   }
@@ -96,6 +97,25 @@ export class BuyerPages {
 
     this.#pendingCount++
     return committed.finally(() => this.#pendingCount--)
+  }
+
+  /** Notes the erasures in a page that an older release wrote last. @throws BazaarError like `RecordStore.write` */
+  async noteErasures(path: string): Promise<void> {
+    const ifVersion = this.#records.get(recordPaths.erasures + path)?.version ?? 0
+    if (ifVersion >= (this.#records.get(path)?.version ?? 0)) return
+
+    const { entries } = await this.read(path)
+    await this.#records.write([{ ...createErasuresWrite(path, entries), ifVersion }])
+  }
+
+  #withTombstones(path: string, page: BuyerPage): BuyerPage {
+    const erasedNumbers: number[] = JSON.parse(this.#records.get(recordPaths.erasures + path)?.value ?? '[]')
+    const entries = new Map(page)
+    for (const number of erasedNumbers) {
+      if (!entries.get(number)?.isErased) entries.set(number, { isErased: true })
+    }
+
+    return entries
   }
 
   async #writeQueues(): Promise<void> {
@@ -124,7 +144,10 @@ export class BuyerPages {
 
     const hasChanged = batch.some(({ number }) => entries.get(number) !== page.entries.get(number))
     if (hasChanged) {
-      const version = await this.#records.write([{ path, body: encodeBuyerPage(entries), ifVersion: page.version }])
+      const version = await this.#records.write([
+        { path, body: encodeBuyerPage(entries), ifVersion: page.version },
+        createErasuresWrite(path, entries),
+      ])
       this.#cacheIfCurrent(path, { version, entries })
     }
 
@@ -134,6 +157,12 @@ export class BuyerPages {
   #cacheIfCurrent(path: string, page: VersionedPage): void {
     if (this.#records.get(path)?.version === page.version) this.#cache.set(path, page)
   }
+}
+
+/** The log keeps these numbers even if the page is lost, so that Stripe can't fill in an erased buyer again. */
+function createErasuresWrite(path: string, entries: BuyerPage): RecordWrite {
+  const erasedNumbers = [...entries].flatMap(([number, { isErased }]) => (isErased ? number : []))
+  return { path: recordPaths.erasures + path, value: JSON.stringify(erasedNumbers) }
 }
 
 /** Returns a function that reports the outcome. An edit that throws doesn't fail the rest of its batch. */

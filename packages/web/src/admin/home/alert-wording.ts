@@ -37,9 +37,7 @@ const emailFailures: Readonly<Record<string, string>> = {
 
 /** How to replace each kind of lost record. */
 const lossFixes: Readonly<Record<string, string>> = {
-  buyers: t(
-    'Customer details and notes were lost. Stripe fills in what it knows. Repeat any corrections and erasures.',
-  ),
+  buyers: t('Customer details and notes were lost. Stripe fills in what it knows. Repeat any corrections.'),
   texts: t('Enter the lost descriptions again under Products.'),
   image: t('Upload the lost image again under Products.'),
   'brand-image': t('Upload your store’s lost image again in Settings.'),
