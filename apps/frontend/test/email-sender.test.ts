@@ -7,6 +7,7 @@ import { Mailer, retryBackoff } from '../src/store/email/mailer.ts'
 import { Outbox } from '../src/store/email/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox-records.ts'
 import { createSampleOrder } from '../src/store/email/sample-order.ts'
+import { verifyMailAccount } from '../src/store/email/smtp.ts'
 import { quoteSmtpError } from '../src/store/email/smtp-errors.ts'
 import { defaultSettings } from '../src/store/settings.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
@@ -108,6 +109,14 @@ t.test('a server that keeps deferring everything is reported, until it takes an 
   server.rejectRecipient = () => null
   t.equal(await runRounds(1), 'sent sent')
   t.strictSame(mailer.problems.get(), {})
+})
+
+t.test("the shop greets a mail server with the sender's domain", async t => {
+  const { server, runRounds } = await setUp(t, 1)
+
+  await runRounds(1)
+  await verifyMailAccount({ ...server.account, from: 'shop@bücher.example' })
+  t.strictSame(server.clientNames, ['example.org', 'xn--bcher-kva.example'])
 })
 
 t.test('only a connection that times out names the ports that hosts block', async t => {

@@ -23,6 +23,8 @@ export class MockSmtpServer {
   readonly emails: ReceivedEmail[] = []
   /** Every recipient that a client has named, including the rejected ones. */
   readonly recipients: string[] = []
+  /** The names by which clients have introduced themselves. */
+  readonly clientNames: string[] = []
   port = 0
   /** If set, clients must sign in with this password. */
   password: string | null = null
@@ -77,12 +79,13 @@ export class MockSmtpServer {
   }
 
   #respond(line: string, session: Session): string {
-    const [command, , credentials = ''] = line.split(' ')
+    const [command, argument = '', credentials = ''] = line.split(' ')
     if (command === 'AUTH') session.password = Buffer.from(credentials, 'base64').toString().split('\0')[2] ?? null
     const isSignedIn = this.password === null || session.password === this.password
 
     switch (command) {
       case 'EHLO':
+        this.clientNames.push(argument)
         return '250-mail\r\n250-AUTH PLAIN\r\n250 8BITMIME'
       case 'AUTH':
         return isSignedIn ? '235 signed in' : '535 5.7.8 Username and Password not accepted'

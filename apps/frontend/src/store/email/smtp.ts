@@ -1,3 +1,4 @@
+import { domainToASCII } from 'node:url'
 import { isLocalMachineAddress } from '@bazaar/client'
 import { BazaarError, type MailAccount } from '@bazaar/contract'
 import { createTransport, type Transporter } from 'nodemailer'
@@ -20,12 +21,14 @@ const defaultPort = 587
 
 /** Creates an SMTP client for the owner's mail server. It requires TLS unless the server is on this machine. */
 export function createSmtpTransport(
-  { host, port = defaultPort, user = '', password = '' }: MailAccount,
+  { host, port = defaultPort, user = '', password = '', from }: MailAccount,
   replyTimeoutMs = backgroundReplyTimeoutMs,
 ): Transporter {
   return createTransport({
     host,
     port,
+    // The default greeting is this computer's name, and strict servers hang up unless that is a full domain name.
+    name: domainToASCII(from.slice(from.lastIndexOf('@') + 1)),
     secure: port === implicitTlsPort,
     requireTLS: !isLocalMachineAddress(host),
     ...(user !== '' && { auth: { user, pass: password } }),
