@@ -58,3 +58,14 @@ t.test('a restart with a wrong clock is a jump, but corrections and short stops 
   server.restartAfter(400 * dayMs)
   t.strictSame(server.getState(), [false, 'clock-jumped'])
 })
+
+t.test('a laptop that sleeps every night is trusted after a day of running time', async t => {
+  const server = startServer(t)
+
+  const states = [1, 2, 3, 4].map(() => {
+    server.run(8 * hourMs)
+    server.jump(16 * hourMs)
+    return server.getState()
+  })
+  t.strictSame(states, [[false], [false], [true], [true]])
+})

@@ -1,14 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { type Alert, dayMs, hourMs } from '@bazaar/contract'
+import { type Alert, dayMs } from '@bazaar/contract'
 
 /** How much running time has to pass before a clock that jumped is trusted. */
 const waitAfterJumpMs = dayMs
 
-/** A smaller step forward is an ordinary correction. */
-const maxStepMs = hourMs
-
-/** A longer gap between two runs counts as a jump, because nothing tells it apart from one. */
-const maxDowntimeMs = dayMs
+/** A shorter gap is a correction, or a night asleep or off. Nothing tells a longer one apart from a jump. */
+const maxGapMs = dayMs
 
 const checkIntervalMs = 10_000
 const saveIntervalMs = 60_000
@@ -43,7 +40,7 @@ export class ClockGuard {
 
     // A new or restored shop has no earlier time to compare with, so it waits too, but without an alert.
     this.#state = readState(deps.path) ?? { seenAt: deps.now(), waitMs: waitAfterJumpMs, jumpedFrom: null }
-    this.#check(maxDowntimeMs)
+    this.#check()
   }
 
   /** Ask right before deleting by age, with no `await` between this and reading the time. */
@@ -74,7 +71,7 @@ export class ClockGuard {
     })
   }
 
-  #check(toleranceMs = maxStepMs): void {
+  #check(): void {
     const state = this.#state
     const now = this.#deps.now()
     const uptimeMs = this.#deps.getUptimeMs()
@@ -83,7 +80,7 @@ export class ClockGuard {
     state.waitMs = Math.max(0, state.waitMs - Math.max(0, elapsedMs))
     if (state.waitMs === 0) state.jumpedFrom = null
 
-    if (now - state.seenAt - elapsedMs > toleranceMs) {
+    if (now - state.seenAt - elapsedMs > maxGapMs) {
       state.waitMs = waitAfterJumpMs
       state.jumpedFrom ??= state.seenAt
     }
