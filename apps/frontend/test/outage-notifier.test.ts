@@ -2,7 +2,7 @@ import { type Alert, systemClock } from '@bazaar/contract'
 import t from 'tap'
 import { digestIntervalMs } from '../src/store/email/alert-notices.ts'
 import { retryBackoff } from '../src/store/email/mailer.ts'
-import { OutageNotifier } from '../src/store/email/outage-notifier.ts'
+import { maxOutageEmails, OutageNotifier } from '../src/store/email/outage-notifier.ts'
 
 const createAlert = (kind: Alert['kind'], cause: string): Alert => ({ kind, cause, since: '', message: '' })
 const noQuorum = createAlert('replica-down', 'no-quorum')
@@ -42,15 +42,27 @@ t.test('only what stops orders is emailed without the job runner', async t => {
   t.strictSame(await setUp().check([...others, ...outages]), outages)
 })
 
-t.test('each outage is emailed once, and a flapping one no more often than a digest', async t => {
+t.test('each outage is emailed once and at once, until a flapping one reaches the limit', async t => {
   const { check } = setUp()
-  t.strictSame(await check([noQuorum]), [noQuorum])
+  for (let count = 0; count < maxOutageEmails; count++) {
+    t.strictSame(await check([noQuorum]), [noQuorum])
+    t.strictSame(await check([noQuorum]), [])
+    await check([])
+  }
 
-  await check([])
-  await check([])
   t.strictSame(await check([noQuorum]), [])
   t.strictSame(await check([noQuorum], digestIntervalMs), [noQuorum])
   t.strictSame(await check([noQuorum], 10 * digestIntervalMs), [])
+})
+
+t.test("an outage that changes its cause isn't new, but one that returns beside a full disk is", async t => {
+  const { check } = setUp()
+  const [notReady, fullDisk] = [createAlert('replica-down', 'not-ready'), createAlert('disk-low', 'full')]
+
+  await check([noQuorum, fullDisk])
+  t.strictSame(await check([notReady, fullDisk]), [])
+  await check([fullDisk])
+  t.strictSame(await check([notReady, fullDisk]), [notReady])
 })
 
 t.test('the email waits while the shop may not send, and is tried again after a failure', async t => {

@@ -7,13 +7,16 @@ export const alertSourceTimeoutMs = 1000
 /** How old a list `listRecent` accepts. It is a little longer than the pause between the background updates. */
 const maxRecentAgeMs = 6000
 
+/** After this long, a read is given up, and the next list starts another. It outlasts the deadline of any request. */
+export const maxAlertReadMs = 30_000
+
 export type AlertSource = () => Alert[] | Promise<Alert[]>
 
 interface SourceState {
   readonly read: AlertSource
   lastAlerts: Alert[]
   readonly task: BackgroundTask
-  /** The read in progress. A source that hangs isn't asked again until it has responded. */
+  /** The read in progress. A source that hangs isn't asked again until it responds or is given up. */
   pending: Promise<void> | null
   isOverdue: boolean
 }
@@ -72,7 +75,10 @@ export class AlertCenter {
 
   async #read(source: SourceState): Promise<void> {
     await source.task.attempt(async () => {
-      source.lastAlerts = await source.read()
+      const alerts = await waitAtMost(this.#deps.clock, maxAlertReadMs, Promise.resolve(source.read()))
+      if (alerts === undefined) throw new Error(`a source didn't respond within ${maxAlertReadMs / 1000} s`)
+
+      source.lastAlerts = alerts
     })
   }
 }

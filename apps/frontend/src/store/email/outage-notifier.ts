@@ -1,10 +1,20 @@
 import { type Alert, backoffDelayMs } from '@bazaar/contract'
 import { type BackgroundDeps, BackgroundTask } from '../../tasks/background-task.ts'
-import { type AlertNotices, findDueAlerts, isOutageAlert, markAlertsSent, observeAlerts } from './alert-notices.ts'
+import {
+  type AlertNotices,
+  findDueAlerts,
+  isDigestDue,
+  isOutageAlert,
+  markAlertsSent,
+  observeAlerts,
+} from './alert-notices.ts'
 import { retryBackoff } from './mailer.ts'
 
 /** How often each server looks for an outage among its alerts. */
 const checkIntervalMs = 1000
+
+/** The most emails per digest interval, so that a flapping server can't use up the email account's daily limit. */
+export const maxOutageEmails = 4
 
 export interface OutageNotifierDeps extends BackgroundDeps {
   readonly getLatestAlerts: () => Alert[]
@@ -20,6 +30,7 @@ export interface OutageNotifierDeps extends BackgroundDeps {
 export class OutageNotifier {
   readonly #deps: OutageNotifierDeps
   #notices: AlertNotices = { known: {}, sentAt: {} }
+  #recentEmailTimes: number[] = []
   #failureCount = 0
   #pausedUntil = Number.NEGATIVE_INFINITY
 
@@ -37,7 +48,12 @@ export class OutageNotifier {
     const alerts = getLatestAlerts().filter(isOutageAlert)
 
     // An outage that has ended is forgotten at once, so that the next one is reported too.
-    this.#notices = observeAlerts(this.#notices, alerts, clock.now(), 0)
+    const { known, sentAt } = observeAlerts(this.#notices, alerts, clock.now(), 0)
+    const lasting = Object.entries(sentAt).filter(([kind]) => alerts.some(alert => alert.kind === kind))
+    this.#notices = { known, sentAt: Object.fromEntries(lasting) }
+
+    this.#recentEmailTimes = this.#recentEmailTimes.filter(time => !isDigestDue(time, clock.now()))
+    if (this.#recentEmailTimes.length >= maxOutageEmails) return
 
     const dueAlerts = findDueAlerts(this.#notices, alerts, clock.now())
     if (dueAlerts.length === 0 || !canSend() || clock.now() < this.#pausedUntil) return
@@ -50,6 +66,7 @@ export class OutageNotifier {
     }
 
     this.#failureCount = 0
+    this.#recentEmailTimes.push(clock.now())
     this.#notices = markAlertsSent(this.#notices, dueAlerts, clock.now())
   }
 }
