@@ -2,6 +2,7 @@ import t from 'tap'
 import {
   type DestinationProgress,
   failAttempt,
+  finishAttempt,
   getNextBackupTime,
   initialProgress,
   startAttempt,
@@ -93,4 +94,20 @@ t.test('unfinished attempts are remembered, also one that an older release start
     'UTC',
   )
   t.same([unverifiedTimes[0], ...unverifiedTimes.slice(-2)], [1000, 11_000, 60_000])
+})
+
+t.test('the backups on a disk that is away are remembered until it returns, and deleted ones are not', async t => {
+  let progress = initialProgress
+  const backUp = (time: number, foundTimes: number[], keptTimes: number[]) => {
+    const backups = [time, ...keptTimes].map(time => ({ name: '', madeAt: new Date(time).toISOString(), size: 1 }))
+    const result = { backups, foundTimes, foreignBackups: [], unverifiedTimes: [], warnings: [], cleanupProblem: null }
+    progress = finishAttempt(startAttempt(progress, time + 250, 'UTC'), result, time + 500)
+    return progress.unverifiedTimes?.toSorted()
+  }
+
+  t.strictSame(backUp(1000, [], []), [])
+  t.strictSame(backUp(2000, [1000], [1000]), [])
+  t.strictSame(backUp(3000, [], []), [1000, 2000], 'the second disk')
+  t.strictSame(backUp(4000, [3000], []), [1000, 2000])
+  t.strictSame(backUp(5000, [1000, 2000], [2000]), [4000], 'the first disk again')
 })

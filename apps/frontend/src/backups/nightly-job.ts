@@ -4,7 +4,7 @@ import type { RecordStore } from '../records/record-store.ts'
 import { BackgroundTask } from '../tasks/background-task.ts'
 import { type BackupDestinations, type ConfiguredDestination, lockedBucketProblem } from './destinations.ts'
 import type { BackupProgressRecord } from './progress-record.ts'
-import { type DestinationProgress, failAttempt, getNextBackupTime, startAttempt } from './schedule.ts'
+import { failAttempt, finishAttempt, getNextBackupTime, startAttempt } from './schedule.ts'
 import { type BackupTaskRunner, describeInterruption } from './worker-process.ts'
 
 /** How often the job looks at the time. One long timer would miss a clock correction or a new time zone. */
@@ -115,20 +115,5 @@ export class NightlyBackupJob {
 
     warn(`the backup to ${location} failed: ${message}${message.includes(detail) ? '' : ` (${detail})`}`)
     await progress.update(key, current => failAttempt(current, problem, now()))
-  }
-}
-
-function finishAttempt(progress: DestinationProgress, result: StoreResult, now: number): DestinationProgress {
-  const { backups, foreignBackups, unverifiedTimes, cleanupProblem } = result
-  const failure = cleanupProblem && failAttempt(progress, cleanupProblem, now).failure
-  return {
-    ...progress,
-    state: 'succeeded',
-    changedAt: now,
-    lastSuccessAt: now,
-    failure,
-    backups,
-    foreignBackups,
-    unverifiedTimes,
   }
 }

@@ -1,5 +1,5 @@
 /** When backups are due. Times are in ms since 1970, and a night is named by the date on which its backup starts. */
-import type { BackupProblem } from '@bazaar/backup'
+import type { BackupProblem, StoreResult } from '@bazaar/backup'
 import { addDays, type BackupListEntry, hourMs, startOfDay, toLocalDate } from '@bazaar/contract'
 
 /** The nightly backup starts this long after midnight. Unlike a time of day, that happens once on every date. */
@@ -8,8 +8,8 @@ const nightlyDelayMs = 3 * hourMs
 /** The pauses before the retries of a failed backup. After the last retry, the next attempt is the next night's. */
 const backupRetryDelaysMs = [hourMs / 12, hourMs / 2, 2 * hourMs, 6 * hourMs]
 
-/** How many attempts without a verified backup are remembered. It's enough for 20 nights of failures. */
-const maxUnverifiedTimes = 100
+/** How many absent or unverified backups are remembered. It's enough for ten disks and 100 nights of failures. */
+const maxUnverifiedTimes = 700
 
 /** An older release named a backup up to this many seconds after it had started the attempt. */
 const maxNamingDelaySeconds = 10
@@ -30,7 +30,7 @@ export interface DestinationProgress {
   readonly failure: (BackupProblem & { readonly at: number; readonly since: number }) | null
   /** The backups that the shop has written and verified. It deletes no others by age. */
   readonly backups: BackupListEntry[]
-  /** When the attempts started that may have left a backup which isn't in `backups`. */
+  /** When the attempts started that may have left a backup which isn't in `backups`, here or on another disk. */
   readonly unverifiedTimes?: readonly number[]
   readonly foreignBackups?: readonly BackupListEntry[]
 }
@@ -76,6 +76,28 @@ function listUnverifiedTimes({ state, changedAt, unverifiedTimes = [] }: Destina
 
   const possibleTimes = Array.from({ length: maxNamingDelaySeconds + 1 }, (_, seconds) => changedAt + seconds * 1000)
   return [...unverifiedTimes, ...possibleTimes]
+}
+
+export function finishAttempt(progress: DestinationProgress, result: StoreResult, now: number): DestinationProgress {
+  const { backups, foreignBackups, foundTimes, cleanupProblem } = result
+  const failure = cleanupProblem && failAttempt(progress, cleanupProblem, now).failure
+
+  // A backup that isn't there may be on a disk that comes back. Names have whole seconds.
+  const getTime = ({ madeAt }: BackupListEntry) => Date.parse(madeAt)
+  const presentTimes = new Set([...foundTimes, ...backups.map(getTime)])
+  const knownTimes = [...(progress.unverifiedTimes ?? []), ...progress.backups.map(getTime)]
+  const absentTimes = knownTimes.filter(time => !presentTimes.has(time - (time % 1000)))
+
+  return {
+    ...progress,
+    state: 'succeeded',
+    changedAt: now,
+    lastSuccessAt: now,
+    failure,
+    backups,
+    foreignBackups,
+    unverifiedTimes: [...absentTimes, ...result.unverifiedTimes],
+  }
 }
 
 export function failAttempt(progress: DestinationProgress, problem: BackupProblem, now: number): DestinationProgress {

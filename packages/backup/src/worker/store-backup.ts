@@ -52,6 +52,7 @@ export async function storeBackup(
     backups: [...kept].slice(0, maxListedBackups).map(toListEntry),
     foreignBackups: foreign.slice(0, maxListedBackups).map(toListEntry),
     unverifiedTimes: [...unreadable].map(({ madeAt }) => madeAt),
+    foundTimes: earlier.filter(backup => backup.shopId === shopId).map(({ madeAt }) => madeAt),
     warnings: discardProblem === null ? warnings : [...warnings, `unfinished uploads remain: ${discardProblem.detail}`],
     cleanupProblem,
   }

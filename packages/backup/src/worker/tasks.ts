@@ -42,6 +42,8 @@ export interface StoreResult {
   readonly foreignBackups: BackupListEntry[]
   /** The times of the shop's backups that still can't be read back. */
   readonly unverifiedTimes: number[]
+  /** The times of the backups with the shop's ID that the destination had before this one. */
+  readonly foundTimes: number[]
   readonly warnings: readonly string[]
   /** Set if the new backup is intact, but expired ones couldn't be deleted. */
   readonly cleanupProblem: BackupProblem | null
