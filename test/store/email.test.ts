@@ -107,6 +107,19 @@ t.test('a buyer hears of each step once, and the seller of the first order and t
   t.match(await store.requestOrThrow('GET', `/orders/${number}/emails/withdrawal`), { text: 'Hi Mara Typed,' })
 })
 
+t.test('a buyer whose bank debit fails is told that the order is canceled', async t => {
+  const to = 'debit@example.org'
+  const { page, number } = await store.checkOut(cart)
+  stripe.pay(page, { email: to, delayed: true })
+  await store.getBuyerOrder(page)
+  await waitForOutbox(number, 'received sent')
+
+  stripe.finishDebit(page, false)
+  await store.reconcile()
+  await waitForOutbox(number, 'received sent, payment-failed sent')
+  t.match((await waitForEmail(to, /didn’t go through/)).text, /we canceled the order.*LP-1/s)
+})
+
 t.test('a rejected address fails at once, and can be fixed and resent; a slow email holds up nothing', async t => {
   const acknowledgment = Promise.withResolvers<void>()
   server.beforeAcknowledging = ({ to }) => (to === 'slow@example.org' ? acknowledgment.promise : undefined)

@@ -71,6 +71,19 @@ t.test('each step of an order is queued once', async t => {
   t.strictSame(await follow([reserve, { state: 'cancelled', payment: { status: 'unpaid' } }]), [])
 })
 
+t.test('a buyer is told once that their bank debit has failed, unless they have paid another way', async t => {
+  const debit: Step = { state: 'held', payment: { status: 'processing' } }
+  const canceled: Step = { ...debit, state: 'cancelled' }
+  const failed: Step = { state: 'cancelled', payment: { status: 'unpaid' } }
+  const voided: Step = { ...failed, payment: { status: 'unpaid', isVoid: true } }
+
+  t.strictSame(await follow([reserve, debit, failed, failed], 2), ['payment-failed'])
+  t.strictSame(await follow([reserve, debit, canceled, failed], 2), ['payment-failed'])
+  t.strictSame(await follow([debit, failed]), ['payment-failed'], 'a rebuilt order')
+  t.strictSame(await follow([reserve, debit, withPayment({ status: 'paidOutside' })], 2), [])
+  t.strictSame(await follow([reserve, debit, voided], 2), [])
+})
+
 t.test(
   'a refund is queued with its own amount once it has succeeded, and so is the replacement of a failed one',
   async t => {

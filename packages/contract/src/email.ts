@@ -1,7 +1,15 @@
 // The admin imports this file, so it has no schemas, which would add their library to the bundle.
 
-/** The emails that a buyer can get about an order. `received` is for a bank debit that is still pending. */
-export const emailKinds = ['received', 'confirmation', 'shipped', 'pickup', 'refunded', 'withdrawal'] as const
+/** The emails that a buyer can get about an order. The first two are for a pending and a failed bank debit. */
+export const emailKinds = [
+  'received',
+  'payment-failed',
+  'confirmation',
+  'shipped',
+  'pickup',
+  'refunded',
+  'withdrawal',
+] as const
 
 export type EmailKind = (typeof emailKinds)[number]
 

@@ -14,9 +14,9 @@ export interface StoreOrderChange {
   readonly previous: OrderLogEvent | null
 }
 
-/** A pending debit, a withdrawal and a refund show in every later entry too, so only a comparison finds the first. */
+/** Only a comparison shows that a debit, a withdrawal or a refund is new, or that an unpaid order had a debit. */
 export function needsPreviousEntry({ status, withdrawnAt, refunded = 0 }: OrderPayment): boolean {
-  return status === 'processing' || withdrawnAt !== undefined || refunded > 0
+  return status === 'processing' || status === 'unpaid' || withdrawnAt !== undefined || refunded > 0
 }
 
 /** Returns the emails that a change calls for. What an order went through before it is never mailed. */
@@ -40,6 +40,7 @@ export function findNewEmails({ entry, order, previous }: StoreOrderChange): Out
   if (previous === null || before === null) return emails
 
   if (payment.status === 'processing' && before.status !== 'processing') emails.push(queue('received'))
+  if (payment.status === 'unpaid' && before.status === 'processing') emails.push(queue('payment-failed'))
 
   const withdrawalCount = listWithdrawals(payment).length
   if (withdrawalCount > listWithdrawals(before).length) {

@@ -16,7 +16,7 @@ export function createSampleOrder(
 
   return {
     number: 1001,
-    state: 'placed',
+    state: kind === 'payment-failed' ? 'cancelled' : 'placed',
     key: '',
     index: 0,
     until: 0,

@@ -17,6 +17,7 @@ const emailPollIntervalMs = 5000
 
 const emailNames: Record<EmailKind, string> = {
   received: t('Order received'),
+  'payment-failed': t('Payment failed'),
   confirmation: t('Order confirmation'),
   shipped: t('Shipping confirmation'),
   pickup: t('Ready for pickup'),

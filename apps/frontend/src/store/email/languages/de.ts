@@ -8,6 +8,11 @@ export const germanWording: Wording = {
       intro: ({ number, orderDate }) =>
         `wir haben Ihre Bestellung Nr. ${number} am ${orderDate} erhalten. Ihre Bank bearbeitet die Zahlung noch; das kann einige Werktage dauern. Sobald sie eingeht, erhalten Sie eine E-Mail.`,
     },
+    'payment-failed': {
+      heading: 'Ihre Zahlung ist fehlgeschlagen',
+      intro: ({ number, orderDate }) =>
+        `Ihre Bank konnte die Zahlung für die Bestellung Nr. ${number} vom ${orderDate} nicht ausführen. Deshalb haben wir die Bestellung storniert und kein Geld eingezogen. Wenn Sie die Artikel weiterhin möchten, bestellen Sie bitte erneut.`,
+    },
     confirmation: {
       heading: 'Ihre Bestellung ist bestätigt',
       intro: ({ number, orderDate }) =>

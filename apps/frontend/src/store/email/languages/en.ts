@@ -7,6 +7,11 @@ export const englishWording: Wording = {
       intro: ({ number, orderDate }) =>
         `We received order #${number} on ${orderDate}. Your bank is still processing the payment, which can take several business days. We’ll email you when it arrives.`,
     },
+    'payment-failed': {
+      heading: 'Your payment didn’t go through',
+      intro: ({ number, orderDate }) =>
+        `Your bank couldn’t complete the payment for order #${number}, placed on ${orderDate}, so we canceled the order. We haven’t collected any money. If you still want the items, please place a new order.`,
+    },
     confirmation: {
       heading: 'Your order is confirmed',
       intro: ({ number, orderDate }) =>

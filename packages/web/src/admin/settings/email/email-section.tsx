@@ -123,6 +123,7 @@ function ResendRow() {
 const buyerEmails: Readonly<Record<EmailKind, { title: string; hint: string }>> = {
   confirmation: { title: t('Order confirmation'), hint: t('With the delivery time and your legal pages') },
   received: { title: t('Order received'), hint: t('While a bank debit is pending') },
+  'payment-failed': { title: t('Payment failed'), hint: t('When a bank debit fails') },
   shipped: { title: t('Order shipped'), hint: t('With the tracking link') },
   pickup: { title: t('Ready for pickup'), hint: t('With the pickup location and hours') },
   refunded: { title: t('Refund'), hint: t('With the amount') },
