@@ -142,7 +142,7 @@ t.test('a buyer who leaves Stripe and comes back keeps the items, and pays once'
   t.strictSame(paid.extras, [{ title: 'Pickup', price: 0 }], 'whoever packs the order sees the shipping method')
 })
 
-t.test('a payment for an order that the owner has just canceled is refunded', async t => {
+t.test('a payment for an order that the owner has just canceled is refunded, with an alert', async t => {
   const { cart } = await store.addProduct()
   const { page, number } = await store.checkOut(cart)
   stripe.rule = ({ path }) => void (path === `/v1/checkout/sessions/${page}/expire` && stripe.pay(page))
@@ -153,6 +153,7 @@ t.test('a payment for an order that the owner has just canceled is refunded', as
   await store.waitForOrder(number, 'to be refunded', ({ refunded }) => refunded === 33.9)
   t.equal(getRefundedCents(stripe, page), 3390)
   t.equal((await store.getBuyerOrder(page)).state, 'refunded')
+  t.match(await store.listAlerts(), [{ kind: 'payment-mismatch', cause: 'late-payment', order: number }])
 })
 
 t.test('items stay reserved during a bank debit, and are restocked if it fails', async t => {
@@ -197,7 +198,7 @@ t.test('staff can mark an order as paid, and its buyer then cannot pay again', a
   t.equal((await store.refund(number, { total: 1 })).error.reason, 'ORDER_NOT_FOUND')
 
   await store.reconcile()
-  t.strictSame(await store.listAlerts(), [])
+  t.notOk((await store.listAlerts()).some(({ order }) => order === number))
 })
 
 t.test('a buyer gets a confirmation in their language, withdraws, and gets a receipt', async t => {

@@ -1,4 +1,4 @@
-import { readdirSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
@@ -11,6 +11,18 @@ const stripe = await startStripe(t)
 const store = new TestStore(t, stripe)
 await store.start()
 await store.open()
+
+const listLogDirectories = (directory: string) =>
+  readdirSync(directory).filter(name => /^(order|catalog)-\d$/.test(name))
+
+function removeLogs(): void {
+  for (const name of listLogDirectories(store.dataDirectory))
+    rmSync(join(store.dataDirectory, name), { recursive: true })
+}
+
+function copyLogs(from: string, to: string): void {
+  for (const name of listLogDirectories(from)) cpSync(join(from, name), join(to, name), { recursive: true })
+}
 
 const ways = {
   'a restore': () => [],
@@ -31,9 +43,7 @@ for (const [index, [way, getOptions]] of Object.entries(ways).entries()) {
     const cart = await store.checkOut(inCart.cart)
 
     await store.runOrThrow('down')
-    for (const name of readdirSync(store.dataDirectory).filter(name => /^(order|catalog)-\d$/.test(name))) {
-      rmSync(join(store.dataDirectory, name), { recursive: true })
-    }
+    removeLogs()
     await store.runOrThrow('restore', `${index}.copy`, ...getOptions(number))
 
     if (index === 0) stripe.rule = () => refusal(401, 'Invalid API key.')
@@ -57,3 +67,29 @@ for (const [index, [way, getOptions]] of Object.entries(ways).entries()) {
     t.notOk((await store.listAlerts()).some(({ kind }) => kind === 'checkout-rejected'))
   })
 }
+
+t.test('a shop that starts from the same snapshot twice loses no payment, and reuses no number', async t => {
+  const products = [await store.addProduct(), await store.addProduct()]
+  const snapshot = join(store.directory, 'snapshot')
+  await store.runOrThrow('down')
+  copyLogs(store.dataDirectory, snapshot)
+  await store.start()
+
+  const sales = []
+  for (const { cart } of products) {
+    sales.push({ cart, ...(await store.buy(cart)) })
+    await store.runOrThrow('down')
+    removeLogs()
+    copyLogs(snapshot, store.dataDirectory)
+    await store.start()
+
+    for (const { cart, page, number } of sales) {
+      t.equal((await store.tryCheckout(cart)).error.reason, 'OUT_OF_STOCK')
+      t.match(await store.getOrder(number), {
+        state: 'placed',
+        reference: String(number),
+        payment: { sessionId: page },
+      })
+    }
+  }
+})

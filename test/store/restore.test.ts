@@ -19,7 +19,7 @@ const backupPath = join(original.directory, 'shop.backup')
 await original.runOrThrow('backup', backupPath)
 
 // The backup has none of what follows.
-await original.requestOrThrow('PUT', `/products/${record.name}`, { price: 20 })
+await original.requestOrThrow('PUT', `/products/${record.name}`, { price: 20, title: 'Second pressing' })
 await original.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })
 const lost = await original.buy(record.cart)
 const lostWithoutStock = await original.buy(poster.cart)
@@ -73,7 +73,7 @@ t.test('once confirmed, it rebuilds the paid orders that it lost, and expires or
   t.equal(await restored.getStock(record.name), 4)
 
   const alert = (await restored.listAlerts()).find(({ order }) => order === number)
-  t.match(alert, { kind: 'payment-mismatch', message: 'may already have shipped' })
+  t.match(alert, { kind: 'payment-mismatch', message: /may already have shipped.*1 × Second pressing$/ })
   await restored.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
 
   await restored.waitForOrder(unpaidInBackup.number, 'to be refunded', ({ refunded }) => refunded === 33.9)
@@ -82,7 +82,8 @@ t.test('once confirmed, it rebuilds the paid orders that it lost, and expires or
 
 t.test('a lost order without stock has an alert until the seller restocks, and is never refunded', async t => {
   const message = new RegExp(`order ${lostWithoutStock.number}, which was lost and can't be rebuilt`)
-  t.match(await restored.listAlerts(), [{ kind: 'payment-mismatch', message }])
+  const listAlerts = async () => (await restored.listAlerts()).filter(({ cause }) => cause !== 'late-payment')
+  t.match(await listAlerts(), [{ kind: 'payment-mismatch', message }])
 
   await restored.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })
   t.equal((await restored.tryCheckout(poster.cart)).error.reason, 'PAYMENT_DOWN', 'nobody else gets that unit')
@@ -92,7 +93,7 @@ t.test('a lost order without stock has an alert until the seller restocks, and i
 
   const { number } = await restored.getBuyerOrder(lostWithoutStock.page)
   await restored.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
-  t.strictSame(await restored.listAlerts(), [])
+  t.strictSame(await listAlerts(), [])
 })
 
 t.test("a rebuilt order's original number still leads to it", async t => {

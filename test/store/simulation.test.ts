@@ -1,5 +1,5 @@
 import t from 'tap'
-import { wayNames } from '../support/payment-simulation/data-loss.ts'
+import { incidentNames } from '../support/payment-simulation/incidents.ts'
 import { simulateIdleStore, simulateTrade } from '../support/payment-simulation/runs.ts'
 import { isSoak } from '../support/soak.ts'
 
@@ -21,8 +21,8 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
 
     t.ok(stripeAmounts.charged > 0, 'the shop has sold something')
     t.ok(
-      wayNames.every(way => counts[way] === 1),
-      'it went back in time in each way',
+      incidentNames.every(name => counts[name] === 1),
+      'each incident has happened',
     )
     t.strictSame(shopAmounts, stripeAmounts, "the sales report has Stripe's amounts, to the cent")
     t.strictSame(problems, [], 'nothing is oversold, no refund is too high or lost, and every alert has a cause')
@@ -34,10 +34,17 @@ for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
   })
 }
 
-t.test('without the rule that a shop catches up first, units are paid for twice', { timeout }, async t => {
-  const { problems } = await simulateTrade(1, 90, 'coarse', { hasRecoveryRule: false })
-  t.match(problems.join('\n'), 'units were paid for, but there were only')
-})
+const ruleTests = [
+  ['no clock releases an order', 'long downtimes', 'was paid in time, but its items were sold again'],
+  ['checkout waits for the catch-up', 'snapshots', 'units were paid for, but there were only'],
+] as const
+
+for (const [removedRule, incident, problem] of ruleTests) {
+  t.test(`${incident} do harm without the rule that ${removedRule}`, { timeout }, async t => {
+    const { problems } = await simulateTrade(1, 12, 'coarse', { incidents: [incident], removedRule })
+    t.match(problems.join('\n'), problem)
+  })
+}
 
 t.test('a busy store stays within its reads', { timeout }, async t => {
   const { problems, worstUsage } = await simulateTrade(firstSeed, isSoak ? 90 : 30, 'real')

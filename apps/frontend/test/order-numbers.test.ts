@@ -14,7 +14,7 @@ function resolve(orders: readonly { number: number; reference?: string }[]): Pro
   }
 
   const positions = { steps: [{ index: 5, position: 1000 }] }
-  return new OrderNumbers({ queries: { execute } as OrderQueries, positions }).resolve(17)
+  return new OrderNumbers({ queries: { execute } as OrderQueries, positions, records: new Map() }).resolve(17)
 }
 
 t.test('an original number leads to the rebuilt order, unless another order has a claim to it', async t => {
@@ -30,5 +30,5 @@ t.test('an original number leads to the rebuilt order, unless another order has 
 
 t.test('a shop that was never restored makes no query', async t => {
   const queries = { execute: () => Promise.reject(new Error('unexpected query')) }
-  t.equal(await new OrderNumbers({ queries, positions: { steps: [] } }).resolve(17), 17)
+  t.equal(await new OrderNumbers({ queries, positions: { steps: [] }, records: new Map() }).resolve(17), 17)
 })

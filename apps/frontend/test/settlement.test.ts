@@ -19,11 +19,14 @@ const context: SettlementContext = {
 
 // The order is for two mugs at 10.00, and 5.00 for shipping.
 const shipping = { title: 'Mail', price: 5 }
-const mugs = { name: 'mug', quantity: 2, unitPrice: 1000, total: 2000, isTaxIncluded: true }
+const mugs = { name: 'mug', title: 'Mug', quantity: 2, unitPrice: 1000, total: 2000, isTaxIncluded: true }
 const open: OrderPayment = { sessionId: 'cs_live_1', status: 'open', isTest: false, deadline: now + 1 }
 const charged: OrderPayment = { ...open, status: 'paid', intentId: 'pi_1', amount: 25, currency: 'EUR', decimals: 2 }
 const synced: OrderPayment = { ...charged, refunded: 0 }
 const attempt = { id: 'earlier', amount: 10, since: now - 23 * hourMs, by: 'kim' }
+const lateMessage =
+  'It was paid, but its items had been released, so the shop refunds it. Check that it has not shipped.'
+const lateRefund = { refundRequest: { total: 25 }, mismatch: { message: lateMessage, since: now } }
 const openDispute = { reason: 'fraudulent', since: 7 }
 
 function createOrder(
@@ -130,7 +133,9 @@ testRows('an unpaid order', [
     update({ ...open, status: 'paidOutside' }),
   ],
   ['is canceled when its session has expired', held, expired, update(unpaid, cancel)],
-  ['is canceled when its session is missing', held, null, update(unpaid, cancel)],
+  ['stays reserved when its session is missing', held, null, none, { now: now + 9000 * hourMs }],
+  ['stays reserved when its debit is missing', createOrder('held', processing), null, none],
+  ['ends with a missing session once canceled', createOrder('cancelled', open), null, update(unpaid)],
   ['is canceled only once', createOrder('cancelled', unpaid), expired, none],
   ['is reserved for 30 days during a debit', held, debit, update(processing, { change: { hold: 30 * 24 * 3600 } })],
   ['is reserved only once', createOrder('held', processing), debit, none, { now: now + hourMs }],
@@ -151,14 +156,14 @@ testRows('a payment', [
     'is refunded if the stock is gone',
     createOrder('expired', open),
     paid,
-    update({ ...charged, refundRequest: { total: 25 } }, cancel),
+    update({ ...charged, ...lateRefund }, cancel),
     { wasRejected: true },
   ],
   [
     'is refunded if the order was canceled',
     createOrder('cancelled', unpaid),
     paid,
-    update({ ...charged, refundRequest: { total: 25 } }),
+    update({ ...charged, ...lateRefund }),
   ],
   [
     'is reported if staff marked the order as paid',

@@ -103,11 +103,37 @@ t.test('a payment changes the order in one entry, once', async t => {
   t.match(await pay({ payment: paid, refunded: 77.02 }), rejection('INVALID'))
 })
 
-t.test('an expired order keeps its payment, and is only placed if its items are in stock', async t => {
+t.test('no clock releases an order that has a session, in any log format', async t => {
+  const cases = [
+    [5, 'open'],
+    [6, 'open'],
+    [6, 'processing'],
+  ] as const
+  for (const [format, status] of cases) {
+    const { pay, expire, read } = await createShop(format)
+    await pay({ payment: { ...open, status } })
+    await expire()
+    t.equal(read().state, 'held')
+  }
+})
+
+t.test("a lost order's number is skipped unless it was issued, and event IDs don't jump", async t => {
+  const { run, execute, reserve, ledger } = await createShop()
+  const skip = (number: number): Command => ({ type: 'skip', key: `store skip ${number}`, number })
+  await run(skip(1))
+  t.match(await reserve(1), { record: { number: 2 } })
+
+  const order: Command = { type: 'order', key: 'after', lines: [{ name: 'Tux', quantity: 1 }] }
+  const results = await execute(skip(1500), skip(1500), skip(7), order)
+  t.match(results, [{ index: Number }, { index: Number }, { index: Number }, { record: { number: 2501 } }])
+  t.strictSame(ledger.positions.steps, [])
+})
+
+t.test('an order that an older leader has expired is only placed if its items are in stock', async t => {
   const { pay, expire, read, reserve, reader, lastEntry } = await createShop()
-  await pay({ payment: open })
   await expire()
-  t.strictSame(read().payment, open)
+  await pay({ payment: open })
+  t.match(read(), { state: 'expired', payment: open })
 
   await pay({ payment: { ...open, status: 'processing' } })
   t.ok(isBookkeepingEvent(lastEntry()))

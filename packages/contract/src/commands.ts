@@ -108,6 +108,8 @@ export const Command = Type.Union([
     hold: Type.Optional(Type.Integer({ minimum: 1 })),
     payment: OrderPayment,
   }),
+  /** Makes sure that no new order gets the number of this lost order, or a lower one. */
+  strictObject({ type: Type.Literal('skip'), key: IdempotencyKey, number: OrderNumber }),
   /** Creates a product or changes its price. With `quantity` (the initial stock), an existing product is unchanged. */
   strictObject({
     type: Type.Literal('product'),

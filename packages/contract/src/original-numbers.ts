@@ -5,6 +5,9 @@ import { getOrderPayment, isStoreOrder, type OrderWithPayment } from './payment-
 /** The idempotency keys of rebuilt orders start with this. */
 export const rebuiltKeyPrefix = `${storeKeyPrefix}rebuilt `
 
+/** In a rebuilt order's warning, this precedes the items as Stripe names them. A backup may have older titles. */
+export const soldItemsLabel = ' The customer bought: '
+
 /** An order from the log or from the API. */
 interface NumberedOrder {
   readonly number: number

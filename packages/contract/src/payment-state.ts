@@ -52,7 +52,12 @@ export function isPaymentActive(order: OrderWithPayment & StatusOrder): boolean 
   const hasOpenItem = [dispute, refundRequest, refundAttempt, failedRefund].some(item => item !== undefined)
   if (isUnsettled || hasOpenItem || emailStatus === 'pending') return true
 
-  return hasOpenMismatch(order) || hasOpenWithdrawal({ ...order, payment })
+  return hasOpenMismatch(order) || hasLatePaymentNotice(order) || hasOpenWithdrawal({ ...order, payment })
+}
+
+/** Whether the seller is being told that the shop refunds this order by itself, because it was paid too late. */
+export function hasLatePaymentNotice({ payment, state, paid }: OrderWithPayment & StatusOrder): boolean {
+  return payment?.mismatch !== undefined && payment.status === 'paid' && state === 'cancelled' && paid === 0
 }
 
 /** A mismatch matters until the seller has shipped or canceled the order. */

@@ -51,6 +51,8 @@ export const recordPaths = {
   erasures: 'erased/',
   /** Value: how far the buyers of earlier orders have been filled in from Stripe. */
   buyerBackfill: 'store/buyer-backfill',
+  /** Value: true once an order has been rebuilt from Stripe, and so has a second number. */
+  hasRebuiltOrders: 'store/has-rebuilt-orders',
   /** Encrypted body: the Stripe API key and the email account. */
   storeSecrets: 'secret/store',
   /** Body: the online store's settings. Value: its marks and currency. The shop has a store if this record exists. */

@@ -1,4 +1,4 @@
-import { type Alert, isRefundDue, wasPaid } from '@bazaar/contract'
+import { type Alert, isRefundDue, recordPaths, wasPaid } from '@bazaar/contract'
 import type { Session } from '../mocks/stripe-api/types.ts'
 import { dayMs, hourMs } from './durations.ts'
 import { productNames } from './shop-state.ts'
@@ -21,7 +21,7 @@ export async function readShopAmounts({ shop }: World): Promise<GrossAmounts> {
 
   let after: string | undefined
   do {
-    const page = await shop.query({ soldFrom: '2026-12-01', soldTo: '2027-12-31', after })
+    const page = await shop.query({ soldFrom: '2026-11-01', soldTo: '2028-12-31', after })
     amounts.charged += sum(page.sales, ({ sold, price }) => sold * toCents(price))
     amounts.charged += sum(page.extras ?? [], ({ total }) => toCents(total))
     for (const account of ['refunded', 'chargedBack', 'tax'] as const) amounts[account] += toCents(page[account])
@@ -62,10 +62,32 @@ export function checkStock(world: World): void {
   }
 }
 
-/** Buyers never hold more units than the seller has had, whatever the shop has forgotten. */
+/** Call this once the shop has caught up. */
+export function checkPaymentsHaveOrders(world: World): void {
+  const reportedIds = listReportedSessionIds(world)
+  for (const { id, metadata } of listPaidSessions(world)) {
+    const isKnown = world.shop.ledger.findOrderByStripeId(id) !== null || reportedIds.includes(id)
+    const isRefunded = world.lostShops.some(({ ledger }) => ledger.findOrderByStripeId(id)?.state === 'cancelled')
+    if (!isKnown && !isRefunded)
+      world.report(`the payment for order ${metadata.order} has neither an order nor an alert`)
+  }
+}
+
+/** The payments that have an alert instead of an order. */
+function listReportedSessionIds({ shop }: World): string[] {
+  const lostPayments: { sessionId: string }[] = JSON.parse(shop.records.get(recordPaths.lostPayments)?.value ?? '[]')
+  return lostPayments.map(({ sessionId }) => sessionId)
+}
+
+/**
+ * Online buyers never hold more units than the seller has had, whatever the shop has forgotten. The Register can sell
+ * one of theirs before the shop has caught up, but then the seller is told.
+ */
 export function checkUnits(world: World): void {
   const shops = [...world.lostShops, world.shop]
+  const reportedIds = listReportedSessionIds(world)
   const kept = new Map<string, number>()
+  const unreported = new Map(world.registerUnits)
 
   for (const { id } of listPaidSessions(world)) {
     const orders = shops.flatMap(({ ledger }) => ledger.findOrderByStripeId(id) ?? [])
@@ -78,12 +100,16 @@ export function checkUnits(world: World): void {
     for (const [index, { name, quantity }] of (orders[0]?.lines ?? []).entries()) {
       const returned = Math.max(...orders.map(({ lines }) => lines[index]?.returned ?? 0))
       kept.set(name, (kept.get(name) ?? 0) + quantity - returned)
+      if (!reportedIds.includes(id)) unreported.set(name, (unreported.get(name) ?? 0) + quantity - returned)
     }
   }
 
   for (const [name, units] of kept) {
     const produced = world.producedUnits.get(name) ?? 0
     if (units > produced) world.report(`${name}: ${units} units were paid for, but there were only ${produced}`)
+
+    const isSoldTwice = (unreported.get(name) ?? 0) > produced
+    if (isSoldTwice && world.isCaughtUp) world.report(`${name}: a unit was paid for twice without an alert`)
   }
 }
 
@@ -102,7 +128,7 @@ export async function checkAlerts(world: World): Promise<Alert[]> {
 }
 
 /** The shop may not have heard yet that a cause has ended, so this accepts past causes. */
-function hasCause(world: World, { kind, order: number }: Alert): boolean {
+function hasCause(world: World, { kind, cause, order: number }: Alert): boolean {
   const { stripe, shop } = world
   const order = number === undefined ? null : shop.ledger.record(number)
   const intentId = order?.payment?.intentId ?? ''
@@ -116,6 +142,9 @@ function hasCause(world: World, { kind, order: number }: Alert): boolean {
     case 'refund-failed':
       return wasDisputed || stripe.troubledIntentIds.has(intentId) || stripe.sumRefunds(intentId, 'failed') > 0
     case 'payment-mismatch':
+      if (cause === 'late-payment') return world.releasedSessionIds.has(order?.payment?.sessionId ?? '')
+      if (cause === 'reserved-too-long') return order !== null && order.until <= world.shopNow()
+      if (cause === 'payment-missing') return stripe.otherMock.requests.length > 0
       return world.lostShops.length > 0 && (order === null || order.reference !== undefined)
     case 'checkout-rejected':
     case 'stripe-unreachable':

@@ -9,8 +9,9 @@ import {
   readShopAmounts,
   readStripeAmounts,
 } from './audit.ts'
-import { loseData } from './data-loss.ts'
 import { dayMs } from './durations.ts'
+import { incidentNames, runIncidents } from './incidents.ts'
+import type { RemovedRule } from './shop-state.ts'
 import { changeTax, interruptStripe, repeat, restock, retryRefunds, rush, visit } from './stories.ts'
 import { type Pace, World } from './world.ts'
 
@@ -36,16 +37,20 @@ export interface Outcome extends Pick<World, 'problems' | 'warnings' | 'counts'>
   readonly worstUsage: ReadUsage
 }
 
+export interface TradeOptions {
+  readonly incidents?: readonly string[]
+  readonly removedRule?: RemovedRule | undefined
+}
+
 export async function simulateTrade(
   seed: number,
   days: number,
   pace: Pace,
-  { hasRecoveryRule = true } = {},
+  { incidents = incidentNames, removedRule }: TradeOptions = {},
 ): Promise<Outcome> {
-  const world = await openShop(seed, days, pace)
-  world.hasRecoveryRule = hasRecoveryRule
+  const world = await openShop(seed, days, pace, removedRule)
   for (const [story, gapDays] of recurringStories) world.start(repeat(world, gapDays * dayMs, story))
-  world.start(loseData(world))
+  world.start(runIncidents(world, incidents, days))
 
   await world.clock.advance(days * dayMs + quietMs)
   return audit(world)
@@ -58,8 +63,8 @@ export async function simulateIdleStore(days: number): Promise<Outcome> {
   return audit(world)
 }
 
-async function openShop(seed: number, days: number, pace: Pace): Promise<World> {
-  const world = new World(seed, days * dayMs, pace)
+async function openShop(seed: number, days: number, pace: Pace, removedRule?: RemovedRule): Promise<World> {
+  const world = new World(seed, days * dayMs, pace, removedRule)
   await world.shop.seed()
   await restock(world)
   world.start(world.runServers())

@@ -6,14 +6,16 @@ import {
   encodeLogEvent,
   type LoggedOrder,
   nextOrderNumberAfterDataLoss,
+  type OrderChange,
   type OrderQuery,
   type OrderQueryResult,
   paymentLogFormat,
   type RecordWrite,
 } from '@bazaar/contract'
 import { FakeRecords } from '../../../apps/frontend/test/fixtures/fake-records.ts'
-import type { InternalCommand } from '../../../apps/order/src/domain/command-processor.ts'
+import { CommandProcessor, type InternalCommand } from '../../../apps/order/src/domain/command-processor.ts'
 import { Ledger } from '../../../apps/order/src/domain/ledger.ts'
+import { expireOrder, type OrderTransition } from '../../../apps/order/src/domain/order-lifecycle.ts'
 import { listStoreOrders } from '../../../apps/order/src/domain/order-list.ts'
 import { OrderReader } from '../../../apps/order/src/order-reader.ts'
 import { Sequencer } from '../../../apps/order/src/sequencer.ts'
@@ -39,13 +41,22 @@ class RecordingLog extends MemoryLog {
   }
 }
 
+/** Expires a reservation although its order has a session. */
+class ClockTrustingProcessor extends CommandProcessor {
+  protected override computeTransition(order: LoggedOrder, change: OrderChange | null): OrderTransition | null {
+    if (change !== null) return super.computeTransition(order, change)
+    return expireOrder({ ...order, payment: undefined, data: undefined }, order.until)
+  }
+}
+
+/** A rule that a run goes without, to show that the simulation notices. */
+export type RemovedRule = 'no clock releases an order' | 'checkout waits for the catch-up'
+
 /** Everything that a shop has on its disks: the real order domain on a log in memory, and the records. */
 export class ShopState {
   readonly records = new FakeRecords()
   /** How many units the seller has added to the stock, by product name. */
   deliveredUnits = new Map<string, number>()
-  /** The records here have versions of their own, so this is the first version after the restore. */
-  dataLossIndex = 0
   readonly #log = new RecordingLog()
   readonly ledger = new Ledger(index => this.#log.readLines(index, index), 3)
   readonly #recordWrites = new Map<string, RecordWrite>()
@@ -53,7 +64,7 @@ export class ShopState {
   readonly #reader: OrderReader
   readonly #now: () => number
 
-  constructor(now: () => number) {
+  constructor({ shopNow: now, removedRule }: { shopNow: () => number; removedRule: RemovedRule | undefined }) {
     const formatPolicy = { canUpgradeTo: () => true, zone: 'Europe/Berlin' }
     this.#now = now
     this.#sequencer = new Sequencer({
@@ -62,6 +73,7 @@ export class ShopState {
       onApplied: () => {},
       wallClock: now,
       formatPolicy,
+      processorClass: removedRule === 'no clock releases an order' ? ClockTrustingProcessor : undefined,
     })
     this.#reader = new OrderReader(this.#log, this.ledger, formatPolicy)
     this.#log.becomeLeader()
@@ -121,12 +133,13 @@ export class ShopState {
     }
   }
 
-  async restore({ payloads, recordWrites, deliveredUnits }: Backup): Promise<void> {
+  async restore({ payloads, recordWrites, deliveredUnits }: Backup, { leavesMark = true }): Promise<void> {
     await this.#log.propose(payloads)
     const { end } = this.ledger
-    await this.#log.propose(createDataLossEvents(end, nextOrderNumberAfterDataLoss(end.lastOrder)).map(encodeLogEvent))
+    const marks = createDataLossEvents(end, nextOrderNumberAfterDataLoss(end.lastOrder))
+    if (leavesMark) await this.#log.propose(marks.map(encodeLogEvent))
 
-    this.dataLossIndex = (await this.writeRecords(recordWrites.map(write => ({ ...write, ifVersion: 0 })))) + 1
+    await this.writeRecords(recordWrites.map(write => ({ ...write, ifVersion: 0 })))
     this.deliveredUnits = new Map(deliveredUnits)
   }
 }

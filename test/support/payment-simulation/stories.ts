@@ -32,8 +32,10 @@ export async function visit(world: World): Promise<void> {
   if (checkout === null) return
   if (world.chance(0.2)) return world.count('abandoned carts')
 
-  // A slow buyer pays around the deadline.
   const { page } = checkout
+  if (world.chance(0.04)) world.start(releaseCart(world, page))
+
+  // A slow buyer pays around the deadline.
   if (!(await world.waitUpTo(world.chance(0.1) ? 20 * minuteMs : minuteMs))) return
 
   const session = await pay(world, page)
@@ -43,6 +45,15 @@ export async function visit(world: World): Promise<void> {
   for (let round = 0; round < 3 && world.chance(0.55) && (await world.waitUpTo(8 * dayMs)); round++) {
     await world.random.pick([returnItem, returnItem, cancelOrder, refundInDashboard, dispute])(world, session)
   }
+}
+
+/** Staff cancel an unpaid order, whose buyer may still pay before the shop has expired the session. */
+async function releaseCart(world: World, sessionId: string): Promise<void> {
+  const order = world.shop.ledger.findOrderByStripeId(sessionId)
+  if (order?.state !== 'held') return
+
+  world.releasedSessionIds.add(sessionId)
+  await world.shop.submit({ type: 'change', key: sessionId, number: order.number, change: { state: 'cancelled' } })
 }
 
 /** Repeats the request once if the server dies. */

@@ -7,6 +7,9 @@ import type { World } from './world.ts'
 /** The Stripe mock with outages, and with refunds that go wrong. Buyers can still pay during an outage of the API. */
 export class UnreliableStripe {
   readonly mock: StripeMock
+  readonly otherAccountKey = 'sk_live_other'
+  /** That key's account, which has none of the shop's payments. */
+  readonly otherMock: StripeMock
   readonly readTimes: number[] = []
   /** The PaymentIntents for which a refund request got an error or no response. */
   readonly troubledIntentIds = new Set<string>()
@@ -17,13 +20,14 @@ export class UnreliableStripe {
   constructor(world: World) {
     this.#world = world
     this.mock = new StripeMock({ now: world.now })
+    this.otherMock = new StripeMock({ now: world.now })
     this.mock.managedPaymentsByDefault = true
     this.mock.rule = this.#respond
   }
 
   beginOutage(durationMs: number): void {
     const response = this.#world.chance(0.5) ? 'cut' : refusal(503, 'Stripe is down.')
-    this.#outage = { until: this.#world.now() + durationMs, response }
+    this.#outage = { until: Math.max(this.#outage.until, this.#world.now() + durationMs), response }
   }
 
   /** The sum of a payment's refunds that have one of these statuses. */

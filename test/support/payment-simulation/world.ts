@@ -5,7 +5,7 @@ import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { createSeededRandom, type SeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
 import { hourMs, minuteMs } from './durations.ts'
 import { Server } from './server.ts'
-import { ShopState } from './shop-state.ts'
+import { type RemovedRule, ShopState } from './shop-state.ts'
 import { UnreliableStripe } from './unreliable-stripe.ts'
 
 export const startTime = Date.UTC(2027, 0, 1)
@@ -36,6 +36,10 @@ const expectedReasons = [
 export class World {
   readonly clock = new FakeClock()
   readonly now = (): number => startTime + this.clock.now()
+  /** The time that the shop's servers believe in. */
+  readonly shopNow = (): number => this.now() + this.clockErrorMs
+  clockErrorMs = 0
+  apiKey = 'sk_live_simulation'
   readonly random: SeededRandom
   readonly stripe = new UnreliableStripe(this)
   readonly settings: StoreSettings = {
@@ -53,13 +57,16 @@ export class World {
   readonly counts: Record<string, number> = {}
   /** The highest refund total that the seller has requested from the shop, by PaymentIntent. */
   readonly requestedRefunds = new Map<string, number>()
-  shop = new ShopState(this.now)
+  /** The sessions whose orders staff canceled before the shop knew of a payment. */
+  readonly releasedSessionIds = new Set<string>()
+  shop: ShopState
   /** The states that were lost. What was shipped from them is gone all the same. */
   readonly lostShops: ShopState[] = []
   /** How many units the seller has really had, by product name. */
   readonly producedUnits = new Map<string, number>()
-  /** False hides every step back in time from the servers, to show that the simulation notices. */
-  hasRecoveryRule = true
+  /** What the Register has sold during the current incident, by product name. */
+  readonly registerUnits = new Map<string, number>()
+  readonly removedRule: RemovedRule | undefined
   /** The first one is the job runner. */
   servers: Server[] = []
   isPaused = false
@@ -69,7 +76,9 @@ export class World {
   #busyUntil = 0
   #idling = new AbortController()
 
-  constructor(seed: number, durationMs: number, pace: Pace) {
+  constructor(seed: number, durationMs: number, pace: Pace, removedRule?: RemovedRule) {
+    this.removedRule = removedRule
+    this.shop = new ShopState(this)
     this.tickIntervalsMs = tickIntervalsByPace[pace]
     this.random = createSeededRandom(seed)
     this.#endsAt = startTime + durationMs
@@ -77,6 +86,11 @@ export class World {
 
   get jobRunner(): Server | undefined {
     return this.servers[0]
+  }
+
+  get isCaughtUp(): boolean {
+    const isRightAccount = this.apiKey !== this.stripe.otherAccountKey
+    return isRightAccount && this.servers.some(({ isAlive, payments }) => isAlive && payments.catchUp.isDone)
   }
 
   chance(probability: number): boolean {
@@ -139,6 +153,12 @@ export class World {
     const requested = this.requestedRefunds.get(intentId) ?? 0
 
     this.count(isLatePayment ? 'refunds of late payments' : 'refunds')
+    if (isLatePayment && !this.releasedSessionIds.has(order.payment?.sessionId ?? '')) {
+      this.report(`order ${order.number} was paid in time, but its items were sold again`)
+    }
+    if (isLatePayment && requested === 0 && order.payment?.mismatch === undefined) {
+      this.report(`order ${order.number} was refunded without an alert`)
+    }
     if (total > requested && !isLatePayment) {
       this.report(`order ${order?.number} was refunded ${total}, but only ${requested} was requested`)
     }
@@ -150,7 +170,7 @@ export class World {
       this.servers = this.servers.filter(({ isAlive }) => isAlive)
       while (this.servers.length < 2 && !this.isDown) this.servers.push(new Server(this))
 
-      await this.shop.expireReservations()
+      if (!this.isDown) await this.shop.expireReservations()
       for (const server of this.servers) this.start(server.tick())
 
       this.#idling = new AbortController()
@@ -161,8 +181,10 @@ export class World {
 
   #getTickIntervalMs(): number {
     const now = this.now()
+    if (this.isDown) return this.tickIntervalsMs.idle
+
     const open = this.shop.listOrders('active').filter(({ payment }) => payment?.status === 'open')
-    if (now < this.#busyUntil || open.some(({ created }) => now - created < 5 * minuteMs))
+    if (now < this.#busyUntil || open.some(({ created }) => Math.abs(this.shopNow() - created) < 5 * minuteMs))
       return this.tickIntervalsMs.busy
 
     const hasJustFailed = now - this.stripe.lastFailureAt < minuteMs

@@ -17,9 +17,8 @@ export class PositionTracker extends PositionMap {
     this.#clock = clock
   }
 
-  /** The log index at which the shop last went back in time: 0 if it never did, and null until that is known. */
-  get dataLossIndex(): number | null {
-    return this.#isLoaded ? (this.steps.at(-1)?.index ?? 0) : null
+  get isLoaded(): boolean {
+    return this.#isLoaded
   }
 
   /** Loads the mapping from a replica that has applied the log up to `index`. */

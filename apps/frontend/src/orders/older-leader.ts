@@ -21,7 +21,7 @@ export function isInvalidRequest(error: unknown): error is BazaarError {
 export function isNewCommand(command: Command): boolean {
   if (listAmounts(command).some(amount => Math.abs(amount) > priceMax)) return true
   if (command.type === 'change') return command.change.tracking !== undefined
-  return command.type === 'payment' || command.type === 'rebuild'
+  return command.type === 'payment' || command.type === 'rebuild' || command.type === 'skip'
 }
 
 function listAmounts(command: Command): number[] {

@@ -1,12 +1,14 @@
-import { ordersPerPageMax, type PositionMap } from '@bazaar/contract'
+import { ordersPerPageMax, type PositionMap, recordPaths } from '@bazaar/contract'
 import { chooseOrder, isUnopenedCart } from '@bazaar/contract/original-numbers'
 import type { Service } from '@bazaar/service'
 import type { preHandlerHookHandler } from 'fastify'
+import type { RecordStore } from '../records/record-store.ts'
 import type { OrderQueries } from './queries.ts'
 
 export interface OrderNumbersDeps {
   readonly queries: Pick<OrderQueries, 'execute'>
   readonly positions: Pick<PositionMap, 'steps'>
+  readonly records: Pick<RecordStore, 'get'>
 }
 
 /** Translates the original numbers of orders that were rebuilt after a restore into their current ones. */
@@ -46,7 +48,9 @@ export class OrderNumbers {
     })
   }
 
+  /** A snapshot leaves no step in the positions. */
   get #wasRestored(): boolean {
-    return this.#deps.positions.steps.length > 0
+    const { positions, records } = this.#deps
+    return positions.steps.length > 0 || records.get(recordPaths.hasRebuiltOrders) !== undefined
   }
 }

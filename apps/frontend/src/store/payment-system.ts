@@ -8,6 +8,7 @@ import { ReservationLimits } from './checkout/reservation-limits.ts'
 import { SessionCache } from './checkout/session-cache.ts'
 import { BuyerBackfill, isBackfilled } from './legacy/buyer-backfill.ts'
 import type { PaymentBasics } from './payments/basics.ts'
+import { CatchUp } from './payments/catch-up.ts'
 import { CheckoutImport } from './payments/checkout-import.ts'
 import { getPollIntervalMs, StripeEventFeed } from './payments/event-feed.ts'
 import { getOrderAlerts } from './payments/order-alerts.ts'
@@ -24,12 +25,8 @@ import { StoreOrders, type StoreOrdersDeps } from './store-orders.ts'
 /** How often each frontend reads the unfinished orders, and the job runner looks for work. It costs no Stripe reads. */
 const tickMs = 1000
 
-/** The pause after a reconciliation has failed: while a restored shop waits for it, and otherwise. */
-const reconcileRetryMs = { recovering: 10_000, routine: 60 * 60 * 1000 }
-
-const catchingUpMessage =
-  'The shop was restored or has lost data, so online checkout stays closed until it has caught up with Stripe. ' +
-  'That needs a working API key: check it in Settings.'
+/** The pause after a reconciliation has failed. */
+const reconcileRetryMs = 60 * 60 * 1000
 
 export interface PaymentSystemDeps
   extends StoreOrdersDeps,
@@ -51,6 +48,7 @@ export class PaymentSystem {
   readonly buyerOrders: BuyerOrders
   readonly checkoutImport: CheckoutImport
   readonly refunds: Refunds
+  readonly catchUp: CatchUp
   readonly reconciler: Reconciler
   readonly testOrders: TestOrders
   readonly activeOrders: ActiveOrders
@@ -59,7 +57,6 @@ export class PaymentSystem {
   readonly #rebuilder: OrderRebuilder
   readonly #orderJobs: OrderJobs
   readonly #backfill: BuyerBackfill
-  readonly #startedAt: number
   #reconcileFailedAt = Number.NEGATIVE_INFINITY
 
   constructor(deps: PaymentSystemDeps) {
@@ -68,7 +65,7 @@ export class PaymentSystem {
     const orders = new StoreOrders({ commands, queries })
     const sessions = new SessionCache(account)
     const checkoutImport = new CheckoutImport({ buyers, account, orders, now, warn })
-    const isRecovering = () => positions.dataLossIndex === null || this.reconciler.isRecovering
+    const isCaughtUp = () => this.catchUp.isDone
 
     const onSettled: SettlerDeps['onSettled'] = (_order, session, isNewSale) => {
       sessions.remember(session)
@@ -78,19 +75,18 @@ export class PaymentSystem {
 
     // What keeps the orders in line with Stripe.
     const rebuilder = new OrderRebuilder({ account, orders, settler, records, positions, now })
-    const feed = new StripeEventFeed({ account, orders, settler, rebuilder, records, isRecovering, now, warn })
+    const feed = new StripeEventFeed({ account, orders, settler, rebuilder, records, isCaughtUp, now, warn })
     const testOrders = new TestOrders({ account, orders, settler, buyers, records, now })
-    this.reconciler = new Reconciler({
-      account,
+    const catchUp: CatchUp = new CatchUp({
+      ...deps,
       orders,
       settler,
-      checkoutImport,
       feed,
       rebuilder,
-      records,
-      positions,
-      now,
+      testOrders,
+      getAuditStart: () => this.reconciler.auditStart,
     })
+    this.reconciler = new Reconciler({ ...deps, orders, settler, checkoutImport, catchUp, feed, rebuilder })
     this.refunds = new Refunds({ account, orders, settler, isJobRunner, clock, now, warn })
     this.#orderJobs = new OrderJobs({ account, orders, settler, testOrders, allowance, clock, now, warn })
     this.#backfill = new BuyerBackfill({ account, orders, buyers, allowance, records, isJobRunner, now })
@@ -117,7 +113,7 @@ export class PaymentSystem {
       sessions,
       cache,
       describeItem,
-      isRecovering,
+      catchUp,
       rebuilder,
       positions,
       clock,
@@ -125,16 +121,16 @@ export class PaymentSystem {
     })
 
     this.#deps = deps
-    this.#startedAt = now()
     this.#rebuilder = rebuilder
     this.#feed = feed
+    this.catchUp = catchUp
     this.orders = orders
     this.settler = settler
     this.checkoutImport = checkoutImport
     this.testOrders = testOrders
   }
 
-  /** The alerts that follow from the orders. A standby server, which can't read orders, has none. */
+  /** The alerts about orders and a closed checkout. A standby server, which can't read orders, has none. */
   async listOrderAlerts(): Promise<Alert[]> {
     try {
       await this.activeOrders.refresh()
@@ -143,19 +139,13 @@ export class PaymentSystem {
       throw error
     }
 
-    return this.activeOrders.withSessions.flatMap(order => getOrderAlerts(order, this.#deps.now()))
+    const orderAlerts = this.activeOrders.withSessions.flatMap(order => getOrderAlerts(order, this.#deps.now()))
+    return [...orderAlerts, ...this.catchUp.alerts]
   }
 
   /** The alerts about the Stripe account, which are known without a quorum. */
   get accountAlerts(): Alert[] {
-    const { account, health } = this.#deps
-    const alerts = [health, this.reconciler, this.#rebuilder, this.testOrders].flatMap(({ alerts }) => alerts)
-
-    const lacksStripe = account.stripe === null || health.alerts.length > 0
-    if (!this.reconciler.isRecovering || account.isPaused || !lacksStripe) return alerts
-
-    const since = health.alerts[0]?.since ?? new Date(this.#startedAt).toISOString()
-    return [...alerts, { kind: 'checkout-rejected', cause: 'catching-up', since, message: catchingUpMessage }]
+    return [this.#deps.health, this.reconciler, this.#rebuilder, this.testOrders].flatMap(({ alerts }) => alerts)
   }
 
   /** Tests the API key if there are reads to spare. The outcome shows in the alerts, even if it comes too late. */
@@ -194,6 +184,7 @@ export class PaymentSystem {
 
     return [
       () => this.#refresh(),
+      () => this.catchUp.runIfDue(),
       onJobRunner(() => this.#orderJobs.runOnce(this.activeOrders.all)),
       onJobRunner(() => this.#pollIfDue()),
       onJobRunner(() => this.testOrders.voidIfDue()),
@@ -230,8 +221,7 @@ export class PaymentSystem {
 
   async #reconcileIfDue(): Promise<void> {
     const { now } = this.#deps
-    const retryMs = this.reconciler.isRecovering ? reconcileRetryMs.recovering : reconcileRetryMs.routine
-    if (!this.reconciler.isDue || Math.abs(now() - this.#reconcileFailedAt) < retryMs) return
+    if (!this.reconciler.isDue || Math.abs(now() - this.#reconcileFailedAt) < reconcileRetryMs) return
 
     try {
       await this.reconciler.reconcile()

@@ -24,7 +24,7 @@ export interface SettingsEditorDeps {
   readonly store: OnlineStore
   readonly shared: SharedState
   readonly legacy: LegacyImport
-  readonly payments: Pick<PaymentSystem, 'testOrders' | 'reconciler'>
+  readonly payments: Pick<PaymentSystem, 'testOrders'>
   readonly health: StripeHealth
   readonly clock: Clock
   readonly stripeUrl: string
@@ -37,7 +37,6 @@ interface VerifiedChange {
   readonly settings: Partial<StoreSettings>
   readonly credentials?: StripeCredentials | undefined
   readonly mail?: MailAccount | null | undefined
-  readonly needsNewMark?: boolean
 }
 
 /** Applies the owner's changes to the store's settings and secrets. */
@@ -129,17 +128,10 @@ export class SettingsEditor {
   }
 
   async #confirmCopy(): Promise<void> {
-    const { store, shared, legacy, payments } = this.#deps
+    const { store, shared, legacy } = this.#deps
     if (!store.isPaused) return
 
-    if (!(await legacy.waitUntilFinished())) {
-      await legacy.files?.confirm()
-    } else if (store.exists) {
-      // A restored shop reuses order numbers. With a new mark, its idempotency keys differ from the original's.
-      await this.#save({ settings: {}, needsNewMark: true })
-      await payments.reconciler.beginRecovery()
-    }
-
+    if (!(await legacy.waitUntilFinished())) await legacy.files?.confirm()
     await shared.pause.confirm()
   }
 
@@ -159,8 +151,10 @@ export class SettingsEditor {
     const { settings, versions } = store.snapshot
     const hasNewKey = change.credentials !== undefined
     const currency = this.#resolveCurrency(change.settings.currency, hasNewKey)
-    const needsNewMark = change.needsNewMark || ((hasNewKey || store.exists) && settings.marks.length === 0)
-    const marks = needsNewMark ? [randomBytes(9).toString('base64url'), ...settings.marks] : settings.marks
+
+    // The mark never changes, so that every backup of the shop recognizes all of its later payments.
+    const needsMark = (hasNewKey || store.exists) && settings.marks.length === 0
+    const marks = needsMark ? [randomBytes(9).toString('base64url')] : settings.marks
 
     const { hasVAT, stripeTax } = change.settings
     const isTaxChosen = settings.isTaxChosen || hasVAT !== undefined || Boolean(stripeTax)

@@ -7,7 +7,7 @@ export interface StoreSettings extends PublicStoreSettings {
   eraseAfterMonths: number | null
   /**
    * Random ids that tag this shop's payments, because several shops may share a Stripe account. New payments get the
-   * first; the others come from the shops that this one replaced. Empty until the first Stripe API key is entered.
+   * first; older releases added one with each restore. Empty until the first Stripe API key is entered.
    */
   marks: string[]
 }

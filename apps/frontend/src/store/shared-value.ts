@@ -17,11 +17,6 @@ export class SharedValue<Data> {
     this.#fallback = initial
   }
 
-  /** The log index of the last write, or 0. */
-  get version(): number {
-    return this.#records.get(this.#path)?.version ?? 0
-  }
-
   get(): Data {
     const value = this.#records.get(this.#path)?.value
     return value === undefined ? this.#fallback : JSON.parse(value)
@@ -30,7 +25,7 @@ export class SharedValue<Data> {
   /** `edit` may run several times, and must not change its argument. Nothing is written if the value stays the same. */
   update(edit: (current: Data) => Data): Promise<void> {
     return retryOnConflict(this.#records, async () => {
-      const ifVersion = this.version
+      const ifVersion = this.#records.get(this.#path)?.version ?? 0
       const current = this.get()
       const next = edit(current)
       const value = JSON.stringify(next)

@@ -20,7 +20,7 @@ import type { StoreOrder } from './payments/settlement-types.ts'
 
 const ordersPerPage = 500
 
-/** How long items stay reserved, in seconds. It outlasts a Checkout Session, so nobody can pay for sold-out items. */
+/** In seconds. It outlasts a Checkout Session. A cart that is still reserved after this long raises an alert. */
 const reservationSeconds = 25 * 60 * 60
 
 export interface Cart {
@@ -87,6 +87,15 @@ export class StoreOrders {
   async rebuild(order: RebuiltOrder): Promise<StoreOrder> {
     const key = rebuiltKeyPrefix + order.payment.sessionId.slice(-200)
     return withPayment(await this.#submit({ type: 'rebuild', key, ...order })) as StoreOrder
+  }
+
+  /** Keeps new orders from getting a lost order's number. An older leader can't, which mustn't keep checkout closed. */
+  async skipPast(number: number): Promise<void> {
+    try {
+      await this.#deps.commands.submit({ type: 'skip', key: `${storeKeyPrefix}skip ${number}`, number })
+    } catch (error) {
+      if (!(error instanceof BazaarError && error.reason === 'UPGRADING')) throw error
+    }
   }
 
   /** Null if there is no such order, or it wasn't placed in the online store. */

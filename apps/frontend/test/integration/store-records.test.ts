@@ -136,7 +136,7 @@ t.test('copied files start paused, and a confirmed copy owns the marks of the or
     await editor.change({ oldIsGone: true })
     t.strictSame([store.isPaused, store.isOwnMark('own')], [false, true])
     t.equal(store.state, dataDirectory === withoutSecrets ? 'closed' : 'open')
-    t.not(store.mark, 'own', 'new payments get a new mark')
+    t.ok(store.isOwnMark(store.mark))
   }
 })
 

@@ -8,6 +8,7 @@ import {
   type LogEvent,
   type LoggedOrder,
   maxLogLineBytes,
+  nextOrderNumberAfterDataLoss,
   type OrderLogEvent,
   priceMax,
   type ShopTimeZone,
@@ -183,15 +184,28 @@ export class Batch {
    * would ignore the log's format version and drop the data that they don't understand.
    */
   fence(): Decision {
-    const { isFenced, format, positions } = this.ledger
+    const { isFenced, format } = this.ledger
     if (isFenced || this.format !== format) return this.confirm()
 
     // Releases that support format 3 or later can't read the format event of a newer format.
     if (format !== 3) return this.accept(this.#createFormatEvent(format), {})
 
     // Releases from before format 3 don't know the type `restored`. This one skips no order numbers.
-    const position = positions.toPosition(this.#lastIndex + 1)
-    return this.accept({ type: 'restored', lastOrder: this.#lastOrderNumber, position, key: '' }, {})
+    return this.#skipTo(this.#lastOrderNumber)
+  }
+
+  /** Skips order numbers if a lost order has one that this log hasn't issued yet. */
+  skipPast(lostNumber: number): Decision {
+    if (lostNumber <= this.#lastOrderNumber || this.format < 3) return this.confirm()
+    return this.#skipTo(nextOrderNumberAfterDataLoss(lostNumber) - 1)
+  }
+
+  /** The event IDs don't jump, because running frontends wouldn't learn of that. */
+  #skipTo(lastOrder: number): Decision {
+    const position = this.ledger.positions.toPosition(this.#lastIndex + 1)
+    const decision = this.accept({ type: 'restored', lastOrder, position, key: '' }, {})
+    this.#lastOrderNumber = lastOrder
+    return decision
   }
 
   confirmOrder(number: number): Decision {

@@ -127,6 +127,8 @@ export class CommandProcessor {
         return this.#updatePayment(command)
       case 'rebuild':
         return this.#rebuildOrder(command)
+      case 'skip':
+        return this.#batch.skipPast(command.number)
       case 'clock':
         return processClockCommand(this.#batch, command)
       case 'seeded':

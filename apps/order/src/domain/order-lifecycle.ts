@@ -5,6 +5,7 @@ import {
   dataBytesMax,
   dataTextsMax,
   type Extra,
+  getOrderPayment,
   type LineRequest,
   type LoggedOrder,
   linesMax,
@@ -87,9 +88,10 @@ function dispatchChange(
   throw new BazaarError('INVALID', 'lines must all have quantity, or all have returned')
 }
 
-/** A pending bank debit keeps its items until Stripe reports the outcome, so that a wrong clock can't release them. */
-export function canExpire({ state, payment }: LoggedOrder): boolean {
-  return state === 'held' && payment?.status !== 'processing'
+/** An order with a Checkout Session may be paid without the shop's knowing, so only Stripe or staff release it. */
+export function canExpire(order: LoggedOrder): boolean {
+  const status = getOrderPayment(order)?.status
+  return order.state === 'held' && status !== 'open' && status !== 'processing'
 }
 
 export function expireOrder(order: LoggedOrder, now: number): OrderTransition | null {

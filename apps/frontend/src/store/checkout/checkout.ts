@@ -12,7 +12,6 @@ import {
   type LineRequest,
   type LoggedOrder,
   type ShippingMethod,
-  sleep,
   storeKeyPrefix,
   waitAtMost,
   wasPaid,
@@ -22,6 +21,7 @@ import type { TaxSettings } from '@bazaar/contract/tax-note'
 import type { ProductCache } from '../../products/cache.ts'
 import { toMinorUnits } from '../amounts.ts'
 import type { PaymentBasics } from '../payments/basics.ts'
+import type { CatchUp } from '../payments/catch-up.ts'
 import type { OrderRebuilder } from '../payments/order-rebuilder.ts'
 import { type PaymentAccount, requireStripe } from '../payments/payment-account.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
@@ -42,9 +42,6 @@ const maxOpeningCheckouts = 5000
 
 /** A shorter idempotency key, such as `cart-7`, could be anybody's, so it counts only for the client's address. */
 const minGlobalKeyLength = 16
-
-/** How often a checkout looks whether a restored shop has finished rebuilding its lost orders. */
-const recoveryPollMs = 100
 
 /** The store's settings that a checkout depends on. */
 interface CheckoutSettings extends TaxSettings {
@@ -99,7 +96,7 @@ export interface CheckoutDeps extends PaymentBasics<'positions'> {
   readonly cache: Pick<ProductCache, 'getProduct'>
   /** Takes a product's own name. Null if the store knows nothing special about it. */
   readonly describeItem: (name: string) => ItemFacts | null
-  readonly isRecovering: () => boolean
+  readonly catchUp: Pick<CatchUp, 'isDone' | 'waitUntilDone'>
   readonly rebuilder: Pick<OrderRebuilder, 'isOwed'>
   readonly clock: Clock
   readonly now: () => number
@@ -162,9 +159,9 @@ export class Checkout {
   }
 
   async #open(id: string, request: CheckoutRequest): Promise<CheckoutResponse> {
-    const { account, limits, cache } = this.#deps
+    const { account, limits, cache, catchUp } = this.#deps
     const { key, network, lines } = request
-    await this.#waitForRecovery()
+    if (!(await catchUp.waitUntilDone())) throw createPaymentDownError()
 
     // A retry that names its own session must not cancel it.
     const unpaid = await this.#findUnpaid(request.instead)
@@ -212,16 +209,6 @@ export class Checkout {
     return { name, quantity, delivery, extraShipping }
   }
 
-  async #waitForRecovery(): Promise<void> {
-    const { isRecovering, clock } = this.#deps
-    const deadline = clock.now() + maxCheckoutWaitMs
-
-    while (isRecovering()) {
-      if (clock.now() >= deadline) throw createPaymentDownError()
-      await sleep(clock, recoveryPollMs)
-    }
-  }
-
   /** Returns the order of a session that the buyer left without paying. Null if the id is unknown or its time is up. */
   async #findUnpaid(sessionId: string | undefined): Promise<StoreOrder | null> {
     const { orders, account, now } = this.#deps
@@ -252,7 +239,7 @@ export class Checkout {
     }
   }
 
-  /** Returns null if the buyer has completed the earlier session with a bank debit, which then stays. */
+  /** Returns null if the earlier order has to stay: its bank debit is pending, or Stripe doesn't have its session. */
   async #closePrevious(previous: StoreOrder): Promise<StoreOrder | null> {
     const { isClosed, order } = await this.#deps.settler.closeSession(previous)
     if (wasPaid(order)) throw createEndedError(order)
@@ -300,12 +287,12 @@ export class Checkout {
     request: CheckoutRequest,
     shipping: Shipping | null,
   ): Promise<CheckoutSession> {
-    const { account, orders, health, positions } = this.#deps
+    const { account, orders, health, positions, catchUp } = this.#deps
     const idempotencyKey = hash('sha256', `${account.mark} ${order.key}`)
 
     try {
-      // If the database has just lost data, the items that were reserved a moment ago may already be sold.
-      if (await positions.hasNewDataLoss()) throw createPaymentDownError()
+      // If the database has just lost data, or the key has just changed, the reserved items may already be sold.
+      if ((await positions.hasNewDataLoss()) || !catchUp.isDone) throw createPaymentDownError()
 
       const sessionRequest = toSessionRequest(order, request, shipping, this.#deps)
       const session = await requireStripe(account).createSession(sessionRequest, idempotencyKey)

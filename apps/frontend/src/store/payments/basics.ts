@@ -11,7 +11,7 @@ interface Basics extends BackgroundDeps {
   readonly orders: StoreOrders
   readonly buyers: BuyerDirectory
   readonly records: ValueRecords
-  readonly positions: Pick<PositionTracker, 'archive' | 'dataLossIndex' | 'hasNewDataLoss'>
+  readonly positions: Pick<PositionTracker, 'archive' | 'isLoaded' | 'hasNewDataLoss'>
   readonly allowance: Pick<ReadAllowance, 'hasSpareReads'>
   readonly isJobRunner: () => boolean
   /** The wall clock, in ms since 1970. `clock` is for timers. */

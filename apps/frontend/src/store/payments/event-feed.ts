@@ -38,6 +38,8 @@ interface FeedState {
   readonly cursor: number
   /** The sessions and PaymentIntents whose orders couldn't be updated. */
   readonly retries: readonly Subject[]
+  /** The API key that the cursor is for. Older releases don't save it. */
+  readonly keyId?: string
 }
 
 /** The session or PaymentIntent that an event is about. */
@@ -49,7 +51,7 @@ interface Subject {
 export interface EventFeedDeps extends PaymentBasics<'account' | 'orders' | 'records' | 'now' | 'warn'> {
   readonly settler: Settler
   readonly rebuilder: OrderRebuilder
-  readonly isRecovering: () => boolean
+  readonly isCaughtUp: () => boolean
 }
 
 /** Polls Stripe's events to find out which orders to settle again. */
@@ -81,7 +83,9 @@ export class StripeEventFeed {
     const now = this.#deps.now()
     this.#polledAt = now
 
-    const { cursor, retries } = this.#state.get()
+    // Another key may be for another account or mode, whose events say nothing about this one's.
+    const { cursor: savedCursor, retries, keyId = stripe.keyId } = this.#state.get()
+    const cursor = keyId === stripe.keyId ? savedCursor : 0
     const since = Math.max(Math.min(cursor, now) - overlapMs, now - eventRetentionMs)
     const events = await this.#fetchNewEvents(stripe, since)
 
@@ -96,6 +100,7 @@ export class StripeEventFeed {
     await this.#state.update(state => ({
       cursor: Math.max(newestEventAt, idleCursor),
       retries: [...state.retries.filter(({ stripeId }) => !subjectsById.has(stripeId)), ...failed],
+      keyId: stripe.keyId,
     }))
 
     for (const { id } of events) this.#seenEventIds.set(id, true)
@@ -138,12 +143,11 @@ export class StripeEventFeed {
   }
 
   async #settle({ stripeId, isSession }: Subject): Promise<void> {
-    const { orders, settler, rebuilder, isRecovering } = this.#deps
+    const { orders, settler, rebuilder, isCaughtUp } = this.#deps
     const order = await orders.findByStripeId(stripeId)
 
-    // After a restore, reconciliation rebuilds the lost orders last. Otherwise they could take the stock of an order
-    // that the backup has as unpaid, which would then be refunded although it may have shipped.
-    if (order === null) return isRecovering() ? undefined : rebuilder.handleUnknownId(stripeId, isSession)
+    // Catching up stops at the newest order that it finds in the log, so one that was rebuilt here would hide others.
+    if (order === null) return isSession && !isCaughtUp() ? undefined : rebuilder.handleUnknownId(stripeId, isSession)
 
     // A session's own events only say that it was paid, which the returning buyer may have told the shop already.
     const isKnown = isSession && order.payment.status === 'paid'

@@ -2,6 +2,7 @@ import {
   type Alert,
   calculateUnrefundedAmount,
   getRefundPeriodStart,
+  hasLatePaymentNotice,
   hasOpenMismatch,
   hasOpenWithdrawal,
   isPartlyWithdrawn,
@@ -15,7 +16,7 @@ const withdrawalRefundMs = 14 * 24 * 60 * 60 * 1000
 
 /** The alerts follow from the order itself, so each goes away with its cause. */
 export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
-  const { number, payment, updated, refunded = 0 } = order
+  const { number, state, until, payment, updated, refunded = 0 } = order
   const { dispute, failedRefund, refundAttempt, mismatch } = payment
   const alerts: Alert[] = []
 
@@ -52,8 +53,15 @@ export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
     })
   }
 
-  if (mismatch !== undefined && hasOpenMismatch(order)) {
-    add('payment-mismatch', mismatch.since, { cause: 'check-order', message: `Order ${number}: ${mismatch.message}` })
+  if (mismatch !== undefined && (hasOpenMismatch(order) || hasLatePaymentNotice(order))) {
+    const cause = state === 'cancelled' ? 'late-payment' : 'check-order'
+    add('payment-mismatch', mismatch.since, { cause, message: `Order ${number}: ${mismatch.message}` })
+  }
+
+  if (state === 'held' && until <= now) {
+    const problem = `Order ${number} still reserves its items, because Stripe hasn't said whether it was paid.`
+    const fix = "Look it up in Stripe's Dashboard. If no money is coming, cancel the order."
+    add('payment-mismatch', until, { cause: 'reserved-too-long', message: `${problem} ${fix}` })
   }
 
   return alerts

@@ -1,4 +1,4 @@
-import { backoffDelayMs, getOrderETag, type LoggedOrder } from '@bazaar/contract'
+import { backoffDelayMs, dayMs, getOrderETag, hasLatePaymentNotice, type LoggedOrder } from '@bazaar/contract'
 import { BackgroundTask } from '../../tasks/background-task.ts'
 import { withPayment } from '../store-orders.ts'
 import type { PaymentBasics } from './basics.ts'
@@ -12,6 +12,9 @@ import type { TestOrders } from './test-orders.ts'
 
 /** An order without a session after this long was left behind by a crash. In a rush, opening one takes minutes. */
 const maxOpeningMs = 5 * 60_000
+
+/** How long the alert about a late payment stays. The seller has nothing to resolve that would end it. */
+const latePaymentNoticeMs = 7 * dayMs
 
 /** The pauses before an order is tried again while its work is unfinished. Each try costs a read. */
 const retryBackoff = { initialMs: 2000, maxMs: 10 * 60_000 }
@@ -54,7 +57,11 @@ export class OrderJobs {
       return now() - listed.created > maxOpeningMs ? () => orders.cancelUnopened(listed, getOrderETag(listed)) : null
     }
 
-    const { isTest, status } = order.payment
+    const { isTest, status, mismatch } = order.payment
+    if (mismatch !== undefined && hasLatePaymentNotice(order) && now() - mismatch.since > latePaymentNoticeMs) {
+      return () => settler.update(order.number, ({ payment }) => ({ payment: { ...payment, mismatch: undefined } }))
+    }
+
     if (isTest === requireStripe(account).isTest) {
       return this.#needsSettling(order) ? () => settler.settle(order.number) : null
     }

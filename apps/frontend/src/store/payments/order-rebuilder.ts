@@ -1,7 +1,10 @@
-import { type Alert, type OrderLine, recordPaths } from '@bazaar/contract'
+import { type Alert, BazaarError, type OrderLine, recordPaths } from '@bazaar/contract'
+import { soldItemsLabel } from '@bazaar/contract/original-numbers'
+import { isInvalidRequest } from '../../orders/older-leader.ts'
 import { fromMinorUnits } from '../amounts.ts'
 import { SharedValue } from '../shared-value.ts'
 import { isRejection, type RebuiltOrder } from '../store-orders.ts'
+import type { StripeGateway } from '../stripe/gateway.ts'
 import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
@@ -10,6 +13,9 @@ import type { Settler } from './settler.ts'
 
 /** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
 const maxLostPayments = 200
+
+/** The most characters of a rebuilt order's warning, which every later log entry of the order repeats. */
+const maxWarningLength = 4000
 
 /** A payment whose order was lost and couldn't be rebuilt. */
 interface LostPayment {
@@ -30,10 +36,12 @@ export interface OrderRebuilderDeps extends PaymentBasics<'account' | 'orders' |
 export class OrderRebuilder {
   readonly #deps: OrderRebuilderDeps
   readonly #lostPayments: SharedValue<LostPayment[]>
+  readonly #hasRebuilt: SharedValue<boolean>
 
   constructor(deps: OrderRebuilderDeps) {
     this.#deps = deps
     this.#lostPayments = new SharedValue<LostPayment[]>(deps.records, recordPaths.lostPayments, [])
+    this.#hasRebuilt = new SharedValue(deps.records, recordPaths.hasRebuiltOrders, false)
   }
 
   get alerts(): Alert[] {
@@ -77,9 +85,16 @@ export class OrderRebuilder {
   }
 
   /** Returns whether it created an order. If it can't, the seller gets an alert; it never refunds by itself. */
-  async rebuild(sessionId: string): Promise<boolean> {
-    const { account, orders, settler, now } = this.#deps
-    const snapshot = await requireStripe(account).readPayment(sessionId, false)
+  async rebuild(sessionId: string, stripe: StripeGateway = requireStripe(this.#deps.account)): Promise<boolean> {
+    const { account, orders, settler, positions, now } = this.#deps
+    const snapshot = await stripe.readPayment(sessionId, false)
+
+    // A test key can't see live payments, which are still owed.
+    if (snapshot === null && stripe.isTest) return false
+
+    // This server is about to restart. Until it has caught up again, a rebuilt order would hide older losses.
+    if (await positions.hasNewDataLoss()) throw new BazaarError('NO_QUORUM', 'the database has just lost data')
+
     const isMissing = snapshot !== null && (await this.#isOrderMissing(snapshot.session))
     if (snapshot === null || !isMissing) {
       await this.#setLostPayment(sessionId, null)
@@ -90,12 +105,13 @@ export class OrderRebuilder {
     if (order === null) return this.#giveUp(snapshot, "Stripe doesn't have its product names. Ship it by hand")
 
     try {
+      await this.#hasRebuilt.update(() => true)
       const { number } = await orders.rebuild(order)
       await this.#setLostPayment(sessionId, null)
       await settler.settle(number)
       return true
     } catch (error) {
-      if (!isRejection(error)) throw error
+      if (!isRejection(error) && !isInvalidRequest(error)) throw error
       return this.#giveUp(snapshot, `${error.message}. Restock and reconcile again`)
     }
   }
@@ -152,13 +168,16 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
   }
 
   const shipping = delivery ? [{ title: delivery, price: fromMinorUnits(session.shipping, currency) }] : []
-  const message = `This order was lost with a disk, and has been rebuilt from Stripe. It may already have shipped as order ${oldNumber}.`
+  const warning = `This order was lost with a disk, and has been rebuilt from Stripe. It may already have shipped as order ${oldNumber}.`
+  const items = snapshot.lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
+  const message = (warning + soldItemsLabel + items).slice(0, maxWarningLength).toWellFormed()
 
   const order = { reference: oldNumber, lines: lines.map(({ name, quantity, price }) => ({ name, quantity, price })) }
   const payment = {
     sessionId: session.id,
     isTest: session.isTest,
     delivery: delivery ? { title: delivery, isPickup: session.buyer.address === null } : undefined,
+    mismatch: { message, since: now },
   }
 
   // The rest is booked when the debit arrives, as for any other order.
@@ -173,7 +192,6 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
       ...payment,
       ...describeCharge(session, currency),
       lineTotals: getLineTotals({ lines }, snapshot, currency),
-      mismatch: { message, since: now },
     },
   }
 }

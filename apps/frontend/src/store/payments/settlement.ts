@@ -12,7 +12,7 @@ import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
-/** A bank debit takes up to 14 business days. Only a leader of an older release ends its reservation after this. */
+/** A bank debit takes up to 14 business days. One that is still pending after this long raises an alert. */
 export const debitReservationSeconds = holdSecondsMax
 
 /**
@@ -25,7 +25,9 @@ export function decide(
   context: SettlementContext,
 ): SettlementAction {
   if (order.payment.isVoid) return { type: 'none' }
-  if (snapshot === null) return closeUnpaid(order)
+
+  // A missing session may be paid all the same, because the API key may now be another account's.
+  if (snapshot === null) return order.state === 'held' ? { type: 'none' } : closeUnpaid(order)
 
   switch (snapshot.session.status) {
     case 'open':
@@ -89,10 +91,11 @@ function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: Se
   if (wasPaid(order)) return { payment: { ...payment, mismatch: findMismatchInPaidOrder(order, amount, context) } }
   if (order.state !== 'cancelled' && !context.wasRejected) return markAsPaid(order, payment, snapshot, context)
 
-  // The payment came too late, and the items are gone.
-  const refundRequest = amount > 0 ? { total: amount } : undefined
+  // The payment came too late, and the items are gone. A shop that went back in time may have confirmed it, though.
+  const message = 'It was paid, but its items had been released, so the shop refunds it. Check that it has not shipped.'
+  const refund = amount > 0 ? { refundRequest: { total: amount }, mismatch: { message, since: context.now } } : {}
   const change = order.state === 'cancelled' ? undefined : { state: 'cancelled' as const }
-  return { payment: { ...payment, refundRequest }, change }
+  return { payment: { ...payment, ...refund }, change }
 }
 
 /** The members of a payment that a paid session determines. */
@@ -140,7 +143,7 @@ function markAsPaid(
     payment: {
       ...payment,
       lineTotals: getLineTotals(order, snapshot, currency),
-      mismatch: difference === 0 ? undefined : { message, since: now },
+      mismatch: difference === 0 ? payment.mismatch : { message, since: now },
     },
   }
 }

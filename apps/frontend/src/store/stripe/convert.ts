@@ -80,6 +80,7 @@ export function toCheckoutSession(session: Stripe.Checkout.Session): CheckoutSes
     shipping: session.shipping_options[0]?.shipping_amount ?? 0,
     refunded: charge?.amount_refunded ?? 0,
     isDisputed: charge?.disputed ?? false,
+    needsAddress: Boolean(session.shipping_address_collection),
     buyer: {
       name: recipient?.name ?? customer?.name ?? null,
       email: customer?.email ?? null,
@@ -108,6 +109,7 @@ export function getExpandedCharge(session: Stripe.Checkout.Session): Stripe.Char
 export function toSessionLine(item: Stripe.LineItem): SessionLine {
   return {
     name: item.metadata?.name ?? null,
+    title: item.description ?? '',
     quantity: item.quantity ?? 0,
     unitPrice: item.price?.unit_amount ?? 0,
     total: item.amount_total,

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { backoffDelayMs, type Clock } from '@bazaar/contract'
 import Stripe from 'stripe'
 import {
@@ -79,6 +80,8 @@ export interface StripeGatewayOptions {
 /** The only module that talks to Stripe. The SDK's version pins the API version. Its methods throw a StripeError. */
 export class StripeGateway {
   readonly isTest: boolean
+  /** Tells API keys apart without revealing them. */
+  readonly keyId: string
   readonly #sdk: Stripe
   readonly #limiter: StripeRateLimiter
   readonly #onResponse: NonNullable<StripeGatewayOptions['onResponse']>
@@ -88,6 +91,7 @@ export class StripeGateway {
     const isSecure = protocol === 'https:'
 
     this.isTest = isTestKey(key)
+    this.keyId = hash('sha256', key).slice(0, 8)
     this.#limiter = new StripeRateLimiter(clock)
     this.#onResponse = onResponse
     this.#sdk = new Stripe(key, {

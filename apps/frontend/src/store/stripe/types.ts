@@ -21,6 +21,8 @@ export interface CheckoutSession {
   /** The sum of succeeded and pending refunds, according to the charge. */
   readonly refunded: number
   readonly isDisputed: boolean
+  /** Whether the buyer has to enter a shipping address. */
+  readonly needsAddress: boolean
   readonly buyer: Buyer
   /** `buyer.name` is the recipient's, who may be someone else. */
   readonly billingName?: string | undefined
@@ -34,6 +36,8 @@ type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string
 export interface SessionLine {
   /** The product's name in the shop. Null in sessions from releases that didn't send it. */
   readonly name: string | null
+  /** What the buyer saw. */
+  readonly title: string
   readonly quantity: number
   readonly unitPrice: number
   /** After discounts, and with tax. */

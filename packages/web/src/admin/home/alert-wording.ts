@@ -69,7 +69,7 @@ const describers: Record<AlertKind, Describe> = {
     title: t('Customers can’t check out'),
     text:
       cause === 'catching-up'
-        ? t('The shop was restored, and has to catch up with Stripe first. That needs a working API key.')
+        ? t('The shop has to catch up with Stripe first. Check the API key and the server’s internet connection.')
         : detail && t('Stripe says: {reason}', { reason: detail }),
     action: toSettings(t('Fix payments'), 'payments'),
   }),
@@ -175,6 +175,12 @@ function describeDispute(alert: Alert, buyer: string | undefined): AlertWording 
   }
 }
 
+const mismatchTexts: Record<string, string> = {
+  'payment-missing': t('Stripe has no payment for this order'),
+  'late-payment': t('Paid too late, so the shop refunds it. Check that it hasn’t shipped.'),
+  'reserved-too-long': t('Its items are still reserved. If Stripe shows no payment, cancel the order.'),
+}
+
 function describeMismatch(alert: Alert, buyer: string | undefined): AlertWording {
   const icon = 'register'
 
@@ -188,8 +194,7 @@ function describeMismatch(alert: Alert, buyer: string | undefined): AlertWording
   }
 
   const title = buyer ? t('Check the payment from {buyer}', { buyer }) : t('Check a payment')
-  const text =
-    alert.cause === 'payment-missing' ? t('Stripe has no payment for this order') : t('Review it before you ship')
+  const text = mismatchTexts[alert.cause ?? ''] ?? t('Review it before you ship')
   return { icon, title, text, action: toOrder(t('View order'), alert) }
 }
 

@@ -4,6 +4,7 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import type { OrderEmail } from '@bazaar/contract/email'
 import { sumAmounts } from '@bazaar/contract/money'
 import { getRefundPeriodStart, isPartlyWithdrawn } from '@bazaar/contract/order-status'
+import { soldItemsLabel } from '@bazaar/contract/original-numbers'
 import type { ComponentChildren } from 'preact'
 import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
@@ -222,9 +223,12 @@ function describeMismatch({ order, variant }: ProblemProps): ProblemNotice {
 /** The order records a mismatch only as an English sentence, so its cause is worked out again here. */
 function explainMismatch({ payment, data, extras, total, reference }: OrderWithBuyer): string {
   if (reference !== undefined) {
-    return t('This order was rebuilt from Stripe after a restore. It may already have shipped as order #{number}.', {
-      number: reference,
-    })
+    const warning = t(
+      'This order was rebuilt from Stripe after a restore. It may already have shipped as order #{number}.',
+      { number: reference },
+    )
+    const items = payment?.mismatch?.message.split(soldItemsLabel).slice(1).join(soldItemsLabel)
+    return items ? `${warning} ${t('The customer bought: {items}', { items })}` : warning
   }
 
   const difference = extras?.find(({ title }) => title === 'Payment difference')?.price ?? 0
