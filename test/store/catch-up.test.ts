@@ -47,7 +47,7 @@ async function openShop() {
   }
 
   const goBackTo = async (snapshot: Backup) => {
-    world.shop = new ShopState(world)
+    world.shop = new ShopState(world.shopNow)
     await world.shop.restore(snapshot, { leavesMark: false })
     restart()
   }

@@ -99,7 +99,9 @@ export function checkUnits(world: World): void {
 
     for (const [index, { name, quantity }] of (orders[0]?.lines ?? []).entries()) {
       const returned = Math.max(...orders.map(({ lines }) => lines[index]?.returned ?? 0))
-      kept.set(name, (kept.get(name) ?? 0) + quantity - returned)
+
+      // Staff put a released order's items back on sale, even if the shop has since lost that step.
+      if (!world.releasedSessionIds.has(id)) kept.set(name, (kept.get(name) ?? 0) + quantity - returned)
       if (!reportedIds.includes(id)) unreported.set(name, (unreported.get(name) ?? 0) + quantity - returned)
     }
   }

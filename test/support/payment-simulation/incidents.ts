@@ -96,7 +96,7 @@ async function goBackInTime(world: World, way: Way, backup: Backup): Promise<voi
   await world.waitUpTo(maxLossMs)
   await startRushAndWait(world)
 
-  const restored = new ShopState(world)
+  const restored = new ShopState(world.shopNow, world.removedRule)
   await restored.restore(backup, { leavesMark: way !== 'snapshots' })
   turnOff(world)
   world.lostShops.push(world.shop)

@@ -64,7 +64,7 @@ export class ShopState {
   readonly #reader: OrderReader
   readonly #now: () => number
 
-  constructor({ shopNow: now, removedRule }: { shopNow: () => number; removedRule: RemovedRule | undefined }) {
+  constructor(now: () => number, removedRule?: RemovedRule) {
     const formatPolicy = { canUpgradeTo: () => true, zone: 'Europe/Berlin' }
     this.#now = now
     this.#sequencer = new Sequencer({

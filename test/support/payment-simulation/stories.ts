@@ -30,9 +30,12 @@ export async function visit(world: World): Promise<void> {
     checkout = await checkOut(world, checkout.page)
   }
   if (checkout === null) return
-  if (world.chance(0.2)) return world.count('abandoned carts')
 
+  // This checkout began just before the owner entered the wrong key, and only staff can end it.
   const { page } = checkout
+  if (world.stripe.otherMock.all('checkout.session').some(({ id }) => id === page)) return releaseCart(world, page)
+
+  if (world.chance(0.2)) return world.count('abandoned carts')
   if (world.chance(0.04)) world.start(releaseCart(world, page))
 
   // A slow buyer pays around the deadline.

@@ -78,7 +78,7 @@ export class World {
 
   constructor(seed: number, durationMs: number, pace: Pace, removedRule?: RemovedRule) {
     this.removedRule = removedRule
-    this.shop = new ShopState(this)
+    this.shop = new ShopState(this.shopNow, removedRule)
     this.tickIntervalsMs = tickIntervalsByPace[pace]
     this.random = createSeededRandom(seed)
     this.#endsAt = startTime + durationMs
@@ -147,7 +147,10 @@ export class World {
 
   /** Call this whenever Stripe has carried out one of the shop's refunds. */
   checkRefund(intentId: string): void {
-    const order = this.shop.ledger.findOrderByStripeId(intentId)
+    // Stripe may carry out a refund after the shop has lost its order.
+    const [order = null] = [this.shop, ...this.lostShops.toReversed()].flatMap(
+      ({ ledger }) => ledger.findOrderByStripeId(intentId) ?? [],
+    )
     const isLatePayment = order !== null && !wasPaid(order)
     const total = this.stripe.sumRefunds(intentId, 'succeeded', 'pending')
     const requested = this.requestedRefunds.get(intentId) ?? 0
