@@ -226,6 +226,9 @@ importers:
 
   packages/contract:
     dependencies:
+      localized-address-format:
+        specifier: 1.3.3
+        version: 1.3.3
       typebox:
         specifier: 1.4.3
         version: 1.4.3
@@ -2437,6 +2440,9 @@ packages:
 
   linkify-it@6.1.0:
     resolution: {integrity: sha512-wJ/TwpSDTLepCrQoYWYIExIKg5Zchex2Nn5yk2mFnB+6PtdkHtyLx742md9csRjjOnGkKIS/RrbY7l8D6gT9Vw==}
+
+  localized-address-format@1.3.3:
+    resolution: {integrity: sha512-oy8YUzVmTQeUYVw9wQEXLf0T2k6WgjTuXc+wMPLzHn+F8WujXczdm0Qm1uY8uAlnZSCjcmGxar3H8tTGWVfdaA==}
 
   locate-path@6.0.0:
     resolution: {integrity: sha512-iPZK6eYjbxRu3uB4/WZ3EsEIMJFMqAoopl3R+zuq0UjcAm/MO6KCweDgPfP3elTztoKP3KtnVHxTn2NHBSDVUw==}
@@ -5299,6 +5305,8 @@ snapshots:
   linkify-it@6.1.0:
     dependencies:
       uc.micro: 3.0.0
+
+  localized-address-format@1.3.3: {}
 
   locate-path@6.0.0:
     dependencies:

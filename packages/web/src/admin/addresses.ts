@@ -1,8 +1,6 @@
 import type { Buyer } from '@bazaar/contract'
+import { formatAddressLines as formatLines } from '@bazaar/contract/address'
 import { language } from '../shared/i18n.ts'
-
-/** The countries whose addresses put the city before the postal code. */
-const cityFirstCountries = ['AU', 'CA', 'GB', 'IE', 'IN', 'NZ', 'SG', 'US']
 
 /** Codes that name groups of countries or nothing real, so no parcel can go there. */
 const nonCountries = ['EU', 'EZ', 'QO', 'UN', 'XA', 'XB', 'ZZ']
@@ -30,9 +28,5 @@ export function listCountries(): readonly string[] {
 
 /** The recipient's name and address, line by line. */
 export function formatAddressLines(buyer: Buyer | undefined): string[] {
-  const { line1, line2, postal_code: postalCode, city, state, country } = buyer?.address ?? {}
-  const locality = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
-  const lines = [buyer?.name, line1, line2, locality.filter(Boolean).join(' '), getCountryName(country ?? '')]
-
-  return lines.flatMap(line => line || [])
+  return formatLines(buyer?.name, buyer?.address, language)
 }

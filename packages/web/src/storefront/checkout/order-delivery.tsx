@@ -1,9 +1,7 @@
-import { t } from '../../shared/i18n.ts'
-import { formatCountry, translateMethodTitle } from './components.tsx'
+import { formatAddressLines } from '@bazaar/contract/address'
+import { language, t } from '../../shared/i18n.ts'
+import { translateMethodTitle } from './components.tsx'
 import type { CheckoutOrder } from './order-data.ts'
-
-/** These countries write the postal code after the city. */
-const cityFirstCountries = ['US', 'CA', 'GB', 'IE', 'AU', 'NZ']
 
 /** Where an order goes and how to follow it, or where to pick it up. */
 export function OrderDelivery({ order }: { order: CheckoutOrder }) {
@@ -30,7 +28,9 @@ export function OrderDelivery({ order }: { order: CheckoutOrder }) {
           {shippingAddress && (
             <div>
               <h2>{t('Shipping address')}</h2>
-              <address class="quiet">{formatAddress(shippingAddress)}</address>
+              <address class="quiet">
+                {joinLines(formatAddressLines(shippingAddress.name, shippingAddress, language))}
+              </address>
             </div>
           )}
           {delivery && (
@@ -43,13 +43,6 @@ export function OrderDelivery({ order }: { order: CheckoutOrder }) {
       )}
     </>
   )
-}
-
-function formatAddress(address: NonNullable<CheckoutOrder['shippingAddress']>): string {
-  const { name, line1, line2, postal_code: postalCode, city, state, country } = address
-  const place = cityFirstCountries.includes(country ?? '') ? [city, state, postalCode] : [postalCode, city, state]
-
-  return joinLines([name, line1, line2, place.filter(Boolean).join(' '), country && formatCountry(country)])
 }
 
 const joinLines = (lines: readonly (string | null | undefined)[]): string => lines.filter(Boolean).join('\n')
