@@ -170,7 +170,7 @@ export class Checkout {
 
     // A product can be named in several ways, which must all count as one.
     const items = lines.map(({ name, quantity }, index) => this.#toItem(products[index]?.name ?? name, quantity))
-    const shipping = chooseShipping(account.settings.delivery, items, request)
+    const shipping = chooseShipping(account.settings.delivery, items, request, account.currency)
 
     const ticket = limits.admit({
       id,

@@ -4,8 +4,11 @@ import {
   type DeliveryOption,
   findDeliveryOption,
   getCartDelivery,
+  getCurrencyDecimals,
+  getMaxPrice,
   isPickupMethod,
   listDeliveryOptions,
+  priceMax,
   type ShippingMethod,
 } from '@bazaar/contract'
 import type { SessionRequest } from '../stripe/types.ts'
@@ -23,12 +26,13 @@ export interface ShippingChoice {
 /**
  * Returns the chosen shipping method, with its price for this cart. Null if the cart or the store needs none.
  *
- * @throws BazaarError `INVALID` if the method can't deliver this cart to this country
+ * @throws BazaarError `INVALID` if the method can't deliver this cart to this country, or its price is above the limit
  */
 export function chooseShipping(
   methods: readonly ShippingMethod[],
   lines: readonly DeliveryLine[],
   choice: ShippingChoice,
+  currency = '',
 ): Shipping | null {
   const { delivery, deliveryIndex, country } = choice
   const need = getCartDelivery(lines)
@@ -42,10 +46,23 @@ export function chooseShipping(
 
   const option = isChosen ? findDeliveryOption(options, delivery, deliveryIndex) : defaultOption
   if (option === undefined) throw explainMissingOption(options, need === 'pickup', choice)
+  assertChargeable(option.price, currency)
 
   // Stripe then accepts only an address in the country that the price is for.
   const countries = country === undefined || isPickupMethod(option) ? option.countries : [country]
   return { title: option.title, price: option.price, countries, ...(option.text && { text: option.text }) }
+}
+
+/** Shipping is charged per item, so it can add up to more than any price may be. */
+function assertChargeable(price: number, currency: string): void {
+  // No currency has a lower limit, and looking up a currency is slow.
+  if (price <= priceMax) return
+
+  const max = getMaxPrice(getCurrencyDecimals(currency) ?? 0)
+  if (price <= max) return
+
+  const message = `shipping costs ${price}, which is above the maximum of ${max}; split your order`
+  throw new BazaarError('INVALID', message, undefined, { cause: 'maximum-total' })
 }
 
 function explainMissingOption(
