@@ -290,11 +290,23 @@ t.test('a cart from an older release opens, and two tabs share it', async t => {
 })
 
 t.test('the country decides the shipping methods, and is remembered', async t => {
-  const page = await open(t, '/cart?add=LP-01', { ...phone, locale: 'en-GB' })
-  await page.getByText('We don’t ship to this country: United Kingdom.').waitFor()
+  const page = await open(t, '/cart?add=LP-01', { ...phone, locale: 'en-US' })
+  await getButton(page, 'Order and pay €38.90').waitFor()
+  t.equal(await page.getByLabel('Ship to').inputValue(), 'DE', "the browser's language doesn't choose the rate")
+
+  const productTab = await page.context().newPage()
+  await productTab.goto(`${store.url}/p/${shirt.id}`)
+  const waitForQuote = (text: string) => productTab.locator('.buy small').getByText(text).waitFor()
+  await waitForQuote('Shipping from €4.90.')
+
+  await page.getByLabel('Ship to').selectOption('Another country')
+  await page.getByText('We ship only to the countries in this list.').waitFor()
   t.ok(await getButton(page, 'Order and pay').isDisabled(), 'pickup is not chosen for the customer')
+  await waitForQuote('We don’t ship to your country. Pickup is available.')
 
   await page.getByLabel('Ship to').selectOption('United States')
+  await productTab.reload()
+  await waitForQuote('Shipping to United States from €18.00.')
   await page.reload()
   await getButton(page, 'Order and pay €52.00').waitFor()
   t.same(await page.locator('.method').allTextContents(), ['Overseas€18.00', 'Pick up at a concertFree'])

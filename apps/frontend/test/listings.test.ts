@@ -233,6 +233,9 @@ t.test('browsing follows the change feed', async t => {
   t.match(listings.browse().tiles[0], { available: 11, price: 10, maxPrice: 12, variantCount: 3 })
   t.equal(catalog.listCount, 1, 'the catalog is read only once')
 
+  for (const name of ['S', 'M']) catalog.put(name, { quantity: 0 })
+  t.match(listings.browse().tiles[0], { price: 12, maxPrice: 12 }, 'sold-out variants have no part in the price')
+
   catalog.isFeedUp = false
   catalog.put('bag')
   await listings.catchUp()

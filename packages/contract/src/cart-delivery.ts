@@ -58,6 +58,35 @@ export function listDeliveryOptions(
   return options.filter(option => country === undefined || isPickupMethod(option) || option.countries.includes(country))
 }
 
+/** The cheapest method that isn't a pickup. Of several at one price, it's the seller's first. */
+export function findCheapestRate(options: readonly DeliveryOption[]): DeliveryOption | undefined {
+  return options.filter(option => !isPickupMethod(option)).sort((a, b) => a.price - b.price)[0]
+}
+
+/** The rate that a product page quotes: the cheapest for one item, to `country` or else to anywhere. */
+export function findQuotedRate(
+  methods: readonly ShippingMethod[],
+  country?: string,
+  extraShipping = 0,
+): DeliveryOption | undefined {
+  return findCheapestRate(listDeliveryOptions(methods, [{ quantity: 1, delivery: 'ship', extraShipping }], country))
+}
+
+/**
+ * The country that a cart starts with: one of the quoted rate. A browser's language says little about where its user
+ * lives, so `browserRegions` only decides among that rate's countries, and only if the currency's isn't one of them.
+ */
+export function findDefaultCountry(
+  methods: readonly ShippingMethod[],
+  currency: string,
+  browserRegions: readonly string[],
+): string | undefined {
+  const countries = findQuotedRate(methods)?.countries ?? []
+
+  // An ISO 4217 code starts with the code of its country, as in AUD.
+  return [currency.slice(0, 2), ...browserRegions].find(code => countries.includes(code)) ?? countries[0]
+}
+
 /** The title decides, because the seller may have reordered the methods. The index tells equal titles apart. */
 export function findDeliveryOption(
   options: readonly DeliveryOption[],

@@ -9,7 +9,9 @@ import type { ListingFieldValues } from './listing-rules.ts'
 export const ListingStock = Type.Object({
   available: Type.Integer(),
   inCarts: Type.Integer({ description: 'Units that are reserved for customers who are paying right now.' }),
-  price: Type.Number({ description: 'The lowest price of a variant.' }),
+  price: Type.Number({
+    description: 'The lowest price of a variant. Sold-out variants count only if all are sold out.',
+  }),
   maxPrice: Type.Number(),
 })
 

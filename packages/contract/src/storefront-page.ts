@@ -36,7 +36,7 @@ export interface StockLevel {
   readonly price: number
 }
 
-/** A listing in a grid. Its price is that of its cheapest variant. */
+/** A listing in a grid. Its prices leave out sold-out variants, unless all are sold out. */
 export interface ProductTile extends StorefrontLink, StockLevel {
   readonly id: string
   readonly image: ListingImage | null
@@ -62,6 +62,8 @@ export interface ProductPageVariant extends StockLevel {
   readonly name: string
   readonly values: readonly string[]
   readonly image?: string | undefined
+  /** The most units that one order may have. Only set if the variant has a purchase limit. */
+  readonly limit?: number | undefined
 }
 
 export interface ProductContent extends StorefrontLink, Readonly<ListingFieldValues> {

@@ -43,7 +43,7 @@ t.test('a product page has its content, link preview, and structured data', asyn
   t.match(body, '<meta property="og:image" content="http://shop.test/images/shirt">')
   t.match(body, '<meta property="og:description" content="Heavy cotton. See the size chart.">')
   t.match(body, '<strong>cotton</strong>')
-  t.match(readVisibleText(body), /From €25\.00.*Select Size.*Example Band GbR.*Withdraw from contract/)
+  t.match(readVisibleText(body), /T-Shirt€25\.00.*Select Size.*Example Band GbR.*Withdraw from contract/)
   t.notMatch(body, 'name="add"', 'no size is preselected')
   t.notMatch(body, 'secret-mark')
 
@@ -83,6 +83,39 @@ t.test('a link selects a variant, and the page says how many are left', async t 
   t.match(await readSize('XL'), /€28\.00.*Sold out/)
   t.match(await readSize('unknown'), 'Select Size')
   t.match((await get('/p/shirt?option1=M')).body, 'name="add" value="TS-M"')
+})
+
+t.test('a "From" price leaves out sold-out variants', async t => {
+  const variants = [
+    makeVariant('A5', { values: ['A5'], price: 10, available: 0 }),
+    makeVariant('A4', { values: ['A4'], price: 20 }),
+    makeVariant('A3', { values: ['A3'], price: 30 }),
+  ]
+  const print = makeStoreListing('print', { options: [{ name: 'Size', values: ['A5', 'A4', 'A3'] }], variants })
+  const { body } = await serveStorefront(t, makeStorefrontSources([print]))('/p/print')
+
+  t.match(readVisibleText(body), 'From €20.00')
+  t.match(body, '<meta property="product:price:amount" content="20">')
+})
+
+t.test('a product page names the purchase limit, and no stock before the launch', async t => {
+  const opens = '2099-03-01T18:00Z'
+  const makeLimited = (id: string, perCustomer: number) => ({ variants: [makeVariant(id, { perCustomer })] })
+  const sources = makeStorefrontSources([
+    makeStoreListing('pin', makeLimited('pin', 2)),
+    makeStoreListing('card', makeLimited('card', 50)),
+    makeStoreListing('print', { ...makeLimited('print', 1), opens }),
+  ])
+  const get = serveStorefront(t, sources)
+  const read = async (id: string) => readVisibleText((await get(`/p/${id}`)).body)
+
+  t.match(await read('pin'), 'In stock · Limit 2 per orderAdd to cart')
+  t.match(await read('card'), 'Limit 10 per order', "the store's cart limit is lower")
+  t.match(await read('print'), 'Limit 1 per orderComing soon')
+  t.notMatch(await read('print'), 'In stock')
+
+  Object.assign(sources.store, { state: 'soon', settings: { ...sources.store.settings, opens } })
+  t.notMatch(await read('pin'), 'In stock')
 })
 
 t.test('the home page has 24 tiles, whatever the size of the catalog', async t => {
@@ -139,7 +172,7 @@ t.test('text from the seller and from visitors stays text', async t => {
 t.test("one request's host and language don't show in another's page", async t => {
   const get = serveStorefront(t, makeStorefrontSources([shirt]))
 
-  t.match((await get('/p/shirt', { host: 'forged.test', 'accept-language': 'de-AT' })).body, /forged\.test.*Ab 25,00/s)
+  t.match((await get('/p/shirt', { host: 'forged.test', 'accept-language': 'de-AT' })).body, /forged\.test.*25,00/s)
   t.notMatch((await get('/p/shirt')).body, /forged|Warenkorb/)
   t.match((await get('/p/shirt?lang=de')).body, 'href="cart?lang=de"')
   t.match((await get('/p/shirt', { 'accept-language': 'de' })).body, 'href="cart"')

@@ -8,14 +8,14 @@ import { installClickGuard } from '../shared/ui/click-guard.ts'
 import { installFocusRecovery } from '../shared/ui/focus.ts'
 import { addToStoreCart, cart, cartCount, rememberTitles } from './checkout/cart.ts'
 import { formatItemTitle } from './checkout/cart-items.ts'
-import { listVisitorCountries } from './checkout/cart-totals.ts'
+import { listBrowserRegions } from './checkout/cart-totals.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
 import { checkPreviousCheckout } from './checkout/order-data.ts'
 import { findLegacyRedirect } from './legacy-urls.ts'
 import { startStoreClock, watchStock } from './live-data.ts'
 import { StockWatcher } from './live-stock.ts'
 import type { ChosenItem } from './pages/product-page.tsx'
-import { ownReservedUnits, setPageData, toStoreUrl, visitorCountries } from './store-info.ts'
+import { browserRegion, chosenCountry, ownReservedUnits, setPageData, toStoreUrl } from './store-info.ts'
 import { Storefront } from './storefront.tsx'
 
 /** How long the other images wait for a page's first ones, which can be large if they have no thumbnails. */
@@ -82,8 +82,9 @@ if (!followLegacyUrl()) {
     document.getElementById('app') as HTMLElement,
   )
   startStoreClock()
+  browserRegion.value = listBrowserRegions()[0]
   effect(() => {
-    visitorCountries.value = listVisitorCountries()
+    chosenCountry.value = cart.value.country
     ownReservedUnits.value = new Map(Object.entries(cart.value.kept ?? {}))
   })
   if (checkoutKind === null) void checkPreviousCheckout(kind === 'home')

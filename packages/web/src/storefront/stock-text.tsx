@@ -1,12 +1,10 @@
 import type { ProductTile, StockLevel } from '@bazaar/contract'
+import { isOutOfStock } from '@bazaar/contract/price-range'
 import { t } from '../shared/i18n.ts'
 import { formatStorePrice, isUpcoming, storefrontInfo } from './store-info.ts'
 
 /** The remaining stock is shown from this number down. */
 const lowStockThreshold = 5
-
-/** Held units may come back, so they don't count as sold. */
-export const isOutOfStock = ({ available, inCarts }: StockLevel): boolean => available + inCarts <= 0
 
 export function formatPriceFrom(price: number, hasPriceRange: boolean): string {
   return hasPriceRange ? t('From {price}', { price: formatStorePrice(price) }) : formatStorePrice(price)

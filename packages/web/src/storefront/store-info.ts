@@ -12,8 +12,14 @@ export const storefrontInfo = signal({} as StorefrontInfo)
 /** The server's time in ms, or null on the server and during hydration, since a cached page can't know it. */
 export const storeTime = signal<number | null>(null)
 
-/** Where the visitor may live. Empty on the server and during hydration, since a cached page can't know it. */
-export const visitorCountries = signal<readonly (string | null | undefined)[]>([])
+/** ISO 3166 leaves this code to its users. Here it stands for every country that the store doesn't list. */
+export const otherCountry = 'ZZ'
+
+/** The country that the visitor chose in the cart. Undefined on the server and during hydration. */
+export const chosenCountry = signal<string | undefined>(undefined)
+
+/** The region of the browser's first language. Undefined on the server and during hydration. */
+export const browserRegion = signal<string | undefined>(undefined)
 
 let keepsLanguage = false
 
@@ -38,7 +44,8 @@ export const ownReservedUnits = signal<ReadonlyMap<string, number>>(new Map())
 
 export function formatStorePrice(amount: number): string {
   const { currency } = storefrontInfo.value
-  return getCurrencyFormatter(currency, chooseCurrencyDisplay(currency, visitorCountries.value)).format(amount)
+  const display = chooseCurrencyDisplay(currency, [chosenCountry.value, browserRegion.value])
+  return getCurrencyFormatter(currency, display).format(amount)
 }
 
 /** The query that keeps the visitor's choice of language on the next page. */

@@ -1,4 +1,5 @@
 import type { ListingStock, StoreCategory } from '@bazaar/contract'
+import { getPriceRange, isOutOfStock } from '@bazaar/contract/price-range'
 import { createWordMatcher, splitSearch, toSearchText } from '@bazaar/contract/search-text'
 import { LRUCache } from 'lru-cache'
 import type { CatalogMirror } from './catalog-mirror.ts'
@@ -72,7 +73,7 @@ export class Shelf {
 
     const before = item.stock
     item.stock = this.#sumStock(item.variants)
-    if (isSoldOut(before) === isSoldOut(item.stock)) {
+    if (isOutOfStock(before) === isOutOfStock(item.stock)) {
       return before.price !== item.stock.price || before.maxPrice !== item.stock.maxPrice
     }
 
@@ -83,7 +84,7 @@ export class Shelf {
 
   /** Returns the listings in a category that have every word of the search, with the sold-out ones last. */
   filter(categorySlug: string, search: string): readonly ShelfItem[] {
-    this.#soldOutLast ??= this.items.toSorted((a, b) => Number(isSoldOut(a.stock)) - Number(isSoldOut(b.stock)))
+    this.#soldOutLast ??= this.items.toSorted((a, b) => Number(isOutOfStock(a.stock)) - Number(isOutOfStock(b.stock)))
 
     const words = splitSearch(search.slice(0, maxSearchLength))
     if (categorySlug === '' && words.length === 0) return this.#soldOutLast
@@ -102,17 +103,16 @@ export class Shelf {
   }
 
   #sumStock(variants: ShelfItem['variants']): ListingStock {
-    const stock = { available: 0, inCarts: 0, price: Number.POSITIVE_INFINITY, maxPrice: 0 }
-
-    for (const { name } of variants) {
+    const levels = variants.map(({ name }) => {
       const { quantity = 0, price = 0 } = this.#mirror.findActive(name) ?? {}
-      stock.available += quantity
-      stock.inCarts += this.#getUnitsInCarts(name)
-      stock.price = Math.min(stock.price, price)
-      stock.maxPrice = Math.max(stock.maxPrice, price)
-    }
+      return { available: quantity, inCarts: this.#getUnitsInCarts(name), price }
+    })
 
-    return stock
+    return {
+      available: levels.reduce((sum, { available }) => sum + available, 0),
+      inCarts: levels.reduce((sum, { inCarts }) => sum + inCarts, 0),
+      ...getPriceRange(levels),
+    }
   }
 }
 
@@ -122,11 +122,6 @@ export function getVariantRevision(item: ShelfItem): string {
     JSON.stringify(item.variants.map(({ name, values }) => [name, values])) + (item.listing.opens ?? ''),
   )
   return item.revision
-}
-
-/** Units in carts may come back, so a listing isn't sold out while it has any. */
-function isSoldOut({ available, inCarts }: ListingStock): boolean {
-  return available + inCarts === 0
 }
 
 function getSearchText(item: ShelfItem): string {

@@ -2,6 +2,7 @@
 
 import type { BrandImage, StorefrontPageData } from '@bazaar/contract'
 import { truncate } from '@bazaar/contract'
+import { getPriceRange } from '@bazaar/contract/price-range'
 import { flattenRichText } from './markdown.ts'
 import { escapeMarkup, toEmbeddedJson } from './markup.ts'
 import { toStructuredData } from './structured-data.ts'
@@ -29,7 +30,7 @@ export function renderMetadata(data: StorefrontPageData, title: string, shopUrl:
     'og:image': image && shopUrl + image.url,
     'og:image:width': image?.width,
     'og:image:height': image?.height,
-    'product:price:amount': product && String(Math.min(...product.variants.map(({ price }) => price))),
+    'product:price:amount': product && String(getPriceRange(product.variants).price),
     'product:price:currency': product && store.currency,
   }
 

@@ -62,7 +62,7 @@ async function loadContent(sources: StorefrontSources, route: StorefrontRoute): 
       return browse(listings, route) ?? notFound
     case 'product': {
       const listing = await listings.get(route.id)
-      return listing === null ? notFound : toProductContent(listing, route.selection, store.settings.manufacturer)
+      return listing === null ? notFound : toProductContent(listing, route.selection, store.settings)
     }
     case 'policy': {
       const { pages } = store.settings
@@ -113,7 +113,11 @@ function getUpcomingLaunch({ opens }: ListingTile): string | null {
   return isBeforeLaunch(opens, Date.now()) ? opens : null
 }
 
-function toProductContent(listing: StoreListing, requested: readonly string[], manufacturer: string): ProductContent {
+function toProductContent(
+  listing: StoreListing,
+  requested: readonly string[],
+  { manufacturer, maxItemsPerProduct }: StorefrontSources['store']['settings'],
+): ProductContent {
   const { id, link, title, revision, delivery, options, images } = listing
 
   // Nothing is selected for the customer, unless there is no choice.
@@ -134,8 +138,9 @@ function toProductContent(listing: StoreListing, requested: readonly string[], m
     description: parseMarkdown(listing.description),
     delivery,
     options,
-    variants: listing.variants.map(({ name, values, price, available, inCarts, image }) => {
-      return { name, values, price, available, inCarts, image: image?.id }
+    variants: listing.variants.map(({ name, values, price, available, inCarts, image, perCustomer }) => {
+      const limit = perCustomer === null ? undefined : Math.min(perCustomer, maxItemsPerProduct)
+      return { name, values, price, available, inCarts, image: image?.id, limit }
     }),
     images,
     variantImages: [...otherImages.values()],

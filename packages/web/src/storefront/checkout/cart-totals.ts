@@ -1,18 +1,17 @@
 /** The customer's country, the shipping methods that serve it, and what the cart costs. */
 
 import {
+  findCheapestRate,
+  findDefaultCountry,
   findDeliveryOption,
   getCartDelivery,
   isPickupMethod,
   listDeliveryOptions,
 } from '@bazaar/contract/cart-delivery'
 import { computed } from '@preact/signals'
-import { storefrontInfo } from '../store-info.ts'
+import { otherCountry, storefrontInfo } from '../store-info.ts'
 import { cart } from './cart.ts'
 import { orderableLines } from './cart-items.ts'
-
-/** ISO 3166 leaves this code to its users. Here it stands for every country that the store doesn't list. */
-export const otherCountry = 'ZZ'
 
 export const cartDelivery = computed(() => getCartDelivery(orderableLines.value))
 
@@ -22,20 +21,17 @@ export const shippingCountries = computed(() => {
   return [...new Set(options.flatMap(({ countries }) => countries))]
 })
 
-export const cartCountry = computed(() => cart.value.country ?? guessCountry())
+export const cartCountry = computed(() => cart.value.country ?? getDefaultCountry())
 
-/** The country that the visitor chose for shipping, and that of their browser's first language. */
-export const listVisitorCountries = () => [cart.value.country, navigator.languages.flatMap(listRegions)[0]]
+export const listBrowserRegions = (): string[] => navigator.languages.flatMap(listRegions)
 
-function guessCountry(): string {
-  const regions = navigator.languages.flatMap(listRegions)
+function getDefaultCountry(): string {
+  const { delivery: methods, currency } = storefrontInfo.value
 
   // A cart from an older release has a shipping method, but no country.
-  const chosen = storefrontInfo.value.delivery.find(({ title }) => title === cart.value.delivery)
-  const chosenCountries = shippingCountries.value.filter(code => chosen?.countries.includes(code))
-  const served = chosenCountries.length > 0 ? chosenCountries : shippingCountries.value
+  const chosen = methods.filter(method => method.title === cart.value.delivery && !isPickupMethod(method))
 
-  return regions.find(code => served.includes(code)) ?? chosenCountries[0] ?? regions[0] ?? otherCountry
+  return findDefaultCountry(chosen.length > 0 ? chosen : methods, currency, listBrowserRegions()) ?? otherCountry
 }
 
 /** Returns `AT` for `de-AT`, and `DE` for `de`. Plain `en` says nothing about where someone lives. */
@@ -63,7 +59,7 @@ export const selectedDelivery = computed(() => {
   const chosen = findDeliveryOption(deliveryOptions.value, delivery, deliveryIndex)
   if (chosen !== undefined || isCountryUnserved.value) return chosen
 
-  return deliveryOptions.value.find(option => !isPickupMethod(option)) ?? deliveryOptions.value[0]
+  return findCheapestRate(deliveryOptions.value) ?? deliveryOptions.value[0]
 })
 
 export const cartSubtotal = computed(() =>

@@ -1,4 +1,5 @@
 import { language, t } from '../../shared/i18n.ts'
+import { otherCountry } from '../store-info.ts'
 import { cartMessage, checkoutStatus } from './begin-checkout.ts'
 import { type StoredCart, updateCart } from './cart.ts'
 import { orderableLines } from './cart-items.ts'
@@ -7,7 +8,6 @@ import {
   cartDelivery,
   deliveryOptions,
   isCountryUnserved,
-  otherCountry,
   selectedDelivery,
   shippingCountries,
 } from './cart-totals.ts'

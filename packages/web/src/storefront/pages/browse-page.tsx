@@ -1,8 +1,9 @@
 import type { BrowseContent, ProductTile } from '@bazaar/contract'
+import { isOutOfStock } from '@bazaar/contract/price-range'
 import { t } from '../../shared/i18n.ts'
 import { useLiveTiles } from '../live-stock.ts'
 import { Picture, type PicturePriority } from '../picture.tsx'
-import { formatPriceFrom, isOutOfStock, StockBadge } from '../stock-text.tsx'
+import { formatPriceFrom, StockBadge } from '../stock-text.tsx'
 import { getLanguageQuery, storefrontInfo, toStoreUrl } from '../store-info.ts'
 import { StoreStatus } from '../store-status.tsx'
 

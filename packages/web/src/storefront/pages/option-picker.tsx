@@ -1,7 +1,7 @@
 import type { ProductContent, ProductPageVariant } from '@bazaar/contract'
+import { isOutOfStock } from '@bazaar/contract/price-range'
 import { t } from '../../shared/i18n.ts'
 import { Picture } from '../picture.tsx'
-import { isOutOfStock } from '../stock-text.tsx'
 import { toStoreUrl } from '../store-info.ts'
 
 export type OptionSelection = ProductContent['selection']

@@ -1,11 +1,12 @@
 import type { CartItem, ProductContent, ProductPageVariant } from '@bazaar/contract'
+import { getPriceRange, isOutOfStock } from '@bazaar/contract/price-range'
 import { followsEuRules } from '@bazaar/contract/region'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useLiveVariants } from '../live-stock.ts'
 import { RichText } from '../rich-text.tsx'
-import { formatPriceFrom, isOutOfStock, StockLine } from '../stock-text.tsx'
+import { formatPriceFrom, StockLine } from '../stock-text.tsx'
 import { getLanguageQuery, getTaxNote, isUpcoming, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
 import { ProductLaunch, StoreStatus } from '../store-status.tsx'
 import { Gallery } from './gallery.tsx'
@@ -36,8 +37,7 @@ export function StoreProductPage({ content, onAddToCart }: ProductPageProps) {
   const product = { ...content, variants, selection }
 
   const matches = findMatchingVariants(variants, selection)
-  const prices = (matches.length > 0 ? matches : variants).map(({ price }) => price)
-  const lowestPrice = Math.min(...prices)
+  const { price, maxPrice } = getPriceRange(matches.length > 0 ? matches : variants)
 
   // The cover image stays first until the customer selects something.
   const hasSelection = selection.some(value => value !== null)
@@ -67,7 +67,7 @@ export function StoreProductPage({ content, onAddToCart }: ProductPageProps) {
               {category && <a href={toStoreUrl(category.link)}>{category.title}</a>}
             </p>
             <h1 class={title.length > maxLargeTitleLength ? 'long' : undefined}>{title}</h1>
-            <p class="price">{formatPriceFrom(lowestPrice, Math.max(...prices) > lowestPrice)}</p>
+            <p class="price">{formatPriceFrom(price, maxPrice > price)}</p>
             <small>{`${getTaxNote()} ${getShippingNote(content)}`.trim()}</small>
           </div>
           {options.map(({ name }, index) => (
@@ -94,6 +94,10 @@ function AddToCartForm({ product, matches, onAddToCart }: AddToCartProps) {
   const obstacle = describeObstacle(product, matches)
   const { lang } = getLanguageQuery()
 
+  const isLaunched = !isUpcoming(product.opens) && storeState.value !== 'soon'
+  const stock = isLaunched ? variant : undefined
+  const limit = findCommonLimit(matches)
+
   const onSubmit = (event: Event) => {
     event.preventDefault()
     if (variant !== undefined)
@@ -103,7 +107,9 @@ function AddToCartForm({ product, matches, onAddToCart }: AddToCartProps) {
   return (
     <form action="cart" onSubmit={onSubmit}>
       <p class="stock" role="status">
-        {variant && <StockLine stock={variant} />}
+        {stock && <StockLine stock={stock} />}
+        {stock && limit !== undefined && ' · '}
+        {limit !== undefined && t('Limit {count} per order', { count: limit })}
       </p>
       {variant && <input type="hidden" name="add" value={variant.name} />}
       {lang && <input type="hidden" name="lang" value={lang} />}
@@ -112,6 +118,12 @@ function AddToCartForm({ product, matches, onAddToCart }: AddToCartProps) {
       </button>
     </form>
   )
+}
+
+/** The purchase limit of the variants that aren't sold out, if it's the same for all of them. */
+function findCommonLimit(variants: AddToCartProps['matches']): number | undefined {
+  const [limit, ...others] = variants.filter(variant => !isOutOfStock(variant)).map(variant => variant.limit)
+  return others.every(other => other === limit) ? limit : undefined
 }
 
 /** Returns why the selection can't be added to the cart, or null if it can. */

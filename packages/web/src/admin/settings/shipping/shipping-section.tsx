@@ -42,7 +42,7 @@ function RatesTable({ methods }: MethodsProps) {
   const [editing, setEditing] = useState<(MethodsProps & { index: number | null }) | null>(null)
   const firstRate = methods.find(method => !isPickup(method))
 
-  /** Null deletes the rate. New rates go before the pickup locations, because buyers start with the first method. */
+  /** Null deletes the rate. New rates go before the pickup locations, because the API's default is the first method. */
   const finishEditing = (rate: MethodDraft | null) => {
     if (editing === null) return
 

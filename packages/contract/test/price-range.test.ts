@@ -1,0 +1,11 @@
+import t from 'tap'
+import { getPriceRange } from '../src/price-range.ts'
+
+const makeVariant = (price: number, available: number, inCarts = 0) => ({ price, available, inCarts })
+
+t.test('a price range leaves out sold-out variants, unless all are sold out', async t => {
+  const soldOut = [makeVariant(10, 0), makeVariant(40, 0)]
+
+  t.same(getPriceRange([...soldOut, makeVariant(20, 0, 1), makeVariant(30, 5)]), { price: 20, maxPrice: 30 })
+  t.same(getPriceRange(soldOut), { price: 10, maxPrice: 40 })
+})
