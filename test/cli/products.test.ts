@@ -95,7 +95,7 @@ t.test("a shop sells the products from another platform's export, and imports up
     'counted: "Green tea, 100 g" 38 → 37',
     'new: "Mug"',
     'deactivated: "T-Shirt 0 - Red"',
-    'changed: 4 of 4',
+    'changed: 4 of 4 (2 SKUs, 1 stock count, 1 deactivation)',
   ])
 
   t.match((await client.product('TEA-07')).product, { title: 'Sencha', price: 6, quantity: 37 })
@@ -109,7 +109,7 @@ t.test("a shop sells the products from another platform's export, and imports up
     'new prices: "Sencha" 6 → 6.5',
     'not in the shop, and skipped because the file has only prices: "NEW-1"',
     /^not in the file, but still for sale: /,
-    'changed: 1 of 1',
+    'changed: 1 of 1 (1 SKU)',
   ])
   t.match(
     await client.order({ name: 'Sencha', quantity: 1 }),
@@ -132,6 +132,15 @@ t.test("a shop sells the products from another platform's export, and imports up
     ['new prices: "Mug" 15 → 16'],
     'the column mappings are remembered',
   )
+
+  writeFileSync(join(directory, 'flawed.csv'), 'SKU,Price\nMUG,17\nTEA-07,ask us\n')
+  await t.rejects(runProducts('import', 'flawed.csv', '--yes', '--replace'), { stderr: /--replace would deactivate/ })
+  t.match((await client.product('MUG')).product, { price: 16 })
+  await t.rejects(runProducts('import', 'flawed.csv', '--yes'), {
+    code: 1,
+    stderr: /skipped row 3: the price "ask us" is not a number/,
+  })
+  t.match((await client.product('MUG')).product, { price: 17 }, 'the other rows are imported')
 
   await runProducts('export', 'other.csv', '--for', 'shopify')
   await t.rejects(runProducts('import', 'other.csv', '--counted'), { stderr: /was exported for another shop/ })

@@ -28,6 +28,9 @@ export function normalizeProductName(text: string): string {
   return visible.replace(redundantJoinerPattern, '').normalize('NFC').trim()
 }
 
+/** Whether a normalized name is `.` or `..`. No product can have it, because URLs treat it as a relative path. */
+export const isRelativePath = (name: string): boolean => name === '.' || name === '..'
+
 /** Lowercases the text and strips its accents. */
 export function normalizeForSearch(text: string): string {
   const lowercase = text.toLowerCase()

@@ -31,9 +31,16 @@ export function toMultiline(text: string): string {
     .trim()
 }
 
+/** WooCommerce writes a line break as `\n`, and those two characters themselves as `\\n`. */
+export function decodeWooCommerceLines(text: string, lineBreak = '\n'): string {
+  return text.replaceAll(/\\\\n|\n?\\n/g, escaped => (escaped === '\\\\n' ? '\\n' : lineBreak))
+}
+
+export const decodeWooCommerceCommas = (text: string): string => text.replaceAll('\\,', ',')
+
 /** Splits one of WooCommerce's lists, in which `\,` is a comma that belongs to a value. */
 export function splitWooCommerceList(text: string): string[] {
-  return text.split(/(?<!\\),/).map(item => toSingleLine(item.replaceAll('\\,', ',')))
+  return text.split(/(?<!\\),/).map(item => toSingleLine(decodeWooCommerceCommas(item)))
 }
 
 export function joinWooCommerceList(items: readonly string[]): string {

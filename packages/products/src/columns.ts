@@ -8,9 +8,9 @@ import {
   skuFields,
 } from './export-formats.ts'
 import { type ListingColumn, listingColumns, listingHeaderAliases } from './listings/headers.ts'
-import type { FileFormat, ImportedListing } from './listings/types.ts'
+import type { FileFormat } from './listings/types.ts'
 import { fieldLabels, phrase } from './phrase.ts'
-import { type ImportedProduct, quoteValue } from './validation.ts'
+import { quoteValue } from './validation.ts'
 
 /** The roles that an owner can assign to a column, as in `--column "Art. no.=SKU"`. `not used` ignores the column. */
 export const columnRoles = {
@@ -57,21 +57,10 @@ export interface FileColumn {
 /** Thrown if a product file has errors. The message has a line for each: the row, the value, and how to fix it. */
 export class ProductFileError extends Error {
   readonly columns: FileColumn[]
-  /** The products in the file that passed validation. */
-  readonly validProducts: ImportedProduct[]
-  /** The listings of those products. */
-  readonly validListings: ImportedListing[]
-  /** How many products have an error. */
-  readonly invalidRowCount: number
 
-  constructor(message: string, details: Partial<ProductFileError>) {
+  constructor(message: string, columns: FileColumn[] = []) {
     super(message)
-
-    const { columns = [], validProducts = [], validListings = [], invalidRowCount = 0 } = details
     this.columns = columns
-    this.validProducts = validProducts
-    this.validListings = validListings
-    this.invalidRowCount = invalidRowCount
   }
 }
 

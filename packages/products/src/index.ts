@@ -26,4 +26,4 @@ export {
   type TrackingRow,
 } from './shipping/tracking-file.ts'
 export { estimateDaysOfStock, salesLookbackDays } from './stock-forecast.ts'
-export { formatTruncatedList, type ImportedProduct, quoteValue } from './validation.ts'
+export { formatErrorList, formatTruncatedList, type ImportedProduct, quoteValue } from './validation.ts'

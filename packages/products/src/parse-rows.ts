@@ -1,9 +1,8 @@
 import { type DecimalSeparator, getUsualDecimalSeparator, parseAmount } from './amount.ts'
-import { noPattern, toSingleLine, yesPattern } from './cell-values.ts'
+import { noPattern, yesPattern } from './cell-values.ts'
 import { formatColumnHint } from './columns.ts'
-import { handleToListingId } from './listings/ids.ts'
+import { renameDuplicates } from './duplicate-names.ts'
 import { fieldLabels, phrase } from './phrase.ts'
-import { qualifyName } from './product-names.ts'
 import { type SelectedRow, selectProductRows } from './select-rows.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 import { CellError, type ImportNote, quoteValue, type RawProduct } from './validation.ts'
@@ -30,6 +29,8 @@ export interface ParsedProducts {
   rows: SelectedRow[]
   /** Things that the owner should know about the import. */
   notes: ImportNote[]
+  /** The rows that the old shop didn't sell. */
+  skipped: ImportNote[]
 }
 
 interface ParseOptions {
@@ -37,26 +38,29 @@ interface ParseOptions {
   decimals: number
   currency: string
   includeDrafts: boolean
+  allowPartial: boolean
 }
 
 /** Turns the rows of a table into products that still need validation. */
 export function parseProductRows(
   table: ProductTable,
-  { today, decimals, currency, includeDrafts }: ParseOptions,
+  { today, decimals, currency, includeDrafts, allowPartial }: ParseOptions,
 ): ParsedProducts {
   const unusedColumns = table.fileColumns.filter(({ role }) => role === 'not used')
   const columnNotes = unusedColumns.map(({ heading }): ImportNote => [phrase('not used'), quoteValue(heading)])
   const skipped: ImportNote[] = []
   const rows = selectProductRows(table, includeDrafts, skipped)
 
-  const parser = new RowParser(table, { today, decimals, decimalSeparator: inferDecimalSeparator(rows, currency) })
-  const rawProducts = flagTotalsRow(
-    qualifyDuplicateNames(
-      rows.map(row => parser.parse(row)),
-      rows,
-    ),
-  )
-  return { rawProducts, rows, notes: [...columnNotes, ...parser.notes, ...skipped] }
+  const parser = new RowParser(table, {
+    today,
+    decimals,
+    allowPartial,
+    decimalSeparator: inferDecimalSeparator(rows, currency),
+    currency: findCommonCurrency(rows),
+  })
+  const products = rows.map(row => parser.parse(row))
+  const nameNotes = renameDuplicates(products, rows, decimals)
+  return { rawProducts: flagTotalsRow(products), rows, notes: [...columnNotes, ...parser.notes, ...nameNotes], skipped }
 }
 
 interface RowParserOptions {
@@ -65,6 +69,9 @@ interface RowParserOptions {
   decimals: number
   /** The file's decimal separator, if known. */
   decimalSeparator: DecimalSeparator | null
+  /** The currency that most prices name, if any does. The others must use it, too. */
+  currency: string
+  allowPartial: boolean
 }
 
 /** Parses the cells of product rows. A cell that can't be parsed becomes a `CellError`, which validation reports. */
@@ -72,8 +79,6 @@ class RowParser {
   readonly notes: ImportNote[] = []
   readonly #table: ProductTable
   readonly #options: RowParserOptions
-  /** The first currency found in the file. All other prices must use it, too. */
-  #currency = ''
 
   constructor(table: ProductTable, options: RowParserOptions) {
     this.#table = table
@@ -92,13 +97,17 @@ class RowParser {
     const hasSeparateTitle = sku !== '' && title !== '' && title !== sku
     const isSoldIndividually = [row, group.head].some(source => yesPattern.test(source.get('soldIndividually')))
     const limit = row.get('perCustomer') || (isSoldIndividually ? '1' : '')
+    const price = this.#parsePrice(row)
+    if (price === 0 && this.#table.format === 'spreadsheet')
+      this.notes.push([phrase('free because their price is 0'), quoteValue(name)])
+
     return {
       location: phrase('row {row}', { row: row.row }),
       rowError: row.rowError,
       isDraft,
       name: truncatedNumberPattern.test(sku) ? createTruncatedSkuError(sku) : name,
       title: hasSeparateTitle ? title : undefined,
-      price: this.#parsePrice(row),
+      price,
       quantity: this.#parseQuantity(row, name),
       perCustomer: noLimitPattern.test(limit) ? undefined : this.#parseNumber('perCustomer', limit),
     }
@@ -156,19 +165,16 @@ class RowParser {
     )
   }
 
-  /** Returns an error if the price's currency differs from that of earlier rows. */
+  /** Returns an error if the price's currency differs from that of the other rows. */
   #checkCurrency(row: ProductRow, priceText: string): CellError | null {
-    const symbol =
-      parseAmount(priceText, this.#options.decimalSeparator)?.currency ||
-      parseAmount(`1 ${row.get('currency')}`, null)?.currency ||
-      ''
-    this.#currency ||= symbol
-    if (symbol === '' || symbol === this.#currency) return null
+    const { currency } = this.#options
+    const symbol = readCurrency(row, priceText)
+    if (symbol === '' || currency === '' || symbol === currency) return null
 
     return new CellError(
       phrase("the price {price} isn't in {currency}; all prices must use the same currency", {
         price: quoteValue(priceText),
-        currency: this.#currency,
+        currency,
       }),
     )
   }
@@ -179,6 +185,7 @@ class RowParser {
     const isUnlimited = this.#isSoldWithoutCounting(row)
     if (texts.length === 0) return this.#inferMissingQuantity(row, name, isUnlimited)
     if (texts.includes('parent')) {
+      if (this.#options.allowPartial) return this.#noteUnknownStock(name)
       return new CellError(phrase('this variant shares its stock with other variants; enter a quantity for each one'))
     }
 
@@ -203,6 +210,12 @@ class RowParser {
     return 0
   }
 
+  /** Giving each variant the stock that all of them share would oversell. */
+  #noteUnknownStock(name: string): undefined {
+    const label = phrase('their stock is shared or kept in several locations, so enter it to keep selling them')
+    this.notes.push([label, quoteValue(name)])
+  }
+
   /** Whether the platform that wrote the file sells the product whatever its quantity is. */
   #isSoldWithoutCounting(row: ProductRow): boolean {
     const { format, columns } = this.#table
@@ -224,6 +237,7 @@ class RowParser {
     const isExport = [columns.available, columns.group, columns.variant, columns.type].some(list => list.length > 0)
     const isTrackedByShopify = available === 'shopify' && !isUnlimited
     if (isTrackedByShopify && columns.quantity.length === 0) {
+      if (this.#options.allowPartial) return this.#noteUnknownStock(name)
       return new CellError(
         phrase('the file has no stock, as when a Shopify store has several locations; add a column named quantity'),
       )
@@ -257,27 +271,14 @@ class RowParser {
   }
 }
 
-/**
- * Products without a SKU are named after their titles. If several have one title, the first that isn't a draft keeps
- * that name, and the others add their handle or WooCommerce's ID.
- */
-function qualifyDuplicateNames(products: readonly RawProduct[], rows: readonly SelectedRow[]): RawProduct[] {
-  const named = [...products]
-  const firstHandles = new Map<string, string>()
-  const draftsLast = [...rows.entries()].sort(([, a], [, b]) => Number(a.isDraft) - Number(b.isDraft))
+function readCurrency(row: ProductRow, priceText: string): string {
+  return parseAmount(priceText, null)?.currency || parseAmount(`1 ${row.get('currency')}`, null)?.currency || ''
+}
 
-  for (const [index, { row, group }] of draftsLast) {
-    const product = products[index] as RawProduct
-    const handle = handleToListingId(group.handle || group.head.get('id'))
-    if (row.get('sku') !== '' || handle === '' || product.name === '') continue
-
-    const title = toSingleLine(String(product.name))
-    const firstHandle = firstHandles.get(title) ?? handle
-    firstHandles.set(title, firstHandle)
-    if (handle !== firstHandle) named[index] = { ...product, name: qualifyName(title, handle), title }
-  }
-
-  return named
+function findCommonCurrency(rows: readonly SelectedRow[]): string {
+  const symbols = rows.map(({ row }) => readCurrency(row, row.get('price'))).filter(symbol => symbol !== '')
+  const groups = [...Map.groupBy(symbols, symbol => symbol).values()]
+  return groups.sort((a, b) => b.length - a.length)[0]?.[0] ?? ''
 }
 
 function createTruncatedSkuError(sku: string): CellError {
@@ -287,7 +288,8 @@ function createTruncatedSkuError(sku: string): CellError {
 
 /** Infers the file's decimal separator from its unambiguous numbers, or else the currency. Null if they disagree. */
 function inferDecimalSeparator(products: readonly SelectedRow[], currency: string): DecimalSeparator | null {
-  const texts = products.flatMap(({ row }) => [row.get('price'), row.get('salePrice'), ...row.getAll('quantity')])
+  const readable = products.filter(({ row }) => row.rowError === null && parseAmount(row.get('price'), null) !== null)
+  const texts = readable.flatMap(({ row }) => [row.get('price'), row.get('salePrice'), ...row.getAll('quantity')])
   const separators = new Set(texts.flatMap(text => parseAmount(text, null)?.decimalSeparator ?? []))
   const [separator = getUsualDecimalSeparator(currency)] = separators
   return separators.size > 1 ? null : separator

@@ -1,7 +1,6 @@
 import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/days'
 import { maxProducts } from '@bazaar/contract/limits'
 import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from './columns.ts'
-import { hasThirdPartyColumns } from './export/csv-export.ts'
 import { readListings } from './listings/read-listings.ts'
 import type { ImportedListing } from './listings/types.ts'
 import type { OpenedFile } from './open-file.ts'
@@ -22,6 +21,9 @@ export interface ProductFile {
   /** Empty if the file has only SKUs, titles, prices, and stock. Otherwise, each product is in one listing. */
   listings: ImportedListing[]
   notes: string[]
+  /** What is wrong with the rows that were left out, such as `row 5: the price is missing`. See `allowPartial`. */
+  errors: string[]
+  invalidRowCount: number
   /** Which product field each column was mapped to; empty for a JSON file. */
   columns: FileColumn[]
   /** True if the file has only SKUs and prices. Such a file can update prices, but cannot create products. */
@@ -42,9 +44,14 @@ export interface ReadProductsOptions {
   currency?: string
   /** Whether to read drafts too. Only their listings hide them, so set this only if you save the listings. */
   includeDrafts?: boolean
+  /**
+   * Whether to leave out invalid rows, and stock that the file doesn't tell, instead of rejecting the file. Set this
+   * only if a new product without a quantity starts with none.
+   */
+  allowPartial?: boolean
 }
 
-/** Reads products from a file. Throws `ProductFileError` if rows have errors, or if names or prices have no column. */
+/** Reads products from a file. Throws `ProductFileError` if its layout isn't known, or if rows have errors. */
 export function readProducts(
   { sheets, json, isEncodingGuessed }: OpenedFile,
   options: ReadProductsOptions = {},
@@ -56,6 +63,7 @@ export function readProducts(
     decimals = 2,
     currency = '',
     includeDrafts = false,
+    allowPartial = false,
   } = options
 
   let columns: FileColumn[] = []
@@ -63,28 +71,34 @@ export function readProducts(
     const table = sheets.length === 0 ? null : findProductTable(sheets, overrides, savedMappings)
     columns = table?.fileColumns ?? []
     const parsed =
-      table === null ? parseJsonProducts(json) : parseProductRows(table, { today, decimals, currency, includeDrafts })
+      table === null
+        ? parseJsonProducts(json)
+        : parseProductRows(table, { today, decimals, currency, includeDrafts, allowPartial })
 
-    const { products, listings, notes } = validateOrThrow(parsed, table, decimals)
+    const result = validate(parsed, table, decimals)
+    const { products, notes, errors } = result
+    if (errors.length > 0 && (!allowPartial || products.length === 0)) throw new Error(formatErrorList(errors))
     if (isEncodingGuessed) notes.push(...getEncodingNotes(products))
 
     const isPriceList = table !== null && hasOnlySkusAndPrices(table)
-    return { products, listings, notes, columns, isPriceList, isThirdPartyExport: hasThirdPartyColumns(columns) }
+    return { ...result, columns, isPriceList, isThirdPartyExport: table?.isThirdPartyExport ?? false }
   } catch (error) {
     if (error instanceof ProductFileError) throw error
-    throw new ProductFileError((error as Error).message, { columns })
+    throw new ProductFileError((error as Error).message, columns)
   }
 }
 
-function validateOrThrow(
-  { rawProducts, rows, notes }: ParsedProducts,
+function validate(
+  { rawProducts, rows, notes, skipped }: ParsedProducts,
   table: ProductTable | null,
   decimals: number,
-): Pick<ProductFile, 'products' | 'listings' | 'notes'> {
+): Pick<ProductFile, 'products' | 'listings' | 'notes' | 'errors' | 'invalidRowCount'> {
   const { products: validProducts, errors, skippedDrafts } = validateProducts(rawProducts, decimals)
   const products = [...validProducts.values()]
   if (products.length === 0 && errors.length === 0) {
-    throw new Error([phrase('the file has no products'), ...formatImportNotes(skippedDrafts)].join('\n  '))
+    throw new Error(
+      [phrase('the file has no products'), ...formatImportNotes([...skipped, ...skippedDrafts])].join('\n  '),
+    )
   }
 
   const validRows = rows.flatMap((row, index) => {
@@ -93,15 +107,16 @@ function validateOrThrow(
   })
   const { listings, notes: remarks } =
     table === null ? { listings: [], notes: [] } : readListings(table, validRows, decimals)
-  if (errors.length === 0)
-    return { products, listings, notes: formatImportNotes([...notes, ...skippedDrafts, ...remarks]) }
 
-  throw new ProductFileError(formatErrorList(errors), {
-    columns: table?.fileColumns ?? [],
-    validProducts: products,
-    validListings: listings,
-    invalidRowCount: rawProducts.length - products.length,
-  })
+  // Every skipped row is named, because the owner has no other way to find what didn't arrive.
+  const skipNotes = formatImportNotes([...skipped, ...skippedDrafts], maxProducts)
+  return {
+    products,
+    listings,
+    notes: [...formatImportNotes(notes), ...skipNotes, ...formatImportNotes(remarks)],
+    errors,
+    invalidRowCount: rawProducts.length - products.length - skippedDrafts.length,
+  }
 }
 
 /** Quotes a title with non-ASCII letters, if there is one, so that the owner can check the guessed encoding. */
@@ -152,5 +167,5 @@ function parseJsonProducts(list: unknown): ParsedProducts {
     }
   })
 
-  return { rawProducts, rows: [], notes: [] }
+  return { rawProducts, rows: [], notes: [], skipped: [] }
 }

@@ -39,7 +39,7 @@ export function findShopNames(
   for (const listing of fileListings) {
     const { handle, format } = listing
 
-    for (const { name, values } of listing.variants) {
+    for (const { name, values } of listing.variants.filter(({ sharedName }) => sharedName === undefined)) {
       const title = titles.get(name) ?? name
       const qualified = qualifyName(title, handle)
       if (name !== title && name !== qualified) continue
@@ -63,6 +63,57 @@ export function findShopNames(
         unmentioned.delete(key)
       }
     }
+  }
+
+  for (const [name, shopName] of findSharedNames(fileListings, shopListings)) names.set(name, shopName)
+  return names
+}
+
+/**
+ * Which row keeps a shared SKU depends on the other rows, which may differ in the next export. Returns the names that
+ * keep each variant with the product that it has already become, by their names in the file.
+ */
+function findSharedNames(
+  fileListings: readonly ImportedListing[],
+  shopListings: readonly ShopListing[],
+): Map<string, string> {
+  const owners = indexListingsBySku(shopListings)
+  const variants = fileListings
+    .filter(({ format }) => format === 'shopify' || format === 'woocommerce')
+    .flatMap(listing => listing.variants.map(variant => ({ ...variant, listing })))
+  const fileNames = new Set(variants.map(({ name }) => name))
+
+  const shopVariants = shopListings.flatMap(({ id, title, variants }) =>
+    variants.map(variant => ({ ...variant, id, title })),
+  )
+  const byId = Map.groupBy(shopVariants, ({ id, values }) => getVariantKey(id, values))
+  const byTitle = Map.groupBy(shopVariants, ({ title, values }) => getVariantKey(title, values))
+  const findCounterparts = ({ handle, hasOwnHandle, title }: ImportedListing, values: string[]) => {
+    const found = hasOwnHandle ? byId.get(getVariantKey(handle, values)) : byTitle.get(getVariantKey(title, values))
+    return found?.map(({ name }) => name) ?? []
+  }
+
+  const names = new Map<string, string>()
+  const claimed = new Set<string>()
+  for (const { name, values, sharedName, listing } of variants) {
+    const counterparts = findCounterparts(listing, values)
+
+    if (sharedName === undefined) {
+      const own = counterparts.find(other => other.startsWith(`${name} - `) && !fileNames.has(other))
+      if (own === undefined || counterparts.includes(name) || claimed.has(own)) continue
+
+      names.set(name, own)
+      claimed.add(own)
+    } else if (owners.has(sharedName.own)) {
+      names.set(name, sharedName.own)
+    } else if (counterparts.includes(sharedName.shared) && !claimed.has(sharedName.shared)) {
+      names.set(name, sharedName.shared)
+      claimed.add(sharedName.shared)
+    }
+  }
+
+  for (const { name, sharedName } of variants) {
+    if (sharedName !== undefined && !names.has(name) && claimed.has(name)) names.set(name, sharedName.own)
   }
 
   return names

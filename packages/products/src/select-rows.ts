@@ -3,6 +3,7 @@ import { formatVariantTitle } from '@bazaar/contract/listing-rules'
 import { parseAmount } from './amount.ts'
 import { isNoOrZero, noPattern, toSingleLine, yesPattern } from './cell-values.ts'
 import { getRowValues, groupRows, isVariationRow, normalizeHandle, type RowGroup } from './listings/groups.ts'
+import type { SharedName } from './listings/types.ts'
 import { phrase } from './phrase.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 import { type ImportNote, quoteValue } from './validation.ts'
@@ -22,6 +23,8 @@ export interface SelectedRow {
   group: RowGroup
   title: string
   isDraft: boolean
+  /** Set if the old shop gave other rows the same name. */
+  sharedName?: SharedName
 }
 
 /** Selects the rows of the products to import, and notes the others in `skipped`. Throws if there are too many. */
@@ -37,11 +40,17 @@ export function selectProductRows(table: ProductTable, includeDrafts: boolean, s
     const group = groups.get(row) as RowGroup
     const title = buildTitle(row, group, ambiguousRows.has(row))
     const status = isEnabledColumnReliable && row.get('enabled') === '0' ? 'inactive' : statusReader.read(row, group)
+    const label = quoteValue(row.get('sku') || title)
+    const isUnpriced = row.get('price') === '' && row.get('salePrice') === '' && row.rowError === null
 
-    if (status === 'active' || (status === 'draft' && includeDrafts)) {
+    if (table.isFromWooCommerce && isUnpriced) {
+      skipped.push([phrase("skipped because WooCommerce doesn't sell them without a price"), label])
+    } else if (parentTypePattern.test(row.get('type')) && group.rows.length > 1) {
+      skipped.push([phrase('price ignored because the variants have their own'), label])
+    } else if (status === 'active' || (status === 'draft' && includeDrafts)) {
       selected.push({ row, group, title, isDraft: status === 'draft' })
     } else {
-      skipped.push([phrase("skipped because they aren't for sale"), quoteValue(row.get('sku') || title)])
+      skipped.push([phrase("skipped because they aren't for sale"), label])
     }
   }
 

@@ -1,4 +1,5 @@
 import { parseAmount } from './amount.ts'
+import { decodeWooCommerceCommas, decodeWooCommerceLines, splitWooCommerceList } from './cell-values.ts'
 import {
   type ColumnIndexes,
   type ColumnOverrides,
@@ -11,21 +12,24 @@ import {
   type SavedColumnMappings,
 } from './columns.ts'
 import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.ts'
+import { hasThirdPartyColumns } from './export/csv-export.ts'
 import type { ProductField } from './export-formats.ts'
+import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
 import { fieldLabels, phrase } from './phrase.ts'
 import { formatTruncatedList, quoteValue } from './validation.ts'
 
 /** How many rows are searched for the header row. A table may have a title and a date above it. */
 const maxHeaderSearchRows = 100
 
-/** A value of WooCommerce's "Type" column, such as `simple` or `variation, virtual`. */
-const wooCommerceTypePattern = /^(?:simple|variable|variation|grouped|external)(?:,|$)/
-
 export interface ProductTable extends HeaderMapping {
   /** The table's data rows, which are parsed lazily. */
   rows: Iterable<ProductRow>
   headers: readonly string[]
   fileColumns: FileColumn[]
+  /** Also true for an export whose headers aren't known, which has the format `spreadsheet`. */
+  isFromWooCommerce: boolean
+  /** True if Bazaar exported the file for Shopify or WooCommerce. */
+  isThirdPartyExport: boolean
 }
 
 export interface ProductRow {
@@ -41,6 +45,8 @@ export interface ProductRow {
   getSource(field: ProductField): string
   /** Returns the value in a column, or '' if there is no such column. */
   getCell(column: number): string
+  /** Returns the items in a column that holds one of WooCommerce's lists. */
+  getList(column: number): string[]
 }
 
 /** Finds the first table with names and prices. If there is none, the error says what the closest match lacks. */
@@ -52,7 +58,7 @@ export function findProductTable(
   let firstError: unknown = null
   let syntaxError: unknown = null
   const noTableMessage = phrase('the file has no header row; add one with columns such as name, price, and quantity')
-  let closest = { score: 0, error: new ProductFileError(noTableMessage, {}) }
+  let closest = { score: 0, error: new ProductFileError(noTableMessage) }
 
   for (const sheet of sheets) {
     const { topRows, readError } = readTopRows(sheet)
@@ -60,27 +66,35 @@ export function findProductTable(
 
     try {
       for (const [index, cells] of topRows.entries()) {
-        const mapping = mapHeaders(cells, overrides, savedMappings)
-        const { columns } = mapping
         const dataRows = topRows.slice(index + 1)
-        const statusColumn = findTranslatedStatusColumn(columns, dataRows)
-        if (statusColumn !== null && !overrides.has(cells[statusColumn] ?? '')) columns.published.push(statusColumn)
+        assertKnownLayout(cells, dataRows)
+
+        const mapping = mapHeaders(cells, overrides, savedMappings)
+        const { columns, format } = mapping
+        const isFromWooCommerce =
+          mapTranslatedWooCommerce(cells, dataRows, columns, overrides) || format === 'woocommerce'
 
         const hasNameColumn = columns.title.length + columns.sku.length > 0
         const fileColumns = describeColumns(cells, columns, dataRows)
         if (hasNameColumn && columns.price.length > 0) {
           assertOverridesExist(fileColumns, overrides)
-          return { ...mapping, headers: cells, fileColumns, rows: iterateRows(sheet, { index, cells, columns }) }
+          const isThirdPartyExport = hasThirdPartyColumns(fileColumns)
+          const rows = iterateRows(sheet, {
+            index,
+            cells,
+            columns,
+            isEscaped: isFromWooCommerce && !isThirdPartyExport,
+          })
+          return { ...mapping, headers: cells, fileColumns, isFromWooCommerce, isThirdPartyExport, rows }
         }
 
         // Recognized columns matter most; the total number of columns only breaks ties.
         const score = 1000 * Object.values(columns).flat().length + fileColumns.length
         const looksLikeHeader = fileColumns.length >= 2 && !cells.some(cell => parseAmount(cell, null))
         if (looksLikeHeader && score > closest.score) {
-          closest = {
-            score,
-            error: createMissingColumnError(hasNameColumn ? 'price' : 'title', index + 1, fileColumns),
-          }
+          const field = hasNameColumn ? 'price' : 'title'
+          const getValues = (heading: string) => dataRows.map(row => row[cells.indexOf(heading)] ?? '')
+          closest = { score, error: createMissingColumnError(field, index + 1, fileColumns, getValues) }
         }
       }
     } catch (error) {
@@ -92,36 +106,38 @@ export function findProductTable(
   throw firstError ?? (closest.score > 0 ? null : syntaxError) ?? closest.error
 }
 
-/**
- * Keeps the drafts of a WooCommerce export in an unknown language off sale. Only the headers are translated, so the
- * file is recognized by its product types, and the status is the column after the name.
- */
-function findTranslatedStatusColumn(columns: ColumnIndexes, dataRows: readonly string[][]): number | null {
-  const [titleColumn] = columns.title
-  if (titleColumn === undefined || columns.published.length > 0) return null
-
-  const statusColumn = titleColumn + 1
-  const rows = dataRows.filter(cells => cells[titleColumn])
-  const hasTypes = rows.some(cells => cells.slice(0, titleColumn).some(cell => wooCommerceTypePattern.test(cell)))
-  const hasStatuses = rows.every(cells => /^'?-?[0-2]$/.test(cells[statusColumn] ?? ''))
-  const isUnmapped = !Object.values(columns).flat().includes(statusColumn)
-  return hasTypes && hasStatuses && isUnmapped ? statusColumn : null
-}
-
 function createMissingColumnError(
   field: 'price' | 'title',
   rowNumber: number,
   columns: FileColumn[],
+  getValues: (heading: string) => string[],
 ): ProductFileError {
   const unusedHeaders = columns.filter(({ role }) => role === 'not used').map(({ heading }) => heading)
+  const candidates = unusedHeaders.filter(heading => valuesFit(field, getValues(heading)))
+  const hint = formatColumnHint(candidates.length === 1 ? String(candidates[0]) : 'HEADING', field)
+  const choices = { candidates: formatTruncatedList(candidates.map(quoteValue)), hint }
+
   const message = phrase('row {row}: no {field} column found among {unused}; {fix}', {
     row: rowNumber,
     field: fieldLabels[field],
     unused: formatTruncatedList(unusedHeaders.map(quoteValue)),
-    fix: formatColumnHint(unusedHeaders[0] ?? '', field),
+    fix: candidates.length > 1 ? phrase('the values fit in {candidates}; {hint}', choices) : hint,
   })
 
-  return new ProductFileError(message, { columns })
+  return new ProductFileError(message, columns)
+}
+
+/** Whether most of a column's values could be prices or titles. A column of only zeros and ones is a yes or no. */
+function valuesFit(field: 'price' | 'title', cells: readonly string[]): boolean {
+  const values = cells.filter(text => text !== '')
+  const isAmount = (text: string) => parseAmount(text, null) !== null
+  if (field === 'price') {
+    const isYesOrNo = values.length > 1 && values.every(text => /^'?-?[01]$/.test(text))
+    return !isYesOrNo && values.filter(isAmount).length > values.length / 2
+  }
+
+  const titles = values.filter(text => /\p{L}/u.test(text) && !isAmount(text) && !/^https?:|[<\n]/.test(text))
+  return titles.length > values.length / 2 && (values.length === 1 || new Set(titles).size > 1)
 }
 
 /**
@@ -156,6 +172,8 @@ interface HeaderRow {
   index: number
   cells: readonly string[]
   columns: ColumnIndexes
+  /** Whether any cell may have WooCommerce's `\n` and `\,`. Bazaar writes them only in descriptions and lists. */
+  isEscaped: boolean
 }
 
 function* iterateRows(sheet: Sheet, header: HeaderRow): Generator<ProductRow> {
@@ -164,7 +182,7 @@ function* iterateRows(sheet: Sheet, header: HeaderRow): Generator<ProductRow> {
     index++
     if (index === header.index || cells.every(cell => cell === '')) continue
 
-    const row = createRow(sheet, header.columns, cells, index)
+    const row = createRow(sheet, header, cells, index)
     if (index > header.index) {
       yield { ...row, rowError: findStrayValueError(sheet, header, cells) }
     } else if (looksLikeProduct(row)) {
@@ -173,10 +191,20 @@ function* iterateRows(sheet: Sheet, header: HeaderRow): Generator<ProductRow> {
   }
 }
 
-function createRow({ priceAt }: Sheet, columns: ColumnIndexes, cells: readonly string[], index: number): ProductRow {
-  const readCell = (field: ProductField, column: number): string => {
-    const text = priceAt && /price$/i.test(field) ? priceAt(index, column) : cells[column]
-    return decodeHtmlEntities(unescapeSpreadsheetText(text ?? ''))
+function createRow(
+  { priceAt }: Sheet,
+  { columns, isEscaped }: HeaderRow,
+  cells: readonly string[],
+  index: number,
+): ProductRow {
+  const readText = (cell = '', lineBreak = ' ') => {
+    const text = unescapeSpreadsheetText(cell)
+    return decodeHtmlEntities(isEscaped ? decodeWooCommerceLines(text, lineBreak) : text)
+  }
+  const readCell = (field: ProductField | null, column: number): string => {
+    const cell = priceAt && /price$/i.test(field ?? '') ? priceAt(index, column) : cells[column]
+    const text = readText(cell, field === 'manufacturer' || field === 'safety' ? '\n' : ' ')
+    return isEscaped || field === 'attribute' ? decodeWooCommerceCommas(text) : text
   }
   const getAll = (field: ProductField) => columns[field].map(column => readCell(field, column))
 
@@ -186,7 +214,8 @@ function createRow({ priceAt }: Sheet, columns: ColumnIndexes, cells: readonly s
     getAll,
     get: field => getAll(field)[0] ?? '',
     getSource: field => unescapeSpreadsheetText(cells[columns[field][0] ?? -1] ?? ''),
-    getCell: column => decodeHtmlEntities(unescapeSpreadsheetText(cells[column] ?? '')),
+    getCell: column => readCell(null, column),
+    getList: column => splitWooCommerceList(readText(cells[column])),
   }
 }
 

@@ -1,5 +1,5 @@
 import { getMaxPrice, nameLengthMax, namePattern, quantityMax } from '@bazaar/contract/limits'
-import { normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/product-name'
+import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/product-name'
 import { fieldLabels, phrase } from './phrase.ts'
 
 /** A product as it appears in the file, before validation. */
@@ -71,6 +71,11 @@ export function validateProducts(rawProducts: readonly RawProduct[], decimals: n
   return result
 }
 
+/** Whether a product has no error of its own, whatever the other rows hold. */
+export function isValidProduct(raw: RawProduct, decimals: number): boolean {
+  return findErrors(raw, normalizeProduct(raw), decimals).length === 0
+}
+
 /** The result only matches its type if `findErrors` finds nothing. */
 function normalizeProduct({ name, title, price, quantity, perCustomer }: RawProduct): ImportedProduct {
   const product: ImportedProduct = {
@@ -91,6 +96,9 @@ function findErrors(raw: RawProduct, normalized: ImportedProduct, decimals: numb
   const errors = [
     raw.rowError,
     getCellError(raw.name) ?? checkText(fieldLabels.name, raw.name, normalized.name),
+    isRelativePath(normalized.name)
+      ? phrase('the name must be more than dots, got {got}', { got: quoteValue(raw.name) })
+      : null,
     raw.title === undefined ? null : checkText(fieldLabels.title, raw.title, normalizedTitle),
     getCellError(raw.price) ?? checkPrice(raw.price, decimals),
     getCellError(raw.quantity) ?? checkCount(fieldLabels.quantity, raw.quantity, 0),
@@ -176,16 +184,23 @@ function safeStringify(value: unknown): string {
   }
 }
 
-export function formatTruncatedList(items: readonly string[]): string {
-  const list = items.slice(0, maxListedItems).join(', ')
-  const more = items.length - maxListedItems
+export function formatTruncatedList(items: readonly string[], maxItems = maxListedItems): string {
+  const list = items.slice(0, maxItems).join(', ')
+  const more = items.length - maxItems
   return more > 0 ? `${list} ${phrase('and {more} more', { more })}` : list
 }
 
 export type ImportNote = readonly [label: string, item: string]
 
 /** Joins the notes with the same label into one line, such as `new: "Tux", "Kite"`. */
-export function formatImportNotes(notes: readonly ImportNote[]): string[] {
+export function formatImportNotes(notes: readonly ImportNote[], maxItems = maxListedItems): string[] {
   const byLabel = Map.groupBy(notes, ([label]) => label)
-  return Array.from(byLabel, ([label, group]) => `${label}: ${formatTruncatedList(group.map(([, item]) => item))}`)
+  return Array.from(
+    byLabel,
+    ([label, group]) =>
+      `${label}: ${formatTruncatedList(
+        group.map(([, item]) => item),
+        maxItems,
+      )}`,
+  )
 }

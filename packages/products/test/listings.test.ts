@@ -1,5 +1,5 @@
 import t from 'tap'
-import { openProductFile, ProductFileError, readProducts } from '../src/index.ts'
+import { openProductFile, readProducts } from '../src/index.ts'
 
 const read = async (text: string, includeDrafts = true) =>
   readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today: '2026-12-21', includeDrafts })
@@ -180,8 +180,8 @@ t.test('a price list gives its products no options', async t => {
 })
 
 t.test('what a listing has no room for gets a remark with its row, and the import goes on', async t => {
-  const options = await read('Name,Price,Size,Color,Material,Style\nTee,1,S,Red,Wool,Slim\nTee,1,S,Red,Wool,Wide\n')
-  t.strictSame(options.listings[0]?.options[2], { name: 'Material / Style', values: ['Wool / Slim', 'Wool / Wide'] })
+  const options = await read('Name,Price,Size,Color,Material,Style\nTee,1,S,Red,Wool,Slim\nTee,1,M,Blue,Silk,Wide\n')
+  t.strictSame(options.listings[0]?.options[2], { name: 'Material / Style', values: ['Wool / Slim', 'Silk / Wide'] })
   t.strictSame(options.notes, ['options combined because a product can have only 3: row 2 ("Material / Style")'])
 
   const urls = Array.from({ length: 11 }, (_, index) => image(index))
@@ -227,9 +227,8 @@ t.test('what a listing has no room for gets a remark with its row, and the impor
 })
 
 t.test('a file with errors still offers the listings of its valid rows', async t => {
-  const error = await read('Name,Price,Size,Description\nTee,x,S,Soft\nTee,1,M,\n').catch(error => error)
-  t.type(error, ProductFileError)
-  t.hasStrict(error.validListings, [
+  const file = await openProductFile(Buffer.from('Name,Price,Size,Description\nTee,x,S,Soft\nTee,1,M,\n'), 'a.csv')
+  t.hasStrict(readProducts(file, { allowPartial: true }).listings, [
     { description: 'Soft', options: [{ values: ['M'] }], variants: [{ name: 'Tee - M' }] },
   ])
 })

@@ -8,6 +8,7 @@ import {
   quantityMax,
   type StockRequest,
 } from '@bazaar/contract'
+import { isRelativePath } from '@bazaar/contract/product-name'
 import { createValidator } from '@bazaar/service'
 import { validatePrice } from '../http/validation.ts'
 
@@ -50,10 +51,10 @@ export function parseStockChange({ quantity, counted, seen, reason }: StockReque
   throw new BazaarError('INVALID', `counted must be within ${quantityMax} of seen, got ${counted} and ${seen}`)
 }
 
-/** Returns the name unchanged if it's valid. `.` and `..` are rejected, because URLs treat them as relative paths. */
+/** Returns the name unchanged if it's valid. */
 export function validateProductName(name: string): string {
   const normalized = normalizeProductName(name)
-  if (normalized === '' || normalized === '.' || normalized === '..') {
+  if (normalized === '' || isRelativePath(normalized)) {
     throw new BazaarError('INVALID', `name must be more than spaces and dots, got ${JSON.stringify(name)}`)
   }
 

@@ -1,6 +1,7 @@
-import { fetchLogFormat } from '@bazaar/cluster'
+import { ClusterError, fetchLogFormat } from '@bazaar/cluster'
 import { getCurrencyDecimals } from '@bazaar/contract'
 import {
+  formatErrorList,
   formatTruncatedList,
   type ImportPlan,
   type PlannedListing,
@@ -59,7 +60,7 @@ export async function runProductImport(shop: ShopConnection, path: string, flags
   const target = createImportTarget(shop, { allowPrivateUrls: flags['allow-private-urls'] })
   const result = await applyImport(plan, target, { shopListings, shouldDownloadImages, onProgress: printProgress })
 
-  console.log(`changed: ${changeCount - result.rejections.length} of ${changeCount}`)
+  console.log(`changed: ${changeCount - result.rejections.length} of ${changeCount} (${describeChanges(plan)})`)
   for (const message of result.rejections) console.error(`rejected: ${message}`)
   if (result.rejections.length > 0) process.exitCode = exitCodes.failed
 
@@ -83,7 +84,12 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
     currency: shopInfo.currency,
     decimals: getCurrencyDecimals(shopInfo.currency) ?? undefined,
     includeDrafts: true,
+    allowPartial: true,
   })
+  if (flags.replace && file.errors.length > 0) {
+    const problem = '--replace would deactivate the products of rows with errors; fix them, or leave it out'
+    throw new ClusterError('PRODUCTS_UNREADABLE', `${problem}:\n  ${formatErrorList(file.errors)}`)
+  }
   if (flags.counted && file.isThirdPartyExport) {
     const problem = `${path} was exported for another shop, so its quantities exclude sold but unshipped units`
     throw new CommandLineError(`${problem}; use a spreadsheet export for stock counts`)
@@ -103,23 +109,34 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   if (plan.listings.length > 0) console.log(`product pages: ${formatTruncatedList(plan.listings.map(describeListing))}`)
   if (plan.downloads.length > 0) console.log(`to download: ${describeDownloads(plan)}`)
 
+  for (const error of file.errors) console.error(`skipped ${error}`)
+  if (file.errors.length > 0) process.exitCode = exitCodes.failed
+
   return { plan, shopListings }
+}
+
+/** Says what the number of changes is made of, since a new product counts both as a SKU and as a product page. */
+function describeChanges({ changes, listings, counts, gone }: ImportPlan): string {
+  const kinds = { SKU: changes, 'product page': listings, 'stock count': counts, deactivation: gone }
+  return Object.entries(kinds)
+    .flatMap(([noun, { length }]) => (length === 0 ? [] : formatCount(length, noun)))
+    .join(', ')
 }
 
 function describeListing({ title, options, variants, images = [] }: PlannedListing): string {
   const optionNames = new Intl.ListFormat('en').format(options.map(({ name }) => name))
   const details = [
     ...(variants.length > 1 ? [`${variants.length} variants by ${optionNames}`] : []),
-    ...(images.length > 0 ? [formatImageCount(images.length)] : []),
+    ...(images.length > 0 ? [formatCount(images.length, 'image')] : []),
   ]
   return details.length === 0 ? quoteValue(title) : `${quoteValue(title)} (${details.join('; ')})`
 }
 
-const formatImageCount = (count: number): string => (count === 1 ? '1 image' : `${count} images`)
+const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 /** Every host is named, because the user is agreeing to contact them. */
 function describeDownloads({ downloads }: ImportPlan): string {
-  return `${formatImageCount(downloads.length)} from ${listImageHosts(downloads).join(', ')}`
+  return `${formatCount(downloads.length, 'image')} from ${listImageHosts(downloads).join(', ')}`
 }
 
 async function confirmChanges(plan: ImportPlan): Promise<boolean> {

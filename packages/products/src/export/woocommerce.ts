@@ -94,8 +94,10 @@ function getListingCells({ listing, title, imageUrls }: ExportGroup): ExportRow<
   return {
     Name: toCell(title),
     Published: listing?.isDraft ? -1 : 1,
-    // WooCommerce would read `\n` as a line break.
-    Description: escapeShortcodes(markdownToHtml(listing?.description ?? '')).replaceAll('\\n', '\\\\n'),
+    // WooCommerce would read `\n` as a line break, and an import `\,` as a comma.
+    Description: escapeShortcodes(markdownToHtml(listing?.description ?? ''))
+      .replaceAll('\\n', '\\\\n')
+      .replaceAll('\\,', '&#92;,'),
     Categories: toListCell(listing?.category ? [listing.category] : []),
     Images: imageUrls.map(addImageExtension).join(', '),
     Position: listing?.position ?? 0,

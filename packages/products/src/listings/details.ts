@@ -9,7 +9,14 @@ import {
   maxListingPosition,
 } from '@bazaar/contract/listing-rules'
 import { parseAmount } from '../amount.ts'
-import { isNoOrZero, parseWholeNumber, splitWooCommerceList, toMultiline, toSingleLine } from '../cell-values.ts'
+import {
+  decodeWooCommerceCommas,
+  decodeWooCommerceLines,
+  isNoOrZero,
+  parseWholeNumber,
+  toMultiline,
+  toSingleLine,
+} from '../cell-values.ts'
 import { decodeHtmlEntities } from '../csv.ts'
 import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
 import { plainTextToMarkdown } from '../descriptions/markdown.ts'
@@ -20,7 +27,7 @@ import type { SelectedRow } from '../select-rows.ts'
 import type { ProductRow, ProductTable } from '../table.ts'
 import type { RowGroup } from './groups.ts'
 import type { ListingRemarks } from './remarks.ts'
-import type { FileFormat, ListingDetails } from './types.ts'
+import type { ListingDetails } from './types.ts'
 
 const deliveryPatterns: Record<ListingDelivery, RegExp> = {
   ship: /^(?:ship(?:ping|ped)?|versand|livraison|expédition|env[ií]o|spedizione|verzending)?$/i,
@@ -100,7 +107,7 @@ export class DetailsReader {
       if (text !== source) this.#remarks.add(phrase('shortcodes removed from the description'), row, row.get('title'))
 
       const { markdown, hasMedia } =
-        field === 'markdown' ? { markdown: source, hasMedia: false } : convertDescription(text, this.#table.format)
+        field === 'markdown' ? { markdown: source, hasMedia: false } : convertDescription(text, this.#table)
       if (hasMedia) this.#remarks.add(phrase('images and videos removed from the description'), row, row.get('title'))
 
       parts.push(markdown)
@@ -115,10 +122,10 @@ export class DetailsReader {
   #readCategory(group: RowGroup): string | null | undefined {
     if (!this.#has('category')) return undefined
 
-    const { format } = this.#table
+    const { format, columns, isFromWooCommerce } = this.#table
     const row = this.#findRow(group, 'category')
     const text = row.getAll('category').find(text => text !== '') ?? ''
-    const paths = format === 'woocommerce' ? splitWooCommerceList(text) : [toSingleLine(text)]
+    const paths = isFromWooCommerce ? columns.category.flatMap(row.getList) : [toSingleLine(text)]
     const names = paths.map(path => (format === 'bazaar' ? path : getCategoryName(path))).filter(name => name !== '')
 
     // WooCommerce lists a product under "Clothing" and under "Clothing > Hoodies". The second says more.
@@ -213,10 +220,9 @@ export class DetailsReader {
 }
 
 /** Converts a description from the way that the file's platform writes it to Markdown. */
-function convertDescription(source: string, format: FileFormat): ConvertedHtml {
-  if (format === 'woocommerce') {
-    // WooCommerce writes a line break as `\n`, and those two characters themselves as `\\n`.
-    const html = source.replaceAll(/\\\\n|\n?\\n/g, escaped => (escaped === '\\\\n' ? '\\n' : '\n'))
+function convertDescription(source: string, { format, isFromWooCommerce }: ProductTable): ConvertedHtml {
+  if (isFromWooCommerce) {
+    const html = decodeWooCommerceCommas(decodeWooCommerceLines(source))
     return htmlToMarkdown(html, { keepsLineBreaks: true })
   }
 

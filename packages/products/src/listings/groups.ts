@@ -1,4 +1,4 @@
-import { parseWholeNumber, splitWooCommerceList, toSingleLine } from '../cell-values.ts'
+import { parseWholeNumber, toSingleLine } from '../cell-values.ts'
 import type { ProductRow, ProductTable } from '../table.ts'
 
 /** The rows that describe one listing. */
@@ -98,6 +98,5 @@ export function getBaseTitle(row: ProductRow): string {
 
 /** Returns a row's value in an option's column. */
 export function readOptionValue({ format }: ProductTable, row: ProductRow, column: number): string {
-  const text = row.getCell(column)
-  return format === 'woocommerce' ? splitWooCommerceList(text).join(', ') : toSingleLine(text)
+  return format === 'woocommerce' ? row.getList(column).join(', ') : toSingleLine(row.getCell(column))
 }

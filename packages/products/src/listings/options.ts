@@ -1,6 +1,6 @@
 import { nameLengthMax } from '@bazaar/contract/limits'
 import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/listing-rules'
-import { splitWooCommerceList, toSingleLine } from '../cell-values.ts'
+import { toSingleLine } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
 import { defaultVariantPattern } from '../select-rows.ts'
 import type { ProductRow, ProductTable } from '../table.ts'
@@ -63,7 +63,11 @@ export class OptionReader {
       }
     }
 
-    const options = found.filter(({ values }) => values.size > 0)
+    const options = this.#dropConstants(
+      found.filter(({ values }) => values.size > 0),
+      rows,
+      head,
+    )
     if (rows.length === 1 && options.length === 1 && this.#isPlaceholder(options[0] as FileOption)) return []
 
     for (const option of options) this.#fillMissingValues(option, rows)
@@ -87,7 +91,7 @@ export class OptionReader {
     }
 
     for (const { defaultName, value, order } of columns) {
-      const listed = isWooCommerce ? splitWooCommerceList(head.getCell(value)) : findInGroup(order).split(/[\r\n]/)
+      const listed = isWooCommerce ? head.getList(value) : findInGroup(order).split(/[\r\n]/)
       const values = listed.map(toSingleLine).filter(text => text !== '')
       if (values.length > 0 || !isWooCommerce) getOption(defaultName).order = values
     }
@@ -105,6 +109,25 @@ export class OptionReader {
     }
 
     return [...options.values()]
+  }
+
+  /**
+   * In WooCommerce, an attribute with one value, such as a brand, only describes the product. Elsewhere, such an option
+   * stays as long as there is room, because the file may have only some of a product's variants.
+   */
+  #dropConstants(options: FileOption[], rows: readonly ProductRow[], head: ProductRow): FileOption[] {
+    const { isFromWooCommerce, isThirdPartyExport } = this.#table
+    const varies = ({ values }: FileOption) => new Set(rows.map(row => values.get(row))).size > 1
+    const hasAttributes = isFromWooCommerce && !isThirdPartyExport
+
+    const choices = options.filter(option => !hasAttributes || option.order.length > 1 || varies(option))
+    const kept = choices.length > maxListingOptions ? choices.filter(varies) : choices
+    const dropped = options.filter(option => !kept.includes(option)).map(({ name }) => name)
+    if (dropped.length > 0) {
+      this.#remarks.add(phrase('options skipped because all variants have the same value'), head, dropped.join(', '))
+    }
+
+    return kept
   }
 
   /** Shopify gives a product without variants the option "Title", and Square the variation "Regular". */

@@ -66,9 +66,14 @@ class ListingReader {
     )
     const { imageUrls, variantImages } = readImageUrls(this.#table, group, this.remarks)
 
-    const toVariant = ({ row, product }: ValidRow): ImportedVariant => {
+    const toVariant = ({ row, product, sharedName }: ValidRow): ImportedVariant => {
       const imageUrl = variantImages.get(row)
-      return { name: product.name, values: getValues(options, row), ...(imageUrl !== undefined && { imageUrl }) }
+      return {
+        name: product.name,
+        values: getValues(options, row),
+        ...(imageUrl !== undefined && { imageUrl }),
+        ...(sharedName && { sharedName }),
+      }
     }
 
     const handle = handleToListingId(group.handle)

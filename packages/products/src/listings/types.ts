@@ -18,6 +18,12 @@ export interface ListingDetails extends Partial<ListingFieldValues> {
   position?: number
 }
 
+/** A name that several rows of an export have. One of them keeps it, and each of the others gets its `own`. */
+export interface SharedName {
+  shared: string
+  own: string
+}
+
 export interface ImportedVariant {
   /** The `name` of a product in the same file. */
   name: string
@@ -25,6 +31,7 @@ export interface ImportedVariant {
   values: string[]
   /** One of the listing's `imageUrls`. */
   imageUrl?: string
+  sharedName?: SharedName
 }
 
 /** A listing as a file describes it. */

@@ -1,10 +1,11 @@
-import { type ImportPlan, planImport } from '@bazaar/products'
+import { type ImportPlan, type ProductFile, planImport } from '@bazaar/products'
 import { listImageHosts, reuseImportedImages } from '@bazaar/products/apply'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { ApiRequestError, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
+import { useShowMore } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { capitalize, formatInteger } from '../format.ts'
 import { sumCorrectionsSince } from '../products/stock-corrections.ts'
@@ -19,7 +20,7 @@ import { ColumnMapping } from './column-mapping.tsx'
 import { buildPreviewRows, type PreviewRow } from './preview-rows.ts'
 import { PreviewTable } from './preview-table.tsx'
 import { runImport } from './run-import.ts'
-import { type ParsedUpload, parseUpload, rememberColumnRoles, type Upload } from './upload.ts'
+import { parseUpload, rememberColumnRoles, type Upload } from './upload.ts'
 
 interface Choices {
   shouldDownloadImages: boolean
@@ -128,7 +129,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
   )
 }
 
-function planUpload(file: ParsedUpload, catalog: ProductsAndListings, choices: Choices) {
+function planUpload(file: ProductFile, catalog: ProductsAndListings, choices: Choices) {
   const replacesSamples = choices.shouldRemoveSamples && hasOnlySampleProducts.peek()
   const shopProducts = replacesSamples ? [] : catalog.products
 
@@ -142,30 +143,37 @@ function planUpload(file: ParsedUpload, catalog: ProductsAndListings, choices: C
   return { plan, rows: buildPreviewRows(plan, shopProducts) }
 }
 
-function getReviewTitle({ products }: ParsedUpload, changeCount: number): string {
+function getReviewTitle({ products }: ProductFile, changeCount: number): string {
   if (products.length === 0) return t('This file can’t be imported yet')
   return changeCount === 0 ? t('Your products already match this file') : t('Review import')
 }
 
-function FileProblems({ file: { problems, skippedRowCount } }: { file: ParsedUpload }) {
-  if (problems.length === 0) return null
+function FileProblems({ file: { errors, invalidRowCount } }: { file: ProductFile }) {
+  if (errors.length === 0) return null
 
-  const hasValidRows = skippedRowCount > 0
+  const hasValidRows = invalidRowCount > 0
   return (
-    <Notice isAlert title={hasValidRows && t('{count} rows will be skipped', { count: skippedRowCount })}>
-      <MessageList messages={problems} />
+    <Notice isAlert title={hasValidRows && t('{count} rows will be skipped', { count: invalidRowCount })}>
+      <MessageList messages={errors} />
       {hasValidRows && <p>{t('Fix the file and import it again. Nothing will be duplicated.')}</p>}
     </Notice>
   )
 }
 
-const MessageList = ({ messages }: { messages: readonly string[] }) => (
-  <ul class="import-messages">
-    {messages.map((message, index) => (
-      <li key={index}>{capitalize(message)}</li>
-    ))}
-  </ul>
-)
+function MessageList({ messages }: { messages: readonly string[] }) {
+  const [visibleMessages, showMoreButton] = useShowMore(messages)
+
+  return (
+    <>
+      <ul class="import-messages">
+        {visibleMessages.map((message, index) => (
+          <li key={index}>{capitalize(message)}</li>
+        ))}
+      </ul>
+      {showMoreButton}
+    </>
+  )
+}
 
 function PlanFigures({ plan, rows }: { plan: ImportPlan; rows: readonly PreviewRow[] }) {
   const newCount = rows.filter(({ isNew }) => isNew).length
@@ -179,7 +187,7 @@ function PlanFigures({ plan, rows }: { plan: ImportPlan; rows: readonly PreviewR
 }
 
 interface ImportChoicesProps {
-  file: ParsedUpload
+  file: ProductFile
   plan: ImportPlan
   catalog: ProductsAndListings
   choices: Choices

@@ -27,12 +27,6 @@ export interface Upload {
   overrides: ColumnOverrides
 }
 
-export interface ParsedUpload extends ProductFile {
-  /** What is wrong with the file or with some of its rows. */
-  problems: string[]
-  skippedRowCount: number
-}
-
 export const currentUpload = signal<Upload | null>(null)
 const savedMappings = persistedSignal<SavedColumnMappings>('columns', [], safeLocalStorage)
 
@@ -76,30 +70,29 @@ export function rememberColumnRoles({ overrides }: Upload): void {
 }
 
 /** Parses a product file. Invalid rows are skipped, so that the others can still be imported. */
-export function parseUpload({ contents, overrides }: Upload): ParsedUpload {
+export function parseUpload({ contents, overrides }: Upload): ProductFile {
   try {
     if (contents instanceof Error) throw contents
 
-    const file = readProducts(contents, {
+    return readProducts(contents, {
       overrides,
       savedMappings: savedMappings.peek(),
       today: today.peek(),
       currency: shopInfo.value?.currency ?? '',
       decimals: getShopDecimals(),
       includeDrafts: true,
+      allowPartial: true,
     })
-    return { ...file, problems: [], skippedRowCount: 0 }
   } catch (error) {
-    const failure = error as Error & Partial<ProductFileError>
-    const { message, columns = [], validProducts = [], validListings = [], invalidRowCount = 0 } = failure
+    const { message, columns = [] } = error as Error & Partial<ProductFileError>
 
     return {
-      products: validProducts,
-      listings: validListings,
+      products: [],
+      listings: [],
       columns,
       notes: [],
-      problems: message.split(/\n\s*/),
-      skippedRowCount: validProducts.length > 0 ? invalidRowCount : 0,
+      errors: message.split(/\n\s*/),
+      invalidRowCount: 0,
       isPriceList: false,
       isThirdPartyExport: false,
     }

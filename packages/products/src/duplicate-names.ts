@@ -1,0 +1,91 @@
+import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { isRelativePath } from '@bazaar/contract/product-name'
+import { toSingleLine } from './cell-values.ts'
+import { getRowValues, isVariationRow } from './listings/groups.ts'
+import { handleToListingId } from './listings/ids.ts'
+import { phrase } from './phrase.ts'
+import { qualifyName } from './product-names.ts'
+import { defaultVariantPattern, type SelectedRow } from './select-rows.ts'
+import { type ImportNote, isValidProduct, quoteValue, type RawProduct } from './validation.ts'
+
+interface Entry {
+  product: RawProduct
+  source: SelectedRow
+}
+
+/**
+ * Other platforms let products share a title or a SKU. Renames such products in place, and returns notes on that. The
+ * first row keeps the name. Drafts and invalid rows come last, so that they take no name from a product that is sold.
+ */
+export function renameDuplicates(products: RawProduct[], rows: SelectedRow[], decimals: number): ImportNote[] {
+  const entries = rows
+    .map((source, index) => {
+      const product = products[index] as RawProduct
+      const isValid = isValidProduct({ ...product, name: 'any' }, decimals)
+      return { product, source, rank: isValid ? Number(source.isDraft) : 2 }
+    })
+    .filter(({ product }) => typeof product.name === 'string' && getName(product) !== '')
+    .sort((a, b) => a.rank - b.rank)
+
+  qualifyTitles(entries.filter(({ source }) => source.row.get('sku') === ''))
+
+  const validEntries = entries.filter(({ rank }) => rank < 2)
+  const byName = Map.groupBy(validEntries, ({ product }) => getName(product))
+  const notes = [...byName].flatMap(([name, namesakes]) => (namesakes.length > 1 ? qualifyShared(name, namesakes) : []))
+
+  // An invalid row of an export is reported for its own error, and not as the first use of a valid row's name.
+  for (const { product, source } of entries.filter(({ rank }) => rank === 2)) {
+    const isExported = getQualifiers(source, 0).length > 0
+    if (isExported && byName.has(getName(product))) product.name = qualifyName(getName(product), product.location)
+  }
+
+  return notes
+}
+
+const getName = ({ name }: RawProduct): string => toSingleLine(String(name))
+
+/** Products without a SKU are named after their titles. Later ones with a title add their handle or WooCommerce ID. */
+function qualifyTitles(entries: readonly Entry[]): void {
+  const firstHandles = new Map<string, string>()
+
+  for (const { product, source } of entries) {
+    const handle = handleToListingId(source.group.handle || source.group.head.get('id'))
+    if (handle === '') continue
+
+    const title = getName(product)
+    const firstHandle = firstHandles.get(title) ?? handle
+    firstHandles.set(title, firstHandle)
+    if (handle !== firstHandle || isRelativePath(title))
+      Object.assign(product, { name: qualifyName(title, handle), title })
+  }
+}
+
+/** A row that nothing tells from an earlier one keeps the shared name, so that validation reports it. */
+function qualifyShared(shared: string, namesakes: readonly Entry[]): ImportNote[] {
+  const notes: ImportNote[] = []
+  const taken = new Set<string>()
+
+  for (const [index, { product, source }] of namesakes.entries()) {
+    const own = formatVariantTitle(shared, getQualifiers(source, index))
+    if (own === shared || taken.has(own)) continue
+
+    taken.add(own)
+    source.sharedName = { shared, own }
+    if (index === 0) continue
+
+    Object.assign(product, { name: own, title: product.title ?? shared })
+    notes.push([phrase('given a SKU of their own because another row has the same one'), quoteValue(own)])
+  }
+
+  return notes
+}
+
+/** What identifies a row in Shopify or WooCommerce. A handmade list has nothing of the kind. */
+function getQualifiers({ row, group }: SelectedRow, index: number): string[] {
+  if (row.get('group') !== '') {
+    return [handleToListingId(group.handle), ...getRowValues(row).filter(value => !defaultVariantPattern.test(value))]
+  }
+
+  if (row.get('id') !== '') return [toSingleLine(row.get('id'))]
+  return isVariationRow(row) ? [String(index + 1)] : []
+}

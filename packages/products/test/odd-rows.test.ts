@@ -1,0 +1,218 @@
+import assert from 'node:assert/strict'
+import * as fc from 'fast-check'
+import t from 'tap'
+import {
+  type ColumnRole,
+  openProductFile,
+  type ProductFile,
+  planImport,
+  readProducts,
+  type ShopListing,
+} from '../src/index.ts'
+
+async function read(text: string, roles: Record<string, ColumnRole> = {}): Promise<ProductFile> {
+  const options = { includeDrafts: true, allowPartial: true, overrides: new Map(Object.entries(roles)) }
+  return readProducts(await openProductFile(Buffer.from(text), 'export.csv'), options)
+}
+
+const shopify = (...rows: string[]) =>
+  ['Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Qty,Variant Price,Status', ...rows].join('\n')
+const wooCommerce = (...rows: string[]) =>
+  ['ID,Type,SKU,Name,Published,Stock,Regular price,Parent,Attribute 1 name,Attribute 1 value(s)', ...rows].join('\n')
+
+const red = 'red,Red ring,Title,Default Title,RING,2,41,active'
+const blue = 'blue,Blue ring,Title,Default Title,RING,3,42,active'
+
+t.test('rows of an export may share a SKU, and rows of a handmade list may not', async t => {
+  const { products, notes } = await read(shopify(red, blue))
+  t.strictSame(products, [
+    { name: 'RING', title: 'Red ring', price: 41, quantity: 2 },
+    { name: 'RING - blue', title: 'Blue ring', price: 42, quantity: 3 },
+  ])
+  t.strictSame(notes, ['given a SKU of their own because another row has the same one: "RING - blue"'])
+
+  const error = 'row 3: "RING" is also in row 2; remove one of them'
+  t.strictSame((await read('SKU,Name,Price\nRING,Red,1\nRING,Blue,2')).errors, [error])
+  t.strictSame((await read(shopify(red, red))).errors, [error], 'a row that is there twice adds no stock')
+})
+
+t.test('a later export finds the products that share a SKU, in any order and by themselves', async t => {
+  const first = await read(shopify(red, blue))
+  const products = first.products.map(product => ({ quantity: 0, ...product }))
+  const shopListings = first.listings.map(
+    listing => ({ ...listing, id: listing.handle, description: '', images: [] }) as unknown as ShopListing,
+  )
+
+  for (const rows of [[red, blue], [blue, red], [blue], [red], [red.replace('41', 'x'), blue]]) {
+    const file = await read(shopify(...rows))
+    const plan = planImport(file.products, products, { counted: true, fileListings: file.listings, shopListings })
+    t.strictSame([plan.changes, plan.counts, plan.listings], [[], [], []], rows.join(' '))
+  }
+})
+
+t.test('variations may repeat their options, share their stock, or have no price', async t => {
+  const { products, notes, errors } = await read(
+    wooCommerce(
+      '1,variable,,Basin,1,9,50,,Color,"White, Gray, Red"',
+      '2,variation,,Basin,1,2,51,id:1,Color,White',
+      '3,variation,,Basin,1,4,52,id:1,Color,White',
+      '4,variation,B-G,Basin,1,,,id:1,Color,Gray',
+      '5,variation,B-R,Basin,1,parent,53,id:1,Color,Red',
+    ),
+  )
+  t.strictSame(products, [
+    { name: 'Basin - White', price: 51, quantity: 2 },
+    { name: 'Basin - White - 3', title: 'Basin - White', price: 52, quantity: 4 },
+    { name: 'B-R', title: 'Basin - Red', price: 53 },
+  ])
+  t.strictSame(errors, [])
+  t.match(notes, [/^their stock is shared.*"B-R"$/, /^given a SKU/, /^price ignored.*"Basin"$/, /a price: "B-G"$/])
+})
+
+t.test("a bad row leaves the file's notes, kind, and currency alone", async t => {
+  t.hasStrict(await read('SKU,Price,Shelf\nA,ask us,\nB,5 €,\nC,$1,\nD,$2,'), {
+    products: [{ name: 'C' }, { name: 'D' }],
+    notes: ['not used: "Shelf"'],
+    isPriceList: true,
+    invalidRowCount: 2,
+  })
+})
+
+t.test('only attributes that vary become options', async t => {
+  const headers = [2, 3, 4].map(number => `,Attribute ${number} name,Attribute ${number} value(s)`).join('')
+  const constants = 'Brand,Acme,Origin,Peru,Fabric,Wool'
+  const { listings, notes } = await read(
+    wooCommerce(
+      `1,variable,,Hat,1,,,,${constants},Size,"S, M"`,
+      `2,variation,S,Hat,1,1,5,id:1,${constants},Size,S`,
+      `3,variation,M,Hat,1,1,5,id:1,${constants},Size,M`,
+    ).replace('\n', `${headers}\n`),
+  )
+  t.strictSame(listings[0]?.options, [{ name: 'Size', values: ['S', 'M'] }])
+  t.match(notes, [/^options skipped .*"Brand, Origin, Fabric"/])
+
+  const handmade = await read('Name,Price,Color,Material,Style,Size\nTee,1,Red,Wool,Slim,S\nTee,1,Red,Wool,Slim,M')
+  t.strictSame(handmade.listings[0]?.options, [{ name: 'Size', values: ['S', 'M'] }])
+})
+
+t.test("WooCommerce's escapes are decoded in every field, however the columns were mapped", async t => {
+  const rows = String.raw`
+1,variable,,Green\ntea,1,,,Pack,"0\,5 kg, 1 kg","One\ntwo\, three","Tea\, loose"
+2,variation,T,"Green\ntea - 0\,5 kg",1,5,id:1,Pack,"0\,5 kg",,`
+  const english = await read(
+    `ID,Type,SKU,Name,Published,Regular price,Parent,Attribute 1 name,Attribute 1 value(s),Description,Categories${rows}`,
+  )
+  t.strictSame(english.products, [{ name: 'T', title: 'Green tea - 0,5 kg', price: 5 }])
+  t.hasStrict(english.listings, [{ title: 'Green tea', description: 'One\ntwo, three', category: 'Tea, loose' }])
+
+  const roles = { Nazwa: 'title', Cena: 'price', Wartości: 'variant', Opis: 'description', Dział: 'category' } as const
+  const simple = String.raw`3,simple,M,"Mug\, blue",1,9,,,,"One\ntwo","Cups\, mugs"`
+  const polish = await read(`ID,Rodzaj,SKU,Nazwa,Stan,Cena,Rodzic,Cecha,Wartości,Opis,Dział${rows}\n${simple}`, roles)
+  t.strictSame(polish.errors, [])
+  t.strictSame(
+    polish.products.map(({ title }) => title),
+    ['Green tea - 0,5 kg', 'Mug, blue'],
+  )
+  t.hasStrict(polish.listings[1], { description: 'One\ntwo', category: 'Cups, mugs' })
+})
+
+t.test('a file from an unknown system is rejected with one message', async t => {
+  for (const text of [
+    'handleId,fieldType,name,sku,price,surcharge\np,Product,Scarf,,0.0,\np,Variant,,S,,45',
+    'handle,fieldType,name,price\np,PRODUCT,Scarf,45',
+    'Item Type,Product Name,Price\nProduct,Scarf,0\nSKU,Red,45\nRule,,5',
+    'sku,product_type,name,price\nA,configurable,Scarf,0\nB,simple,Scarf red,45',
+  ]) {
+    await t.rejects(read(text), { message: /^the file's layout isn't known[^\n]*$/ }, text)
+  }
+
+  t.strictSame((await read('Name,Price\nFlyer,0')).notes, ['free because their price is 0: "Flyer"'])
+})
+
+t.test('the hint for a missing column names the columns whose values fit', async t => {
+  await t.rejects(read('Name,Marka,Aktywny,Cena\nTux,Acme,1,9.50\nFox,Acme,0,8'), { message: /--column "Cena=price"$/ })
+  await t.rejects(read('Nr,Nazwa,Price\n7,Tux,9.50'), { message: /--column "Nazwa=title"$/ })
+  await t.rejects(read('Name,Marka,Waga,Cena\nTux,Acme,2,9.50'), {
+    message: /fit in "Waga", "Cena"; .*"HEADING=price"$/,
+  })
+})
+
+t.test('no product gets a name that the shop would reject', async t => {
+  const { products } = await read(shopify('dot,.,Title,Default Title,,1,5,draft'))
+  t.strictSame(products, [{ name: '. - dot', title: '.', price: 5, quantity: 1 }])
+  t.strictSame((await read('Name,Price\n..,1\nTux,1')).errors, ['row 2: the name must be more than dots, got ".."'])
+})
+
+const variantSeed = fc.record({
+  sku: fc.constantFrom('', 'A', 'B', 'C'),
+  size: fc.constantFrom('S', 'M', 'L'),
+  quantity: fc.nat(50),
+  isPriced: fc.integer({ min: 0, max: 4 }).map(number => number > 0),
+})
+const catalogs = fc.array(
+  fc.record({
+    title: fc.constantFrom('Mug', 'Tee', '.'),
+    isDraft: fc.boolean(),
+    variants: fc.array(variantSeed, { minLength: 1, maxLength: 4 }),
+  }),
+  { minLength: 1, maxLength: 5 },
+)
+const badRows = fc.record({
+  position: fc.nat(),
+  variant: variantSeed,
+  cells: fc.constantFrom('1,ask us', '1,-5', '1,9.999', 'many,5', '1.5,5', '2000000,5'),
+})
+
+const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 2 ** 31))
+
+for (const platform of ['Shopify', 'WooCommerce']) {
+  t.test(`each priced row from ${platform} arrives, and a bad row changes no other (SEED=${seed})`, async t => {
+    const isShopify = platform === 'Shopify'
+    const property = fc.asyncProperty(catalogs, badRows, async (catalog, bad) => {
+      const parents: string[] = []
+      const rows = catalog.flatMap(({ title, isDraft, variants }, number) => {
+        const [status, published] = isDraft ? ['draft', -1] : ['active', 1]
+        parents.push(`${number + 1},variable,,${title},${published},,,,Size,"S, M, L"`)
+        const format = (id: number, { sku, size }: { sku: string; size: string }, cells: string) =>
+          isShopify
+            ? `p${number},${title},Size,${size},${sku},${cells},${status}`
+            : `${id},variation,${sku},${title},${published},${cells},id:${number + 1},Size,${size}`
+
+        // Shopify allows each combination of options only once. Each row's price is unique, and so identifies it.
+        const allowed = isShopify ? [...new Map(variants.map(variant => [variant.size, variant])).values()] : variants
+        return allowed.map((variant, index) => {
+          const price = 100 + 10 * number + index
+          const text = format(price, variant, `${variant.quantity},${variant.isPriced ? price : ''}`)
+          return { ...variant, price, text, format }
+        })
+      })
+
+      const lines = rows.map(({ text }) => text)
+      const readLines = (lines: string[]) =>
+        read(
+          isShopify
+            ? shopify(...lines, 'z,Z,Size,S,Z,1,1,active')
+            : wooCommerce(...lines, ...parents, '99,simple,Z,Z,1,1,1,,,'),
+        )
+
+      const file = await readLines(lines)
+      const expected = rows.filter(({ isPriced }) => isPriced).map(({ price, quantity }) => [price, quantity])
+      assert.deepEqual(
+        file.products.map(({ price, quantity }) => [price, quantity]),
+        [...expected, [1, 1]],
+      )
+      const names = file.products.map(({ name }) => name).sort()
+      assert.equal(new Set(names).size, names.length)
+      assert.deepEqual(file.listings.flatMap(({ variants }) => variants.map(({ name }) => name)).sort(), names)
+
+      const position = bad.position % rows.length
+      const flawed = await readLines(
+        lines.toSpliced(position, 0, rows[position]?.format(999, bad.variant, bad.cells) ?? ''),
+      )
+      assert.deepEqual([flawed.products, flawed.listings], [file.products, file.listings])
+      assert.match([...flawed.errors, ...flawed.notes].join('\n'), new RegExp(`row ${position + 2}(?::| \\(the )`))
+    })
+
+    await t.resolves(fc.assert(property, { seed, numRuns: 100 }))
+  })
+}
