@@ -341,6 +341,23 @@ t.test('stock that someone else has corrected is never corrected twice', async t
   await waitFor('the import to keep the sale', async () => (await readStock()) === 19)
 })
 
+t.test('a correction that arrives while another is on its way counts once, even after a sale', async t => {
+  await callApi('PUT', '/products/JUG', { title: 'Jug', price: 80, quantity: 0 })
+  const page = await openPage(t, browser, signInUrl)
+  await openView(page, 'Products')
+  await page.route('**/JUG/stock', async route => {
+    await callApi('POST', '/products/JUG/stock', { counted: 1, seen: 0 })
+    await callApi('POST', '/orders', { name: 'JUG', quantity: 1 })
+    await route.continue()
+  })
+
+  await page.getByLabel('Stock of Jug').fill('1')
+  await page.getByLabel('Stock of Jug').press('Enter')
+  await getRow(page, 'Jug').getByText('Not saved. Someone else changed it to 1.').waitFor()
+  t.equal((await callApi<{ quantity: number }>('GET', '/products/JUG')).quantity, 0)
+  await page.context().close()
+})
+
 t.test('a slow response to an older search doesn’t replace the newer results', async t => {
   await reserve('SLOW')
   await reserve('FAST')

@@ -2,6 +2,7 @@ import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
 import { BazaarError, type Command, type OrderQuery, systemClock } from '@bazaar/contract'
 import t from 'tap'
 import { CommandSender } from '../src/orders/command-sender.ts'
+import { submitStockChange } from '../src/orders/older-leader.ts'
 import { OrderQueries } from '../src/orders/queries.ts'
 
 const storedOrders = [
@@ -13,7 +14,8 @@ const storedOrders = [
 /** A leader of the previous release, which rejects every request that has a member it doesn't know. */
 function createDeps() {
   const validate = (request: unknown) => {
-    const [unknownMember] = /tracking|abandoned|refunded|orderCounts|2000000/.exec(JSON.stringify(request)) ?? []
+    const [unknownMember] =
+      /ifCorrections|tracking|abandoned|refunded|orderCounts|2000000/.exec(JSON.stringify(request)) ?? []
     if (unknownMember !== undefined) throw new BazaarError('INVALID', `unknown member ${unknownMember}`)
   }
 
@@ -68,4 +70,15 @@ t.test('the order list keeps its filters, and the counts wait for the upgrade', 
   t.strictSame(await list({ abandoned: false }), [2, 3])
   t.strictSame(await list({ refunded: true }), [2])
   await t.rejects(queries.execute({ orderCounts: true }), { reason: 'UPGRADING' })
+})
+
+t.test('a stock correction reaches an older leader without its precondition', async t => {
+  const sender = new CommandSender({ ...createDeps(), onResult: () => {} })
+  const count = { type: 'stock', key: 'a', name: 'Tux', quantity: 1, ifCorrections: 0 } as const
+  const requests = [
+    submitStockChange(count, command => sender.submit(command)),
+    sender.submit({ type: 'buy', key: 'b', name: 'Tux', quantity: 1 }),
+  ]
+
+  t.same(await Promise.all(requests), [{ index: 1 }, { index: 1 }])
 })

@@ -153,3 +153,21 @@ t.test("a past day's sales never change, despite returns and clock changes", asy
   ])
   t.strictSame(await readSales('2025-12-31'), [])
 })
+
+t.test('only another correction violates ifCorrections', async t => {
+  const shop = await createTestShop({ Vase: 0 }, 3)
+  const reader = new OrderReader(shop.log, shop.ledger)
+  const count = (key: string, ifCorrections: number): Command => {
+    return { type: 'stock', key, name: 'Vase', quantity: 1, counted: 1, ifCorrections }
+  }
+  const changed = { error: { reason: 'CHANGED' } }
+
+  t.match(await shop.execute(count('a', 0), count('b', 0)), [{ product: { quantity: 1 } }, changed], 'in one batch')
+  t.match(await shop.execute(count('c', 0)), [changed], 'in a later batch')
+  t.notOk((await shop.execute(count('a', 0)))[0]?.error, 'a retry succeeds')
+  t.match(await reader.read({ changesOf: 'Vase', count: 1 }), { changes: [{ quantity: 1 }], corrections: 1 })
+
+  const sale: Command = { type: 'buy', key: 'd', name: 'Vase', quantity: 1 }
+  const newPrice: Command = { type: 'product', key: 'e', name: 'Vase', price: 5 }
+  t.match((await shop.execute(sale, newPrice, count('f', 1)))[2], { product: { quantity: 1 } })
+})

@@ -344,6 +344,13 @@ export const StockRequest = strictObject({
   quantity: Type.Optional(StockChange),
   counted: Type.Optional(OnHand),
   seen: Type.Optional(OnHand),
+  ifCorrections: Type.Optional(
+    Type.Integer({
+      minimum: 0,
+      maximum: Number.MAX_SAFE_INTEGER,
+      title: "The `corrections` in the product's history. The request fails with `CHANGED` if there has been another.",
+    }),
+  ),
   reason: Type.Optional(Reason),
 })
 

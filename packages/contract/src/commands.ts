@@ -128,6 +128,8 @@ export const Command = Type.Union([
     name: Name,
     quantity: Type.Integer({ minimum: -quantityMax, maximum: quantityMax }),
     counted: Type.Optional(Type.Integer({ minimum: 0 })),
+    /** Rejected with `CHANGED` unless the product has had exactly this many counts and adjustments. */
+    ifCorrections: Type.Optional(Type.Integer({ minimum: 0 })),
     reason: Type.Optional(Reason),
   }),
   strictObject({ type: Type.Literal('withdraw'), key: IdempotencyKey, name: Name }),

@@ -37,6 +37,8 @@ export type ProductChange = Static<typeof ProductChange>
 export interface ProductHistoryPage {
   changes: readonly ProductChange[]
   next: string | null
+  /** How many counts and adjustments the product has had in all. An older leader leaves it out. */
+  corrections?: number
 }
 
 /** How many units of a product were sold at one price, and how many of them were returned. */

@@ -21,6 +21,7 @@ export function isInvalidRequest(error: unknown): error is BazaarError {
 export function isNewCommand(command: Command): boolean {
   if (listAmounts(command).some(amount => Math.abs(amount) > priceMax)) return true
   if (command.type === 'change') return command.change.tracking !== undefined
+  if (command.type === 'stock') return command.ifCorrections !== undefined
   return command.type === 'payment' || command.type === 'rebuild' || command.type === 'skip'
 }
 
@@ -39,6 +40,21 @@ export function isNewQuery(query: OrderQuery): boolean {
 
 export function createOlderLeaderError({ message }: BazaarError): BazaarError {
   return new BazaarError('UPGRADING', `the leader runs an older release; try again after the upgrade (${message})`)
+}
+
+/** An older leader can't check `ifCorrections`. It gets the change without it, so that staff can go on working. */
+export async function submitStockChange<Result>(
+  { ifCorrections, ...olderCommand }: Extract<Command, { type: 'stock' }>,
+  submit: (command: Command) => Promise<Result>,
+): Promise<Result> {
+  if (ifCorrections === undefined) return submit(olderCommand)
+
+  try {
+    return await submit({ ...olderCommand, ifCorrections })
+  } catch (error) {
+    if (error instanceof BazaarError && error.reason === 'UPGRADING') return submit(olderCommand)
+    throw error
+  }
 }
 
 export function hasNewFilters(query: OrderQuery): query is ListQuery {

@@ -111,6 +111,7 @@ export class Ledger extends OrderStore {
         this.stock.titles.invalidate()
         return
       case 'stock':
+        this.#touchProduct(entry.name).corrections++
         this.#applyStockChanges(entry)
         return
       case 'order':

@@ -50,10 +50,14 @@ function adjustStock(batch: Batch, name: string, command: ProductCommand & { typ
   const current = batch.requireActiveProduct(name)
   if (type === 'restock' && current.quantity > 0) return batch.confirmProduct(name)
 
-  const updated = { ...current, quantity: current.quantity + quantity }
+  const { counted, reason, ifCorrections } = type === 'stock' ? command : {}
+  if (ifCorrections !== undefined && ifCorrections !== current.corrections) {
+    throw new BazaarError('CHANGED', `someone else has corrected the stock of ${JSON.stringify(name)}`)
+  }
+
+  const updated = { ...current, quantity: current.quantity + quantity, corrections: current.corrections + 1 }
   if (updated.quantity < 0) throw insufficientStockError(name, -quantity, current)
 
-  const { counted, reason } = type === 'stock' ? command : {}
   const event: LogEvent = { type: 'stock', name, quantity, counted, reason, at: undefined, key }
   event.at = batch.getTimestamp(event)
 

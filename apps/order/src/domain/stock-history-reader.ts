@@ -45,10 +45,11 @@ export class StockHistoryReader {
     let endIndex = Math.min(cursor[0] ?? 0, logEnd)
     let quantity = cursor[1] ?? 0
 
+    const { corrections } = product
     const changes: ProductChange[] = []
     let blocksRead = 0
     while (endIndex > product.createdAtIndex) {
-      if (blocksRead === maxBlocksPerPage) return { changes, next: `${endIndex}-${quantity}` }
+      if (blocksRead === maxBlocksPerPage) return { changes, next: `${endIndex}-${quantity}`, corrections }
 
       const lastIndex = endIndex - 1
       const blockStart = lastIndex - (lastIndex % entriesPerBlock)
@@ -65,12 +66,12 @@ export class StockHistoryReader {
         quantity -= stockChange.change
         if (changes.length === count) {
           const hasMore = entry.index > product.createdAtIndex
-          return { changes, next: hasMore ? `${entry.index}-${quantity}` : null }
+          return { changes, next: hasMore ? `${entry.index}-${quantity}` : null, corrections }
         }
       }
     }
 
-    return { changes, next: null }
+    return { changes, next: null, corrections }
   }
 
   /**

@@ -13,6 +13,8 @@ export interface InventoryItem {
   perCustomer: number | null
   /** How many units are reserved for customers who have not paid yet. */
   held: number
+  /** How many counts and adjustments the log has for this product. Orders don't change it. */
+  corrections: number
 }
 
 /** Returns the product after an event that creates or changes it. `previous` is null for a new product. */
@@ -22,7 +24,8 @@ export function applyProductEvent(previous: Readonly<InventoryItem> | null, even
 
   // The event's quantity is only the initial stock.
   const quantity = previous?.quantity ?? event.quantity ?? 0
-  return { price, quantity, isInactive: false, title, perCustomer, held: previous?.held ?? 0 }
+  const { held = 0, corrections = 0 } = previous ?? {}
+  return { price, quantity, isInactive: false, title, perCustomer, held, corrections }
 }
 
 export function toPublicProduct(

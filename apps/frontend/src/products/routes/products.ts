@@ -5,6 +5,7 @@ import Type from 'typebox'
 import { getClientKey } from '../../http/rate-limit.ts'
 import { dataEnvelope } from '../../http/responses.ts'
 import { routeOptions } from '../../http/route-options.ts'
+import { submitStockChange } from '../../orders/older-leader.ts'
 import type { ProductCache } from '../cache.ts'
 import { ListDownloadTracker } from '../list-download-tracker.ts'
 import {
@@ -198,13 +199,13 @@ function registerWriteRoutes(app: Service, deps: ProductRouteDeps, { path, noun 
         damaged: { quantity: -3, reason: 'damaged' },
         counted: { counted: 46, seen: 47 },
       },
-      errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK'],
+      errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK', 'CHANGED'],
     }),
     async (request, reply) => {
       const name = validateProductName(request.params.name)
-      const change = parseStockChange(request.body)
+      const change = { ...parseStockChange(request.body), ifCorrections: request.body.ifCorrections }
       const result = await withIdempotencyKey(request, reply, key =>
-        commands.submit({ type: 'stock', key, name, ...change }),
+        submitStockChange({ type: 'stock', key, name, ...change }, command => commands.submit(command)),
       )
       return { data: getChangedProduct(result) }
     },

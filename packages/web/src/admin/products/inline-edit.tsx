@@ -11,7 +11,7 @@ import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
-import { type StockSnapshot, sumCorrectionsSince, takeStockSnapshot } from './stock-corrections.ts'
+import { findCorrectionsSince, retryIfCorrected, type StockSnapshot, takeStockSnapshot } from './stock-corrections.ts'
 
 const fieldLabels = {
   price: t('Price'),
@@ -86,7 +86,7 @@ async function saveDraft(key: string, { overwrite } = { overwrite: false }): Pro
   if (draft === undefined || keysBeingSaved.has(key)) return
 
   keysBeingSaved.add(key)
-  const error = await catchApiError(() => submitDraft(key, draft, overwrite))
+  const error = await catchApiError(() => retryIfCorrected(isRetry => submitDraft(key, draft, overwrite && !isRetry)))
   keysBeingSaved.delete(key)
   if (error !== null) setStatus(key, { text: `${t('Not saved.')} ${getErrorMessages(error).join(' ')}` })
 
@@ -104,8 +104,9 @@ async function submitDraft(key: string, draft: Draft, overwrite: boolean): Promi
 
   // Sales don't conflict with a new stock level, because the server applies it as a difference.
   const isStock = field === 'onShelf'
-  const serverText = isStock
-    ? String(Number(draft.seen) + (await sumCorrectionsSince(name, draft.snapshot)))
+  const corrections = isStock ? await findCorrectionsSince(name, draft.snapshot) : null
+  const serverText = corrections
+    ? String(Number(draft.seen) + corrections.sum)
     : formatFieldValue(await fetchLatestProduct(name), field)
   const hasConflict = serverText !== draft.seen && (isStock || serverText !== newText)
   if (hasConflict && !overwrite) {
@@ -117,8 +118,8 @@ async function submitDraft(key: string, draft: Draft, overwrite: boolean): Promi
     return offerSaveOrDiscard(key, message, newText, discardLabel, () => saveDraft(key, { overwrite: true }))
   }
 
-  const { data } = await (isStock
-    ? saveStockCount({ name, counted: value, seen: Number(serverText) })
+  const { data } = await (corrections
+    ? saveStockCount({ name, counted: value, seen: Number(serverText), ifCorrections: corrections.total })
     : sendMutation<{ data: Product }>(getFieldLabel(field, name), 'PUT', getProductPath(name), { [field]: value }))
   applyProductChanges([data])
 

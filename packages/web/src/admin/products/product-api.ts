@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import { apiGet, apiGetAll } from '../../shared/api.ts'
+import { ApiRequestError, apiGet, apiGetAll } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../format.ts'
 import { sendMutation } from '../outbox.ts'
@@ -7,7 +7,7 @@ import { buildHref } from '../router.ts'
 import { getProductTitle, indexByName } from '../shop-state.ts'
 
 /** The result of counting a product. `seen` is the quantity that the shop expected at the time. */
-type StockCorrection = { name: string; counted: number; seen: number }
+type StockCorrection = { name: string; counted: number; seen: number; ifCorrections?: number | undefined }
 
 export const getProductPath = (name: string): string => `/products/${encodeURIComponent(name)}`
 
@@ -36,9 +36,16 @@ export async function fetchProductsByName(names: readonly string[]): Promise<Map
 export const fetchInactiveProducts = (): Promise<Product[]> => apiGetAll('/products?offSale&limit=1000')
 
 /** Changes the stock by `counted` minus `seen`, so sales made since the count aren't undone. */
-export function saveStockCount({ name, ...body }: StockCorrection): Promise<{ data: Product }> {
+export async function saveStockCount({ name, ...body }: StockCorrection): Promise<{ data: Product }> {
   const values = { units: formatInteger(body.counted), product: getProductTitle(name) }
-  return sendMutation(t('{units} {product} counted', values), 'POST', `${getProductPath(name)}/stock`, body)
+  try {
+    return await sendMutation(t('{units} {product} counted', values), 'POST', `${getProductPath(name)}/stock`, body)
+  } catch (error) {
+    // During an upgrade, the request may reach an older server, which rejects a member that it doesn't know.
+    const isInvalid = error instanceof ApiRequestError && error.reason === 'INVALID'
+    if (!isInvalid || body.ifCorrections === undefined) throw error
+    return saveStockCount({ name, ...body, ifCorrections: undefined })
+  }
 }
 
 /** Returns the corrections that bring inactive products and the given samples to the target quantities. */

@@ -10,7 +10,7 @@ import { sendMutation } from '../../outbox.ts'
 import { applyProductChanges, shopInfo } from '../../shop-state.ts'
 import { archiveSku, fetchListingBySku, findKnownSku, writeListing } from '../listing-state.ts'
 import { fetchProductsByName, getProductPath, saveStockCount } from '../product-api.ts'
-import { sumCorrectionsSince } from '../stock-corrections.ts'
+import { type Corrections, findCorrectionsSince } from '../stock-corrections.ts'
 import { type ProductDraft, storeProductDraft } from './product-drafts.ts'
 import {
   createProductForm,
@@ -46,8 +46,8 @@ export class ProductSave {
   readonly #key: string
   #draft: ProductDraft
   #latestListing: Listing | null = null
-  /** By variant key: the level that someone else has meanwhile given a stock that this form changes too. */
-  readonly #correctedStock = new Map<string, number>()
+  /** By variant key: what others have meanwhile done to a stock that this form changes too. */
+  readonly #corrections = new Map<string, Corrections>()
 
   constructor(key: string, draft: ProductDraft) {
     this.#key = key
@@ -72,7 +72,7 @@ export class ProductSave {
 
     const variants = form.variants.filter(({ isActive }) => isActive)
     const latestProducts = await fetchProductsByName(variants.flatMap(({ saved }) => saved?.product.name ?? []))
-    await requestConcurrently(variants, variant => this.#loadCorrectedStock(variant))
+    await requestConcurrently(variants, variant => this.#loadCorrections(variant))
     const skuConflicts = variants.flatMap(variant => this.#findSkuConflicts(variant, latestProducts))
 
     return [...new Set([...listingConflicts, ...skuConflicts])]
@@ -109,20 +109,20 @@ export class ProductSave {
     return fallback
   }
 
-  async #loadCorrectedStock({ key, saved, stock }: VariantForm): Promise<void> {
+  async #loadCorrections({ key, saved, stock }: VariantForm): Promise<void> {
     if (saved === null || stock === null || readQuantity(stock.text) === stock.seen) return
 
-    const corrected = await sumCorrectionsSince(saved.product.name, stock.snapshot)
-    if (corrected !== 0) this.#correctedStock.set(key, stock.seen + corrected)
+    this.#corrections.set(key, await findCorrectionsSince(saved.product.name, stock.snapshot))
   }
 
   #findSkuConflicts(variant: VariantForm, latestProducts: ReadonlyMap<string, Product>): string[] {
     const { form } = this.#draft
-    const { key, saved } = variant
+    const { key, saved, stock } = variant
     const product = getVariantLabel(form, variant)
     const suffix = form.variants.length > 1 ? ` (${product})` : ''
-    const stock = this.#correctedStock.get(key)
-    const stockConflicts = stock === undefined ? [] : [describeConflict('stock', String(stock)) + suffix]
+    const sum = this.#corrections.get(key)?.sum ?? 0
+    const stockConflicts =
+      stock === null || sum === 0 ? [] : [describeConflict('stock', String(stock.seen + sum)) + suffix]
     if (!saved?.isActive) return stockConflicts
 
     const changes = getSkuChanges(form, variant)
@@ -170,8 +170,9 @@ export class ProductSave {
 
     this.#recordVariant(key, { stock: { ...stock, isSent: true } })
     const error = await catchApiError(async () => {
-      const seen = this.#correctedStock.get(key) ?? stock.seen
-      const { data } = await saveStockCount({ name, counted: readQuantity(stock.text), seen })
+      const { sum = 0, total } = this.#corrections.get(key) ?? {}
+      const counted = readQuantity(stock.text)
+      const { data } = await saveStockCount({ name, counted, seen: stock.seen + sum, ifCorrections: total })
       applyProductChanges([data])
     })
 
