@@ -69,7 +69,7 @@ t.test("a carrier's file ships its orders, but not one on hold", async t => {
 
   const { status, stdout } = await store.run('orders', '--tracking', file)
   t.equal(status, 1)
-  t.match(stdout, /is on hold: withdrawn\n.*order 99 doesn't exist\nupdated 1 order/)
+  t.match(stdout, /is on hold because the customer withdrew\.\n.*no order #99\.\nupdated 1 order/)
   t.equal((await store.getOrder(withdrawn.number)).packed, false)
 })
 

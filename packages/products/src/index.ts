@@ -19,11 +19,8 @@ export { type OpenedFile, openProductFile } from './open-file.ts'
 export { createLocalTimeFormatter, exportPaymentsCsv } from './payments-csv.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './product-file.ts'
 export { formatLabelsCsv, selectLabelOrders, splitLabelFiles } from './shipping/labels.ts'
-export {
-  parseTrackingFile,
-  type TrackingFile,
-  type TrackingProblem,
-  type TrackingRow,
-} from './shipping/tracking-file.ts'
+export { describeObstacle, isForPickup } from './shipping/obstacles.ts'
+export { parseTrackingFile, type TrackingFile } from './shipping/tracking-file.ts'
+export { planTracking, type TrackingPlan } from './shipping/tracking-plan.ts'
 export { estimateDaysOfStock, salesLookbackDays } from './stock-forecast.ts'
 export { formatErrorList, formatTruncatedList, type ImportedProduct, quoteValue } from './validation.ts'

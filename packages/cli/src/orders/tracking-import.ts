@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import type { BazaarClient } from '@bazaar/client'
-import { BazaarError, hasItemsToShip, normalizeTrackingNumber, type OrderDetails } from '@bazaar/contract'
-import { parseTrackingFile, type TrackingFile, type TrackingRow } from '@bazaar/products'
+import { BazaarError, type OrderWithBuyer } from '@bazaar/contract'
+import { parseTrackingFile, planTracking, type TrackingFile, type TrackingPlan } from '@bazaar/products'
 import { alignLeft, formatTextTable, pluralize } from '../terminal/format.ts'
-import { describeHold } from './labels.ts'
 
 /** What became of a row. Only `skipped` needs the seller's attention. */
 interface RowOutcome {
+  readonly row: number
   readonly status: 'updated' | 'unchanged' | 'skipped'
   readonly message: string
 }
@@ -23,10 +23,16 @@ export async function readTrackingFile(file: string): Promise<TrackingFile> {
 
 /** Marks the file's orders as shipped, and prints what became of each row. It's safe to import a file twice. */
 export async function importTracking(client: BazaarClient, file: TrackingFile, isDryRun: boolean): Promise<void> {
-  const outcomes = file.problems.map(({ row, message }): RowOutcome & { row: number } => {
+  // The shop finds a rebuilt order by its original number.
+  const orders = new Map<number, OrderWithBuyer | null>()
+  for (const { order } of file.rows) orders.set(order, await client.findOrder(order))
+  const { shipments, skipped } = planTracking(file, number => orders.get(number) ?? undefined)
+
+  const outcomes = skipped.map(({ row, message, isImported }): RowOutcome => {
+    if (isImported) return { row, status: 'unchanged', message: 'the order already has this tracking number' }
     return { row, status: 'skipped', message: `skipped: ${message}` }
   })
-  for (const row of file.rows) outcomes.push({ row: row.row, ...(await importRow(client, row, isDryRun)) })
+  for (const shipment of shipments) outcomes.push(await ship(client, shipment, isDryRun))
   outcomes.sort((a, b) => a.row - b.row)
 
   const tableRows = outcomes.map(({ row, message }) => [String(row), message])
@@ -37,37 +43,27 @@ export async function importTracking(client: BazaarClient, file: TrackingFile, i
   if (count('skipped') > 0) throw new BazaarError('INVALID', `skipped ${pluralize(count('skipped'), 'row')}`)
 }
 
-async function importRow(client: BazaarClient, row: TrackingRow, isDryRun: boolean): Promise<RowOutcome> {
-  const { order: number, carrier, number: trackingNumber } = row
-  const skip = (reason: string): RowOutcome => ({ status: 'skipped', message: `skipped: order ${number} ${reason}` })
-
-  const order = await client.findOrder(number)
-  if (order === null) return skip("doesn't exist")
-
-  const isImported = order.tracking && normalizeTrackingNumber(order.tracking.number) === trackingNumber
-  if (isImported) return { status: 'unchanged', message: `order ${number} already has this tracking number` }
-
-  const obstacle = findObstacle(order)
-  if (obstacle !== null) return skip(obstacle)
-
+async function ship(
+  client: BazaarClient,
+  { row, order, tracking }: TrackingPlan['shipments'][number],
+  isDryRun: boolean,
+): Promise<RowOutcome> {
   try {
     // With `ifMatch`, an order whose buyer has withdrawn since it was read isn't shipped.
-    const change = { packed: true, tracking: { carrier, number: trackingNumber } }
-    if (!isDryRun) await client.changeOrder(number, change, { ifMatch: order.version })
+    const change = order.packed ? { tracking } : { packed: true, tracking }
+    if (!isDryRun) await client.changeOrder(order.number, change, { ifMatch: order.version })
   } catch (error) {
-    if (error instanceof BazaarError && error.reason === 'CHANGED')
-      return skip('changed just now; import the file again')
-    throw error
+    if (!(error instanceof BazaarError && error.reason === 'CHANGED')) throw error
+    return {
+      row,
+      status: 'skipped',
+      message: `skipped: Order #${order.number} changed just now. Import the file again.`,
+    }
   }
 
-  return { status: 'updated', message: `order ${number}: ${`${carrier} ${trackingNumber}`.trim()}` }
-}
-
-function findObstacle(order: OrderDetails): string | null {
-  const hold = describeHold(order)
-  if (hold !== null) return `is ${hold}`
-  if (order.tracking !== undefined) return `already has the tracking number ${order.tracking.number}`
-  if (order.state !== 'placed') return order.state === 'expired' ? 'has expired' : 'was canceled'
-
-  return order.packed === true || hasItemsToShip(order) ? null : 'has nothing to ship'
+  return {
+    row,
+    status: 'updated',
+    message: `order ${order.number}: ${`${tracking.carrier} ${tracking.number}`.trim()}`,
+  }
 }

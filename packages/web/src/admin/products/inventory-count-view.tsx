@@ -19,7 +19,7 @@ import { focusNextRow } from './inline-edit.tsx'
 import { isParseError, parseQuantityInput } from './number-input.ts'
 import { getProductPath, saveStockCount } from './product-api.ts'
 import { ProductTitle, productSearchProps, useProductSearch } from './product-search.tsx'
-import { sumCountsSince } from './stock-corrections.ts'
+import { findCountsSince, retryIfCorrected } from './stock-corrections.ts'
 import { DataTable, SummaryTable } from './tables.tsx'
 
 interface StockCount {
@@ -170,11 +170,13 @@ export function DiscrepanciesView() {
     await requestConcurrently(validCounts, async ({ name, seen, since, difference }) => {
       if (difference === 0) return setDraftCount(name, null)
 
-      const error = await catchApiError(async () => {
-        // If someone else has counted this product meanwhile, their correction must not be applied twice.
-        const alreadyCorrected = await sumCountsSince(name, since)
-        await saveStockCount({ name, counted: seen + difference, seen: seen + alreadyCorrected })
-      })
+      const error = await catchApiError(() =>
+        retryIfCorrected(async () => {
+          // If someone else has counted this product meanwhile, their correction must not be applied twice.
+          const { sum, total } = await findCountsSince(name, since)
+          await saveStockCount({ name, counted: seen + difference, seen: seen + sum, ifCorrections: total })
+        }),
+      )
       if (error?.reason === 'PRODUCT_NOT_FOUND') setDraftCount(name, null)
       if (error !== null) failures.push(`${getProductTitle(name)}: ${getErrorMessages(error).join(' ')}`)
     })

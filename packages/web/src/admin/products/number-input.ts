@@ -2,6 +2,7 @@
 import { getUsualDecimalSeparator, parseAmount } from '@bazaar/products'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { looksLikeBarcode } from '../barcodes.ts'
 import { decimalSeparator, formatInteger, formatPlainAmount, getShopDecimals } from '../format.ts'
 import { getProductTitle, shopInfo } from '../shop-state.ts'
 import { findProductByCode } from './product-search.tsx'
@@ -13,7 +14,6 @@ export const isParseError = (parsed: NumberOrError | null): parsed is string => 
 
 /** Shorter input is always taken as a number, even if a product has it as its SKU. */
 const minSkuLength = 4
-const barcodePattern = /^\d{8,}$/
 const thousandsSeparatorPattern = /[\s,.'’](?=\d{3}(\D|$))/g
 
 export function parsePriceInput(text: string): NumberOrError {
@@ -44,7 +44,9 @@ export function parsePriceInput(text: string): NumberOrError {
   if (Number(value.toFixed(decimals)) !== value)
     return t('Prices in this shop have {decimals} decimal places.', { decimals })
 
-  return detectAccidentalScan(text, formatPlainAmount(value)) ?? value
+  // The suggestion must differ from the bare digits, so it has either decimals or thousands separators.
+  const isWhole = decimals === 0
+  return detectAccidentalScan(text, isWhole ? formatInteger(value) : formatPlainAmount(value), isWhole) ?? value
 }
 
 export function parseQuantityInput(text: string): NumberOrError {
@@ -68,13 +70,13 @@ function getNormalizedShopCurrency(): string {
 }
 
 /** Returns an error message if `text` looks like a barcode or SKU. It suggests typing `formattedNumber` instead. */
-function detectAccidentalScan(text: string, formattedNumber: string): string | null {
+function detectAccidentalScan(text: string, formattedNumber: string, isWholeCurrencyAmount = false): string | null {
   const name = text.length < minSkuLength ? undefined : findProductByCode(text)
   if (name !== undefined) {
     const values = { text, product: getProductTitle(name), number: formattedNumber }
     return t('{text} is the code for {product}. If you meant a number, enter {number}.', values)
   }
 
-  if (!barcodePattern.test(text)) return null
+  if (!looksLikeBarcode(text, isWholeCurrencyAmount)) return null
   return t('{text} looks like a barcode. Enter {number} if you mean a number.', { text, number: formattedNumber })
 }

@@ -3,23 +3,25 @@ import { normalizeForSearch } from '@bazaar/contract/product-name'
 import { createWordMatcher, toSearchText } from '@bazaar/contract/search-text'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
+import { listCodeSpellings } from '../barcodes.ts'
 import { products } from '../shop-state.ts'
 import { getDisplayedSku } from '../sku.ts'
 
-type NamedProduct = Pick<Product, 'name' | 'title'>
+type NamedProduct = Pick<Product, 'name' | 'title' | 'sku'>
 
-const getSearchText = ({ name, title = '' }: NamedProduct): string => `${title} ${name}`
+const getSearchText = ({ name, title = '', sku = '' }: NamedProduct): string => `${title} ${name} ${sku}`
 
 /** Normalized texts are cached, because every keystroke searches thousands of them. */
 const normalizedTexts = new Map<string, string>()
 
 /** Returns a function that tests whether a text contains all the search words, in any order. */
 export function createSearchMatcher(query: string): (text: string) => boolean {
-  const matchers = (query.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []).map(createWordMatcher)
+  const words = query.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
+  const matchers = words.map(word => listCodeSpellings(word).map(createWordMatcher))
   return text => {
     const normalized = normalizedTexts.get(text) ?? toSearchText([text])
     normalizedTexts.set(text, normalized)
-    return matchers.every(isIn => isIn(normalized))
+    return matchers.every(spellings => spellings.some(isIn => isIn(normalized)))
   }
 }
 
@@ -27,11 +29,15 @@ export function createSearchMatcher(query: string): (text: string) => boolean {
 export function findProductByCode(code: string): string | undefined {
   if (products.peek().has(code)) return code
 
-  const normalizedCode = normalizeForSearch(code)
-  const match = [...products.peek().values()].find(
-    ({ name, sku = name }) => normalizeForSearch(sku) === normalizedCode || normalizeForSearch(name) === normalizedCode,
-  )
-  return match?.name
+  // The code as it was sent comes first, in case two products have spellings of one barcode.
+  for (const spelling of new Set([normalizeForSearch(code), ...listCodeSpellings(code)])) {
+    const match = [...products.peek().values()].find(
+      ({ name, sku = name }) => normalizeForSearch(sku) === spelling || normalizeForSearch(name) === spelling,
+    )
+    if (match !== undefined) return match.name
+  }
+
+  return undefined
 }
 
 const clothingSizes = ['XXS', 'XS', 'S', 'M', 'L', 'XL', 'XXL', '2XL', 'XXXL', '3XL', '4XL', '5XL']

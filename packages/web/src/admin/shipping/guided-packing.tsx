@@ -1,4 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { describeObstacle, isForPickup } from '@bazaar/products'
 import { useSignalEffect } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
@@ -20,7 +21,7 @@ import {
   packableOrders,
   releaseOrderClaim,
 } from './packing-claims.ts'
-import { describeObstacle, formatOrderTitle, getShippingMethod, isForPickup, shippableOrders } from './ship-orders.ts'
+import { formatOrderTitle, getShippingMethod, shippableOrders } from './ship-orders.ts'
 import { undoShipping, undoWindowMs } from './shipments.ts'
 
 /** Walks a packer through the orders, one at a time. */

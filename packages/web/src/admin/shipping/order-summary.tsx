@@ -1,5 +1,6 @@
 /** The parts of an order that every list on the Ship screen shows. */
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { describeObstacle } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 import { getCountryName } from '../addresses.ts'
 import { formatInteger } from '../format.ts'
@@ -9,7 +10,7 @@ import { Badge } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { hasOutdatedLabel } from './outdated-labels.tsx'
 import { getMissingProducts, getOtherPacker } from './packing-claims.ts'
-import { canShip, describeObstacle, getNotes, getRecipient, getShippingMethod, lacksAddress } from './ship-orders.ts'
+import { canShip, getNotes, getRecipient, getShippingMethod, lacksAddress } from './ship-orders.ts'
 
 type OrderProps = { order: OrderWithBuyer }
 

@@ -1,8 +1,10 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { isForPickup } from '@bazaar/products'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatAddressLines } from '../addresses.ts'
+import { listCodeSpellings } from '../barcodes.ts'
 import { formatInteger } from '../format.ts'
 import { getUnreturnedLines, type UnreturnedLine } from '../orders/order-helpers.ts'
 import { getProductTitle } from '../shop-state.ts'
@@ -22,7 +24,7 @@ import {
   reportMissingProduct,
 } from './packing-claims.ts'
 import { toggleInSet } from './selection.ts'
-import { getNotes, isForPickup, lacksAddress } from './ship-orders.ts'
+import { getNotes, lacksAddress } from './ship-orders.ts'
 import { ship } from './shipments.ts'
 import { parseSlipCode } from './slip-code.tsx'
 import { acceptScannedLabel } from './tracking-drafts.ts'
@@ -70,7 +72,7 @@ export function PackingChecklist({ order, onShipped }: { order: OrderWithBuyer; 
   }
   useBarcodeScanner((knownSku, code) => {
     // The order may have loaded before the products.
-    const sku = knownSku ?? order.lines.find(({ name }) => name === code)?.name
+    const sku = knownSku ?? order.lines.find(({ name }) => listCodeSpellings(code).includes(name))?.name
     setScanProblem(sku === undefined ? scanPaper(order, code) : scanProduct(order, sku, setChecked))
   })
 

@@ -1,4 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { isForPickup } from '@bazaar/products'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { formatAddressLines } from '../addresses.ts'
 import { formatInteger, toShopDate } from '../format.ts'
@@ -7,7 +8,7 @@ import { externalUrl, shopInfo } from '../shop-state.ts'
 import { getDisplayedSku } from '../sku.ts'
 import { storeInfo } from '../store-info.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
-import { getShippingMethod, isForPickup, lacksAddress } from './ship-orders.ts'
+import { getShippingMethod, lacksAddress } from './ship-orders.ts'
 import { SlipBarcode } from './slip-code.tsx'
 
 /** How many products fit on a sheet of A4 or Letter paper, even if each title wraps to two lines. */

@@ -1,5 +1,6 @@
 /** The screens that a packer prints: packing slips and the pick list. */
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { describeObstacle } from '@bazaar/products'
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
@@ -20,14 +21,7 @@ import { MissingAddressNotice } from './notices.tsx'
 import { rememberPrintedSlips } from './outdated-slips.tsx'
 import { PackingSlip } from './packing-slip.tsx'
 import { selectedNumbers, targetOrders } from './selection.ts'
-import {
-  describeObstacle,
-  getNotes,
-  lacksAddress,
-  maxBatchOrders,
-  pickupOrders,
-  shippableOrders,
-} from './ship-orders.ts'
+import { getNotes, lacksAddress, maxBatchOrders, pickupOrders, shippableOrders } from './ship-orders.ts'
 
 /** The slips of the selected orders, or of the orders for pickup. */
 export function BatchSlips({ isPickup }: { isPickup: boolean }) {

@@ -1,4 +1,5 @@
 import { isUnopenedCart } from '@bazaar/contract/original-numbers'
+import { describeObstacle, isForPickup } from '@bazaar/products'
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
@@ -10,7 +11,6 @@ import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { SearchField } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { setSelected } from './selection.ts'
-import { describeObstacle, isForPickup } from './ship-orders.ts'
 import { parseSlipCode } from './slip-code.tsx'
 import { acceptScannedLabel } from './tracking-drafts.ts'
 

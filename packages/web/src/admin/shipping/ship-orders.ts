@@ -1,13 +1,7 @@
 /** Sorts the open orders into the Ship screen's three lists, and describes them. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import {
-  getHoldReason,
-  type HoldReason,
-  hasItemsToShip,
-  isAbandonedCart,
-  isPickedUp,
-  isPickup,
-} from '@bazaar/contract/order-status'
+import { getHoldReason, type HoldReason, hasItemsToShip, isAbandonedCart } from '@bazaar/contract/order-status'
+import { isForPickup } from '@bazaar/products'
 import { computed } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { ordersToShip, unpaidOrders } from '../orders/order-cache.ts'
@@ -18,12 +12,6 @@ export const maxBatchOrders = 500
 
 /** Whether an order may leave the building: it's paid, has items left to ship, and isn't on hold. */
 export const canShip = (order: OrderWithBuyer): boolean => hasItemsToShip(order) && getHoldReason(order) === null
-
-/** Store orders from before shipping methods were recorded are for pickup if Stripe collected no address. */
-export function isForPickup(order: OrderWithBuyer): boolean {
-  const isOlderStoreOrder = order.payment !== undefined && order.payment.delivery === undefined
-  return isOlderStoreOrder ? order.buyer?.address === null : isPickup(order)
-}
 
 export const lacksAddress = (order: OrderWithBuyer): boolean => !isForPickup(order) && !order.buyer?.address?.line1
 
@@ -44,41 +32,6 @@ export const holdLabels: Readonly<Record<HoldReason, string>> = {
   unpaid: t('Waiting for payment'),
   refunding: t('Refunded in full'),
   mismatch: t('Payment needs review'),
-}
-
-/** Says why an order can't be shipped, or returns null if it can. */
-export function describeObstacle(order: OrderWithBuyer): string | null {
-  const { number, state, packed } = order
-  if (state === 'cancelled') return t('Order #{number} was canceled.', { number: String(number) })
-  if (state === 'expired' || isAbandonedCart(order)) {
-    return t('Order #{number} was never paid.', { number: String(number) })
-  }
-
-  const holdReason = getHoldReason(order)
-  if (holdReason !== null) return describeHold(holdReason, String(number))
-  if (hasItemsToShip(order)) return null
-  if (packed !== true) return t('Order #{number} has nothing to ship.', { number: String(number) })
-
-  if (isPickedUp(order)) return t('Order #{number} was already picked up.', { number: String(number) })
-
-  return isForPickup(order)
-    ? t('Order #{number} is waiting to be picked up.', { number: String(number) })
-    : t('Order #{number} is already shipped.', { number: String(number) })
-}
-
-function describeHold(reason: HoldReason, number: string): string {
-  switch (reason) {
-    case 'withdrawn':
-      return t('Order #{number} is on hold because the customer withdrew.', { number })
-    case 'disputed':
-      return t('Order #{number} is on hold because its payment is disputed.', { number })
-    case 'unpaid':
-      return t('Order #{number} is on hold because it isn’t paid yet.', { number })
-    case 'refunding':
-      return t('Order #{number} is on hold because it’s being refunded in full.', { number })
-    case 'mismatch':
-      return t('Order #{number} is on hold because its payment needs review.', { number })
-  }
 }
 
 export const formatOrderTitle = (number: number): string => t('Order #{number}', { number: String(number) })

@@ -1,6 +1,7 @@
 /** Marks orders as shipped, and undoes it. */
 import type { OrderChange, OrderWithBuyer } from '@bazaar/contract'
 import type { Tracking } from '@bazaar/contract/shipping'
+import { describeObstacle, isForPickup } from '@bazaar/products'
 import { batch, signal } from '@preact/signals'
 import { type ApiRequestError, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -9,7 +10,7 @@ import { sendOrderUpdate } from '../orders/order-updates.ts'
 import { getErrorMessages } from '../ui/form.tsx'
 import { showToast } from '../ui/toast.tsx'
 import { setSelected } from './selection.ts'
-import { describeObstacle, formatOrderTitle, isForPickup } from './ship-orders.ts'
+import { formatOrderTitle } from './ship-orders.ts'
 import { trackingDrafts } from './tracking-drafts.ts'
 
 /** How long Undo is offered. It ends before the buyer's email goes out, which is a minute after shipping. */

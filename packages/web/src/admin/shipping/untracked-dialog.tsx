@@ -1,11 +1,11 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { isForPickup } from '@bazaar/products'
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
-import { isForPickup } from './ship-orders.ts'
 import { type Shipment, skippedOrderMessages } from './shipments.ts'
 import { getTracking, isTrackingValid } from './tracking-drafts.ts'
 

@@ -2,6 +2,7 @@ import { getMaxPrice, nameLengthMax, quantityMax } from '@bazaar/contract/limits
 import { mapListingTexts, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/listing-rules'
 import { normalizeProductName } from '@bazaar/contract/product-name'
 import { t } from '../../../shared/i18n.ts'
+import { listCodeSpellings } from '../../barcodes.ts'
 import { formatCurrency, formatInteger, getShopDecimals } from '../../format.ts'
 import { getCommittedUnits, getProductTitle, products } from '../../shop-state.ts'
 import { findKnownSku } from '../listing-state.ts'
@@ -111,7 +112,8 @@ function checkSku(variant: VariantForm, siblings: readonly VariantForm[]): Probl
   const sku = normalizeProductName(variant.sku)
   if (sku === '' || sku === variant.name || sku === variant.saved?.product.sku) return undefined
 
-  const isRepeated = siblings.some(other => other !== variant && normalizeProductName(other.sku) === sku)
+  const spellings = listCodeSpellings(sku)
+  const isRepeated = siblings.some(other => other !== variant && spellings.includes(normalizeProductName(other.sku)))
   if (isRepeated) return t('Another variant has this SKU.')
 
   const owner = findKnownSku(sku) ?? findKnownSku(findProductByCode(sku) ?? '')
