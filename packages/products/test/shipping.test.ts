@@ -66,6 +66,7 @@ t.test('a row that could send a buyer the wrong number is left out, with its cau
     '1;9400111899223190000000;USPS;': /A spreadsheet changed/,
     '1;340434161094022115;DHL;': /A spreadsheet changed/,
     '1;;DHL;': /has no tracking number/,
+    '1;"123\n456";DHL;': /isn't a tracking number/,
     '1;n/a;DHL;': /isn't a tracking number/,
     'WEB-1;123;DHL;': /isn't an order number/,
     '1;123;UPS;Refunded': /was canceled/,

@@ -144,7 +144,10 @@ function parseRow(
     )
   }
 
-  if (!isValidTrackingNumber(number) || !/\d/.test(number)) return phrase("{value} isn't a tracking number.", { value })
+  // Spaces only group the digits, but a second line may be a note or the number of another parcel.
+  const hasSeveralValues = /[\t\r\n]/.test(values.number)
+  if (hasSeveralValues || !isValidTrackingNumber(number) || !/\d/.test(number))
+    return phrase("{value} isn't a tracking number.", { value })
   return { order, carrier, number }
 }
 
