@@ -1,6 +1,7 @@
 import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/days'
 import { maxProducts } from '@bazaar/contract/limits'
 import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from './columns.ts'
+import { hasThirdPartyColumns } from './export/csv-export.ts'
 import { readListings } from './listings/read-listings.ts'
 import type { ImportedListing } from './listings/types.ts'
 import type { OpenedFile } from './open-file.ts'
@@ -68,7 +69,7 @@ export function readProducts(
 
   let columns: FileColumn[] = []
   try {
-    const table = sheets.length === 0 ? null : findProductTable(sheets, overrides, savedMappings)
+    const table = sheets.length === 0 ? null : findProductTable(sheets, overrides, savedMappings, hasThirdPartyColumns)
     columns = table?.fileColumns ?? []
     const parsed =
       table === null

@@ -12,7 +12,6 @@ import {
   type SavedColumnMappings,
 } from './columns.ts'
 import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.ts'
-import { hasThirdPartyColumns } from './export/csv-export.ts'
 import type { ProductField } from './export-formats.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
 import { fieldLabels, phrase } from './phrase.ts'
@@ -54,6 +53,7 @@ export function findProductTable(
   sheets: readonly Sheet[],
   overrides: ColumnOverrides,
   savedMappings: SavedColumnMappings,
+  hasThirdPartyColumns: (columns: readonly FileColumn[]) => boolean,
 ): ProductTable {
   let firstError: unknown = null
   let syntaxError: unknown = null
