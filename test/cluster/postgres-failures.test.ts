@@ -81,10 +81,10 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
 
     const nextNumber = await waitFor('the shop takes orders again', () => buyOneUnit(shop.url).catch((): null => null))
     t.equal(nextNumber, 2201)
-    await waitFor(
-      'lookups show the new stock',
-      async () => (await shop.request('GET', '/products/Tux')).data?.quantity === 96,
-    )
+
+    // The frontend restarts when it notices the loss, which ends a lookup that is under way.
+    const lookUp = () => shop.request('GET', '/products/Tux').catch(() => null)
+    await waitFor('lookups show the new stock', async () => (await lookUp())?.data?.quantity === 96)
   })
 
   const standby = await server.standby()
