@@ -42,8 +42,8 @@ export async function saveStockCount({ name, ...body }: StockCorrection): Promis
     return await sendMutation(t('{units} {product} counted', values), 'POST', `${getProductPath(name)}/stock`, body)
   } catch (error) {
     // During an upgrade, the request may reach an older server, which rejects a member that it doesn't know.
-    const isInvalid = error instanceof ApiRequestError && error.reason === 'INVALID'
-    if (!isInvalid || body.ifCorrections === undefined) throw error
+    const isUnknown = error instanceof ApiRequestError && error.message.includes('ifCorrections')
+    if (!isUnknown || body.ifCorrections === undefined) throw error
     return saveStockCount({ name, ...body, ifCorrections: undefined })
   }
 }
