@@ -1,5 +1,5 @@
 import { type Clock, getTimeZoneName, minClockJumpMs } from '@bazaar/contract'
-import type { Ledger } from './domain/ledger.ts'
+import type { Ledger } from './domain/state/ledger.ts'
 
 /** The warning about a forward clock jump expires after this time, because the new time may well be the correct one. */
 const jumpWarningDurationMs = 60 * 60 * 1000

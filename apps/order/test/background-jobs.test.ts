@@ -1,7 +1,7 @@
 import type { Command } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { BackgroundJobs } from '../src/background-jobs.ts'
-import type { InternalCommand } from '../src/domain/command-processor.ts'
+import type { InternalCommand } from '../src/domain/commands/command-processor.ts'
 import { createTestShop } from './test-shop.ts'
 
 const second = 1000

@@ -1,6 +1,6 @@
 import { calculateOrderTotal, type OrderLogEvent, sumAmounts } from '@bazaar/contract'
 import t from 'tap'
-import { listBookings } from '../src/domain/bookings.ts'
+import { listBookings } from '../src/domain/queries/bookings.ts'
 
 const shipping = { title: 'Shipping', price: 5.9 }
 

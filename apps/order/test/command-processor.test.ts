@@ -8,8 +8,8 @@ import {
   type OrderLogEvent,
 } from '@bazaar/contract'
 import t from 'tap'
-import type { Decision } from '../src/domain/batch.ts'
-import { CommandProcessor } from '../src/domain/command-processor.ts'
+import type { Decision } from '../src/domain/commands/batch.ts'
+import { CommandProcessor } from '../src/domain/commands/command-processor.ts'
 import { createTestShop, testPrice } from './test-shop.ts'
 
 const second = 1000

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { IdempotencyKeyIndex } from '../src/domain/idempotency-key-index.ts'
+import { IdempotencyKeyIndex } from '../src/domain/state/idempotency-key-index.ts'
 
 t.test('the index finds recent keys and evicts older ones', async t => {
   const capacity = 700

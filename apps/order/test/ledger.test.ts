@@ -10,9 +10,9 @@ import {
 } from '@bazaar/contract'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
-import type { InternalCommand } from '../src/domain/command-processor.ts'
-import { hashString } from '../src/domain/idempotency-key-index.ts'
-import { Ledger } from '../src/domain/ledger.ts'
+import type { InternalCommand } from '../src/domain/commands/command-processor.ts'
+import { hashString } from '../src/domain/state/idempotency-key-index.ts'
+import { Ledger } from '../src/domain/state/ledger.ts'
 import { createTestShop } from './test-shop.ts'
 
 /** A ledger that is fed from an array of log lines. */

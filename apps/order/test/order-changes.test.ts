@@ -8,7 +8,7 @@ import {
   type OrderLogEvent,
 } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { Ledger } from '../src/domain/ledger.ts'
+import { Ledger } from '../src/domain/state/ledger.ts'
 import { OrderReader } from '../src/order-reader.ts'
 import { createTestShop, testPrice } from './test-shop.ts'
 

@@ -1,7 +1,7 @@
 import type { Command, OrderPage, OrderQuery } from '@bazaar/contract'
 import t from 'tap'
 import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
-import { Ledger } from '../src/domain/ledger.ts'
+import { Ledger } from '../src/domain/state/ledger.ts'
 import { maxPendingReads, OrderReader } from '../src/order-reader.ts'
 import { createTestShop, testPrice } from './test-shop.ts'
 

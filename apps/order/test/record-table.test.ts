@@ -1,6 +1,6 @@
 import type { RecordChange } from '@bazaar/contract'
 import t from 'tap'
-import { RecordTable } from '../src/domain/record-table.ts'
+import { RecordTable } from '../src/domain/state/record-table.ts'
 
 const createBody = (id: string) => ({ id, size: 1, hash: 'hash' })
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
-import { ReservationQueue } from '../src/domain/reservation-queue.ts'
+import { ReservationQueue } from '../src/domain/state/reservation-queue.ts'
 
 t.test('every reservation expires on time, however often it is extended, shortened or paid', async t => {
   const seed = Number(process.env.SEED ?? Date.now() % 1e9)

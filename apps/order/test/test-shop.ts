@@ -1,7 +1,7 @@
 import type { Command, CommandResult } from '@bazaar/contract'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
-import type { InternalCommand } from '../src/domain/command-processor.ts'
-import { Ledger } from '../src/domain/ledger.ts'
+import type { InternalCommand } from '../src/domain/commands/command-processor.ts'
+import { Ledger } from '../src/domain/state/ledger.ts'
 import { Sequencer } from '../src/sequencer.ts'
 import { MemoryLog } from './memory-log.ts'
 

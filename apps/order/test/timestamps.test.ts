@@ -1,8 +1,8 @@
 import { type Command, type ShopTimeZone, startOfDay, toLocalDate } from '@bazaar/contract'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
-import { listOrders } from '../src/domain/order-list.ts'
-import { readSales } from '../src/domain/sales-reader.ts'
+import { listOrders } from '../src/domain/queries/order-list.ts'
+import { readSales } from '../src/domain/queries/sales-reader.ts'
 import { runToEnd } from './run-to-end.ts'
 import { createTestShop } from './test-shop.ts'
 

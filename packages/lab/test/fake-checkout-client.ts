@@ -13,8 +13,8 @@ import {
   type SimpleOrder,
 } from '@bazaar/contract'
 import { toOrderDetails } from '../../../apps/frontend/src/orders/order-details.ts'
-import { CommandProcessor, type InternalCommand } from '../../../apps/order/src/domain/command-processor.ts'
-import { Ledger } from '../../../apps/order/src/domain/ledger.ts'
+import { CommandProcessor, type InternalCommand } from '../../../apps/order/src/domain/commands/command-processor.ts'
+import { Ledger } from '../../../apps/order/src/domain/state/ledger.ts'
 import type { CheckoutClient } from '../src/workload/checkout-client.ts'
 
 /** How far the clock advances with each request, so that reservations of a few seconds expire during a test. */

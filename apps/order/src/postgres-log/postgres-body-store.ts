@@ -1,6 +1,6 @@
 import { type BodyRef, type Clock, type Notifier, recordsLogFormat, rethrowUnexpected, sleep } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
-import type { Ledger } from '../domain/ledger.ts'
+import type { Ledger } from '../domain/state/ledger.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { BodyStore } from '../records/body-store.ts'
 import type { RecordSession } from './record-session.ts'

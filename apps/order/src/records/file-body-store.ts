@@ -1,6 +1,6 @@
 import { BazaarError, type BodyRef, type Clock, Notifier, rethrowUnexpected, sleep } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
-import type { RecordTable } from '../domain/record-table.ts'
+import type { RecordTable } from '../domain/state/record-table.ts'
 import type { BodyDirectory } from './body-directory.ts'
 import type { BodyPacer } from './body-pacer.ts'
 import { type BodyPeer, BodyPeers } from './body-peers.ts'

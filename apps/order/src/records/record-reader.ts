@@ -8,7 +8,7 @@ import {
   recordPollMs,
   sleep,
 } from '@bazaar/contract'
-import type { Ledger } from '../domain/ledger.ts'
+import type { Ledger } from '../domain/state/ledger.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { BodyStore } from './body-store.ts'
 

@@ -9,9 +9,9 @@ import {
   sleep,
 } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
-import type { InternalCommand } from '../domain/command-processor.ts'
-import type { Ledger } from '../domain/ledger.ts'
-import type { RecordsCommand } from '../domain/record-commands.ts'
+import type { InternalCommand } from '../domain/commands/command-processor.ts'
+import type { Ledger } from '../domain/state/ledger.ts'
+import type { RecordsCommand } from '../domain/commands/record-commands.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { Sequencer } from '../sequencer.ts'
 import type { BodyStore } from './body-store.ts'

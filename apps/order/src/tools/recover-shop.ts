@@ -11,7 +11,7 @@ import {
 } from '@bazaar/contract'
 import { bodiesDirectoryPath, claimSocket, removeStaleSocket, socketPath } from '@bazaar/data-directory'
 import { ConfigError } from '@bazaar/service'
-import { Ledger } from '../domain/ledger.ts'
+import { Ledger } from '../domain/state/ledger.ts'
 import { openDiskFile, realDisk, UnsyncedFile } from '../log/disk.ts'
 import { LogFile } from '../log/log-file.ts'
 import { assertSupportedLogFormat } from '../log/replicated-log.ts'

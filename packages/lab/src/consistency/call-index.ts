@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Command, getEventKey, type LogEntry } from '@bazaar/contract'
-import { normalizeRequest, reconstructRequest } from '@bazaar/order/domain/requests'
+import { normalizeRequest, reconstructRequest } from '@bazaar/order/domain/commands/requests'
 import type { ShopCall } from './shop-call.ts'
 
 type CommandCall = ShopCall & { readonly request: Command }

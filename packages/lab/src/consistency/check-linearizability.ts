@@ -1,5 +1,5 @@
 import { getEventKey, type LogEntry } from '@bazaar/contract'
-import type { InternalCommand } from '@bazaar/order/domain/command-processor'
+import type { InternalCommand } from '@bazaar/order/domain/commands/command-processor'
 import { CallIndex } from './call-index.ts'
 import type { ConsistencyResult, ShopCall } from './shop-call.ts'
 import { ShopModel } from './shop-model.ts'

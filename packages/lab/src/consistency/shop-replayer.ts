@@ -10,9 +10,9 @@ import {
   type OrderDetails,
   type OrderQuery,
 } from '@bazaar/contract'
-import { CommandProcessor, type InternalCommand } from '@bazaar/order/domain/command-processor'
-import { Ledger } from '@bazaar/order/domain/ledger'
-import { listOrders } from '@bazaar/order/domain/order-list'
+import { CommandProcessor, type InternalCommand } from '@bazaar/order/domain/commands/command-processor'
+import { Ledger } from '@bazaar/order/domain/state/ledger'
+import { listOrders } from '@bazaar/order/domain/queries/order-list'
 import type { ShopCall, ShopOutcome } from './shop-call.ts'
 
 /** Replays a log with the shop's own rules, to predict what a correct leader would write and respond next. */

@@ -9,10 +9,10 @@ import {
   parseScopedKey,
   toAsciiJson,
 } from '@bazaar/contract'
-import type { ReplicatedLog } from '../log/replicated-log.ts'
-import type { Ledger } from './ledger.ts'
-import { entriesPerBlock } from './product-bloom-index.ts'
-import type { StoredProduct } from './stock-table.ts'
+import type { ReplicatedLog } from '../../log/replicated-log.ts'
+import type { Ledger } from '../state/ledger.ts'
+import { entriesPerBlock } from '../state/product-bloom-index.ts'
+import type { StoredProduct } from '../state/stock-table.ts'
 
 /** How many blocks of log entries one query may read. That takes about 10 ms, during which other requests wait. */
 const maxBlocksPerPage = 256

@@ -17,7 +17,7 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import type { Batch } from './batch.ts'
-import { upgradingError } from './errors.ts'
+import { upgradingError } from '../state/errors.ts'
 import {
   applyDataChange,
   noopTransition,

@@ -15,10 +15,10 @@ import {
   type SimpleOrder,
   toLoggedOrder,
 } from '@bazaar/contract'
-import { upgradingError } from './errors.ts'
-import type { Ledger } from './ledger.ts'
-import { PurchaseLimits } from './purchase-limits.ts'
-import { type InventoryItem, toPublicProduct } from './stock-table.ts'
+import { upgradingError } from '../state/errors.ts'
+import type { Ledger } from '../state/ledger.ts'
+import { PurchaseLimits } from '../state/purchase-limits.ts'
+import { type InventoryItem, toPublicProduct } from '../state/stock-table.ts'
 
 /** The size limit for a log entry's payload, in bytes. The rest of the line holds the index, term and checksum. */
 const maxPayloadLength = maxLogLineBytes - 100

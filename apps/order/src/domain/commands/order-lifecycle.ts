@@ -19,7 +19,7 @@ import {
   toLoggedTracking,
   wasPaid,
 } from '@bazaar/contract'
-import { priceChangedError } from './errors.ts'
+import { priceChangedError } from '../state/errors.ts'
 import { omitPaymentData } from './payment-data.ts'
 import { mergeOrderLines } from './requests.ts'
 

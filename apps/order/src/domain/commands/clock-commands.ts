@@ -8,7 +8,7 @@ import {
   toLocalDate,
 } from '@bazaar/contract'
 import type { Batch, Decision } from './batch.ts'
-import { keyReusedError } from './errors.ts'
+import { keyReusedError } from '../state/errors.ts'
 
 /** The maximum number of time zone changes in a shop. Limited because status responses list every change. */
 const maxTimeZoneChanges = 1000

@@ -23,9 +23,9 @@ import {
   orderChangedError,
   outOfStockError,
   priceChangedError,
-} from './errors.ts'
+} from '../state/errors.ts'
 import { satisfiesIfMatch } from './if-match.ts'
-import type { Ledger } from './ledger.ts'
+import type { Ledger } from '../state/ledger.ts'
 import {
   changeOrder,
   expireOrder,
@@ -38,7 +38,7 @@ import { applyPaymentUpdate, createRebuiltOrder, preservePayment } from './payme
 import { processProductCommand } from './product-commands.ts'
 import { processRecordsCommand, type RecordsCommand } from './record-commands.ts'
 import { isRetryOfEntry, mergeOrderLines, normalizeRequest, omitPrecondition } from './requests.ts'
-import { type InventoryItem, toPublicProduct } from './stock-table.ts'
+import { type InventoryItem, toPublicProduct } from '../state/stock-table.ts'
 
 /**
  * The leader's internal commands: expire a reservation, upgrade the log format, and lock older releases out of the log.

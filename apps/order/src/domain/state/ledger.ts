@@ -11,10 +11,10 @@ import {
   PositionMap,
   type Product,
 } from '@bazaar/contract'
-import { BitPackedColumn } from '../columns.ts'
-import { assertSupportedLogFormat } from '../log/replicated-log.ts'
+import { BitPackedColumn } from '../../columns.ts'
+import { assertSupportedLogFormat } from '../../log/replicated-log.ts'
 import { defaultKeyRetentionLimits, IdempotencyKeyIndex, type KeyRetentionLimits } from './idempotency-key-index.ts'
-import { OrderStore } from './order-store.ts'
+import { OrderStore } from './order-table.ts'
 import { OrderedTitles } from './ordered-titles.ts'
 import { ProductBloomIndex } from './product-bloom-index.ts'
 import { PurchaseLimits } from './purchase-limits.ts'

@@ -7,8 +7,8 @@ import {
   parseDateRange,
   type ShopTimeZone,
 } from '@bazaar/contract'
-import type { Ledger } from './ledger.ts'
-import type { OrderFlag } from './order-flags.ts'
+import type { Ledger } from '../state/ledger.ts'
+import type { OrderFlag } from '../state/order-flags.ts'
 
 /**
  * The most orders scanned in memory for one page of results, so that a search with few hits does not delay other

@@ -1,5 +1,5 @@
 import { getHoldReason, getOrderETag, getOrderPayment, type LoggedOrder, toLoggedOrder } from '@bazaar/contract'
-import type { Ledger } from './ledger.ts'
+import type { Ledger } from '../state/ledger.ts'
 
 /** How many earlier versions of an order `satisfiesIfMatch` looks through for one with the same content. */
 const maxVersionsToCheck = 100
