@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { type CheckoutResponse, pollUntil } from '@bazaar/contract'
-import type { BenchmarkShop } from '../benchmarks/benchmark-shop.ts'
+import type { BenchmarkShop } from '../../benchmarks/benchmark-shop.ts'
 import { type Artwork, header, logo, poster, record, shirt, toteBag } from './artwork.ts'
 
 /** This timeout only ends a hang. */

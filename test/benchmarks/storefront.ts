@@ -2,12 +2,12 @@
  * Measures the storefront with 300 and with 3,000 products: how a first visit feels on a phone with a slow connection,
  * what it downloads, and whether pages get slower or larger with the catalog. Run it on an idle machine with Chromium:
  *
- *     node test/support/benchmarks/storefront.ts [--latency 150]
+ *     node test/benchmarks/storefront.ts [--latency 150]
  */
 import { parseArgs } from 'node:util'
 import { maxImageSidePx, maxThumbnailSidePx } from '@bazaar/contract'
 import type { Browser, Page } from 'playwright-core'
-import { startChromium } from '../chromium.ts'
+import { startChromium } from '../support/chromium.ts'
 import { type BenchmarkShop, getMedian, type ResultRow, reportResults, withBenchmarkShop } from './benchmark-shop.ts'
 import { addSampleProducts } from './sample-catalog.ts'
 import { drawPhoto } from './sample-photos.ts'

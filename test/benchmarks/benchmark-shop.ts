@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BazaarClient } from '@bazaar/client'
 import { type Cluster, type ClusterOptions, startCluster } from '@bazaar/cluster'
-import { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 
 export interface BenchmarkShop {
   readonly cluster: Cluster

@@ -2,14 +2,14 @@
  * Measures searches and memory in a shop with many buyers, and fails if a goal is missed. Run it on an idle Linux
  * machine:
  *
- *     node test/support/benchmarks/order-search.ts [--orders 50000]
+ *     node test/benchmarks/order-search.ts [--orders 50000]
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { BazaarClient } from '@bazaar/client'
-import { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
-import { ownerToken, ShopServer } from '../store/shop-server.ts'
-import { openStore, storeArgs } from '../store/store-setup.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { ownerToken, ShopServer } from '../support/store/shop-server.ts'
+import { openStore, storeArgs } from '../support/store/store-setup.ts'
 
 const searchGoalMs = 100
 

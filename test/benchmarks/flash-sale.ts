@@ -2,10 +2,10 @@
  * Measures how quickly buyers learn that a product is sold out, and how much memory the frontend needs meanwhile. Run
  * it on an idle Linux machine:
  *
- *     node test/support/benchmarks/flash-sale.ts [--buyers 2000] [--units 200] [--seconds 5]
+ *     node test/benchmarks/flash-sale.ts [--buyers 2000] [--units 200] [--seconds 5]
  */
 import { parseArgs } from 'node:util'
-import { FlashSale } from '../scenarios/flash-sale.ts'
+import { FlashSale } from '../support/scenarios/flash-sale.ts'
 import { type BenchmarkShop, withBenchmarkShop } from './benchmark-shop.ts'
 
 const soldOutGoalMs = 500

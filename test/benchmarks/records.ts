@@ -1,16 +1,16 @@
 /**
  * Measures what records cost, compared with a built checkout of an older release. Run it on an idle Linux machine:
  *
- *     node test/support/benchmarks/records.ts OLDER_CHECKOUT [--rounds 7] [--seconds 5] [--products 3000]
+ *     node test/benchmarks/records.ts OLDER_CHECKOUT [--rounds 7] [--seconds 5] [--products 3000]
  */
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Requester } from '@bazaar/client'
-import { repoRoot } from '../exec.ts'
-import { StripeServer } from '../mocks/stripe-api/stripe-server.ts'
-import { ownerToken, ShopServer } from '../store/shop-server.ts'
-import { addProduct, addToken, createImage, openStore, servesImage, storeArgs } from '../store/store-setup.ts'
+import { repoRoot } from '../support/exec.ts'
+import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { ownerToken, ShopServer } from '../support/store/shop-server.ts'
+import { addProduct, addToken, createImage, openStore, servesImage, storeArgs } from '../support/store/store-setup.ts'
 
 const connectionCounts = [1, 64]
 const imageBytes = 150_000

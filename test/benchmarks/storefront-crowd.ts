@@ -2,13 +2,13 @@
  * Measures how fast a product page is served while a crowd keeps reloading it during a flash sale, compared with a
  * cached product lookup, and how much memory the frontend needs. Run it on an idle Linux machine:
  *
- *     node test/support/benchmarks/storefront-crowd.ts [--buyers 2000] [--products 3000] [--rounds 5]
+ *     node test/benchmarks/storefront-crowd.ts [--buyers 2000] [--products 3000] [--rounds 5]
  */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { parseArgs } from 'node:util'
-import { FlashSale } from '../scenarios/flash-sale.ts'
-import { createImage } from '../store/store-setup.ts'
+import { FlashSale } from '../support/scenarios/flash-sale.ts'
+import { createImage } from '../support/store/store-setup.ts'
 import { type BenchmarkShop, getMedian, reportResults, withBenchmarkShop } from './benchmark-shop.ts'
 import { addSampleProducts, describeSampleProduct } from './sample-catalog.ts'
 

@@ -1,7 +1,7 @@
 /** Measures how importing, loading, and polling listings grow from 300 to 3,000 products. Run it on an idle machine. */
 import { maxListingsPerRequest } from '@bazaar/contract'
 import t from 'tap'
-import { startStripe, TestStore } from '../test-store.ts'
+import { startStripe, TestStore } from '../support/test-store.ts'
 
 const description = 'Printed by hand on heavy cotton. '.repeat(60)
 const sizes = ['S', 'M', 'L']
