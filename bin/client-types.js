@@ -3,8 +3,8 @@
  * from schemas are spelled out, so users don't need TypeBox. Also writes a `package.json`, so that
  * `npm pack ./packages/client/bundle` produces a client-only package.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { importSource } from './import-source.js'
 
 const packagesDirectory = join(import.meta.dirname, '../packages')
@@ -17,8 +17,14 @@ const schemaModules = ['alerts', 'api', 'backups', 'buyer', 'image', 'listing', 
 /** The contract modules that the client may import. The others depend on third-party libraries. */
 const contractModules = [...schemaModules, 'email', 'errors', 'status']
 
-const importPattern =
-  / from '(?:\.\/(?<localModule>.+)\.ts|@bazaar\/(?<contractIndex>contract)(?:\/(?<contractModule>.+))?|(?<library>.+))'/g
+/** Each contract module's path without its extension, by name. The package's types are all in one directory. */
+const contractPaths = new Map(
+  readdirSync(join(packagesDirectory, 'contract/src'), { recursive: true })
+    .filter(file => file.endsWith('.ts'))
+    .map(file => [basename(file, '.ts'), file.slice(0, -'.ts'.length)]),
+)
+
+const importPattern = / from '(.+)'/g
 rmSync(typesDirectory, { recursive: true, force: true })
 mkdirSync(typesDirectory, { recursive: true })
 
@@ -26,11 +32,11 @@ mkdirSync(typesDirectory, { recursive: true })
 const modules = new Set(['public'])
 for (const module of modules) {
   const source = stripInternalConstructor(await readDeclarations(module))
-  const declarations = source.replaceAll(importPattern, (...match) => {
-    const { localModule, contractIndex, contractModule, library } = match.at(-1)
-    if (library !== undefined) throw new Error(`${module}.ts: users of the client would need ${library}`)
+  const declarations = source.replaceAll(importPattern, (_, specifier) => {
+    const isLibrary = !/^(?:\.|@bazaar\/contract)/.test(specifier)
+    if (isLibrary) throw new Error(`${module}.ts: users of the client would need ${specifier}`)
 
-    const dependency = localModule ?? contractModule ?? contractIndex
+    const dependency = basename(specifier, '.ts')
     modules.add(dependency)
     return ` from './${dependency}.js'`
   })
@@ -53,12 +59,14 @@ writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest,
 async function readDeclarations(module) {
   if (module === 'contract') return contractModules.map(name => `export * from './${name}.ts'\n`).join('')
   if (schemaModules.includes(module))
-    return expandModuleTypes(module, await importSource(`packages/contract/src/${module}.ts`))
+    return expandModuleTypes(module, await importSource(`packages/contract/src/${contractPaths.get(module)}.ts`))
 
-  const candidatePaths = ['client', 'contract'].map(packageName =>
-    join(packagesDirectory, packageName, 'dist', `${module}.d.ts`),
-  )
-  return readFileSync(candidatePaths.find(existsSync), 'utf8')
+  const clientPath = join(packagesDirectory, `client/dist/${module}.d.ts`)
+  return existsSync(clientPath) ? readFileSync(clientPath, 'utf8') : readContractDeclarations(module)
+}
+
+function readContractDeclarations(module) {
+  return readFileSync(join(packagesDirectory, `contract/dist/${contractPaths.get(module)}.d.ts`), 'utf8')
 }
 
 /** Removes the constructor that only the shop's own processes use, because its types need a library. */
@@ -68,7 +76,7 @@ function stripInternalConstructor(text) {
 
 /** Returns the types that a module exports, with their doc comments. Types derived from schemas are spelled out. */
 function expandModuleTypes(module, schemas) {
-  const text = readFileSync(join(packagesDirectory, `contract/dist/${module}.d.ts`), 'utf8')
+  const text = readContractDeclarations(module)
   const declarations = text.matchAll(/(\/\*\*(?:(?!\*\/).)*\*\/\n)?export declare const (\w+): Type\./gs)
   const comments = new Map(Array.from(declarations, ([, comment = '', name]) => [name, comment]))
 

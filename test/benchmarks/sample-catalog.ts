@@ -1,5 +1,5 @@
 import type { BulkListingResult } from '@bazaar/contract'
-import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
+import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import type { BenchmarkShop } from './benchmark-shop.ts'
 
 const categories = ['Records', 'Shirts', 'Posters', 'Books', 'Bags', 'Accessories']

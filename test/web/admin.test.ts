@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
-import type { OrderWithBuyer } from '@bazaar/contract/buyer'
+import type { OrderWithBuyer } from '@bazaar/contract/api/buyer'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import {

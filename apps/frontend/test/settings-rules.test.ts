@@ -1,5 +1,5 @@
 import type { ShippingMethod } from '@bazaar/contract'
-import { expandCountries } from '@bazaar/contract/shipping-rules'
+import { expandCountries } from '@bazaar/contract/api/shipping-rules'
 import t from 'tap'
 import { defaultSettings } from '../src/store/settings.ts'
 import { validateSettingsChange } from '../src/store/settings-rules.ts'

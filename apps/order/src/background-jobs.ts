@@ -1,7 +1,7 @@
 import type { Clock, Command, Timer } from '@bazaar/contract'
 import type { LogFormatPolicy } from './domain/commands/batch.ts'
-import type { Ledger } from './domain/state/ledger.ts'
 import { canExpire } from './domain/commands/order-lifecycle.ts'
+import type { Ledger } from './domain/state/ledger.ts'
 import type { Sequencer } from './sequencer.ts'
 
 /** The delay before the first attempt to upgrade the log format. It doubles after each attempt. */

@@ -1,6 +1,11 @@
 import { BazaarError, type OrderChange, type OrderRecord, type OrderState } from '@bazaar/contract'
 import t from 'tap'
-import { changeOrder, expireOrder, type OrderTransition, type ProductResolver } from '../src/domain/commands/order-lifecycle.ts'
+import {
+  changeOrder,
+  expireOrder,
+  type OrderTransition,
+  type ProductResolver,
+} from '../src/domain/commands/order-lifecycle.ts'
 
 const now = 1_000_000
 

@@ -17,10 +17,10 @@ export type {
   OrderStatus,
 } from '@bazaar/contract'
 export { BazaarError, ConnectionError, type ErrorBody, type ErrorDetails, type ErrorReason } from '@bazaar/contract'
-export type * from '@bazaar/contract/api'
-export type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract/buyer'
-export type { nameLengthMax, priceMax, quantityMax } from '@bazaar/contract/limits'
-export type { ExtraSales, ProductChange, ProductSales } from '@bazaar/contract/product-history'
+export type * from '@bazaar/contract/api/api'
+export type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract/api/buyer'
+export type { nameLengthMax, priceMax, quantityMax } from '@bazaar/contract/api/limits'
+export type { ExtraSales, ProductChange, ProductSales } from '@bazaar/contract/api/product-history'
 export {
   BazaarClient,
   type ClusterStatus,

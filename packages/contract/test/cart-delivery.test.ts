@@ -1,5 +1,10 @@
 import t from 'tap'
-import { findCheapestRate, findDefaultCountry, findQuotedRate, listDeliveryOptions } from '../src/cart-delivery.ts'
+import {
+  findCheapestRate,
+  findDefaultCountry,
+  findQuotedRate,
+  listDeliveryOptions,
+} from '../src/store/cart-delivery.ts'
 
 const methods = [
   { title: 'Studio', countries: [], price: 0 },

@@ -1,10 +1,10 @@
 import { crc32 } from 'node:zlib'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
-import { linesMax } from '../src/api.ts'
-import { parseScopedKey, toScopedKey } from '../src/idempotency-key.ts'
-import type { LogEntry, LogEvent, OrderLogEvent } from '../src/log-entry.ts'
-import { decodeLogLine, encodeLogEvent, encodeLogLine, LineCursor, maxLogLineBytes } from '../src/log-line.ts'
+import { linesMax } from '../src/api/api.ts'
+import { parseScopedKey, toScopedKey } from '../src/api/idempotency-key.ts'
+import type { LogEntry, LogEvent, OrderLogEvent } from '../src/log/log-entry.ts'
+import { decodeLogLine, encodeLogEvent, encodeLogLine, LineCursor, maxLogLineBytes } from '../src/log/log-line.ts'
 
 /** Releases that write format 1 treat a longer line as corruption. */
 const maxFormat1LineBytes = 2048

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { getPriceRange } from '../src/price-range.ts'
+import { getPriceRange } from '../src/store/price-range.ts'
 
 const makeVariant = (price: number, available: number, inCarts = 0) => ({ price, available, inCarts })
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { extractBasicAuth, parseUrlWithCredentials, redactUrl } from '../src/url-credentials.ts'
+import { extractBasicAuth, parseUrlWithCredentials, redactUrl } from '../src/util/url-credentials.ts'
 
 /** Returns where a request to the URL goes, and the credentials that its receiver sees. */
 function describeRequest(source: string | URL): [url: string, credentials: string] {

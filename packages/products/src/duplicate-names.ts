@@ -1,5 +1,5 @@
-import { formatVariantTitle } from '@bazaar/contract/listing-rules'
-import { isRelativePath } from '@bazaar/contract/product-name'
+import { isRelativePath } from '@bazaar/contract/api/product-name'
+import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import { toSingleLine } from './cell-values.ts'
 import { getRowValues, isVariationRow } from './listings/groups.ts'
 import { handleToListingId } from './listings/ids.ts'

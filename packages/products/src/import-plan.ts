@@ -1,4 +1,4 @@
-import { normalizeProductName } from '@bazaar/contract/product-name'
+import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { indexListingsBySku } from './listings/match-listings.ts'
 import { isSameText, planListings } from './listings/plan-listings.ts'
 import type { ImportedListing, ListingPlan, ShopListing } from './listings/types.ts'

@@ -1,6 +1,6 @@
 import type { Payment } from '@bazaar/contract'
-import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/days'
-import { formatAmount, sumAmounts } from '@bazaar/contract/money'
+import { formatAmount, sumAmounts } from '@bazaar/contract/api/money'
+import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/util/days'
 import type { DecimalSeparator } from './amount.ts'
 import { escapeSpreadsheetText, formatCsv } from './csv.ts'
 

@@ -1,5 +1,5 @@
-import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/days'
-import { maxProducts } from '@bazaar/contract/limits'
+import { maxProducts } from '@bazaar/contract/api/limits'
+import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/util/days'
 import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from './columns.ts'
 import { hasThirdPartyColumns } from './export/csv-export.ts'
 import { readListings } from './listings/read-listings.ts'

@@ -1,5 +1,5 @@
-import { maxProducts, nameLengthMax } from '@bazaar/contract/limits'
-import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { maxProducts, nameLengthMax } from '@bazaar/contract/api/limits'
+import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import { parseAmount } from './amount.ts'
 import { isNoOrZero, noPattern, toSingleLine, yesPattern } from './cell-values.ts'
 import { getRowValues, groupRows, isVariationRow, normalizeHandle, type RowGroup } from './listings/groups.ts'

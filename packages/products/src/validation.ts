@@ -1,5 +1,5 @@
-import { getMaxPrice, nameLengthMax, namePattern, quantityMax } from '@bazaar/contract/limits'
-import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/product-name'
+import { getMaxPrice, nameLengthMax, namePattern, quantityMax } from '@bazaar/contract/api/limits'
+import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/api/product-name'
 import { fieldLabels, phrase } from './phrase.ts'
 
 /** A product as it appears in the file, before validation. */

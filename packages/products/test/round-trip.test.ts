@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import { formatVariantTitle, mapListingFields } from '@bazaar/contract/listing-rules'
-import { normalizeProductName } from '@bazaar/contract/product-name'
+import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { formatVariantTitle, mapListingFields } from '@bazaar/contract/store/listing-rules'
 import * as fc from 'fast-check'
 import t from 'tap'
 import {

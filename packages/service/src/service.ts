@@ -45,7 +45,7 @@ export interface ServiceOptions {
 }
 
 /**
- * Creates a Fastify server whose error responses all use the codes in `packages/contract/src/errors.ts`. Use
+ * Creates a Fastify server whose error responses all use the codes in `packages/contract/src/api/errors.ts`. Use
  * `startService` to make it listen.
  */
 export function buildService(options: ServiceOptions): Service {

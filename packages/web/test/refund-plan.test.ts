@@ -1,5 +1,5 @@
 import type { OrderDetails } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/money'
+import { sumAmounts } from '@bazaar/contract/api/money'
 import t from 'tap'
 import {
   chooseItems,

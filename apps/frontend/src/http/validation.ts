@@ -1,5 +1,5 @@
 import { BazaarError, getMaxPrice, isDateOrTimestamp } from '@bazaar/contract'
-import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/launch-time'
+import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 
 /** How much of an invalid value an error message quotes. */
 const maxExcerptLength = 80

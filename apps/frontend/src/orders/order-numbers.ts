@@ -1,5 +1,5 @@
 import { ordersPerPageMax, type PositionMap, recordPaths } from '@bazaar/contract'
-import { chooseOrder, isUnopenedCart } from '@bazaar/contract/original-numbers'
+import { chooseOrder, isUnopenedCart } from '@bazaar/contract/log/original-numbers'
 import type { Service } from '@bazaar/service'
 import type { preHandlerHookHandler } from 'fastify'
 import type { RecordStore } from '../records/record-store.ts'

@@ -8,7 +8,7 @@ import {
   quantityMax,
   type StockRequest,
 } from '@bazaar/contract'
-import { isRelativePath } from '@bazaar/contract/product-name'
+import { isRelativePath } from '@bazaar/contract/api/product-name'
 import { createValidator } from '@bazaar/service'
 import { validatePrice } from '../http/validation.ts'
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { BazaarError, CoalescedCall, type MailAccount, recordPaths, rethrowUnexpected } from '@bazaar/contract'
-import { isBeforeLaunch } from '@bazaar/contract/launch-time'
+import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import type { SharedState } from '../records/shared-state.ts'
 import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts'
 import type { LegacyImport } from './legacy/file-import.ts'

@@ -1,5 +1,5 @@
 import { BazaarError, type ShippingMethod } from '@bazaar/contract'
-import { findCountryProblem, findNewDuplicateTitle } from '@bazaar/contract/shipping-rules'
+import { findCountryProblem, findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
 import type { StoreSettings } from './settings.ts'
 
 /**

@@ -13,7 +13,7 @@ import {
   storeKeyPrefix,
   toScopedKey,
 } from '@bazaar/contract'
-import { rebuiltKeyPrefix } from '@bazaar/contract/original-numbers'
+import { rebuiltKeyPrefix } from '@bazaar/contract/log/original-numbers'
 import type { CommandSender } from '../orders/command-sender.ts'
 import type { OrderQueries } from '../orders/queries.ts'
 import type { StoreOrder } from './payments/settlement-types.ts'

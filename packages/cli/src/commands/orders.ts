@@ -10,7 +10,7 @@ import {
   type ShopTimeZone,
   sumLineItems,
 } from '@bazaar/contract'
-import { getDisplayZone } from '@bazaar/contract/days'
+import { getDisplayZone } from '@bazaar/contract/util/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { describeHold, writeLabelFiles } from '../orders/labels.ts'
 import { importTracking, readTrackingFile } from '../orders/tracking-import.ts'

@@ -11,8 +11,8 @@ import {
   type OrderQuery,
 } from '@bazaar/contract'
 import { CommandProcessor, type InternalCommand } from '@bazaar/order/domain/commands/command-processor'
-import { Ledger } from '@bazaar/order/domain/state/ledger'
 import { listOrders } from '@bazaar/order/domain/queries/order-list'
+import { Ledger } from '@bazaar/order/domain/state/ledger'
 import type { ShopCall, ShopOutcome } from './shop-call.ts'
 
 /** Replays a log with the shop's own rules, to predict what a correct leader would write and respond next. */

@@ -1,5 +1,5 @@
-import { removeImageExtension } from '@bazaar/contract/image-rules'
-import { maxListingImages, maxListingVariants } from '@bazaar/contract/listing-rules'
+import { removeImageExtension } from '@bazaar/contract/store/image-rules'
+import { maxListingImages, maxListingVariants } from '@bazaar/contract/store/listing-rules'
 import type { PlannedImage, PlannedListing } from '../listings/types.ts'
 import { runWithConcurrency } from './concurrency.ts'
 import { hashImageUrl, type SourcedListing } from './image-sources.ts'

@@ -1,4 +1,4 @@
-import { limitMarkdownNesting } from '@bazaar/contract/markdown-nesting'
+import { limitMarkdownNesting } from '@bazaar/contract/util/markdown-nesting'
 import MarkdownIt from 'markdown-it'
 
 /** A stretch of text in one style. */

@@ -1,5 +1,5 @@
-import { listingFieldNames, listingFieldRules } from '@bazaar/contract/listing-rules'
-import { formatAmount } from '@bazaar/contract/money'
+import { formatAmount } from '@bazaar/contract/api/money'
+import { listingFieldNames, listingFieldRules } from '@bazaar/contract/store/listing-rules'
 import type { ShopListing } from '../listings/types.ts'
 import type { ExportGroup, ExportRow } from './export-rows.ts'
 

@@ -1,5 +1,5 @@
-import { toListingId } from '@bazaar/contract/handle-id'
-import { formatAmount } from '@bazaar/contract/money'
+import { formatAmount } from '@bazaar/contract/api/money'
+import { toListingId } from '@bazaar/contract/store/handle-id'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import { escapeShortcodes } from '../descriptions/shortcodes.ts'
 import { ListingIdAllocator } from '../listings/ids.ts'

@@ -1,4 +1,4 @@
-import { listingFieldNames, listingFieldRules } from '@bazaar/contract/listing-rules'
+import { listingFieldNames, listingFieldRules } from '@bazaar/contract/store/listing-rules'
 import { escapeHtmlEntities, escapeSpreadsheetText } from '../csv.ts'
 import { type ExportGroup, type ExportRow, getExportSku, numberCells, toTable } from './export-rows.ts'
 

@@ -1,5 +1,5 @@
-import { addImageExtension } from '@bazaar/contract/image-rules'
-import { formatAmount } from '@bazaar/contract/money'
+import { formatAmount } from '@bazaar/contract/api/money'
+import { addImageExtension } from '@bazaar/contract/store/image-rules'
 import { joinWooCommerceList } from '../cell-values.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import { escapeShortcodes } from '../descriptions/shortcodes.ts'

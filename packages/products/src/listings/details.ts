@@ -1,13 +1,13 @@
 import type { ListingDelivery } from '@bazaar/contract'
-import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/launch-time'
-import { getMaxPrice } from '@bazaar/contract/limits'
+import { getMaxPrice } from '@bazaar/contract/api/limits'
+import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 import {
   type ListingTextName,
   mapListingTexts,
   maxListingDescriptionLength,
   maxListingLabelLength,
   maxListingPosition,
-} from '@bazaar/contract/listing-rules'
+} from '@bazaar/contract/store/listing-rules'
 import { parseAmount } from '../amount.ts'
 import {
   decodeWooCommerceCommas,

@@ -1,4 +1,4 @@
-import { mapListingFields } from '@bazaar/contract/listing-rules'
+import { mapListingFields } from '@bazaar/contract/store/listing-rules'
 
 /** Returns each header with and without a number after it, as in "Image" and "Image 2". */
 const numbered = (headers: string) => headers.replaceAll(/\S+/g, '$& $&#')

@@ -1,5 +1,5 @@
-import { toHandleId } from '@bazaar/contract/handle-id'
-import { slugify } from '@bazaar/contract/listing-rules'
+import { toHandleId } from '@bazaar/contract/store/handle-id'
+import { slugify } from '@bazaar/contract/store/listing-rules'
 import { normalizeHandle } from './groups.ts'
 
 export const handleToListingId = (handle: string): string => toHandleId(normalizeHandle(handle))

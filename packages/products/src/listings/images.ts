@@ -1,4 +1,4 @@
-import { maxListingImages } from '@bazaar/contract/listing-rules'
+import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { parseWholeNumber } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
 import type { ProductRow, ProductTable } from '../table.ts'

@@ -1,4 +1,4 @@
-import { listingFieldNames, maxListingImages } from '@bazaar/contract/listing-rules'
+import { listingFieldNames, maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { toSingleLine } from '../cell-values.ts'
 import type { ImportedListing, ListingDetails, ShopListing } from './types.ts'
 

@@ -1,5 +1,5 @@
-import { nameLengthMax } from '@bazaar/contract/limits'
-import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/listing-rules'
+import { nameLengthMax } from '@bazaar/contract/api/limits'
+import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/store/listing-rules'
 import { toSingleLine } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
 import { defaultVariantPattern } from '../select-rows.ts'

@@ -1,4 +1,4 @@
-import { removeImageExtension } from '@bazaar/contract/image-rules'
+import { removeImageExtension } from '@bazaar/contract/store/image-rules'
 import { type ImportNote, quoteValue } from '../validation.ts'
 import type { ImportedListing, PlannedImage, PlannedListing, ShopListing } from './types.ts'
 

@@ -1,4 +1,4 @@
-import { mapListingFields, maxListingVariants } from '@bazaar/contract/listing-rules'
+import { mapListingFields, maxListingVariants } from '@bazaar/contract/store/listing-rules'
 import { toMultiline, toSingleLine } from '../cell-values.ts'
 import { htmlToMarkdown } from '../descriptions/html.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'

@@ -1,5 +1,5 @@
-import { nameLengthMax } from '@bazaar/contract/limits'
-import { maxListingVariants, slugify } from '@bazaar/contract/listing-rules'
+import { nameLengthMax } from '@bazaar/contract/api/limits'
+import { maxListingVariants, slugify } from '@bazaar/contract/store/listing-rules'
 import { parseWholeNumber, toSingleLine } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
 import type { SelectedRow } from '../select-rows.ts'

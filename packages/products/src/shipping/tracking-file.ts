@@ -4,7 +4,7 @@ import {
   isValidTrackingNumber,
   maxCarrierLength,
   normalizeTrackingNumber,
-} from '@bazaar/contract/shipping'
+} from '@bazaar/contract/api/shipping'
 import type { Sheet } from '../csv.ts'
 import { openProductFile } from '../open-file.ts'
 import { phrase } from '../phrase.ts'

@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { normalizeTrackingNumber, type Tracking } from '@bazaar/contract/shipping'
+import { normalizeTrackingNumber, type Tracking } from '@bazaar/contract/api/shipping'
 import { phrase } from '../phrase.ts'
 import { describeObstacle, isForPickup } from './obstacles.ts'
 import type { TrackingFile, TrackingProblem, TrackingRow } from './tracking-file.ts'

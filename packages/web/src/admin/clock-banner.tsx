@@ -1,4 +1,4 @@
-import { getSystemTimeZone, getTimeZoneName, toLocalDate } from '@bazaar/contract/days'
+import { getSystemTimeZone, getTimeZoneName, toLocalDate } from '@bazaar/contract/util/days'
 import { computed, signal } from '@preact/signals'
 import { serverNow } from '../shared/clock.ts'
 import { t } from '../shared/i18n.ts'

@@ -1,4 +1,4 @@
-import { createTimeFormatter, toLocalDate } from '@bazaar/contract/days'
+import { createTimeFormatter, toLocalDate } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { dayMs } from '../shared/clock.ts'
 import { formatInteger, getCurrencyFormatter } from '../shared/format.ts'

@@ -1,4 +1,4 @@
-import { decodeOrKeep } from '@bazaar/contract/text'
+import { decodeOrKeep } from '@bazaar/contract/util/text'
 import { computed, signal } from '@preact/signals'
 import { consumeUrlCredentials } from './shop-state.ts'
 

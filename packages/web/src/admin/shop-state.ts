@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '@bazaar/client'
 import type { CatalogChange, Product, TokenPermission } from '@bazaar/contract'
-import { getSystemTimeZone, type ShopTimeZone, toLocalDate } from '@bazaar/contract/days'
-import { decodeOrKeep } from '@bazaar/contract/text'
+import { getSystemTimeZone, type ShopTimeZone, toLocalDate } from '@bazaar/contract/util/days'
+import { decodeOrKeep } from '@bazaar/contract/util/text'
 import { computed, effect, signal } from '@preact/signals'
 import {
   ApiRequestError,

@@ -1,4 +1,4 @@
-import { followsEuRules } from '@bazaar/contract/region'
+import { followsEuRules } from '@bazaar/contract/store/region'
 import { computed, effect, signal, untracked } from '@preact/signals'
 import { apiGet, startPolling } from '../shared/api.ts'
 import type { StorefrontProduct, StoreSettingsResponse } from '../shared/store-types.ts'

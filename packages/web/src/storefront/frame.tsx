@@ -1,4 +1,4 @@
-import { followsEuRules } from '@bazaar/contract/region'
+import { followsEuRules } from '@bazaar/contract/store/region'
 import type { ComponentChildren } from 'preact'
 import { language, supportedLanguages, t } from '../shared/i18n.ts'
 import { getTaxNote, storefrontInfo, toStoreUrl } from './store-info.ts'

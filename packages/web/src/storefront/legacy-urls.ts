@@ -1,4 +1,4 @@
-import { decodeOrKeep } from '@bazaar/contract/text'
+import { decodeOrKeep } from '@bazaar/contract/util/text'
 import { storefrontInfo, toStoreUrl } from './store-info.ts'
 
 /** A shop without an online store serves the admin at `/`, so saved admin links are redirected to it. */

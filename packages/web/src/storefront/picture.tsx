@@ -1,5 +1,5 @@
 import type { ListingImage } from '@bazaar/contract'
-import { maxThumbnailSidePx } from '@bazaar/contract/image-rules'
+import { maxThumbnailSidePx } from '@bazaar/contract/store/image-rules'
 
 /**
  * `high` is for a page's main image, and `eager` for others at its top. Browsers start `lazy` images up to several

@@ -1,5 +1,5 @@
 import type { ProductTile, StockLevel } from '@bazaar/contract'
-import { isOutOfStock } from '@bazaar/contract/price-range'
+import { isOutOfStock } from '@bazaar/contract/store/price-range'
 import { t } from '../shared/i18n.ts'
 import { formatStorePrice, isUpcoming, storefrontInfo } from './store-info.ts'
 

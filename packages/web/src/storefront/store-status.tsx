@@ -1,4 +1,4 @@
-import { dayMs } from '@bazaar/contract/days'
+import { dayMs } from '@bazaar/contract/util/days'
 import { formatCountdown } from '../shared/format.ts'
 import { dateLocale, t } from '../shared/i18n.ts'
 import { isUpcoming, storefrontInfo, storeState, storeTime } from './store-info.ts'

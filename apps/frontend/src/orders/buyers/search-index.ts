@@ -7,7 +7,7 @@ import {
   type ProductLogEvent,
   storeKeyPrefix,
 } from '@bazaar/contract'
-import { toSearchText } from '@bazaar/contract/search-text'
+import { toSearchText } from '@bazaar/contract/api/search-text'
 import type { SearchWord } from './search-words.ts'
 
 /** How many of the newest orders can be found by text. They take up to 80 MiB. Older ones are found by number. */

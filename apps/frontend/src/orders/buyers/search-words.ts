@@ -1,4 +1,4 @@
-import { createWordMatcher, splitSearch } from '@bazaar/contract/search-text'
+import { createWordMatcher, splitSearch } from '@bazaar/contract/api/search-text'
 
 /** A shorter number must be a whole word. Otherwise, every order number would be found in some tracking number. */
 const minPartialNumberDigits = 7

@@ -1,5 +1,5 @@
 import type { CartItem } from '@bazaar/contract'
-import { isBeforeLaunch } from '@bazaar/contract/launch-time'
+import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import type { ProductCache } from '../../products/cache.ts'
 import type { Listings } from '../listings/listings.ts'
 import type { OnlineStore } from '../online-store.ts'

@@ -16,8 +16,8 @@ import {
   waitAtMost,
   wasPaid,
 } from '@bazaar/contract'
-import { isBeforeLaunch } from '@bazaar/contract/launch-time'
-import type { TaxSettings } from '@bazaar/contract/tax-note'
+import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
+import type { TaxSettings } from '@bazaar/contract/store/tax-note'
 import type { ProductCache } from '../../products/cache.ts'
 import { toMinorUnits } from '../amounts.ts'
 import type { PaymentBasics } from '../payments/basics.ts'

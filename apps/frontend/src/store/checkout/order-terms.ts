@@ -1,5 +1,5 @@
 import type { OrderTerms } from '@bazaar/contract'
-import { resolveTaxNote, type TaxSettings } from '@bazaar/contract/tax-note'
+import { resolveTaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'
 import type { BuyerRecord } from '../../orders/buyers/buyer-entry.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StoreSettings } from '../settings.ts'

@@ -1,5 +1,5 @@
 import { getOrderPayment, isSaleEvent, listWithdrawals, type OrderLogEvent, type OrderPayment } from '@bazaar/contract'
-import { isPickup } from '@bazaar/contract/order-status'
+import { isPickup } from '@bazaar/contract/api/order-status'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { OutboxEmail } from './outbox.ts'
 

@@ -1,6 +1,6 @@
 import type { ListingStock, StoreCategory } from '@bazaar/contract'
-import { getPriceRange, isOutOfStock } from '@bazaar/contract/price-range'
-import { createWordMatcher, splitSearch, toSearchText } from '@bazaar/contract/search-text'
+import { createWordMatcher, splitSearch, toSearchText } from '@bazaar/contract/api/search-text'
+import { getPriceRange, isOutOfStock } from '@bazaar/contract/store/price-range'
 import { LRUCache } from 'lru-cache'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import { hashToDigits } from './listing-ids.ts'

@@ -1,5 +1,5 @@
 import { type OrderTerms, rethrowUnexpected } from '@bazaar/contract'
-import { taxNotes } from '@bazaar/contract/tax-note'
+import { taxNotes } from '@bazaar/contract/api/money'
 import { LRUCache } from 'lru-cache'
 import { addCheckout, type BuyerRecord, type CheckoutDetails, toBuyerRecord } from '../../orders/buyers/buyer-entry.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'

@@ -1,5 +1,5 @@
 import { type Alert, BazaarError, type OrderLine, recordPaths } from '@bazaar/contract'
-import { soldItemsLabel } from '@bazaar/contract/original-numbers'
+import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
 import { isInvalidRequest } from '../../orders/older-leader.ts'
 import { fromMinorUnits } from '../amounts.ts'
 import { SharedValue } from '../shared-value.ts'

@@ -1,6 +1,6 @@
 import { downloadImage } from '@bazaar/client/image-download'
 import { BazaarError, ImageDownload, ListingImage, maxImageBytes, maxThumbnailBytes } from '@bazaar/contract'
-import { removeImageExtension } from '@bazaar/contract/image-rules'
+import { removeImageExtension } from '@bazaar/contract/store/image-rules'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
 import { dataEnvelope } from '../../http/responses.ts'

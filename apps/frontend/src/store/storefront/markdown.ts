@@ -1,5 +1,5 @@
 import type { RichTextElement, RichTextNode } from '@bazaar/contract'
-import { limitMarkdownNesting } from '@bazaar/contract/markdown-nesting'
+import { limitMarkdownNesting } from '@bazaar/contract/util/markdown-nesting'
 import MarkdownIt, { type MarkdownIt as Parser, type Token } from 'markdown-it'
 
 const safeLinkPattern = /^(https?:\/\/|mailto:|tel:)/i

@@ -2,7 +2,7 @@
 
 import type { BrandImage, StorefrontPageData } from '@bazaar/contract'
 import { truncate } from '@bazaar/contract'
-import { getPriceRange } from '@bazaar/contract/price-range'
+import { getPriceRange } from '@bazaar/contract/store/price-range'
 import { flattenRichText } from './markdown.ts'
 import { escapeMarkup, toEmbeddedJson } from './markup.ts'
 import { toStructuredData } from './structured-data.ts'

@@ -1,5 +1,5 @@
 /** Links to the platform that a store has moved from, which live on in bookmarks and search engines. */
-import { toHandleId } from '@bazaar/contract/handle-id'
+import { toHandleId } from '@bazaar/contract/store/handle-id'
 import type { Listings } from '../listings/listings.ts'
 
 /** Shopify's `/products/HANDLE` and WooCommerce's `/product/SLUG/`, also below a collection or a language. */

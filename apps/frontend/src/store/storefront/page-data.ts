@@ -10,8 +10,8 @@ import type {
   StorefrontPageData,
   StoreListing,
 } from '@bazaar/contract'
-import { isBeforeLaunch } from '@bazaar/contract/launch-time'
-import { pickListingFields } from '@bazaar/contract/listing-rules'
+import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
+import { pickListingFields } from '@bazaar/contract/store/listing-rules'
 import { getPolicyLinks } from '../policy-links.ts'
 import { parseMarkdown } from './markdown.ts'
 import type { PageRequest, StorefrontRoute } from './page-request.ts'

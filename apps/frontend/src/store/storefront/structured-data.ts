@@ -1,7 +1,7 @@
 /** Describes a product for search engines: https://schema.org/Product and https://schema.org/ProductGroup. */
 
 import type { ProductContent, StorefrontPageData } from '@bazaar/contract'
-import { formatVariantTitle } from '@bazaar/contract/listing-rules'
+import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import { flattenRichText } from './markdown.ts'
 
 /** The schema.org properties that search engines tell variants apart by, for an option's name in lowercase. */

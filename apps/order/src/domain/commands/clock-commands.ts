@@ -7,8 +7,8 @@ import {
   timeZoneHint,
   toLocalDate,
 } from '@bazaar/contract'
-import type { Batch, Decision } from './batch.ts'
 import { keyReusedError } from '../state/errors.ts'
+import type { Batch, Decision } from './batch.ts'
 
 /** The maximum number of time zone changes in a shop. Limited because status responses list every change. */
 const maxTimeZoneChanges = 1000

@@ -15,8 +15,6 @@ import {
   shippingLogFormat,
   toLoggedChange,
 } from '@bazaar/contract'
-import { Batch, type Decision, type LogFormatPolicy, noUpgradePolicy, timestampsFormat } from './batch.ts'
-import { processClockCommand } from './clock-commands.ts'
 import {
   customerRequiredError,
   keyReusedError,
@@ -24,8 +22,11 @@ import {
   outOfStockError,
   priceChangedError,
 } from '../state/errors.ts'
-import { satisfiesIfMatch } from './if-match.ts'
 import type { Ledger } from '../state/ledger.ts'
+import { type InventoryItem, toPublicProduct } from '../state/stock-table.ts'
+import { Batch, type Decision, type LogFormatPolicy, noUpgradePolicy, timestampsFormat } from './batch.ts'
+import { processClockCommand } from './clock-commands.ts'
+import { satisfiesIfMatch } from './if-match.ts'
 import {
   changeOrder,
   expireOrder,
@@ -38,7 +39,6 @@ import { applyPaymentUpdate, createRebuiltOrder, preservePayment } from './payme
 import { processProductCommand } from './product-commands.ts'
 import { processRecordsCommand, type RecordsCommand } from './record-commands.ts'
 import { isRetryOfEntry, mergeOrderLines, normalizeRequest, omitPrecondition } from './requests.ts'
-import { type InventoryItem, toPublicProduct } from '../state/stock-table.ts'
 
 /**
  * The leader's internal commands: expire a reservation, upgrade the log format, and lock older releases out of the log.

@@ -16,8 +16,8 @@ import {
   sumPaidBack,
   wasPaid,
 } from '@bazaar/contract'
-import type { Batch } from './batch.ts'
 import { upgradingError } from '../state/errors.ts'
+import type { Batch } from './batch.ts'
 import {
   applyDataChange,
   noopTransition,

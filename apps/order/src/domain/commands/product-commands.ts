@@ -1,7 +1,7 @@
 import { BazaarError, type Command, type LogEvent, maxProducts, type ProductLogEvent } from '@bazaar/contract'
-import type { Batch, Decision } from './batch.ts'
 import { insufficientStockError } from '../state/errors.ts'
 import { applyProductEvent, toPublicProduct } from '../state/stock-table.ts'
+import type { Batch, Decision } from './batch.ts'
 
 type ProductCommand = Extract<Command, { type: 'product' | 'put' | 'withdraw' | 'stock' | 'restock' }>
 

@@ -1,6 +1,6 @@
 import { BazaarError, type RecordChange } from '@bazaar/contract'
-import type { Batch, Decision } from './batch.ts'
 import { estimateRecordBytes, isDeletion } from '../state/record-table.ts'
+import type { Batch, Decision } from './batch.ts'
 
 /** The most memory that all records may take. It fits 10,000 products with an image and the longest description. */
 export const maxTotalRecordBytes = 32 * 1024 * 1024

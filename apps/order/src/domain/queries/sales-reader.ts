@@ -19,9 +19,9 @@ import {
   sumAmounts,
 } from '@bazaar/contract'
 import type { ReplicatedLog } from '../../log/replicated-log.ts'
-import { type Booking, listBookings } from './bookings.ts'
 import type { Ledger } from '../state/ledger.ts'
 import { entriesPerBlock } from '../state/product-bloom-index.ts'
+import { type Booking, listBookings } from './bookings.ts'
 
 /** How many log entries one query may read. That takes about 20 ms. */
 const maxEntriesPerPage = 64 * entriesPerBlock

@@ -1,4 +1,4 @@
-import { getHoldReason, isPickup } from '@bazaar/contract/order-status'
+import { getHoldReason, isPickup } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { startPolling } from '../../shared/api.ts'

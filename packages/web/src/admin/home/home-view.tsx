@@ -1,4 +1,4 @@
-import { createTimeFormatter } from '@bazaar/contract/days'
+import { createTimeFormatter } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { serverNow } from '../../shared/clock.ts'

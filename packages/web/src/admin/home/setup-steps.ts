@@ -1,5 +1,5 @@
 import type { BackupStatus, OrderDetails } from '@bazaar/contract'
-import { formatTaxNote } from '@bazaar/contract/tax-note'
+import { formatTaxNote } from '@bazaar/contract/store/tax-note'
 import { apiGet } from '../../shared/api.ts'
 import { language, t } from '../../shared/i18n.ts'
 import type { StoreSettingsResponse } from '../../shared/store-types.ts'

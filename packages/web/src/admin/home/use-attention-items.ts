@@ -1,5 +1,5 @@
 import type { Sales } from '@bazaar/client'
-import { sumAmounts } from '@bazaar/contract/money'
+import { sumAmounts } from '@bazaar/contract/api/money'
 import { useEffect, useState } from 'preact/hooks'
 import { apiGet, catchApiError } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'

@@ -1,5 +1,5 @@
 import type { Listing } from '@bazaar/contract'
-import { maxListingImages } from '@bazaar/contract/listing-rules'
+import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { ApiRequestError, apiGet, requestWithRetry } from '../../shared/api.ts'
 
 /** How often a save is tried while someone else keeps changing the listing. */

@@ -1,5 +1,5 @@
 import type { Listing } from '@bazaar/contract'
-import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
+import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { apiGetAll } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,5 +1,5 @@
 import type { ListingImage } from '@bazaar/contract'
-import { imageDownloadTimeoutMs, maxThumbnailSidePx } from '@bazaar/contract/image-rules'
+import { imageDownloadTimeoutMs, maxThumbnailSidePx } from '@bazaar/contract/store/image-rules'
 import { catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { decodeImage, encodeImage, largeEncoding, thumbnailEncoding } from './resize.ts'
 

@@ -1,5 +1,5 @@
 import type { ListingImage } from '@bazaar/contract'
-import { maxListingImages } from '@bazaar/contract/listing-rules'
+import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { Icon, type IconName } from '../ui/icon.tsx'

@@ -1,5 +1,5 @@
 import type { Listing } from '@bazaar/contract'
-import { maxListingImages, slugify } from '@bazaar/contract/listing-rules'
+import { maxListingImages, slugify } from '@bazaar/contract/store/listing-rules'
 
 /** How many suffixes a name may have, as in `shirt_back-2 (1).jpg`. */
 const maxSuffixes = 3

@@ -4,7 +4,7 @@ import {
   maxImageSidePx,
   maxThumbnailBytes,
   maxThumbnailSidePx,
-} from '@bazaar/contract/image-rules'
+} from '@bazaar/contract/store/image-rules'
 import { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 

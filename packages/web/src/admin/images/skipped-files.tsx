@@ -1,4 +1,4 @@
-import { maxListingImages } from '@bazaar/contract/listing-rules'
+import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { t } from '../../shared/i18n.ts'
 import { Notice } from '../ui/layout.tsx'
 

@@ -1,5 +1,5 @@
 import type { ListingImage } from '@bazaar/contract'
-import { maxListingImages } from '@bazaar/contract/listing-rules'
+import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

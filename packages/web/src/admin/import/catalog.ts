@@ -1,5 +1,5 @@
 import type { Listing, Product } from '@bazaar/contract'
-import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
+import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { apiGetAll } from '../../shared/api.ts'
 
 export interface ProductsAndListings {

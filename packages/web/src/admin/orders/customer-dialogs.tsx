@@ -1,5 +1,5 @@
 import type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract'
-import { hasItemsToShip, isPickup } from '@bazaar/contract/order-status'
+import { hasItemsToShip, isPickup } from '@bazaar/contract/api/order-status'
 import { useEffect, useState } from 'preact/hooks'
 import { catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isAbandonedCart, isPickup } from '@bazaar/contract/order-status'
+import { isAbandonedCart, isPickup } from '@bazaar/contract/api/order-status'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

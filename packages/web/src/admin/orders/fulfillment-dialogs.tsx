@@ -6,7 +6,7 @@ import {
   isValidTrackingNumber,
   maxCarrierLength,
   normalizeTrackingNumber,
-} from '@bazaar/contract/shipping'
+} from '@bazaar/contract/api/shipping'
 import { useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../format.ts'

@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isAbandonedCart } from '@bazaar/contract/order-status'
+import { isAbandonedCart } from '@bazaar/contract/api/order-status'
 import { t } from '../../shared/i18n.ts'
 import { CopyableText } from '../settings/controls.tsx'
 import { baseUrl, externalUrl } from '../shop-state.ts'

@@ -1,5 +1,11 @@
 import type { OrderChange, OrderDetails } from '@bazaar/contract'
-import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp, isPickup } from '@bazaar/contract/order-status'
+import {
+  getHoldReason,
+  hasItemsToShip,
+  isAwaitingPickup,
+  isPickedUp,
+  isPickup,
+} from '@bazaar/contract/api/order-status'
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'

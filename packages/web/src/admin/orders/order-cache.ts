@@ -1,5 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/order-status'
+import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed, signal } from '@preact/signals'
 import { apiGet, apiGetAll, type PaginatedResponse, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'

@@ -1,6 +1,6 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
-import { storeKeyPrefix } from '@bazaar/contract/order-status'
-import { getOriginalNumber } from '@bazaar/contract/original-numbers'
+import { storeKeyPrefix } from '@bazaar/contract/api/order-status'
+import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
 

@@ -1,7 +1,7 @@
 /** The small parts that the order list and the order panel share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { createTimeFormatter } from '@bazaar/contract/days'
-import { isVoidPracticeSale } from '@bazaar/contract/order-status'
+import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
+import { createTimeFormatter } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'

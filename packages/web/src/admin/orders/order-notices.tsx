@@ -1,10 +1,10 @@
 /** Tells the seller what is wrong with an order, and offers the next step. */
 
 import type { OrderWithBuyer } from '@bazaar/contract'
-import type { OrderEmail } from '@bazaar/contract/email'
-import { sumAmounts } from '@bazaar/contract/money'
-import { getRefundPeriodStart, isPartlyWithdrawn } from '@bazaar/contract/order-status'
-import { soldItemsLabel } from '@bazaar/contract/original-numbers'
+import { sumAmounts } from '@bazaar/contract/api/money'
+import { getRefundPeriodStart, isPartlyWithdrawn } from '@bazaar/contract/api/order-status'
+import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
+import type { OrderEmail } from '@bazaar/contract/store/email'
 import type { ComponentChildren } from 'preact'
 import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,6 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isDateOrTimestamp } from '@bazaar/contract/days'
-import { extractReferenceNumber, normalizeForSearch } from '@bazaar/contract/product-name'
+import { extractReferenceNumber, normalizeForSearch } from '@bazaar/contract/api/product-name'
+import { isDateOrTimestamp } from '@bazaar/contract/util/days'
 import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'
 import { toShopDate } from '../format.ts'

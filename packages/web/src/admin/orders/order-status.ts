@@ -1,7 +1,7 @@
 /** An order shows one status: its most urgent problem, or else how far it has come. */
 import type { OrderDetails } from '@bazaar/contract'
-import { refundRetryWindowMs } from '@bazaar/contract/limits'
-import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/order-status'
+import { refundRetryWindowMs } from '@bazaar/contract/api/limits'
+import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/api/order-status'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { alerts } from '../alerts.ts'

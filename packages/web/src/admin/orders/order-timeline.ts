@@ -1,7 +1,7 @@
 /** Tells an order's history in plain words. Whatever the store only notes for itself is left out. */
 import type { OrderChange, OrderDetails, OrderHistoryEntry } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/money'
-import { isPickup, listWithdrawals } from '@bazaar/contract/order-status'
+import { sumAmounts } from '@bazaar/contract/api/money'
+import { isPickup, listWithdrawals } from '@bazaar/contract/api/order-status'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency, formatInteger } from '../format.ts'
 import { getLineTitle, isOnlineOrder } from './order-helpers.ts'

@@ -1,5 +1,5 @@
 import type { OrderDetails } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/money'
+import { sumAmounts } from '@bazaar/contract/api/money'
 import { useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

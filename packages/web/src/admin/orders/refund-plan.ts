@@ -1,7 +1,7 @@
 /** Works out what a refund amounts to, and what it does to the order. */
 import type { OrderChange, OrderDetails } from '@bazaar/contract'
-import { calculateRefundDue, calculateReturnedValue, sumAmounts } from '@bazaar/contract/money'
-import { hasOpenWithdrawal, isPartlyWithdrawn } from '@bazaar/contract/order-status'
+import { calculateRefundDue, calculateReturnedValue, sumAmounts } from '@bazaar/contract/api/money'
+import { hasOpenWithdrawal, isPartlyWithdrawn } from '@bazaar/contract/api/order-status'
 
 /** The units that the seller has selected, by SKU. */
 export type Quantities = ReadonlyMap<string, number>

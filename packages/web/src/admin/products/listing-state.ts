@@ -1,6 +1,6 @@
 /** The listings and archived SKUs that the admin knows. Active SKUs are in `products`. */
 import type { Listing, ListingChange, Product } from '@bazaar/contract'
-import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
+import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { computed, signal } from '@preact/signals'
 import { ApiRequestError, apiGet, apiGetAll, requestOnce } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import { isBeforeLaunch } from '@bazaar/contract/launch-time'
+import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import { useState } from 'preact/hooks'
 import { requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'

@@ -1,6 +1,6 @@
 import type { Product } from '@bazaar/contract'
-import { normalizeForSearch } from '@bazaar/contract/product-name'
-import { createWordMatcher, toSearchText } from '@bazaar/contract/search-text'
+import { normalizeForSearch } from '@bazaar/contract/api/product-name'
+import { createWordMatcher, toSearchText } from '@bazaar/contract/api/search-text'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { listCodeSpellings } from '../barcodes.ts'

@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import { toLocalDate } from '@bazaar/contract/days'
+import { toLocalDate } from '@bazaar/contract/util/days'
 import { estimateDaysOfStock, salesLookbackDays } from '@bazaar/products'
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'

@@ -1,5 +1,5 @@
 import type { BulkListingResult } from '@bazaar/contract'
-import { maxListingsPerRequest } from '@bazaar/contract/listing-rules'
+import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

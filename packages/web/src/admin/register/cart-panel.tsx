@@ -1,4 +1,4 @@
-import { sumLineItems } from '@bazaar/contract/money'
+import { sumLineItems } from '@bazaar/contract/api/money'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { QuantityStepper } from '../../shared/ui/components.tsx'

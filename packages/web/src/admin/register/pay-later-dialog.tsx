@@ -1,4 +1,4 @@
-import { maxBuyerFieldLength, maxNoteLength } from '@bazaar/contract/limits'
+import { maxBuyerFieldLength, maxNoteLength } from '@bazaar/contract/api/limits'
 import { t } from '../../shared/i18n.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'

@@ -1,4 +1,4 @@
-import { addDays } from '@bazaar/contract/days'
+import { addDays } from '@bazaar/contract/util/days'
 import { dateLocale, t } from '../../shared/i18n.ts'
 import { today } from '../shop-state.ts'
 import type { ReportDateRange } from './sales-report.ts'

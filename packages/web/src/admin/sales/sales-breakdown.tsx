@@ -1,5 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/money'
+import { sumAmounts } from '@bazaar/contract/api/money'
 import { useState } from 'preact/hooks'
 import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,5 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { addDays, createTimeFormatter } from '@bazaar/contract/days'
+import { addDays, createTimeFormatter } from '@bazaar/contract/util/days'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../format.ts'

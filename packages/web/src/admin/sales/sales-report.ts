@@ -1,6 +1,6 @@
 import type { Sales } from '@bazaar/client'
 import type { Payment } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/money'
+import { sumAmounts } from '@bazaar/contract/api/money'
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiRequestError, apiGet, catchApiError, requestConcurrently, startPolling } from '../../shared/api.ts'

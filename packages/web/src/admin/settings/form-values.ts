@@ -1,6 +1,6 @@
 /** Converts between the store's settings and the text in their form fields. */
 import type { ShippingMethod, StoreChange } from '@bazaar/contract'
-import { findNewDuplicateTitle } from '@bazaar/contract/shipping-rules'
+import { findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
 import { t } from '../../shared/i18n.ts'
 import { formatPlainAmount, toLaunchTimeInput } from '../format.ts'
 import { isParseError, parsePriceInput } from '../products/number-input.ts'

@@ -1,4 +1,4 @@
-import { followsEuRules } from '@bazaar/contract/region'
+import { followsEuRules } from '@bazaar/contract/store/region'
 import { t } from '../../shared/i18n.ts'
 import { Field } from '../ui/fields.tsx'
 import { Card } from '../ui/layout.tsx'

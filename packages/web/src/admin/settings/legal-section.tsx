@@ -1,4 +1,4 @@
-import { followsEuRules } from '@bazaar/contract/region'
+import { followsEuRules } from '@bazaar/contract/store/region'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { Button } from '../ui/button.tsx'

@@ -1,4 +1,4 @@
-import { formatTaxNote, resolveTaxNote, type TaxNote, type TaxSettings } from '@bazaar/contract/tax-note'
+import { formatTaxNote, resolveTaxNote, type TaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'
 import { language, t } from '../../shared/i18n.ts'
 import { ButtonLink } from '../ui/button.tsx'
 import { Toggle } from '../ui/fields.tsx'

@@ -1,6 +1,6 @@
 /** The pickup orders that are ready and wait for their customers. */
 import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
-import { isAwaitingPickup } from '@bazaar/contract/order-status'
+import { isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
 import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'

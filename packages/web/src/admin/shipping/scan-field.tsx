@@ -1,4 +1,4 @@
-import { isUnopenedCart } from '@bazaar/contract/original-numbers'
+import { isUnopenedCart } from '@bazaar/contract/log/original-numbers'
 import { describeObstacle, isForPickup } from '@bazaar/products'
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'

@@ -1,5 +1,10 @@
 /** The tracking numbers that have been typed or scanned for orders that aren't marked as shipped yet. */
-import { guessCarrier, isValidTrackingNumber, normalizeTrackingNumber, type Tracking } from '@bazaar/contract/shipping'
+import {
+  guessCarrier,
+  isValidTrackingNumber,
+  normalizeTrackingNumber,
+  type Tracking,
+} from '@bazaar/contract/api/shipping'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage, setMapEntry } from '../../shared/storage.ts'
 import { shippableOrders } from './ship-orders.ts'

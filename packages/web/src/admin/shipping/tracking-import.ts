@@ -1,7 +1,7 @@
 /** Matches the rows of a carrier's file with orders. */
 
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { chooseOrder, getOriginalNumber } from '@bazaar/contract/original-numbers'
+import { chooseOrder, getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { parseTrackingFile, planTracking, type TrackingFile } from '@bazaar/products'
 import { apiGet, type PaginatedResponse } from '../../shared/api.ts'
 import { cachedOrders, loadOrdersToShip } from '../orders/order-cache.ts'

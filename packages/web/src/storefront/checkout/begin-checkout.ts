@@ -1,5 +1,5 @@
 import type { CheckoutResponse } from '@bazaar/contract'
-import { isPickupMethod } from '@bazaar/contract/cart-delivery'
+import { isPickupMethod } from '@bazaar/contract/store/cart-delivery'
 import { signal } from '@preact/signals'
 import {
   ApiRequestError,

@@ -1,7 +1,7 @@
 /** Loads the cart's products, and works out what the customer can have of each. */
 
 import type { CartItem } from '@bazaar/contract'
-import { maxCartLookupItems } from '@bazaar/contract/cart-delivery'
+import { maxCartLookupItems } from '@bazaar/contract/store/cart-delivery'
 import { computed, signal } from '@preact/signals'
 import { getAnonymously, reloadStorefrontInfo } from '../live-data.ts'
 import { isUpcoming, storeState } from '../store-info.ts'

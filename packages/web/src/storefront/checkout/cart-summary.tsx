@@ -1,4 +1,4 @@
-import { isPickupMethod } from '@bazaar/contract/cart-delivery'
+import { isPickupMethod } from '@bazaar/contract/store/cart-delivery'
 import { t } from '../../shared/i18n.ts'
 import { formatStorePrice, getTaxNote, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
 import { beginCheckout, cartMessage, checkoutStatus } from './begin-checkout.ts'

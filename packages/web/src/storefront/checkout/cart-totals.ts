@@ -7,7 +7,7 @@ import {
   getCartDelivery,
   isPickupMethod,
   listDeliveryOptions,
-} from '@bazaar/contract/cart-delivery'
+} from '@bazaar/contract/store/cart-delivery'
 import { computed } from '@preact/signals'
 import { otherCountry, storefrontInfo } from '../store-info.ts'
 import { cart } from './cart.ts'

@@ -1,4 +1,4 @@
-import { followsEuRules } from '@bazaar/contract/region'
+import { followsEuRules } from '@bazaar/contract/store/region'
 import { useEffect } from 'preact/hooks'
 import { isServerUnresponsive } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'

@@ -1,5 +1,5 @@
 import type { OrderLine } from '@bazaar/contract'
-import { formatTaxNote } from '@bazaar/contract/tax-note'
+import { formatTaxNote } from '@bazaar/contract/store/tax-note'
 import { useEffect } from 'preact/hooks'
 import { translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { catchApiError } from '../../shared/api.ts'

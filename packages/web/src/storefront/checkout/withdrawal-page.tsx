@@ -1,5 +1,5 @@
 import type { WithdrawalReceipt } from '@bazaar/contract'
-import { maxWithdrawnItemsLength } from '@bazaar/contract/limits'
+import { maxWithdrawnItemsLength } from '@bazaar/contract/api/limits'
 import type { ComponentProps } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'

@@ -1,5 +1,5 @@
 import type { BrowseContent, ProductTile } from '@bazaar/contract'
-import { isOutOfStock } from '@bazaar/contract/price-range'
+import { isOutOfStock } from '@bazaar/contract/store/price-range'
 import { t } from '../../shared/i18n.ts'
 import { useLiveTiles } from '../live-stock.ts'
 import { Picture, type PicturePriority } from '../picture.tsx'

@@ -1,5 +1,5 @@
 import type { ProductContent, ProductPageVariant } from '@bazaar/contract'
-import { isOutOfStock } from '@bazaar/contract/price-range'
+import { isOutOfStock } from '@bazaar/contract/store/price-range'
 import { t } from '../../shared/i18n.ts'
 import { Picture } from '../picture.tsx'
 import { toStoreUrl } from '../store-info.ts'

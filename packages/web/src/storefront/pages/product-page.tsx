@@ -1,6 +1,6 @@
 import type { CartItem, ProductContent, ProductPageVariant } from '@bazaar/contract'
-import { getPriceRange, isOutOfStock } from '@bazaar/contract/price-range'
-import { followsEuRules } from '@bazaar/contract/region'
+import { getPriceRange, isOutOfStock } from '@bazaar/contract/store/price-range'
+import { followsEuRules } from '@bazaar/contract/store/region'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'

@@ -1,5 +1,5 @@
 import type { ProductContent } from '@bazaar/contract'
-import { findQuotedRate, isPickupMethod } from '@bazaar/contract/cart-delivery'
+import { findQuotedRate, isPickupMethod } from '@bazaar/contract/store/cart-delivery'
 import { language, t } from '../../shared/i18n.ts'
 import { chosenCountry, formatStorePrice, otherCountry, storefrontInfo } from '../store-info.ts'
 

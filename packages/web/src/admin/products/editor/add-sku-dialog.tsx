@@ -1,6 +1,6 @@
 import type { ListingImage, Product } from '@bazaar/contract'
-import { maxListingImages, maxListingLabelLength } from '@bazaar/contract/listing-rules'
-import { normalizeProductName } from '@bazaar/contract/product-name'
+import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { maxListingImages, maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { formatPlainAmount } from '../../format.ts'

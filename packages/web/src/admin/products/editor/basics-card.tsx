@@ -1,4 +1,4 @@
-import { nameLengthMax } from '@bazaar/contract/limits'
+import { nameLengthMax } from '@bazaar/contract/api/limits'
 import { t } from '../../../shared/i18n.ts'
 import { ImageListEditor } from '../../images/image-list-editor.tsx'
 import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'

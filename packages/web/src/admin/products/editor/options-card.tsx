@@ -1,6 +1,6 @@
 import type { Listing } from '@bazaar/contract'
-import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/listing-rules'
-import { normalizeProductName } from '@bazaar/contract/product-name'
+import { normalizeProductName } from '@bazaar/contract/api/product-name'
+import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { Input } from '../../../shared/ui/components.tsx'

@@ -6,7 +6,7 @@ import {
   type ListingFieldName,
   mapListingTexts,
   pickListingFields,
-} from '@bazaar/contract/listing-rules'
+} from '@bazaar/contract/store/listing-rules'
 import { getDisplayedSku } from '../../sku.ts'
 import type { StockSnapshot } from '../stock-corrections.ts'
 

@@ -1,7 +1,7 @@
 /** Works out what a save has to write, and where that would overwrite someone else's change. */
 
 import type { Product, ProductRequest } from '@bazaar/contract'
-import { normalizeProductName } from '@bazaar/contract/product-name'
+import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { getDisplayedSku } from '../../sku.ts'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../number-input.ts'
 import { type EditableListing, getSkuTitle, type ProductForm, type VariantForm } from './product-form.ts'

@@ -1,5 +1,5 @@
-import type { ListingTextName } from '@bazaar/contract/listing-rules'
-import { maxListingLabelLength } from '@bazaar/contract/listing-rules'
+import type { ListingTextName } from '@bazaar/contract/store/listing-rules'
+import { maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { formatPlainAmount, toLaunchTimeInput } from '../../format.ts'

@@ -1,5 +1,5 @@
 import type { Listing } from '@bazaar/contract'
-import { formatVariantTitle, maxListingImages, pickListingFields } from '@bazaar/contract/listing-rules'
+import { formatVariantTitle, maxListingImages, pickListingFields } from '@bazaar/contract/store/listing-rules'
 import { fetchListingBySku, findKnownSku, loadListings, writeListing } from '../listing-state.ts'
 
 type ListedVariant = Listing['variants'][number]

@@ -1,4 +1,4 @@
-import { nameLengthMax } from '@bazaar/contract/limits'
+import { nameLengthMax } from '@bazaar/contract/api/limits'
 import { t } from '../../../shared/i18n.ts'
 import { formatInteger } from '../../format.ts'
 import { getCommittedUnits, products } from '../../shop-state.ts'

@@ -1,5 +1,5 @@
 import type { Listing } from '@bazaar/contract'
-import { maxListingVariants } from '@bazaar/contract/listing-rules'
+import { maxListingVariants } from '@bazaar/contract/store/listing-rules'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { Input } from '../../../shared/ui/components.tsx'

@@ -1,5 +1,5 @@
 import type { BackupStatus } from '@bazaar/contract'
-import { shellQuote } from '@bazaar/contract/text'
+import { shellQuote } from '@bazaar/contract/util/text'
 import { useEffect, useState } from 'preact/hooks'
 import { startPolling } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'

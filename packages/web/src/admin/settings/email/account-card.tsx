@@ -1,5 +1,5 @@
 import type { MailAccount } from '@bazaar/contract'
-import { type MailCaveat, type MailPreset, mailPresets } from '@bazaar/contract/email'
+import { type MailCaveat, type MailPreset, mailPresets } from '@bazaar/contract/store/email'
 import { signal } from '@preact/signals'
 import { useState } from 'preact/hooks'
 import { ApiRequestError } from '../../../shared/api.ts'

@@ -1,6 +1,6 @@
 /** The Register takes real money in test mode too, so only the owner can tell which of its sales were practice. */
 import type { OrderDetails } from '@bazaar/contract'
-import { isVoidPracticeSale, voidPracticeSaleData } from '@bazaar/contract/order-status'
+import { isVoidPracticeSale, voidPracticeSaleData } from '@bazaar/contract/api/order-status'
 import { apiGet, requestConcurrently } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'

@@ -1,4 +1,4 @@
-import { maxTokenNameLength, tokenNamePattern } from '@bazaar/contract/limits'
+import { maxTokenNameLength, tokenNamePattern } from '@bazaar/contract/api/limits'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { QrCode } from '../../../shared/ui/qr-code.tsx'

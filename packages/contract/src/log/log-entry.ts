@@ -1,8 +1,8 @@
-import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from './api.ts'
-import { calculateRefundDue } from './money.ts'
-import { type OrderPayment, paymentLogFormat } from './order-payment.ts'
+import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from '../api/api.ts'
+import { calculateRefundDue } from '../api/money.ts'
+import { type OrderPayment, paymentLogFormat } from '../api/order-payment.ts'
+import type { Tracking } from '../api/shipping.ts'
 import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
-import type { Tracking } from './shipping.ts'
 
 /** The first log format whose order entries have the fields `tracking` and `shipped`. */
 export const shippingLogFormat = 6

@@ -1,6 +1,6 @@
 import Type, { type Static } from 'typebox'
-import { Name, Price, Quantity, strictObject } from './api.ts'
-import { quantityMax } from './limits.ts'
+import { Name, Price, Quantity, strictObject } from '../api/api.ts'
+import { quantityMax } from '../api/limits.ts'
 
 /** A product in the file given to `bazaar up --products`. Without `quantity`, it gets the default stock. */
 export const SeedProduct = strictObject({

@@ -1,6 +1,6 @@
-import { normalizeTimeZone, timeZoneHint } from './days.ts'
-import { quantityMax } from './limits.ts'
-import { splitPostgresUrl } from './postgres-url.ts'
+import { quantityMax } from '../api/limits.ts'
+import { normalizeTimeZone, timeZoneHint } from '../util/days.ts'
+import { splitPostgresUrl } from '../util/postgres-url.ts'
 import {
   maxPort,
   parseCurrency,

@@ -1,4 +1,4 @@
-import { getTimeZoneName, isChosenTimeZone, type ShopTimeZone } from './days.ts'
+import { getTimeZoneName, isChosenTimeZone, type ShopTimeZone } from '../util/days.ts'
 import type { LogEntry } from './log-entry.ts'
 
 /** A time difference above this means a wrong clock. Smaller differences are normal between servers. */

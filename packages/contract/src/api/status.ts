@@ -1,4 +1,4 @@
-import type { ShopTimeZone } from './days.ts'
+import type { ShopTimeZone } from '../util/days.ts'
 import type { PositionJump } from './position-map.ts'
 
 /** The name that a replica reports for a leader that runs on another server. */

@@ -1,4 +1,4 @@
-import { getSystemTimeZone } from './days.ts'
+import { getSystemTimeZone } from '../util/days.ts'
 import { createFormatEvent, type LogEvent } from './log-entry.ts'
 
 /** A restore skips at least this many order numbers, because orders lost since the backup may have used them. */

@@ -1,6 +1,6 @@
 // The limits and pure rules of listings. They are separate from the schemas so that the browser can import them.
 
-import { nameLengthMax } from './limits.ts'
+import { nameLengthMax } from '../api/limits.ts'
 
 /** How many options a listing may have, such as color, size, and material. Shopify's files have the same limit. */
 export const maxListingOptions = 3

@@ -1,4 +1,4 @@
-import type { Buyer, BuyerHistoryEntry, OrderTerms, WithdrawnItems } from './buyer.ts'
+import type { Buyer, BuyerHistoryEntry, OrderTerms, WithdrawnItems } from '../api/buyer.ts'
 import { recordPaths } from './records.ts'
 
 /** How many consecutive orders share one record body. A body for each order would take 16 times the disk space. */

@@ -16,13 +16,13 @@ import {
   Reason,
   Side,
   strictObject,
-} from './api.ts'
-import type { ErrorBody } from './errors.ts'
-import { maxScopedKeyLength } from './idempotency-key.ts'
-import { quantityMax } from './limits.ts'
+} from '../api/api.ts'
+import type { ErrorBody } from '../api/errors.ts'
+import { maxScopedKeyLength } from '../api/idempotency-key.ts'
+import { quantityMax } from '../api/limits.ts'
+import { OrderPayment } from '../api/order-payment.ts'
+import type { ProductHistoryPage, SalesReportPage } from '../api/product-history.ts'
 import type { LoggedOrder } from './log-entry.ts'
-import { OrderPayment } from './order-payment.ts'
-import type { ProductHistoryPage, SalesReportPage } from './product-history.ts'
 
 /** The most commands that a frontend sends to the leader in one request. The rest wait for the next request. */
 export const maxCommandsPerRequest = 1024

@@ -1,6 +1,6 @@
 import Type, { type Static } from 'typebox'
-import { Price, strictObject } from './api.ts'
-import { taxNotes } from './tax-note.ts'
+import { Price, strictObject } from '../api/api.ts'
+import { taxNotes } from '../api/money.ts'
 
 /** The most characters in a policy, such as the terms of sale. */
 const maxPolicyLength = 50_000

@@ -1,8 +1,8 @@
 import Type, { type Static } from 'typebox'
-import { LineRequest, linesMax, RefundTotal, strictObject, TrackingDetails } from './api.ts'
-import { Address, Buyer, OrderTerms } from './buyer.ts'
+import { LineRequest, linesMax, RefundTotal, strictObject, TrackingDetails } from '../api/api.ts'
+import { Address, Buyer, OrderTerms } from '../api/buyer.ts'
+import { maxWithdrawnItemsLength } from '../api/limits.ts'
 import type { ListingImage } from './image.ts'
-import { maxWithdrawnItemsLength } from './limits.ts'
 import type { ListingDelivery } from './listing.ts'
 
 // The requests and responses of the online store. Their member names are public.

@@ -1,7 +1,7 @@
 import Type, { type Static } from 'typebox'
-import { Name, strictObject } from './api.ts'
+import { Name, strictObject } from '../api/api.ts'
+import type { ErrorBody } from '../api/errors.ts'
 import { maxCommandsPerRequest } from './commands.ts'
-import type { ErrorBody } from './errors.ts'
 import { splitLines } from './log-line.ts'
 
 /** A product lookup. The response must reflect the log up to `index`. With `inside`, it includes staff-only fields. */

@@ -1,8 +1,8 @@
 import Type, { type Static } from 'typebox'
 import { OrderDetails, strictObject } from './api.ts'
 import { maxBuyerFieldLength, maxNoteLength } from './limits.ts'
+import { taxNotes } from './money.ts'
 import { hasItemsToShip, type StatusOrder } from './order-status.ts'
-import { taxNotes } from './tax-note.ts'
 
 // The order log can't be erased, so nothing in this file may appear in it, or in the events that are made from it.
 

@@ -1,8 +1,8 @@
 // The storefront and the checkout share these rules, so that the buyer is charged what the cart showed.
 
+import { calculateShippingPrice, sumAmounts, sumLineItems } from '../api/money.ts'
+import { expandCountries } from '../api/shipping-rules.ts'
 import type { ListingDelivery } from './listing.ts'
-import { calculateShippingPrice, sumAmounts, sumLineItems } from './money.ts'
-import { expandCountries } from './shipping-rules.ts'
 import type { ShippingMethod } from './store-settings.ts'
 
 /** How many products the cart looks up with one request. Their names have to fit in a URL. */

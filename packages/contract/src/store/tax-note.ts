@@ -1,9 +1,8 @@
 /** What the store and its emails say about tax. It lives here so that the two can't disagree. */
 
-import { chooseLanguage, languages } from './languages.ts'
+import type { taxNotes } from '../api/money.ts'
+import { chooseLanguage, languages } from '../util/languages.ts'
 import { callsTaxVat } from './region.ts'
-
-export const taxNotes = ['included', 'excluded', 'not-charged', 'small-business-de', 'custom', 'none'] as const
 
 export type TaxNote = (typeof taxNotes)[number]
 
