@@ -23,8 +23,8 @@ import type { LegacyImport } from '../legacy/file-import.ts'
 import type { CatalogMirror, MirroredProduct } from './catalog-mirror.ts'
 import { ListingDirectory, type ListingImageSource } from './directory.ts'
 import { ListingEditor } from './editor.ts'
-import { LiveShelf, type LiveShelfDeps } from './live-shelf.ts'
-import { getVariantRevision, type ShelfItem } from './shelf.ts'
+import { LiveShelf, type LiveShelfDeps } from './live-listings.ts'
+import { getVariantRevision, type ShelfItem } from './public-listings.ts'
 import { keepUsedValues, type StoredListing } from './stored-listing.ts'
 
 export interface ListingsDeps extends Pick<LiveShelfDeps, 'activeOrders'> {

@@ -1,7 +1,7 @@
 import type { ActiveOrders } from '../checkout/active-orders.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory } from './directory.ts'
-import { Shelf } from './shelf.ts'
+import { Shelf } from './public-listings.ts'
 
 export interface LiveShelfDeps {
   readonly directory: Pick<ListingDirectory, 'index' | 'revision'>
