@@ -5,10 +5,10 @@ import {
   type CommandResult,
   type OrderQuery,
   type OrderQueryResult,
-  type OrderStatus,
   type Product,
   parseCatalogChanges,
   type ReadResult,
+  type ReplicaStatus,
 } from '@bazaar/contract'
 import type { ProcessInstance } from './process-instance.ts'
 import type { StreamOptions } from './streams.ts'
@@ -34,7 +34,7 @@ export function createReplicaClient({ orderRpc, logStreams }: World, caller: Pro
       orderRpc.call(caller, name, getChannelTimeoutMs(options), service => service.execute(commands)),
     query: <Query extends OrderQuery>(query: Query, options?: RequestOptions): Promise<OrderQueryResult<Query>> =>
       orderRpc.call(caller, name, getChannelTimeoutMs(options), service => service.query(query)),
-    status: (options?: RequestOptions & StatusOptions): Promise<OrderStatus> =>
+    status: (options?: RequestOptions & StatusOptions): Promise<ReplicaStatus> =>
       orderRpc.call(caller, name, options?.timeoutMs ?? requestTimeoutMs, service => service.status(options?.confirm)),
     log: async (
       after: number,

@@ -1,4 +1,4 @@
-import { type Command, linesMax, type OrderChange, type OrderDetails, type OrderQuery } from '@bazaar/contract'
+import { type Command, maxLines, type OrderChange, type OrderDetails, type OrderQuery } from '@bazaar/contract'
 import type { ShopOutcome } from '@bazaar/lab'
 import type { History } from './history.ts'
 import type { ProcessInstance } from './process-instance.ts'
@@ -358,7 +358,7 @@ export class Shopper {
   /** Usually returns a few more units than before, but sometimes fewer, or more than were ordered. */
   #pickReturns({ lines }: OrderDetails): NonNullable<OrderChange['lines']> {
     const { random } = this.#options
-    const picked = lines.filter(() => random.chance(0.7)).slice(0, linesMax)
+    const picked = lines.filter(() => random.chance(0.7)).slice(0, maxLines)
     return (picked.length > 0 ? picked : lines.slice(0, 1)).map(({ name, quantity, returned }) => {
       const extraUnits = random.chance(0.1) ? random.between(-1, 2) : random.next() * (quantity - returned)
       return { name, returned: Math.max(0, returned + Math.round(extraUnits)) }

@@ -4,11 +4,11 @@ import type {
   CommandResult,
   OrderQuery,
   OrderQueryResult,
-  OrderStatus,
   Product,
   ProductChange,
   ReadResult,
   RecordWrite,
+  ReplicaStatus,
   SalesReportPage,
 } from '@bazaar/contract'
 import type { ShopOutcome } from '@bazaar/lab'
@@ -28,7 +28,7 @@ import { WallClocks } from './wall-clocks.ts'
 interface OrderService {
   execute(commands: readonly Command[]): Promise<CommandResult[]>
   query<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>>
-  status(confirm?: boolean): Promise<OrderStatus>
+  status(confirm?: boolean): Promise<ReplicaStatus>
   log(after: number, sink: Sink, whileLeader?: boolean): void
 }
 

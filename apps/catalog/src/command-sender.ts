@@ -5,8 +5,8 @@ import {
   type Clock,
   type Command,
   type CommandResult,
-  keyLengthMax,
   maxCommandsPerRequest,
+  maxKeyLength,
   rethrowUnexpected,
 } from '@bazaar/contract'
 
@@ -53,7 +53,7 @@ export class CatalogCommandSender {
  */
 export function buildCommandKey(prefix: string, name: string): string {
   const key = `${prefix} ${encodeURIComponent(name)}`
-  if (key.length <= keyLengthMax) return key
+  if (key.length <= maxKeyLength) return key
   return `${prefix} ${createHash('sha256').update(name).digest('hex')}`
 }
 

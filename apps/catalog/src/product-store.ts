@@ -7,12 +7,12 @@ import {
   getStockChanges,
   type LineCursor,
   type LogEntry,
-  type OrderStatus,
   type Product,
+  type ReplicaStatus,
 } from '@bazaar/contract'
 import { type CatalogProduct, isSampleCatalog, ProductIndex, toApiProduct, updateListing } from './catalog-product.ts'
 
-type Units = OrderStatus['units']
+type Units = ReplicaStatus['units']
 
 /**
  * The format version of `catalog.json`. A file with another version is ignored, and the products are rebuilt from the

@@ -10,7 +10,7 @@ import {
   commandEndpoint,
   LineCursor,
   type LogEvent,
-  type OrderStatus,
+  type ReplicaStatus,
 } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { CallServer } from '@bazaar/service'
@@ -271,7 +271,7 @@ export class FakeReplica {
     this.send()
   }
 
-  #status(): OrderStatus {
+  #status(): ReplicaStatus {
     const { leader, term, lines, uncommittedCount } = this.#cluster
     return {
       name: this.name,

@@ -4,13 +4,13 @@ import {
   type Clock,
   type Command,
   type CommandSuccess,
-  holdSecondsMax,
-  keyLengthMax,
-  linesMax,
   maxCommandsPerRequest,
+  maxHoldSeconds,
+  maxKeyLength,
+  maxLines,
+  maxNameLength,
+  maxQuantity,
   maxRpcMessageBytes,
-  nameLengthMax,
-  quantityMax,
   systemClock,
 } from '@bazaar/contract'
 import tap, { type Test } from 'tap'
@@ -93,20 +93,20 @@ tap.test('a batch always fits in a request, even with the longest product names'
   const { cluster, orders } = await setUpSender(t)
 
   const cart = (lines: number): Command => {
-    const names = Array.from({ length: lines }, (_, index) => `${'🦊'.repeat(nameLengthMax - 3)}${100 + index}`)
-    const lineItems = names.map(name => ({ name, quantity: quantityMax, price: 999_999.99 }))
+    const names = Array.from({ length: lines }, (_, index) => `${'🦊'.repeat(maxNameLength - 3)}${100 + index}`)
+    const lineItems = names.map(name => ({ name, quantity: maxQuantity, price: 999_999.99 }))
     return {
       type: 'order',
-      key: `${keyCount++}${'"'.repeat(keyLengthMax - 8)}`,
+      key: `${keyCount++}${'"'.repeat(maxKeyLength - 8)}`,
       lines: lineItems,
-      hold: holdSecondsMax,
+      hold: maxHoldSeconds,
     }
   }
 
   const { release } = holdResponses(cluster)
   const first = orders.submit(buy())
   await waitFor('the first request', () => cluster.batches.length === 1)
-  const carts = Array.from({ length: 50 }, () => orders.submit(cart(linesMax)))
+  const carts = Array.from({ length: 50 }, () => orders.submit(cart(maxLines)))
   const small = Array.from({ length: 2 * maxCommandsPerRequest }, () => orders.submit(cart(2)))
   release()
   t.match(await Promise.allSettled([first, ...carts]), [

@@ -95,7 +95,7 @@ t.test('a store without its settings and secrets closes, and still knows its pay
   await first.shared.records.write(await createSnapshotWrites(first.shared, {}, settings, secrets))
 
   const { store, shared, listAlerts } = await restartWithout(recordPaths.storeSettings, recordPaths.storeSecrets)
-  t.strictSame([store.state, store.currency, store.mark, store.secrets], ['closed', 'EUR', 'mark', null])
+  t.strictSame([store.state, store.currency, store.shopTag, store.secrets], ['closed', 'EUR', 'mark', null])
   t.match(listAlerts(), [{ cause: 'settings' }, { cause: 'secrets' }])
 
   await shared.records.write(await createSnapshotWrites(shared, store.snapshot.versions, store.settings, secrets))

@@ -6,8 +6,8 @@ import {
   type DiskStatus,
   maxCommandsPerRequest,
   OrderQuery,
-  type OrderStatus,
   queryEndpoint,
+  type ReplicaStatus,
 } from '@bazaar/contract'
 import { lastBackupFile } from '@bazaar/data-directory'
 import {
@@ -84,7 +84,7 @@ export function buildOrderApp(name: string, replica: Replica, bodies: BodyCounts
 
 function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica, bodies: BodyCounts): void {
   registerHealthRoute(app)
-  app.get('/status', { schema: { querystring: StatusQuery } }, async (request): Promise<OrderStatus> => {
+  app.get('/status', { schema: { querystring: StatusQuery } }, async (request): Promise<ReplicaStatus> => {
     const status = await getConfirmedStatus(request.query.confirm !== undefined)
     return bodies.missingCount > 0 ? { ...status, missingBodies: bodies.missingCount } : status
   })

@@ -1,10 +1,10 @@
-import type { CatalogStatus, OrderStatus } from '@bazaar/contract'
+import type { CatalogStatus, ReplicaStatus } from '@bazaar/contract'
 
 const responseTimeoutMs = 5_000
 
 /** A replica or catalog in `GET /cluster`. Fields are missing if the process is down or runs an old release. */
 export type RemoteProcessStatus = { name: string; role: string; lag?: number } & Partial<
-  Omit<OrderStatus & CatalogStatus, 'role'>
+  Omit<ReplicaStatus & CatalogStatus, 'role'>
 >
 
 /** Returns null if the shop has no URL or doesn't respond. */

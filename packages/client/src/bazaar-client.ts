@@ -24,13 +24,13 @@ import {
   type OrderEmail,
   type OrderRequest,
   type OrderState,
-  type OrderStatus,
   type OrderWithBuyer,
   type Payment,
   type Product,
   type ProductChange,
   type ProductRequest,
   type ProductSales,
+  type ReplicaStatus,
   type StockRequest,
 } from '@bazaar/contract'
 import {
@@ -53,7 +53,7 @@ export interface Down {
 export interface ClusterStatus {
   leader: string | null
   term: number
-  replicas: ((OrderStatus & { lag: number }) | Down)[]
+  replicas: ((ReplicaStatus & { lag: number }) | Down)[]
   catalogs: ((CatalogStatus & { role: 'catalog'; lag: number }) | Down)[]
   frontend: FrontendStatus
 }

@@ -4,7 +4,7 @@ import type {
   DiskStatus,
   OrderQuery,
   OrderQueryResult,
-  OrderStatus,
+  ReplicaStatus,
   VoteRecord,
 } from '@bazaar/contract'
 import { commandEndpoint, queryEndpoint } from '@bazaar/contract'
@@ -80,7 +80,7 @@ export class OrderClient {
     return this.#requester.get('/disk', options)
   }
 
-  status(options?: RequestOptions & StatusOptions): Promise<OrderStatus> {
+  status(options?: RequestOptions & StatusOptions): Promise<ReplicaStatus> {
     return this.#requester.get(options?.confirm ? '/status?confirm' : '/status', options)
   }
 

@@ -14,12 +14,16 @@ export type {
   ListingChange,
   ListingImage,
   OrderEmail,
-  OrderStatus,
+  ReplicaStatus as OrderStatus,
 } from '@bazaar/contract'
 export { BazaarError, ConnectionError, type ErrorBody, type ErrorDetails, type ErrorReason } from '@bazaar/contract'
 export type * from '@bazaar/contract/api/api'
 export type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract/api/buyer'
-export type { nameLengthMax, priceMax, quantityMax } from '@bazaar/contract/api/limits'
+export type {
+  maxDecimalPrice as priceMax,
+  maxNameLength as nameLengthMax,
+  maxQuantity as quantityMax,
+} from '@bazaar/contract/api/limits'
 export type { ExtraSales, ProductChange, ProductSales } from '@bazaar/contract/api/product-history'
 export {
   BazaarClient,

@@ -2,8 +2,8 @@ import {
   BazaarError,
   backoffDelayMs,
   ConnectionError,
-  type OrderStatus,
   pollDelayMs,
+  type ReplicaStatus,
   remoteLeaderName,
   sleep,
 } from '@bazaar/contract'
@@ -21,7 +21,7 @@ import { fetchStatuses, sleepWhileRunning } from '../src/slow-peers.ts'
 
 const never = new Promise<never>(() => {})
 
-const buildStatus = (name: string, term: number, leader: string | null): OrderStatus => ({
+const buildStatus = (name: string, term: number, leader: string | null): ReplicaStatus => ({
   name,
   term,
   leader,
@@ -31,7 +31,7 @@ const buildStatus = (name: string, term: number, leader: string | null): OrderSt
 })
 
 /** Creates mock replicas from a status function for each name. */
-function mockReplicas(statusByName: Record<string, () => Promise<OrderStatus>>): ReplicaClients<'status'> {
+function mockReplicas(statusByName: Record<string, () => Promise<ReplicaStatus>>): ReplicaClients<'status'> {
   return new Map(Object.entries(statusByName).map(([name, status]) => [name, { status }]))
 }
 
@@ -210,7 +210,7 @@ t.test("without a leader, polling slows down, and a silent replica doesn't block
 t.test("a leader from an old term isn't trusted, and a partitioned candidate doesn't hide the leader", async t => {
   const clock = new FakeClock()
   let term = 5
-  const candidate: OrderStatus = { ...buildStatus('order-1', 9, null), role: 'candidate' }
+  const candidate: ReplicaStatus = { ...buildStatus('order-1', 9, null), role: 'candidate' }
   const replicas = mockReplicas({
     'order-1': async () => candidate,
     'order-2': async () => buildStatus('order-2', term, 'order-2'),

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import t from 'tap'
 import { Random } from '../../../test/simulation/random.ts'
-import { linesMax } from '../src/api/api.ts'
+import { maxLines } from '../src/api/api.ts'
 import { parseScopedKey, toScopedKey } from '../src/api/idempotency-key.ts'
 import type { LogEntry, LogEvent, OrderLogEvent } from '../src/log/log-entry.ts'
 import { decodeLogLine, encodeLogEvent, encodeLogLine, LineCursor, maxLogLineBytes } from '../src/log/log-line.ts'
@@ -143,7 +143,7 @@ function randomText(random: Random, from: readonly string[], maxLength: number):
 function randomOrder(random: Random): OrderLogEvent {
   const isNew = random.chance(0.5)
   const wholes = [0, 1, 9, 1_000_000, 1_700_000_000_123, Number.MAX_SAFE_INTEGER]
-  const lines = Array.from({ length: 1 + random.nextInt(random.pick([1, 4, linesMax])) }, () => ({
+  const lines = Array.from({ length: 1 + random.nextInt(random.pick([1, 4, maxLines])) }, () => ({
     name: randomText(random, trickyFragments, 20),
     quantity: 1 + random.nextInt(1_000_000),
     price: random.pick([0, 0.1, 25.99, 1e-7, 1.2345e-7, 1_000_000, 999_999.99]),
@@ -214,9 +214,9 @@ t.test('an order with a hundred names of 64 characters fits in a line', async t 
   const event: OrderLogEvent = {
     ...{ type: 'order', number: longest, state: 'cancelled', until: longest, at: longest },
     ...{ held: -100 * most, expired: 100 * most, returned: 100 * most, key },
-    lines: Array(linesMax).fill({ name, quantity: most, price, returned: most, stock: -most }),
+    lines: Array(maxLines).fill({ name, quantity: most, price, returned: most, stock: -most }),
     ...{ created: longest, orderKey: key, plain: 'sell', before: longest, hold: 30 * 24 * 60 * 60 },
-    change: { lines: Array(linesMax).fill({ name, returned: most }), restock: false },
+    change: { lines: Array(maxLines).fill({ name, returned: most }), restock: false },
   }
 
   const line = encodeLogLine(longest, longest, encodeLogEvent(event))

@@ -170,8 +170,7 @@ function removeEmptyRows(sheet: Uint8Array): Uint8Array {
   if (rows * columns > maxCells) {
     throw new Error(phrase('cell {last} is far outside the table and must be deleted', { last: outermostCell }))
   }
-  if (rows > maxRows)
-    throw new Error(phrase('it has {rows} rows, and the limit is {rowsMax}', { rows, rowsMax: maxRows }))
+  if (rows > maxRows) throw new Error(phrase('it has {rows} rows, and the limit is {maxRows}', { rows, maxRows }))
 
   return new TextEncoder().encode(text)
 }

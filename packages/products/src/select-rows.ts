@@ -1,4 +1,4 @@
-import { maxProducts, nameLengthMax } from '@bazaar/contract/api/limits'
+import { maxNameLength, maxProducts } from '@bazaar/contract/api/limits'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import { parseAmount } from './amount.ts'
 import { isNoOrZero, noPattern, toSingleLine, yesPattern } from './cell-values.ts'
@@ -185,5 +185,5 @@ function buildTitle(row: ProductRow, { head }: RowGroup, isAmbiguous: boolean): 
   if (variant === '' || endsWithWords(toSingleLine(title), values.map(toSingleLine).join(', '))) return title
 
   const fullTitle = title === '' ? variant : `${title} - ${variant}`
-  return [...fullTitle].length > nameLengthMax ? formatVariantTitle(title, values) : fullTitle
+  return [...fullTitle].length > maxNameLength ? formatVariantTitle(title, values) : fullTitle
 }

@@ -1,4 +1,4 @@
-import { getMaxPrice, nameLengthMax, namePattern, quantityMax } from '@bazaar/contract/api/limits'
+import { getMaxPrice, maxNameLength, maxQuantity, namePattern } from '@bazaar/contract/api/limits'
 import { isRelativePath, normalizeProductName, unsafeCharacterPattern } from '@bazaar/contract/api/product-name'
 import { fieldLabels, phrase } from './phrase.ts'
 
@@ -119,7 +119,7 @@ function checkText(field: string, rawValue: unknown, text: string): string | nul
   }
   if (validNamePattern.test(text)) return null
 
-  const values = { field, max: nameLengthMax, got: quoteValue(rawValue) }
+  const values = { field, max: maxNameLength, got: quoteValue(rawValue) }
   return phrase('the {field} must have 1 to {max} characters and no control characters, got {got}', values)
 }
 
@@ -142,12 +142,12 @@ function checkPrice(price: unknown, decimals: number): string | null {
 }
 
 function checkCount(field: string, count: unknown, min: number): string | null {
-  const isValid = Number.isInteger(count) && (count as number) >= min && (count as number) <= quantityMax
+  const isValid = Number.isInteger(count) && (count as number) >= min && (count as number) <= maxQuantity
   if (count === undefined || isValid) return null
   return phrase('the {field} must be a whole number from {min} to {max}, got {got}', {
     field,
     min,
-    max: quantityMax,
+    max: maxQuantity,
     got: quoteValue(count),
   })
 }

@@ -1,6 +1,6 @@
 import { maxHeaderSize } from 'node:http'
 import type { Socket } from 'node:net'
-import { BazaarError, bodyBytesMax, type ErrorReason, readinessProbeId, retryAfterSeconds } from '@bazaar/contract'
+import { BazaarError, type ErrorReason, maxBodyBytes, readinessProbeId, retryAfterSeconds } from '@bazaar/contract'
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { PendingRequestTracker } from './client-limits.ts'
 import { closeAfterResponse, endWithError, getRequestId, requestIdHeader } from './http-server.ts'
@@ -61,7 +61,7 @@ function setConnectionHeader(error: BazaarError, request: FastifyRequest, reply:
   }
 
   const contentLength = Number(request.headers['content-length'] ?? 0)
-  const bodyLimit = request.routeOptions.bodyLimit ?? bodyBytesMax
+  const bodyLimit = request.routeOptions.bodyLimit ?? maxBodyBytes
   const isTooLarge = error.reason === 'BODY_TOO_LARGE' || contentLength > bodyLimit
   if (isTooLarge || reply.hasHeader('connection')) {
     reply.header('connection', 'close')

@@ -1,5 +1,5 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { bodyBytesMax } from '@bazaar/contract'
+import { maxBodyBytes } from '@bazaar/contract'
 import type { KeyPair } from '@bazaar/data-directory'
 import type { TypeBoxTypeProvider } from '@fastify/type-provider-typebox'
 import fastify, { type FastifyBaseLogger, type FastifyInstance, LogController } from 'fastify'
@@ -75,7 +75,7 @@ export function buildService(options: ServiceOptions): Service {
     // Fastify's request logging is off, because it costs a sixth of a read request's CPU time even when nothing is logged.
     logController: new LogController({ disableRequestLogging: true }),
     childLoggerFactory: () => log,
-    bodyLimit: bodyBytesMax,
+    bodyLimit: maxBodyBytes,
     // Strict schemas reject `__proto__` and `constructor` like any unknown field, so Fastify can skip its own check.
     onProtoPoisoning: 'ignore',
     onConstructorPoisoning: 'ignore',

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events'
 import { type ClusterStatus, findHighestTermLeader } from '@bazaar/client'
-import { BazaarError, type ClassroomState, type OrderStatus } from '@bazaar/contract'
+import { BazaarError, type ClassroomState, type ReplicaStatus } from '@bazaar/contract'
 import type { ClassroomFile } from '@bazaar/data-directory'
 import { type ClassroomParticipant, projectorParticipant } from '../auth/access-control.ts'
 import { type ClusterMonitor, isPostgresBacked } from '../cluster/monitor.ts'
@@ -156,7 +156,7 @@ export class ClassroomDemo {
   }
 
   #updateSnapshot(replicas: ClusterStatus['replicas']): void {
-    const running = replicas.filter((replica): replica is OrderStatus & { lag: number } => replica.role !== 'down')
+    const running = replicas.filter((replica): replica is ReplicaStatus & { lag: number } => replica.role !== 'down')
     const leader = findHighestTermLeader(running)?.name ?? null
 
     this.#snapshot = {

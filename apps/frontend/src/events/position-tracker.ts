@@ -1,5 +1,5 @@
 import { pollStatuses, type ReplicaClients } from '@bazaar/client'
-import { type Clock, type OrderStatus, PositionMap, sleep } from '@bazaar/contract'
+import { type Clock, PositionMap, type ReplicaStatus, sleep } from '@bazaar/contract'
 
 /** How often to check whether a database failover or restore has lost log entries, which would invalidate caches. */
 const dataLossCheckIntervalMs = 1000
@@ -23,7 +23,7 @@ export class PositionTracker extends PositionMap {
 
   /** Loads the mapping from a replica that has applied the log up to `index`. */
   async load(index: number, signal: AbortSignal): Promise<void> {
-    const isCurrent = ({ appliedIndex }: OrderStatus) => appliedIndex >= index
+    const isCurrent = ({ appliedIndex }: ReplicaStatus) => appliedIndex >= index
     const current = await pollStatuses(this.#replicas, { clock: this.#clock, signal }, all => all.find(isCurrent))
     if (current === undefined) return
 

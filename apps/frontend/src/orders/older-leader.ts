@@ -4,9 +4,9 @@ import {
   getOrderPayment,
   isAbandonedCart,
   type LoggedOrder,
+  maxDecimalPrice,
   type OrderPage,
   type OrderQuery,
-  priceMax,
 } from '@bazaar/contract'
 
 // During a rolling upgrade, the leader may still run the previous release. It rejects a whole request as INVALID if
@@ -19,7 +19,7 @@ export function isInvalidRequest(error: unknown): error is BazaarError {
 }
 
 export function isNewCommand(command: Command): boolean {
-  if (listAmounts(command).some(amount => Math.abs(amount) > priceMax)) return true
+  if (listAmounts(command).some(amount => Math.abs(amount) > maxDecimalPrice)) return true
   if (command.type === 'change') return command.change.tracking !== undefined
   if (command.type === 'stock') return command.ifCorrections !== undefined
   return command.type === 'payment' || command.type === 'rebuild' || command.type === 'skip'

@@ -1,4 +1,4 @@
-import { ordersPerPageMax, type PositionMap, recordPaths } from '@bazaar/contract'
+import { maxOrdersPerPage, type PositionMap, recordPaths } from '@bazaar/contract'
 import { chooseOrder, isUnopenedCart } from '@bazaar/contract/log/original-numbers'
 import type { Service } from '@bazaar/service'
 import type { preHandlerHookHandler } from 'fastify'
@@ -27,7 +27,7 @@ export class OrderNumbers {
     const own = await queries.execute({ number, withKey: true })
     if (own !== null && !('state' in own && isUnopenedCart(own))) return number
 
-    const { orders } = await queries.execute({ reference: String(number), limit: ordersPerPageMax })
+    const { orders } = await queries.execute({ reference: String(number), limit: maxOrdersPerPage })
     return chooseOrder(number, undefined, orders)?.number ?? number
   }
 

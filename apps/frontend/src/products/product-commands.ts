@@ -2,10 +2,10 @@ import {
   BazaarError,
   type Command,
   type CommandSuccess,
+  maxQuantity,
   Name,
   type NamedProductRequest,
   normalizeProductName,
-  quantityMax,
   type StockRequest,
 } from '@bazaar/contract'
 import { isRelativePath } from '@bazaar/contract/api/product-name'
@@ -47,8 +47,8 @@ export function parseStockChange({ quantity, counted, seen, reason }: StockReque
   }
 
   const difference = counted - seen
-  if (Math.abs(difference) <= quantityMax) return { quantity: difference, counted, reason }
-  throw new BazaarError('INVALID', `counted must be within ${quantityMax} of seen, got ${counted} and ${seen}`)
+  if (Math.abs(difference) <= maxQuantity) return { quantity: difference, counted, reason }
+  throw new BazaarError('INVALID', `counted must be within ${maxQuantity} of seen, got ${counted} and ${seen}`)
 }
 
 /** Returns the name unchanged if it's valid. */

@@ -98,12 +98,12 @@ export class OnlineStore {
   }
 
   /** The id that tags this shop's new payments. */
-  get mark(): string {
+  get shopTag(): string {
     return this.settings.marks[0] ?? ''
   }
 
-  isOwnMark(mark: string): boolean {
-    return this.settings.marks.includes(mark)
+  isOwnShopTag(shopTag: string): boolean {
+    return this.settings.marks.includes(shopTag)
   }
 
   /** Call this once the records are loaded. Unreadable settings don't keep the rest of the shop from starting. */

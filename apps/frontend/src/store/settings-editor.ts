@@ -152,9 +152,9 @@ export class SettingsEditor {
     const hasNewKey = change.credentials !== undefined
     const currency = this.#resolveCurrency(change.settings.currency, hasNewKey)
 
-    // The mark never changes, so that every backup of the shop recognizes all of its later payments.
-    const needsMark = (hasNewKey || store.exists) && settings.marks.length === 0
-    const marks = needsMark ? [randomBytes(9).toString('base64url')] : settings.marks
+    // The shop tag never changes, so that every backup of the shop recognizes all of its later payments.
+    const needsShopTag = (hasNewKey || store.exists) && settings.marks.length === 0
+    const marks = needsShopTag ? [randomBytes(9).toString('base64url')] : settings.marks
 
     const { hasVAT, stripeTax } = change.settings
     const isTaxChosen = settings.isTaxChosen || hasVAT !== undefined || Boolean(stripeTax)

@@ -6,7 +6,7 @@ export interface StoreSettings extends PublicStoreSettings {
   /** How many months after shipping a buyer's data is erased. Null keeps it until the seller erases it. */
   eraseAfterMonths: number | null
   /**
-   * Random ids that tag this shop's payments, because several shops may share a Stripe account. New payments get the
+   * The shop tags: random ids on this shop's payments, since shops may share a Stripe account. New payments get the
    * first; older releases added one with each restore. Empty until the first Stripe API key is entered.
    */
   marks: string[]

@@ -86,7 +86,7 @@ t.test('an import that is interrupted after each write loses nothing, and serves
     await waitFor('a write to fail', () => log.rejectedCount > 0 || !existsSync(join(dataDirectory, 'store')))
     await store.waitUntilLoaded()
 
-    t.strictSame([store.state, store.settings.name, store.mark], ['open', 'Old', 'own'])
+    t.strictSame([store.state, store.settings.name, store.shopTag], ['open', 'Old', 'own'])
     t.strictSame([descriptions.get('lp'), (await images.read(getPictureId('lp')))?.bytes], ['Numbered', image])
     await stop()
   }
@@ -134,9 +134,9 @@ t.test('copied files start paused, and a confirmed copy owns the marks of the or
     await t.rejects(payments.refunds.request(refund), { reason: 'STORE_CLOSED' })
 
     await editor.change({ oldIsGone: true })
-    t.strictSame([store.isPaused, store.isOwnMark('own')], [false, true])
+    t.strictSame([store.isPaused, store.isOwnShopTag('own')], [false, true])
     t.equal(store.state, dataDirectory === withoutSecrets ? 'closed' : 'open')
-    t.ok(store.isOwnMark(store.mark))
+    t.ok(store.isOwnShopTag(store.shopTag))
   }
 })
 

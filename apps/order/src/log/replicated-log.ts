@@ -1,5 +1,5 @@
 import { getUnsupportedFormatMessage } from '@bazaar/client/log-entry'
-import type { LineCursor, LogEntry, LogTail, OrderStatus, VoteRecord } from '@bazaar/contract'
+import type { LineCursor, LogEntry, LogTail, ReplicaStatus, VoteRecord } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 
 /** The maximum number of log lines sent, written, or applied at a time: about 60 KiB of typical lines. */
@@ -17,10 +17,10 @@ export interface Leadership {
 }
 
 export interface LogStatus {
-  readonly role: OrderStatus['role']
+  readonly role: ReplicaStatus['role']
   readonly lastIndex: number
   readonly commitIndex: number
-  /** The database's current error, if any. The name is fixed by the wire format: see `OrderStatus`. */
+  /** The database's current error, if any. The name is fixed by the wire format: see `ReplicaStatus`. */
   readonly trouble?: string
 }
 

@@ -4,9 +4,9 @@ import {
   formatAmount,
   getTimeZoneName,
   isPickup,
+  maxOrdersPerPage,
   type OrderDetails,
   type OrderWithBuyer,
-  ordersPerPageMax,
   type ShopTimeZone,
   sumLineItems,
 } from '@bazaar/contract'
@@ -111,7 +111,7 @@ async function fetchOrders(
   let cursor: number | null = query[direction] ?? 0
 
   while (cursor !== null && orders.length < limit) {
-    const pageSize = Math.min(ordersPerPageMax, limit - orders.length)
+    const pageSize = Math.min(maxOrdersPerPage, limit - orders.length)
     const page = await client.orders({ ...query, [direction]: cursor, limit: pageSize })
     orders.push(...page.data)
     cursor = page.next

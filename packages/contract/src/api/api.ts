@@ -1,37 +1,37 @@
 import Type, { type Static, type TProperties, type TSchema } from 'typebox'
-import { maxWholePrice, nameLengthMax, namePattern, quantityMax } from './limits.ts'
+import { maxNameLength, maxQuantity, maxWholePrice, namePattern } from './limits.ts'
 import { PaymentDetails } from './order-payment.ts'
 import { maxCarrierLength, maxTrackingNumberLength, trackingNumberPattern } from './shipping.ts'
 
 /** The maximum length of an idempotency key. Keys are limited because the order log stores them forever. */
-export const keyLengthMax = 255
+export const maxKeyLength = 255
 
 /** The default size limit for request bodies. An order fits even if all its characters are escaped. */
-export const bodyBytesMax = 16 * 1024
+export const maxBodyBytes = 16 * 1024
 
 /** The maximum number of lines (products) in one order. */
-export const linesMax = 100
-export const ordersPerPageMax = 1000
-export const holdSecondsMax = 30 * 24 * 60 * 60
-export const reasonLengthMax = 200
+export const maxLines = 100
+export const maxOrdersPerPage = 1000
+export const maxHoldSeconds = 30 * 24 * 60 * 60
+export const maxReasonLength = 200
 
 /** How many custom fields (`data`) an order may have, and their maximum total size as JSON. */
-export const dataTextsMax = 20
-export const dataBytesMax = 2048
+export const maxDataTexts = 20
+export const maxDataBytes = 2048
 
 /** How many adjustments (`extras`) an order may have. */
-export const extrasMax = 20
-export const extraTitleLengthMax = 100
+export const maxExtras = 20
+export const maxExtraTitleLength = 100
 
 const strict = { additionalProperties: false } as const
 export const strictObject = <Properties extends TProperties>(properties: Properties) => Type.Object(properties, strict)
 
 export const Name = Type.String({
   pattern: namePattern,
-  description: `1–${nameLengthMax} characters without control characters`,
+  description: `1–${maxNameLength} characters without control characters`,
 })
 
-export const Quantity = Type.Integer({ minimum: 1, maximum: quantityMax })
+export const Quantity = Type.Integer({ minimum: 1, maximum: maxQuantity })
 
 /** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getMaxPrice`. */
 export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice })
@@ -58,7 +58,7 @@ export const Product = strictObject({
 export type Product = Static<typeof Product>
 
 /** How many seconds the shop reserves items for a customer who hasn't paid yet. */
-export const Hold = Type.Integer({ minimum: 1, maximum: holdSecondsMax })
+export const Hold = Type.Integer({ minimum: 1, maximum: maxHoldSeconds })
 
 /** An ID that the owner attaches to an order to find it later: an external order number or a customer number. */
 export const Code = Type.String({
@@ -70,9 +70,9 @@ const dataKeyPattern = '^[^\\p{Cc}\\p{Cs}]{1,64}$'
 const DataValue = Type.String({ pattern: '^\\P{Cs}*$', description: 'text' })
 
 export const OrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, {
-  maxProperties: dataTextsMax,
+  maxProperties: maxDataTexts,
   additionalProperties: false,
-  description: `an object with at most ${dataTextsMax} strings`,
+  description: `an object with at most ${maxDataTexts} strings`,
 })
 
 export type OrderData = Record<string, string>
@@ -83,7 +83,7 @@ export const StoredOrderData = Type.Record(Type.String({ pattern: dataKeyPattern
 /** A change to an order's custom fields (`data`). Null removes a field. */
 const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), Type.Union([DataValue, Type.Null()]), {
   minProperties: 1,
-  maxProperties: 2 * dataTextsMax,
+  maxProperties: 2 * maxDataTexts,
   additionalProperties: false,
   description: 'an object with a string for each field to set and null for each field to remove',
 })
@@ -91,14 +91,14 @@ const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), Type.Un
 /** An adjustment: an amount that isn't for a product, such as shipping, tax, or (if negative) a discount. */
 export const Extra = strictObject({
   title: Type.String({
-    pattern: `^[^\\p{Cc}\\p{Cs}]{1,${extraTitleLengthMax}}$`,
-    description: `1–${extraTitleLengthMax} characters without control characters`,
+    pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxExtraTitleLength}}$`,
+    description: `1–${maxExtraTitleLength} characters without control characters`,
   }),
   price: Type.Number({ minimum: -maxWholePrice, maximum: maxWholePrice }),
 })
 
 export type Extra = Static<typeof Extra>
-const Extras = Type.Array(Extra, { maxItems: extrasMax })
+const Extras = Type.Array(Extra, { maxItems: maxExtras })
 
 /** Whether an order has shipped. Paid orders with `false` appear in the list of orders to ship. */
 const Packed = Type.Boolean()
@@ -148,7 +148,7 @@ export type LineRequest = Static<typeof LineRequest>
 
 /** The body of `POST /orders` for several products. The customer gets all of them or none. */
 export const BasketRequest = strictObject({
-  lines: Type.Array(LineRequest, { minItems: 1, maxItems: linesMax }),
+  lines: Type.Array(LineRequest, { minItems: 1, maxItems: maxLines }),
   extras: Type.Optional(Extras),
   hold: Type.Optional(Hold),
   packed: Type.Optional(Packed),
@@ -167,7 +167,7 @@ export const OrderState = Type.Union([
 
 export type OrderState = Static<typeof OrderState>
 
-const UnitCount = Type.Integer({ minimum: 0, maximum: quantityMax })
+const UnitCount = Type.Integer({ minimum: 0, maximum: maxQuantity })
 
 const ChangedLine = strictObject({
   name: Name,
@@ -181,7 +181,7 @@ export const OrderChange = strictObject({
   state: Type.Optional(Type.Union([Type.Literal('placed'), Type.Literal('cancelled')])),
   hold: Type.Optional(Hold),
   /** Sets each product's `quantity` in an unpaid order, or its total of `returned` units in a paid order. */
-  lines: Type.Optional(Type.Array(ChangedLine, { minItems: 1, maxItems: linesMax })),
+  lines: Type.Optional(Type.Array(ChangedLine, { minItems: 1, maxItems: maxLines })),
   /** False if returned units shouldn't go back into stock. */
   restock: Type.Optional(Type.Boolean()),
   /** Replaces all adjustments, such as shipping, of an unpaid order. */
@@ -308,7 +308,7 @@ const productUpdateFields = {
   price: Type.Optional(Price),
   title: optionalNullable(Name),
   perCustomer: Type.Optional(PerCustomer),
-  quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
+  quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: maxQuantity })),
   sku: Type.Optional(Name),
 }
 
@@ -327,11 +327,11 @@ export const NamedProductRequest = strictObject({ name: Name, ...productUpdateFi
 export type NamedProductRequest = Static<typeof NamedProductRequest>
 
 /** How many units to add to the stock, or to remove if negative. */
-export const StockChange = Type.Integer({ minimum: -quantityMax, maximum: quantityMax, not: { const: 0 } })
+export const StockChange = Type.Integer({ minimum: -maxQuantity, maximum: maxQuantity, not: { const: 0 } })
 
 export const Reason = Type.String({
-  pattern: `^[^\\p{Cc}\\p{Cs}]{1,${reasonLengthMax}}$`,
-  description: `1–${reasonLengthMax} characters without control characters`,
+  pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxReasonLength}}$`,
+  description: `1–${maxReasonLength} characters without control characters`,
 })
 
 const OnHand = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })

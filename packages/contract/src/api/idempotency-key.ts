@@ -1,8 +1,8 @@
-import { keyLengthMax } from './api.ts'
+import { maxKeyLength } from './api.ts'
 import { maxTokenNameLength } from './limits.ts'
 
 /** The longest idempotency key in the log: the client's key plus a prefix with the name of the client's token. */
-export const maxScopedKeyLength = keyLengthMax + maxTokenNameLength + '@ #999 '.length
+export const maxScopedKeyLength = maxKeyLength + maxTokenNameLength + '@ #999 '.length
 
 const scopedKeyPattern = /^@([A-Za-z0-9][\w.-]*) (.*)$/s
 

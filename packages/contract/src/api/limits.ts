@@ -1,18 +1,18 @@
 // These limits are separate from `api.ts` so that the browser can import them without the schemas.
 
 /** The largest quantity, price, and name that the API accepts. They keep every request and log line small. */
-export const quantityMax = 1_000_000
-export const priceMax = 1_000_000
-export const nameLengthMax = 255
+export const maxQuantity = 1_000_000
+export const maxDecimalPrice = 1_000_000
+export const maxNameLength = 255
 
-/** Replaces `priceMax` in currencies without decimals, such as the dong. */
+/** Replaces `maxDecimalPrice` in currencies without decimals, such as the dong. */
 export const maxWholePrice = 99_999_999
 
 /** The highest price in a currency with this many decimals. */
-export const getMaxPrice = (decimals: number): number => (decimals === 0 ? maxWholePrice : priceMax)
+export const getMaxPrice = (decimals: number): number => (decimals === 0 ? maxWholePrice : maxDecimalPrice)
 
 /** Names have no control characters and no lone surrogates, which UTF-8 can't encode. */
-export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${nameLengthMax}}$`
+export const namePattern = `^[^\\p{Cc}\\p{Cs}]{1,${maxNameLength}}$`
 
 /** How many products a shop may have, active or not. Every process keeps all products in memory. */
 export const maxProducts = 100_000

@@ -5,7 +5,7 @@ import type { PositionJump } from './position-map.ts'
 export const remoteLeaderName = 'elsewhere'
 
 /** An order replica's response to `GET /status`. Indexes are log indexes. Field names are fixed by the wire format. */
-export interface OrderStatus {
+export interface ReplicaStatus {
   name: string
   role: 'leader' | 'follower' | 'candidate' | 'learner'
   term: number
@@ -67,7 +67,7 @@ export interface CatalogStatus {
   appliedIndex: number
   /** How many products the catalog has. */
   products: number
-  units: OrderStatus['units']
+  units: ReplicaStatus['units']
   /** True once the catalog has caught up with the log and the shop's initial products exist. */
   ready: boolean
   /** The replica whose log the catalog reads; null while it searches for one. */

@@ -1,12 +1,12 @@
 import Type, { type Static } from 'typebox'
 import { Name, Price, Quantity, strictObject } from '../api/api.ts'
-import { quantityMax } from '../api/limits.ts'
+import { maxQuantity } from '../api/limits.ts'
 
 /** A product in the file given to `bazaar up --products`. Without `quantity`, it gets the default stock. */
 export const SeedProduct = strictObject({
   name: Name,
   price: Price,
-  quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
+  quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: maxQuantity })),
   title: Type.Optional(Name),
   sku: Type.Optional(Name),
   perCustomer: Type.Optional(Quantity),

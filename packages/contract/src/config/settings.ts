@@ -1,4 +1,4 @@
-import { quantityMax } from '../api/limits.ts'
+import { maxQuantity } from '../api/limits.ts'
 import { normalizeTimeZone, timeZoneHint } from '../util/days.ts'
 import { splitPostgresUrl } from '../util/postgres-url.ts'
 import {
@@ -166,7 +166,7 @@ export const shopSettings = {
     help: 'initial and restock quantity for products without a quantity in your file',
     defaultValue: 100,
     min: 0,
-    max: quantityMax,
+    max: maxQuantity,
   }),
   timeZone: defineSetting({
     hint: 'Europe/Berlin',

@@ -2,13 +2,13 @@ import Type, { type Static } from 'typebox'
 import {
   BasketRequest,
   Code,
+  maxOrdersPerPage,
   Name,
   NamedProductRequest,
   type Order,
   OrderChange,
   type OrderCounts,
   OrderState,
-  ordersPerPageMax,
   PerCustomer,
   Price,
   type Product,
@@ -19,7 +19,7 @@ import {
 } from '../api/api.ts'
 import type { ErrorBody } from '../api/errors.ts'
 import { maxScopedKeyLength } from '../api/idempotency-key.ts'
-import { quantityMax } from '../api/limits.ts'
+import { maxQuantity } from '../api/limits.ts'
 import { OrderPayment } from '../api/order-payment.ts'
 import type { ProductHistoryPage, SalesReportPage } from '../api/product-history.ts'
 import type { LoggedOrder } from './log-entry.ts'
@@ -116,7 +116,7 @@ export const Command = Type.Union([
     key: IdempotencyKey,
     name: Name,
     price: Price,
-    quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: quantityMax })),
+    quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: maxQuantity })),
     perCustomer: Type.Optional(PerCustomer),
   }),
   /** Creates or updates a product. An existing product keeps its stock. */
@@ -126,7 +126,7 @@ export const Command = Type.Union([
     type: Type.Literal('stock'),
     key: IdempotencyKey,
     name: Name,
-    quantity: Type.Integer({ minimum: -quantityMax, maximum: quantityMax }),
+    quantity: Type.Integer({ minimum: -maxQuantity, maximum: maxQuantity }),
     counted: Type.Optional(Type.Integer({ minimum: 0 })),
     /** Rejected with `CHANGED` unless the product has had exactly this many counts and adjustments. */
     ifCorrections: Type.Optional(Type.Integer({ minimum: 0 })),
@@ -183,7 +183,7 @@ export const OrderQuery = Type.Union([
     storeOrders: Type.Union([Type.Literal('all'), Type.Literal('active')]),
     since: Type.Number(),
     after: Type.Integer({ minimum: 0 }),
-    count: Type.Integer({ minimum: 1, maximum: ordersPerPageMax }),
+    count: Type.Integer({ minimum: 1, maximum: maxOrdersPerPage }),
   }),
   strictObject({ orderCounts: Type.Literal(true) }),
   // An order's history.
@@ -207,7 +207,7 @@ export const OrderQuery = Type.Union([
   strictObject({
     after: Type.Optional(Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),
     before: Type.Optional(OrderNumber),
-    limit: Type.Integer({ minimum: 1, maximum: ordersPerPageMax }),
+    limit: Type.Integer({ minimum: 1, maximum: maxOrdersPerPage }),
     state: Type.Optional(OrderState),
     reference: Type.Optional(Code),
     customer: Type.Optional(Code),

@@ -55,7 +55,7 @@ export const recordPaths = {
   hasRebuiltOrders: 'store/has-rebuilt-orders',
   /** Encrypted body: the Stripe API key and the email account. */
   storeSecrets: 'secret/store',
-  /** Body: the online store's settings. Value: its marks and currency. The shop has a store if this record exists. */
+  /** Body: the online store's settings. Value: its shop tags and currency. The shop has a store if this record exists. */
   storeSettings: 'store/settings',
   /** Values: the saved listings without their long texts, and where the ids of former listings lead. */
   listings: 'store/listing/',
@@ -153,7 +153,7 @@ export interface RecordUpdates {
   readonly isSnapshot: boolean
   readonly records: readonly StoredRecord[]
   readonly deletedPaths: readonly string[]
-  /** The leader that this replica knows of, as in `OrderStatus`. */
+  /** The leader that this replica knows of, as in `ReplicaStatus`. */
   readonly leader: string | null
   /** Identifies the data directory or database that the replica runs on. Null until it is known. */
   readonly location: string | null

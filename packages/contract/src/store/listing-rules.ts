@@ -1,6 +1,6 @@
 // The limits and pure rules of listings. They are separate from the schemas so that the browser can import them.
 
-import { nameLengthMax } from '../api/limits.ts'
+import { maxNameLength } from '../api/limits.ts'
 
 /** How many options a listing may have, such as color, size, and material. Shopify's files have the same limit. */
 export const maxListingOptions = 3
@@ -153,10 +153,10 @@ export function formatVariantTitle(title: string, values: readonly string[]): st
 
   const suffix = [...` - ${values.join(' / ')}`]
   const characters = [...title]
-  const room = Math.max(nameLengthMax - suffix.length, 2)
+  const room = Math.max(maxNameLength - suffix.length, 2)
   const start = characters.length > room ? [...characters.slice(0, room - 1), '…'] : characters
 
-  return [...start, ...suffix].slice(0, nameLengthMax).join('')
+  return [...start, ...suffix].slice(0, maxNameLength).join('')
 }
 
 /** Returns the URL of a listing's page, relative to the store's. */

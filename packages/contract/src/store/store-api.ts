@@ -1,5 +1,5 @@
 import Type, { type Static } from 'typebox'
-import { LineRequest, linesMax, RefundTotal, strictObject, TrackingDetails } from '../api/api.ts'
+import { LineRequest, maxLines, RefundTotal, strictObject, TrackingDetails } from '../api/api.ts'
 import { Address, Buyer, OrderTerms } from '../api/buyer.ts'
 import { maxWithdrawnItemsLength } from '../api/limits.ts'
 import type { ListingImage } from './image.ts'
@@ -17,8 +17,8 @@ export const CheckoutBody = strictObject({
   // A Checkout Session takes 100 lines, just like an order.
   lines: Type.Array(LineRequest, {
     minItems: 1,
-    maxItems: linesMax,
-    description: `a cart with 1 to ${linesMax} different products`,
+    maxItems: maxLines,
+    description: `a cart with 1 to ${maxLines} different products`,
   }),
   delivery: Type.Optional(Type.String({ title: 'The title of a shipping method. Defaults to the first one.' })),
   deliveryIndex: Type.Optional(

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { progress } from '@bazaar/cli/terminal'
 import { OrderClient } from '@bazaar/client'
 import type { Cluster } from '@bazaar/cluster'
-import type { OrderStatus } from '@bazaar/contract'
+import type { ReplicaStatus } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import { createCheckoutClient } from '../workload/checkout-client.ts'
 import type { CleanupStack } from '../workload/cleanup.ts'
@@ -168,7 +168,7 @@ export async function startShopUnderTest(options: TestClusterOptions, cleanup: C
   return { ...createServerUnderTest(cluster.url, pids), cluster, checkout, products, countOrders }
 }
 
-export function queryReplicaStatus(cluster: Cluster, name: string): Promise<OrderStatus> {
+export function queryReplicaStatus(cluster: Cluster, name: string): Promise<ReplicaStatus> {
   const replica = new OrderClient(socketPath(cluster.data, name))
   return replica.status().finally(() => replica.close())
 }

@@ -1,4 +1,4 @@
-import { nameLengthMax } from '@bazaar/contract/api/limits'
+import { maxNameLength } from '@bazaar/contract/api/limits'
 import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/store/listing-rules'
 import { toSingleLine } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
@@ -165,8 +165,8 @@ export class OptionReader {
   #shorten({ name, order, values }: FileOption, head: ProductRow): FileOption {
     return {
       name: this.#remarks.shorten(name, maxListingLabelLength, head),
-      order: order.filter(value => [...value].length <= nameLengthMax),
-      values: new Map([...values].map(([row, value]) => [row, this.#remarks.shorten(value, nameLengthMax, row)])),
+      order: order.filter(value => [...value].length <= maxNameLength),
+      values: new Map([...values].map(([row, value]) => [row, this.#remarks.shorten(value, maxNameLength, row)])),
     }
   }
 }

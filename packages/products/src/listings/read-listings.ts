@@ -1,4 +1,4 @@
-import { nameLengthMax } from '@bazaar/contract/api/limits'
+import { maxNameLength } from '@bazaar/contract/api/limits'
 import { maxListingVariants, slugify } from '@bazaar/contract/store/listing-rules'
 import { parseWholeNumber, toSingleLine } from '../cell-values.ts'
 import { phrase } from '../phrase.ts'
@@ -111,7 +111,7 @@ class ListingReader {
     const hasLostItsProduct = format === 'shopify' ? title === '' : isVariationRow(head) && head.get('parent') !== ''
     if (hasLostItsProduct) this.remarks.add(phrase("variants whose main product row isn't in the file"), head, name)
 
-    return this.remarks.shorten(toSingleLine(title) || productTitle, nameLengthMax, head)
+    return this.remarks.shorten(toSingleLine(title) || productTitle, maxNameLength, head)
   }
 
   /** Moves the variants that a listing can't hold into further listings, so that all of them stay on sale. */

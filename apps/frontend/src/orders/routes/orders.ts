@@ -5,13 +5,13 @@ import {
   type Extra,
   getOrderETag,
   type LoggedOrder,
+  maxOrdersPerPage,
   maxSearchLength,
   OrderChange,
   OrderDetails,
   OrderRequest,
   OrderState,
   OrderWithBuyer,
-  ordersPerPageMax,
   toScopedKey,
 } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
@@ -43,7 +43,7 @@ const ListQuery = Type.Object(
     after: cursorParam(0, 'Only orders with a higher number, oldest first.'),
     before: cursorParam(1, 'Only orders with a lower number, newest first.'),
     limit: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: ordersPerPageMax, title: `Page size (default ${defaultPageSize}).` }),
+      Type.Integer({ minimum: 1, maximum: maxOrdersPerPage, title: `Page size (default ${defaultPageSize}).` }),
     ),
     search: Type.Optional(
       Type.String({

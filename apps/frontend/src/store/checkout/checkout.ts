@@ -52,8 +52,8 @@ interface CheckoutSettings extends TaxSettings {
 
 export interface CheckoutAccount extends PaymentAccount {
   readonly settings: CheckoutSettings
-  /** The shop mark for new sessions. */
-  readonly mark: string
+  /** The shop tag for new sessions. */
+  readonly shopTag: string
   /** @throws BazaarError `STORE_CLOSED` unless the store takes orders right now */
   assertOpen(): void
 }
@@ -140,11 +140,11 @@ export class Checkout {
     if (closed !== null) await this.#cancelPrevious(closed)
   }
 
-  /** The key is logged forever, so it gets a hash of the address. The mark, which isn't logged, prevents guessing. */
+  /** The key is logged forever, so it gets a hash of the address. The unlogged shop tag prevents guessing. */
   #scopeKey({ key, clientAddress }: CheckoutRequest): string {
     if (key.length >= minGlobalKeyLength) return key
 
-    const scope = hash('sha256', `${this.#deps.account.mark} ${clientAddress}`, 'base64url')
+    const scope = hash('sha256', `${this.#deps.account.shopTag} ${clientAddress}`, 'base64url')
     return `${scope.slice(0, minGlobalKeyLength)} ${key}`
   }
 
@@ -288,7 +288,7 @@ export class Checkout {
     shipping: Shipping | null,
   ): Promise<CheckoutSession> {
     const { account, orders, health, positions, catchUp } = this.#deps
-    const idempotencyKey = hash('sha256', `${account.mark} ${order.key}`)
+    const idempotencyKey = hash('sha256', `${account.shopTag} ${order.key}`)
 
     try {
       // If the database has just lost data, or the key has just changed, the reserved items may already be sold.
@@ -326,7 +326,7 @@ function toSessionRequest(
   shipping: Shipping | null,
   { account, describeItem }: CheckoutDeps,
 ): SessionRequest {
-  const { currency, mark, settings } = account
+  const { currency, shopTag, settings } = account
   const terms = createTerms(settings, shipping?.text)
 
   const getImageUrl = (name: string) => {
@@ -342,7 +342,7 @@ function toSessionRequest(
     shipping: shipping && { ...shipping, price: toMinorUnits(shipping.price, currency) },
     metadata: {
       order: String(order.number),
-      shop: mark,
+      shop: shopTag,
       language,
       delivery: shipping?.title ?? '',
       ...terms,

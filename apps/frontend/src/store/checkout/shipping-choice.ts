@@ -8,7 +8,7 @@ import {
   getMaxPrice,
   isPickupMethod,
   listDeliveryOptions,
-  priceMax,
+  maxDecimalPrice,
   type ShippingMethod,
 } from '@bazaar/contract'
 import type { SessionRequest } from '../stripe/types.ts'
@@ -56,7 +56,7 @@ export function chooseShipping(
 /** Shipping is charged per item, so it can add up to more than any price may be. */
 function assertChargeable(price: number, currency: string): void {
   // No currency has a lower limit, and looking up a currency is slow.
-  if (price <= priceMax) return
+  if (price <= maxDecimalPrice) return
 
   const max = getMaxPrice(getCurrencyDecimals(currency) ?? 0)
   if (price <= max) return

@@ -24,7 +24,7 @@ const alertIntervalMs = 5000
 const rejectedPauseMs = 6 * 60 * 60_000
 
 export interface SellerNotifierDeps {
-  readonly account: EnvelopeAccount & { readonly mark: string }
+  readonly account: EnvelopeAccount & { readonly shopTag: string }
   readonly outbox: Outbox
   readonly outboxRecords: OutboxRecords
   readonly mailer: Mailer
@@ -121,11 +121,11 @@ export class SellerNotifier {
 
   async #send(id: string, content: RenderedEmail, recordSent: () => Promise<void>): Promise<void> {
     const { account, mailer, isJobRunner, clock } = this.#deps
-    const { mailAccount, settings, mark } = account
+    const { mailAccount, settings, shopTag } = account
     if (mailAccount === null || !isJobRunner()) return
 
     const to = { name: settings.name, address: getContactAddress(mailAccount, settings) }
-    const failure = await mailer.send({ id: `${mark} ${id}`, to, content })
+    const failure = await mailer.send({ id: `${shopTag} ${id}`, to, content })
 
     if (failure === null) {
       this.#failureCount = 0

@@ -11,7 +11,7 @@ interface SettingsFile extends Partial<StoreSettings> {
 }
 
 interface SecretsFile extends StoreSecrets {
-  /** The marks that this shop owns. The settings also list those of the shop that it was copied from. */
+  /** The shop tags that this shop owns. The settings also list those of the shop that it was copied from. */
   readonly marks: string[]
   /** The inode of the data directory when the file was written. */
   readonly folder: number
@@ -84,9 +84,9 @@ export class LegacyStoreFiles {
     const { texts = {}, ...settings } = { ...defaultSettings, ...settingsFile }
     for (const [name, text] of Object.entries(texts)) this.descriptions.set(hashProductName(name), text)
 
-    // The shop's own mark stays first, because it is part of the idempotency keys that Stripe has seen.
-    const ownMarks = secretsFile?.marks ?? []
-    const marks = [...new Set([...ownMarks, ...settings.marks])]
+    // The shop's own tag stays first, because it is part of the idempotency keys that Stripe has seen.
+    const ownTags = secretsFile?.marks ?? []
+    const marks = [...new Set([...ownTags, ...settings.marks])]
     this.settings = { ...settings, marks, currency: currency || settings.currency }
 
     if (secretsFile !== null) {
@@ -95,8 +95,8 @@ export class LegacyStoreFiles {
     }
 
     const { ino } = await stat(this.#dataDirectory)
-    const hasForeignMarks = marks.some(mark => !ownMarks.includes(mark))
-    this.isCopy = this.hasStore && (secretsFile?.folder !== ino || hasForeignMarks)
+    const hasForeignTags = marks.some(shopTag => !ownTags.includes(shopTag))
+    this.isCopy = this.hasStore && (secretsFile?.folder !== ino || hasForeignTags)
   }
 
   async #listImages(): Promise<void> {

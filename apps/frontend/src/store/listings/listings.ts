@@ -23,11 +23,11 @@ import type { LegacyImport } from '../legacy/file-import.ts'
 import type { CatalogMirror, MirroredProduct } from './catalog-mirror.ts'
 import { ListingDirectory, type ListingImageSource } from './directory.ts'
 import { ListingEditor } from './editor.ts'
-import { LiveShelf, type LiveShelfDeps } from './live-listings.ts'
-import { getVariantRevision, type ShelfItem } from './public-listings.ts'
+import { LiveListings, type LiveListingsDeps } from './live-listings.ts'
+import { getVariantRevision, type PublicListing } from './public-listings.ts'
 import { keepUsedValues, type StoredListing } from './stored-listing.ts'
 
-export interface ListingsDeps extends Pick<LiveShelfDeps, 'activeOrders'> {
+export interface ListingsDeps extends Pick<LiveListingsDeps, 'activeOrders'> {
   readonly shared: SharedState
   readonly legacy: LegacyImport
   readonly mirror: CatalogMirror
@@ -68,7 +68,7 @@ export interface StockQuery {
 /** The store's listings. Except for the SKUs and the saved listings, it shows only what customers may see. */
 export class Listings {
   readonly #deps: ListingsDeps
-  readonly #shelf: LiveShelf
+  readonly #live: LiveListings
   readonly directory: ListingDirectory
   readonly editor: ListingEditor
 
@@ -78,12 +78,12 @@ export class Listings {
     const directory = new ListingDirectory({ records, legacy, mirror, descriptions, images })
 
     this.#deps = deps
-    this.#shelf = new LiveShelf({ directory, mirror, activeOrders })
+    this.#live = new LiveListings({ directory, mirror, activeOrders })
     this.directory = directory
     this.editor = new ListingEditor({ directory, mirror, images, shared, legacy, descriptions, clock })
 
-    records.subscribe(recordPaths.descriptions, () => this.#shelf.noteContentChange())
-    images.subscribe(() => this.#shelf.noteContentChange())
+    records.subscribe(recordPaths.descriptions, () => this.#live.noteContentChange())
+    images.subscribe(() => this.#live.noteContentChange())
   }
 
   /** Call this before reading. @throws BazaarError `NO_QUORUM` */
@@ -102,29 +102,29 @@ export class Listings {
 
   /** Changes with anything that customers can see. */
   get version(): number {
-    return this.#shelf.version
+    return this.#live.version
   }
 
   /** Like `version`, but a change of stock counts only if a listing sells out or comes back. */
   get contentVersion(): number {
-    return this.#shelf.contentVersion
+    return this.#live.contentVersion
   }
 
   get categories(): readonly StoreCategory[] {
-    return this.#shelf.current.categories
+    return this.#live.current.categories
   }
 
   get count(): number {
-    return this.#shelf.current.items.length
+    return this.#live.current.items.length
   }
 
   all(): ListingTile[] {
-    return this.#shelf.current.items.map(item => this.#toTile(item))
+    return this.#live.current.items.map(item => this.#toTile(item))
   }
 
   /** A page beyond the last one is empty. */
   browse({ category = '', search = '', page = 1 }: BrowseQuery = {}): ListingTilePage {
-    const matches = this.#shelf.current.filter(category, search)
+    const matches = this.#live.current.filter(category, search)
     const start = (page - 1) * listingsPerPage
 
     return {
@@ -138,13 +138,13 @@ export class Listings {
   /** For a former id, the result has the id of the listing that took over. */
   async get(id: string): Promise<StoreListing | null> {
     const { directory } = this
-    const found = this.#shelf.current.find(id)
+    const found = this.#live.current.find(id)
     if (found === undefined) return null
 
     const texts = await directory.readTexts(found.listing)
 
     // The stock may have changed during the read, and the listing may have become a draft.
-    const item = this.#shelf.current.find(id)
+    const item = this.#live.current.find(id)
     if (item === undefined) return null
     if (item.listing.id !== found.listing.id) return this.get(id)
 
@@ -166,7 +166,7 @@ export class Listings {
   findBySku(name: string): SkuListing | undefined {
     const { directory } = this
     const sku = normalizeProductName(name)
-    const listing = this.#shelf.current.index.findBySku(sku)
+    const listing = this.#live.current.index.findBySku(sku)
     if (listing === undefined) return undefined
 
     const { id, title, isDraft, delivery, opens, extraShipping, variants, images } = directory.withSkuImages(listing)
@@ -178,17 +178,17 @@ export class Listings {
   }
 
   readStock({ listingIds, names, variantsOf }: StockQuery): Omit<StockPoll, 'state'> {
-    const shelf = this.#shelf.current
-    const item = variantsOf === undefined ? undefined : shelf.find(variantsOf)
+    const current = this.#live.current
+    const item = variantsOf === undefined ? undefined : current.find(variantsOf)
 
     const readSku = (name: string): SkuStock | null => {
       const product = this.#deps.mirror.findActive(name)
-      if (product === undefined || shelf.index.findBySku(name)?.isDraft) return null
-      return [product.quantity, this.#shelf.getUnitsInCarts(name), product.price]
+      if (product === undefined || current.index.findBySku(name)?.isDraft) return null
+      return [product.quantity, this.#live.getUnitsInCarts(name), product.price]
     }
 
     return {
-      listings: listingIds.map(id => shelf.find(id)?.stock ?? null),
+      listings: listingIds.map(id => current.find(id)?.stock ?? null),
       products: names.map(name => readSku(normalizeProductName(name))),
       variants: item
         ? { revision: getVariantRevision(item), stock: item.variants.map(({ name }) => readSku(name)) }
@@ -219,7 +219,7 @@ export class Listings {
     if (!this.#deps.shared.isLoaded) throw new BazaarError('NO_QUORUM', "the shop hasn't loaded its listings yet")
   }
 
-  #toTile({ listing, variants, stock }: ShelfItem): ListingTile {
+  #toTile({ listing, variants, stock }: PublicListing): ListingTile {
     const { id, title, opens } = listing
     const withImages = this.directory.withSkuImages(listing)
     const image =
@@ -238,7 +238,7 @@ export class Listings {
       values,
       price: product.price,
       available: product.quantity,
-      inCarts: this.#shelf.getUnitsInCarts(name),
+      inCarts: this.#live.getUnitsInCarts(name),
       perCustomer: product.perCustomer ?? null,
       image: this.directory.describeImage(image),
     }

@@ -1,31 +1,31 @@
 import type { ActiveOrders } from '../checkout/active-orders.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory } from './directory.ts'
-import { Shelf } from './public-listings.ts'
+import { PublicListings } from './public-listings.ts'
 
-export interface LiveShelfDeps {
+export interface LiveListingsDeps {
   readonly directory: Pick<ListingDirectory, 'index' | 'revision'>
   readonly mirror: CatalogMirror
   readonly activeOrders: Pick<ActiveOrders, 'all' | 'countReservedUnits'>
 }
 
-/** Keeps a `Shelf` up to date. Changes are only noted, and are worked in once by the next request that reads it. */
-export class LiveShelf {
-  readonly #deps: LiveShelfDeps
+/** Keeps the `PublicListings` up to date. Changes are only noted, and are worked in once by the next request that reads them. */
+export class LiveListings {
+  readonly #deps: LiveListingsDeps
   readonly #changedSkus = new Set<string>()
-  #shelf: Shelf | null = null
+  #listings: PublicListings | null = null
   #directoryRevision = ''
   #countedOrders: ActiveOrders['all'] | null = null
   #unitsInCarts = new Map<string, number>()
   #version = 0
   #contentVersion = 0
 
-  constructor(deps: LiveShelfDeps) {
+  constructor(deps: LiveListingsDeps) {
     this.#deps = deps
     deps.mirror.onStockChange = name => this.#changedSkus.add(name)
   }
 
-  get current(): Shelf {
+  get current(): PublicListings {
     return this.#update()
   }
 
@@ -46,22 +46,22 @@ export class LiveShelf {
     return this.#unitsInCarts.get(name) ?? 0
   }
 
-  /** Call this when something has changed that the shelf doesn't hold, such as an image. */
+  /** Call this when something has changed that the listings don't hold, such as an image. */
   noteContentChange(): void {
     this.#version++
     this.#contentVersion++
   }
 
-  #update(): Shelf {
+  #update(): PublicListings {
     const { directory, mirror } = this.#deps
     const { revision } = directory
     this.#countCarts()
 
-    // The old shelf and its index are let go first, because a large shop has little memory for two.
-    if (this.#directoryRevision !== revision) this.#shelf = null
+    // The old listings and their index are let go first, because a large shop has little memory for two.
+    if (this.#directoryRevision !== revision) this.#listings = null
 
-    if (this.#shelf === null) {
-      this.#shelf = new Shelf(directory.index, mirror, name => this.getUnitsInCarts(name))
+    if (this.#listings === null) {
+      this.#listings = new PublicListings(directory.index, mirror, name => this.getUnitsInCarts(name))
       this.#directoryRevision = revision
       this.#changedSkus.clear()
       this.noteContentChange()
@@ -69,13 +69,13 @@ export class LiveShelf {
 
     if (this.#changedSkus.size > 0) {
       for (const name of this.#changedSkus) {
-        if (this.#shelf.updateStock(name)) this.#contentVersion++
+        if (this.#listings.updateStock(name)) this.#contentVersion++
       }
       this.#changedSkus.clear()
       this.#version++
     }
 
-    return this.#shelf
+    return this.#listings
   }
 
   #countCarts(): void {

@@ -17,7 +17,7 @@ const minMatchesPerResult = 300
 const maxSearchLength = 200
 
 /** A listing that customers can see. */
-export interface ShelfItem {
+export interface PublicListing {
   readonly listing: StoredListing
   /** The active variants. */
   readonly variants: StoredListing['variants']
@@ -28,18 +28,18 @@ export interface ShelfItem {
 }
 
 /** The public listings at one moment, in the storefront's order. Their stock is updated one SKU at a time. */
-export class Shelf {
+export class PublicListings {
   readonly index: ListingIndex
   readonly #mirror: CatalogMirror
   readonly #getUnitsInCarts: (name: string) => number
-  readonly #byId = new Map<string, ShelfItem>()
-  readonly #matches = new LRUCache<string, readonly ShelfItem[]>({
+  readonly #byId = new Map<string, PublicListing>()
+  readonly #matches = new LRUCache<string, readonly PublicListing[]>({
     maxSize: maxCachedMatches,
     sizeCalculation: items => Math.max(items.length, minMatchesPerResult),
   })
-  #soldOutLast: readonly ShelfItem[] | null = null
+  #soldOutLast: readonly PublicListing[] | null = null
   /** By position, and then oldest first. */
-  readonly items: readonly ShelfItem[]
+  readonly items: readonly PublicListing[]
   readonly categories: readonly StoreCategory[]
 
   constructor(index: ListingIndex, mirror: CatalogMirror, getUnitsInCarts: (name: string) => number) {
@@ -60,7 +60,7 @@ export class Shelf {
   }
 
   /** Also accepts a former id. */
-  find(id: string): ShelfItem | undefined {
+  find(id: string): PublicListing | undefined {
     const listing = this.index.resolve(id)
     return listing && this.#byId.get(listing.id)
   }
@@ -83,7 +83,7 @@ export class Shelf {
   }
 
   /** Returns the listings in a category that have every word of the search, with the sold-out ones last. */
-  filter(categorySlug: string, search: string): readonly ShelfItem[] {
+  filter(categorySlug: string, search: string): readonly PublicListing[] {
     this.#soldOutLast ??= this.items.toSorted((a, b) => Number(isOutOfStock(a.stock)) - Number(isOutOfStock(b.stock)))
 
     const words = splitSearch(search.slice(0, maxSearchLength))
@@ -102,7 +102,7 @@ export class Shelf {
     return matches
   }
 
-  #sumStock(variants: ShelfItem['variants']): ListingStock {
+  #sumStock(variants: PublicListing['variants']): ListingStock {
     const levels = variants.map(({ name }) => {
       const { quantity = 0, price = 0 } = this.#mirror.findActive(name) ?? {}
       return { available: quantity, inCarts: this.#getUnitsInCarts(name), price }
@@ -117,14 +117,14 @@ export class Shelf {
 }
 
 /** Identifies the item's variants, their order, and its launch time. An open page reloads when it changes. */
-export function getVariantRevision(item: ShelfItem): string {
+export function getVariantRevision(item: PublicListing): string {
   item.revision ??= hashToDigits(
     JSON.stringify(item.variants.map(({ name, values }) => [name, values])) + (item.listing.opens ?? ''),
   )
   return item.revision
 }
 
-function getSearchText(item: ShelfItem): string {
+function getSearchText(item: PublicListing): string {
   if (item.searchText === undefined) {
     const { title, category } = item.listing
     const variantWords = new Set(item.variants.flatMap(({ name, values }) => [name, ...values]))
@@ -135,7 +135,7 @@ function getSearchText(item: ShelfItem): string {
 }
 
 /** Sets each item's category, and returns the categories in alphabetical order. Case doesn't tell them apart. */
-function assignCategories(items: readonly ShelfItem[]): StoreCategory[] {
+function assignCategories(items: readonly PublicListing[]): StoreCategory[] {
   const byName = new Map<string, { name: string; slug: string; count: number }>()
   for (const item of items) {
     const name = item.listing.category

@@ -119,10 +119,10 @@ export class StripeEventFeed {
   }
 
   /** Null for a session that another shop or program has opened on the same account. */
-  #getSubject({ sessionId, intentId, shopMark }: PaymentEvent): Subject | null {
+  #getSubject({ sessionId, intentId, shopTag }: PaymentEvent): Subject | null {
     if (intentId !== null) return { stripeId: intentId, isSession: false }
 
-    const isOwnSession = sessionId !== null && shopMark !== null && this.#deps.account.isOwnMark(shopMark)
+    const isOwnSession = sessionId !== null && shopTag !== null && this.#deps.account.isOwnShopTag(shopTag)
     return isOwnSession ? { stripeId: sessionId, isSession: true } : null
   }
 

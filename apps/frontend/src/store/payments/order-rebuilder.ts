@@ -65,7 +65,7 @@ export class OrderRebuilder {
     return payments.length >= maxLostPayments || payments.some(({ names }) => names?.includes(name))
   }
 
-  /** Whether this shop opened the session, and should have its order. A session without a mark could be anyone's. */
+  /** Whether this shop opened the session, and should have its order. A session without a tag could be anyone's. */
   expectsOrder({ metadata, createdAt }: CheckoutSession): boolean {
     const { account, positions } = this.#deps
     const { since, lastOrder = Number.POSITIVE_INFINITY } = positions.archive ?? {}
@@ -74,7 +74,7 @@ export class OrderRebuilder {
     // the shop's time zone, so this takes the latest moment at which it begins anywhere.
     const isOld = since !== undefined && createdAt < Date.parse(`${since}T00:00-12:00`)
     const isArchived = isOld && Number(metadata.order) <= lastOrder
-    return metadata.shop !== undefined && account.isOwnMark(metadata.shop) && !isArchived
+    return metadata.shop !== undefined && account.isOwnShopTag(metadata.shop) && !isArchived
   }
 
   /** Handles an event about a session or PaymentIntent that no order has. Other shops' payments cost no read. */

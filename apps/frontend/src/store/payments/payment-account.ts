@@ -11,8 +11,8 @@ export interface PaymentAccount {
   /** True if the shop is a copy that its owner hasn't confirmed. It must then leave Stripe alone. */
   readonly isPaused: boolean
   readonly sendsEmail: boolean
-  /** Whether a session with this shop mark is ours. Several shops may share one Stripe account. */
-  isOwnMark(mark: string): boolean
+  /** Whether a session with this shop tag is ours. Several shops may share one Stripe account. */
+  isOwnShopTag(shopTag: string): boolean
 }
 
 /** @throws BazaarError `STORE_CLOSED` if the store has no API key, or the shop is paused */

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   type Extra,
-  holdSecondsMax,
   type LoggedOrder,
+  maxHoldSeconds,
   type OrderPayment,
   type PaymentUpdate,
   wasPaid,
@@ -13,7 +13,7 @@ import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
 /** A bank debit takes up to 14 business days. One that is still pending after this long raises an alert. */
-export const debitReservationSeconds = holdSecondsMax
+export const debitReservationSeconds = maxHoldSeconds
 
 /**
  * Decides on the next step that brings an order in line with Stripe. The caller carries it out and asks again, until

@@ -153,7 +153,7 @@ export function toPaymentEvent({ id, type, created, data }: Stripe.Event): Payme
     createdAt: created * 1000,
     sessionId: isSession ? subject.id : null,
     intentId: isSession ? null : (subject.payment_intent ?? null),
-    shopMark: isSession ? (subject.metadata?.shop ?? null) : null,
+    shopTag: isSession ? (subject.metadata?.shop ?? null) : null,
   }
 }
 

@@ -58,7 +58,7 @@ function requireDenial(error: unknown): StripeError {
   throw new BazaarError('INVALID', `key must be one that can open a checkout with these settings. ${error.message}`)
 }
 
-/** The session has no shop mark, so the store never takes it for an order. */
+/** The session has no shop tag, so the store never takes it for an order. */
 async function openAndExpireSession(stripe: StripeGateway, options: KeyCheckOptions): Promise<void> {
   const { currency, stripeTax, allowsPromotionCodes } = options
   const request: SessionRequest = {

@@ -79,8 +79,8 @@ export interface PaymentEvent {
   readonly createdAt: number
   readonly sessionId: string | null
   readonly intentId: string | null
-  /** The shop mark in a session's metadata. */
-  readonly shopMark: string | null
+  /** The shop tag in a session's metadata. */
+  readonly shopTag: string | null
 }
 
 export interface SessionRequest {

@@ -7,10 +7,10 @@ import {
   getTimeZoneName,
   type LogEvent,
   type LoggedOrder,
+  maxDecimalPrice,
   maxLogLineBytes,
   nextOrderNumberAfterDataLoss,
   type OrderLogEvent,
-  priceMax,
   type ShopTimeZone,
   type SimpleOrder,
   toLoggedOrder,
@@ -147,8 +147,8 @@ export class Batch {
     }
 
     // Older releases can read a higher price, but can't sell at it, so it waits until they can't take over again.
-    if (event.type === 'product' && event.price > priceMax && this.#formatPolicy.isUpgrading?.()) {
-      throw new BazaarError('UPGRADING', `a price above ${priceMax} has to wait until the shop is upgraded`)
+    if (event.type === 'product' && event.price > maxDecimalPrice && this.#formatPolicy.isUpgrading?.()) {
+      throw new BazaarError('UPGRADING', `a price above ${maxDecimalPrice} has to wait until the shop is upgraded`)
     }
 
     const formatUpgrade = this.#raiseFormat(getMinFormatVersion(event))

@@ -2,13 +2,13 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   BazaarError,
   calculateOrderTotal,
-  dataBytesMax,
-  dataTextsMax,
   type Extra,
   getOrderPayment,
   type LineRequest,
   type LoggedOrder,
-  linesMax,
+  maxDataBytes,
+  maxDataTexts,
+  maxLines,
   normalizeProductName,
   type OrderChange,
   type OrderData,
@@ -247,7 +247,7 @@ function validateCart(number: number, lines: readonly OrderLine[], adjustments: 
   const count = lines.filter(({ quantity }) => quantity > 0).length
   if (count === 0)
     throw new BazaarError('INVALID', `lines must leave at least one item in order ${number}; otherwise, cancel it`)
-  if (count > linesMax) throw new BazaarError('INVALID', `lines must be at most ${linesMax} in total, got ${count}`)
+  if (count > maxLines) throw new BazaarError('INVALID', `lines must be at most ${maxLines} in total, got ${count}`)
   validateOrderTotal(lines, adjustments)
 }
 
@@ -313,13 +313,13 @@ export function applyDataChange(previous: OrderData | undefined, change: NonNull
 
 export function validateOrderData(data: OrderData): void {
   const count = Object.keys(data).length
-  if (count > dataTextsMax) {
-    throw new BazaarError('INVALID', `data must have at most ${dataTextsMax} fields, got ${count}`)
+  if (count > maxDataTexts) {
+    throw new BazaarError('INVALID', `data must have at most ${maxDataTexts} fields, got ${count}`)
   }
 
   const bytes = Buffer.byteLength(JSON.stringify(data))
-  if (bytes > dataBytesMax) {
-    throw new BazaarError('INVALID', `data must have at most ${dataBytesMax} bytes, got ${bytes}`)
+  if (bytes > maxDataBytes) {
+    throw new BazaarError('INVALID', `data must have at most ${maxDataBytes} bytes, got ${bytes}`)
   }
 }
 

@@ -5,9 +5,9 @@ import {
   fromLoggedChange,
   type LineRequest,
   type LogEntry,
+  maxQuantity,
   type OrderChange,
   type OrderLogEvent,
-  quantityMax,
 } from '@bazaar/contract'
 import type { Batch } from './batch.ts'
 
@@ -162,8 +162,8 @@ export function mergeOrderLines(lines: readonly RequestedLine[], resolveName: Na
     }
 
     const totalQuantity = quantity + (earlier?.quantity ?? 0)
-    if (totalQuantity > quantityMax) {
-      throw new BazaarError('INVALID', `lines must have 1..${quantityMax} ${name} in total, got ${totalQuantity}`)
+    if (totalQuantity > maxQuantity) {
+      throw new BazaarError('INVALID', `lines must have 1..${maxQuantity} ${name} in total, got ${totalQuantity}`)
     }
 
     linesByName.set(name, { name, quantity: totalQuantity, price: expectedPrice })

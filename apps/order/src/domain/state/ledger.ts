@@ -14,7 +14,7 @@ import {
 import { BitPackedColumn } from '../../columns.ts'
 import { assertSupportedLogFormat } from '../../log/replicated-log.ts'
 import { defaultKeyRetentionLimits, IdempotencyKeyIndex, type KeyRetentionLimits } from './idempotency-key-index.ts'
-import { OrderStore } from './order-table.ts'
+import { OrderTable } from './order-table.ts'
 import { OrderedTitles } from './ordered-titles.ts'
 import { ProductBloomIndex } from './product-bloom-index.ts'
 import { PurchaseLimits } from './purchase-limits.ts'
@@ -22,7 +22,7 @@ import { RecordTable } from './record-table.ts'
 import { applyProductEvent, StockTable, type StoredProduct, toPublicProduct } from './stock-table.ts'
 
 /** The shop's state, built from the committed log: products, orders and idempotency keys. Only `apply` changes it. */
-export class Ledger extends OrderStore {
+export class Ledger extends OrderTable {
   readonly #keyIndex: IdempotencyKeyIndex
   readonly stock = new StockTable()
   readonly orderedTitles = new OrderedTitles(this.stock)

@@ -39,7 +39,7 @@ interface Gap {
  * All orders. Memory holds only a few bytes per order: the index of its last log entry, and the fields that lists
  * filter by. The rest is read from the log on demand. An order's position in the in-memory columns is called its row.
  */
-export class OrderStore {
+export class OrderTable {
   readonly #readLine: (index: number) => Buffer
   /** For each order, the index of its last log entry. */
   readonly #lastEntryIndexes = new Uint32Column()

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { progress } from '@bazaar/cli/terminal'
-import { BazaarError, ConnectionError, type Order, type Product, quantityMax, shopSettings } from '@bazaar/contract'
+import { BazaarError, ConnectionError, maxQuantity, type Order, type Product, shopSettings } from '@bazaar/contract'
 import { createCheckoutClient, type Shopper } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { getConnectionTarget } from '../../workload/http-connection.ts'
@@ -75,7 +75,7 @@ export async function addTemporaryStock({ shopper, initialProducts, orders }: Be
   )
 
   try {
-    for (const { name } of initialProducts) await adjustStock(name, quantityMax)
+    for (const { name } of initialProducts) await adjustStock(name, maxQuantity)
     return restoreStock
   } catch (error) {
     if (error instanceof BazaarError && ['UNAUTHORIZED', 'FORBIDDEN'].includes(error.reason)) return null

@@ -1,4 +1,4 @@
-import { nameLengthMax } from '@bazaar/contract/api/limits'
+import { maxNameLength } from '@bazaar/contract/api/limits'
 import { t } from '../../../shared/i18n.ts'
 import { ImageListEditor } from '../../images/image-list-editor.tsx'
 import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'
@@ -19,7 +19,7 @@ export function BasicsCard({ form, errors, edit, onUploadingChange }: BasicsCard
         <TextField
           label={t('Title')}
           value={form.title}
-          maxLength={nameLengthMax}
+          maxLength={maxNameLength}
           error={errors.title}
           onValueChange={title => set({ title })}
         />

@@ -1,4 +1,4 @@
-import { getMaxPrice, nameLengthMax, quantityMax } from '@bazaar/contract/api/limits'
+import { getMaxPrice, maxNameLength, maxQuantity } from '@bazaar/contract/api/limits'
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { mapListingTexts, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/store/listing-rules'
 import { t } from '../../../shared/i18n.ts'
@@ -49,7 +49,7 @@ function checkTitle(form: ProductForm): Problem {
   }
 
   const longest = Math.max(...form.variants.map(variant => getSkuTitle(form, variant).length))
-  const excess = longest - nameLengthMax
+  const excess = longest - maxNameLength
   return excess > 0 ? t('This is {count} characters too long.', { count: excess }) : undefined
 }
 
@@ -86,7 +86,7 @@ function checkPrice(text: string): Problem {
   return price > max ? t('The highest possible price is {max}.', { max: formatCurrency(max) }) : undefined
 }
 
-function checkQuantity(text: string, min: number, max = quantityMax): Problem {
+function checkQuantity(text: string, min: number, max = maxQuantity): Problem {
   const quantity = parseQuantityInput(text.trim())
   if (isParseError(quantity)) return quantity
   if (quantity >= min && quantity <= max) return undefined
@@ -97,7 +97,7 @@ function checkStock(variant: VariantForm): Problem {
   const { stock, saved } = variant
   if (stock === null || (saved === null && stock.text.trim() === '')) return undefined
 
-  const problem = checkQuantity(stock.text, 0, stock.seen + quantityMax)
+  const problem = checkQuantity(stock.text, 0, stock.seen + maxQuantity)
   if (problem !== undefined || saved === null) return problem
 
   const committed = getCommittedUnits(findKnownSku(saved.product.name)?.product)

@@ -1,4 +1,4 @@
-import { nameLengthMax } from '@bazaar/contract/api/limits'
+import { maxNameLength } from '@bazaar/contract/api/limits'
 import { t } from '../../../shared/i18n.ts'
 import { formatInteger } from '../../format.ts'
 import { getCommittedUnits, products } from '../../shop-state.ts'
@@ -27,7 +27,7 @@ export function getVariantInputProps({ form, edit }: EditorProps, variant: Varia
   return {
     value: field === 'stock' ? (variant.stock?.text ?? String(onHand)) : variant[field],
     inputMode: inputModes[field],
-    maxLength: nameLengthMax,
+    maxLength: maxNameLength,
     placeholder: field === 'price' ? form.price : undefined,
     onValueChange: (text: string) => edit(current => updateVariant(current, variant.key, toChanges(text))),
   }
