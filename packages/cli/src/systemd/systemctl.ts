@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { ClusterError } from '@bazaar/cluster'
 
 /** How many lines of the journal to show when a unit fails to start. */
-const maxJournalLines = 12
+const maxJournalLines = 30
 
 /** Reads one property of a systemd unit. Returns an empty string if systemd isn't installed. */
 export function readUnitProperty(unit: string, property: string): string {
@@ -37,13 +37,14 @@ export function startUnit(unit: string, action: 'start' | 'restart' | 'reload-or
   if (spawnSync('systemctl', [action, unit]).status === 0) return
 
   spawnSync('journalctl', ['--sync'])
-  const options = [`--unit=${unit}`, since, `--lines=${maxJournalLines}`, '--output=cat', '--no-pager', '--quiet']
+  const options = [`--unit=${unit}`, since, '--output=cat', '--no-pager', '--quiet']
   const { stdout } = spawnSync('journalctl', options, { encoding: 'utf8' })
-  const allLines = (stdout ?? '').trim().split('\n')
 
-  // Leave out what the previous run logged as it stopped.
-  const startIndex = allLines.findIndex(line => line.startsWith('Starting '))
-  const lines = allLines.slice(Math.max(0, startIndex))
+  // Leave out what the previous run logged as it stopped, and systemd's later attempts. `--lines` can't do this:
+  // together with `--since`, some versions of journalctl return the first lines instead of the last.
+  const runs = (stdout ?? '').trim().split(/\n(?=Starting )/)
+  const failedRun = runs.find(run => run.startsWith('Starting ')) ?? runs.join('\n')
+  const lines = failedRun.split('\n').slice(-maxJournalLines)
 
   throw new ClusterError('NOT_READY', `${unit}.service failed to start; its log ends with:\n  ${lines.join('\n  ')}`)
 }
