@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmdirSync } from 'node:fs'
+import { mkdtempSync, rmdirSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -10,6 +10,10 @@ import { waitFor } from '../support/wait.ts'
 
 const diskMegabytes = 96
 const imageBytes = 1_000_000
+
+/** Too little for another image, even if the replicas erase a copy, but enough for orders and buyers' details. */
+const finalFreeBytes = 7_500_000
+
 const skip = process.getuid?.() !== 0 && 'only root can mount a small disk'
 
 t.setTimeout(300_000)
@@ -47,6 +51,10 @@ t.test('an upload that would fill the disk is rejected, and orders go on', { ski
   t.comment(`upload ${storedCount + 1} was rejected: ${rejection?.bytes}`)
   t.match(rejection?.error, { message: /disk/ })
   t.ok(storedCount > 0 && (await servesImage(server, `POSTER-${storedCount - 1}`, image)), 'stored images are served')
+
+  // The replicas share the disk, so whether the last image fits depends on which of them writes first.
+  const { bavail, bsize } = statfsSync(disk)
+  writeFileSync(join(disk, 'ballast'), Buffer.alloc(Math.max(bavail * bsize - finalFreeBytes, 0)))
 
   for (let round = 0; round < 3; round++) {
     const [response] = await Promise.all([upload(storedCount), ...Array.from({ length: 50 }, placeOrder)])
