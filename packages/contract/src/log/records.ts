@@ -55,7 +55,7 @@ export const recordPaths = {
   hasRebuiltOrders: 'store/has-rebuilt-orders',
   /** Encrypted body: the Stripe API key and the email account. */
   storeSecrets: 'secret/store',
-  /** Body: the online store's settings. Value: its shop tags and currency. The shop has a store if this record exists. */
+  /** Body: the online store's settings. Value: its tags and currency. The shop has a store if this record exists. */
   storeSettings: 'store/settings',
   /** Values: the saved listings without their long texts, and where the ids of former listings lead. */
   listings: 'store/listing/',

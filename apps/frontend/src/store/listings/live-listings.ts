@@ -9,7 +9,7 @@ export interface LiveListingsDeps {
   readonly activeOrders: Pick<ActiveOrders, 'all' | 'countReservedUnits'>
 }
 
-/** Keeps the `PublicListings` up to date. Changes are only noted, and are worked in once by the next request that reads them. */
+/** Keeps `PublicListings` up to date. Changes are only noted, and the next request that reads works them in once. */
 export class LiveListings {
   readonly #deps: LiveListingsDeps
   readonly #changedSkus = new Set<string>()
