@@ -40,6 +40,8 @@ export interface HttpServerOptions {
   keyPair: KeyPair | null
   /** Whether a client may name this host in its `Host` header. */
   isHostAllowed: HostFilter
+  /** Whether responses have a `Date` header. Node's cache of it wakes an idle process a second after each response. */
+  sendsDate: boolean
 }
 
 /** Connections that close after the current response. Further requests on them are ignored. */
@@ -50,12 +52,13 @@ const closingSockets = new WeakSet<Socket>()
  * errors instead of Node's empty ones. An unknown `Expect` header is ignored, as RFC 9110, 10.1.1 allows.
  */
 export function createHttpServer(options: HttpServerOptions): Server {
-  const { handler, timeouts, scheduler, pendingRequests, shutdown, keyPair, isHostAllowed } = options
+  const { handler, timeouts, scheduler, pendingRequests, shutdown, keyPair, isHostAllowed, sendsDate } = options
 
   const handleRequest = (request: IncomingMessage, response: ServerResponse): void => {
     const { socket } = request
     if (!socket.writable || closingSockets.has(socket)) return
 
+    response.sendDate = sendsDate
     scheduler.onRequest(request, response)
     const error = validateHost(request, isHostAllowed)
     if (error === null) {

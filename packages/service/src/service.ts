@@ -89,6 +89,7 @@ export function buildService(options: ServiceOptions): Service {
         shutdown,
         keyPair,
         isHostAllowed,
+        sendsDate: isPublic,
       }),
     trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
     // Requests on open connections are still served during shutdown.
