@@ -58,6 +58,9 @@ async function captureFailover({ url, ownerToken }: BenchmarkShop, browser: Brow
   const leader = await page.locator('.leads b').textContent()
   await page.getByRole('button', { name: `Kill ${leader}` }).click()
   await page.getByRole('heading', { name: /leads now\. 0 orders lost/ }).waitFor()
+
+  // The figures below the heading are sampled at intervals, so they show the result a moment later.
+  await page.getByText(/^of [\d,]+ verified$/).waitFor()
   await saveScreenshot(page, 'admin-system')
 
   await page.close()
