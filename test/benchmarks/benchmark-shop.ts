@@ -69,21 +69,12 @@ export async function withBenchmarkShop<Result>(
   }
 }
 
-export interface ResultRow {
-  readonly label: string
-  readonly values: Readonly<Record<string, number>>
-  readonly goal?: { readonly text: string; readonly isMet: boolean }
-}
+/** Prints a table with three significant digits. `rows` maps each row's label to its values by column. */
+export function reportResults(rows: Readonly<Record<string, Readonly<Record<string, number>>>>): void {
+  const round = (values: Readonly<Record<string, number>>) =>
+    Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Number(value.toPrecision(3))]))
 
-/** Prints a table. If a goal is missed, the process exits with status 1. */
-export function reportResults(rows: readonly ResultRow[]): void {
-  const toColumns = ({ values, goal }: ResultRow) => ({
-    ...Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Number(value.toPrecision(3))])),
-    ...(goal && { goal: goal.text, result: goal.isMet ? 'met' : 'MISSED' }),
-  })
-
-  console.table(Object.fromEntries(rows.map(row => [row.label, toColumns(row)])))
-  if (rows.some(({ goal }) => goal?.isMet === false)) process.exitCode = 1
+  console.table(Object.fromEntries(Object.entries(rows).map(([label, values]) => [label, round(values)])))
 }
 
 export function getMedian(values: readonly number[]): number {

@@ -4,12 +4,10 @@
  *
  *     node test/benchmarks/flash-sale.ts [--buyers 2000] [--units 200] [--seconds 5]
  */
+import assert from 'node:assert/strict'
 import { parseArgs } from 'node:util'
 import { FlashSale } from '../support/scenarios/flash-sale.ts'
 import { type BenchmarkShop, withBenchmarkShop } from './benchmark-shop.ts'
-
-const soldOutGoalMs = 500
-const memoryGoalMiB = 270
 
 const { values } = parseArgs({
   options: {
@@ -40,5 +38,8 @@ async function measure(target: BenchmarkShop): Promise<void> {
   console.log('Responses to unknown session ids, by status:', Object.fromEntries(sale.unknownIdStatuses))
   console.log(`"Sold out" for ${waitsMs.length} buyers: p50 ${getPercentile(0.5)} ms, p99 ${getPercentile(0.99)} ms`)
   console.log(`Peak RSS of the frontend: ${await target.readFrontendPeakMiB()} MiB`)
-  console.log(`The goals are a p99 below ${soldOutGoalMs} ms, and at most ${memoryGoalMiB} MiB.`)
+
+  assert.deepEqual(audit.paymentsWithoutOrder, [], 'a payment has no order')
+  assert.deepEqual(audit.ordersWithoutPayment, [], 'a paid order has no payment')
+  assert.equal(audit.soldUnits + audit.unitsInStock, size.unitCount, "the stock doesn't match the orders")
 }

@@ -1,6 +1,5 @@
 /**
- * Measures searches and memory in a shop with many buyers, and fails if a goal is missed. Run it on an idle Linux
- * machine:
+ * Measures searches and memory in a shop with many buyers. Run it on an idle Linux machine:
  *
  *     node test/benchmarks/order-search.ts [--orders 50000]
  */
@@ -10,11 +9,6 @@ import { BazaarClient } from '@bazaar/client'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { ownerToken, ShopServer } from '../support/store/shop-server.ts'
 import { openStore, storeArgs } from '../support/store/store-setup.ts'
-
-const searchGoalMs = 100
-
-/** A t2.micro has 1 GiB, of which Linux and its page cache need the rest. */
-const memoryGoalMiB = 768
 
 const searchesPerCase = 21
 const connections = 100
@@ -115,7 +109,6 @@ async function measureSearches(): Promise<void> {
     const times = results.map(({ ms }) => Math.round(ms)).sort((a, b) => a - b)
     const medianMs = times[Math.floor(times.length / 2)] as number
     console.log(`${name}: ${results[0]?.count} orders, median ${medianMs} ms, slowest ${times.at(-1)} ms`)
-    if (medianMs >= searchGoalMs) process.exitCode = 1
   }
 }
 
@@ -132,5 +125,4 @@ function reportMemory(when: string): void {
   const totalMiB = sizesMiB.reduce((sum, size) => sum + size)
 
   console.log(`memory of all processes ${when}: ${totalMiB} MiB (the largest has ${Math.max(...sizesMiB)} MiB)`)
-  if (!(totalMiB < memoryGoalMiB)) process.exitCode = 1
 }

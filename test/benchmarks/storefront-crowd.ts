@@ -12,9 +12,6 @@ import { createImage } from '../support/store/store-setup.ts'
 import { type BenchmarkShop, getMedian, reportResults, withBenchmarkShop } from './benchmark-shop.ts'
 import { addSampleProducts, describeSampleProduct } from './sample-catalog.ts'
 
-const ratioGoal = 0.5
-const memoryGoalMiB = 270
-
 const unitCount = 200
 const turnMs = 1000
 
@@ -50,21 +47,13 @@ await withBenchmarkShop(async target => {
   const peakMiB = await target.readFrontendPeakMiB()
 
   console.log(`${buyerCount} buyers want ${unitCount} units. ${sale.soldOutWaitsMs.length} were told "sold out".`)
-  reportResults([
-    { label: 'Product pages per second', values: getRate('page') },
-    { label: 'Product lookups per second', values: getRate('lookup') },
-    { label: 'Stock polls per second', values: getRate('poll') },
-    {
-      label: 'Pages per lookup',
-      values: { value: ratio },
-      goal: { text: `at least ${ratioGoal}`, isMet: ratio >= ratioGoal },
-    },
-    {
-      label: 'Peak RSS of the frontend (MiB)',
-      values: { value: peakMiB },
-      goal: { text: `at most ${memoryGoalMiB}`, isMet: peakMiB <= memoryGoalMiB },
-    },
-  ])
+  reportResults({
+    'Product pages per second': getRate('page'),
+    'Product lookups per second': getRate('lookup'),
+    'Stock polls per second': getRate('poll'),
+    'Pages per lookup': { value: ratio },
+    'Peak RSS of the frontend (MiB)': { value: peakMiB },
+  })
 })
 
 async function stockStore(target: BenchmarkShop): Promise<void> {

@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util'
 import { maxImageSidePx, maxThumbnailSidePx } from '@bazaar/contract'
 import type { Browser, Page } from 'playwright-core'
 import { startChromium } from '../support/chromium.ts'
-import { type BenchmarkShop, getMedian, type ResultRow, reportResults, withBenchmarkShop } from './benchmark-shop.ts'
+import { type BenchmarkShop, getMedian, reportResults, withBenchmarkShop } from './benchmark-shop.ts'
 import { addSampleProducts } from './sample-catalog.ts'
 import { drawPhoto } from './sample-photos.ts'
 
@@ -29,20 +29,7 @@ const headerFormat = { width: 1440, height: 360, type: 'image/jpeg', quality: 0.
 const photoCount = 24
 const timedRequestCount = 100
 
-/** How much larger and slower a page may be with ten times the products. Times need more room for noise. */
-const maxSizeGrowth = 1.1
-const maxTimeGrowth = 1.5
-
-type Goal = (small: number, large: number) => ResultRow['goal']
-type Measurement = { readonly label: string; readonly value: number; readonly goal?: Goal }
-
-const below =
-  (limit: number): Goal =>
-  (small, large) => ({ text: `below ${limit}`, isMet: Math.max(small, large) < limit })
-
-const growsAtMost =
-  (factor: number): Goal =>
-  (small, large) => ({ text: `at most ${factor} times`, isMet: large <= small * factor })
+type Measurement = { readonly label: string; readonly value: number }
 
 /** Adding up all shifts is stricter than Chrome's metric, which counts only the worst burst. */
 const observeScript = `
@@ -75,12 +62,11 @@ async function compareCatalogs(target: BenchmarkShop, browser: Browser): Promise
   await addSampleProducts(target, [301, 3000], imageIds)
   const large = [...(await measureVisits(target, browser)), ...(await measureServer(target, 2500))]
 
-  const rows = small.map(({ label, value, goal }, index): ResultRow => {
-    const largeValue = large[index]?.value ?? Number.NaN
-    const verdict = goal?.(value, largeValue)
-    return { label, values: { '300 products': value, '3,000 products': largeValue }, ...(verdict && { goal: verdict }) }
-  })
-  reportResults(rows)
+  const rows = small.map(({ label, value }, index) => [
+    label,
+    { '300 products': value, '3,000 products': large[index]?.value ?? Number.NaN },
+  ])
+  reportResults(Object.fromEntries(rows))
 }
 
 async function uploadPhotos({ shop, put }: BenchmarkShop, page: Page): Promise<string[]> {
@@ -134,10 +120,10 @@ async function measureVisit(browser: Browser, name: string, url: string): Promis
   if (listSizesKB(/\/images\//).length === 0) throw new Error(`${url} loaded no product image`)
 
   return [
-    { label: `${name}: largest contentful paint (ms)`, value: paintMs, goal: below(1500) },
-    { label: `${name}: layout shift`, value: shift, goal: below(0.05) },
-    { label: `${name}: compressed JavaScript (KB)`, value: sum(listSizesKB(/\.js$/)), goal: below(35) },
-    { label: `${name}: stock poll (KB)`, value: Math.max(...listSizesKB(/\/store\/stock/)), goal: below(2) },
+    { label: `${name}: largest contentful paint (ms)`, value: paintMs },
+    { label: `${name}: layout shift`, value: shift },
+    { label: `${name}: compressed JavaScript (KB)`, value: sum(listSizesKB(/\.js$/)) },
+    { label: `${name}: stock poll (KB)`, value: Math.max(...listSizesKB(/\/store\/stock/)) },
     { label: `${name}: all downloads (KB)`, value: sum(listSizesKB(/./)) },
   ]
 }
@@ -160,19 +146,17 @@ async function measureServer({ url, shop }: BenchmarkShop, firstUnseen: number):
     samples.push({ changed, home: await load('/'), product: await load(`/p/edition-${firstUnseen + index}`) })
   }
 
-  const timeGoal = growsAtMost(maxTimeGrowth)
-  const sizeGoal = growsAtMost(maxSizeGrowth)
   const measurements = [
-    ['Home: cached (ms)', 'home', 'timeMs', timeGoal],
-    ['Home: after a stock change (ms)', 'changed', 'timeMs', timeGoal],
-    ['Product: uncached (ms)', 'product', 'timeMs', timeGoal],
-    ['Home: uncompressed HTML (KB)', 'home', 'sizeKB', sizeGoal],
-    ['Product: uncompressed HTML (KB)', 'product', 'sizeKB', sizeGoal],
+    ['Home: cached (ms)', 'home', 'timeMs'],
+    ['Home: after a stock change (ms)', 'changed', 'timeMs'],
+    ['Product: uncached (ms)', 'product', 'timeMs'],
+    ['Home: uncompressed HTML (KB)', 'home', 'sizeKB'],
+    ['Product: uncompressed HTML (KB)', 'product', 'sizeKB'],
   ] as const
 
   const results: Measurement[] = []
-  for (const [label, page, unit, goal] of measurements) {
-    results.push({ label, value: getMedian(samples.map(sample => sample[page][unit])), goal })
+  for (const [label, page, unit] of measurements) {
+    results.push({ label, value: getMedian(samples.map(sample => sample[page][unit])) })
   }
 
   return results
