@@ -180,7 +180,7 @@ t.test('a short evaluation writes the whole document and its charts', { skip: sk
   const { status, stdout, stderr } = await runBazaar(['bench', ...options])
   t.strictSame([status, stderr], [0, ''], stdout)
 
-  t.match(readFileSync(file, 'utf8'), /--seconds 0\.5 --preload 1000\n.*SIGKILL 10 times.*## Limitations/s)
+  t.match(readFileSync(file, 'utf8'), /SIGKILL 10 times.*## Large shops.*--seconds 0\.5 --preload 1000\n/s)
   t.notMatch(readFileSync(file, 'utf8'), /NaN|undefined/)
   t.strictSame(readdirSync(join(directory, 'pictures')), ['failover.svg', 'latency.svg'])
 })

@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { extractSentences, extractTableRows, parseNumber } from '../support/docs/markdown.ts'
+import { extractTableRows, parseNumber, readRepoFile } from '../support/docs/markdown.ts'
 
 /** True if `shown` is `measured` rounded to the precision of `shown`, such as 16,000 for 16,292 or 0.19 for 0.185. */
 function isRoundedFrom(shown: string, measured: number): boolean {
@@ -14,38 +14,51 @@ function isRoundedFrom(shown: string, measured: number): boolean {
   return Math.abs(parseNumber(shown) - measured) <= precision * 0.5001
 }
 
+const evaluationPath = 'docs/internals/evaluation.md'
 const readmeRows = extractTableRows('README.md')
-const evaluationRows = extractTableRows('docs/internals/evaluation.md')
+const evaluationRows = extractTableRows(evaluationPath)
 
-function checkFigure(t: Test, shown: string, measured: string | undefined, label: string): void {
-  t.ok(isRoundedFrom(shown, parseNumber(measured)), `${label}: the README has ${shown}, the evaluation has ${measured}`)
+/** Returns the first row with this label. For an order probability p, that row is in the table about the cache. */
+const findRow = (rows: string[][], label: string): string[] => rows.find(cells => cells[0] === label) ?? []
+
+/** Compares each cell of the README's table with the evaluation's cell that has the same row and column labels. */
+function checkTable(t: Test, firstHeading: string, rowLabels: readonly string[]): void {
+  const [, ...headings] = findRow(readmeRows, firstHeading)
+  t.not(headings.length, 0, 'the README has the table')
+
+  for (const label of rowLabels) {
+    const [, ...cells] = findRow(readmeRows, label)
+
+    for (const [column, heading] of headings.entries()) {
+      const shown = cells[column] ?? ''
+      const measured = findRow(evaluationRows, label)[findRow(evaluationRows, firstHeading).indexOf(heading)]
+      const message = `${label}, ${heading}: the README has ${shown}, the evaluation has ${measured}`
+      t.ok(isRoundedFrom(shown, parseNumber(measured)), message)
+    }
+  }
 }
 
 t.test("the README's latency table matches the evaluation", async t => {
-  // In both documents, this is the first table with a row for each order probability p.
-  const findRow = (rows: string[][], label: string): string[] => rows.find(cells => cells[0] === label) ?? []
-  const headings = findRow(evaluationRows, 'p')
-  t.ok(headings.includes('PostgreSQL with a standby'))
-  t.strictSame(findRow(readmeRows, 'p'), headings)
-
-  for (const p of ['0', '0.2', '0.4', '0.6', '0.8']) {
-    const [shown, measured] = [findRow(readmeRows, p), findRow(evaluationRows, p)]
-    for (let column = 1; column < headings.length; column++) {
-      checkFigure(t, shown[column] ?? '', measured[column], `p = ${p}, ${headings[column]}`)
-    }
-  }
+  checkTable(t, 'p', ['0', '0.2', '0.4', '0.6', '0.8'])
 })
 
-t.test("the README's throughput figures match the evaluation", async t => {
-  const sentences = extractSentences('README.md').filter(sentence => sentence.includes('orders per second'))
-  t.ok(sentences.length > 0, 'the README states a throughput')
+t.test("the README's throughput table matches the evaluation, and so does what it concludes", async t => {
+  const workloads = ['64 connections', '5 connections', '1 connection'].map(label => `${label}, 12 products`)
+  checkTable(t, 'Workload', workloads)
 
-  // Each sentence gives the connections, Bazaar's throughput, and its speedups without and with a standby.
-  for (const sentence of sentences) {
-    const [connections, throughput = '', speedup = '', standbySpeedup = ''] = sentence.match(/\d[\d,.]*\d|\d/g) ?? []
-    const row = evaluationRows.find(([label]) => label === `${connections} connections, 12 products`) ?? []
-    checkFigure(t, throughput, row[1], sentence)
-    checkFigure(t, speedup, row[3], sentence)
-    checkFigure(t, standbySpeedup, row[5], sentence)
+  const isBazaarFaster = workloads.map(label => {
+    const [, bazaar, postgres] = findRow(readmeRows, label)
+    return parseNumber(bazaar) > parseNumber(postgres)
+  })
+  t.ok(isBazaarFaster.at(0), 'Bazaar is faster under load')
+  t.notOk(isBazaarFaster.at(-1), 'with one connection, PostgreSQL alone is faster')
+})
+
+t.test("the README's failover figures match the evaluation", async t => {
+  const phrases = [/Only as a delay/, /--failover \d+/, /[\d.]+ ms at the median/, /[\d.]+ ms at most/, /Of .+? failed/]
+
+  for (const phrase of phrases) {
+    const shown = phrase.exec(readRepoFile('README.md'))?.[0] ?? `no match for ${phrase}`
+    t.equal(shown, phrase.exec(readRepoFile(evaluationPath))?.[0])
   }
 })

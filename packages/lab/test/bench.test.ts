@@ -20,7 +20,6 @@ import { type BenchmarkResult, runBenchmark } from '../src/bench/experiment/benc
 import { buildBenchmarkReport, formatBenchmarkCsv } from '../src/bench/experiment/benchmark-report.ts'
 import type { BenchmarkTarget, openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
 import { type GrowthResult, measureCatchUp, measureRestart } from '../src/bench/growth/growth.ts'
-import { evaluateGrowthGoals } from '../src/bench/growth/growth-report.ts'
 import { type LinePlot, renderLinePlotSvg } from '../src/bench/line-plot.ts'
 import type { LoadGenerator } from '../src/bench/load-generator.ts'
 import { buildBenchmarkPlot, buildFailoverPlot } from '../src/bench/plots.ts'
@@ -321,7 +320,11 @@ t.test('reports show the inputs exactly, and how far a run fell short of its tar
     buildRun(0.2, 'off', 8, 1),
   ]
   const twice = renderEvaluationMarkdown({ ...evaluation, benchmark: { ...example, runs } })
-  t.match(twice, '| 0.2 | 1.20 ± 0.010 | 4.20 ± 0.010 |\n| 0.2 | 2.20 ± 0.010 | 8.20 ± 0.010 |', 'the same p twice')
+  t.match(
+    twice,
+    '| 0.2 | 1.20 ± 0.010 | 4.20 ± 0.010 | 71% |\n| 0.2 | 2.20 ± 0.010 | 8.20 ± 0.010 | 73% |',
+    'the same p twice',
+  )
 
   const tiny = { ...example, runs: [buildRun(0.00001, 'on', 1, 1)], ratePerSecond: 0.00001 }
   t.match(benchmarkJson(tiny), { runs: [{ p: 0.00001 }], ratePerSecond: 0.00001 })
@@ -570,64 +573,34 @@ const growth: GrowthResult = {
   disturbance: 0.03,
 }
 
-t.test('growth measurements are rated against their goals', async t => {
-  const ratings = Object.entries(evaluateGrowthGoals(growth))
-  t.strictSame(
-    ratings.filter(([, { met }]) => !met).map(([name]) => name),
-    ['growthQuery', 'growthStore', 'growthMeanwhile'],
-  )
-  t.strictSame(
-    ratings.filter(([, { verdict }]) => verdict === 'MISSED').map(([name]) => name),
-    ['growthStore'],
-  )
-  t.match(buildLimitsReport(limits, growth).text, /\n\nMISSED by .*: Memory of the whole shop \(MiB\)\nFAILED$/)
-  t.match(
-    buildLimitsReport({ ...limits, disturbance: 0.4 }, growth).text,
-    /FAILED$/,
-    'CPU contention during the earlier benchmark is no excuse',
-  )
+t.test("a slow or large shop is reported, and doesn't fail the growth benchmark", async t => {
+  const { text, json } = buildLimitsReport(limits, { ...growth, restartMs: 90_000 })
+  t.match(text, /fetched 1,001,234 orders in 8\.0 s, including startup/)
+  t.match(text, /\nReplica restart time \(s\) +90\n.*\nMemory of the whole shop \(MiB\) +1,300\n.*all checks passed$/s)
+  t.notMatch(text, /goal|missed/i)
+  t.match(json, { judged: true, passed: true })
 
-  const disturbed = { ...growth, disturbance: 0.4 }
-  const contendedReport = buildLimitsReport(limits, disturbed)
-  t.match(contendedReport.text, /\nThe growth goals aren't enforced/)
-  t.match(contendedReport.text, /Warning: other programs used 40%/)
-  t.match(contendedReport.json, { judged: false, passed: true })
-  t.match(buildLimitsReport(limits, growth).json, {
-    ratios: { growthStore: { value: 1300, goal: 600, better: 'below', met: false } },
+  t.match(buildLimitsReport(limits, { ...growth, disturbance: 0.4 }), {
+    text: /Warning: other programs used 40%/,
+    json: { judged: false, passed: true },
   })
+})
 
-  const smallShop = evaluateGrowthGoals({ ...growth, stored: 50_000 })
-  const caughtUp = ['growthCatchUp', 'growthMeanwhile']
-  t.notOk(
-    caughtUp.some(name => name in smallShop),
-    'catch-up speed is not rated with so few orders',
-  )
+t.test('the JSON report keeps the released ratings of the growth figures', async t => {
+  const getRatios = (changes: Partial<GrowthResult>) =>
+    JSON.parse(JSON.stringify(buildLimitsReport(limits, { ...growth, ...changes }).json)).ratios
 
-  const tenMillion = evaluateGrowthGoals({
-    stored: 10_000_000,
-    restartMs: 2000,
-    memory: growth.memory,
-    disturbance: 0,
+  t.match(getRatios({ order: { ...growth.order, many: buildStats(1.05, 5000, 0.15) } }), {
+    growthOrder: { value: 1.05, goal: 1.1, met: true, verdict: 'met' },
+    growthOrderCpu: { value: 1.5, met: false, verdict: 'missed' },
+    growthStore: { what: /whole shop/, value: 1300, goal: 600, better: 'below', met: false, verdict: 'MISSED' },
+    growthCatchUp: { value: 125_154, better: 'above', met: true },
   })
-  t.strictSame(
-    Object.entries(tenMillion).map(([name, { goal }]) => [name, goal]),
-    [['growthRestart', 15]],
-    'with ten million orders, a restart may take 15 s and memory has no goal',
-  )
+  t.notOk('growthCatchUp' in getRatios({ stored: 50_000 }))
 
-  const cpuHeavy = { ...growth.order, many: buildStats(1.05, 5000, 0.15) }
-  t.match(evaluateGrowthGoals({ ...growth, order: cpuHeavy }).growthOrderCpu, { value: 0.15 / 0.1 })
-  t.match(buildLimitsReport(limits, growth).text, /fetched 1,001,234 orders in 8\.0 s, including startup/)
-
-  const unmeasured = evaluateGrowthGoals({
-    ...growth,
-    restartMs: Number.NaN,
-    catchUp: { ...growth.catchUp, perSecond: Number.NaN },
-  })
-
-  for (const rating of [unmeasured.growthRestart, unmeasured.growthCatchUp]) {
-    t.match(rating, { met: false, verdict: 'MISSED' }, 'NaN never meets a goal')
-  }
+  const tenMillion = getRatios({ stored: 10_000_000 })
+  t.equal(tenMillion.growthRestart.goal, 15)
+  t.notOk('growthStore' in tenMillion)
 })
 
 const probabilities = [0, 0.2, 0.4, 0.6, 0.8]
@@ -698,9 +671,10 @@ t.test('the evaluation reports everything that went wrong', async t => {
   })
   t.match(text, /Of the 21,656 orders that were read back, 0 differed .* Another \*\*3 couldn't be read\*\*/)
   t.match(text, /^at p 0\.8 cache off, 100 of 1,000 iterations were sold out or failed: the average is not compared$/m)
-  t.match(text, /^\| 0\.8 \| 1\.62 ± 0\.010 \| – \|$/m, 'the unreliable run has no value in the table')
+  t.match(text, /^\| 0\.8 \| 1\.62 ± 0\.010 \| – \| – \|$/m, 'the unreliable run has no value in the table')
   t.match(text, /Warning: other programs used 40%/)
   t.match(text, /did \*\*not\*\* match those of a least recently used/)
+  t.match(text, /notice a crash\?\n\n\*\*Yes\.\*\*/)
   t.match(text, /SIGKILL 3 times .* 80\.0 ms at most\. After 1 kill, \*\*no further order\*\* was confirmed\./)
   t.match(text, /11,111 were lost.* \*\*different\*\*.* \*\*not\*\* linearizable/)
 })

@@ -13,7 +13,7 @@ const buildReport = (changes: Partial<MainWorkloadResult>) =>
 t.test("the report shows Bazaar's speedup at each p and for each throughput workload", async t => {
   const { text, json } = buildComparisonReport(exampleComparison)
   t.match(text, /\n0\.8 +1\.00 ± 0\.030 +1\.50 ± 0\.045 +1\.50 ± 0\.06 +2\.00 ± 0\.060 +2\.00 ± 0\.08\n/)
-  t.match(text, /at every p\.\nBazaar meets this goal\.\nAll 300 orders were read back correctly/)
+  t.match(text, /\nAll 300 orders were read back correctly/)
   t.match(text, "Bazaar caches products, and that service doesn't.")
   t.match(text, /64 connections, 1 product +9,500 +1,000 +9\.5 +500 +19\.0 +8,000\n/)
 
@@ -29,18 +29,10 @@ t.test("the report shows Bazaar's speedup at each p and for each throughput work
   t.notMatch(JSON.stringify(json), /cpuMs/i, "the database's CPU time is unknown")
 })
 
-t.test("a missed goal is reported, but doesn't fail the benchmark", async t => {
-  const { text, json } = buildReport({
-    runs: [
-      buildMainWorkloadRun(0, [1, 1.5, 1.5]),
-      buildMainWorkloadRun(0.2, [1, 0.9, 1.2]),
-      buildMainWorkloadRun(0.4, [1, 1.1, 1.49]),
-    ],
-  })
+t.test("a slower Bazaar is reported, but doesn't fail the benchmark", async t => {
+  const { text, json } = buildReport({ runs: [buildMainWorkloadRun(0.2, [1, 0.9, 1.2])] })
 
-  t.match(text, '\nBazaar misses this goal at p = 0.2 and 0.4.\n')
-  t.match(text, '\nAt p = 0 and 0.4, the confidence interval includes 1.5,')
-  t.match(text, '\nBazaar is slower than PostgreSQL without a standby at p = 0.2.\n')
+  t.match(text, / 0\.90 ± 0\.04 .*all checks passed$/s)
   t.match(json, { mainWorkload: { goal: { met: false } }, passed: true })
 })
 

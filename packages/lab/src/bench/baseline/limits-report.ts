@@ -1,6 +1,7 @@
 import { alignLeft, formatMean, formatMs, formatPercent, formatTextTable, roundDeep } from '@bazaar/cli/terminal'
 import type { GrowthResult } from '../growth/growth.ts'
-import { evaluateGrowthGoals, formatGrowthSections, getGrowthFailures } from '../growth/growth-report.ts'
+import { buildGrowthRatiosJson } from '../growth/growth-figures.ts'
+import { formatGrowthSections } from '../growth/growth-report.ts'
 import type { LoadStats } from '../load-generator.ts'
 import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'
 import { formatCpuContentionWarning, formatSystemInfo, hasCpuContention } from '../system-info.ts'
@@ -24,16 +25,12 @@ export function buildLimitsReport(limits: LimitsResult, growth: GrowthResult | n
       `bare chain ${formatMean(lookupAndOrder5.chain)}`,
     `Latency breakdown of an order with one client (medians)\n\n${formatBreakdownTable(limits)}`,
     ...formatCpuContentionWarning(disturbance),
+    ...(growth === null ? [] : formatGrowthSections(growth)),
   ]
 
   const { acknowledged, counted } = limits.orders
   const failures: string[] = []
   if (acknowledged !== counted) failures.push(`${counted} orders are in the log, but ${acknowledged} were acknowledged`)
-
-  if (growth !== null) {
-    sections.push(...formatGrowthSections(growth))
-    failures.push(...getGrowthFailures(growth))
-  }
 
   return createLabReport({ sections, failures, json: buildJson(limits, growth) })
 }
@@ -43,7 +40,7 @@ function buildJson(limits: LimitsResult, growth: GrowthResult | null): object {
   const { lookups50, ...orderLoads } = loads
 
   return roundDeep({
-    ratios: { ...computeBaselineRatios(limits), ...(growth && evaluateGrowthGoals(growth)) },
+    ratios: { ...computeBaselineRatios(limits), ...(growth && buildGrowthRatiosJson(growth)) },
     ...limits,
     // The `lean…` members are aliases for scripts that were written for earlier releases.
     loads: { ...loads, leanLookups50: lookups50, leanOrders64: loads.orders64 },

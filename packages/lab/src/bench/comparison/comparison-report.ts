@@ -16,7 +16,6 @@ import {
   buildMainWorkloadTable,
   buildRequestLatencyTable,
   collectMainWorkloadFailures,
-  describeSpeedupGoal,
   describeVerification,
   serverNames,
 } from './main-workload-report.ts'
@@ -30,7 +29,7 @@ const legend =
 
 const onPostgresName = 'Bazaar on PostgreSQL'
 
-/** Builds the report of `bazaar bench --against postgres`. Wrong orders fail it, but a missed speed goal doesn't. */
+/** Builds the report of `bazaar bench --against postgres`. Only a wrong result fails it. */
 export function buildComparisonReport(result: ComparisonResult): LabReport {
   const { mainWorkload, loads, seconds, machine, disturbance } = result
   const json = {
@@ -45,7 +44,7 @@ export function buildComparisonReport(result: ComparisonResult): LabReport {
       legend,
       `Average time of a lookup and, with probability p, an order (ms ± 95%, ${mainWorkload.clients} clients)`,
       formatTextTable(...buildMainWorkloadTable(mainWorkload)),
-      [...describeSpeedupGoal(mainWorkload), describeVerification(mainWorkload)].join('\n'),
+      describeVerification(mainWorkload),
       'Average lookup / average order (ms)',
       formatTextTable(...buildRequestLatencyTable(mainWorkload)),
       'Orders per second, without lookups',
@@ -73,7 +72,7 @@ const formatLoadName = ({ connections, products }: Load): string =>
   `${pluralize(connections, 'connection')}, ${pluralize(products, 'product')}`
 
 /** Bazaar's throughput as a multiple of the reference service's. */
-export const computeSpeedups = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
+const computeSpeedups = ({ bazaar, onPostgres, usual, usualOnTwo }: Load) => ({
   bazaar: bazaar.perSecond / usual.perSecond,
   /** Compares Bazaar with PostgreSQL on two servers, a primary and a synchronous standby. */
   bazaarOnTwo: bazaar.perSecond / usualOnTwo.perSecond,

@@ -3,14 +3,12 @@ import type { MainWorkloadResult, MainWorkloadRun } from './main-workload.ts'
 
 type Reference = 'usual' | 'usualOnTwo'
 
-/** At every order probability, Bazaar should be this many times as fast as the reference service with a standby. */
+/** Scripts read from the JSON report whether Bazaar is this many times as fast as the service with a standby. */
 const speedupGoal = 1.5
 
 export const serverNames = { bazaar: 'Bazaar', usual: 'PostgreSQL', usualOnTwo: 'PostgreSQL with a standby' } as const
 
 const servers = ['bazaar', 'usual', 'usualOnTwo'] as const
-
-const listFormat = new Intl.ListFormat('en-US')
 
 /** Divides the reference service's mean latency by Bazaar's. The two relative errors add in quadrature. */
 function computeSpeedup(run: MainWorkloadRun, reference: Reference): { value: number; ci95: number } {
@@ -21,15 +19,10 @@ function computeSpeedup(run: MainWorkloadRun, reference: Reference): { value: nu
   return { value, ci95: value * Math.hypot(...relativeErrors) }
 }
 
-function formatSpeedup(run: MainWorkloadRun, reference: Reference): string {
+export function formatSpeedup(run: MainWorkloadRun, reference: Reference): string {
   const { value, ci95 } = computeSpeedup(run, reference)
   return `${value.toFixed(2)} ± ${ci95.toFixed(2)}`
 }
-
-const meetsGoal = (run: MainWorkloadRun): boolean => computeSpeedup(run, 'usualOnTwo').value >= speedupGoal
-
-const formatProbabilities = (runs: readonly MainWorkloadRun[]): string =>
-  `p = ${listFormat.format(runs.map(({ p }) => String(p)))}`
 
 /** The mean latency of an iteration on each server, and Bazaar's speedups. */
 export function buildMainWorkloadTable({ runs }: MainWorkloadResult): Table {
@@ -56,31 +49,6 @@ export function buildRequestLatencyTable({ runs }: MainWorkloadResult): Table {
   return [['p', ...Object.values(serverNames), "Bazaar's cache hits"], rows]
 }
 
-/** Returns sentences that say where Bazaar meets its goal, where that's uncertain, and where it's the slower one. */
-export function describeSpeedupGoal({ runs }: MainWorkloadResult): string[] {
-  const missed = runs.filter(run => !meetsGoal(run))
-  const sentences = [
-    `The goal is to be at least ${speedupGoal} times as fast as ${serverNames.usualOnTwo} at every p.`,
-    missed.length === 0 ? 'Bazaar meets this goal.' : `Bazaar misses this goal at ${formatProbabilities(missed)}.`,
-  ]
-
-  const uncertain = runs.filter(run => {
-    const { value, ci95 } = computeSpeedup(run, 'usualOnTwo')
-    return Math.abs(value - speedupGoal) < ci95
-  })
-  if (uncertain.length > 0) {
-    const where = formatProbabilities(uncertain)
-    sentences.push(`At ${where}, the confidence interval includes ${speedupGoal}, so another run could go either way.`)
-  }
-
-  const slower = runs.filter(run => computeSpeedup(run, 'usual').value < 1)
-  if (slower.length > 0) {
-    sentences.push(`Bazaar is slower than PostgreSQL without a standby at ${formatProbabilities(slower)}.`)
-  }
-
-  return sentences
-}
-
 export function collectMainWorkloadFailures({ verified }: MainWorkloadResult): string[] {
   return servers.flatMap(server => {
     const { mismatches, unread, examples, stock } = verified[server]
@@ -105,6 +73,7 @@ export function buildMainWorkloadJson(result: MainWorkloadResult): object {
     ...run,
     speedups: { usual: computeSpeedup(run, 'usual'), usualOnTwo: computeSpeedup(run, 'usualOnTwo') },
   }))
+  const met = runs.every(({ speedups }) => speedups.usualOnTwo.value >= speedupGoal)
 
-  return { ...result, runs, goal: { speedup: speedupGoal, met: result.runs.every(meetsGoal) } }
+  return { ...result, runs, goal: { speedup: speedupGoal, met } }
 }

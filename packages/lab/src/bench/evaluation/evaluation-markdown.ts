@@ -9,153 +9,97 @@ import {
 } from '@bazaar/cli/terminal'
 import type { ChaosResult } from '../../chaos/run-chaos.ts'
 import { summarizeLatencies } from '../../workload/statistics.ts'
-import type { LimitsResult } from '../baseline/limits.ts'
+import { type LimitsResult, median } from '../baseline/limits.ts'
 import { buildCacheReplacementReport } from '../cache-replacement.ts'
-import type { BenchmarkRun } from '../experiment/benchmark.ts'
+import type { BenchmarkResult, BenchmarkRun } from '../experiment/benchmark.ts'
 import { formatUnreliableRunNotes, isUnreliableRun, originalReportMs } from '../experiment/benchmark-report.ts'
-import { buildGrowthTable, evaluateGrowthGoals, formatShopSizeNote } from '../growth/growth-report.ts'
+import { buildGrowthTable } from '../growth/growth-report.ts'
 import { formatCpuContentionWarning, formatSystemInfo } from '../system-info.ts'
 import { renderComparisonSections } from './comparison-sections.ts'
 import type { EvaluationResult } from './evaluation-benchmarks.ts'
 
-/** Renders the page that is published as docs/internals/evaluation.md. Its links are relative to that directory. */
+/**
+ * Renders the page that is published as docs/internals/evaluation.md. Its links are relative to that directory. Its
+ * fixed text explains methods and mechanisms, and leaves the results to the figures, so that it's true for any run.
+ */
 export function renderEvaluationMarkdown(evaluation: EvaluationResult): string {
   const paragraphs = [
     '# Performance evaluation',
     ...renderIntroduction(evaluation),
-    ...renderComparisonSections(evaluation.comparison, evaluation.limits),
-    '## Effect of the cache',
-    ...renderCacheExperiment(evaluation),
-    '## The original course report',
-    ...renderOriginalReport(),
-    '## Overhead compared with minimal servers',
+    '## How does the time change with p?',
+    ...renderLatency(evaluation.benchmark),
+    '## What does the cache save?',
+    ...renderCache(evaluation),
+    '## Do clients notice a crash?',
+    ...renderFailover(evaluation.failover),
+    '## Compared with PostgreSQL',
+    ...renderComparisonSections(evaluation.comparison),
+    "## Where an order's time goes",
     ...renderBaselines(evaluation.limits),
-    ...formatCpuContentionWarning(evaluation.limits.disturbance),
     '## Large shops',
     ...renderGrowth(evaluation),
-    '## Failover',
-    ...renderFailover(evaluation.failover),
-    '## Limitations of these measurements',
-    '- The clients, the shop, and the databases share the CPUs and the disk of one machine. Across a network, every ' +
-      'request and every replication step would take an extra round trip.\n' +
-      "- All figures come from one run. The confidence intervals don't cover differences between runs or machines, " +
-      'which can be larger. Compare figures within a table rather than across tables.\n' +
-      '- Each client waits for a response before it sends its next request. To measure latency at a fixed request ' +
-      'rate instead, use the `--rate` option of `bench`.',
+    '## Repeat the measurements',
+    ...renderInstructions(evaluation),
   ]
 
   return `${paragraphs.join('\n\n')}\n`
 }
 
-function renderIntroduction({ benchmark, command, date }: EvaluationResult): string[] {
+function renderIntroduction({ benchmark, date }: EvaluationResult): string[] {
   return [
-    'This page shows how fast Bazaar handles lookups and orders, how that compares with a service on PostgreSQL, and ' +
-      'how quickly it recovers from a crash. For the storefront and checkout, see the ' +
-      '[online store measurements](measurements.md).',
-    `The results were measured on ${date} on one machine: ${formatSystemInfo(benchmark.machine)}. This command runs ` +
-      'all the benchmarks and writes this page. With the default options, it takes about 20 minutes and needs about ' +
-      '4 GB of free disk space. The comparisons also need PostgreSQL to be installed.',
-    `\`\`\`sh\n${command}\n\`\`\``,
+    'This page shows how fast Bazaar handles lookups and orders, and what clients notice when the leader crashes. ' +
+      'For the storefront and checkout, see the [online store measurements](measurements.md).',
+    `All figures come from [one run](#repeat-the-measurements) on ${date}, in which the clients and all servers ` +
+      `shared one machine: ${formatSystemInfo(benchmark.machine)}.`,
   ]
 }
 
-function renderCacheExperiment({ benchmark, replacement }: EvaluationResult): string[] {
-  const { runs, verified } = benchmark
+function renderLatency(benchmark: BenchmarkResult): string[] {
+  const { runs, products, verified } = benchmark
   const cachedRuns = runs.filter(({ cache }) => cache === 'on')
   const uncachedRuns = runs.filter(({ cache }) => cache === 'off')
-  const formatRunMean = (run?: BenchmarkRun): string =>
-    run === undefined || isUnreliableRun(run) ? '–' : formatMean(run.lookupAndOrder)
-  const rows = cachedRuns.map((run, index) => [String(run.p), formatRunMean(run), formatRunMean(uncachedRuns[index])])
-
-  const iterationCount = formatCount(cachedRuns[0]?.iterations ?? 0)
-  const hitRatio = cachedRuns.reduce((sum, run) => sum + (run.cacheHitRatio ?? 0), 0) / cachedRuns.length
-  const isLru = buildCacheReplacementReport(replacement).failures.length === 0
+  const rows = cachedRuns.map((run, index) => buildLatencyRow(run, uncachedRuns[index]))
+  const { clients = 0, iterations = 0 } = runs[0] ?? {}
   const unreadNote = verified.unread === 0 ? '' : ` Another **${formatCount(verified.unread)} couldn't be read**.`
 
   return [
-    'This benchmark runs the main workload, a lookup followed by an order with probability p, on two shops: one with ' +
-      `the frontend's cache and one without. Each figure is the average of ${iterationCount} ` +
-      'iterations in milliseconds, with its 95% confidence interval. These runs are short and not interleaved, so ' +
-      'they vary more than their intervals suggest.',
-    formatMarkdownTable(['p', 'With the cache', 'Without the cache'], rows),
+    `In this benchmark, ${clients} clients each look up one of ${products} products at random, order it with ` +
+      'probability p, and start over. One lookup plus its order, if there is one, is an *iteration*. An order waits ' +
+      'until two replicas have it on disk, so a higher p adds that wait to more iterations.',
+    `Each time is the average of ${formatCount(iterations)} iterations after a warm-up, in milliseconds, with its ` +
+      `95% confidence interval. \`./bin/bazaar bench --cache both --iterations ${iterations / clients}\` repeats this.`,
+    formatMarkdownTable(['p', 'With the cache', 'Without the cache', 'Time saved'], rows),
     ...formatUnreliableRunNotes(benchmark),
     ...formatCpuContentionWarning(benchmark.disturbance),
     '![Average latency of lookups and orders at each p, with and without the cache](pictures/latency.svg)',
-    `The cache served ${formatPercent(hitRatio)} of the ` +
-      'lookups. A hit saves one request from the frontend to the catalog, which is cheap when both run on the same ' +
-      'machine. Orders always go to the leader, so the cache only helps them by leaving more CPU time.',
-    `In a separate trace with \`--cache ${replacement.entriesMax}\`, the hits and misses ` +
-      `${isLru ? 'matched' : 'did **not** match'} those of a least recently used (LRU) cache. ` +
-      `Of the ${formatCount(verified.orders)} orders that were read back, ` +
-      `${formatCount(verified.mismatches)} differed from their confirmation.${unreadNote}`,
+    `Of the ${formatCount(verified.orders)} orders that were read back, ${formatCount(verified.mismatches)} ` +
+      `differed from their confirmation.${unreadNote}`,
+    `This workload comes from the course project that Bazaar is based on, which reported ${originalReportMs[0]} ms ` +
+      `at p = 0 and ${originalReportMs[0.8]} ms at p = 0.8. It measured a server on AWS under unknown conditions, so ` +
+      "those figures aren't comparable with these.",
   ]
 }
 
-function renderOriginalReport(): string[] {
-  const figures = Object.entries(originalReportMs)
+function buildLatencyRow(cached: BenchmarkRun, uncached: BenchmarkRun | undefined): string[] {
+  const getTime = (run?: BenchmarkRun) =>
+    run === undefined || isUnreliableRun(run) ? { mean: null, ci95: null } : run.lookupAndOrder
+  const [withCache, withoutCache] = [getTime(cached), getTime(uncached)]
+  const savedShare = withCache.mean && withoutCache.mean && 1 - withCache.mean / withoutCache.mean
 
-  return [
-    "The main workload comes from the course project that Bazaar is based on. That project's report measured it " +
-      'against a server on AWS under unknown conditions, so its figures are **not comparable** with the others on ' +
-      'this page.',
-    formatMarkdownTable(
-      [alignLeft('Original report'), ...figures.map(([p]) => `p = ${p}`)],
-      [['Average iteration (ms)', ...figures.map(([, milliseconds]) => milliseconds.toFixed(2))]],
-    ),
-  ]
+  return [String(cached.p), formatMean(withCache), formatMean(withoutCache), formatPercent(savedShare)]
 }
 
-function renderBaselines({ loads: { lookups50, orders64, order5, order1 }, append, seconds }: LimitsResult): string[] {
-  const buildRow = (
-    label: string,
-    { bare, chain, bazaar }: typeof order1 | typeof lookups50,
-    metric: 'perSecond' | 'p50',
-  ): string[] => {
-    const format = metric === 'p50' ? formatMs : formatCount
-    return [
-      label,
-      ...[bare, chain, bazaar].map(server => (server === null ? '–' : format(server[metric] ?? Number.NaN))),
-    ]
-  }
-
-  const rows = [
-    buildRow('Cached lookups per second, 50 connections', lookups50, 'perSecond'),
-    buildRow('Orders per second, 64 connections', orders64, 'perSecond'),
-    buildRow('Median order latency (ms), 5 connections', order5, 'p50'),
-    buildRow('Median order latency (ms), 1 connection', order1, 'p50'),
-  ]
-  const lookupShare = formatPercent(lookups50.bazaar.perSecond / lookups50.bare.perSecond)
-  const orderShare = formatPercent(orders64.bazaar.perSecond / orders64.chain.perSecond)
+function renderCache({ benchmark, replacement }: EvaluationResult): string[] {
+  const cachedRuns = benchmark.runs.filter(({ cache }) => cache === 'on')
+  const hitRatio = cachedRuns.reduce((sum, run) => sum + (run.cacheHitRatio ?? 0), 0) / cachedRuns.length
+  const isLru = buildCacheReplacementReport(replacement).failures.length === 0
 
   return [
-    'Two minimal servers show how much faster Bazaar could be on this machine. "Bare Fastify" accepts the same ' +
-      'requests but stores nothing. The "bare chain" passes each order to two more processes, which both sync it to ' +
-      'disk. It makes the same hops as Bazaar, but has no order log, stock, idempotency keys, or elections. Each ' +
-      `workload runs for ${seconds} s after a warm-up, in alternating time slices.`,
-    formatMarkdownTable([alignLeft('Measurement'), 'Bare Fastify', 'Bare chain', 'Bazaar'], rows),
-    `Bazaar reaches ${lookupShare} of bare Fastify's lookup throughput and ${orderShare} of the bare chain's order ` +
-      'throughput. A single client has to wait for every hop and for the disk, where appending and syncing one line ' +
-      `takes ${formatMs(append.p50)} ms. As a result, even the bare chain handles only ` +
-      `${formatCount(order1.chain.perSecond)} orders per second on one connection.`,
-  ]
-}
-
-function renderGrowth({ growth, large }: EvaluationResult): string[] {
-  const ratings = Object.values(evaluateGrowthGoals(growth))
-  const metCount = ratings.filter(({ met }) => met).length
-
-  return [
-    `This benchmark compares a shop that has ${pluralize(growth.stored, 'stored order')} with an empty one, using ` +
-      'five connections. It then kills a follower and times its restart. Finally, it deletes the data of a follower, ' +
-      'which has to catch up by copying the order log from the leader while the clients keep ordering.',
-    formatMarkdownTable(...buildGrowthTable(growth)),
-    ...formatCpuContentionWarning(growth.disturbance),
-    `Bazaar meets ${metCount} of these ${ratings.length} goals. A replica reads its order log when it starts and ` +
-      'keeps an index of the orders in memory, so restart time and memory grow with the number of orders. The other ' +
-      'two replicas keep accepting orders in the meantime, but they share the CPUs and the disk with the one that is ' +
-      'restarting or catching up.',
-    // A result that other programs have disturbed isn't published.
-    ...(large === null || formatCpuContentionWarning(large.disturbance).length > 0 ? [] : [formatShopSizeNote(large)]),
+    `The last column above shows the share of the time that the cache saved. It served ${formatPercent(hitRatio)} of ` +
+      'the lookups, and each hit saves one request from the frontend to the catalog. Orders always go to the leader, ' +
+      'so the cache helps them only by leaving more CPU time.',
+    `\`./bin/bazaar bench --replacement\` traces a cache that holds only ${replacement.entriesMax} of the products. ` +
+      `Its hits and misses ${isLru ? 'matched' : 'did **not** match'} those of a least recently used (LRU) cache.`,
   ]
 }
 
@@ -166,12 +110,14 @@ function renderFailover(result: ChaosResult): string[] {
   const unrecoveredNote =
     unrecoveredCount === 0 ? '' : ` After ${pluralize(unrecoveredCount, 'kill')}, **no further order** was confirmed.`
   const badOrderCount = audit.lost + audit.wrong + audit.duplicated + readBack.mismatches + readBack.unread
+  const answer = history.failed + unrecoveredCount + badOrderCount === 0 ? 'Only as a delay.' : '**Yes.**'
 
   return [
-    `The leader was killed with SIGKILL ${pluralize(failoversMs.length, 'time')} while ${options.clients} clients ` +
-      `sent requests. The time from a kill to the next confirmed order was ${formatMs(p50)} ms at the median, ` +
-      `${formatMs(p99)} ms at the 99th percentile, and ${formatMs(max)} ms at most.${unrecoveredNote} The frontend ` +
-      'retries orders until the replicas have elected a new leader, so clients see a delay instead of an error.',
+    `${answer} The frontend retries an order while the replicas elect a new leader.`,
+    `\`./bin/bazaar chaos --failover ${options.failovers}\` killed the leader with SIGKILL ` +
+      `${pluralize(failoversMs.length, 'time')} while ${options.clients} clients sent requests. The time from a kill ` +
+      `to the next confirmed order was ${formatMs(p50)} ms at the median, ${formatMs(p99)} ms at the 99th ` +
+      `percentile, and ${formatMs(max)} ms at most.${unrecoveredNote}`,
     '![Share of failovers that completed within a given time](pictures/failover.svg)',
     `Of ${formatCount(history.requests)} requests, ${formatCount(history.failed)} failed. Of ` +
       `${formatCount(history.acknowledged.length)} confirmed orders, ${formatCount(badOrderCount)} were lost, wrong, ` +
@@ -179,5 +125,70 @@ function renderFailover(result: ChaosResult): string[] {
       `afterward. The history was ${linearizability.ok ? '' : '**not** '}linearizable. (In a linearizable history, ` +
       'each request appears to take effect at a single moment between its start and its response.) ' +
       '[Reliability](reliability.md) covers other kinds of faults.',
+  ]
+}
+
+/** Shows only ratios, because the comparison with PostgreSQL already has Bazaar's throughput for the same loads. */
+function renderBaselines({ loads, parts, seconds, disturbance }: LimitsResult): string[] {
+  const { lookups50, orders64, order5, order1 } = loads
+  const buildRow = (label: string, load: typeof order1 | typeof lookups50, metric: 'perSecond' | 'p50'): string[] => {
+    const ratios = [load.bare, load.chain].map(server =>
+      server === null ? '–' : (Number(load.bazaar[metric]) / Number(server[metric])).toFixed(2),
+    )
+    return [label, ...ratios]
+  }
+
+  const rows = [
+    buildRow('Cached lookups per second, 50 connections', lookups50, 'perSecond'),
+    buildRow('Orders per second, 64 connections', orders64, 'perSecond'),
+    buildRow('Median order latency, 5 connections', order5, 'p50'),
+    buildRow('Median order latency, 1 connection', order1, 'p50'),
+  ]
+
+  return [
+    'An order goes from the frontend to the leader, on to a follower, and back, and both replicas sync it to disk at ' +
+      `the same time. With one client, a disk sync takes ${formatPercent(parts.disk / median(order1.bazaar))} of the ` +
+      "median order's time. The rest goes to HTTP, the messages between the processes, and the shop's own code. With " +
+      'five clients, the frontend also waits up to 2 ms for a batch to fill.',
+    '`./bin/bazaar bench --limits` prints the breakdown, and compares Bazaar with two minimal servers. "Bare ' +
+      'Fastify" accepts the same requests but stores nothing. The "bare chain" makes the same hops and syncs as ' +
+      'Bazaar, but has no order log, stock, idempotency keys, or elections. Each workload runs for ' +
+      `${seconds} s after a warm-up, in alternating time slices.`,
+    formatMarkdownTable([alignLeft("Bazaar's result as a multiple of"), 'Bare Fastify', 'Bare chain'], rows),
+    ...formatCpuContentionWarning(disturbance),
+  ]
+}
+
+function renderGrowth({ growth, large }: EvaluationResult): string[] {
+  return [
+    'A replica reads its order log when it starts and keeps an index of the orders in memory, so restart time and ' +
+      'memory grow with the number of orders. The other two replicas keep accepting orders in the meantime.',
+    `\`./bin/bazaar bench --limits --preload ${growth.stored}\` compares a shop that has that many orders with an ` +
+      'empty one, using five connections. It then kills a follower and times its restart. Finally, it deletes the ' +
+      'data of a follower, which catches up by copying the order log from the leader while the clients keep ordering.',
+    formatMarkdownTable(...buildGrowthTable(growth)),
+    ...formatCpuContentionWarning(growth.disturbance),
+    ...(large === null ? [] : renderLargeShop(large)),
+  ]
+}
+
+function renderLargeShop({ stored, restartMs, memory, disturbance }: NonNullable<EvaluationResult['large']>): string[] {
+  return [
+    `In an idle shop with ${pluralize(stored, 'order')}, a replica restarts in ${(restartMs / 1000).toFixed(1)} s ` +
+      `and uses ${formatCount(memory.replica)} MiB of memory. The whole shop uses ${formatCount(memory.store)} MiB.`,
+    ...formatCpuContentionWarning(disturbance),
+  ]
+}
+
+function renderInstructions({ command }: EvaluationResult): string[] {
+  return [
+    'This command runs all the benchmarks and writes this page. With the default options, allow about 20 minutes and ' +
+      '4 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.',
+    `\`\`\`sh\n${command}\n\`\`\``,
+    "- The confidence intervals don't cover differences between runs or machines, which can be larger. That includes " +
+      'the times in the first table, which are measured one after another.\n' +
+      '- Across a network, every request and every replication step would take an extra round trip.\n' +
+      '- Each client waits for a response before it sends its next request. To measure latency at a fixed request ' +
+      'rate instead, use the `--rate` option of `bench`.',
   ]
 }

@@ -7,16 +7,12 @@ import type { BenchOptions } from '../bench-options.ts'
 import { buildCacheReplacementReport } from '../cache-replacement.ts'
 import { buildComparisonReport } from '../comparison/comparison-report.ts'
 import { buildBenchmarkReport } from '../experiment/benchmark-report.ts'
-import { getGrowthFailures } from '../growth/growth-report.ts'
 import { buildBenchmarkPlot, buildFailoverPlot } from '../plots.ts'
 import { formatVerdict, writePlot } from '../report.ts'
 import { type EvaluationResult, runAllBenchmarks } from './evaluation-benchmarks.ts'
 import { renderEvaluationMarkdown } from './evaluation-markdown.ts'
 
-/**
- * Runs all benchmarks and writes the Markdown report, which takes 20 minutes and 4.2 GB of disk space. Returns true if
- * all checks pass.
- */
+/** Runs all benchmarks and writes the Markdown report. Returns true if all checks pass. */
 export async function runEvaluation(file: string, options: BenchOptions): Promise<boolean> {
   // The directory is created before the long measurement, so that a full disk is reported right away.
   const imageDirectory = join(dirname(file), 'pictures')
@@ -34,9 +30,9 @@ export async function runEvaluation(file: string, options: BenchOptions): Promis
   return passed
 }
 
-/** Returns the full text of each failed report, followed by the goals that the large shop missed. */
+/** Returns the full text of each failed report. A report fails on a wrong result, never on a slow one. */
 function collectFailures(evaluation: EvaluationResult): string[] {
-  const { benchmark, comparison, limits, growth, large, failover, replacement } = evaluation
+  const { benchmark, comparison, limits, growth, failover, replacement } = evaluation
   const reports = [
     buildBenchmarkReport(benchmark),
     buildLimitsReport(limits, growth),
@@ -45,6 +41,5 @@ function collectFailures(evaluation: EvaluationResult): string[] {
   ]
   if (comparison) reports.push(buildComparisonReport(comparison))
 
-  const failedReports = reports.filter(({ failures }) => failures.length > 0).map(({ text }) => text)
-  return large ? [...failedReports, ...getGrowthFailures(large)] : failedReports
+  return reports.filter(({ failures }) => failures.length > 0).map(({ text }) => text)
 }

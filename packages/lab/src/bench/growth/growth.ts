@@ -18,7 +18,6 @@ import {
 import { hasProc, monitorCpuContention } from '../system-info.ts'
 
 export type GrowthResult = Awaited<ReturnType<typeof runGrowthBenchmark>>
-export type LargeShopResult = Awaited<ReturnType<typeof runLargeShopBenchmark>>
 
 const connections = 5
 const seedOrdersMs = 500
@@ -113,8 +112,8 @@ function readPssKiB(pid: number | null): number {
   return Number(/^Pss: +(\d+) kB$/m.exec(rollup)?.[1])
 }
 
-const restartTimeoutMs = 60_000
-const catchUpTimeoutMs = 300_000
+/** This timeout only ends a hang. A slow computer needs minutes to read millions of orders. */
+const recoveryTimeoutMs = 30 * 60_000
 const restartPollMs = 10
 
 /** How long the clients place orders between checks of whether the replica has caught up. */
@@ -126,7 +125,7 @@ export async function measureRestart(cluster: Cluster, name: string): Promise<nu
 
   const startedAt = performance.now()
   await cluster.kill(name)
-  await pollUntilReady(() => describeLag(cluster, name, before.appliedIndex), restartTimeoutMs, restartPollMs)
+  await pollUntilReady(() => describeLag(cluster, name, before.appliedIndex), recoveryTimeoutMs, restartPollMs)
 
   return performance.now() - startedAt
 }
@@ -141,7 +140,7 @@ export async function measureCatchUp(cluster: Cluster, name: string, load: LoadG
   const startedAt = performance.now()
   await cluster.start(name)
   const runSliceAndCheck = () => load.runFor(sliceMs).then(() => describeLag(cluster, name, lastIndex))
-  await pollUntilReady(runSliceAndCheck, catchUpTimeoutMs, 0)
+  await pollUntilReady(runSliceAndCheck, recoveryTimeoutMs, 0)
   const elapsedMs = performance.now() - startedAt
   const throughputDuringCatchUp = load.getStats().perSecond
 
