@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type * as ec2 from '@aws-sdk/client-ec2'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { AwsClient, type DeployedInstance } from '../lib/deploy/aws-client.ts'
 import { checkCommit, checkLogFormat, checkOnlineStore } from '../lib/deploy/commit-checks.ts'
 import { chooseDefaultInstanceType, describeDnsStatus } from '../lib/deploy/deploy.ts'
@@ -16,8 +16,7 @@ import { mergePreviousDeployment } from '../lib/deploy/previous-deployment.ts'
 import { waitForSnapshot } from '../lib/deploy/snapshots.ts'
 import type { StackSettings } from '../lib/settings.ts'
 
-const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-checks-'))
-t.teardown(() => rmSync(tempDir, { recursive: true }))
+const tempDir = createTempDirectory()
 
 const repository = join(tempDir, 'repository')
 const url = `file://${repository}`

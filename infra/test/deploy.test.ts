@@ -1,6 +1,5 @@
 import { type ChildProcess, execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { format } from 'node:util'
 import * as ec2 from '@aws-sdk/client-ec2'
@@ -9,6 +8,7 @@ import t, { type Test } from 'tap'
 import { TestRepository } from '../../test/support/deploy/repository.ts'
 import { extractUserData, type Template } from '../../test/support/deploy/template.ts'
 import { isSoak, skipUnlessSoak } from '../../test/support/soak.ts'
+import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { copyBuiltRepo } from '../../test/support/test-shop.ts'
 import { waitFor } from '../../test/support/wait.ts'
 import { readChoices } from '../lib/deploy/deployed-choices.ts'
@@ -29,8 +29,7 @@ import { bootFromUserData } from './unit-processes.ts'
 if (!hasMoto()) {
   t.pass('deployments', { skip: 'needs moto (python3 -m moto.server)' })
 } else {
-  const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-aws-'))
-  t.teardown(() => rmSync(tempDir, { recursive: true, force: true }))
+  const tempDir = createTempDirectory()
   const repository = join(tempDir, 'repository')
 
   const git = (...args: string[]) => {

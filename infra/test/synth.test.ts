@@ -1,14 +1,13 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { extractUserData, type Template } from '../../test/support/deploy/template.ts'
+import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { generateSignInCode } from '../lib/sign-in.ts'
 import { repositoryRoot } from './mock-aws.ts'
 
-const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-synth-'))
-t.teardown(() => rmSync(tempDir, { recursive: true }))
+const tempDir = createTempDirectory()
 
 t.test('cdk synth works offline without credentials, and its output passes cfn-lint and shellcheck', async t => {
   const env = {
@@ -19,7 +18,7 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
   }
 
   // With a code in its context, the app leaves this checkout's context file alone.
-  const home = mkdtempSync(join(tempDir, 'home-'))
+  const home = createTempDirectory()
   const context = { 'signIn:Bazaar': generateSignInCode(Date.now()) }
   writeFileSync(join(home, '.cdk.json'), JSON.stringify({ context }))
 

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { type ContextKey, parseDeployOptions } from '@bazaar/cli/deploy'
 import { App, Aspects } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag'
 import t from 'tap'
+import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { BazaarStack } from '../lib/bazaar-stack.ts'
 import { readChoices } from '../lib/deploy/deployed-choices.ts'
 import { replaceSignInDigest } from '../lib/deploy/login.ts'
@@ -19,9 +17,6 @@ import { everyChoice } from './choices.ts'
 /** The size limits for an inline CloudFormation template and for EC2 user data. */
 const maxTemplateBytes = 50 * 1024
 const maxUserDataBytes = 16 * 1024
-
-const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-synth-'))
-t.teardown(() => rmSync(tempDir, { recursive: true }))
 
 type Context = Partial<Record<ContextKey, string>>
 
@@ -55,7 +50,7 @@ function buildSettings(context: Context) {
 /** Creates an app that treats the CDK's validation findings as errors, as `cdk.json` does. */
 function createApp(): App {
   const context = { '@aws-cdk/core:validateAgainstDefaultRules': true }
-  return new App({ analyticsReporting: false, context, outdir: mkdtempSync(join(tempDir, 'out-')) })
+  return new App({ analyticsReporting: false, context, outdir: createTempDirectory() })
 }
 
 function createStack(context: Context = {}): BazaarStack {

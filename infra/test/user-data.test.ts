@@ -5,7 +5,6 @@ import { once } from 'node:events'
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -16,17 +15,16 @@ import {
 } from 'node:fs'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
+import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { minifyPython, minifyShell, renderPythonPrograms } from '../lib/user-data.ts'
 import { repositoryRoot } from './mock-aws.ts'
 
-const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-machine-'))
-t.teardown(() => rmSync(tempDir, { recursive: true }))
+const tempDir = createTempDirectory()
 
 const scriptSource = readFileSync(join(repositoryRoot, 'infra/lib/user-data.sh'), 'utf8')
 
@@ -81,7 +79,7 @@ print(ast.dump(tree))`
 })
 
 t.test("a package whose digest doesn't match the lockfile is not unpacked", async t => {
-  const home = mkdtempSync(join(tempDir, 'home-'))
+  const home = createTempDirectory()
   mkdirSync(join(home, 'registry/thing/-'), { recursive: true })
   mkdirSync(join(home, 'package'))
   writeFileSync(join(home, 'package/file'), 'content')
@@ -108,7 +106,7 @@ t.test("a package whose digest doesn't match the lockfile is not unpacked", asyn
 })
 
 t.test('only a commit that bundles compiled code gets the compiler', async t => {
-  const build = mkdtempSync(join(tempDir, 'build-'))
+  const build = createTempDirectory()
   const listCommands = (compilerConfig: string) => {
     writeFileSync(join(build, 'tsconfig.base.json'), compilerConfig)
     writeFileSync(join(build, 'package.json'), readFileSync(join(repositoryRoot, 'package.json')))
@@ -251,7 +249,7 @@ t.test('only a blank disk is formatted, and a damaged one is left untouched', sk
 
 /** An instance whose disks survive reboots. Its mock services only report whether the log format is locked. */
 class MockInstance {
-  readonly #home = mkdtempSync(join(tempDir, 'home-'))
+  readonly #home = createTempDirectory()
   readonly formatLock = join(this.#home, 'data/keep-format')
   readonly deployment = join(this.#home, 'deployment')
 
@@ -303,7 +301,7 @@ t.test("the order log keeps its format until CloudFormation can't roll back anym
 })
 
 t.test('a failed first deployment unmounts its volume, but a later one keeps the shop running', async t => {
-  const home = mkdtempSync(join(tempDir, 'home-'))
+  const home = createTempDirectory()
   const stubs = ['systemctl() { echo "$1"; }', 'umount() { echo umount "$1"; }', 'mountpoint() { :; }']
   const releaseVolume = () =>
     runBash(`install_dir=${home} data_dir=/data`, ...stubs, loadFunctions('release_volume'), 'release_volume').stdout
@@ -315,7 +313,7 @@ t.test('a failed first deployment unmounts its volume, but a later one keeps the
 })
 
 t.test('the current and the previous build are kept, and older ones are deleted', async t => {
-  const home = mkdtempSync(join(tempDir, 'home-'))
+  const home = createTempDirectory()
   const builds = { now: 'node-2', oldest: 'node-1', before: 'node-2' }
   for (const [index, [name, node]] of Object.entries(builds).entries()) {
     const build = join(home, 'builds', name)

@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CatalogClient, LeaderTracker, OrderClient } from '@bazaar/client'
 import { type Command, encodeLogLine, type ProductLookup, systemClock } from '@bazaar/contract'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { buildCatalogApp } from '../../apps/catalog/src/app.ts'
 import { Catalog } from '../../apps/catalog/src/catalog.ts'
 import { ChangeFeed } from '../../apps/catalog/src/change-feed.ts'
@@ -14,6 +12,7 @@ import { CatalogPool } from '../../apps/frontend/src/products/catalog-pool.ts'
 import { buildOrderApp } from '../../apps/order/src/app.ts'
 import { buildReplica } from '../../apps/order/src/replica.ts'
 import { MemoryLog } from '../../apps/order/test/memory-log.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Requests that the frontend abandons and retries must not fill up the queues of the process it sends them to.
@@ -21,17 +20,11 @@ import { waitFor } from '../support/wait.ts'
 /** Long enough that the frontend keeps retrying until the test is done, even on a busy machine. */
 const deadlineMs = 300_000
 
-function createSocketDirectory(t: Test): string {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-given-up-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
-  return directory
-}
-
 t.test('the catalog drops lookups that the frontend abandoned, and responds to their retries', async t => {
   const lookupCount = 300
   // If abandoned attempts stayed queued, each lookup would be waiting this many times.
   const attempts = 5
-  const socket = join(createSocketDirectory(t), 'catalog-1.sock')
+  const socket = join(createTempDirectory(), 'catalog-1.sock')
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(systemClock), systemClock)
 
   let receivedCount = 0
@@ -64,7 +57,7 @@ t.test('the catalog drops lookups that the frontend abandoned, and responds to t
 })
 
 t.test('while the order log is stalled, the frontend waits instead of sending its orders again', async t => {
-  const socket = join(createSocketDirectory(t), 'order-1.sock')
+  const socket = join(createTempDirectory(), 'order-1.sock')
   const log = new MemoryLog()
   const replica = await buildReplica({
     name: 'order-1',

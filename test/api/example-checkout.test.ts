@@ -1,8 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createHmac } from 'node:crypto'
 import { once } from 'node:events'
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { BazaarClient } from '@bazaar/client'
@@ -10,6 +9,7 @@ import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
 import type { CheckoutSession } from '../../examples/storefront/service.ts'
 import { findFreePort } from '../support/free-port.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -28,8 +28,7 @@ const secret = 'a secret'
 const declinedCard = '4000000000000002'
 const validCard = '4242424242424242'
 
-const directory = mkdtempSync(join(tmpdir(), 'bazaar-storefront-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+const directory = createTempDirectory()
 const cluster = await startCluster({ data: join(directory, 'data'), orders: 'token', stock, restock: 0 })
 t.teardown(() => cluster.stop())
 const shop = new BazaarClient(cluster.url, { token: cluster.adminToken, timeoutMs: 15_000 })

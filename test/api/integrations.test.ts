@@ -1,7 +1,6 @@
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -9,6 +8,7 @@ import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
 import { findFreePort } from '../support/free-port.ts'
 import { LossyProxy } from '../support/lossy-proxy.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -16,8 +16,7 @@ import '../support/build.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const testToolModules = join(root, 'tools/test/node_modules')
-const directory = mkdtempSync(join(tmpdir(), 'bazaar-programs-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+const directory = createTempDirectory()
 const cluster = await startCluster({ data: join(directory, 'data'), restock: 0 })
 t.teardown(() => cluster.stop())
 
@@ -48,7 +47,7 @@ export function invalidCalls(): void {
 `
 
 t.test('a client generated from the OpenAPI document compiles in strict mode and places an order', async t => {
-  const projectDirectory = mkdtempSync(join(directory, 'client-'))
+  const projectDirectory = createTempDirectory()
   symlinkSync(testToolModules, join(projectDirectory, 'node_modules'))
   writeFileSync(join(projectDirectory, 'package.json'), '{"type":"module"}')
   writeFileSync(join(projectDirectory, 'openapi.json'), await (await fetch(`${cluster.url}/openapi.json`)).text())

@@ -1,12 +1,10 @@
 import { randomUUID } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import t from 'tap'
 import { skipUnlessSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { measureSlowdown } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -17,8 +15,7 @@ t.test(
   'clients that request a long list and never read it use little memory and do not delay others',
   { skip: skipUnlessSoak },
   async t => {
-    const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-unread-'))
-    t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+    const dataDirectory = createTempDirectory()
 
     const products = Array.from({ length: 100_000 }, (_, index) => {
       return { name: `SKU-${index}`, title: `The product with number ${index}`, price: 9.5, quantity: 1000 }

@@ -1,9 +1,8 @@
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { get } from 'node:https'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
@@ -11,6 +10,7 @@ import { localFilePath, readKeyPair, readKeyPairOrSaved, saveKeyPair } from '@ba
 import t from 'tap'
 import { HttpConnection } from '../../packages/lab/src/workload/http-connection.ts'
 import { createSelfSignedCertificate, opensslSkipReason } from '../support/certificate.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
@@ -19,8 +19,7 @@ t.test(
   'a shop with TLS starts, takes orders, and refuses no connections while its frontend restarts',
   { skip: opensslSkipReason },
   async t => {
-    const directory = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
-    t.teardown(() => rmSync(directory, { recursive: true }))
+    const directory = createTempDirectory()
 
     // Startup sends more requests than this rate limit allows, which works because they use the admin token.
     const { cert: tlsCert, key: tlsKey } = createSelfSignedCertificate(directory, 'shop.example')
@@ -125,8 +124,7 @@ t.test(
 )
 
 t.test('the saved pair replaces unusable files, but only at the same paths', { skip: opensslSkipReason }, async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
   const files = createSelfSignedCertificate(directory, 'shop.example')
   const pair = readKeyPair(files)
   const savedPath = localFilePath(directory, 'savedKeyPair')

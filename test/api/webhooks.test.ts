@@ -1,9 +1,8 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
@@ -19,13 +18,14 @@ import { WebhookSender } from '../../apps/frontend/src/webhooks/sender.ts'
 import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
 const hourMs = 60 * 60 * 1000
 const bazaarPath = join(import.meta.dirname, '../../bin/bazaar')
 
-const directory = mkdtempSync(join(tmpdir(), 'bazaar-hooks-'))
+const directory = createTempDirectory()
 const cluster = await startCluster({ data: join(directory, 'data'), restock: 0 })
 const createClient = ({ url, adminToken }: Cluster) => new BazaarClient(url, { token: adminToken, timeoutMs: 30_000 })
 const shop = createClient(cluster)
@@ -33,7 +33,6 @@ const shop = createClient(cluster)
 t.teardown(async () => {
   await shop.close()
   await cluster.stop()
-  rmSync(directory, { recursive: true })
 })
 
 await shop.putProduct('TEA-1', { price: 5, title: 'Green tea', quantity: 10_000 })
@@ -316,7 +315,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
 })
 
 await t.test('hooks explains a URL whose password it cannot read, without printing the password', async t => {
-  const data = mkdtempSync(join(directory, 'misread-'))
+  const data = createTempDirectory()
   for (const urlParts of [
     ['https://anna:12/secret@erp.test/'],
     ['ftp://anna:secret@erp.test'],
@@ -338,7 +337,7 @@ await t.test('hooks explains a URL whose password it cannot read, without printi
 
 /** Starts a webhook sender in this process. It reads the shop's order log, and the test controls its clock. */
 async function startSender(t: Test, hook: Pick<StoredWebhook, 'url'> & Partial<StoredWebhook>) {
-  const data = mkdtempSync(join(directory, 'sender-'))
+  const data = createTempDirectory()
   const secret = `whsec_${btoa('a secret of twenty-four bytes')}`
   const { next: after } = await fetchEventPage('')
   await updateLocalWebhooks(data, ({ webhooks }) =>

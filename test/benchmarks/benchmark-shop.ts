@@ -1,9 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BazaarClient } from '@bazaar/client'
 import { type Cluster, type ClusterOptions, startCluster } from '@bazaar/cluster'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 
 export interface BenchmarkShop {
   readonly cluster: Cluster
@@ -25,12 +25,7 @@ export async function withBenchmarkShop<Result>(
   const stripe = await StripeServer.start()
   process.env.BAZAAR_STRIPE_URL = stripe.url
 
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-sale-'))
-  const cleanUp = async () => {
-    await stripe.stop()
-    rmSync(directory, { recursive: true })
-  }
-
+  const directory = createTempDirectory()
   const cluster = await startCluster({
     data: join(directory, 'data'),
     products: [],
@@ -38,7 +33,7 @@ export async function withBenchmarkShop<Result>(
     port: 0,
     ...options,
   }).catch(async error => {
-    await cleanUp()
+    await stripe.stop()
     throw error
   })
   const { url, adminToken: ownerToken } = cluster
@@ -65,7 +60,7 @@ export async function withBenchmarkShop<Result>(
   } finally {
     await shop.close()
     await cluster.stop()
-    await cleanUp()
+    await stripe.stop()
   }
 }
 

@@ -1,16 +1,16 @@
 import { deepStrictEqual } from 'node:assert'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Cluster, type ClusterOptions, startCluster } from '@bazaar/cluster'
 import t, { type Test } from 'tap'
 import { findFreePort } from '../support/free-port.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -37,7 +37,7 @@ interface CommandResult {
 
 /** Runs the CLI and resolves even if it fails. Rejects if it leaves temporary files behind. */
 async function runBazaar(args: readonly string[], nodeOptions?: string): Promise<CommandResult> {
-  const directory = mkdtempSync(join(tempRoot, 'command-'))
+  const directory = createTempDirectory()
   const env = { ...process.env, TMPDIR: directory }
   const result = await new Promise<CommandResult>(resolve => {
     execFile('env', buildEnvArgs(args, nodeOptions), { env }, (error, stdout, stderr) => {
@@ -48,10 +48,6 @@ async function runBazaar(args: readonly string[], nodeOptions?: string): Promise
 
   return result
 }
-
-/** The parent of each command's own temporary directory, where leftover files are easy to spot. */
-const tempRoot = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-t.teardown(() => rmSync(tempRoot, { recursive: true, force: true }))
 
 async function serve(t: Test, listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, '127.0.0.1')
@@ -68,9 +64,9 @@ async function serve(t: Test, listener: RequestListener): Promise<string> {
 t.jobs = isSoak ? 1 : 3
 
 async function startShop(t: Test, options: Partial<ClusterOptions> = {}): Promise<Cluster> {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-shop-'))
+  const dataDirectory = createTempDirectory()
   const shop = await startCluster({ data: dataDirectory, replicas: 1, ...options })
-  t.teardown(() => shop.stop().finally(() => rmSync(dataDirectory, { recursive: true })))
+  t.teardown(() => shop.stop())
   return shop
 }
 
@@ -119,7 +115,7 @@ t.test("bench buys nothing from a shop that doesn't accept returns, but can meas
 })
 
 t.test('bench measures a running shop, reads every order back, and writes its results to files', async t => {
-  const directory = t.testdir()
+  const directory = createTempDirectory()
   const shop = await startShop(t, { stock: 10_000 })
   const json = join(directory, 'a.json')
   const csv = join(directory, 'a.csv')
@@ -174,7 +170,7 @@ t.test("bench --limits finds every order in the log, and compares the shop with 
 })
 
 t.test('a short evaluation writes the whole document and its charts', { skip: skipUnlessSoak }, async t => {
-  const directory = t.testdir()
+  const directory = createTempDirectory()
   const file = join(directory, 'evaluation.md')
   const options = ['--evaluation', file, '--seconds', '0.5', '--preload', '1000']
   const { status, stdout, stderr } = await runBazaar(['bench', ...options])
@@ -266,7 +262,7 @@ async function testInterruption(
   isReady: (directory: string) => boolean,
   signal: NodeJS.Signals,
 ): Promise<void> {
-  const directory = mkdtempSync(join(tempRoot, 'interrupted-'))
+  const directory = createTempDirectory()
   const child = spawn('env', buildEnvArgs(['bench', '--seconds', '60', '--p', '0.5', ...options]), {
     env: { ...process.env, TMPDIR: directory },
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -301,7 +297,7 @@ const hidePackage = (name: string): string => {
 }
 
 t.test('a usage error exits with status 2 and an explanation before anything is measured', async t => {
-  const pngArgs = ['bench', '--plot', join(tempRoot, 'a.png')]
+  const pngArgs = ['bench', '--plot', join(createTempDirectory(), 'a.png')]
   const cases: [string[], RegExp, string?][] = [
     [['bench', '--clients', 'many'], /^bazaar: --clients must be an integer 1\.\.1000, got "many"\n$/],
     [

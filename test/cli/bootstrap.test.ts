@@ -5,7 +5,6 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -13,16 +12,15 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { createTempDirectory } from '../support/temp-directory.ts'
 
 // These tests run bin/bazaar in a tiny project where `npx` and the bundler are mocks that record their calls.
 // That way its decisions can be tested quickly and without a network.
 
-const root = mkdtempSync(join(tmpdir(), 'bazaar bootstrap '))
-t.teardown(() => rmSync(root, { recursive: true, force: true }))
+const root = createTempDirectory({ prefix: 'bazaar bootstrap ' })
 
 const project = join(root, 'a project')
 const projectPath = (name: string) => join(project, name)

@@ -1,16 +1,16 @@
 import { execFile } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { buyOneUnit, startBuyers } from '../support/buyers.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 
 // These tests follow one shop through routine operations: start it in the background, restart it and back it up under
 // load, stop it, and restore it.
 
 const bazaar = fileURLToPath(new URL('../../bin/bazaar', import.meta.url))
-const directory = mkdtempSync(join(tmpdir(), 'bazaar look '))
+const directory = createTempDirectory({ prefix: 'bazaar look ' })
 const env = {
   ...process.env,
   NODE_OPTIONS: '',
@@ -45,10 +45,7 @@ function readBackup(name: string) {
 const upResult = await run(['up', '-d', '--stock', '1000000'])
 const url = findReadyURL(upResult)
 
-t.teardown(async () => {
-  await run(['down'])
-  rmSync(directory, { recursive: true })
-})
+t.teardown(() => run(['down']))
 
 t.test('up -d starts a shop in the background, or explains why it could not', async t => {
   t.match(upResult, {

@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -9,6 +8,7 @@ import { startCluster } from '@bazaar/cluster'
 import { getSystemTimeZone } from '@bazaar/contract'
 import t from 'tap'
 import { readProductFile } from '../../packages/cli/src/products/product-file.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import '../support/build.ts'
 
 const bazaar = fileURLToPath(new URL('../../bin/bazaar', import.meta.url))
@@ -28,8 +28,7 @@ const wooCommerceExport = [
 ].join('\n')
 
 t.test("a shop sells the products from another platform's export, and imports update them while it runs", async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-move-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
 
   writeFileSync(join(directory, 'woo.csv'), wooCommerceExport)
   const { products } = await readProductFile(join(directory, 'woo.csv'))

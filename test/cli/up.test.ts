@@ -4,7 +4,6 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -13,7 +12,6 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
@@ -23,15 +21,15 @@ import type { SupervisorStatus } from '@bazaar/cluster'
 import type { Order } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { getStripeUrl } from '../support/stripe-url.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
 // Call the CLI the way a user might: through a symlink, from another directory whose name contains a space.
-const directory = mkdtempSync(join(tmpdir(), 'bazaar up '))
+const directory = createTempDirectory({ prefix: 'bazaar up ' })
 const bazaar = join(directory, 'bazaar')
 symlinkSync(join(root, 'bin/bazaar'), bazaar)
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
 const env = { ...process.env, ADMIN_TOKEN: '', NODE_OPTIONS: '', BAZAAR_STRIPE_URL: getStripeUrl() }
 const execFileAsync = promisify(execFile)

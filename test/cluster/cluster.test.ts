@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { connectCluster, startCluster } from '@bazaar/cluster'
@@ -8,6 +7,7 @@ import t, { type Test } from 'tap'
 import { waitForConvergence } from '../../packages/lab/src/workload/test-cluster.ts'
 import { assertConsistent, buy, buyMany, checkout, cluster, replicaNames, shop } from '../support/shared-cluster.ts'
 import { isSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { measureSlowdown, waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -118,8 +118,7 @@ t.test('five clients see no errors while ten leaders are killed', { timeout: 900
 })
 
 t.test('if a process keeps crashing silently at startup, the error says how it died', async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
 
   const message = 'order-1 keeps crashing: it was killed by SIGKILL without any output'
   const rejection = t.rejects(startCluster({ data: directory }), { reason: 'NOT_READY', message })

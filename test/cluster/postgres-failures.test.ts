@@ -1,11 +1,12 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { findAvailablePort, findPostgresBinDirectory } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { buyOneUnit } from '../support/buyers.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -133,7 +134,7 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
     'a pooler is rejected in transaction mode and works in session mode',
     { skip: poolerSkipReason },
     async t => {
-      const directory = mkdtempSync('/tmp/bazaar-pooler-')
+      const directory = createTempDirectory({ parent: '/tmp' })
       const port = await findAvailablePort()
       const formatDatabaseEntry = (mode: string) =>
         `${mode} = host=127.0.0.1 port=${server.port} dbname=shop pool_mode=${mode}`
@@ -159,7 +160,6 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
       t.teardown(async () => {
         pooler.kill('SIGKILL')
         await once(pooler, 'exit')
-        rmSync(directory, { recursive: true })
       })
 
       const getPoolerUrl = (mode: string) => `postgres://bazaar@127.0.0.1:${port}/${mode}`

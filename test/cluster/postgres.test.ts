@@ -1,7 +1,6 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { FrontendClient } from '@bazaar/client'
@@ -13,6 +12,7 @@ import { createGermanLocale, postgresSkipReason } from '../support/postgres.ts'
 import { runOrderScenarios } from '../support/scenarios/orders.ts'
 import { runPostPaymentScenarios } from '../support/scenarios/post-payment.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -25,12 +25,10 @@ else await runPostgresTests()
 
 /** The tests share one server and run in order, because some reuse the databases and backups of earlier ones. */
 async function runPostgresTests(): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-on-postgres-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
 
   // Under root, the server runs as its own user, which may not have access to root's temporary directory.
-  const sharedDirectory = mkdtempSync(join(isRoot ? '/tmp' : directory, 'bazaar-common-'))
-  t.teardown(() => rmSync(sharedDirectory, { recursive: true, force: true }))
+  const sharedDirectory = createTempDirectory({ parent: isRoot ? '/tmp' : directory })
   chmodSync(sharedDirectory, 0o755)
 
   // The server's messages are in German, which shows that the shop doesn't depend on their wording.
@@ -153,7 +151,7 @@ async function runPostgresTests(): Promise<void> {
   })
 
   await t.test('startup fails with the reason if the database rejects the connection', async t => {
-    const data = mkdtempSync(join(directory, 'rejected-'))
+    const data = createTempDirectory()
     const database = getDatabaseUrl('nowhere')
     const startedAt = performance.now()
 

@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bodiesDirectoryPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
@@ -9,6 +8,7 @@ import { findPostgresBinDirectory } from '../../packages/lab/src/bench/compariso
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
 import { RecordsShop } from '../support/records-shop.ts'
 import { getReason, runRecordScenarios, waitForExactBodies } from '../support/scenarios/records.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 const mountSkipReason = process.getuid?.() !== 0 && 'only root can mount a small disk'
@@ -82,12 +82,9 @@ await t.test('records on three replicas', async t => {
 })
 
 await t.test('images leave the rest of the disk to orders and settings', { skip: mountSkipReason }, async t => {
-  const disk = mkdtempSync(join(tmpdir(), 'bz-'))
+  const disk = createTempDirectory()
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=32m', 'tmpfs', disk])
-  t.teardown(() => {
-    execFileSync('umount', ['--lazy', disk])
-    rmSync(disk, { recursive: true })
-  })
+  t.teardown(() => execFileSync('umount', ['--lazy', disk]))
 
   const shop = await RecordsShop.start(t, { replicas: 1, data: join(disk, 'data') })
   const upload = (number: number) => shop.write([{ path: `image-${number}`, body: randomBytes(2 ** 20) }])

@@ -1,8 +1,7 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { createTempDirectory } from '../support/temp-directory.ts'
 
 /** Inside these namespaces, no packet can leave the test and no process can outlive it. */
 const unshareArgs = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', '--']
@@ -11,8 +10,7 @@ const probeScript = 'ip link add probe type veth peer name probe-peer && nft add
 const isSupported = spawnSync('unshare', [...unshareArgs, 'sh', '-c', probeScript]).status === 0
 const skip = !isSupported && 'needs nft and permission to create namespaces'
 
-const workDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
-process.on('exit', () => rmSync(workDirectory, { recursive: true, maxRetries: 5 }))
+const workDirectory = createTempDirectory()
 
 // A shell runs as PID 1 because, unlike Node.js, it reaps the processes whose parents were killed.
 const initShell = ['sh', '-c', '"$@"; exit', 'sh']

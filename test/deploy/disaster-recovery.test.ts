@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { findPostgresBinDirectory } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
@@ -15,6 +15,7 @@ import {
 import { TestRepository } from '../support/deploy/repository.ts'
 import { extractUserData, getCdkSkipReason, synthesizeTemplate } from '../support/deploy/template.ts'
 import { skipUnlessSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 const customerCount = 4
@@ -41,10 +42,7 @@ const skip =
 
 t.test('a private shop on PostgreSQL survives losing its instance and disks while taking orders', { skip }, async t => {
   const directory = createInstanceDirectory()
-  const postgresDirectory = mkdtempSync('/tmp/bazaar-postgres-')
-  t.teardown(() => {
-    for (const path of [directory, postgresDirectory]) rmSync(path, { recursive: true, force: true })
-  })
+  const postgresDirectory = createTempDirectory({ parent: '/tmp' })
 
   const repository = new TestRepository(join(directory, 'repository'))
   const instance = new MockEc2Instance(directory, await buildBaseImage(directory), repository.directory, parameters)

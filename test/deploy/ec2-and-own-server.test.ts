@@ -1,37 +1,30 @@
 // Both deployments are in one test file, so that their Debian image is built only once.
-import { mkdtempSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { type BaseImage, buildBaseImage, findMissingPrerequisite } from '../support/deploy/base-image.ts'
 import { createInstanceDirectory, getInstanceSkipReason } from '../support/deploy/mock-ec2-instance.ts'
 import { getCdkSkipReason } from '../support/deploy/template.ts'
 import { s3SkipReason } from '../support/s3-server.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { testEc2Instance } from './ec2-instance.ts'
 import { testOwnServer } from './own-server.ts'
 
 const directory = createInstanceDirectory()
-const removeDirectory = () => rmSync(directory, { recursive: true, force: true })
-t.teardown(removeDirectory)
-
 const skip = getInstanceSkipReason()
 if (skip === null) await buildBaseImage(directory).then(testDeployments, handleImageError)
 else t.pass('deployments', { skip })
 
 async function testDeployments(image: BaseImage): Promise<void> {
   await t.test('deploying to an EC2 instance', { skip: getCdkSkipReason() ?? false }, t =>
-    testEc2Instance(t, image, mkdtempSync(join(directory, 'instance-'))),
+    testEc2Instance(t, image, createTempDirectory({ parent: directory })),
   )
 
   const skipServer = s3SkipReason || (!image.hasCaddy && 'needs a release that packages Caddy')
   await t.test('installing on your own server', { skip: skipServer }, t =>
-    testOwnServer(t, image, mkdtempSync(join(directory, 'server-'))),
+    testOwnServer(t, image, createTempDirectory({ parent: directory })),
   )
 }
 
 function handleImageError(error: Error): void {
-  // tap doesn't run teardowns after an error at the top level.
-  removeDirectory()
-
   const skip = findMissingPrerequisite(error)
   if (skip === null || process.env.CI === 'true') throw error
   t.pass('deployments', { skip })

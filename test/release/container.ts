@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pollUntil } from '@bazaar/contract'
 import t, { type Test } from 'tap'
@@ -9,6 +8,7 @@ import { type ComposeService, resolveCompose, toRunOptions } from '../support/co
 import { findMissingPrograms, repoRoot, run } from '../support/exec.ts'
 import { findFreePort } from '../support/free-port.ts'
 import { getPackageTarball } from '../support/npm-pack.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Runs the image from `Containerfile` the way Docker would: without root, with 512 MB of memory, and with a read-only
@@ -24,8 +24,7 @@ const skip = imageFile === undefined && getSkipReason()
 const missingComposeTools = findMissingPrograms('docker-compose', 'caddy', 'curl', 'ip', 'nsenter')
 const skipCompose = missingComposeTools.length > 0 && `needs ${missingComposeTools.join(', ')}`
 
-const directory = mkdtempSync(join(tmpdir(), 'bazaar-container-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+const directory = createTempDirectory()
 
 const limits = ['--ulimit', 'nofile=8192:8192']
 const runLimits = [...limits, '--ulimit', 'nproc=4096:4096']
@@ -170,14 +169,13 @@ t.test("Compose's store sells behind Caddy, backs up, and is restored", { skip: 
 
 /** Runs Caddy until the test ends. Returns the path at which it will save its root certificate. */
 function startCaddy(t: Test, nsenterOptions: readonly string[], caddyfile: string): string {
-  const home = mkdtempSync(join(tmpdir(), 'bazaar-caddy-'))
+  const home = createTempDirectory()
   writeFileSync(join(home, 'Caddyfile'), caddyfile)
 
   const env = { PATH: process.env.PATH, HOME: home, XDG_DATA_HOME: home, DOMAIN: domain }
   const caddy = spawn('nsenter', [...nsenterOptions, 'caddy', 'run'], { cwd: home, env, stdio: 'ignore' })
   t.teardown(async () => {
     if (caddy.kill('SIGKILL')) await once(caddy, 'exit')
-    rmSync(home, { recursive: true })
   })
 
   return join(home, 'caddy/pki/authorities/local/root.crt')

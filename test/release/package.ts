@@ -7,10 +7,8 @@ import {
   existsSync,
   globSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs'
@@ -21,6 +19,7 @@ import { startBuyers } from '../support/buyers.ts'
 import { isExecutable, repoRoot, run } from '../support/exec.ts'
 import { getPackageTarball } from '../support/npm-pack.ts'
 import { isSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 /** The package should download in seconds. */
@@ -36,8 +35,7 @@ const nobodyId = 65534
 const packageFile = process.env.PACKAGE_FILE
 
 const isRoot = process.getuid?.() === 0
-const directory = mkdtempSync(join(tmpdir(), 'bazaar package '))
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+const directory = createTempDirectory({ prefix: 'bazaar package ' })
 
 const project = join(directory, 'my shop')
 const installedPackage = join(project, 'node_modules/@bazaar/shop')
@@ -171,7 +169,7 @@ async function testShop(t: Test, user: ExecFileOptions, nodeVersion: string, exa
   t.equal(scriptNodeVersion.trim(), nodeVersion, "the project's scripts use this Node.js")
 
   // The name is random because the system's Node.js may have the same version as the pinned one.
-  const dataDirectory = mkdtempSync(join(project, 'data '))
+  const dataDirectory = createTempDirectory({ parent: project, prefix: 'data ' })
   if (isRoot) chownSync(dataDirectory, nobodyId, nobodyId)
 
   // The shop gets its own process group, so that the test can interrupt all of it like Ctrl-C does.

@@ -1,7 +1,6 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { hash } from 'node:crypto'
-import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SupervisorStatus } from '@bazaar/cluster'
@@ -22,6 +21,7 @@ import {
   storeArgs,
 } from '../support/store/store-setup.ts'
 import { startWebhookReceiver } from '../support/store/webhook-receiver.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 const latestRelease = 'bce05bb6'
@@ -149,15 +149,12 @@ t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip: sk
 
 /** Returns a server that hasn't started, its mocks, and an empty directory for the clone that it will run. */
 async function createServer(t: Test) {
-  const repoDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+  const repoDirectory = createTempDirectory()
   const stripe = await StripeServer.start()
   const receiver = await startWebhookReceiver()
   const environment = { BAZAAR_STRIPE_URL: stripe.url, HOOK_SECRET: receiver.secret }
   const server = new ShopServer({ args: storeArgs, environment, repoDirectory })
-  t.teardown(async () => {
-    await Promise.all([server.destroy(), stripe.stop(), receiver.stop()])
-    rmSync(repoDirectory, { recursive: true })
-  })
+  t.teardown(() => Promise.all([server.destroy(), stripe.stop(), receiver.stop()]))
 
   return { repoDirectory, stripe, receiver, server }
 }

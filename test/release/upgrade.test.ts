@@ -1,12 +1,12 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { buyOneUnit, startBuyers } from '../support/buyers.ts'
 import { repoRoot } from '../support/exec.ts'
 import { skipUnlessSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 interface CommandResult {
@@ -19,7 +19,7 @@ interface CommandResult {
 
 /** A clone of the repository in a temporary directory, and the shop that it starts. */
 class Clone {
-  readonly directory = mkdtempSync(join(tmpdir(), 'bz-'))
+  readonly directory = createTempDirectory()
   readonly dataDirectory = join(this.directory, 'data')
   readonly #executable = join(this.directory, 'bin/bazaar')
   readonly #env = {
@@ -31,10 +31,7 @@ class Clone {
   }
 
   constructor(t: Test) {
-    t.teardown(async () => {
-      await this.run('down')
-      rmSync(this.directory, { recursive: true })
-    })
+    t.teardown(() => this.run('down'))
   }
 
   async run(...args: string[]): Promise<CommandResult> {

@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pollUntil } from '@bazaar/contract'
 import t from 'tap'
@@ -14,13 +13,13 @@ import {
 } from '../support/docs/command-rules.ts'
 import { type DocCommand, docPaths, extractCommands, readRepoFile, repoRoot } from '../support/docs/markdown.ts'
 import { createSandbox, sandboxSkipReason, type Terminal } from '../support/docs/sandbox.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 
 const csvBlock = /```csv\n(.*?)```/s.exec(readRepoFile('docs/selling/open-your-store.md'))?.[1] ?? ''
 const exampleProductsCsv = csvBlock.replaceAll(/^ +/gm, '')
 
 t.test('the example product file can be imported', async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-readme-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
   const path = join(directory, 'products.csv')
   writeFileSync(path, exampleProductsCsv)
 

@@ -1,6 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { BazaarClient, Requester } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
@@ -8,6 +6,7 @@ import t from 'tap'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { FlashSale } from '../support/scenarios/flash-sale.ts'
 import { isSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -22,8 +21,7 @@ const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
 process.env.BAZAAR_STRIPE_URL = stripe.url
 
-const directory = mkdtempSync(join(tmpdir(), 'bazaar-sale-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+const directory = createTempDirectory()
 
 const clusterOptions = { data: join(directory, 'data'), currency: 'EUR', port: 0 }
 let cluster = await startCluster(clusterOptions)

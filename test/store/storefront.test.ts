@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { BazaarClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import type { BrowserContextOptions, Page } from 'playwright-core'
@@ -8,13 +5,13 @@ import t, { type Test } from 'tap'
 import { createTranslator } from '../../bin/translate.js'
 import { drawPhoto } from '../benchmarks/sample-photos.ts'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { startStripe } from '../support/test-store.ts'
 import '../support/build.ts'
 
 // Tests browsing the storefront in a real browser, against a shop of real processes.
 const browser = await launchBrowser()
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-store-page-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 process.env.BAZAAR_STRIPE_URL = (await startStripe(t)).url
 
 const colors = ['Black', 'Natural']

@@ -1,7 +1,6 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { repoRoot, run } from './exec.ts'
+import { createTempDirectory } from './temp-directory.ts'
 import { copyBuiltRepo } from './test-shop.ts'
 
 let packing: Promise<string> | undefined
@@ -14,8 +13,7 @@ export function getPackageTarball(): Promise<string> {
 
 /** Packs a copy of this clone, because packing rebuilds the bundles that other tests are running. */
 async function pack(): Promise<string> {
-  const copy = mkdtempSync(join(tmpdir(), 'bazaar-pack-'))
-  process.once('exit', () => rmSync(copy, { recursive: true }))
+  const copy = createTempDirectory()
   copyBuiltRepo(repoRoot, copy)
 
   const env = { ...process.env, PATH: [dirname(process.execPath), process.env.PATH].join(delimiter) }

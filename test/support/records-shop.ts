@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { OrderClient } from '@bazaar/client'
 import { type Cluster, type ClusterOptions, startCluster } from '@bazaar/cluster'
 import { BazaarError, ConnectionError, type RecordWrite, type StoredRecord } from '@bazaar/contract'
 import { bodiesDirectoryPath, socketPath } from '@bazaar/data-directory'
 import type { Test } from 'tap'
+import { createTempDirectory } from './temp-directory.ts'
 import { waitFor } from './wait.ts'
 import './build.ts'
 
@@ -23,14 +23,13 @@ export class RecordsShop {
   }
 
   static async start(t: Test, options: Partial<ClusterOptions> & { replicas: number }): Promise<RecordsShop> {
-    const directory = mkdtempSync(join(tmpdir(), 'bz-'))
+    const directory = createTempDirectory()
     const cluster = await startCluster({ data: join(directory, 'data'), restock: 0, ...options })
     const shop = new RecordsShop(cluster, options.replicas)
 
     t.teardown(async () => {
       await cluster.stop()
       await Promise.all([...shop.#clients.values()].map(client => client.close()))
-      rmSync(directory, { recursive: true })
     })
 
     return shop

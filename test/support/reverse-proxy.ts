@@ -1,11 +1,11 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { Test } from 'tap'
+import { createTempDirectory } from './temp-directory.ts'
 import { waitFor } from './wait.ts'
 
 /** Debian installs proxies in directories that are only on root's PATH. */
@@ -36,7 +36,7 @@ export async function startProxy(
   program: string,
   args: (directory: string, socket: string) => string[],
 ): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), `bazaar-${program}-`))
+  const directory = createTempDirectory()
   // When started by root, the proxies run their workers as another user.
   chmodSync(directory, 0o755)
   const socket = join(directory, 'socket')
@@ -47,8 +47,6 @@ export async function startProxy(
       child.kill('SIGTERM')
       await once(child, 'exit')
     }
-
-    rmSync(directory, { recursive: true, force: true })
   })
 
   await waitFor(`${program}, or its end`, async () => child.exitCode !== null || (await isOpen(socket)))

@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { findMissingPrograms } from './exec.ts'
+import { createTempDirectory } from './temp-directory.ts'
 import { waitFor } from './wait.ts'
 
 /** The `skip` option of a test that needs `S3Server`: false if rclone is installed. */
@@ -14,7 +14,7 @@ export class S3Server {
   readonly bucket = 'shop-backups'
   readonly accessKeyId = 'test-access-key'
   readonly secretAccessKey = 'test/secret+key0123456789'
-  readonly #root = mkdtempSync(join(tmpdir(), 'bazaar-s3-'))
+  readonly #root = createTempDirectory()
   /** The bucket's objects are plain files in this directory, which a test may read, add, or damage. */
   readonly bucketDirectory = join(this.#root, this.bucket)
   /** For example, `http://127.0.0.1:41755`. */
@@ -49,7 +49,6 @@ export class S3Server {
   /** Ends the server and deletes its objects. */
   async stop(): Promise<void> {
     if (this.#process?.kill('SIGKILL')) await once(this.#process, 'exit')
-    rmSync(this.#root, { recursive: true, force: true })
   }
 
   async #listen(commandPrefix: readonly string[]): Promise<void> {

@@ -1,8 +1,5 @@
 // Importing this starts a shop of real processes, which the tests of a file share. They run in order.
 import { randomUUID } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import type { Order } from '@bazaar/contract'
@@ -10,11 +7,11 @@ import t, { type Test } from 'tap'
 import { hashReplicaLogs } from '../../packages/lab/src/chaos/log-audit.ts'
 import { createCheckoutClient } from '../../packages/lab/src/workload/checkout-client.ts'
 import { waitForConvergence } from '../../packages/lab/src/workload/test-cluster.ts'
+import { createTempDirectory } from './temp-directory.ts'
 import './build.ts'
 
 export const replicaNames = ['order-1', 'order-2', 'order-3']
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+const dataDirectory = createTempDirectory()
 
 export const cluster = await startCluster({ data: dataDirectory, stock: 100_000, restock: 0 })
 export const shop = new FrontendClient(cluster.url)

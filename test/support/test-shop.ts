@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { repoRoot } from './exec.ts'
 import { getStripeUrl } from './stripe-url.ts'
+import { createTempDirectory } from './temp-directory.ts'
 
 /** The built clone under test. Set `TESTED_CLONE` to another clone to check that a test fails on an older release. */
 export const repoUnderTest = process.env.TESTED_CLONE ?? repoRoot
@@ -33,7 +33,7 @@ interface ExecResult {
 
 /** A shop in its own temporary directory, managed with the same commands that an operator would type. */
 export class TestShop {
-  readonly directory = mkdtempSync(join(tmpdir(), 'bz-'))
+  readonly directory = createTempDirectory()
   dataDirectory = join(this.directory, 'data')
   repoDirectory = repoUnderTest
   environment: Record<string, string> = { BAZAAR_PORT: '0' }
@@ -42,10 +42,7 @@ export class TestShop {
   url = ''
 
   constructor(t: Test) {
-    t.teardown(async () => {
-      await this.run('down')
-      rmSync(this.directory, { recursive: true })
-    })
+    t.teardown(() => this.run('down'))
   }
 
   get adminToken(): string {

@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { buildTopology, defaultClusterSettings } from '@bazaar/cluster'
 import { findFreePort } from './free-port.ts'
+import { createTempDirectory } from './temp-directory.ts'
 import { waitFor } from './wait.ts'
 
 /**
@@ -31,7 +31,7 @@ const idleMs = 2500
 /** A preloaded module that makes V8 write a coverage report and reset its counters on SIGWINCH. */
 const coverageHook = `data:text/javascript,import v8 from 'node:v8';process.on('SIGWINCH',()=>v8.takeCoverage())`
 
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-path-'))
+const dataDirectory = createTempDirectory()
 const getCoverageDirectory = (name: string): string => join(dataDirectory, 'coverage', name)
 const port = await findFreePort()
 
@@ -118,6 +118,4 @@ try {
     child.kill('SIGKILL')
     if (child.exitCode === null && child.signalCode === null) await once(child, 'exit')
   }
-
-  rmSync(dataDirectory, { recursive: true, force: true })
 }

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderWithBuyer } from '@bazaar/contract/api/buyer'
 import type { BrowserContextOptions, Page } from 'playwright-core'
@@ -14,13 +11,13 @@ import {
 } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
 import { readFilesBelow } from '../support/store/plain-text.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
 // Tests the admin in a real browser, against a shop of real processes.
 const browser = await launchBrowser()
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-page-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 const cluster = await startCluster({ data: dataDirectory, isDemo: true, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
 const signInUrl = `${cluster.url}/#token=${cluster.adminToken}`

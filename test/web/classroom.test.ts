@@ -1,6 +1,5 @@
 import { execFile, spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,6 +11,7 @@ import type { Page } from 'playwright-core'
 import t from 'tap'
 import { browserTimeoutMs, findAccessibilityViolations, launchBrowser } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests a lesson with `bazaar up --class`: the projector view and one phone in a real browser, plus thirty simulated
@@ -21,9 +21,8 @@ import { waitFor } from '../support/wait.ts'
 const browser = await launchBrowser('--host-resolver-rules=MAP class.test 127.0.0.1')
 
 const bazaar = fileURLToPath(new URL('../../bin/bazaar', import.meta.url))
-const workDirectory = mkdtempSync(join(tmpdir(), 'bazaar-class-'))
+const workDirectory = createTempDirectory()
 const dataDirectory = join(workDirectory, 'class-data')
-t.teardown(() => rmSync(workDirectory, { recursive: true, force: true }))
 
 /** Starts the class. Returns its URL, the projector's sign-in code, and a function that stops it. */
 async function startClass(port: string) {

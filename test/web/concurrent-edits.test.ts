@@ -1,12 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails } from '@bazaar/contract'
 import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/util/days'
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
@@ -26,8 +24,7 @@ const products = [
 ]
 
 useMiddayTimeZone()
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-together-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 const browser = await launchBrowser()
 const cluster = await startCluster({
   data: dataDirectory,

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails, OrderHistoryEntry, ProductChange } from '@bazaar/contract'
@@ -8,6 +5,7 @@ import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -30,8 +28,7 @@ function randomInt(limit: number): number {
 const pick = <T>(items: readonly T[]): T => items[randomInt(items.length)] as T
 
 const products = Array.from({ length: 12 }, (_, index) => ({ name: `Thing ${index}`, price: 10, quantity: 100_000 }))
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-random-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 const browser = await launchBrowser()
 const cluster = await startCluster({ data: dataDirectory, products, currency: 'EUR', restock: 0, orders: 'open' })
 t.teardown(() => cluster.stop())

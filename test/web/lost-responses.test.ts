@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { Page } from 'playwright-core'
@@ -9,6 +6,7 @@ import { browserErrors, launchBrowser, openPage, slowDownOrders } from '../suppo
 import { LossyProxy } from '../support/lossy-proxy.ts'
 import { findFalseHeadline, LatencyProbe, watchStatusHeadline } from '../support/monitors.ts'
 import { isSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -42,8 +40,7 @@ const allFaults = ['leader', 'order-1', 'order-2', 'order-3', 'catalog-1'].flatM
 
 const faults = isSoak ? [...allFaults, ...basicFaults, ...basicFaults, ...allFaults.slice(0, 4)] : basicFaults
 
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-truth-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 const browser = await launchBrowser()
 const cluster = await startCluster({ data: dataDirectory, isDemo: true, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())

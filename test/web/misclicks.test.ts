@@ -1,6 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails } from '@bazaar/contract'
@@ -9,6 +7,7 @@ import t, { type Test } from 'tap'
 import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
 import { scan } from '../support/scanner.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { createGermanLookup } from '../support/translations.ts'
 import { waitFor } from '../support/wait.ts'
@@ -22,8 +21,7 @@ const products = [
 ]
 
 useMiddayTimeZone()
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-day-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 const browser = await launchBrowser()
 const cluster = await startCluster({
   data: dataDirectory,

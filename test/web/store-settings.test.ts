@@ -1,8 +1,6 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
 import type { CheckoutResponse, OrderDetails } from '@bazaar/contract'
 import type { Locator, Page } from 'playwright-core'
@@ -18,12 +16,12 @@ import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import type { PaymentOptions } from '../support/mocks/stripe-api/payments.ts'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
 // Tests how the owner sets up and runs the online store.
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-online-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 const browser = await launchBrowser()
 const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())

@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { startCluster } from '@bazaar/cluster'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
@@ -24,8 +22,7 @@ const products = Array.from({ length: productCount }, (_, index) => {
 })
 
 useMiddayTimeZone()
-const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-work-'))
-t.teardown(() => rmSync(dataDirectory, { recursive: true, force: true }))
+const dataDirectory = createTempDirectory()
 const browser = await launchBrowser()
 const cluster = await startCluster({
   data: dataDirectory,

@@ -1,11 +1,11 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import type { LogEvent, OrderLogEvent } from '@bazaar/contract'
 import { type FileStorage, localFileStorage } from '@bazaar/data-directory'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { buildCatalogApp } from '../src/app.ts'
 import { Catalog, lookupWaitTimeoutMs, maxWaitingLookups } from '../src/catalog.ts'
@@ -39,12 +39,6 @@ function buildCatalog(clock = new FakeClock(), products = new ProductStore()) {
   const catalog = new Catalog(products, new ChangeFeed(clock), clock)
   const app = buildCatalogApp({ name: 'catalog-1', catalog, follower: { following: 'order-3' } })
   return { clock, catalog, products, app }
-}
-
-function createTempDirectory(t: Test): string {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-catalog-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
-  return directory
 }
 
 t.test('applying the log yields prices and stock', async t => {
@@ -411,7 +405,7 @@ t.test('a slow subscriber is disconnected, and the number of subscribers is limi
 })
 
 t.test('the snapshot is written lazily, and a corrupt one is set aside', async t => {
-  const directory = createTempDirectory(t)
+  const directory = createTempDirectory()
   const path = join(directory, 'catalog.json')
   const clock = new FakeClock()
   const warnings: string[] = []
@@ -462,7 +456,7 @@ t.test('the snapshot is written lazily, and a corrupt one is set aside', async t
 })
 
 t.test('a full disk causes a warning, but any other disk error is thrown', async t => {
-  const directory = createTempDirectory(t)
+  const directory = createTempDirectory()
   let code = 'ENOSPC'
   const disk: FileStorage = {
     ...localFileStorage,

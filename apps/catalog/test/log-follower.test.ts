@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import type { ReplicaClients } from '@bazaar/client'
 import { BazaarError, type Command, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { Catalog } from '../src/catalog.ts'
 import { ChangeFeed } from '../src/change-feed.ts'
@@ -18,7 +16,7 @@ const seedCommand: Command = { type: 'product', key: 'seed Tux', name: 'Tux', pr
 
 /** Starts a cluster with one product, and a follower that reads its log. */
 async function startFollower(t: Test, prepare: (cluster: FakeCluster) => void = () => {}) {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-follow-'))
+  const directory = createTempDirectory()
   const cluster = await new FakeCluster(directory).start()
   cluster.execute(seedCommand)
   prepare(cluster)
@@ -34,7 +32,6 @@ async function startFollower(t: Test, prepare: (cluster: FakeCluster) => void = 
     catalog.stop()
     await Promise.allSettled([run, ...[...clients.values()].map(client => client.close())])
     await cluster.stop()
-    rmSync(directory, { recursive: true })
   })
 
   const isCaughtUp = () => catalog.products.appliedIndex === cluster.lines.length

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import {
   type Command,
@@ -12,6 +11,7 @@ import {
 } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { Catalog } from '../src/catalog.ts'
 import { priceImportKeyPrefix, seedKeyPrefix } from '../src/catalog-product.ts'
 import { ChangeFeed } from '../src/change-feed.ts'
@@ -328,8 +328,7 @@ t.test('by default, only the twelve sample products are restocked', async t => {
 })
 
 t.test("the product list comes from the owner's file, or else is the sample products", async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-products-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
   const path = join(directory, 'listed-products.json')
   t.equal((await readProductList(undefined)).length, 12)
 

@@ -1,10 +1,11 @@
 import { join } from 'node:path'
 import { dayMs, hourMs } from '@bazaar/contract'
-import t, { type Test } from 'tap'
+import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { ClockGuard } from '../src/core/clock-guard.ts'
 
-function startServer(t: Test) {
-  const path = join(t.testdir(), 'clock.json')
+function startServer() {
+  const path = join(createTempDirectory(), 'clock.json')
   let now = Date.parse('2027-01-01')
   let uptimeMs = 0
   const createGuard = () => new ClockGuard({ path, now: () => now, getUptimeMs: () => uptimeMs })
@@ -31,7 +32,7 @@ function startServer(t: Test) {
 }
 
 t.test('a jump ahead is believed only after a day of running time, across restarts', async t => {
-  const server = startServer(t)
+  const server = startServer()
   t.strictSame(server.getState(), [false], 'the first run has nothing to compare with')
   server.run(dayMs)
   t.strictSame(server.getState(), [true])
@@ -46,7 +47,7 @@ t.test('a jump ahead is believed only after a day of running time, across restar
 })
 
 t.test('a restart with a wrong clock is a jump, but corrections and short stops are not', async t => {
-  const server = startServer(t)
+  const server = startServer()
   server.run(dayMs)
 
   for (const ms of [hourMs, -dayMs]) {
@@ -60,7 +61,7 @@ t.test('a restart with a wrong clock is a jump, but corrections and short stops 
 })
 
 t.test('a laptop that sleeps every night is trusted after a day of running time', async t => {
-  const server = startServer(t)
+  const server = startServer()
 
   const states = [1, 2, 3, 4].map(() => {
     server.run(8 * hourMs)

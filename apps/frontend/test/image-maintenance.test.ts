@@ -1,14 +1,15 @@
 import { recordPaths, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createPng } from '../../../test/support/images.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { ImageMaintenance, type ImageUse, unusedImageGraceMs } from '../src/store/images/image-maintenance.ts'
 import { getImagePath, getPictureId } from '../src/store/images/image-records.ts'
 import { ProductImages } from '../src/store/images/product-images.ts'
-import { createDataDirectory, FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
+import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 
 const png = createPng(800, 400)
 const thumbnail = createPng(600, 300)
-const dataDirectories = [createDataDirectory(), createDataDirectory()] as const
+const dataDirectories = [createTempDirectory(), createTempDirectory()] as const
 
 async function setUp(t: Test) {
   const log = new FakeRecordLog()

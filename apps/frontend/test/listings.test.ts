@@ -7,11 +7,12 @@ import { gunzipSync } from 'node:zlib'
 import { type BulkListingChange, type ListingChange, maxLogLineBytes, recordPaths } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createImage } from '../../../test/support/store/store-setup.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { compareOptionValues } from '../src/store/listings/size-order.ts'
 import { encodeListEnding, StorefrontList } from '../src/store/storefront-list.ts'
 import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
-import { createDataDirectory, FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
+import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 
 /** These stores have no Stripe API key, so nothing is ever sent here. */
 const stripeUrl = 'http://127.0.0.1:1'
@@ -273,7 +274,7 @@ t.test('long texts stay out of the log', async t => {
 
 /** Creates a data directory with the store of a release that had no listings. */
 function createOlderStore(texts: Record<string, string>, skuWithPicture: string): string {
-  const dataDirectory = createDataDirectory()
+  const dataDirectory = createTempDirectory()
   const write = (name: string, data: string | Buffer) => writeFileSync(join(dataDirectory, 'store', name), data)
   const secrets = { key: null, mail: null, marks: ['own'], folder: statSync(dataDirectory).ino }
 

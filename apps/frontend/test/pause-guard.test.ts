@@ -1,17 +1,14 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { recordPaths } from '@bazaar/contract'
 import { unconfirmedLocation } from '@bazaar/data-directory'
-import t, { type Test } from 'tap'
+import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { PauseGuard } from '../src/records/pause-guard.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 /** `start` runs the same data at a location, as after a restart or a copy. */
-function createShop(t: Test) {
+function createShop() {
   const records = new FakeRecords()
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-pause-'))
-  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+  const dataDirectory = createTempDirectory()
 
   const start = async (location: string, { hasIntegrations = true } = {}) => {
     records.location = location
@@ -25,7 +22,7 @@ function createShop(t: Test) {
 }
 
 t.test('a copy stays paused across restarts until it is confirmed', async t => {
-  const { records, start } = createShop(t)
+  const { records, start } = createShop()
   await records.write((await start('here')).createLocationWrites())
   t.notOk((await start('here')).isPaused)
   t.ok((await start('there')).isPaused)
@@ -38,7 +35,7 @@ t.test('a copy stays paused across restarts until it is confirmed', async t => {
 })
 
 t.test('a copy without records is paused too, and neither an import nor a confirmation gets that wrong', async t => {
-  const { records, start } = createShop(t)
+  const { records, start } = createShop()
   await start('here')
 
   const copy = await start('there')
@@ -51,21 +48,21 @@ t.test('a copy without records is paused too, and neither an import nor a confir
 })
 
 t.test('a copy with nothing to pause becomes the real shop', async t => {
-  const { start } = createShop(t)
+  const { start } = createShop()
   await start('here')
   t.notOk((await start('there', { hasIntegrations: false })).isPaused)
   t.notOk((await start('there')).isPaused, 'a store that is added later works')
 })
 
 t.test('files that are marked as a copy pause the shop at once', async t => {
-  const guard = await createShop(t).start('here')
+  const guard = await createShop().start('here')
   await guard.markAsCopy()
   t.ok(guard.isPaused)
   t.match(guard.createLocationWrites(), [{ value: unconfirmedLocation }])
 })
 
 t.test('no location is saved while the replicas run an older release', async t => {
-  const { records, start } = createShop(t)
+  const { records, start } = createShop()
   const guard = await start('')
   t.notOk(guard.isPaused)
   t.throws(() => guard.createLocationWrites(), { reason: 'UPGRADING' })

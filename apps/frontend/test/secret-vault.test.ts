@@ -1,19 +1,14 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { recordPaths } from '@bazaar/contract'
 import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { SecretVault } from '../src/records/secret-vault.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
-
-const root = mkdtempSync(join(tmpdir(), 'bazaar-vault-'))
-t.teardown(() => rmSync(root, { recursive: true }))
 
 const [oldToken, newToken] = ['old'.repeat(10), 'new'.repeat(10)]
 const path = recordPaths.storeSecrets
 const unlocked = { isLocked: false, data: 'sk_test_secret' }
 
-function startServer(records: FakeRecords, token: string, dataDirectory = mkdtempSync(join(root, 'data-'))) {
+function startServer(records: FakeRecords, token: string, dataDirectory = createTempDirectory()) {
   const owner = { token }
   const vault = new SecretVault({ records, dataDirectory, getOwnerToken: () => owner.token })
   return { vault, owner, dataDirectory }

@@ -1,18 +1,16 @@
 import { EventEmitter } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { encodeLogEvent, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { realDisk } from '../src/log/disk.ts'
 import { LogFeed, logHeartbeatMs } from '../src/log/log-feed.ts'
 import { createLogEntry, LogFile } from '../src/log/log-file.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'bazaar-feed-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+const directory = createTempDirectory()
 
 /** Serves a feed over HTTP from a log with a tiny cache, so that buffers it has returned are soon overwritten. */
 async function startFeed(t: Test) {

@@ -1,17 +1,16 @@
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { encodeLogEvent } from '@bazaar/contract'
 import t from 'tap'
 import { mulberry32 } from '../../../packages/lab/test/random.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { type DiskFile, realDisk } from '../src/log/disk.ts'
 import { createLogEntry, LogFile, minCachedLines } from '../src/log/log-file.ts'
 import { LogTailBuffer } from '../src/log/tail-buffer.ts'
 import { WriteAheadRing } from '../src/log/write-ahead-ring.ts'
 import { appendUnlessFull, createFaultyFile, diskFullError } from './faulty-file.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'bazaar-log-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+const directory = createTempDirectory()
 let fileCount = 0
 
 const makeEntry = (index: number, term = 1) => {

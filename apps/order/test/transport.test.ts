@@ -1,11 +1,10 @@
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { encodeLogEvent, systemClock } from '@bazaar/contract'
 import type { Message } from '@bazaar/raft'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { createLogEntry } from '../src/log/log-file.ts'
 import { maxBytesPerBatch } from '../src/log/replicated-log.ts'
@@ -143,7 +142,7 @@ t.test('invalid and incomplete messages are rejected', async t => {
 })
 
 t.test('a sender that is not in the cluster or addresses another replica is disconnected', async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-wire-'))
+  const directory = createTempDirectory()
   const getSocketPath = (member: number): string => join(directory, `${member}.sock`)
   const transport = new UnixTransport({ id: 2, members: [1, 2], clock: systemClock, getSocketPath })
   const received: Message[] = []
@@ -152,7 +151,6 @@ t.test('a sender that is not in the cluster or addresses another replica is disc
   t.teardown(async () => {
     await transport.stop()
     await transport.releaseLock()
-    rmSync(directory, { recursive: true })
   })
 
   const sendMessage = async (envelope: { from: number; to: number }): Promise<void> => {
@@ -177,7 +175,7 @@ t.test('a sender that is not in the cluster or addresses another replica is disc
 
 /** Creates two replicas. The receiver only listens until the test starts it. */
 async function createPair(t: Test) {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-wire-'))
+  const directory = createTempDirectory()
   const getSocketPath = (member: number): string => join(directory, `${member}.sock`)
 
   const createReplica = (id: number) => {
@@ -207,8 +205,6 @@ async function createPair(t: Test) {
       await transport.stop()
       await transport.releaseLock()
     }
-
-    rmSync(directory, { recursive: true })
   })
 
   await receiver.transport.acquireLock()

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { encodeLogEvent, encodeLogLine } from '@bazaar/contract'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { DestinationError } from '../src/destinations/destination.ts'
 import { DirectoryDestination } from '../src/destinations/directory-destination.ts'
 import { type BackupOutput, BackupWriter } from '../src/format/backup-file.ts'
@@ -121,7 +122,7 @@ t.test('a destination that forbids deleting keeps the new backup, and the proble
 })
 
 t.test("a backup stops before it takes the disk's last free space", async t => {
-  const directory = t.testdir()
+  const directory = createTempDirectory()
   const { blocks, bsize } = statfsSync(directory)
   const asLargeAsTheDisk = { length: blocks * bsize } as Uint8Array
 

@@ -18,10 +18,11 @@ import {
 } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
 import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { archiveOrdersBefore } from '../src/backup/archive.ts'
 import { OverwriteGuard } from '../src/backup/overwrite-guard.ts'
 
-const file = join(t.testdir(), 'shop.copy')
+const file = join(createTempDirectory(), 'shop.copy')
 const salted = randomBytes(2000)
 const createBodyRef = (id: string): BodyRef => ({ id, size: salted.length, hash: hashBody(salted) })
 const image = { path: `${recordPaths.images}a`, body: createBodyRef('1-1') }

@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { mkdirSync, truncateSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { type ProcessStatus, replicaLogPath } from '@bazaar/cluster'
 import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { buildSignInLink, type ShopLocation } from '../src/sign-in/link-text.ts'
 import { describeWait } from '../src/startup/progress.ts'
 
@@ -29,8 +29,7 @@ t.test('a sign-in link uses the URL that a browser can reach, and warns about pl
 })
 
 t.test('startup progress names what the shop is waiting for', async t => {
-  const data = mkdtempSync(join(tmpdir(), 'bazaar-progress-'))
-  t.teardown(() => rmSync(data, { recursive: true }))
+  const data = createTempDirectory()
 
   const positions = { term: 1, lastIndex: 5, commitIndex: 5, appliedIndex: 5 }
   const follower = { name: 'order-1', pid: 2, state: 'up', role: 'follower', leader: null, ...positions } as const

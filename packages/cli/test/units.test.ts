@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { deployCheckCommand } from '../src/commands/deploy.ts'
 import { deployUnitsCommand } from '../src/commands/deploy-units.ts'
 import { runCommand } from '../src/terminal/index.ts'
@@ -95,7 +96,7 @@ t.test("only the frontend gets the bucket's access key, from a private file", as
 })
 
 t.test('deploy check waits longer for a long log, even one that grows while it waits', async t => {
-  const dataDirectory = t.testdir()
+  const dataDirectory = createTempDirectory()
   const logPath = join(dataDirectory, 'order-1/copy.jsonl')
   mkdirSync(join(dataDirectory, 'order-1'))
   writeFileSync(logPath, '')

@@ -1,10 +1,10 @@
 import { getEventListeners, once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import tap, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import {
   BazaarError,
   CatalogClient,
@@ -23,14 +23,13 @@ const order = { number: 7, name: 'Tux', type: 'buy', quantity: 1, price: 25.99 }
 
 /** Starts a server on its own Unix socket, and stops it when the test ends. */
 async function startServer(t: Test, listener: RequestListener): Promise<string> {
-  const tempDir = await mkdtemp(join(tmpdir(), 'bazaar-client-'))
+  const tempDir = createTempDirectory()
   const socket = join(tempDir, 'peer.sock')
   const server = createServer(listener)
   await new Promise<void>(resolve => server.listen(socket, resolve))
   t.teardown(async () => {
     server.closeAllConnections()
     server.close()
-    await rm(tempDir, { recursive: true })
   })
 
   return socket

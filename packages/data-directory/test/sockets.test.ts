@@ -1,10 +1,9 @@
 import { once } from 'node:events'
 import { readdirSync, renameSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { claimSocket, maxSocketPathBytes, socketPath } from '../src/sockets.ts'
 
 t.test('a socket path falls back to a relative path, and throws if that is too long as well', async t => {
@@ -29,8 +28,7 @@ t.test('a socket path that fits on Linux may be too long for macOS', async t => 
 })
 
 t.test('a stale socket is replaced, even if its path is as long as macOS allows', async t => {
-  const dataDir = await mkdtemp(join(tmpdir(), 'bazaar-contract-'))
-  t.teardown(() => rm(dataDir, { recursive: true }))
+  const dataDir = createTempDirectory()
   const path = join(dataDir, 'a'.repeat(103 - dataDir.length - '/'.length))
   const dead = createServer().listen(join(dataDir, 'b'))
   await once(dead, 'listening')

@@ -1,10 +1,9 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import type { Cluster } from '@bazaar/cluster'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import type { LimitsResult } from '../src/bench/baseline/limits.ts'
 import { buildLimitsReport } from '../src/bench/baseline/limits-report.ts'
 import { type BenchArguments, parseBenchOptions } from '../src/bench/bench-options.ts'
@@ -812,8 +811,7 @@ const leaderStatus = { appliedIndex: 6, commitIndex: 6, lastIndex: 7, orders: 5 
 /** Creates a leader and a follower that respond on Unix sockets, and a cluster that only records its calls. */
 async function createFakeCluster(t: Test) {
   // Sockets need a short path.
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-'))
-  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+  const dataDirectory = createTempDirectory()
   mkdirSync(`${dataDirectory}/order-2`)
   const state = { calls: [] as string[], reportedIndexes: [] as number[], applied: () => 6 }
   const statusHandlers = {

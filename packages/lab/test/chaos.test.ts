@@ -5,6 +5,7 @@ import type { Cluster, SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError, type LogEntry } from '@bazaar/contract'
 import { checkLinearizability, checkMonotonicReads, type LookupOperation, type ShopCall } from '@bazaar/lab'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { runChaosClient } from '../src/chaos/chaos-client.ts'
 import {
   type AcknowledgedOrder,
@@ -306,7 +307,7 @@ t.test('the audit finds lost, wrong, and duplicated orders, gaps, and negative s
 })
 
 t.test('logs are hashed with SHA-256 and read line by line', async t => {
-  const dataDirectory = t.testdir()
+  const dataDirectory = createTempDirectory()
   const text = log.map(entry => `${JSON.stringify(entry)}\n`).join('')
   for (const replica of ['order-1', 'order-2']) {
     mkdirSync(join(dataDirectory, replica))

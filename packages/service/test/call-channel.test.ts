@@ -1,8 +1,6 @@
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { connect, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { OrderClient } from '@bazaar/client'
 import {
@@ -16,6 +14,7 @@ import {
 } from '@bazaar/contract'
 import { CallServer } from '@bazaar/service'
 import tap, { type Test } from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 
 const buyCommand = (name: string): Command => ({ type: 'buy', key: `key of ${name}`, name, quantity: 1 })
 
@@ -29,7 +28,7 @@ const upgradeRequest = `GET /commands HTTP/1.1\r\nhost: x\r\nconnection: upgrade
 
 /** Starts an HTTP server on its own Unix socket, and stops it when the test ends. */
 async function startServer(t: Test) {
-  const tempDir = await mkdtemp(join(tmpdir(), 'bazaar-channel-'))
+  const tempDir = createTempDirectory()
   const socket = join(tempDir, 'replica.sock')
   const server = createServer()
   const connections: Socket[] = []
@@ -38,7 +37,6 @@ async function startServer(t: Test) {
   t.teardown(async () => {
     for (const connection of connections) connection.destroy()
     server.close()
-    await rm(tempDir, { recursive: true })
   })
 
   return { socket, server, connections }

@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FileStorage } from '@bazaar/data-directory'
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
 import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 
 function createSystemError(code: string): Error {
   return Object.assign(new Error(code), { code })
@@ -95,8 +95,7 @@ t.test('a power failure at any moment leaves a complete write, never older than 
 })
 
 t.test('a read error names the file', async t => {
-  const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-'))
-  t.teardown(() => rmSync(tempDir, { recursive: true }))
+  const tempDir = createTempDirectory()
   const path = join(tempDir, 'state.json')
   mkdirSync(path)
 
@@ -155,8 +154,7 @@ t.test('a write can be retried after a full disk, but any other failure is perma
 })
 
 t.test('on a real disk, a missing file is null, a corrupt one throws, and leftovers are replaced', async t => {
-  const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-file-'))
-  t.teardown(() => rmSync(tempDir, { recursive: true }))
+  const tempDir = createTempDirectory()
   const realPath = join(tempDir, 'state.json')
   writeFileSync(`${realPath}.new`, '{"half":')
 

@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findMissingPrograms, repoRoot, run } from '../exec.ts'
+import { createTempDirectory } from '../temp-directory.ts'
 import type { BaseImage } from './base-image.ts'
 import { Container } from './container.ts'
 import { DataDisk } from './data-disk.ts'
@@ -167,7 +168,7 @@ export const signalUrl = `${mockAwsUrl}/signal/`
 export function createInstanceDirectory(): string {
   const cache = join(repoRoot, 'node_modules/.cache')
   mkdirSync(cache, { recursive: true })
-  return mkdtempSync(join(cache, 'machine-'))
+  return createTempDirectory({ parent: cache, prefix: 'machine-' })
 }
 
 export function getInstanceSkipReason(): string | null {

@@ -1,10 +1,11 @@
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdirSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import type { Test } from 'tap'
+import { createTempDirectory } from '../temp-directory.ts'
 import { repoRoot } from './markdown.ts'
 
 /** Sets up an isolated network in which this computer also has a LAN address, as it would in a classroom. */
@@ -50,7 +51,6 @@ export async function createSandbox(t: Test) {
   t.teardown(async () => {
     await Promise.all(terminals.map(terminal => terminal.interrupt()))
     holder.stdin.end()
-    rmSync(directory, { recursive: true })
   })
 
   const systemPath = (process.env.PATH ?? '').split(delimiter).filter(path => !path.includes('node_modules'))
@@ -81,7 +81,7 @@ export async function createSandbox(t: Test) {
 
 /** Creates a directory that looks enough like a clone for the documented commands, which can then write to it. */
 function createHomeDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-documents-'))
+  const directory = createTempDirectory()
   for (const path of ['bin', 'docs', 'mnt/new']) mkdirSync(join(directory, path), { recursive: true })
   for (const path of ['bin/bazaar', 'node_modules', 'examples', 'test']) {
     symlinkSync(join(repoRoot, path), join(directory, path))

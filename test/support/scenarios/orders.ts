@@ -1,6 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { FrontendClient, OrderClient } from '@bazaar/client'
 import { type Cluster, replicaLogPath, startCluster } from '@bazaar/cluster'
@@ -22,6 +20,7 @@ import type { Test } from 'tap'
 import { hashReplicaLogs } from '../../../packages/lab/src/chaos/log-audit.ts'
 import { type CheckoutCommand, createCheckoutClient } from '../../../packages/lab/src/workload/checkout-client.ts'
 import { waitForCartSupport, waitForConvergence } from '../../../packages/lab/src/workload/test-cluster.ts'
+import { createTempDirectory } from '../temp-directory.ts'
 import { waitFor } from '../wait.ts'
 import { type CommandOutcome, runCheckoutScenarios } from './checkout.ts'
 import '../build.ts'
@@ -34,8 +33,7 @@ const responseTimeoutMs = 120_000
  * each has its own products. Orders are stored in files, or in PostgreSQL if `database` is given.
  */
 export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-orders-'))
-  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+  const dataDirectory = createTempDirectory()
   const cluster = await startCluster({ data: dataDirectory, database, restock: 0 })
 
   const checkout = createCheckoutClient(cluster.url, cluster.adminToken, responseTimeoutMs)

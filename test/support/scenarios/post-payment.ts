@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BazaarClient } from '@bazaar/client'
@@ -8,6 +7,7 @@ import { BazaarError, type Extra, type OrderChange, type OrderDetails, sumAmount
 import type { Test } from 'tap'
 import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
 import { isSoak } from '../soak.ts'
+import { createTempDirectory } from '../temp-directory.ts'
 import { waitFor } from '../wait.ts'
 import '../build.ts'
 
@@ -27,8 +27,7 @@ interface ShopWithClock {
 
 /** Starts a shop whose processes use an adjustable clock. It starts at noon, so that no test runs across midnight. */
 async function startShopWithClock(t: Test, database = ''): Promise<ShopWithClock> {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-after-payment-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
 
   let offsetMs = new Date().setHours(12, 0, 0, 0) - Date.now()
   const offsetPath = join(directory, 'offset')

@@ -1,14 +1,14 @@
 import { execFileSync, type SpawnOptions, spawn, spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, openSync, readFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PostgresServer } from '../../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { isSoak } from '../soak.ts'
+import { createTempDirectory } from '../temp-directory.ts'
 import { waitFor } from '../wait.ts'
 
 // Usage: unshare --net --mount node postgres-failover.ts ROUNDS FAULTS
@@ -38,7 +38,7 @@ const latencyMs = 1
 const lossRate = 0.005
 const retransmitDelayMs = 200
 
-const workDirectory = mkdtempSync(join(tmpdir(), 'bazaar-two-machines-'))
+const workDirectory = createTempDirectory()
 process.umask(0o022)
 run('ip', 'link', 'set', 'lo', 'up')
 mkdirSync('/run/netns', { recursive: true })
@@ -356,7 +356,6 @@ try {
 
   loadBalancer.close()
   database.destroy()
-  rmSync(workDirectory, { recursive: true, maxRetries: 5 })
 }
 
 process.exit()

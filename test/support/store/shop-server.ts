@@ -1,10 +1,11 @@
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { repoRoot } from '../exec.ts'
 import { getStripeUrl } from '../stripe-url.ts'
+import { createTempDirectory } from '../temp-directory.ts'
 
 export const ownerToken = 'the-owner-token-that-all-servers-share'
 
@@ -49,7 +50,7 @@ export class ShopServer {
   #supervisor: ChildProcess | null = null
 
   constructor({ args = [], environment, repoDirectory = repoRoot, parentDirectory = tmpdir() }: ShopServerOptions) {
-    this.directory = mkdtempSync(join(parentDirectory, 'bz-'))
+    this.directory = createTempDirectory({ parent: parentDirectory })
     this.dataDirectory = join(this.directory, 'data')
     this.#executable = join(repoDirectory, 'bin/bazaar')
     this.#args = args

@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { findPostgresBinDirectory, PostgresServer } from '../../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { findFreePort } from '../free-port.ts'
+import { createTempDirectory } from '../temp-directory.ts'
 import { waitFor } from '../wait.ts'
 import { ShopServer, type ShopServerOptions } from './shop-server.ts'
 
@@ -19,10 +19,9 @@ export interface Topology {
 }
 
 export async function startThreeNodes(t: Test, options: ShopServerOptions): Promise<Topology> {
-  const keyDirectory = mkdtempSync(join(tmpdir(), 'bz-'))
+  const keyDirectory = createTempDirectory()
   const keyFile = join(keyDirectory, 'cluster.key')
   writeFileSync(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 })
-  t.teardown(() => rmSync(keyDirectory, { recursive: true }))
 
   const names = ['a', 'b', 'c']
   const addresses = await Promise.all(names.map(async name => `${name}=127.0.0.1:${await findFreePort()}`))

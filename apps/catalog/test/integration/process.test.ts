@@ -1,13 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CatalogClient } from '@bazaar/client'
 import type { CatalogChange } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { FakeCluster } from '../fake-cluster.ts'
 import '../../../../test/support/build.ts'
@@ -16,7 +16,7 @@ const bundlePath = fileURLToPath(new URL('../../dist/bundle.js', import.meta.url
 
 /** Prepares to run real catalog processes in a temporary directory, against a fake cluster of order replicas. */
 async function setUp(t: Test) {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-catalog-'))
+  const directory = createTempDirectory()
   const cluster = await new FakeCluster(directory).start()
   const children = new Set<ChildProcess>()
   const clients: CatalogClient[] = []
@@ -24,7 +24,6 @@ async function setUp(t: Test) {
     for (const child of children) child.kill('SIGKILL')
     await Promise.all(clients.map(client => client.close()))
     await cluster.stop()
-    rmSync(directory, { recursive: true })
   })
 
   const start = (environment: Record<string, string> = {}, name = 'catalog-1') => {

@@ -1,15 +1,15 @@
 import { once } from 'node:events'
-import { mkdtempSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { renameSync, symlinkSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { Agent, get as getSecurely } from 'node:https'
 import { type AddressInfo, connect } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect as connectSecurely, type TLSSocket } from 'node:tls'
 import tap from 'tap'
 import { createSelfSignedCertificate, opensslSkipReason } from '../../../../test/support/certificate.ts'
 import { isSoak } from '../../../../test/support/soak.ts'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { setUpFrontend } from '../fixtures/frontend.ts'
 
@@ -17,8 +17,7 @@ tap.test(
   'new connections get a renewed certificate, and existing ones stay open',
   { skip: opensslSkipReason },
   async t => {
-    const directory = mkdtempSync(join(tmpdir(), 'bazaar-tls-'))
-    t.teardown(() => rmSync(directory, { recursive: true }))
+    const directory = createTempDirectory()
     const path = (name: string) => join(directory, name)
 
     /** Replaces the old symlink with a new one, as certificate tools do. */

@@ -6,9 +6,10 @@ import { saveLocation } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-server.ts'
 import { createImage } from '../../../../test/support/store/store-setup.ts'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { getPictureId } from '../../src/store/images/image-records.ts'
-import { createDataDirectory, FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
+import { FakeRecordLog, startStoreServer } from '../fixtures/store-servers.ts'
 
 const stripe = await StripeServer.start()
 t.teardown(() => stripe.stop())
@@ -21,7 +22,7 @@ const start = (t: Test, log: FakeRecordLog, options = {}) =>
 
 /** Creates a data directory with the `store/` directory of an older release. */
 function createLegacyDirectory(secretOverrides = {}, settingOverrides = {}): string {
-  const dataDirectory = createDataDirectory()
+  const dataDirectory = createTempDirectory()
   const write = (name: string, data: string | Buffer) => writeFileSync(join(dataDirectory, 'store', name), data)
   const settings = { name: 'Old', currency: 'EUR', isOpen: true, marks: ['own'], texts: { lp: 'Numbered' } }
   const secrets = { key, since: '', account: null, mail: null, marks: ['own'], folder: statSync(dataDirectory).ino }
@@ -142,7 +143,7 @@ t.test('copied files start paused, and a confirmed copy owns the marks of the or
 
 t.test('confirming a copy that has only webhooks creates neither a store nor a record', async t => {
   const log = new FakeRecordLog()
-  const dataDirectory = createDataDirectory()
+  const dataDirectory = createTempDirectory()
   await saveLocation(dataDirectory, 'elsewhere')
 
   const { store, editor } = await start(t, log, { dataDirectory, hasWebhooks: true })

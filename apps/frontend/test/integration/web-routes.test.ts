@@ -1,10 +1,9 @@
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 import tap from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import '../../../../test/support/build.ts'
 import { ownerHeaders, setUpFrontend } from '../fixtures/frontend.ts'
 
@@ -56,8 +55,7 @@ tap.test('the API docs page loads everything from this server', async t => {
 })
 
 tap.test('killing a process requires a supervisor, the owner token, and a same-origin request', async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-page-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
   const requests: string[] = []
   const supervisor = createServer((request, response) => {
     requests.push(`${request.method} ${request.url}`)

@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { newestFormat } from '@bazaar/client/log-entry'
 import { encodeLogEvent, type LogEvent } from '@bazaar/contract'
 import pg from 'pg'
 import t from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { minBulkFetchLines } from '../../src/postgres-log/log-cache.ts'
 import { openPostgresLog } from '../../src/postgres-log/open-postgres-log.ts'
@@ -48,7 +48,7 @@ t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t =
   t.teardown(() => server.destroy())
   let databaseCount = 0
   await runReplicatedLogSuite(t, async (): Promise<Harness> => {
-    const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+    const dataDirectory = createTempDirectory()
     const database = `shop${++databaseCount}`
     server.sql(`CREATE DATABASE ${database}`)
     const running = new Set<DatabaseMember>()
@@ -67,8 +67,6 @@ t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t =
           await log.stop()
           t.same(failures, [])
         }
-
-        rmSync(dataDirectory, { recursive: true })
       },
     }
   })
@@ -77,12 +75,11 @@ t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t =
 t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
   const primary = await ReplicatedPostgresServer.create()
   const standby = await primary.standby()
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+  const dataDirectory = createTempDirectory()
   const { log, applied, warnings, failures } = await startMember(primary.getMultiHostUrl(standby), dataDirectory, 1)
   t.teardown(async () => {
     await log.stop()
     for (const server of [primary, standby]) server.destroy()
-    rmSync(dataDirectory, { recursive: true })
   })
 
   const waitForLeadership = () => waitFor('a leader', () => log.leadership.isLeader)
@@ -127,12 +124,11 @@ t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
 
 t.test('with a database that is managed or shared by others', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+  const dataDirectory = createTempDirectory()
   let { log, warnings, failures, crash } = await startMember(server.url, dataDirectory, 1)
   t.teardown(async () => {
     await crash()
     server.destroy()
-    rmSync(dataDirectory, { recursive: true })
   })
 
   const waitForLeadership = () => waitFor('a leader', () => log.leadership.isLeader)
@@ -246,12 +242,9 @@ function getMaxRowsProcessed(node: PlanNode): number {
 
 t.test('a replica that starts without a cache downloads the whole log', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
+  const dataDirectory = createTempDirectory()
   const first = await startMember(server.url, dataDirectory, 1)
-  t.teardown(() => {
-    server.destroy()
-    rmSync(dataDirectory, { recursive: true })
-  })
+  t.teardown(() => server.destroy())
   await waitFor('a leader', () => first.log.leadership.isLeader)
 
   const name = 'Löwe \u{1f981} \\ "'

@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
@@ -11,7 +10,8 @@ import { type Clock, encodeLogEvent, systemClock } from '@bazaar/contract'
 import type { Message } from '@bazaar/raft'
 import { DurableJSONFile } from '@bazaar/service'
 import type { Adapter } from 'lowdb'
-import t, { type Test } from 'tap'
+import t from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { type Disk, type DiskFile, realDisk } from '../../src/log/disk.ts'
 import { createLogEntry } from '../../src/log/log-file.ts'
@@ -94,7 +94,7 @@ async function startMember(
 const hasVote = ({ log }: RaftMember): boolean => log.status.role !== 'learner'
 
 async function startHarness(): Promise<Harness> {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
+  const dataDirectory = createTempDirectory()
   const running = new Set<RaftMember>()
   return {
     isDatabaseBacked: false,
@@ -109,7 +109,6 @@ async function startHarness(): Promise<Harness> {
     wipe: async id => rmSync(join(dataDirectory, `order-${id}`), { recursive: true }),
     async close() {
       for (const member of running) await member.stop()
-      rmSync(dataDirectory, { recursive: true })
     },
   }
 }
@@ -119,12 +118,11 @@ t.test('Raft on local files is a replicated log', t => runReplicatedLogSuite(t, 
 const makePayload = (key: string): string => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key })
 
 async function startCluster(disks: Partial<Record<number, Disk>> = {}) {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
+  const dataDirectory = createTempDirectory()
   const running = new Map<number, RaftMember>()
   for (const id of members) running.set(id, await startMember(dataDirectory, id, disks[id]))
   t.teardown(async () => {
     for (const member of running.values()) await member.stop()
-    rmSync(dataDirectory, { recursive: true })
   })
   await waitFor('votes for all', () => [...running.values()].every(hasVote))
 
@@ -382,8 +380,7 @@ t.test('a crash before a bad log is set aside changes nothing', async t => {
 })
 
 t.test('a log that gets corrupted while its replica knows no term does not start a new shop either', async t => {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
-  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+  const dataDirectory = createTempDirectory()
   const startAlone = async () => startMember(dataDirectory, 1, realDisk, undefined, 3)
   const directory = join(dataDirectory, 'order-1')
   mkdirSync(directory, { recursive: true })
@@ -427,8 +424,7 @@ t.test('a failed fsync is fatal: the replica acknowledges nothing and reports a 
 })
 
 t.test('a checkpoint that failed on a full disk is saved later', async t => {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
-  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+  const dataDirectory = createTempDirectory()
   const rejectedCommitIndexes = new Map<number, number>()
   let isFull = false
 
@@ -489,9 +485,8 @@ function createRecordingTransport(): { sent: Message[]; transport: Transport } {
 }
 
 /** Starts a follower whose syncs, state file, and checkpoints the test controls. The test also plays the leader. */
-async function startControlledFollower(t: Test) {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
-  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+async function startControlledFollower() {
+  const dataDirectory = createTempDirectory()
   const { sent, transport } = createRecordingTransport()
   const syncs: (() => void)[] = []
   const controls = {
@@ -559,7 +554,7 @@ async function startControlledFollower(t: Test) {
 
 for (const timing of ['before the truncation', 'after the truncation']) {
   t.test(`a sync of overwritten entries that ends ${timing} does not acknowledge their replacements`, async t => {
-    const { member, controls, append, syncs, waitForSyncs, acknowledged } = await startControlledFollower(t)
+    const { member, controls, append, syncs, waitForSyncs, acknowledged } = await startControlledFollower()
     controls.isSlow = true
     append(2, 1)
     await waitForSyncs(1)
@@ -586,7 +581,7 @@ for (const timing of ['before the truncation', 'after the truncation']) {
 }
 
 t.test('a stopping replica waits for all appended entries, including those appended during its last sync', async t => {
-  const { dataDirectory, member, controls, append, syncs, waitForSyncs } = await startControlledFollower(t)
+  const { dataDirectory, member, controls, append, syncs, waitForSyncs } = await startControlledFollower()
   controls.isSlow = true
   append(2, 1)
   await waitForSyncs(1)
@@ -600,7 +595,7 @@ t.test('a stopping replica waits for all appended entries, including those appen
 })
 
 t.test('a replica that is catching up syncs only periodically', async t => {
-  const { dataDirectory, member, controls, append, acknowledged } = await startControlledFollower(t)
+  const { dataDirectory, member, controls, append, acknowledged } = await startControlledFollower()
   let nowMs = systemClock.now()
   controls.now = () => nowMs
 
@@ -659,7 +654,7 @@ t.test('a replica that is catching up syncs only periodically', async t => {
 
 t.test('a disk failure during a deferred flush is fatal, unless the replica is already stopping', async t => {
   const startWithDeferredFlush = async () => {
-    const follower = await startControlledFollower(t)
+    const follower = await startControlledFollower()
     let nowMs = systemClock.now()
     follower.controls.now = () => nowMs
     follower.append(2, 1, 1, 100)
@@ -687,7 +682,7 @@ t.test('a disk failure during a deferred flush is fatal, unless the replica is a
 })
 
 t.test('a checkpoint during a truncation does not save the old length of the log', async t => {
-  const { member, controls, append, acknowledged } = await startControlledFollower(t)
+  const { member, controls, append, acknowledged } = await startControlledFollower()
   const savedLengths: number[] = []
   controls.beforeSave = async state => {
     savedLengths.push(state?.syncedBytes ?? 0)
@@ -724,8 +719,7 @@ t.test('the state counts as saved only once its latest version is on disk', asyn
 })
 
 t.test('messages that arrive while a vote is being saved are queued, up to a limit', async t => {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
-  t.teardown(() => rmSync(dataDirectory, { recursive: true }))
+  const dataDirectory = createTempDirectory()
   const diskReady = Promise.withResolvers<void>()
   const { sent, transport } = createRecordingTransport()
   let saves = 0
@@ -838,7 +832,7 @@ t.test('ticks are counted on demand, and the replica only wakes up when one is d
 })
 
 t.test("a second process on a replica's directory exits before it touches anything", async t => {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-claim-'))
+  const dataDirectory = createTempDirectory()
   const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
 
   const start = () => {
@@ -851,7 +845,6 @@ t.test("a second process on a replica's directory exits before it touches anythi
   t.teardown(async () => {
     first.kill('SIGKILL')
     await ended
-    rmSync(dataDirectory, { recursive: true })
   })
 
   const log = join(dataDirectory, 'order-1', 'log.jsonl')
@@ -877,7 +870,7 @@ t.test("a second process on a replica's directory exits before it touches anythi
 })
 
 t.test('a silent leader is detected even if every timer fires late', async t => {
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-raft-'))
+  const dataDirectory = createTempDirectory()
   const randomDelayMs = () => 45 + 30 * Math.random()
   const lateClock: Clock = {
     ...systemClock,
@@ -892,7 +885,6 @@ t.test('a silent leader is detected even if every timer fires late', async t => 
   )
   t.teardown(async () => {
     for (const member of running) await member.stop()
-    rmSync(dataDirectory, { recursive: true })
   })
 
   const isLeader = ({ log }: RaftMember): boolean => log.leadership.isLeader

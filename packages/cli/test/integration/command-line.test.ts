@@ -1,10 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { rootCertificates } from 'node:tls'
@@ -12,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { buildTopology, defaultClusterSettings, getOrCreateAdminToken, type SupervisorNotice } from '@bazaar/cluster'
 import { shopSettings, splitPostgresUrl, toFlagName } from '@bazaar/contract'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { deployCheckCommand } from '../../src/commands/deploy.ts'
 import { deployUnitsCommand } from '../../src/commands/deploy-units.ts'
 import { formatOrdersCsv } from '../../src/commands/orders.ts'
@@ -279,8 +279,7 @@ t.test('a database URL is accepted unchanged, or rejected without revealing its 
 })
 
 t.test('validates the TLS certificate and key before startup and explains any problem', async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-pair-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const [cert, key] = [join(directory, 'cert.pem'), join(directory, 'key.pem')]
   writeFileSync(key, privateKey.export({ type: 'pkcs8', format: 'pem' }))
@@ -372,7 +371,9 @@ catalog-1  down   –          –     –          –        –    –    –
 })
 
 t.test('a write error names the output file', async t => {
-  t.throws(() => writeOutput(t.testdir(), 'text'), { message: /command-line.* cannot be written: EISDIR/ })
+  t.throws(() => writeOutput(createTempDirectory({ prefix: 'command-line' }), 'text'), {
+    message: /command-line.* cannot be written: EISDIR/,
+  })
   if (existsSync('/dev/full')) {
     t.throws(() => writeOutput('/dev/full', 'text'), { message: /^\/dev\/full cannot be written: ENOSPC/ })
   }
@@ -549,8 +550,7 @@ t.test('only the frontend has network access, and only a privileged port gets a 
 })
 
 t.test('changing a setting rewrites only the units it affects', async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-units-'))
-  t.teardown(() => rmSync(directory, { recursive: true }))
+  const directory = createTempDirectory()
   const [unitDirectory, dataDirectory] = [join(directory, 'units'), join(directory, 'data')]
   for (const path of [unitDirectory, dataDirectory]) mkdirSync(path)
 
@@ -653,7 +653,7 @@ t.test('the help lists every command', async t => {
 })
 
 t.test('tokens are shown once, listed without their secrets, and can be removed', async t => {
-  const data = t.testdir()
+  const data = createTempDirectory()
 
   const runToken = async (...args: string[]): Promise<string> => {
     const lines: string[] = []

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { parseNodeAddress, pollUntil } from '@bazaar/contract'
 import { readOrderAccessRequest, socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { withRestartLock } from '../../src/control-client.ts'
 import { startControlServer } from '../../src/control-server.ts'
@@ -19,8 +19,7 @@ import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes.ts'
 import { type ClusterSettings, defaultClusterSettings } from '../../src/topology.ts'
 
 const timeoutMs = 20_000
-const root = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-t.teardown(() => rmSync(root, { recursive: true }))
+const root = createTempDirectory()
 
 function write(path: string, text: string): string {
   mkdirSync(dirname(path), { recursive: true })
@@ -55,7 +54,7 @@ const createSettings = (overrides: Partial<ClusterSettings>) => ({
 
 /** Starts the links of one node, without any shop processes. `files` are written to its data directory first. */
 async function startNode(t: Test, overrides: Partial<ClusterSettings>, files: Record<string, string> = {}) {
-  const dataDir = mkdtempSync(join(root, 'data-'))
+  const dataDir = createTempDirectory()
   for (const [name, text] of Object.entries(files)) write(join(dataDir, name), text)
   const settings = createSettings(overrides)
   const machines = resolveClusterNodes(settings) as ClusterNodes
@@ -128,7 +127,7 @@ t.test('a data directory belongs to one node, and may have an online store', asy
 t.test('a node that hears from both peers during startup joins one shop and remembers it', async t => {
   const list = await createNodeList()
 
-  const createHandshakeAs = (machine: string, dataDir = mkdtempSync(join(root, 'data-'))) => {
+  const createHandshakeAs = (machine: string, dataDir = createTempDirectory()) => {
     const settings = createSettings({ machines: list, machine })
     return { data: dataDir, ...createHandshake(dataDir, resolveClusterNodes(settings) as ClusterNodes, settings) }
   }
@@ -163,7 +162,7 @@ t.test('a node that hears from both peers during startup joins one shop and reme
 t.test('a replacement node needs neither --orders nor --products, unless its peer runs an older release', async t => {
   const machines = await createNodeList()
   const createNode = (overrides: Partial<ClusterSettings>) => {
-    const dataDir = mkdtempSync(join(root, 'data-'))
+    const dataDir = createTempDirectory()
     const settings = createSettings({ machines, ...overrides })
     return { dataDir, ...createHandshake(dataDir, resolveClusterNodes(settings) as ClusterNodes, settings) }
   }
@@ -302,7 +301,7 @@ t.test("a client without the cluster key gets no data and can't lock out a node"
 })
 
 t.test('a command learns that it has lost the restart lock', async t => {
-  const dataDir = mkdtempSync(join(root, 'lock-'))
+  const dataDir = createTempDirectory()
   const server = await startControlServer(dataDir, nodeControlSocketName(1))
 
   await withRestartLock(dataDir, async signal => {

@@ -5,7 +5,6 @@ import {
   existsSync,
   linkSync,
   mkdirSync,
-  mkdtempSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -17,13 +16,13 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { connect, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { findHighestTermLeader } from '@bazaar/client'
 import { pollUntil } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { type ClusterControl, createLocalControl } from '../../src/control.ts'
 import { connectCluster } from '../../src/control-client.ts'
 import { startControlServer } from '../../src/control-server.ts'
@@ -37,12 +36,6 @@ import { buildTopology, defaultClusterSettings, type ProcessSpec } from '../../s
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
 const timeoutMs = 60_000
-
-function createTempDir(t: Test): string {
-  const dataDir = mkdtempSync(join(tmpdir(), 'bazaar-test-'))
-  t.teardown(() => rmSync(dataDir, { recursive: true, force: true }))
-  return dataDir
-}
 
 function createSpec(dataDir: string, name: string, env: Record<string, string> = {}): ProcessSpec {
   return { name, entry: stub, env: { BAZAAR_NAME: name, BAZAAR_DATA: dataDir, ...env } }
@@ -98,7 +91,7 @@ t.test('the topology names every process and gives each its environment', async 
 })
 
 t.test('the admin token is created once, and an unusable one is reported with its path', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const path = join(dataDir, 'admin-token')
   const token = await getOrCreateAdminToken(dataDir)
   t.equal(await getOrCreateAdminToken(dataDir), token)
@@ -121,7 +114,7 @@ t.test('the admin token is created once, and an unusable one is reported with it
 })
 
 t.test('the admin token is never read or written through a symlink', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const path = join(dataDir, 'admin-token')
   const targetPath = join(dataDir, 'secret')
   writeFileSync(targetPath, 'secret')
@@ -142,7 +135,7 @@ t.test('the restart delay grows up to a limit', async t => {
 })
 
 t.test('a killed process restarts at once, unless it is kept down', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const supervisorEnv = { BAZAAR_CACHE: 'off', ADMIN_TOKEN: 'secret' }
   t.intercept(process, 'env', { value: { ...process.env, ...supervisorEnv } })
 
@@ -195,7 +188,7 @@ t.test('a killed process restarts at once, unless it is kept down', async t => {
 })
 
 t.test("a paused process doesn't respond until it is resumed", async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const { supervisor } = createSupervisor(t, dataDir, [createSpec(dataDir, 'order-1'), createSpec(dataDir, 'order-2')])
   supervisor.start()
   const order = supervisor.find('order-2')
@@ -230,7 +223,7 @@ t.test("a paused process doesn't respond until it is resumed", async t => {
 })
 
 t.test('a crash loop backs off and reports the error', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const spec = createSpec(dataDir, 'catalog-1', { STUB: 'crash' })
   const { supervisor, notices } = createSupervisor(t, dataDir, [spec])
   supervisor.start()
@@ -258,7 +251,7 @@ t.test('a crash loop backs off and reports the error', async t => {
 })
 
 t.test('a process that fails to spawn is retried until it starts', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const { supervisor, notices } = createSupervisor(t, dataDir, [createSpec(dataDir, 'order-1')])
   supervisor.start()
   const order = supervisor.find('order-1')
@@ -278,7 +271,7 @@ t.test('a process that fails to spawn is retried until it starts', async t => {
 })
 
 t.test('a supervisor that runs out of file descriptors restarts a process once some are free', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const script = join(dataDir, 'supervise.ts')
   const toImportSpecifier = (file: string) => JSON.stringify(new URL(`../../src/${file}`, import.meta.url).href)
   writeFileSync(
@@ -314,7 +307,7 @@ t.test('a supervisor that runs out of file descriptors restarts a process once s
 })
 
 t.test('stop cancels a pending restart', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const { supervisor, notices } = createSupervisor(t, dataDir, [createSpec(dataDir, 'catalog-1', { STUB: 'crash' })])
   supervisor.start()
   await eventually(t, 'it waits for a while', () => notices.length === 4)
@@ -323,7 +316,7 @@ t.test('stop cancels a pending restart', async t => {
 })
 
 t.test('a process that was stable for a while restarts at once, despite earlier crashes', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const { supervisor, notices } = createSupervisor(t, dataDir, [createSpec(dataDir, 'order-1')])
   supervisor.start()
   const order = supervisor.find('order-1')
@@ -346,7 +339,7 @@ t.test('a process that was stable for a while restarts at once, despite earlier 
 })
 
 t.test('stop ends processes that are paused or ignore SIGTERM', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const specs = [createSpec(dataDir, 'order-1', { STUB: 'stubborn' }), createSpec(dataDir, 'frontend-1')]
   const { supervisor } = createSupervisor(t, dataDir, specs)
   supervisor.start()
@@ -364,7 +357,7 @@ t.test('stop ends processes that are paused or ignore SIGTERM', async t => {
 })
 
 t.test('forceStop kills all processes and cancels pending restarts', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const specs = [
     createSpec(dataDir, 'order-1', { STUB: 'stubborn' }),
     createSpec(dataDir, 'catalog-1', { STUB: 'crash' }),
@@ -381,7 +374,7 @@ t.test('forceStop kills all processes and cancels pending restarts', async t => 
 })
 
 t.test('a process that is killed or started during shutdown stays down', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const { supervisor, notices } = createSupervisor(t, dataDir, [
     createSpec(dataDir, 'order-1', { STUB: 'stubborn' }),
     createSpec(dataDir, 'order-2'),
@@ -400,7 +393,7 @@ t.test('a process that is killed or started during shutdown stays down', async t
 })
 
 t.test("waiting for a start or a leader fails on shutdown and doesn't keep the supervisor alive", async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const { supervisor } = createSupervisor(t, dataDir, [
     createSpec(dataDir, 'order-1'),
     createSpec(dataDir, 'catalog-1'),
@@ -423,7 +416,7 @@ t.test("waiting for a start or a leader fails on shutdown and doesn't keep the s
 })
 
 t.test('the frontend stops before the other processes', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const specs = [createSpec(dataDir, 'order-1'), createSpec(dataDir, 'frontend-1', { STUB: 'stubborn' })]
   const { supervisor } = createSupervisor(t, dataDir, specs)
   supervisor.start()
@@ -440,7 +433,7 @@ t.test('the frontend stops before the other processes', async t => {
 })
 
 t.test('nothing outlives a supervisor that was killed, not even a paused process', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const script = join(dataDir, 'supervise.ts')
   const toImportSpecifier = (file: string) => JSON.stringify(new URL(`../../src/${file}`, import.meta.url).href)
   writeFileSync(
@@ -468,7 +461,7 @@ t.test('nothing outlives a supervisor that was killed, not even a paused process
 })
 
 t.test('a full log file is rotated, and the last error is tracked', async t => {
-  const path = join(createTempDir(t), 'order-1.log')
+  const path = join(createTempDirectory(), 'order-1.log')
   const earlier = new ProcessOutput(path)
   earlier.write(Buffer.alloc(maxLogFileBytes - 1, 'a'))
   earlier.close()
@@ -534,7 +527,7 @@ t.test('a full disk only drops log lines', { skip: !existsSync('/dev/full') }, a
 })
 
 t.test('a deleted log file is recreated at the next rotation', async t => {
-  const path = join(createTempDir(t), 'order-1.log')
+  const path = join(createTempDirectory(), 'order-1.log')
   const log = new ProcessOutput(path)
   t.teardown(() => log.close())
   log.write(Buffer.alloc(maxLogFileBytes, 'a'))
@@ -547,7 +540,7 @@ t.test('a deleted log file is recreated at the next rotation', async t => {
 })
 
 t.test('the control socket forwards actions and reports errors', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   const calls: unknown[] = []
   const control: ClusterControl = {
     status: async () => ({ url: 'http://x', data: dataDir, leader: null, pid: 7, processes: [] }),
@@ -632,7 +625,7 @@ t.test('the control socket forwards actions and reports errors', async t => {
 })
 
 t.test('a larger order log extends the startup timeout', async t => {
-  const dataDir = createTempDir(t)
+  const dataDir = createTempDirectory()
   t.equal(calculateReadyTimeoutMs(dataDir, ['order-1', 'order-2']), 30_000)
   mkdirSync(join(dataDir, 'order-2'))
   writeFileSync(join(dataDir, 'order-2', 'log.jsonl'), '')

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import t from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import {
   cpuTickMs,
@@ -20,7 +21,7 @@ import { mockDns, openConnection, send } from '../connections.ts'
 
 // These parts of the lab need OpenSSL, strace, or Linux's /proc.
 
-const certificateDirectory = t.testdir()
+const certificateDirectory = createTempDirectory()
 const files = { key: join(certificateDirectory, 'key.pem'), cert: join(certificateDirectory, 'cert.pem') }
 const subject = ['-subj', '/CN=shop.test', '-addext', 'subjectAltName=DNS:shop.test']
 const keys = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
@@ -60,7 +61,7 @@ t.test(
   "a running process's system calls can be made to fail and recover",
   { skip: !strace && 'no strace' },
   async t => {
-    const path = join(t.testdir(), 'file')
+    const path = join(createTempDirectory(), 'file')
     const script = `const fs = require('node:fs')
     const file = fs.openSync(${JSON.stringify(path)}, 'a')
     process.stdin.on('data', () => {

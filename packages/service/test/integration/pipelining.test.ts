@@ -6,6 +6,7 @@ import { readKeyPair } from '@bazaar/data-directory'
 import { buildService, closeAfterResponse } from '@bazaar/service'
 import t, { type Test } from 'tap'
 import { createSelfSignedCertificate, opensslSkipReason } from '../../../../test/support/certificate.ts'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 
 const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`
@@ -16,7 +17,8 @@ const post = (path: string, body: string): string =>
 const largeBody = Buffer.alloc(32 * 1024 * 1024)
 
 async function startService(t: Test, protocol: string) {
-  const keyPair = protocol === 'HTTPS' ? readKeyPair(createSelfSignedCertificate(t.testdir(), 'shop.example')) : null
+  const keyPair =
+    protocol === 'HTTPS' ? readKeyPair(createSelfSignedCertificate(createTempDirectory(), 'shop.example')) : null
   const app = buildService({ name: 'shop', keyPair, requestTimeoutMs: 300_000 })
   const held = Promise.withResolvers<void>()
   const counts = { parsed: 0, handled: 0, closed: 0 }

@@ -1,22 +1,21 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 
 const fixture = fileURLToPath(new URL('process.fixture.ts', import.meta.url))
 const hasStrace = spawnSync('strace', ['-V']).status === 0
 const children = new Set<ChildProcess>()
-const tempDir = mkdtempSync(join(tmpdir(), 'bazaar-service-'))
+const tempDir = createTempDirectory()
 const socket = join(tempDir, 'order-1.sock')
 
 t.teardown(() => {
   for (const child of children) child.kill('SIGKILL')
-  rmSync(tempDir, { recursive: true })
 })
 
 interface ServiceProcess {
@@ -194,7 +193,7 @@ const skip = hasStrace ? false : 'strace is not installed'
 
 for (const { fault, code } of faults) {
   t.test(`${fault} leaves the old file and no temporary one`, { skip }, async t => {
-    const dataDir = mkdtempSync(join(tempDir, 'fault-'))
+    const dataDir = createTempDirectory()
     const file = join(dataDir, 'state.json')
     writeFileSync(file, '"older"\n')
     writeFileSync(`${file}.new`, '"half')
