@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { waitFor } from '../../test/support/wait.ts'
 
 export const repositoryRoot = fileURLToPath(new URL('../..', import.meta.url))
 export const region = 'us-east-1'
@@ -55,12 +55,9 @@ export class MockAws {
     const env = { ...process.env, MOTO_AMIS_PATH: imagesFile }
     const server = spawnTiedToParent('python3', ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], env)
     const aws = new MockAws(server, `http://127.0.0.1:${port}`)
-    const deadline = performance.now() + startTimeoutMs
 
-    while (!(await fetch(`${aws.url}/moto-api/data.json`).catch(() => null))?.ok) {
-      if (performance.now() > deadline) throw new Error(`moto is not responding on ${aws.url}`)
-      await sleep(100)
-    }
+    const isResponding = async () => (await fetch(`${aws.url}/moto-api/data.json`).catch(() => null))?.ok === true
+    await waitFor(`moto to respond on ${aws.url}`, isResponding, startTimeoutMs)
 
     return aws
   }

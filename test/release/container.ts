@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pollUntil } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { type ComposeService, resolveCompose, toRunOptions } from '../support/compose.ts'
 import { findMissingPrograms, repoRoot, run } from '../support/exec.ts'
@@ -61,7 +60,7 @@ t.test('a shop runs in a container and keeps its orders when the container is ki
       () => false,
     )
 
-  t.ok(await pollUntil(isReady, startupTimeoutMs), 'the shop starts')
+  t.ok(await waitFor('the shop to be ready', isReady, startupTimeoutMs), 'the shop starts')
   const response = await fetch(`${url}/orders`, { method: 'POST', body: '{"name":"Tux","quantity":1}' })
   t.equal(response.status, 200)
   t.match(await podman('exec', 'shop', 'id'), 'uid=1000')
@@ -72,7 +71,7 @@ t.test('a shop runs in a container and keeps its orders when the container is ki
   await podman('kill', '--signal', 'KILL', 'shop')
   await podman('wait', 'shop')
   await podman('start', 'shop')
-  t.ok(await pollUntil(isReady, startupTimeoutMs), 'the shop starts again')
+  t.ok(await waitFor('the shop to be ready', isReady, startupTimeoutMs), 'the shop starts again')
 
   const orderResponse = await fetch(`${url}/orders/1`)
   t.match(await orderResponse.json(), { data: { name: 'Tux' } }, 'the order is still there')
@@ -136,7 +135,7 @@ t.test("Compose's store sells behind Caddy, backs up, and is restored", { skip: 
   }
 
   const isReady = async () => (await curl('/ready', '--fail').catch(() => null)) !== null
-  t.ok(await pollUntil(isReady, startupTimeoutMs), 'the store responds over HTTPS')
+  t.ok(await waitFor('the shop to be ready', isReady, startupTimeoutMs), 'the store responds over HTTPS')
 
   const link = (await podman('exec', 'shop', 'bazaar', 'login')).trim()
   const [signInUrl, code = ''] = link.split('#code=')

@@ -2,14 +2,18 @@ import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Only there to end a hang, so it's long enough for a very busy machine. */
-const timeoutMs = 60_000
+const defaultTimeoutMs = 60_000
 const minPauseMs = 10
 const maxPauseMs = 100
 
 type PollResult<T> = T | false | null
 
 /** Polls until the result is neither false nor null, and returns it. On timeout, the error includes `description`. */
-export async function waitFor<T>(description: string, poll: () => PollResult<T> | Promise<PollResult<T>>): Promise<T> {
+export async function waitFor<T>(
+  description: string,
+  poll: () => PollResult<T> | Promise<PollResult<T>>,
+  timeoutMs = defaultTimeoutMs,
+): Promise<T> {
   const startedAtMs = performance.now()
 
   for (;;) {

@@ -386,14 +386,14 @@ async function requestWithRetry<T>(method: string, path: string, body?: object):
   const headers = { authorization, 'content-type': 'application/json', 'idempotency-key': crypto.randomUUID() }
   const request = { method, headers, ...(body && { body: JSON.stringify(body) }) }
 
-  for (;;) {
+  const { result } = await waitFor(`a response to ${method} ${path}`, async () => {
     const response = await fetch(cluster.url + path, request).catch(() => null)
     const responseBody = await response?.json().catch(() => null)
-    if (response?.ok) return responseBody as ResponseBody<T>
-    if (response && response.status < 500 && response.status !== 429) return null
+    if (response?.ok) return { result: responseBody as ResponseBody<T> }
+    return response !== null && response.status < 500 && response.status !== 429 && { result: null }
+  })
 
-    await sleep(50)
-  }
+  return result
 }
 
 /** Reads a paginated list, newest first. */

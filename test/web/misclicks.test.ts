@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails } from '@bazaar/contract'
 import type { BrowserContextOptions, Page } from 'playwright-core'
@@ -514,21 +513,22 @@ const toGerman = createGermanLookup('admin')
 /** Scans and packs each order that the phone shows until none are left. Returns their numbers. */
 async function packAll(page: Page, isDone: () => boolean): Promise<number[]> {
   const packed: number[] = []
-  while (!page.isClosed()) {
-    const heading =
-      (await page
-        .getByRole('heading', { level: 1 })
-        .textContent({ timeout: 5000 })
-        .catch(() => '')) ?? ''
-    const number = Number(/^Bestellung #(\d+)$/.exec(heading)?.[1] ?? 0)
-    if (number === 0 || packed.includes(number)) {
-      if (number === 0 && isDone() && (await callApi<OrderDetails[]>('GET', '/orders?packed=false')).length === 0) {
-        return packed
-      }
 
-      await sleep(50)
-      continue
-    }
+  /** Returns the number of an order that is yet to be packed, or 0 if no more will come. */
+  const findNextOrder = async () => {
+    if (page.isClosed()) return 0
+
+    const heading = page.getByRole('heading', { level: 1 })
+    const title = (await heading.textContent({ timeout: 5000 }).catch(() => '')) ?? ''
+    const number = Number(/^Bestellung #(\d+)$/.exec(title)?.[1] ?? 0)
+    if (number !== 0) return !packed.includes(number) && number
+
+    return isDone() && (await callApi<OrderDetails[]>('GET', '/orders?packed=false')).length === 0 ? 0 : null
+  }
+
+  for (;;) {
+    const number = await waitFor('the next order to pack', findNextOrder)
+    if (number === 0) return packed
 
     packed.push(number)
     for (const { name, quantity } of (await fetchOrder(number)).lines) {
@@ -538,8 +538,6 @@ async function packAll(page: Page, isDone: () => boolean): Promise<number[]> {
     await scan(page, `003404341610${String(number).padStart(8, '0')}`)
     await page.getByRole('button', { name: toGerman('Mark as shipped') }).click()
   }
-
-  return packed
 }
 
 t.test(

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { findMissingPrograms, repoRoot, run } from '../exec.ts'
 import { createTempDirectory } from '../temp-directory.ts'
+import { waitFor } from '../wait.ts'
 import type { BaseImage } from './base-image.ts'
 import { Container } from './container.ts'
 import { DataDisk } from './data-disk.ts'
@@ -116,15 +116,15 @@ export class MockEc2Instance {
     return this.#waitForSignal()
   }
 
-  async #waitForSignal(): Promise<CloudFormationSignal> {
-    const deadline = performance.now() + bootTimeoutMs
-    while (this.#container.isRunning && performance.now() < deadline) {
-      const signal = this.#signals.shift()
-      if (signal !== undefined) return signal
-      await sleep(50)
+  #waitForSignal(): Promise<CloudFormationSignal> {
+    const takeSignal = () => {
+      if (!this.#container.isRunning) throw new Error('the instance has stopped')
+      return this.#signals.shift() ?? null
     }
 
-    throw new Error(`the instance sent no signal; its console ends with\n${this.console().slice(-4000)}`)
+    return waitFor('a signal', takeSignal, bootTimeoutMs).catch(cause => {
+      throw new Error(`the instance sent no signal; its console ends with\n${this.console().slice(-4000)}`, { cause })
+    })
   }
 
   /** Returns the console output since the last boot. */

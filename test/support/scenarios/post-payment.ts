@@ -1,11 +1,10 @@
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { BazaarClient } from '@bazaar/client'
 import { type Cluster, startCluster } from '@bazaar/cluster'
 import { BazaarError, type Extra, type OrderChange, type OrderDetails, sumAmounts } from '@bazaar/contract'
 import type { Test } from 'tap'
 import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
+import { FakeClock } from '../fake-clock.ts'
 import { isSoak } from '../soak.ts'
 import { createTempDirectory } from '../temp-directory.ts'
 import { waitFor } from '../wait.ts'
@@ -22,33 +21,19 @@ interface ShopWithClock {
   /** Returns the date on the shop's clock, such as `2026-12-20`. */
   today(): string
   /** Moves the shop's clock forward by a day. */
-  nextDay(): Promise<void>
+  nextDay(): void
 }
 
 /** Starts a shop whose processes use an adjustable clock. It starts at noon, so that no test runs across midnight. */
 async function startShopWithClock(t: Test, database = ''): Promise<ShopWithClock> {
   const directory = createTempDirectory()
 
-  let offsetMs = new Date().setHours(12, 0, 0, 0) - Date.now()
-  const offsetPath = join(directory, 'offset')
-  const writeOffset = () => writeFileSync(offsetPath, String(offsetMs))
-  writeOffset()
-
-  writeFileSync(
-    join(directory, 'clock.mjs'),
-    `import { readFileSync } from 'node:fs'
-    const now = Date.now
-    const read = () => Number(readFileSync(${JSON.stringify(offsetPath)}, 'latin1')) || 0
-    let offset = read()
-    setInterval(() => { offset = read() || offset }, 20).unref()
-    Date.now = () => now() + offset`,
-  )
+  const clock = new FakeClock({ directory, environment: {} })
+  clock.advance(new Date().setHours(12, 0, 0, 0) - Date.now())
 
   // The cluster spawns its processes with `process.execPath`, so point that to a wrapper that preloads the clock.
   const nodePath = process.execPath
-  const wrapperScript = `#!/bin/sh\nexec '${nodePath}' --import '${join(directory, 'clock.mjs')}' "$@"\n`
-  writeFileSync(join(directory, 'node'), wrapperScript, { mode: 0o755 })
-  process.execPath = join(directory, 'node')
+  process.execPath = clock.nodeWrapper
 
   const starting = startCluster({ data: join(directory, 'data'), database, restock: 0 })
   const cluster = await starting.finally(() => {
@@ -61,14 +46,8 @@ async function startShopWithClock(t: Test, database = ''): Promise<ShopWithClock
   return {
     cluster,
     shop,
-    today: () => new Date(Date.now() + offsetMs).toLocaleDateString('sv'),
-    async nextDay() {
-      offsetMs += dayMs
-      writeOffset()
-
-      // Each process polls the offset. Give them all time to see it, because any replica may become the leader.
-      await sleep(100)
-    },
+    today: () => new Date(clock.now()).toLocaleDateString('sv'),
+    nextDay: () => clock.advance(dayMs),
   }
 }
 
@@ -201,7 +180,7 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
     await waitFor("half of the day's checkouts", () => payments.length > (day - 0.5) * checkoutsPerDay)
     await cluster.kill('leader')
     await Promise.all([shopping, lateNotifications])
-    if (day < 3) await nextDay()
+    if (day < 3) nextDay()
   }
 
   const sumTotals = (subset: readonly Payment[]) => sumAmounts(subset.map(({ order }) => order.total))

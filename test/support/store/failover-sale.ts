@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { StripeMock } from '../mocks/stripe-api/stripe-mock.ts'
+import { waitFor } from '../wait.ts'
 import type { Checkout } from './payment-audit.ts'
 import type { ShopRequest, ShopResponse, ShopServer } from './shop-server.ts'
 import type { Topology } from './topologies.ts'
@@ -10,7 +10,6 @@ export const storefrontOrigin = 'https://shop.example'
 
 /** How many buyers check out at the same time. */
 const concurrentBuyers = 12
-const retryDelayMs = 100
 
 /** Only there to end a hang, so it's long enough for a failover on a very busy machine. */
 const retryTimeoutMs = 90_000
@@ -92,21 +91,19 @@ function scheduleOutage({ topology, stripe, sessionsBeforeOutage }: FailoverSale
 }
 
 /** Tries the servers in turn, as a load balancer would, until one gives a response that isn't worth retrying. */
-async function requestAnyServer(
+function requestAnyServer(
   { servers }: Topology,
   firstIndex: number,
   method: string,
   path: string,
   request: ShopRequest,
 ): Promise<ShopResponse> {
-  const deadline = performance.now() + retryTimeoutMs
-
-  for (let index = firstIndex; ; index++) {
-    const server = servers[index % servers.length] as ShopServer
+  let index = firstIndex
+  const tryNextServer = async () => {
+    const server = servers[index++ % servers.length] as ShopServer
     const response = await server.request(method, path, request).catch(() => null)
-    if (response !== null && response.status !== 429 && response.status < 500) return response
-    if (performance.now() > deadline) throw new Error(`${method} ${path} kept failing: ${response?.bytes}`)
-
-    await sleep(retryDelayMs)
+    return response !== null && response.status !== 429 && response.status < 500 && response
   }
+
+  return waitFor(`a response to ${method} ${path}`, tryNextServer, retryTimeoutMs)
 }

@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
-import { parseNodeAddress, pollUntil } from '@bazaar/contract'
+import { parseNodeAddress } from '@bazaar/contract'
 import { readOrderAccessRequest, socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
@@ -18,7 +18,6 @@ import { NodeLinks } from '../../src/machine-link.ts'
 import { type ClusterNodes, resolveClusterNodes } from '../../src/nodes.ts'
 import { type ClusterSettings, defaultClusterSettings } from '../../src/topology.ts'
 
-const timeoutMs = 20_000
 const root = createTempDirectory()
 
 function write(path: string, text: string): string {
@@ -70,7 +69,7 @@ async function startNode(t: Test, overrides: Partial<ClusterSettings>, files: Re
   t.teardown(() => links.close())
   await links.open()
   const waitForNotice = async (pattern: RegExp) =>
-    t.ok(await pollUntil(() => notices.some(line => pattern.test(line)), timeoutMs), `${pattern} in ${notices}`)
+    t.ok(await waitFor(`${pattern}`, () => notices.some(line => pattern.test(line))), `${pattern} in ${notices}`)
 
   return { data: dataDir, links, notices, waitForNotice, port: machines.local.port }
 }
@@ -243,7 +242,7 @@ t.test("an unread connection doesn't block the others on a link or buffer withou
   const mebibyte = Buffer.alloc(1 << 20)
   let writtenMiB = 0
   for (let count = 0; count < 32; count++) unread.write(mebibyte, () => writtenMiB++)
-  await pollUntil(() => connections === 1, timeoutMs)
+  await waitFor('the first connection', () => connections === 1)
 
   const payloads = Array.from({ length: 16 }, () => randomBytes(1 << 19))
   const echoes = await Promise.all(payloads.map(text => echo(openConnection(), text)))
@@ -258,7 +257,7 @@ t.test("an unread connection doesn't block the others on a link or buffer withou
   b.links.close()
   await once(open.resume(), 'close')
   t.ok(
-    await pollUntil(() => !existsSync(socketPath(a.data, 'order-2')), timeoutMs),
+    await waitFor('the socket to go', () => !existsSync(socketPath(a.data, 'order-2'))),
     "a lost node's sockets are removed",
   )
   unread.destroy()

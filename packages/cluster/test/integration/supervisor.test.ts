@@ -23,6 +23,7 @@ import { pollUntil } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
 import { type ClusterControl, createLocalControl } from '../../src/control.ts'
 import { connectCluster } from '../../src/control-client.ts'
 import { startControlServer } from '../../src/control-server.ts'
@@ -35,7 +36,6 @@ import { Supervisor } from '../../src/supervisor.ts'
 import { buildTopology, defaultClusterSettings, type ProcessSpec } from '../../src/topology.ts'
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
-const timeoutMs = 60_000
 
 function createSpec(dataDir: string, name: string, env: Record<string, string> = {}): ProcessSpec {
   return { name, entry: stub, env: { BAZAAR_NAME: name, BAZAAR_DATA: dataDir, ...env } }
@@ -51,7 +51,7 @@ function createSupervisor(t: Test, dataDir: string, specs: ProcessSpec[]) {
 }
 
 async function eventually(t: Test, description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  t.ok(await pollUntil(condition, timeoutMs), description)
+  t.ok(await waitFor(description, condition), description)
 }
 
 function isAlive(pid: number): boolean {

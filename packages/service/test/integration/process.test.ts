@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
 
 const fixture = fileURLToPath(new URL('process.fixture.ts', import.meta.url))
 const hasStrace = spawnSync('strace', ['-V']).status === 0
@@ -22,7 +23,7 @@ interface ServiceProcess {
   child: ChildProcess
   output(): string
   /** Resolves once the output contains the text, or the process has exited. */
-  waitForOutput(expected: string): Promise<void>
+  waitForOutput(expected: string): Promise<unknown>
   exitCode: Promise<number | null>
 }
 
@@ -35,11 +36,9 @@ function startFixture(environment: Record<string, string> = {}, wrapper: readonl
   children.add(child)
 
   let output = ''
-  const outputListeners = new Set<() => void>()
   for (const stream of [child.stdout, child.stderr]) {
     stream.on('data', chunk => {
       output += chunk
-      for (const checkOutput of outputListeners) checkOutput()
     })
   }
 
@@ -48,15 +47,7 @@ function startFixture(environment: Record<string, string> = {}, wrapper: readonl
     return code as number | null
   })
 
-  const waitForOutput = (expected: string): Promise<void> => {
-    const appeared = new Promise<void>(resolve => {
-      const checkOutput = () => output.includes(expected) && resolve()
-      outputListeners.add(checkOutput)
-      checkOutput()
-    })
-
-    return Promise.race([appeared, exitCode.then(() => {})])
-  }
+  const waitForOutput = (expected: string) => waitFor(expected, () => output.includes(expected) || !children.has(child))
 
   return { child, output: () => output, waitForOutput, exitCode }
 }
