@@ -167,11 +167,10 @@ function interpretChaos(reports: readonly ChaosSummary[]): string {
   if (!reports.every(({ passed }) => passed)) return '**At least one run failed its checks.** Its JSON file says why.'
 
   const failedCount = reports.reduce((sum, { failed }) => sum + failed, 0)
-  const longestWait = `${formatCount(Math.max(...reports.map(({ stallMs }) => stallMs.max)))} ms`
 
   return failedCount === 0
-    ? `No request failed, so clients noticed the faults only as delays. The longest was ${longestWait}.`
-    : `No confirmed order was lost, but ${formatCount(failedCount)} of the requests failed. The longest wait was ${longestWait}.`
+    ? 'No request failed, so clients noticed the faults only as delays.'
+    : `No confirmed order was lost, but ${formatCount(failedCount)} of the requests failed.`
 }
 
 function renderInstructions({ seeds }: ReliabilityData): string {
