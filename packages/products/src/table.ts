@@ -113,6 +113,11 @@ function createMissingColumnError(
   getValues: (heading: string) => string[],
 ): ProductFileError {
   const unusedHeaders = columns.filter(({ role }) => role === 'not used').map(({ heading }) => heading)
+  if (unusedHeaders.length === 0) {
+    const details = { row: rowNumber, field: fieldLabels[field] }
+    return new ProductFileError(phrase('row {row}: the file has no {field} column; add one', details), columns)
+  }
+
   const candidates = unusedHeaders.filter(heading => valuesFit(field, getValues(heading)))
   const hint = formatColumnHint(candidates.length === 1 ? String(candidates[0]) : 'HEADING', field)
   const choices = { candidates: formatTruncatedList(candidates.map(quoteValue)), hint }
