@@ -6,7 +6,7 @@ try {
     throw new Error('the AWS tools are not installed: run ./bin/bazaar install --aws in the repository root')
   }
 
-  const { synthesizeApp } = await import('../lib/app.ts')
+  const { synthesizeApp } = await import('../lib/deploy/cdk-app.ts')
   const { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region, BAZAAR_DEPLOY, BAZAAR_CDK_LAUNCHER } = process.env
   const launcher = JSON.parse(BAZAAR_CDK_LAUNCHER ?? 'null')
   const directory = await synthesizeApp({ account, region, isStandalone: BAZAAR_DEPLOY === undefined, launcher })

@@ -1,9 +1,10 @@
 /** Backups and the places where they're stored, which the frontend and the command line share. */
 
-export * from './backup-names.ts'
+export * from './destinations/backup-names.ts'
 export * from './destinations/destination.ts'
 export * from './destinations/destination-settings.ts'
 export * from './destinations/open-destination.ts'
+export * from './destinations/retention.ts'
 export type { BackupAccessSettings } from './format/access-settings.ts'
 export * from './format/backup-file.ts'
 export * from './format/backup-log.ts'
@@ -14,5 +15,4 @@ export { decryptLocalSecrets, readBackupOwnerToken, restoreSecrets } from './for
 export * from './format/priority.ts'
 export { hasStoreFiles, StagedStore } from './format/store-files.ts'
 export * from './format/write-backup.ts'
-export * from './retention.ts'
 export type * from './worker/tasks.ts'

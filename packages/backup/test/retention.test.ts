@@ -1,6 +1,11 @@
 import t from 'tap'
-import { compareNewestFirst, createBackupName, parseStoredBackup, type StoredBackup } from '../src/backup-names.ts'
-import { selectExpiredBackups } from '../src/retention.ts'
+import {
+  compareNewestFirst,
+  createBackupName,
+  parseStoredBackup,
+  type StoredBackup,
+} from '../src/destinations/backup-names.ts'
+import { selectExpiredBackups } from '../src/destinations/retention.ts'
 
 const shopId = 'aaaaaaaaaaaa'
 const otherShopId = 'bbbbbbbbbbbb'

@@ -1,13 +1,18 @@
 import { createHash, type Hash } from 'node:crypto'
 import { PassThrough } from 'node:stream'
-import { createBackupName, getBackupNamePrefix, listStoredBackups, type StoredBackup } from '../backup-names.ts'
+import {
+  createBackupName,
+  getBackupNamePrefix,
+  listStoredBackups,
+  type StoredBackup,
+} from '../destinations/backup-names.ts'
 import { type BackupDestination, DestinationError } from '../destinations/destination.ts'
+import { selectExpiredBackups } from '../destinations/retention.ts'
 import { type BackupOutput, type BackupSink, readBackup } from '../format/backup-file.ts'
 import { BackupLog } from '../format/backup-log.ts'
 import { UnusableBackupError } from '../format/errors.ts'
 import { CpuThrottle } from '../format/priority.ts'
 import type { BackupSummary } from '../format/write-backup.ts'
-import { selectExpiredBackups } from '../retention.ts'
 import { describeCleanupProblem } from './problems.ts'
 import type { BackupProblem, BackupSeries, StoreResult } from './tasks.ts'
 

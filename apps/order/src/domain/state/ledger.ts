@@ -11,8 +11,8 @@ import {
   PositionMap,
   type Product,
 } from '@bazaar/contract'
-import { BitPackedColumn } from '../../columns.ts'
 import { assertSupportedLogFormat } from '../../log/replicated-log.ts'
+import { BitPackedColumn } from '../../util/columns.ts'
 import { defaultKeyRetentionLimits, IdempotencyKeyIndex, type KeyRetentionLimits } from './idempotency-key-index.ts'
 import { OrderTable } from './order-table.ts'
 import { OrderedTitles } from './ordered-titles.ts'

@@ -8,7 +8,7 @@ import {
   type OrderCounts,
   type OrderLogEvent,
 } from '@bazaar/contract'
-import { BitPackedColumn } from '../../columns.ts'
+import { BitPackedColumn } from '../../util/columns.ts'
 
 const flagNames = ['held', 'toShip', 'onHold', 'unpaid', 'owed', 'refunded', 'abandoned', 'awaitingPickup'] as const
 

@@ -1,5 +1,5 @@
 import { extractReferenceNumber, normalizeForSearch, type OrderLogEvent } from '@bazaar/contract'
-import { Uint32Column } from '../../columns.ts'
+import { Uint32Column } from '../../util/columns.ts'
 import { hashString } from './idempotency-key-index.ts'
 
 /** The fields by which an order can be searched. */

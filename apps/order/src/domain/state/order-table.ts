@@ -15,7 +15,7 @@ import {
   toLoggedOrder,
   wasPaid,
 } from '@bazaar/contract'
-import { BitPackedColumn, binarySearch, Uint32Column } from '../../columns.ts'
+import { BitPackedColumn, binarySearch, Uint32Column } from '../../util/columns.ts'
 import { type OrderFlag, OrderFlags } from './order-flags.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
 import { ReservationQueue } from './reservation-queue.ts'

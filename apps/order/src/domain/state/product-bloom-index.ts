@@ -1,4 +1,4 @@
-import { BitPackedColumn, binarySearch } from '../../columns.ts'
+import { BitPackedColumn, binarySearch } from '../../util/columns.ts'
 
 /** How many consecutive log entries form a block. */
 export const entriesPerBlock = 128

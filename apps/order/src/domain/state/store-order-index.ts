@@ -5,7 +5,7 @@ import {
   isVoidPracticeSale,
   type OrderLogEvent,
 } from '@bazaar/contract'
-import { binarySearch, Uint32Column } from '../../columns.ts'
+import { binarySearch, Uint32Column } from '../../util/columns.ts'
 import { OrderSearchIndex } from './order-search-index.ts'
 
 /** Keeps track of the orders that were placed in the online store, and of the practice sales voided with them. */

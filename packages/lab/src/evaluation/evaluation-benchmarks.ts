@@ -1,14 +1,14 @@
 import { relative } from 'node:path'
 import { shellQuote } from '@bazaar/contract'
-import { parseChaosOptions } from '../../chaos/chaos-options.ts'
-import { runChaos } from '../../chaos/run-chaos.ts'
-import { runLimitsBenchmark } from '../baseline/limits.ts'
-import { type BenchOptions, benchDefaults } from '../bench-options.ts'
-import { runCacheReplacement } from '../cache-replacement.ts'
-import { runComparison } from '../comparison/comparison.ts'
-import { findPostgresBinDirectory } from '../comparison/postgres-server.ts'
-import { runBenchmark } from '../experiment/benchmark.ts'
-import { runGrowthBenchmark, runLargeShopBenchmark } from '../growth/growth.ts'
+import { runLimitsBenchmark } from '../bench/baseline/limits.ts'
+import { type BenchOptions, benchDefaults } from '../bench/bench-options.ts'
+import { runComparison } from '../bench/comparison/comparison.ts'
+import { findPostgresBinDirectory } from '../bench/comparison/postgres-server.ts'
+import { runBenchmark } from '../bench/experiment/benchmark.ts'
+import { runCacheReplacement } from '../bench/experiment/cache-replacement.ts'
+import { runGrowthBenchmark, runLargeShopBenchmark } from '../bench/growth/growth.ts'
+import { parseChaosOptions } from '../chaos/chaos-options.ts'
+import { runChaos } from '../chaos/run-chaos.ts'
 
 // The evaluation scales with `--seconds`: each second adds this many iterations per client and leader kills.
 const iterationsPerSecond = 200

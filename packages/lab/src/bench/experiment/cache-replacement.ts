@@ -9,12 +9,12 @@ import {
   truncateToWidth,
 } from '@bazaar/cli/terminal'
 import { ConnectionError } from '@bazaar/contract'
-import { orderOneUnit, type Shopper } from '../workload/checkout-client.ts'
-import { withCleanup } from '../workload/cleanup.ts'
-import { createSeededRandom } from '../workload/seeded-random.ts'
-import type { BenchOptions } from './bench-options.ts'
-import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './experiment/benchmark-target.ts'
-import { createLabReport, type LabReport } from './report.ts'
+import { orderOneUnit, type Shopper } from '../../workload/checkout-client.ts'
+import { withCleanup } from '../../workload/cleanup.ts'
+import { createSeededRandom } from '../../workload/seeded-random.ts'
+import type { BenchOptions } from '../bench-options.ts'
+import { createLabReport, type LabReport } from '../report.ts'
+import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './benchmark-target.ts'
 
 /** One step of the trace. The JSON report fixes the member names. */
 export interface CacheReplacementStep {

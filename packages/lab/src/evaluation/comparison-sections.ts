@@ -1,10 +1,10 @@
 import { formatMarkdownTable } from '@bazaar/cli/terminal'
-import { minSlicesForCi95 } from '../../workload/statistics.ts'
-import type { ComparisonResult } from '../comparison/comparison.ts'
-import { buildThroughputTable } from '../comparison/comparison-report.ts'
-import type { MainWorkloadResult } from '../comparison/main-workload.ts'
-import { describeVerification, formatSpeedup, serverNames } from '../comparison/main-workload-report.ts'
-import { formatCpuContentionWarning } from '../system-info.ts'
+import type { ComparisonResult } from '../bench/comparison/comparison.ts'
+import { buildThroughputTable } from '../bench/comparison/comparison-report.ts'
+import type { MainWorkloadResult } from '../bench/comparison/main-workload.ts'
+import { describeVerification, formatSpeedup, serverNames } from '../bench/comparison/main-workload-report.ts'
+import { formatCpuContentionWarning } from '../bench/system-info.ts'
+import { minSlicesForCi95 } from '../workload/statistics.ts'
 
 /** Returns the evaluation's paragraphs about `bazaar bench --against postgres`. */
 export function renderComparisonSections(result: ComparisonResult | null): string[] {

@@ -3,7 +3,7 @@
  * number, and the time in UTC. The sequence number decides which backup is newer, because the clock may be wrong.
  */
 import { randomBytes } from 'node:crypto'
-import type { BackupDestination, StoredFile } from './destinations/destination.ts'
+import type { BackupDestination, StoredFile } from './destination.ts'
 
 export interface StoredBackup extends StoredFile {
   readonly shopId: string

@@ -1,9 +1,9 @@
 import { formatPercent, pluralize } from '@bazaar/cli/terminal'
+import type { BenchmarkResult, BenchmarkRun } from '../bench/experiment/benchmark.ts'
+import { isUnreliableRun } from '../bench/experiment/benchmark-report.ts'
+import type { LinePlot, PlotSeries } from '../bench/line-plot.ts'
+import { hasCpuContention } from '../bench/system-info.ts'
 import type { ChaosResult } from '../chaos/run-chaos.ts'
-import type { BenchmarkResult, BenchmarkRun } from './experiment/benchmark.ts'
-import { isUnreliableRun } from './experiment/benchmark-report.ts'
-import type { LinePlot, PlotSeries } from './line-plot.ts'
-import { hasCpuContention } from './system-info.ts'
 
 const seriesStyles = [
   { key: 'lookup', name: 'lookup', color: 'blue' },

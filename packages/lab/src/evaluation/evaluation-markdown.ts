@@ -7,14 +7,14 @@ import {
   formatPercent,
   pluralize,
 } from '@bazaar/cli/terminal'
-import type { ChaosResult } from '../../chaos/run-chaos.ts'
-import { summarizeLatencies } from '../../workload/statistics.ts'
-import { type LimitsResult, median } from '../baseline/limits.ts'
-import { buildCacheReplacementReport } from '../cache-replacement.ts'
-import type { BenchmarkResult, BenchmarkRun } from '../experiment/benchmark.ts'
-import { formatUnreliableRunNotes, isUnreliableRun, originalReportMs } from '../experiment/benchmark-report.ts'
-import { buildGrowthTable } from '../growth/growth-report.ts'
-import { formatCpuContentionWarning, formatSystemInfo } from '../system-info.ts'
+import { type LimitsResult, median } from '../bench/baseline/limits.ts'
+import type { BenchmarkResult, BenchmarkRun } from '../bench/experiment/benchmark.ts'
+import { formatUnreliableRunNotes, isUnreliableRun, originalReportMs } from '../bench/experiment/benchmark-report.ts'
+import { buildCacheReplacementReport } from '../bench/experiment/cache-replacement.ts'
+import { buildGrowthTable } from '../bench/growth/growth-report.ts'
+import { formatCpuContentionWarning, formatSystemInfo } from '../bench/system-info.ts'
+import type { ChaosResult } from '../chaos/run-chaos.ts'
+import { summarizeLatencies } from '../workload/statistics.ts'
 import { renderComparisonSections } from './comparison-sections.ts'
 import type { EvaluationResult } from './evaluation-benchmarks.ts'
 

@@ -3,12 +3,10 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ContextKey } from '@bazaar/cli/deploy'
 import { parseSignInDigest } from '@bazaar/contract'
 import { Annotations, App } from 'aws-cdk-lib'
-import { BazaarStack } from './bazaar-stack.ts'
-import { readCdkContext } from './context-file.ts'
-import type { AwsClient } from './deploy/aws-client.ts'
-import type { Choices } from './deploy/deployed-choices.ts'
-import { readGitCheckout } from './git-checkout.ts'
-import { applyNewStackDefaults, parseStackLocation, parseStackSettings, type StackSettings } from './settings.ts'
+import { BazaarStack } from '../bazaar-stack.ts'
+import { readCdkContext } from '../context-file.ts'
+import { readGitCheckout } from '../git-checkout.ts'
+import { applyNewStackDefaults, parseStackLocation, parseStackSettings, type StackSettings } from '../settings.ts'
 import {
   getSignInContextKey,
   parseSignInCode,
@@ -16,8 +14,10 @@ import {
   readSignInCode,
   type SignInTarget,
   saveSignInCode,
-} from './sign-in.ts'
-import { describeSignInPlan } from './sign-in-messages.ts'
+} from '../sign-in.ts'
+import { describeSignInPlan } from '../sign-in-messages.ts'
+import type { AwsClient } from './aws-client.ts'
+import type { Choices } from './deployed-choices.ts'
 
 interface AppOptions {
   /** The account and region of the AWS credentials, if there are any. */
@@ -86,13 +86,13 @@ export async function synthesizeApp({ account, region, isStandalone, launcher }:
 
 /** Returns null if this process has no credentials for the account. The AWS SDK is slow to load, so it loads late. */
 async function connectToAccount({ account, region }: { account: string; region: string }): Promise<AwsClient | null> {
-  const { AwsClient } = await import('./deploy/aws-client.ts')
+  const { AwsClient } = await import('./aws-client.ts')
   const aws = await AwsClient.forRegion(region)
   return (await aws.getAccountId().catch(() => null)) === account ? aws : null
 }
 
 async function fetchChoices(aws: AwsClient, stackName: string): Promise<Choices> {
-  const { fetchDeployedChoices } = await import('./deploy/deployed-choices.ts')
+  const { fetchDeployedChoices } = await import('./deployed-choices.ts')
   return fetchDeployedChoices(aws, stackName)
 }
 
@@ -113,8 +113,8 @@ async function resolveStack(
 ): Promise<ResolvedStack> {
   const { stackName, environment } = requested
   if (environment !== null && aws !== null) {
-    const { mergePreviousDeployment } = await import('./deploy/previous-deployment.ts')
-    const { checkInstanceTypeForCdk } = await import('./deploy/instance-types.ts')
+    const { mergePreviousDeployment } = await import('./previous-deployment.ts')
+    const { checkInstanceTypeForCdk } = await import('./instance-types.ts')
     const settings = await mergePreviousDeployment(requested, aws)
     const previous = parseSignInDigest((await aws.getStackOutputs(stackName)).SignInDigest)
     const hasInstance = (await aws.findInstance(stackName)) !== null
