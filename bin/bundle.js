@@ -92,7 +92,7 @@ if (isPackageBuild) {
 }
 
 if (!process.argv.includes('--beside')) {
-  const { exchangeBundles } = await importSource('packages/cli/src/exchange-bundles.ts')
+  const { exchangeBundles } = await importSource('packages/cli/src/commands/exchange-bundles.ts')
   exchangeBundles(root)
 }
 

@@ -7,7 +7,6 @@ import { UnusableBackupError } from '@bazaar/backup/errors'
 import { ClusterError } from '@bazaar/cluster'
 import { BazaarError, ConnectionError } from '@bazaar/contract'
 import { SocketPathError } from '@bazaar/data-directory'
-import { projectRoot, requireSourceCheckout, resolveLabModule } from './project-root.ts'
 import { withServiceShop } from './systemd/service-shop.ts'
 import {
   type CommandDefinition,
@@ -16,6 +15,7 @@ import {
   formatErrorForTerminal,
   runCommand,
 } from './terminal/command.ts'
+import { projectRoot, requireSourceCheckout, resolveLabModule } from './terminal/project-root.ts'
 import { isInterrupted } from './terminal/signals.ts'
 
 type CommandLoader = () => Promise<CommandDefinition>

@@ -19,8 +19,8 @@ import {
 import { hashBody } from '@bazaar/data-directory'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
-import { archiveOrdersBefore } from '../src/backup/archive.ts'
-import { OverwriteGuard } from '../src/backup/overwrite-guard.ts'
+import { OverwriteGuard } from '../src/commands/backup-overwrite-guard.ts'
+import { archiveOrdersBefore } from '../src/restore/archive.ts'
 
 const file = join(createTempDirectory(), 'shop.copy')
 const salted = randomBytes(2000)

@@ -5,11 +5,11 @@ import { OrderClient } from '@bazaar/client'
 import { ClusterError, getProcessNames, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
 import { shellQuote } from '@bazaar/contract'
 import { lastBackupFile, socketPath, writeFileAtomic } from '@bazaar/data-directory'
-import { OverwriteGuard } from '../backup/overwrite-guard.ts'
 import { writeOutputAtomically } from '../terminal/atomic-output.ts'
 import { booleanOption, defineCommand } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, resolveOutputPath } from '../terminal/options.ts'
 import { progress } from '../terminal/progress-bar.ts'
+import { OverwriteGuard } from './backup-overwrite-guard.ts'
 
 export const backupCommand = defineCommand({
   meta: {

@@ -1,5 +1,5 @@
 import { getTimeZoneName, toLocalDate } from '@bazaar/contract'
-import { fetchShopTimeZone, withShopConnection } from '../shop-connection.ts'
+import { fetchShopTimeZone, withShopConnection } from '../shop/shop-connection.ts'
 import { dataOption, defineCommand, rejectConflictingOptions, stringOption } from '../terminal/index.ts'
 
 export const clockCommand = defineCommand({

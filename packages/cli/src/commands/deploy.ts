@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { FrontendClient } from '@bazaar/client'
 import { getOrCreateAdminToken, replicaLogPath } from '@bazaar/cluster'
 import { pollUntil, redactUrl } from '@bazaar/contract'
-import { projectRoot, requireSourceCheckout } from '../project-root.ts'
 import {
   defineCommand,
   exitCodes,
@@ -12,6 +11,7 @@ import {
   runProgram,
   stringOption,
 } from '../terminal/index.ts'
+import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
 import { deployHelpText, parseDeployOptions } from './deploy-options.ts'
 import { deployUnitsCommand } from './deploy-units.ts'
 import { installOptionalTools } from './install.ts'

@@ -1,5 +1,5 @@
 import { maxChangesPerPage, type ProductChange } from '@bazaar/contract'
-import { withShopConnection } from '../shop-connection.ts'
+import { withShopConnection } from '../shop/shop-connection.ts'
 import {
   alignLeft,
   booleanOption,

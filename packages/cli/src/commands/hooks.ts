@@ -10,8 +10,8 @@ import {
   stripUrlCredentials,
   updateLocalWebhooks,
 } from '@bazaar/data-directory'
-import { withShopConnection } from '../shop-connection.ts'
-import { confirmShop, describeShopPause, findShopPause } from '../shop-pause.ts'
+import { withShopConnection } from '../shop/shop-connection.ts'
+import { confirmShop, describeShopPause, findShopPause } from '../shop/shop-pause.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, parseChoiceOption, parseIntegerOption } from '../terminal/options.ts'
 

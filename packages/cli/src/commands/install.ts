@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { projectRoot, requireSourceCheckout } from '../project-root.ts'
 import { booleanOption, defineCommand } from '../terminal/command.ts'
+import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
 
 export const installCommand = defineCommand({
   meta: {

@@ -14,7 +14,7 @@ import { getDisplayZone } from '@bazaar/contract/util/days'
 import { createLocalTimeFormatter, escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { describeHold, writeLabelFiles } from '../orders/labels.ts'
 import { importTracking, readTrackingFile } from '../orders/tracking-import.ts'
-import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
+import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {

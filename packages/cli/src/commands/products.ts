@@ -11,7 +11,7 @@ import { selectExportedListings } from '@bazaar/products/apply'
 import { fetchAllListings, fetchAllProducts } from '../products/catalog.ts'
 import { runProductImport } from '../products/import-products.ts'
 import { columnOption } from '../products/product-file.ts'
-import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop-connection.ts'
+import { fetchShopTimeZone, type ShopConnection, withShopConnection } from '../shop/shop-connection.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
 import {

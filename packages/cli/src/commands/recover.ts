@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatShopCommand, nodeFilePath, readStoredReplicaCount } from '@bazaar/cluster'
 import { maxReplicas } from '@bazaar/contract'
-import { locateGuide, projectRoot } from '../project-root.ts'
 import { runProgram } from '../terminal/child-process.ts'
 import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
+import { locateGuide, projectRoot } from '../terminal/project-root.ts'
 
 export const recoverCommand = defineCommand({
   meta: {

@@ -2,7 +2,7 @@ import { Requester } from '@bazaar/client'
 import { connectCluster, type ProcessStatus, type SupervisorStatus } from '@bazaar/cluster'
 import { type Alert, remoteLeaderName } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
-import { describePause, fetchShopSummary, formatTokenExpression, type ShopSummary } from '../shop-summary.ts'
+import { describePause, fetchShopSummary, formatTokenExpression, type ShopSummary } from '../shop/shop-summary.ts'
 import {
   alignLeft,
   booleanOption,

@@ -13,12 +13,12 @@ import {
   type SupervisorStatus,
 } from '@bazaar/cluster'
 import { keepFormatFile } from '@bazaar/data-directory'
-import { exchangeBundles } from '../exchange-bundles.ts'
-import { projectRoot, requireSourceCheckout } from '../project-root.ts'
 import { updateInstalledUnit } from '../systemd/service-unit.ts'
 import { runProgram } from '../terminal/child-process.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory } from '../terminal/options.ts'
+import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
+import { exchangeBundles } from './exchange-bundles.ts'
 import { performRollingRestart, stopShop } from './process-control.ts'
 
 /** Source files that reveal what another version supports. Released versions look for the same paths in this one. */

@@ -1,6 +1,6 @@
 import type { Listing, Product } from '@bazaar/contract'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
-import type { ShopConnection } from '../shop-connection.ts'
+import type { ShopConnection } from '../shop/shop-connection.ts'
 
 const productsPerPage = 1_000
 

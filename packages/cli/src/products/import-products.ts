@@ -17,7 +17,7 @@ import {
   listImageHosts,
   reuseImportedImages,
 } from '@bazaar/products/apply'
-import type { ShopConnection } from '../shop-connection.ts'
+import type { ShopConnection } from '../shop/shop-connection.ts'
 import { CommandLineError, exitCodes } from '../terminal/command.ts'
 import { promptUser } from '../terminal/prompt.ts'
 import { fetchAllListings, fetchAllProducts } from './catalog.ts'

@@ -2,7 +2,7 @@ import { isRetryable } from '@bazaar/client'
 import { downloadImage } from '@bazaar/client/image-download'
 import { BazaarError, type ListingImage, sleep, systemClock } from '@bazaar/contract'
 import type { ImportRequest, ImportResponse, ImportTarget, StoredImageResult } from '@bazaar/products/apply'
-import type { ShopConnection } from '../shop-connection.ts'
+import type { ShopConnection } from '../shop/shop-connection.ts'
 
 /** As many requests as the client has connections. */
 const maxConcurrentCliRequests = 32

@@ -1,4 +1,4 @@
-import { locateGuide } from '../project-root.ts'
+import { locateGuide } from '../terminal/project-root.ts'
 
 /** How long a link works: long enough for a new domain to get its certificate, but not to be found in a scrollback. */
 export const linkLifetimeMinutes = 60

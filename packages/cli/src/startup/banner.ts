@@ -1,7 +1,7 @@
 import { FrontendClient, getNetworkUrls, Requester } from '@bazaar/client'
 import { type Cluster, type ClusterSettings, formatShopCommand } from '@bazaar/cluster'
 import { maxGracePeriodSeconds, pollUntil } from '@bazaar/contract'
-import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop-summary.ts'
+import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } from '../shop/shop-summary.ts'
 import { createLocalSignInLink, isStdoutJournal } from '../sign-in/create-link.ts'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { isDetached } from './detach.ts'

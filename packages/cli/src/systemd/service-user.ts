@@ -3,8 +3,8 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { listReplicaDirectories } from '@bazaar/cluster'
-import { cliEntryPoint, projectRoot } from '../project-root.ts'
 import { CommandLineError } from '../terminal/command.ts'
+import { cliEntryPoint, projectRoot } from '../terminal/project-root.ts'
 
 /** The unit has its own empty /tmp and /var/tmp. */
 const privateDirectoryPattern = /^(?:\/var)?\/tmp(?:\/|$)/

@@ -7,9 +7,9 @@ import { text } from 'node:stream/consumers'
 import type { BackupSink } from '@bazaar/backup'
 import { getProcessNames } from '@bazaar/cluster'
 import { bodiesDirectoryPath, encodeBodyLine, localFilePath, syncDirectory } from '@bazaar/data-directory'
-import { projectRoot } from '../project-root.ts'
 import { type ChunkWriter, writeOutputAtomically } from '../terminal/atomic-output.ts'
 import { CommandLineError } from '../terminal/index.ts'
+import { projectRoot } from '../terminal/project-root.ts'
 
 /** Where a restored shop's bodies and log go. The bodies come first. */
 export type RestoreTarget = Pick<BackupSink, 'writeBody' | 'writeLog'>

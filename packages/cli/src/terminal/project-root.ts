@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { CommandLineError } from './terminal/command.ts'
+import { CommandLineError } from './command.ts'
 
 /** The root of the checkout or installed package. The same relative path works from the source and from the build. */
 export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url))
