@@ -1,7 +1,7 @@
 import { zipSync } from 'fflate'
 import t from 'tap'
-import { parseAmount } from '../src/amount.ts'
 import { openProductFile, readProducts } from '../src/index.ts'
+import { parseAmount } from '../src/model/amount.ts'
 
 const today = '2026-12-21'
 const read = async (content: string | Uint8Array, name = 'products.csv') =>

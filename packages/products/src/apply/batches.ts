@@ -1,4 +1,4 @@
-import { quoteValue } from '../validation.ts'
+import { quoteValue } from '../model/validation.ts'
 import type { ImportResponse, ImportTarget } from './target.ts'
 
 /** The most JSON in one batch. The server accepts bodies of up to 1 MiB. */

@@ -1,4 +1,4 @@
-import type { ShopListing } from '../listings/types.ts'
+import type { ShopListing } from '../model/types.ts'
 
 /**
  * Returns the listings that an export needs: none, if every one is just a SKU. The file then has only the plain

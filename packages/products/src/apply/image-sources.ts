@@ -1,5 +1,5 @@
 /** A listing remembers where its imported images came from, so that a later import downloads only what's missing. */
-import type { ImportedListing, ShopListing } from '../listings/types.ts'
+import type { ImportedListing, ShopListing } from '../model/types.ts'
 
 export interface SourcedListing extends ShopListing {
   /** Image IDs by `hashImageUrl` of the URL that they were downloaded from. */

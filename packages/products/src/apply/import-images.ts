@@ -1,6 +1,6 @@
 import { removeImageExtension } from '@bazaar/contract/store/image-rules'
 import { maxListingImages, maxListingVariants } from '@bazaar/contract/store/listing-rules'
-import type { PlannedImage, PlannedListing } from '../listings/types.ts'
+import type { PlannedImage, PlannedListing } from '../model/types.ts'
 import { runWithConcurrency } from './concurrency.ts'
 import { hashImageUrl, type SourcedListing } from './image-sources.ts'
 import type { ImportTarget, StoredImageResult } from './target.ts'

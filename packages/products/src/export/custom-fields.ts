@@ -1,6 +1,6 @@
 import { formatAmount } from '@bazaar/contract/api/money'
 import { listingFieldNames, listingFieldRules } from '@bazaar/contract/store/listing-rules'
-import type { ShopListing } from '../listings/types.ts'
+import type { ShopListing } from '../model/types.ts'
 import type { ExportGroup, ExportRow } from './export-rows.ts'
 
 /** The columns for the fields of a listing that another platform doesn't have, written as its custom fields. */

@@ -1,7 +1,7 @@
-import { escapeHtmlEntities, unescapeSpreadsheetText } from '../csv.ts'
-import type { ShopProduct } from '../import-plan.ts'
+import type { ShopProduct } from '../import/import-plan.ts'
 import { indexListingsBySku } from '../listings/match-listings.ts'
-import type { ShopListing } from '../listings/types.ts'
+import type { ShopListing } from '../model/types.ts'
+import { escapeHtmlEntities, unescapeSpreadsheetText } from '../table/csv.ts'
 
 export interface ExportedListings {
   listings: readonly ShopListing[]

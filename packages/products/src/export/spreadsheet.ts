@@ -1,5 +1,5 @@
 import { listingFieldNames, listingFieldRules } from '@bazaar/contract/store/listing-rules'
-import { escapeHtmlEntities, escapeSpreadsheetText } from '../csv.ts'
+import { escapeHtmlEntities, escapeSpreadsheetText } from '../table/csv.ts'
 import { type ExportGroup, type ExportRow, getExportSku, numberCells, toTable } from './export-rows.ts'
 
 const listingHeaders = [

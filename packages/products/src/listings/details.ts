@@ -8,7 +8,10 @@ import {
   maxListingLabelLength,
   maxListingPosition,
 } from '@bazaar/contract/store/listing-rules'
-import { parseAmount } from '../amount.ts'
+import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
+import { plainTextToMarkdown } from '../descriptions/markdown.ts'
+import { removeShortcodes } from '../descriptions/shortcodes.ts'
+import { parseAmount } from '../model/amount.ts'
 import {
   decodeWooCommerceCommas,
   decodeWooCommerceLines,
@@ -16,18 +19,15 @@ import {
   parseWholeNumber,
   toMultiline,
   toSingleLine,
-} from '../cell-values.ts'
-import { decodeHtmlEntities } from '../csv.ts'
-import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
-import { plainTextToMarkdown } from '../descriptions/markdown.ts'
-import { removeShortcodes } from '../descriptions/shortcodes.ts'
-import type { ProductField } from '../export-formats.ts'
-import { fieldLabels, phrase } from '../phrase.ts'
-import type { SelectedRow } from '../select-rows.ts'
-import type { ProductRow, ProductTable } from '../table.ts'
-import type { RowGroup } from './groups.ts'
+} from '../model/cell-values.ts'
+import { fieldLabels, phrase } from '../model/phrase.ts'
+import type { ListingDetails } from '../model/types.ts'
+import { decodeHtmlEntities } from '../table/csv.ts'
+import type { ProductField } from '../table/export-formats.ts'
+import type { RowGroup } from '../table/groups.ts'
+import type { SelectedRow } from '../table/select-rows.ts'
+import type { ProductRow, ProductTable } from '../table/table.ts'
 import type { ListingRemarks } from './remarks.ts'
-import type { ListingDetails } from './types.ts'
 
 const deliveryPatterns: Record<ListingDelivery, RegExp> = {
   ship: /^(?:ship(?:ping|ped)?|versand|livraison|expédition|env[ií]o|spedizione|verzending)?$/i,

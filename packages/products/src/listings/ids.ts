@@ -1,6 +1,6 @@
 import { toHandleId } from '@bazaar/contract/store/handle-id'
 import { slugify } from '@bazaar/contract/store/listing-rules'
-import { normalizeHandle } from './groups.ts'
+import { normalizeHandle } from '../table/groups.ts'
 
 export const handleToListingId = (handle: string): string => toHandleId(normalizeHandle(handle))
 

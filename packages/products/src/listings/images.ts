@@ -1,8 +1,8 @@
 import { maxListingImages } from '@bazaar/contract/store/listing-rules'
-import { parseWholeNumber } from '../cell-values.ts'
-import { phrase } from '../phrase.ts'
-import type { ProductRow, ProductTable } from '../table.ts'
-import type { RowGroup } from './groups.ts'
+import { parseWholeNumber } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import type { RowGroup } from '../table/groups.ts'
+import type { ProductRow, ProductTable } from '../table/table.ts'
 import type { ListingRemarks } from './remarks.ts'
 
 /** A comma splits two URLs only if a space or another URL follows it, because image services put commas in URLs. */

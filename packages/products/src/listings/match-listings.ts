@@ -1,6 +1,6 @@
 import { listingFieldNames, maxListingImages } from '@bazaar/contract/store/listing-rules'
-import { toSingleLine } from '../cell-values.ts'
-import type { ImportedListing, ListingDetails, ShopListing } from './types.ts'
+import { toSingleLine } from '../model/cell-values.ts'
+import type { ImportedListing, ListingDetails, ShopListing } from '../model/types.ts'
 
 export interface ListingMatch {
   imported: ImportedListing

@@ -1,10 +1,10 @@
 import { maxNameLength } from '@bazaar/contract/api/limits'
 import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/store/listing-rules'
-import { toSingleLine } from '../cell-values.ts'
-import { phrase } from '../phrase.ts'
-import { defaultVariantPattern } from '../select-rows.ts'
-import type { ProductRow, ProductTable } from '../table.ts'
-import { getOptionColumns, isVariationRow, type RowGroup, readOptionValue } from './groups.ts'
+import { toSingleLine } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import { getOptionColumns, isVariationRow, type RowGroup, readOptionValue } from '../table/groups.ts'
+import { defaultVariantPattern } from '../table/select-rows.ts'
+import type { ProductRow, ProductTable } from '../table/table.ts'
 import type { ListingRemarks } from './remarks.ts'
 
 /** The value of a variant that the file gives none for, since a listing needs one for each of its options. */

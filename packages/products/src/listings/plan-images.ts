@@ -1,6 +1,6 @@
 import { removeImageExtension } from '@bazaar/contract/store/image-rules'
-import { type ImportNote, quoteValue } from '../validation.ts'
-import type { ImportedListing, PlannedImage, PlannedListing, ShopListing } from './types.ts'
+import type { ImportedListing, PlannedImage, PlannedListing, ShopListing } from '../model/types.ts'
+import { type ImportNote, quoteValue } from '../model/validation.ts'
 
 /** Decides which of a file's images a listing gets, and which of those the shop already has. */
 export class ImagePlanner {

@@ -1,13 +1,13 @@
 import { mapListingFields, maxListingVariants } from '@bazaar/contract/store/listing-rules'
-import { toMultiline, toSingleLine } from '../cell-values.ts'
 import { htmlToMarkdown } from '../descriptions/html.ts'
 import { markdownToHtml } from '../descriptions/markdown.ts'
-import { type ImportNote, quoteValue } from '../validation.ts'
+import { toMultiline, toSingleLine } from '../model/cell-values.ts'
+import type { ImportedListing, ListingDetails, ListingPlan, PlannedListing, ShopListing } from '../model/types.ts'
+import { type ImportNote, quoteValue } from '../model/validation.ts'
 import { getCategoryName } from './details.ts'
 import { ListingIdAllocator } from './ids.ts'
 import { detailFields, hasSameOptionNames, matchListings } from './match-listings.ts'
 import { ImagePlanner } from './plan-images.ts'
-import type { ImportedListing, ListingDetails, ListingPlan, PlannedListing, ShopListing } from './types.ts'
 
 export interface ListingPlanOptions {
   /** The titles of the SKUs that the same import creates or retitles. */

@@ -1,6 +1,6 @@
-import { phrase } from '../phrase.ts'
-import type { ProductRow } from '../table.ts'
-import { type ImportNote, quoteValue } from '../validation.ts'
+import { phrase } from '../model/phrase.ts'
+import { type ImportNote, quoteValue } from '../model/validation.ts'
+import type { ProductRow } from '../table/table.ts'
 
 /** Collects what a listing can't take over as the file has it. None of this stops an import. */
 export class ListingRemarks {

@@ -1,6 +1,6 @@
 import type { Buyer } from '@bazaar/contract'
 import { getHoldReason, isPickup, type StatusOrder } from '@bazaar/contract/api/order-status'
-import { formatCsv } from '../csv.ts'
+import { formatCsv } from '../table/csv.ts'
 
 /** The most orders in one file. Sendcloud doesn't import more rows at once. */
 const maxLabelsPerFile = 1000

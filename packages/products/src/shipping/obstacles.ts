@@ -7,7 +7,7 @@ import {
   isPickedUp,
   isPickup,
 } from '@bazaar/contract/api/order-status'
-import { phrase } from '../phrase.ts'
+import { phrase } from '../model/phrase.ts'
 
 /** Store orders from before shipping methods were recorded are for pickup if Stripe collected no address. */
 export function isForPickup(order: OrderWithBuyer): boolean {

@@ -5,11 +5,11 @@ import {
   maxCarrierLength,
   normalizeTrackingNumber,
 } from '@bazaar/contract/api/shipping'
-import type { Sheet } from '../csv.ts'
-import { openProductFile } from '../open-file.ts'
-import { phrase } from '../phrase.ts'
-import { readTopRows } from '../table.ts'
-import { quoteValue } from '../validation.ts'
+import { phrase } from '../model/phrase.ts'
+import { quoteValue } from '../model/validation.ts'
+import type { Sheet } from '../table/csv.ts'
+import { openProductFile } from '../table/open-file.ts'
+import { readTopRows } from '../table/table.ts'
 import { mapTrackingColumns, type TrackingColumns } from './tracking-columns.ts'
 
 /** The most rows in a tracking file. Each row becomes a request, and nobody ships this many parcels at once. */

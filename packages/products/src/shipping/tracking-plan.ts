@@ -1,6 +1,6 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { normalizeTrackingNumber, type Tracking } from '@bazaar/contract/api/shipping'
-import { phrase } from '../phrase.ts'
+import { phrase } from '../model/phrase.ts'
 import { describeObstacle, isForPickup } from './obstacles.ts'
 import type { TrackingFile, TrackingProblem, TrackingRow } from './tracking-file.ts'
 

@@ -1,3 +1,6 @@
+import { fieldLabels, phrase } from '../model/phrase.ts'
+import type { FileFormat } from '../model/types.ts'
+import { quoteValue } from '../model/validation.ts'
 import {
   type ExportFormat,
   exportFormats,
@@ -7,10 +10,7 @@ import {
   productFields,
   skuFields,
 } from './export-formats.ts'
-import { type ListingColumn, listingColumns, listingHeaderAliases } from './listings/headers.ts'
-import type { FileFormat } from './listings/types.ts'
-import { fieldLabels, phrase } from './phrase.ts'
-import { quoteValue } from './validation.ts'
+import { type ListingColumn, listingColumns, listingHeaderAliases } from './headers.ts'
 
 /** The roles that an owner can assign to a column, as in `--column "Art. no.=SKU"`. `not used` ignores the column. */
 export const columnRoles = {

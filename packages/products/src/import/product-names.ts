@@ -1,10 +1,10 @@
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { hasHandleHash } from '@bazaar/contract/store/handle-id'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
-import { toSingleLine } from './cell-values.ts'
-import { indexListingsBySku } from './listings/match-listings.ts'
-import type { ImportedListing, ShopListing } from './listings/types.ts'
-import type { ImportedProduct } from './validation.ts'
+import { indexListingsBySku } from '../listings/match-listings.ts'
+import { toSingleLine } from '../model/cell-values.ts'
+import type { ImportedListing, ShopListing } from '../model/types.ts'
+import type { ImportedProduct } from '../model/validation.ts'
 
 /** Returns the name of a product that has no SKU and shares its title with another, such as `Mug - blue-mug`. */
 export const qualifyName = (title: string, handle: string): string => formatVariantTitle(title, [handle])

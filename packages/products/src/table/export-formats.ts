@@ -1,4 +1,4 @@
-import { type ListingColumn, listingColumns } from './listings/headers.ts'
+import { type ListingColumn, listingColumns } from './headers.ts'
 
 /**
  * The column headers in the product exports of other platforms, with one table each for WooCommerce, PrestaShop,

@@ -1,5 +1,5 @@
-import type { DecimalSeparator } from './amount.ts'
-import { phrase } from './phrase.ts'
+import type { DecimalSeparator } from '../model/amount.ts'
+import { phrase } from '../model/phrase.ts'
 
 export interface Sheet {
   /** All rows, including the empty ones, so that each row has the same number as in a spreadsheet. */

@@ -1,9 +1,9 @@
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
-import { indexListingsBySku } from './listings/match-listings.ts'
-import { isSameText, planListings } from './listings/plan-listings.ts'
-import type { ImportedListing, ListingPlan, ShopListing } from './listings/types.ts'
+import { indexListingsBySku } from '../listings/match-listings.ts'
+import { isSameText, planListings } from '../listings/plan-listings.ts'
+import type { ImportedListing, ListingPlan, ShopListing } from '../model/types.ts'
+import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } from '../model/validation.ts'
 import { findShopNames } from './product-names.ts'
-import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } from './validation.ts'
 
 export interface ShopProduct {
   name: string

@@ -1,13 +1,9 @@
 import { maxProducts } from '@bazaar/contract/api/limits'
 import { getSystemTimeZone, toLocalDate } from '@bazaar/contract/util/days'
-import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from './columns.ts'
-import { hasThirdPartyColumns } from './export/csv-export.ts'
-import { readListings } from './listings/read-listings.ts'
-import type { ImportedListing } from './listings/types.ts'
-import type { OpenedFile } from './open-file.ts'
-import { type ParsedProducts, parseProductRows } from './parse-rows.ts'
-import { phrase } from './phrase.ts'
-import { findProductTable, type ProductTable } from './table.ts'
+import { hasThirdPartyColumns } from '../export/csv-export.ts'
+import { readListings } from '../listings/read-listings.ts'
+import { phrase } from '../model/phrase.ts'
+import type { ImportedListing } from '../model/types.ts'
 import {
   formatErrorList,
   formatImportNotes,
@@ -15,7 +11,11 @@ import {
   quoteValue,
   type RawProduct,
   validateProducts,
-} from './validation.ts'
+} from '../model/validation.ts'
+import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from '../table/columns.ts'
+import type { OpenedFile } from '../table/open-file.ts'
+import { findProductTable, type ProductTable } from '../table/table.ts'
+import { type ParsedProducts, parseProductRows } from './parse-rows.ts'
 
 export interface ProductFile {
   products: ImportedProduct[]

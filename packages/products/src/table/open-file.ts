@@ -1,7 +1,7 @@
 import { type UnzipFileInfo, unzipSync, zipSync } from 'fflate'
 import readWorkbook from 'read-excel-file/universal'
+import { phrase } from '../model/phrase.ts'
 import { createCsvSheets, type Sheet } from './csv.ts'
-import { phrase } from './phrase.ts'
 
 /** The largest size of an unpacked workbook. A list of 100,000 products with many columns is smaller. */
 const maxUnpackedBytes = 256 * 1024 * 1024

@@ -1,12 +1,12 @@
 import { isRelativePath } from '@bazaar/contract/api/product-name'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
-import { toSingleLine } from './cell-values.ts'
-import { getRowValues, isVariationRow } from './listings/groups.ts'
-import { handleToListingId } from './listings/ids.ts'
-import { phrase } from './phrase.ts'
+import { handleToListingId } from '../listings/ids.ts'
+import { toSingleLine } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import { type ImportNote, isValidProduct, quoteValue, type RawProduct } from '../model/validation.ts'
+import { getRowValues, isVariationRow } from '../table/groups.ts'
+import { defaultVariantPattern, type SelectedRow } from '../table/select-rows.ts'
 import { qualifyName } from './product-names.ts'
-import { defaultVariantPattern, type SelectedRow } from './select-rows.ts'
-import { type ImportNote, isValidProduct, quoteValue, type RawProduct } from './validation.ts'
 
 interface Entry {
   product: RawProduct

@@ -1,11 +1,11 @@
-import { type DecimalSeparator, getUsualDecimalSeparator, parseAmount } from './amount.ts'
-import { noPattern, yesPattern } from './cell-values.ts'
-import { formatColumnHint } from './columns.ts'
+import { type DecimalSeparator, getUsualDecimalSeparator, parseAmount } from '../model/amount.ts'
+import { noPattern, yesPattern } from '../model/cell-values.ts'
+import { fieldLabels, phrase } from '../model/phrase.ts'
+import { CellError, type ImportNote, quoteValue, type RawProduct } from '../model/validation.ts'
+import { formatColumnHint } from '../table/columns.ts'
+import { type SelectedRow, selectProductRows } from '../table/select-rows.ts'
+import type { ProductRow, ProductTable } from '../table/table.ts'
 import { renameDuplicates } from './duplicate-names.ts'
-import { fieldLabels, phrase } from './phrase.ts'
-import { type SelectedRow, selectProductRows } from './select-rows.ts'
-import type { ProductRow, ProductTable } from './table.ts'
-import { CellError, type ImportNote, quoteValue, type RawProduct } from './validation.ts'
 
 /** Matches the name of a totals row at the end of a table, in several languages. */
 const totalsRowPattern = /^(?:grand )?(?:total|totaal|totale|sum|summe|gesamt|insgesamt|somme|suma|soma|somma)\b/i

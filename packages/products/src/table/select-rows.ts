@@ -1,12 +1,12 @@
 import { maxNameLength, maxProducts } from '@bazaar/contract/api/limits'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
-import { parseAmount } from './amount.ts'
-import { isNoOrZero, noPattern, toSingleLine, yesPattern } from './cell-values.ts'
-import { getRowValues, groupRows, isVariationRow, normalizeHandle, type RowGroup } from './listings/groups.ts'
-import type { SharedName } from './listings/types.ts'
-import { phrase } from './phrase.ts'
+import { parseAmount } from '../model/amount.ts'
+import { isNoOrZero, noPattern, toSingleLine, yesPattern } from '../model/cell-values.ts'
+import { phrase } from '../model/phrase.ts'
+import type { SharedName } from '../model/types.ts'
+import { type ImportNote, quoteValue } from '../model/validation.ts'
+import { getRowValues, groupRows, isVariationRow, normalizeHandle, type RowGroup } from './groups.ts'
 import type { ProductRow, ProductTable } from './table.ts'
-import { type ImportNote, quoteValue } from './validation.ts'
 
 /** Matches the placeholder variant name that Shopify and Square give a product without variants. */
 export const defaultVariantPattern = /^(?:default title|regular)?$/i

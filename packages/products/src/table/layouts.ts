@@ -1,7 +1,7 @@
+import { phrase } from '../model/phrase.ts'
+import { quoteValue } from '../model/validation.ts'
 import type { ColumnIndexes, ColumnOverrides } from './columns.ts'
 import { normalizeHeader } from './export-formats.ts'
-import { phrase } from './phrase.ts'
-import { quoteValue } from './validation.ts'
 
 /** A value of WooCommerce's "Type" column, such as `simple` or `variation, virtual`. */
 const wooCommerceTypePattern = /^(?:simple|variable|variation|grouped|external)(?:,|$)/

@@ -1,8 +1,8 @@
 import type { Payment } from '@bazaar/contract'
 import { formatAmount, sumAmounts } from '@bazaar/contract/api/money'
 import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/util/days'
-import type { DecimalSeparator } from './amount.ts'
-import { escapeSpreadsheetText, formatCsv } from './csv.ts'
+import type { DecimalSeparator } from '../model/amount.ts'
+import { escapeSpreadsheetText, formatCsv } from '../table/csv.ts'
 
 /** Returns a function that formats a time in the shop's time zone, such as `2026-12-24 18:30:00`. */
 export function createLocalTimeFormatter(zone: ShopTimeZone): (time: string) => string {

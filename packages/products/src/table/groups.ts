@@ -1,5 +1,5 @@
-import { parseWholeNumber, toSingleLine } from '../cell-values.ts'
-import type { ProductRow, ProductTable } from '../table.ts'
+import { parseWholeNumber, toSingleLine } from '../model/cell-values.ts'
+import type { ProductRow, ProductTable } from './table.ts'
 
 /** The rows that describe one listing. */
 export interface RowGroup {

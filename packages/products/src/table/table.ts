@@ -1,5 +1,7 @@
-import { parseAmount } from './amount.ts'
-import { decodeWooCommerceCommas, decodeWooCommerceLines, splitWooCommerceList } from './cell-values.ts'
+import { parseAmount } from '../model/amount.ts'
+import { decodeWooCommerceCommas, decodeWooCommerceLines, splitWooCommerceList } from '../model/cell-values.ts'
+import { fieldLabels, phrase } from '../model/phrase.ts'
+import { formatTruncatedList, quoteValue } from '../model/validation.ts'
 import {
   type ColumnIndexes,
   type ColumnOverrides,
@@ -14,8 +16,6 @@ import {
 import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.ts'
 import type { ProductField } from './export-formats.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
-import { fieldLabels, phrase } from './phrase.ts'
-import { formatTruncatedList, quoteValue } from './validation.ts'
 
 /** How many rows are searched for the header row. A table may have a title and a date above it. */
 const maxHeaderSearchRows = 100
