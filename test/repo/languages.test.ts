@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { chooseLanguage, languageCodes } from '@bazaar/contract'
 import t from 'tap'
-import { wordings } from '../../apps/frontend/src/store/email/languages/index.ts'
+import { wordings } from '../../apps/frontend/src/store/email/templates/languages/index.ts'
 
 t.test('the pages and the emails come in the same languages', async t => {
   const pageLanguages = readdirSync(join(import.meta.dirname, '../../packages/web/src/languages'))

@@ -1,6 +1,6 @@
 import { type Alert, BazaarError, type CheckoutResponse } from '@bazaar/contract'
 import t from 'tap'
-import type { PaymentSystem } from '../../apps/frontend/src/store/payment-system.ts'
+import type { PaymentSystem } from '../../apps/frontend/src/store/checkout/payment-system.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import type { Session } from '../support/mocks/stripe-api/types.ts'
 import { dayMs, minuteMs } from '../support/payment-simulation/durations.ts'

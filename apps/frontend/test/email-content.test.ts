@@ -1,12 +1,17 @@
 import { type Alert, emailKinds } from '@bazaar/contract'
 import t from 'tap'
-import { digestIntervalMs, findDueAlerts, markAlertsSent, observeAlerts } from '../src/store/email/alert-notices.ts'
-import { type BuyerEmailInput, createBuyerEmail } from '../src/store/email/buyer-emails.ts'
-import { toMailOptions } from '../src/store/email/envelope.ts'
-import { type EmailBrand, renderEmail } from '../src/store/email/layout.ts'
-import { createSampleBuyer, createSampleOrder } from '../src/store/email/sample-order.ts'
-import { classifySmtpError } from '../src/store/email/smtp-errors.ts'
-import { defaultSettings, newStoreSettings } from '../src/store/settings.ts'
+import { toMailOptions } from '../src/store/email/delivery/envelope.ts'
+import { classifySmtpError } from '../src/store/email/delivery/smtp-errors.ts'
+import {
+  digestIntervalMs,
+  findDueAlerts,
+  markAlertsSent,
+  observeAlerts,
+} from '../src/store/email/outbox/alert-notices.ts'
+import { type BuyerEmailInput, createBuyerEmail } from '../src/store/email/templates/buyer-emails.ts'
+import { type EmailBrand, renderEmail } from '../src/store/email/templates/layout.ts'
+import { createSampleBuyer, createSampleOrder } from '../src/store/email/templates/sample-order.ts'
+import { defaultSettings, newStoreSettings } from '../src/store/storage/stored-settings.ts'
 
 const now = Date.parse('2027-03-15T23:30Z')
 const order = createSampleOrder('confirmation', defaultSettings, 'EUR', now)

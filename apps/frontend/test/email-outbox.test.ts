@@ -1,9 +1,9 @@
 import { type OrderLogEvent, type OrderPayment, PositionMap, toLoggedOrder } from '@bazaar/contract'
 import t from 'tap'
-import { addEmails, createQueuedEmail, isOutdated } from '../src/store/email/email-rules.ts'
-import { EventFollower, type EventFollowerDeps } from '../src/store/email/event-follower.ts'
-import { Outbox } from '../src/store/email/outbox.ts'
-import { OutboxRecords } from '../src/store/email/outbox-records.ts'
+import { addEmails, createQueuedEmail, isOutdated } from '../src/store/email/outbox/email-rules.ts'
+import { EventFollower, type EventFollowerDeps } from '../src/store/email/outbox/event-follower.ts'
+import { Outbox } from '../src/store/email/outbox/outbox.ts'
+import { OutboxRecords } from '../src/store/email/outbox/outbox-records.ts'
 import type { StoreOrder } from '../src/store/payments/settlement-types.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 

@@ -10,7 +10,7 @@ import { createImage } from '../../../test/support/store/store-setup.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { compareOptionValues } from '../src/store/listings/size-order.ts'
-import { encodeListEnding, StorefrontList } from '../src/store/storefront-list.ts'
+import { encodeListEnding, StorefrontList } from '../src/store/storefront/storefront-list.ts'
 import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
 import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { createImage } from '../../../test/support/store/store-setup.ts'
 import { listLostRecordAlerts, lossNoticeMs } from '../src/alerts/lost-record-alerts.ts'
 import { BuyerDirectory } from '../src/orders/buyers/buyer-directory.ts'
-import { createSnapshotWrites } from '../src/store/store-records.ts'
+import { createSnapshotWrites } from '../src/store/storage/store-records.ts'
 import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
 import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 

@@ -1,8 +1,8 @@
 import type { ShippingMethod } from '@bazaar/contract'
 import { expandCountries } from '@bazaar/contract/api/shipping-rules'
 import t from 'tap'
-import { defaultSettings } from '../src/store/settings.ts'
-import { validateSettingsChange } from '../src/store/settings-rules.ts'
+import { validateSettingsChange } from '../src/store/settings/settings-rules.ts'
+import { defaultSettings } from '../src/store/storage/stored-settings.ts'
 
 const method = (title: string, ...countries: string[]): ShippingMethod => ({ title, countries, price: 5 })
 

@@ -4,7 +4,7 @@ import { getOrderAlerts } from '../src/store/payments/order-alerts.ts'
 import { createRefundRejectedUpdate } from '../src/store/payments/refund-settlement.ts'
 import { createVoidUpdate, decide } from '../src/store/payments/settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from '../src/store/payments/settlement-types.ts'
-import { withPayment } from '../src/store/store-orders.ts'
+import { withPayment } from '../src/store/payments/store-orders.ts'
 import type { CheckoutSession, Dispute, PaymentSnapshot, Refund } from '../src/store/stripe/types.ts'
 
 const hourMs = 3_600_000

@@ -1,7 +1,7 @@
 import type { StoredRecord } from '@bazaar/contract'
 import t from 'tap'
 import { StripeHealth } from '../src/store/payments/stripe-health.ts'
-import type { ValueRecords } from '../src/store/shared-value.ts'
+import type { ValueRecords } from '../src/store/storage/shared-value.ts'
 import { StripeError } from '../src/store/stripe/types.ts'
 
 /** Two servers that share their records and their clock. */

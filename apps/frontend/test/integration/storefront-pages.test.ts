@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import t from 'tap'
-import { newStoreSettings } from '../../src/store/settings.ts'
+import { newStoreSettings } from '../../src/store/storage/stored-settings.ts'
 import '../../../../test/support/build.ts'
 import { loadStorefrontBundles } from '../../src/store/storefront/bundles.ts'
 import { makeStorefrontSources, makeStoreListing, makeVariant, serveStorefront } from '../fixtures/storefront.ts'

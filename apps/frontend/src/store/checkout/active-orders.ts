@@ -1,7 +1,7 @@
 import { CoalescedCall, type LoggedOrder, normalizeProductName, wasPaid } from '@bazaar/contract'
 import type { ProductCache } from '../../products/cache.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
-import { type StoreOrders, withPayment } from '../store-orders.ts'
+import { type StoreOrders, withPayment } from '../payments/store-orders.ts'
 import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
 
 export interface ActiveOrdersDeps {

@@ -2,7 +2,7 @@ import type { CartItem } from '@bazaar/contract'
 import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import type { ProductCache } from '../../products/cache.ts'
 import type { Listings } from '../listings/listings.ts'
-import type { OnlineStore } from '../online-store.ts'
+import type { OnlineStore } from '../settings/online-store.ts'
 
 export interface CartItemDeps {
   readonly store: OnlineStore

@@ -2,7 +2,7 @@ import type { OrderTerms } from '@bazaar/contract'
 import { resolveTaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'
 import type { BuyerRecord } from '../../orders/buyers/buyer-entry.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
-import type { StoreSettings } from '../settings.ts'
+import type { StoreSettings } from '../storage/stored-settings.ts'
 
 /** What an order that is placed now takes from the settings. */
 export function createTerms(settings: TaxSettings, deliveryText = ''): OrderTerms {

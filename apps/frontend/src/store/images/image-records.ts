@@ -6,7 +6,7 @@
  */
 import { hash } from 'node:crypto'
 import { type RecordWrite, recordPaths } from '@bazaar/contract'
-import { hashProductName } from '../store-records.ts'
+import { hashProductName } from '../storage/store-records.ts'
 import type { ImageSize } from './inspect.ts'
 
 const pictureIdPrefix = 'sku-'

@@ -3,7 +3,7 @@ import { type CheckoutDetails, isComplete } from '../../orders/buyers/buyer-entr
 import type { PaymentBasics } from '../payments/basics.ts'
 import { hasBuyerAtStripe, toCheckoutDetails } from '../payments/checkout-import.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
-import { withPayment } from '../store-orders.ts'
+import { withPayment } from '../payments/store-orders.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import { StripeError } from '../stripe/types.ts'
 

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs'
 import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readJsonFile, writeFileAtomic } from '@bazaar/data-directory'
-import { defaultSettings, type StoreSecrets, type StoreSettings } from '../settings.ts'
-import { hashProductName } from '../store-records.ts'
+import { hashProductName } from '../storage/store-records.ts'
+import { defaultSettings, type StoreSecrets, type StoreSettings } from '../storage/stored-settings.ts'
 
 interface SettingsFile extends Partial<StoreSettings> {
   /** The descriptions, by product name. */

@@ -1,6 +1,6 @@
-import { groupByTitle } from '../legacy/title-groups.ts'
 import type { MirroredProduct } from './catalog-mirror.ts'
 import { createUnsavedListing, type ListingRedirect, type StoredListing } from './stored-listing.ts'
+import { groupByTitle } from './title-groups.ts'
 
 export interface ListingIndexInput {
   /** The listings' records, by id. */

@@ -18,9 +18,9 @@ import {
   type StoreVariant,
 } from '@bazaar/contract'
 import type { SharedState } from '../../records/shared-state.ts'
-import type { ProductDescriptions } from '../descriptions.ts'
 import type { LegacyImport } from '../legacy/file-import.ts'
 import type { CatalogMirror, MirroredProduct } from './catalog-mirror.ts'
+import type { ProductDescriptions } from './descriptions.ts'
 import { ListingDirectory, type ListingImageSource } from './directory.ts'
 import { ListingEditor } from './editor.ts'
 import { LiveListings, type LiveListingsDeps } from './live-listings.ts'

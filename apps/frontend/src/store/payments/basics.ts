@@ -1,10 +1,10 @@
 import type { PositionTracker } from '../../events/position-tracker.ts'
 import type { BuyerDirectory } from '../../orders/buyers/buyer-directory.ts'
 import type { BackgroundDeps } from '../../tasks/background-task.ts'
-import type { ValueRecords } from '../shared-value.ts'
-import type { StoreOrders } from '../store-orders.ts'
+import type { ValueRecords } from '../storage/shared-value.ts'
 import type { PaymentAccount } from './payment-account.ts'
 import type { ReadAllowance } from './read-allowance.ts'
+import type { StoreOrders } from './store-orders.ts'
 
 interface Basics extends BackgroundDeps {
   readonly account: PaymentAccount

@@ -8,7 +8,6 @@ import {
   sleep,
 } from '@bazaar/contract'
 import { BackgroundTask } from '../../tasks/background-task.ts'
-import { ignoreRejection, withPayment } from '../store-orders.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import type { CheckoutSession } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'
@@ -18,6 +17,7 @@ import type { OrderRebuilder } from './order-rebuilder.ts'
 import { requireStripe } from './payment-account.ts'
 import type { StoreOrder } from './settlement-types.ts'
 import type { Settler } from './settler.ts'
+import { ignoreRejection, withPayment } from './store-orders.ts'
 import type { TestOrders } from './test-orders.ts'
 
 /** How long a checkout waits for the catch-up, and how long that may take before the seller is told. */

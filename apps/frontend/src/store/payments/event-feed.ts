@@ -1,6 +1,6 @@
 import { CoalescedCall, type LoggedOrder, recordPaths } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
-import { SharedValue } from '../shared-value.ts'
+import { SharedValue } from '../storage/shared-value.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import type { PaymentEvent } from '../stripe/types.ts'
 import type { PaymentBasics } from './basics.ts'

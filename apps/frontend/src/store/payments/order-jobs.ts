@@ -1,6 +1,5 @@
 import { backoffDelayMs, dayMs, getOrderETag, hasLatePaymentNotice, type LoggedOrder } from '@bazaar/contract'
 import { BackgroundTask } from '../../tasks/background-task.ts'
-import { withPayment } from '../store-orders.ts'
 import type { PaymentBasics } from './basics.ts'
 import { settleConcurrently } from './concurrency.ts'
 import { requireStripe } from './payment-account.ts'
@@ -8,6 +7,7 @@ import { isRefundAttemptStale } from './refund-settlement.ts'
 import { isSessionOverdue } from './settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
 import { type Settler, withDeadline } from './settler.ts'
+import { withPayment } from './store-orders.ts'
 import type { TestOrders } from './test-orders.ts'
 
 /** An order without a session after this long was left behind by a crash. In a rush, opening one takes minutes. */

@@ -1,15 +1,15 @@
 import { type Alert, BazaarError, type OrderLine, recordPaths } from '@bazaar/contract'
 import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
 import { isInvalidRequest } from '../../orders/older-leader.ts'
-import { fromMinorUnits } from '../amounts.ts'
-import { SharedValue } from '../shared-value.ts'
-import { isRejection, type RebuiltOrder } from '../store-orders.ts'
+import { SharedValue } from '../storage/shared-value.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
 import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
+import { fromMinorUnits } from './amounts.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
 import { bookAdjustments, debitReservationSeconds, describeCharge, getLineTotals } from './settlement.ts'
 import type { Settler } from './settler.ts'
+import { isRejection, type RebuiltOrder } from './store-orders.ts'
 
 /** The most lost payments that are listed. Reconciliation finds the others again once these are resolved. */
 const maxLostPayments = 200

@@ -1,5 +1,5 @@
 import { dayMs, recordPaths } from '@bazaar/contract'
-import { SharedValue, type ValueRecords } from '../shared-value.ts'
+import { SharedValue, type ValueRecords } from '../storage/shared-value.ts'
 import type { StripePermission } from '../stripe/gateway.ts'
 import type { StripeError } from '../stripe/types.ts'
 

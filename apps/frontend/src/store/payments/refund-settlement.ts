@@ -1,6 +1,6 @@
 import { type OrderPayment, type PaymentUpdate, refundRetryWindowMs } from '@bazaar/contract'
-import { fromMinorUnits, toMinorUnits } from '../amounts.ts'
 import type { PaymentSnapshot, Refund } from '../stripe/types.ts'
+import { fromMinorUnits, toMinorUnits } from './amounts.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 
 /** Whether Stripe never confirmed the refund, and it is too late to send it again. Only the seller may release it. */

@@ -1,6 +1,6 @@
 import { BazaarError, type PaymentUpdate, sleep, sumAmounts } from '@bazaar/contract'
 import { BackgroundTask } from '../../tasks/background-task.ts'
-import { fromMinorUnits, getOrderAmount, toMinorUnits } from '../amounts.ts'
+import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
 import { isRefundAttemptStale } from './refund-settlement.ts'

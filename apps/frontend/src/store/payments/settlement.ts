@@ -7,8 +7,8 @@ import {
   type PaymentUpdate,
   wasPaid,
 } from '@bazaar/contract'
-import { fromMinorUnits, getOrderAmount, toMinorUnits } from '../amounts.ts'
 import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
+import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
 

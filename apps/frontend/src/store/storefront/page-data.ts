@@ -12,7 +12,7 @@ import type {
 } from '@bazaar/contract'
 import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
 import { pickListingFields } from '@bazaar/contract/store/listing-rules'
-import { getPolicyLinks } from '../policy-links.ts'
+import { getPolicyLinks } from '../settings/policy-links.ts'
 import { parseMarkdown } from './markdown.ts'
 import type { PageRequest, StorefrontRoute } from './page-request.ts'
 import type { StorefrontSources } from './sources.ts'

@@ -1,4 +1,4 @@
-import { getPolicyLinks } from '../policy-links.ts'
+import { getPolicyLinks } from '../settings/policy-links.ts'
 import { escapeMarkup } from './markup.ts'
 import { toCategoryLink } from './page-data.ts'
 import type { StorefrontSources } from './sources.ts'

@@ -1,6 +1,6 @@
 import { type Alert, type AlertKind, calculateOrderTotal } from '@bazaar/contract'
-import type { StoreOrder } from '../payments/settlement-types.ts'
-import { digestIntervalMs } from './alert-notices.ts'
+import type { StoreOrder } from '../../payments/settlement-types.ts'
+import { digestIntervalMs } from '../outbox/alert-notices.ts'
 import type { Block, EmailDocument } from './layout.ts'
 import { type AlertFormat, describeAlertToSeller } from './seller-alert-text.ts'
 

@@ -1,7 +1,7 @@
 import { type BrandImage, isBodyLost, recordPaths } from '@bazaar/contract'
-import type { RecordStore } from '../records/record-store.ts'
-import { type ImageSize, inspectImage, type StoredImage, toStoredImage, versionLength } from './images/inspect.ts'
-import type { LegacyImport } from './legacy/file-import.ts'
+import type { RecordStore } from '../../records/record-store.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
+import { type ImageSize, inspectImage, type StoredImage, toStoredImage, versionLength } from './inspect.ts'
 
 /** Each kind is one image, served at `/store/KIND`. */
 export const brandImageKinds = ['logo', 'header', 'guarantee'] as const

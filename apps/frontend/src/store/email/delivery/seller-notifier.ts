@@ -8,13 +8,13 @@ import {
   isOutageAlert,
   markAlertsSent,
   observeAlerts,
-} from './alert-notices.ts'
-import type { EmailComposer } from './composer.ts'
+} from '../outbox/alert-notices.ts'
+import { isQueuedForSeller, type Outbox, type OutboxEmail } from '../outbox/outbox.ts'
+import type { OutboxRecords } from '../outbox/outbox-records.ts'
+import type { EmailComposer } from '../templates/composer.ts'
+import type { RenderedEmail } from '../templates/layout.ts'
 import { type EnvelopeAccount, getContactAddress } from './envelope.ts'
-import type { RenderedEmail } from './layout.ts'
 import { type Mailer, retryBackoff } from './mailer.ts'
-import { isQueuedForSeller, type Outbox, type OutboxEmail } from './outbox.ts'
-import type { OutboxRecords } from './outbox-records.ts'
 import { isPermanentFailure } from './smtp-errors.ts'
 
 /** How often the job runner looks for new alerts. */

@@ -1,5 +1,5 @@
 import { type Alert, backoffDelayMs } from '@bazaar/contract'
-import { type BackgroundDeps, BackgroundTask } from '../../tasks/background-task.ts'
+import { type BackgroundDeps, BackgroundTask } from '../../../tasks/background-task.ts'
 import {
   type AlertNotices,
   findDueAlerts,
@@ -7,7 +7,7 @@ import {
   isOutageAlert,
   markAlertsSent,
   observeAlerts,
-} from './alert-notices.ts'
+} from '../outbox/alert-notices.ts'
 import { retryBackoff } from './mailer.ts'
 
 /** How often each server looks for an outage among its alerts. */

@@ -1,6 +1,6 @@
 import { type LogEntry, type OrderLogEvent, type PositionMap, toLoggedOrder } from '@bazaar/contract'
-import type { OrderEventReader } from '../../events/order-event-reader.ts'
-import { type StoreOrders, withPayment } from '../store-orders.ts'
+import type { OrderEventReader } from '../../../events/order-event-reader.ts'
+import { type StoreOrders, withPayment } from '../../payments/store-orders.ts'
 import {
   addEmails,
   cancelFailedRefundEmails,

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto'
 import type { MailAccount } from '@bazaar/contract'
 import type { SendMailOptions } from 'nodemailer'
-import type { StoreSettings } from '../settings.ts'
-import type { RenderedEmail } from './layout.ts'
+import type { StoreSettings } from '../../storage/stored-settings.ts'
+import type { RenderedEmail } from '../templates/layout.ts'
 
 type SenderSettings = Pick<StoreSettings, 'name' | 'contactEmail'>
 

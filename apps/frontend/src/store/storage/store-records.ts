@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { normalizeProductName, type RecordWrite, recordPaths } from '@bazaar/contract'
-import type { SharedState } from '../records/shared-state.ts'
-import { defaultSettings, newStoreSettings, type StoreSecrets, type StoreSettings } from './settings.ts'
+import type { SharedState } from '../../records/shared-state.ts'
+import { defaultSettings, newStoreSettings, type StoreSecrets, type StoreSettings } from './stored-settings.ts'
 
 /** Holds the settings until the first Stripe API key is entered, because the settings record means "has a store". */
 export const draftSettingsPath = `${recordPaths.storeSettings}-draft`

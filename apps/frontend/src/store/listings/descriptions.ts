@@ -1,7 +1,7 @@
 import { recordPaths } from '@bazaar/contract'
-import type { RecordStore } from '../records/record-store.ts'
-import type { LegacyImport } from './legacy/file-import.ts'
-import { hashProductName } from './store-records.ts'
+import type { RecordStore } from '../../records/record-store.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
+import { hashProductName } from '../storage/store-records.ts'
 
 /** The longest description of a single SKU. These stay in the log and in memory, unlike those of listings. */
 export const maxSkuDescriptionLength = 2000

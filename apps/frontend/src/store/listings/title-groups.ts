@@ -1,7 +1,7 @@
 import { maxListingVariants } from '@bazaar/contract'
-import { chooseListingId } from '../listings/listing-ids.ts'
-import { compareOptionValues, isSizeValue } from '../listings/size-order.ts'
-import { createUnsavedListing, type StoredListing } from '../listings/stored-listing.ts'
+import { chooseListingId } from './listing-ids.ts'
+import { compareOptionValues, isSizeValue } from './size-order.ts'
+import { createUnsavedListing, type StoredListing } from './stored-listing.ts'
 
 /** The value of `recordPaths.listingState` from the import of an older store until its groups are saved. */
 export const ungroupedState = 'ungrouped'

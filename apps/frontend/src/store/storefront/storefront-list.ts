@@ -1,9 +1,9 @@
 import { BazaarError, CoalescedCall, recordPaths, truncate } from '@bazaar/contract'
-import { CompressedBody } from '../http/compressed-body.ts'
-import type { RecordStore } from '../records/record-store.ts'
-import { maxSkuDescriptionLength } from './descriptions.ts'
-import type { MirroredProduct } from './listings/catalog-mirror.ts'
-import type { StoreServices } from './services.ts'
+import { CompressedBody } from '../../http/compressed-body.ts'
+import type { RecordStore } from '../../records/record-store.ts'
+import type { MirroredProduct } from '../listings/catalog-mirror.ts'
+import { maxSkuDescriptionLength } from '../listings/descriptions.ts'
+import type { StoreServices } from '../services.ts'
 
 /** How long the list may show outdated products. Other websites may poll it. */
 const maxAgeMs = 1000

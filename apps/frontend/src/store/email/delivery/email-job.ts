@@ -1,9 +1,9 @@
 import { CoalescedCall, recordPaths, sleep, waitAtMost } from '@bazaar/contract'
-import type { SharedState } from '../../records/shared-state.ts'
-import { BackgroundTask, type Schedule } from '../../tasks/background-task.ts'
-import type { OnlineStore } from '../online-store.ts'
+import type { SharedState } from '../../../records/shared-state.ts'
+import { BackgroundTask, type Schedule } from '../../../tasks/background-task.ts'
+import type { OnlineStore } from '../../settings/online-store.ts'
+import { EventFollower, type EventFollowerDeps } from '../outbox/event-follower.ts'
 import { BuyerSender, type BuyerSenderDeps } from './buyer-sender.ts'
-import { EventFollower, type EventFollowerDeps } from './event-follower.ts'
 import { SellerNotifier, type SellerNotifierDeps } from './seller-notifier.ts'
 
 /** How often the job looks for emails whose wait is over, and for changed settings. New emails don't wait for it. */

@@ -1,6 +1,6 @@
 import { BazaarError, type ShippingMethod } from '@bazaar/contract'
 import { findCountryProblem, findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
-import type { StoreSettings } from './settings.ts'
+import type { StoreSettings } from '../storage/stored-settings.ts'
 
 /**
  * Rejects the mistakes that a change would add. Older releases accepted some of them, and a store that has one must

@@ -1,10 +1,10 @@
 import { backoffDelayMs, type Clock, type MailAccount, recordPaths } from '@bazaar/contract'
 import type { Transporter } from 'nodemailer'
-import { BackgroundTask } from '../../tasks/background-task.ts'
-import { SharedValue, type ValueRecords } from '../shared-value.ts'
+import { BackgroundTask } from '../../../tasks/background-task.ts'
+import { SharedValue, type ValueRecords } from '../../storage/shared-value.ts'
+import type { EmailFailure } from '../outbox/outbox.ts'
 import type { Envelope, EnvelopeAccount } from './envelope.ts'
 import { toMailOptions } from './envelope.ts'
-import type { EmailFailure } from './outbox.ts'
 import { createSmtpTransport, maxSmtpConnections } from './smtp.ts'
 import { classifySmtpError, isAccountFailure } from './smtp-errors.ts'
 

@@ -1,7 +1,7 @@
 import type { Alert, EmailKind } from '@bazaar/contract'
-import type { BuyerDirectory } from '../../orders/buyers/buyer-directory.ts'
+import type { BuyerDirectory } from '../../../orders/buyers/buyer-directory.ts'
+import type { EmailFailure, Outbox, OutboxEmail } from '../outbox/outbox.ts'
 import type { EmailProblems } from './mailer.ts'
-import type { EmailFailure, Outbox, OutboxEmail } from './outbox.ts'
 import { describeFailure } from './smtp-errors.ts'
 
 /** How long a failed email needs attention. Some buyers can't be reached, and their alerts must end by themselves. */

@@ -1,6 +1,6 @@
 import { BazaarError } from '@bazaar/contract'
-import type { RecordStore } from '../records/record-store.ts'
-import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
+import type { RecordStore } from '../../records/record-store.ts'
+import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
 
 export type ValueRecords = Pick<RecordStore, 'get' | 'write' | 'refresh' | 'clock'>
 

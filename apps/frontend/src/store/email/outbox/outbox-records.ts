@@ -1,7 +1,7 @@
 import { BazaarError, createSerialQueue, type RecordWrite } from '@bazaar/contract'
 import { LRUCache } from 'lru-cache'
-import type { RecordStore } from '../../records/record-store.ts'
-import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
+import type { RecordStore } from '../../../records/record-store.ts'
+import { retryOnConflict } from '../../../tasks/retry-on-conflict.ts'
 
 /** How many bytes of bodies stay in memory. That is the outbox of about 10,000 orders. */
 const maxCachedBytes = 3 * 1024 * 1024

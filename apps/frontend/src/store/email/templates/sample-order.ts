@@ -1,6 +1,6 @@
 import type { EmailKind, Language } from '@bazaar/contract'
-import type { StoreOrder } from '../payments/settlement-types.ts'
-import type { StoreSettings } from '../settings.ts'
+import type { StoreOrder } from '../../payments/settlement-types.ts'
+import type { StoreSettings } from '../../storage/stored-settings.ts'
 import type { EmailBuyer } from './buyer-emails.ts'
 
 /** A made-up order with the store's own shipping method, so that the owner can preview an email before any sale. */

@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { CoalescedCall, recordPaths } from '@bazaar/contract'
 import type { SharedState } from '../../records/shared-state.ts'
 import { type BackgroundDeps, BackgroundTask } from '../../tasks/background-task.ts'
-import type { Listings } from '../listings/listings.ts'
-import type { LegacyImport } from './file-import.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
+import type { Listings } from './listings.ts'
 
 /** The pause between attempts, for example while another server has the leader. */
 const retryPauseMs = 250

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { BazaarError, CoalescedCall, type MailAccount, recordPaths, rethrowUnexpected } from '@bazaar/contract'
 import { isBeforeLaunch } from '@bazaar/contract/store/launch-time'
-import type { SharedState } from '../records/shared-state.ts'
-import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts'
-import type { LegacyImport } from './legacy/file-import.ts'
-import type { ReadAllowance } from './payments/read-allowance.ts'
-import type { StripeHealth } from './payments/stripe-health.ts'
-import { defaultSettings, type StoreSecrets, type StoreSettings } from './settings.ts'
-import { getSnapshotVersions, readSnapshot, type StoreSnapshot, snapshotPaths } from './store-records.ts'
-import { isTestKey, StripeGateway } from './stripe/gateway.ts'
+import type { SharedState } from '../../records/shared-state.ts'
+import { type BackgroundDeps, BackgroundTask } from '../../tasks/background-task.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
+import type { ReadAllowance } from '../payments/read-allowance.ts'
+import type { StripeHealth } from '../payments/stripe-health.ts'
+import { getSnapshotVersions, readSnapshot, type StoreSnapshot, snapshotPaths } from '../storage/store-records.ts'
+import { defaultSettings, type StoreSecrets, type StoreSettings } from '../storage/stored-settings.ts'
+import { isTestKey, StripeGateway } from '../stripe/gateway.ts'
 
 /** How often to retry settings that couldn't be read, and secrets that are locked. */
 const retryIntervalMs = 1000

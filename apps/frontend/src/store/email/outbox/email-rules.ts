@@ -1,6 +1,6 @@
 import { getOrderPayment, isSaleEvent, listWithdrawals, type OrderLogEvent, type OrderPayment } from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/api/order-status'
-import type { StoreOrder } from '../payments/settlement-types.ts'
+import type { StoreOrder } from '../../payments/settlement-types.ts'
 import type { OutboxEmail } from './outbox.ts'
 
 /** How long the email about a shipment waits, so that Undo can still cancel it. */

@@ -14,9 +14,9 @@ import {
   toScopedKey,
 } from '@bazaar/contract'
 import { rebuiltKeyPrefix } from '@bazaar/contract/log/original-numbers'
-import type { CommandSender } from '../orders/command-sender.ts'
-import type { OrderQueries } from '../orders/queries.ts'
-import type { StoreOrder } from './payments/settlement-types.ts'
+import type { CommandSender } from '../../orders/command-sender.ts'
+import type { OrderQueries } from '../../orders/queries.ts'
+import type { StoreOrder } from './settlement-types.ts'
 
 const ordersPerPage = 500
 

@@ -1,5 +1,5 @@
 import type { EmailFailureReason } from '@bazaar/contract'
-import type { EmailFailure } from './outbox.ts'
+import type { EmailFailure } from '../outbox/outbox.ts'
 
 /** The members that Nodemailer adds to its errors. */
 interface SmtpError extends Error {

@@ -7,18 +7,18 @@ import {
   rethrowUnexpected,
   type StoreChange,
 } from '@bazaar/contract'
-import type { SharedState } from '../records/shared-state.ts'
-import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
-import { verifyMailAccount } from './email/smtp.ts'
-import type { LegacyImport } from './legacy/file-import.ts'
+import type { SharedState } from '../../records/shared-state.ts'
+import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
+import type { PaymentSystem } from '../checkout/payment-system.ts'
+import { verifyMailAccount } from '../email/delivery/smtp.ts'
+import type { LegacyImport } from '../legacy/file-import.ts'
+import type { StripeHealth } from '../payments/stripe-health.ts'
+import { createSnapshotWrites, type StoreSnapshot } from '../storage/store-records.ts'
+import type { StoreSecrets, StoreSettings } from '../storage/stored-settings.ts'
+import { isTestKey, StripeGateway } from '../stripe/gateway.ts'
+import { checkApiKey } from '../stripe/key-check.ts'
 import type { OnlineStore } from './online-store.ts'
-import type { PaymentSystem } from './payment-system.ts'
-import type { StripeHealth } from './payments/stripe-health.ts'
-import type { StoreSecrets, StoreSettings } from './settings.ts'
 import { validateSettingsChange } from './settings-rules.ts'
-import { createSnapshotWrites, type StoreSnapshot } from './store-records.ts'
-import { isTestKey, StripeGateway } from './stripe/gateway.ts'
-import { checkApiKey } from './stripe/key-check.ts'
 
 export interface SettingsEditorDeps {
   readonly store: OnlineStore
