@@ -1,5 +1,5 @@
 import t from 'tap'
-import { listCodeSpellings, looksLikeBarcode } from '../src/admin/barcodes.ts'
+import { listCodeSpellings, looksLikeBarcode } from '../src/admin/ui/barcodes.ts'
 
 t.test('a UPC is the same barcode with leading zeros', async t => {
   const spellings = ['036000291452', '0036000291452', '00036000291452']

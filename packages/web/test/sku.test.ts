@@ -1,5 +1,5 @@
 import t from 'tap'
-import { getDisplayedSku } from '../src/admin/sku.ts'
+import { getDisplayedSku } from '../src/admin/ui/sku.ts'
 
 t.test('a name is shown as the SKU, unless it was made from a title', async t => {
   for (const name of ['MUG-RUST', 'mug_1', 'MUG 01', 'Mu', '4006381333931', 'Vase', 'Blue Vase', 'TS - 001']) {

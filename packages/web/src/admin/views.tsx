@@ -7,10 +7,10 @@ import { ImportView } from './import/import-view.tsx'
 import { OrdersView } from './orders/orders-view.tsx'
 import { ProductsView } from './products/products-view.tsx'
 import { RegisterView } from './register/register-view.tsx'
-import type { AdminView } from './router.ts'
 import { SalesView } from './sales/sales-view.tsx'
 import { SettingsView } from './settings/settings-view.tsx'
 import { ShipView } from './shipping/ship-view.tsx'
+import type { AdminView } from './state/router.ts'
 
 interface ViewConfig {
   component: ComponentType

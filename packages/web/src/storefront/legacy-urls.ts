@@ -1,5 +1,5 @@
 import { decodeOrKeep } from '@bazaar/contract/util/text'
-import { storefrontInfo, toStoreUrl } from './store-info.ts'
+import { storefrontInfo, toStoreUrl } from './state/store-info.ts'
 
 /** A shop without an online store serves the admin at `/`, so saved admin links are redirected to it. */
 const adminHashPattern = /^#(shop|pack|orders|day|products|online|access|people|cluster|state|start)\b|^#(code|token)=/

@@ -12,10 +12,10 @@ import { listBrowserRegions } from './checkout/cart-totals.ts'
 import { CheckoutPage } from './checkout/checkout-page.tsx'
 import { checkPreviousCheckout } from './checkout/order-data.ts'
 import { findLegacyRedirect } from './legacy-urls.ts'
-import { startStoreClock, watchStock } from './live-data.ts'
-import { StockWatcher } from './live-stock.ts'
 import type { ChosenItem } from './pages/product-page.tsx'
-import { browserRegion, chosenCountry, ownReservedUnits, setPageData, toStoreUrl } from './store-info.ts'
+import { startStoreClock, watchStock } from './state/live-data.ts'
+import { StockWatcher } from './state/live-stock.ts'
+import { browserRegion, chosenCountry, ownReservedUnits, setPageData, toStoreUrl } from './state/store-info.ts'
 import { Storefront } from './storefront.tsx'
 
 /** How long the other images wait for a page's first ones, which can be large if they have no thumbnails. */

@@ -1,7 +1,7 @@
 /** The entry point of the server bundles. The frontend loads one for each language. */
 import type { StorefrontRenderer } from '@bazaar/contract'
 import { renderToString } from 'preact-render-to-string'
-import { setPageData } from './store-info.ts'
+import { setPageData } from './state/store-info.ts'
 import { getStorefrontTitle, Storefront } from './storefront.tsx'
 
 export const renderStorefront: StorefrontRenderer['renderStorefront'] = data => {

@@ -1,11 +1,11 @@
 import type { StorefrontContent, StorefrontPageData } from '@bazaar/contract'
 import type { ComponentChildren } from 'preact'
 import { t } from '../shared/i18n.ts'
-import { StoreFrame } from './frame.tsx'
 import { BrowsePage, getBrowseHeading } from './pages/browse-page.tsx'
 import { type ChosenItem, StoreProductPage } from './pages/product-page.tsx'
-import { RichText } from './rich-text.tsx'
-import { storefrontInfo, toStoreUrl } from './store-info.ts'
+import { storefrontInfo, toStoreUrl } from './state/store-info.ts'
+import { StoreFrame } from './ui/frame.tsx'
+import { RichText } from './ui/rich-text.tsx'
 
 /** Everything but `data` depends on the browser's storage, so the server leaves it out. */
 interface StorefrontProps {

@@ -1,9 +1,9 @@
 import { t } from '../../shared/i18n.ts'
-import { ClockBanner } from '../clock-banner.tsx'
-import { buildHref, route } from '../router.ts'
-import { isOwner, isSampleShop } from '../shop-state.ts'
-import { isTestMode } from '../store-info.ts'
+import { buildHref, route } from '../state/router.ts'
+import { isOwner, isSampleShop } from '../state/shop-state.ts'
+import { isTestMode } from '../state/store-info.ts'
 import { Notice } from '../ui/layout.tsx'
+import { ClockBanner } from './clock-banner.tsx'
 import { PauseBanner } from './pause-banner.tsx'
 import { shopHealth } from './shop-health.ts'
 

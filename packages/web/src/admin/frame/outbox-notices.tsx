@@ -1,5 +1,5 @@
 import { t } from '../../shared/i18n.ts'
-import { dismissNotice, isNoticePending, type OutboxNotice, outboxNotices } from '../outbox.ts'
+import { dismissNotice, isNoticePending, type OutboxNotice, outboxNotices } from '../state/outbox.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 

@@ -1,7 +1,7 @@
 /** Decides which sections the current user sees, and which of them opens first. */
 import { computed, effect, untracked } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
-import { type AdminView, buildHref, defaultView, route } from '../router.ts'
+import { type AdminView, buildHref, defaultView, route } from '../state/router.ts'
 import {
   areProductsLoaded,
   canPlaceOrders,
@@ -10,7 +10,7 @@ import {
   isSignedIn,
   shopInfo,
   userCan,
-} from '../shop-state.ts'
+} from '../state/shop-state.ts'
 import type { IconName } from '../ui/icon.tsx'
 
 /** What a user needs to open each view. Public views need nothing. */

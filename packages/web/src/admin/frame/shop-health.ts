@@ -2,7 +2,7 @@ import type { ClusterStatus } from '@bazaar/client'
 import { computed } from '@preact/signals'
 import { isServerUnresponsive } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { clusterStatus, isConnected } from '../shop-state.ts'
+import { clusterStatus, isConnected } from '../state/shop-state.ts'
 
 /** What is wrong with the connection or the replicas right now. Both members are missing if nothing is. */
 interface ShopHealth {

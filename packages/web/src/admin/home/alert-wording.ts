@@ -1,10 +1,10 @@
 import type { Alert, AlertKind } from '@bazaar/contract'
 import { dayMs, serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { formatCurrency, toShopDate } from '../format.ts'
 import { describeRefundFailure } from '../orders/stripe-reasons.ts'
-import { buildHref } from '../router.ts'
-import { isOwner, today } from '../shop-state.ts'
+import { formatCurrency, toShopDate } from '../state/format.ts'
+import { buildHref } from '../state/router.ts'
+import { isOwner, today } from '../state/shop-state.ts'
 import type { IconName } from '../ui/icon.tsx'
 
 /** An alert as the admin shows it, in the user's language. */

@@ -1,10 +1,10 @@
 import type { Alert, AlertKind, OrderDetails } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
-import { formatCurrency } from '../format.ts'
 import { canRefund } from '../orders/order-status.ts'
 import { getOutstandingRefund } from '../orders/refund-plan.ts'
-import { buildHref } from '../router.ts'
-import { getProductTitle } from '../shop-state.ts'
+import { formatCurrency } from '../state/format.ts'
+import { buildHref } from '../state/router.ts'
+import { getProductTitle } from '../state/shop-state.ts'
 import { type AlertWording, describeAlert, getAlertKey } from './alert-wording.ts'
 
 /** A row of "Needs attention". */

@@ -3,9 +3,9 @@ import { formatTaxNote } from '@bazaar/contract/store/tax-note'
 import { apiGet } from '../../shared/api.ts'
 import { language, t } from '../../shared/i18n.ts'
 import type { StoreSettingsResponse } from '../../shared/store-types.ts'
-import { formatDateTime } from '../format.ts'
-import { buildHref } from '../router.ts'
-import { products, remainingSampleProducts } from '../shop-state.ts'
+import { formatDateTime } from '../state/format.ts'
+import { buildHref } from '../state/router.ts'
+import { products, remainingSampleProducts } from '../state/shop-state.ts'
 
 /** How many of the newest orders are searched for a test order. */
 const recentOrdersLimit = 100

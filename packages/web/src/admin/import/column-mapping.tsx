@@ -1,7 +1,7 @@
 import { type ColumnRole, columnRoles, type FileColumn, getFieldLabel } from '@bazaar/products'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { capitalize } from '../format.ts'
+import { capitalize } from '../state/format.ts'
 import { setColumnRole, type Upload } from './upload.ts'
 
 /** Up to this many columns are shown at once. Other shops' exports have about 50, which are mapped automatically. */

@@ -2,7 +2,7 @@ import type { ImportRequest, ImportResponse, ImportTarget, StoredImageResult } f
 import { ApiRequestError, apiGet, toRelativeUrl } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { importImage } from '../images/image-api.ts'
-import { sendMutation } from '../outbox.ts'
+import { sendMutation } from '../state/outbox.ts'
 
 /** Browsers allow only six connections per host, and other tabs need some of them. */
 const maxConcurrentImportRequests = 4

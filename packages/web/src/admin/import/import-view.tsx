@@ -1,5 +1,5 @@
 import { useLayoutEffect } from 'preact/hooks'
-import { route } from '../router.ts'
+import { route } from '../state/router.ts'
 import { ChooseFile } from './choose-file.tsx'
 import { ImportPreview } from './import-preview.tsx'
 import { ImportOutcome, ImportProgressCard } from './import-status.tsx'

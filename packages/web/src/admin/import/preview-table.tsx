@@ -1,7 +1,7 @@
 import type { PlannedListing } from '@bazaar/products'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { formatCurrency, formatInteger, formatSignedInteger } from '../format.ts'
+import { formatCurrency, formatInteger, formatSignedInteger } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { Badge } from '../ui/layout.tsx'
 import type { PreviewRow } from './preview-rows.ts'

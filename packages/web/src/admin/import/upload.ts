@@ -12,9 +12,9 @@ import {
 import { signal } from '@preact/signals'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
-import { getShopDecimals } from '../format.ts'
-import { buildHref, navigate } from '../router.ts'
-import { shopInfo, today, userCan } from '../shop-state.ts'
+import { getShopDecimals } from '../state/format.ts'
+import { buildHref, navigate } from '../state/router.ts'
+import { shopInfo, today, userCan } from '../state/shop-state.ts'
 import { showToast } from '../ui/toast.tsx'
 
 /** The largest file that is read, as in the CLI. A larger one would exhaust the tab's memory. */

@@ -1,5 +1,5 @@
 import type { Buyer } from '@bazaar/contract'
-import { formatAddressLines } from '../addresses.ts'
+import { formatAddressLines } from '../ui/addresses.ts'
 
 export function BuyerAddress({ buyer }: { buyer: Buyer }) {
   return (

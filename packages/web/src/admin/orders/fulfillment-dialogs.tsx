@@ -9,7 +9,7 @@ import {
 } from '@bazaar/contract/api/shipping'
 import { useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { formatCurrency } from '../format.ts'
+import { formatCurrency } from '../state/format.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Checkbox } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'

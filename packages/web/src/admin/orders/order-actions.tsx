@@ -9,15 +9,15 @@ import {
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { hasPendingRequest } from '../outbox.ts'
-import { buildHref } from '../router.ts'
-import { markAsPickedUp } from '../shipping/pickups.ts'
+import { hasPendingRequest } from '../state/outbox.ts'
+import { buildHref } from '../state/router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { listCustomerLinks } from './links-dialog.tsx'
 import { type DialogName, openDialog } from './order-dialog.tsx'
 import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { explainingConflicts, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
+import { markAsPickedUp } from './pickups.ts'
 import { isUnshipped } from './refund-plan.ts'
 
 export interface OrderControls {

@@ -3,7 +3,7 @@ import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/api/order-sta
 import { computed, signal } from '@preact/signals'
 import { apiGet, apiGetAll, type PaginatedResponse, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
-import { buildHref, replaceRoute, route } from '../router.ts'
+import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { getVersionNumber, isRegisterOrder } from './order-helpers.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
 

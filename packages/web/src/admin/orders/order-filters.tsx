@@ -1,6 +1,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { buildHref } from '../router.ts'
+import { buildHref } from '../state/router.ts'
 import { SearchField } from '../ui/fields.tsx'
 import { Tabs } from '../ui/layout.tsx'
 import { openAndFocusPanel } from '../ui/split-view.tsx'

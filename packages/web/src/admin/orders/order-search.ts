@@ -3,9 +3,9 @@ import { extractReferenceNumber, normalizeForSearch } from '@bazaar/contract/api
 import { isDateOrTimestamp } from '@bazaar/contract/util/days'
 import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'
-import { toShopDate } from '../format.ts'
-import { createSearchMatcher } from '../products/product-search.tsx'
-import { today } from '../shop-state.ts'
+import { toShopDate } from '../state/format.ts'
+import { today } from '../state/shop-state.ts'
+import { createSearchMatcher } from '../ui/product-search.tsx'
 import { getLineTitle, isKnownAs } from './order-helpers.ts'
 
 /** An order number with a prefix, such as "#17" or "order 17". It searches for that order and nothing else. */

@@ -4,7 +4,7 @@ import { refundRetryWindowMs } from '@bazaar/contract/api/limits'
 import { hasOpenWithdrawal, isAbandonedCart, isPickedUp, isPickup } from '@bazaar/contract/api/order-status'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
-import { alerts } from '../alerts.ts'
+import { alerts } from '../state/alerts.ts'
 import { countUnreturnedUnits, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { getFailedRefundAmount, getOutstandingRefund, getRefundableAmount } from './refund-plan.ts'
 

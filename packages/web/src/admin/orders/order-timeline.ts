@@ -3,7 +3,7 @@ import type { OrderChange, OrderDetails, OrderHistoryEntry } from '@bazaar/contr
 import { sumAmounts } from '@bazaar/contract/api/money'
 import { isPickup, listWithdrawals } from '@bazaar/contract/api/order-status'
 import { t } from '../../shared/i18n.ts'
-import { formatCurrency, formatInteger } from '../format.ts'
+import { formatCurrency, formatInteger } from '../state/format.ts'
 import { getLineTitle, isOnlineOrder } from './order-helpers.ts'
 import { isUnshipped, type Quantities } from './refund-plan.ts'
 import { quoteWithdrawnItems } from './withdrawal-wording.ts'

@@ -4,14 +4,19 @@ import { ApiRequestError, catchApiError, requestOnce } from '../../shared/api.ts
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal, setMapEntry } from '../../shared/storage.ts'
 import { Input, type InputProps, type Slots } from '../../shared/ui/components.tsx'
-import { formatPlainAmount } from '../format.ts'
-import { sendMutation } from '../outbox.ts'
-import { applyProductChanges, getProductTitle, products } from '../shop-state.ts'
+import { formatPlainAmount } from '../state/format.ts'
+import { sendMutation } from '../state/outbox.ts'
+import { getProductPath, saveStockCount } from '../state/product-api.ts'
+import { applyProductChanges, getProductTitle, products } from '../state/shop-state.ts'
+import {
+  findCorrectionsSince,
+  retryIfCorrected,
+  type StockSnapshot,
+  takeStockSnapshot,
+} from '../state/stock-corrections.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
-import { parsePriceInput, parseQuantityInput, requireValidNumber } from './number-input.ts'
-import { getProductPath, saveStockCount } from './product-api.ts'
-import { findCorrectionsSince, retryIfCorrected, type StockSnapshot, takeStockSnapshot } from './stock-corrections.ts'
+import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../ui/number-input.ts'
 
 const fieldLabels = {
   price: t('Price'),

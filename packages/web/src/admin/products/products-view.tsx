@@ -7,23 +7,29 @@ import { dayMs, serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
 import { useAction, useAsyncData } from '../../shared/ui/hooks.ts'
-import { formatInteger, getCurrencySymbol } from '../format.ts'
 import { BulkImageDrop } from '../images/bulk-image-drop.tsx'
 import { createMissingThumbnails } from '../images/thumbnails.ts'
 import { ExportProductsButton } from '../import/export-products.tsx'
-import { buildHref, newProductId, route } from '../router.ts'
-import { areProductsLoaded, pollOnHandStock, products, shopInfo, shopTimeZone } from '../shop-state.ts'
+import { formatInteger, getCurrencySymbol } from '../state/format.ts'
+import {
+  archivedProducts,
+  customListings,
+  listingsBySku,
+  loadArchivedProducts,
+  loadListings,
+} from '../state/listing-state.ts'
+import { buildHref, newProductId, route } from '../state/router.ts'
+import { areProductsLoaded, pollOnHandStock, products, shopInfo, shopTimeZone } from '../state/shop-state.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
 import { EmptyState, Notice, PageHeader } from '../ui/layout.tsx'
+import { productSearchProps, useProductSearch } from '../ui/product-search.tsx'
 import { productDrafts } from './editor/product-drafts.ts'
 import { ProductEditor } from './editor/product-editor.tsx'
 import { resetSaveStatuses } from './inline-edit.tsx'
 import { DiscrepanciesView, InventoryCountView } from './inventory-count-view.tsx'
-import { archivedProducts, customListings, listingsBySku, loadArchivedProducts, loadListings } from './listing-state.ts'
 import { ArchivedRow, lowStockDays, ProductRows } from './product-rows.tsx'
-import { productSearchProps, useProductSearch } from './product-search.tsx'
 import { ReorderView } from './reorder-view.tsx'
 import { groupByListing, type ProductGroup, sortByPosition } from './store-order.ts'
 

@@ -2,13 +2,13 @@ import { sumLineItems } from '@bazaar/contract/api/money'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { QuantityStepper } from '../../shared/ui/components.tsx'
-import { formatCurrency, formatInteger, formatPlainAmount } from '../format.ts'
-import { parsePriceInput } from '../products/number-input.ts'
-import { getProductTitle, products, userCan } from '../shop-state.ts'
+import { formatCurrency, formatInteger, formatPlainAmount } from '../state/format.ts'
+import { getProductTitle, products, userCan } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { MoneyInput } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { SumRow } from '../ui/layout.tsx'
+import { parsePriceInput } from '../ui/number-input.ts'
 import {
   buyAsGuest,
   completeSale,

@@ -2,9 +2,9 @@ import type { Product } from '@bazaar/contract'
 import { useEffect, useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
-import { formatCurrency, formatInteger } from '../format.ts'
-import { useProductSearch } from '../products/product-search.tsx'
-import { buildHref } from '../router.ts'
+import { SignInForm } from '../frame/sign-in.tsx'
+import { formatCurrency, formatInteger } from '../state/format.ts'
+import { buildHref } from '../state/router.ts'
 import {
   areProductsLoaded,
   canPlaceOrders,
@@ -12,12 +12,12 @@ import {
   isStockLive,
   products,
   userCan,
-} from '../shop-state.ts'
-import { SignInForm } from '../sign-in.tsx'
+} from '../state/shop-state.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
 import { EmptyState, PageHeader } from '../ui/layout.tsx'
+import { useProductSearch } from '../ui/product-search.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { addToCart, getCartQuantity, loadReservations, registerMessage } from './cart.ts'
 import { CartPanel } from './cart-panel.tsx'

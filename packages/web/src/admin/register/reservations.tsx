@@ -1,7 +1,7 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
-import { formatCountdown, formatCurrency } from '../format.ts'
+import { formatCountdown, formatCurrency } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import {
   cancelReservation,

@@ -5,7 +5,7 @@ import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiRequestError, apiGet, catchApiError, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { setMapEntry } from '../../shared/storage.ts'
-import { today } from '../shop-state.ts'
+import { today } from '../state/shop-state.ts'
 
 /** The sales figures for a date range. `isFinal` is true if the range had ended when they were fetched. */
 export type CachedSalesReport = Sales & { isFinal: boolean }

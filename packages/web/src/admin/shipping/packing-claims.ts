@@ -8,7 +8,7 @@ import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { loadOrder } from '../orders/order-cache.ts'
 import { getUnreturnedLines, parsePackerName } from '../orders/order-helpers.ts'
 import { updateOrderIfUnchanged } from '../orders/order-updates.ts'
-import { shopInfo } from '../shop-state.ts'
+import { shopInfo } from '../state/shop-state.ts'
 import { shippableOrders } from './ship-orders.ts'
 
 /** If a packer's browser hasn't renewed its claim on an order for this long, others can take the order. */

@@ -6,12 +6,12 @@ import { useAction } from '../../shared/ui/hooks.ts'
 import { cachedOrders } from '../orders/order-cache.ts'
 import { parseOrderSearch } from '../orders/order-search.ts'
 import { explainingConflicts } from '../orders/order-updates.ts'
+import { markAsPickedUp, readyPickups } from '../orders/pickups.ts'
 import { Button } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Badge, EmptyState } from '../ui/layout.tsx'
 import { ItemList, Recipient } from './order-summary.tsx'
-import { markAsPickedUp, readyPickups } from './pickups.ts'
 import { holdLabels, maxBatchOrders } from './ship-orders.ts'
 
 /** A list this long gets a search field. */

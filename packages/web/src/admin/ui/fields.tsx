@@ -1,7 +1,7 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
 import { t } from '../../shared/i18n.ts'
 import { Input, type InputProps, type Slots } from '../../shared/ui/components.tsx'
-import { getCurrencySymbol } from '../format.ts'
+import { getCurrencySymbol } from '../state/format.ts'
 import { Button } from './button.tsx'
 import { Icon, type IconName } from './icon.tsx'
 

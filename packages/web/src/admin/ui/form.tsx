@@ -4,8 +4,8 @@ import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { getStorageKey, safeSessionStorage } from '../../shared/storage.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { capitalize, formatCurrency, formatInteger } from '../format.ts'
-import { getProductTitle } from '../shop-state.ts'
+import { capitalize, formatCurrency, formatInteger } from '../state/format.ts'
+import { getProductTitle } from '../state/shop-state.ts'
 
 interface FormProps {
   class?: string

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { Slots } from '../../shared/ui/components.tsx'
-import { formatInteger } from '../format.ts'
+import { formatInteger } from '../state/format.ts'
 
 /** The heading of a screen. Its `children` are the screen's actions. */
 export const PageHeader = ({ title, subtitle, children }: Slots<'title' | 'subtitle' | 'children'>) => (

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
-import { closePanel, openPanel, route } from '../router.ts'
+import { closePanel, openPanel, route } from '../state/router.ts'
 import { Button } from './button.tsx'
 
 /** Whether the next panel to open takes the focus: yes after a click or Enter, no while browsing with arrow keys. */

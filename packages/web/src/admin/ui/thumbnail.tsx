@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { productImages } from '../store-info.ts'
+import { productImages } from '../state/store-info.ts'
 import { Icon } from './icon.tsx'
 
 /** A product's image, or a placeholder if it has none. The product's title must be shown next to it. */

@@ -10,8 +10,8 @@ import {
   requestOnce,
 } from '../../shared/api.ts'
 import { language, t } from '../../shared/i18n.ts'
-import { reloadStorefrontInfo } from '../live-data.ts'
-import { toStoreUrl } from '../store-info.ts'
+import { reloadStorefrontInfo } from '../state/live-data.ts'
+import { toStoreUrl } from '../state/store-info.ts'
 import { cart, clearCheckoutSession, countUnits, readStoredCart, type StoredCart, updateCart } from './cart.ts'
 import { loadCartItems, orderableLines, updateCartItem } from './cart-items.ts'
 import { cartCountry, cartTotal, selectedDelivery } from './cart-totals.ts'

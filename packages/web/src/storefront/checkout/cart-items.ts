@@ -3,8 +3,8 @@
 import type { CartItem } from '@bazaar/contract'
 import { maxCartLookupItems } from '@bazaar/contract/store/cart-delivery'
 import { computed, signal } from '@preact/signals'
-import { getAnonymously, reloadStorefrontInfo } from '../live-data.ts'
-import { isUpcoming, storeState } from '../store-info.ts'
+import { getAnonymously, reloadStorefrontInfo } from '../state/live-data.ts'
+import { isUpcoming, storeState } from '../state/store-info.ts'
 import { cart, countUnits, rememberTitles } from './cart.ts'
 
 /** By name. Null for a product that is no longer for sale. */

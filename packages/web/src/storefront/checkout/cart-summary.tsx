@@ -1,6 +1,6 @@
 import { isPickupMethod } from '@bazaar/contract/store/cart-delivery'
 import { t } from '../../shared/i18n.ts'
-import { formatStorePrice, getTaxNote, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
+import { formatStorePrice, getTaxNote, storefrontInfo, storeState, toStoreUrl } from '../state/store-info.ts'
 import { beginCheckout, cartMessage, checkoutStatus } from './begin-checkout.ts'
 import { setCartQuantities } from './cart.ts'
 import { isCartLoaded, orderableLines, reducedLines, upcomingLine } from './cart-items.ts'

@@ -9,7 +9,7 @@ import {
   listDeliveryOptions,
 } from '@bazaar/contract/store/cart-delivery'
 import { computed } from '@preact/signals'
-import { otherCountry, storefrontInfo } from '../store-info.ts'
+import { otherCountry, storefrontInfo } from '../state/store-info.ts'
 import { cart } from './cart.ts'
 import { orderableLines } from './cart-items.ts'
 

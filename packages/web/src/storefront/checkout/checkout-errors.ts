@@ -2,7 +2,7 @@
 
 import { type ApiRequestError, isRetryableApiError } from '../../shared/api.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { formatStorePrice, storefrontInfo, storeState } from '../store-info.ts'
+import { formatStorePrice, storefrontInfo, storeState } from '../state/store-info.ts'
 import { type CartLine, cartLines, upcomingLine } from './cart-items.ts'
 
 const paymentDownMessage = t('We can’t take payments right now. Your cart is saved, so try again in a few minutes.')

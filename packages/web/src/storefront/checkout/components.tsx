@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { language, t } from '../../shared/i18n.ts'
-import { formatStorePrice, toStoreUrl } from '../store-info.ts'
+import { formatStorePrice, toStoreUrl } from '../state/store-info.ts'
 
 type AmountRowProps = { label: string; amount: ComponentChildren; note?: string; isTotal?: boolean }
 

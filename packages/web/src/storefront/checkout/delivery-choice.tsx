@@ -1,5 +1,5 @@
 import { language, t } from '../../shared/i18n.ts'
-import { otherCountry } from '../store-info.ts'
+import { otherCountry } from '../state/store-info.ts'
 import { cartMessage, checkoutStatus } from './begin-checkout.ts'
 import { type StoredCart, updateCart } from './cart.ts'
 import { orderableLines } from './cart-items.ts'

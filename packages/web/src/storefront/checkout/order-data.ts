@@ -1,8 +1,8 @@
 import type { BuyerOrder, Extra, OrderLine } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { catchApiError, delay, requestWithRetry } from '../../shared/api.ts'
-import { getAnonymously } from '../live-data.ts'
-import { toStoreUrl } from '../store-info.ts'
+import { getAnonymously } from '../state/live-data.ts'
+import { toStoreUrl } from '../state/store-info.ts'
 import { cart, clearCheckoutSession, readStoredCart, removePaidItems } from './cart.ts'
 
 /** How often an order is polled while its payment is being confirmed, and afterward. */

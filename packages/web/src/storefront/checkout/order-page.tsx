@@ -2,7 +2,7 @@ import { followsEuRules } from '@bazaar/contract/store/region'
 import { useEffect } from 'preact/hooks'
 import { isServerUnresponsive } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { storefrontInfo, toStoreUrl } from '../store-info.ts'
+import { storefrontInfo, toStoreUrl } from '../state/store-info.ts'
 import { LoadingPage, MessagePage } from './components.tsx'
 import {
   type CheckoutOrder,

@@ -1,6 +1,6 @@
 import type { BuyerWithdrawal } from '@bazaar/contract'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { formatStorePrice } from '../store-info.ts'
+import { formatStorePrice } from '../state/store-info.ts'
 import { type CheckoutOrder, wasPaidTooLate } from './order-data.ts'
 
 export const formatOrderDate = (timestamp: string): string =>

@@ -4,7 +4,7 @@ import type { ComponentProps } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { toStoreUrl } from '../store-info.ts'
+import { toStoreUrl } from '../state/store-info.ts'
 import { checkoutOrder, getCheckoutSessionId, isOrderMissing, pollCheckoutOrder } from './order-data.ts'
 import { describeWithdrawalReceipt } from './order-wording.ts'
 

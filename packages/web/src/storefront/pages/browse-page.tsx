@@ -1,11 +1,11 @@
 import type { BrowseContent, ProductTile } from '@bazaar/contract'
 import { isOutOfStock } from '@bazaar/contract/store/price-range'
 import { t } from '../../shared/i18n.ts'
-import { useLiveTiles } from '../live-stock.ts'
-import { Picture, type PicturePriority } from '../picture.tsx'
-import { formatPriceFrom, StockBadge } from '../stock-text.tsx'
-import { getLanguageQuery, storefrontInfo, toStoreUrl } from '../store-info.ts'
-import { StoreStatus } from '../store-status.tsx'
+import { useLiveTiles } from '../state/live-stock.ts'
+import { getLanguageQuery, storefrontInfo, toStoreUrl } from '../state/store-info.ts'
+import { Picture, type PicturePriority } from '../ui/picture.tsx'
+import { formatPriceFrom, StockBadge } from '../ui/stock-text.tsx'
+import { StoreStatus } from '../ui/store-status.tsx'
 
 /** The first row on a phone. */
 const eagerTileCount = 2

@@ -1,7 +1,7 @@
 import type { ListingImage } from '@bazaar/contract'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { Picture } from '../picture.tsx'
+import { Picture } from '../ui/picture.tsx'
 
 /** As `sizes`, this makes every screen choose the thumbnail, which is a fraction of the large photo's bytes. */
 const previewSize = '150px'

@@ -1,8 +1,8 @@
 import type { ProductContent, ProductPageVariant } from '@bazaar/contract'
 import { isOutOfStock } from '@bazaar/contract/store/price-range'
 import { t } from '../../shared/i18n.ts'
-import { Picture } from '../picture.tsx'
-import { toStoreUrl } from '../store-info.ts'
+import { toStoreUrl } from '../state/store-info.ts'
+import { Picture } from '../ui/picture.tsx'
 
 export type OptionSelection = ProductContent['selection']
 

@@ -4,11 +4,18 @@ import { followsEuRules } from '@bazaar/contract/store/region'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { useLiveVariants } from '../live-stock.ts'
-import { RichText } from '../rich-text.tsx'
-import { formatPriceFrom, StockLine } from '../stock-text.tsx'
-import { getLanguageQuery, getTaxNote, isUpcoming, storefrontInfo, storeState, toStoreUrl } from '../store-info.ts'
-import { ProductLaunch, StoreStatus } from '../store-status.tsx'
+import { useLiveVariants } from '../state/live-stock.ts'
+import {
+  getLanguageQuery,
+  getTaxNote,
+  isUpcoming,
+  storefrontInfo,
+  storeState,
+  toStoreUrl,
+} from '../state/store-info.ts'
+import { RichText } from '../ui/rich-text.tsx'
+import { formatPriceFrom, StockLine } from '../ui/stock-text.tsx'
+import { ProductLaunch, StoreStatus } from '../ui/store-status.tsx'
 import { Gallery } from './gallery.tsx'
 import {
   describePictured,

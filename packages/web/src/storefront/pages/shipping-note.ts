@@ -1,7 +1,7 @@
 import type { ProductContent } from '@bazaar/contract'
 import { findQuotedRate, isPickupMethod } from '@bazaar/contract/store/cart-delivery'
 import { language, t } from '../../shared/i18n.ts'
-import { chosenCountry, formatStorePrice, otherCountry, storefrontInfo } from '../store-info.ts'
+import { chosenCountry, formatStorePrice, otherCountry, storefrontInfo } from '../state/store-info.ts'
 
 const regionNames = new Intl.DisplayNames(language, { type: 'region' })
 

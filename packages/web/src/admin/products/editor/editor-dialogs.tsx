@@ -1,5 +1,5 @@
 import { t } from '../../../shared/i18n.ts'
-import { formatInteger } from '../../format.ts'
+import { formatInteger } from '../../state/format.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { getVariantStock } from './editor-state.ts'

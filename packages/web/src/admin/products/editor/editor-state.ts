@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import { findKnownSku } from '../listing-state.ts'
+import { findKnownSku } from '../../state/listing-state.ts'
 import type { ProductForm, VariantForm } from './product-form.ts'
 
 /** Error messages by field: a member of the form, `option 0`, or a variant's field such as `price MUG-01`. */

@@ -7,8 +7,8 @@ import {
   mapListingTexts,
   pickListingFields,
 } from '@bazaar/contract/store/listing-rules'
-import { getDisplayedSku } from '../../sku.ts'
-import type { StockSnapshot } from '../stock-corrections.ts'
+import type { StockSnapshot } from '../../state/stock-corrections.ts'
+import { getDisplayedSku } from '../../ui/sku.ts'
 
 /** A stock level that the user typed. `seen` is the level at the time, so only the difference is saved. */
 interface StockEdit {

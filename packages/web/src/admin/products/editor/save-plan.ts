@@ -2,8 +2,8 @@
 
 import type { Product, ProductRequest } from '@bazaar/contract'
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
-import { getDisplayedSku } from '../../sku.ts'
-import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../number-input.ts'
+import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../../ui/number-input.ts'
+import { getDisplayedSku } from '../../ui/sku.ts'
 import { type EditableListing, getSkuTitle, type ProductForm, type VariantForm } from './product-form.ts'
 
 /** Leaves room for a number after a name that is taken. */

@@ -5,12 +5,12 @@
 import type { Listing, Product } from '@bazaar/contract'
 import { ApiRequestError, catchApiError, requestConcurrently } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
-import { formatCurrency } from '../../format.ts'
-import { sendMutation } from '../../outbox.ts'
-import { applyProductChanges, shopInfo } from '../../shop-state.ts'
-import { archiveSku, fetchListingBySku, findKnownSku, writeListing } from '../listing-state.ts'
-import { fetchProductsByName, getProductPath, saveStockCount } from '../product-api.ts'
-import { type Corrections, findCorrectionsSince } from '../stock-corrections.ts'
+import { formatCurrency } from '../../state/format.ts'
+import { archiveSku, fetchListingBySku, findKnownSku, writeListing } from '../../state/listing-state.ts'
+import { sendMutation } from '../../state/outbox.ts'
+import { fetchProductsByName, getProductPath, saveStockCount } from '../../state/product-api.ts'
+import { applyProductChanges, shopInfo } from '../../state/shop-state.ts'
+import { type Corrections, findCorrectionsSince } from '../../state/stock-corrections.ts'
 import { type ProductDraft, storeProductDraft } from './product-drafts.ts'
 import {
   createProductForm,

@@ -1,6 +1,6 @@
 import type { Listing } from '@bazaar/contract'
 import { formatVariantTitle, maxListingImages, pickListingFields } from '@bazaar/contract/store/listing-rules'
-import { fetchListingBySku, findKnownSku, loadListings, writeListing } from '../listing-state.ts'
+import { fetchListingBySku, findKnownSku, loadListings, writeListing } from '../../state/listing-state.ts'
 
 type ListedVariant = Listing['variants'][number]
 

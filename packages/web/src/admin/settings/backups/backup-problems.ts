@@ -1,6 +1,6 @@
 import type { BackupFailureCause } from '@bazaar/contract'
 import { t } from '../../../shared/i18n.ts'
-import type { FieldErrors } from '../form-values.ts'
+import type { FieldErrors } from '../form/form-values.ts'
 
 const explanations: Record<Exclude<BackupFailureCause, 'other'>, string> = {
   'credentials-rejected': t('Your provider didn’t accept the access key. Copy it again, or create a new one.'),

@@ -2,7 +2,7 @@ import type { BackupDestinationStatus, BackupFailure, BackupListEntry } from '@b
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { useAction } from '../../../shared/ui/hooks.ts'
-import { formatInteger, formatLongDate, formatTimeOfDay, toShopDate } from '../../format.ts'
+import { formatInteger, formatLongDate, formatTimeOfDay, toShopDate } from '../../state/format.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { ErrorAlert } from '../../ui/form.tsx'

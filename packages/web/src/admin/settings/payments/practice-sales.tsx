@@ -4,11 +4,11 @@ import { isVoidPracticeSale, voidPracticeSaleData } from '@bazaar/contract/api/o
 import { apiGet, requestConcurrently } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'
-import { formatCurrency, formatDateTime } from '../../format.ts'
 import { cacheOrders, loadOrder } from '../../orders/order-cache.ts'
 import { isRegisterOrder } from '../../orders/order-helpers.ts'
 import { sendOrderUpdate } from '../../orders/order-updates.ts'
 import { hasBeenCharged } from '../../orders/refund-plan.ts'
+import { formatCurrency, formatDateTime } from '../../state/format.ts'
 import { Checkbox } from '../../ui/form.tsx'
 
 /** How many of the newest orders are searched for Register sales. */

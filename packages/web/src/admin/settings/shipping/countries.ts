@@ -1,6 +1,6 @@
 import { euCountries, findCountryProblem } from '@bazaar/contract/api/shipping-rules'
 import { t } from '../../../shared/i18n.ts'
-import { getCountryName, listCountries } from '../../addresses.ts'
+import { getCountryName, listCountries } from '../../ui/addresses.ts'
 
 /** A summary names this many countries, and counts the rest. */
 const maxNamedCountries = 3

@@ -2,7 +2,7 @@ import { normalizeForSearch } from '@bazaar/contract/api/product-name'
 import { euCountries, expandCountries, normalizeShippingTitle } from '@bazaar/contract/api/shipping-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
-import { getCountryName } from '../../addresses.ts'
+import { getCountryName } from '../../ui/addresses.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { Field, MoneyInput, SearchField, TextField } from '../../ui/fields.tsx'
@@ -12,7 +12,7 @@ import {
   type MethodDraft,
   parseMethod,
   toMethodDraft,
-} from '../form-values.ts'
+} from '../form/form-values.ts'
 import { allCountries, summarizeCountries } from './countries.ts'
 
 const emptyRate: MethodDraft = { title: '', text: '', countries: [], price: '', extraItemPrice: '' }

@@ -2,7 +2,7 @@ import type { TokenPermission } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { ApiRequestError, apiGet, requestOnce } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
-import { baseUrl, externalUrl } from '../../shop-state.ts'
+import { baseUrl, externalUrl } from '../../state/shop-state.ts'
 
 export interface TokenListItem {
   name: string

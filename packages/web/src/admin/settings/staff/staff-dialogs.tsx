@@ -2,13 +2,13 @@ import { maxTokenNameLength, tokenNamePattern } from '@bazaar/contract/api/limit
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { QrCode } from '../../../shared/ui/qr-code.tsx'
-import { externalUrl } from '../../shop-state.ts'
+import { externalUrl } from '../../state/shop-state.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { Checkbox, Form, type GetFormField } from '../../ui/form.tsx'
 import { showToast } from '../../ui/toast.tsx'
-import { CopyableText, LocalOnlyNotice } from '../controls.tsx'
+import { CopyableText, LocalOnlyNotice } from '../form/controls.tsx'
 import {
   createCredential,
   describePermissions,

@@ -3,10 +3,10 @@ import { t } from '../../../shared/i18n.ts'
 import { Input } from '../../../shared/ui/components.tsx'
 import { Icon } from '../../ui/icon.tsx'
 import { Card } from '../../ui/layout.tsx'
-import { fieldErrors, getFormValues, setDraft } from '../drafts.ts'
-import { parseColor, settingInfo } from '../form-values.ts'
-import { ImageSetting } from '../image-setting.tsx'
-import type { SectionProps } from '../store-settings.ts'
+import { fieldErrors, getFormValues, setDraft } from '../form/drafts.ts'
+import { parseColor, settingInfo } from '../form/form-values.ts'
+import { ImageSetting } from '../form/image-setting.tsx'
+import type { SectionProps } from '../form/store-settings.ts'
 
 const swatches = [
   { name: t('Rust'), color: '#b4432a' },

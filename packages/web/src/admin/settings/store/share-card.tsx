@@ -1,10 +1,10 @@
 import { adjustAccent } from '@bazaar/contract/util/color'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
-import { baseUrl, externalUrl, getProductTitle, products } from '../../shop-state.ts'
+import { baseUrl, externalUrl, getProductTitle, products } from '../../state/shop-state.ts'
 import { Card } from '../../ui/layout.tsx'
-import { CopyableText, LocalOnlyNotice, SelectField } from '../controls.tsx'
-import type { SectionProps } from '../store-settings.ts'
+import { CopyableText, LocalOnlyNotice, SelectField } from '../form/controls.tsx'
+import type { SectionProps } from '../form/store-settings.ts'
 
 export function ShareCard({ store }: SectionProps) {
   const storeUrl = externalUrl.value ?? baseUrl

@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '@bazaar/client'
 import { signal } from '@preact/signals'
 import { getAuthHeaders, startPolling, toRelativeUrl } from '../../../shared/api.ts'
-import { shopInfo } from '../../shop-state.ts'
+import { shopInfo } from '../../state/shop-state.ts'
 import { loadTestTotals } from './load-test.ts'
 
 const statusIntervalMs = 200

@@ -1,7 +1,7 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { apiGetAll, catchApiError, delay, generateIdempotencyKey, requestWithRetry } from '../../../shared/api.ts'
-import { products } from '../../shop-state.ts'
+import { products } from '../../state/shop-state.ts'
 
 /** How many clients buy at once. A browser allows six connections per host, and the admin needs some of them. */
 const clientCount = 3

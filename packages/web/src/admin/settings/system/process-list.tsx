@@ -1,6 +1,6 @@
 import type { ClusterStatus } from '@bazaar/client'
 import { t } from '../../../shared/i18n.ts'
-import { shopInfo } from '../../shop-state.ts'
+import { shopInfo } from '../../state/shop-state.ts'
 import { Button } from '../../ui/button.tsx'
 import { isFrontendReachable, processStates } from './cluster-monitor.ts'
 import { type ProcessControlAction, runProcessAction } from './fault-injection.ts'

@@ -1,0 +1,35 @@
+/** The pickup orders that are ready and wait for their customers. */
+import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
+import { isAwaitingPickup } from '@bazaar/contract/api/order-status'
+import { computed } from '@preact/signals'
+import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
+import { serverNow } from '../../shared/clock.ts'
+import { t } from '../../shared/i18n.ts'
+import { showToast } from '../ui/toast.tsx'
+import { cachedOrders, cacheFetchedOrders, cacheOrders, loadOrder, maxPageSize } from './order-cache.ts'
+import { sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
+
+export const readyPickups = computed(() =>
+  [...cachedOrders.value.values()].filter(isAwaitingPickup).sort((a, b) => a.number - b.number),
+)
+
+export async function loadReadyPickups(): Promise<void> {
+  const orders = await apiGetAll<OrderWithBuyer>(`/orders?awaitingPickup=true&limit=${maxPageSize}`)
+  cacheFetchedOrders(orders)
+
+  // An order that someone else has handed over has to be reread, or it would stay listed here.
+  const readyNumbers = new Set(orders.map(({ number }) => number))
+  const stale = readyPickups.peek().filter(({ number }) => !readyNumbers.has(number))
+  await requestConcurrently(stale, ({ number }) => loadOrder(number))
+}
+
+/** Records the handover, and offers Undo. */
+export async function markAsPickedUp(order: OrderDetails): Promise<void> {
+  const pickedUpAt = new Date(serverNow.peek()).toISOString()
+  const updated = await sendOrderUpdate(order, { data: { pickedUpAt } })
+  cacheOrders([updated])
+
+  showToast(t('Order #{number} was marked as picked up.', { number: String(order.number) }), {
+    onUndo: () => updateOrderIfUnchanged(updated, { data: { pickedUpAt: null } }),
+  })
+}

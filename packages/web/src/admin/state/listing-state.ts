@@ -1,0 +1,92 @@
+/** The listings and archived SKUs that the admin knows. Active SKUs are in `products`. */
+import type { Listing, ListingChange, Product } from '@bazaar/contract'
+import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
+import { computed, signal } from '@preact/signals'
+import { ApiRequestError, apiGet, apiGetAll, requestOnce } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { setMapEntry } from '../../shared/storage.ts'
+import type { KnownSku } from '../products/editor/product-form.ts'
+import { sendMutation } from './outbox.ts'
+import { fetchInactiveProducts, fetchProductsByName, getProductPath } from './product-api.ts'
+import { applyProductChanges, indexByName, products } from './shop-state.ts'
+
+/** The listings that are more than one bare SKU, or null until they have loaded. A large shop may have none. */
+export const customListings = signal<readonly Listing[] | null>(null)
+
+export const archivedProducts = signal<ReadonlyMap<string, Product>>(new Map())
+
+export const listingsBySku = computed<ReadonlyMap<string, Listing>>(
+  () => new Map(customListings.value?.flatMap(listing => listing.variants.map(({ name }) => [name, listing] as const))),
+)
+
+export const listingCategories = computed(() =>
+  [...new Set(customListings.value?.flatMap(({ category }) => category ?? []))].sort((a, b) => a.localeCompare(b)),
+)
+
+let startedLoads = 0
+let latestAppliedLoad = 0
+
+export async function loadListings(): Promise<void> {
+  const load = ++startedLoads
+  const listings = await apiGetAll<Listing>(`/listings?custom=true&limit=${maxListingsPerRequest}`)
+
+  // A slow response from before a change must not replace a newer one.
+  if (load < latestAppliedLoad) return
+  latestAppliedLoad = load
+  customListings.value = listings
+}
+
+export async function loadArchivedProducts(): Promise<void> {
+  archivedProducts.value = indexByName(await fetchInactiveProducts())
+}
+
+export function findKnownSku(name: string): KnownSku | undefined {
+  const active = products.value.get(name)
+  const product = active ?? archivedProducts.value.get(name)
+  return product && { product, isActive: active !== undefined }
+}
+
+/** Change events arrive up to a second late. Until then, the SKUs of a new listing would look archived. */
+export async function loadUnknownSkus({ variants }: Listing): Promise<void> {
+  const unknownNames = variants.map(({ name }) => name).filter(name => findKnownSku(name) === undefined)
+  const found = await fetchProductsByName(unknownNames)
+
+  // A SKU whose event arrived in the meantime is already up to date.
+  applyProductChanges([...found.values()].filter(({ name }) => findKnownSku(name) === undefined))
+}
+
+export async function fetchListingBySku(name: string): Promise<Listing | null> {
+  const { data } = await apiGet<{ data: Listing[] }>(`/listings?name=${encodeURIComponent(name)}`)
+  return data[0] ?? null
+}
+
+/**
+ * Updates a listing unless it has changed since it was read, or creates one if `current` is null. This isn't retried,
+ * because after a lost response the caller must first read what the server has.
+ */
+export async function writeListing(current: Listing | null, body: ListingChange): Promise<Listing> {
+  const result = await (current === null
+    ? requestOnce<{ data: Listing }>('POST', '/listings', { body })
+    : requestOnce<{ data: Listing }>('PUT', `/listings/${current.id}`, { body, ifMatch: String(current.version) }))
+  if (result instanceof ApiRequestError) throw result
+
+  const others = customListings.peek()?.filter(({ id }) => id !== result.data.id)
+  if (others !== undefined) customListings.value = [...others, result.data]
+  return result.data
+}
+
+export async function archiveSku(product: Product): Promise<void> {
+  const { name, title = name } = product
+  await sendMutation(t('{product} archived', { product: title }), 'DELETE', getProductPath(name))
+
+  setMapEntry(archivedProducts, name, products.peek().get(name) ?? product)
+  applyProductChanges([{ name }])
+}
+
+export async function restoreSku({ name, title = name, price }: Product): Promise<void> {
+  const description = t('{product} restored', { product: title })
+  const { data } = await sendMutation<{ data: Product }>(description, 'PUT', getProductPath(name), { price })
+
+  applyProductChanges([data])
+  setMapEntry(archivedProducts, name, null)
+}

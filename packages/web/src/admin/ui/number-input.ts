@@ -1,0 +1,82 @@
+/** Parses the prices and quantities that users type, and rejects input that could be misread. */
+import { getUsualDecimalSeparator, parseAmount } from '@bazaar/products'
+import { ApiRequestError } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { decimalSeparator, formatInteger, formatPlainAmount, getShopDecimals } from '../state/format.ts'
+import { getProductTitle, shopInfo } from '../state/shop-state.ts'
+import { looksLikeBarcode } from './barcodes.ts'
+import { findProductByCode } from './product-search.tsx'
+
+/** A parsed number, or an error message if the input is invalid or ambiguous. */
+type NumberOrError = number | string
+
+export const isParseError = (parsed: NumberOrError | null): parsed is string => typeof parsed === 'string'
+
+/** Shorter input is always taken as a number, even if a product has it as its SKU. */
+const minSkuLength = 4
+const thousandsSeparatorPattern = /[\s,.'’](?=\d{3}(\D|$))/g
+
+export function parsePriceInput(text: string): NumberOrError {
+  const decimals = getShopDecimals()
+
+  // `parseAmount` finds 1.234 ambiguous, since it could mean 1234. If the currency has three decimals, pass 1.2340.
+  const paddedText = decimals === 3 && text.at(-4) === decimalSeparator ? `${text}0` : text
+  const separator = decimals === 0 ? decimalSeparator : getUsualDecimalSeparator(shopInfo.value?.currency ?? '')
+  const amount = parseAmount(paddedText, separator)
+  if (amount === null || (amount.value ?? 0) < 0) {
+    return t('“{text}” isn’t a valid price. Enter an amount such as {example}.', {
+      text,
+      example: formatPlainAmount(12.5),
+    })
+  }
+
+  const { value, currency } = amount
+  if (value === null) {
+    const digits = Number(text.replaceAll(/\D/g, ''))
+    const values = { text, one: digits, other: formatPlainAmount(digits / 1000) }
+    return t('“{text}” is ambiguous. Enter {one} or {other}.', values)
+  }
+
+  const shopCurrency = getNormalizedShopCurrency()
+  if (currency && shopCurrency && currency !== shopCurrency) {
+    return t('This shop’s prices are in {own}, not in {currency}.', { own: shopCurrency, currency })
+  }
+  if (Number(value.toFixed(decimals)) !== value)
+    return t('Prices in this shop have {decimals} decimal places.', { decimals })
+
+  // The suggestion must differ from the bare digits, so it has either decimals or thousands separators.
+  const isWhole = decimals === 0
+  return detectAccidentalScan(text, isWhole ? formatInteger(value) : formatPlainAmount(value), isWhole) ?? value
+}
+
+export function parseQuantityInput(text: string): NumberOrError {
+  const normalized = text.normalize('NFKC').replace(/^[−–]/, '-').replaceAll(thousandsSeparatorPattern, '')
+  if (!/^[+-]?\d{1,15}$/.test(normalized)) return t('Type a whole number.')
+
+  const quantity = Number(normalized)
+  return detectAccidentalScan(text, formatInteger(quantity)) ?? quantity
+}
+
+export function requireValidNumber(parsed: NumberOrError): number {
+  if (isParseError(parsed)) throw new ApiRequestError('INVALID', parsed)
+  return parsed
+}
+
+/** Returns the shop's currency in the form in which `parseAmount` reports it, or '' if the shop has none. */
+function getNormalizedShopCurrency(): string {
+  const code = shopInfo.value?.currency ?? ''
+  if (code === '') return ''
+  return parseAmount(`1 ${code}`, null)?.currency ?? code
+}
+
+/** Returns an error message if `text` looks like a barcode or SKU. It suggests typing `formattedNumber` instead. */
+function detectAccidentalScan(text: string, formattedNumber: string, isWholeCurrencyAmount = false): string | null {
+  const name = text.length < minSkuLength ? undefined : findProductByCode(text)
+  if (name !== undefined) {
+    const values = { text, product: getProductTitle(name), number: formattedNumber }
+    return t('{text} is the code for {product}. If you meant a number, enter {number}.', values)
+  }
+
+  if (!looksLikeBarcode(text, isWholeCurrencyAmount)) return null
+  return t('{text} looks like a barcode. Enter {number} if you mean a number.', { text, number: formattedNumber })
+}

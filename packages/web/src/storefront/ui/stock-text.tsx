@@ -1,0 +1,45 @@
+import type { ProductTile, StockLevel } from '@bazaar/contract'
+import { isOutOfStock } from '@bazaar/contract/store/price-range'
+import { t } from '../../shared/i18n.ts'
+import { formatStorePrice, isUpcoming, storefrontInfo } from '../state/store-info.ts'
+
+/** The remaining stock is shown from this number down. */
+const lowStockThreshold = 5
+
+export function formatPriceFrom(price: number, hasPriceRange: boolean): string {
+  return hasPriceRange ? t('From {price}', { price: formatStorePrice(price) }) : formatStorePrice(price)
+}
+
+const LowStock = ({ count }: { count: number }) => <span class="low">{t('Only {count} left', { count })}</span>
+
+/** The few words on a tile. */
+export function StockBadge({ stock }: { stock: ProductTile }) {
+  if (isUpcoming(stock.opens)) return <b>{t('Coming soon')}</b>
+  if (isOutOfStock(stock)) return <b>{t('Sold out')}</b>
+  if (stock.available <= 0) return <span class="low">{t('Reserved for now')}</span>
+
+  return stock.available <= lowStockThreshold ? <LowStock count={stock.available} /> : null
+}
+
+/** The line above "Add to cart". */
+export function StockLine({ stock }: { stock: StockLevel }) {
+  if (isOutOfStock(stock)) return <span class="visually-hidden">{t('Sold out')}</span>
+
+  const { available, inCarts } = stock
+  const held = t('{count} in other carts', { count: inCarts })
+  if (available <= 0) {
+    const minutes = Math.ceil(storefrontInfo.value.payMinutes)
+    return (
+      <>
+        <span class="low">{held}.</span> {t('Check back in {count} minutes.', { count: minutes })}
+      </>
+    )
+  }
+
+  return (
+    <>
+      {available <= lowStockThreshold ? <LowStock count={available} /> : t('In stock')}
+      {inCarts > 0 && ` · ${held}`}
+    </>
+  )
+}
