@@ -104,6 +104,9 @@ export function isPartlyWithdrawn(payment: WithdrawalFields): boolean {
   return listWithdrawals(payment).at(-1)?.isPartial === true
 }
 
+/** How long the seller has to refund a buyer who withdrew (Directive 2011/83/EU, Article 13). */
+export const withdrawalRefundMs = 14 * 24 * 60 * 60 * 1000
+
 /** When the 14 days for the refund began, in ms since 1970. NaN if that is unknown. */
 export function getRefundPeriodStart(payment: WithdrawalFields): number {
   return Date.parse(listWithdrawals(payment).find(({ isSettled }) => !isSettled)?.at ?? '')

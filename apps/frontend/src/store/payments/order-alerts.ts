@@ -7,12 +7,10 @@ import {
   hasOpenWithdrawal,
   isPartlyWithdrawn,
   sumAmounts,
+  withdrawalRefundMs,
 } from '@bazaar/contract'
 import { isRefundAttemptStale } from './refund-settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
-
-/** How long the seller has to refund a buyer who withdrew (Directive 2011/83/EU, Article 13). */
-const withdrawalRefundMs = 14 * 24 * 60 * 60 * 1000
 
 /** The alerts follow from the order itself, so each goes away with its cause. */
 export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {

@@ -2,11 +2,10 @@
 
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/api/money'
-import { getRefundPeriodStart, isPartlyWithdrawn } from '@bazaar/contract/api/order-status'
+import { getRefundPeriodStart, isPartlyWithdrawn, withdrawalRefundMs } from '@bazaar/contract/api/order-status'
 import { soldItemsLabel } from '@bazaar/contract/log/original-numbers'
 import type { OrderEmail } from '@bazaar/contract/store/email'
 import type { ComponentChildren } from 'preact'
-import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { alerts } from '../state/alerts.ts'
 import { formatCurrency } from '../state/format.ts'
@@ -31,9 +30,6 @@ import {
 } from './refund-plan.ts'
 import { describeDispute, describeRefundFailure, isCardClosed } from './stripe-reasons.ts'
 import { listWithdrawalSentences } from './withdrawal-wording.ts'
-
-/** EU law gives a seller this long to refund a customer who has withdrawn. */
-const withdrawalRefundMs = 14 * dayMs
 
 type NoticeProps = { order: OrderWithBuyer; controls: OrderControls; emails: readonly OrderEmail[] }
 
