@@ -1,6 +1,6 @@
 // Prints the sign-in link after `npx cdk deploy`. The argument is the file that the CDK wrote the stack's outputs to.
 import { readFileSync } from 'node:fs'
-import type { StackOutputs } from '../lib/deploy/aws-client.ts'
+import type { StackOutputs } from '../lib/settings.ts'
 import { markSignInCodeDeployed } from '../lib/sign-in.ts'
 import { printSignInLink } from '../lib/sign-in-messages.ts'
 

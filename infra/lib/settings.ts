@@ -3,6 +3,7 @@ import { parseSettings, type SignInDigest, toEnvVarName } from '@bazaar/contract
 import type { GitCheckout } from './git-checkout.ts'
 
 export type StackSettings = ReturnType<typeof parseStackSettings>
+export type StackOutputs = Record<string, string | undefined>
 
 /** Default values for settings, taken from the AWS credentials and from this git checkout. */
 type SettingDefaults = GitCheckout & AwsDefaults

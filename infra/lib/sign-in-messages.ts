@@ -1,6 +1,5 @@
 import { parseSignInDigest, type SignInDigest } from '@bazaar/contract'
-import type { StackOutputs } from './deploy/aws-client.ts'
-import type { StackSettings } from './settings.ts'
+import type { StackOutputs, StackSettings } from './settings.ts'
 import { readSignInCode, type SignInCode, type SignInPlan, signInPath, toSignInDigest } from './sign-in.ts'
 
 const plainHttpWarning =

@@ -1,12 +1,11 @@
 import * as cloudFormation from '@aws-sdk/client-cloudformation'
 import * as ec2 from '@aws-sdk/client-ec2'
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
-import { dataDeviceName } from '../settings.ts'
+import { dataDeviceName, type StackOutputs } from '../settings.ts'
 import { DeployError } from './error.ts'
 
 export type DeployedInstance = NonNullable<Awaited<ReturnType<AwsClient['findInstance']>>>
 export type DataVolumeInfo = Awaited<ReturnType<AwsClient['listDataVolumes']>>[number]
-export type StackOutputs = Record<string, string | undefined>
 
 const notTerminatedFilter: ec2.Filter = {
   Name: 'instance-state-name',

@@ -4,7 +4,7 @@ export {
   exportTargets,
 } from './export/csv-export.ts'
 export { createLocalTimeFormatter, exportPaymentsCsv } from './export/payments-csv.ts'
-export { type ImportOptions, type ImportPlan, planImport, type ShopProduct } from './import/import-plan.ts'
+export { type ImportOptions, type ImportPlan, planImport } from './import/import-plan.ts'
 export { type ProductFile, type ReadProductsOptions, readProducts } from './import/product-file.ts'
 export { type DecimalSeparator, getUsualDecimalSeparator, type ParsedAmount, parseAmount } from './model/amount.ts'
 export type {
@@ -13,6 +13,7 @@ export type {
   PlannedImage,
   PlannedListing,
   ShopListing,
+  ShopProduct,
 } from './model/types.ts'
 export { formatErrorList, formatTruncatedList, type ImportedProduct, quoteValue } from './model/validation.ts'
 export { formatLabelsCsv, selectLabelOrders, splitLabelFiles } from './shipping/labels.ts'

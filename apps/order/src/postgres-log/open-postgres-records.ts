@@ -1,14 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { systemClock as clock, Notifier } from '@bazaar/contract'
 import type { RecordStorage } from '../records/record-storage.ts'
-import { RecordWriter } from '../records/record-writer.ts'
-import type { Replica } from '../replica.ts'
+import { type RecordHost, RecordWriter } from '../records/record-writer.ts'
 import { PostgresBodyStore } from './postgres-body-store.ts'
 import { RecordSession } from './record-session.ts'
 import { WriteForwarder } from './write-forwarder.ts'
 
 /** Keeps the bodies of records in the shop's database. */
-export function openPostgresRecords(databaseUrl: string, { log, ledger, sequencer }: Replica): RecordStorage {
+export function openPostgresRecords(databaseUrl: string, { log, ledger, sequencer }: RecordHost): RecordStorage {
   const session = new RecordSession(databaseUrl)
   const changes = new Notifier(clock)
   const bodies = new PostgresBodyStore({ session, ledger, log, changes, clock })

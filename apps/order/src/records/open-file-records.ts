@@ -3,16 +3,15 @@ import { rm, stat } from 'node:fs/promises'
 import { systemClock as clock } from '@bazaar/contract'
 import { bodiesDirectoryPath, socketPath } from '@bazaar/data-directory'
 import type { ReplicatedLogOptions } from '../log/replicated-log.ts'
-import type { Replica } from '../replica.ts'
 import { openBodyDirectory } from './body-directory.ts'
 import { createBodyPacer, unpaced } from './body-pacer.ts'
 import type { BodyPeer } from './body-peers.ts'
 import { FileBodyStore } from './file-body-store.ts'
 import type { RecordStorage } from './record-storage.ts'
-import { RecordWriter } from './record-writer.ts'
+import { type RecordHost, RecordWriter } from './record-writer.ts'
 
 /** Keeps the bodies of records in the replica's directory, and exchanges them with the other replicas. */
-export async function openFileRecords(options: ReplicatedLogOptions, replica: Replica): Promise<RecordStorage> {
+export async function openFileRecords(options: ReplicatedLogOptions, replica: RecordHost): Promise<RecordStorage> {
   const { name, replicaCount, dataDirectory, isMultiNode, warn } = options
   const { log, ledger, sequencer } = replica
   const replicaNames = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)

@@ -2,6 +2,7 @@ import {
   BazaarError,
   bodySaltBytes,
   type Clock,
+  type CommandResult,
   maxRecordBodyBytes,
   type RecordWrite,
   recordsLogFormat,
@@ -13,7 +14,6 @@ import type { InternalCommand } from '../domain/commands/command-processor.ts'
 import type { RecordsCommand } from '../domain/commands/record-commands.ts'
 import type { Ledger } from '../domain/state/ledger.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
-import type { Sequencer } from '../sequencer.ts'
 import type { BodyStore } from './body-store.ts'
 
 /** The most writes in progress. Each holds its bodies in memory. */
@@ -22,10 +22,14 @@ export const maxPendingRecordWrites = 16
 /** The pause before another attempt to retire unused bodies, as when the log's disk is full. */
 const retireRetryMs = 500
 
-export interface RecordWriterDeps {
+/** What records need from their replica. */
+export interface RecordHost {
   readonly log: ReplicatedLog
   readonly ledger: Ledger
-  readonly sequencer: Sequencer
+  readonly sequencer: { execute(commands: readonly InternalCommand[]): Promise<CommandResult[]> }
+}
+
+export interface RecordWriterDeps extends RecordHost {
   readonly bodies: BodyStore
   readonly clock: Clock
   readonly randomBytes: (size: number) => Buffer

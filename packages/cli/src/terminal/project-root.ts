@@ -3,8 +3,11 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CommandLineError } from './command.ts'
 
-/** The root of the checkout or installed package. The same relative path works from the source and from the build. */
-export const projectRoot = fileURLToPath(new URL('../../..', import.meta.url))
+/** This source file is one directory deeper than the bundles that include it. */
+const pathToRoot = import.meta.url.endsWith('.ts') ? '../../../..' : '../../..'
+
+/** The root of the checkout or installed package. */
+export const projectRoot = fileURLToPath(new URL(pathToRoot, import.meta.url))
 
 /** True in a Git checkout, which includes sources and tests. False in the installed package. */
 export const isSourceCheckout = existsSync(join(projectRoot, 'pnpm-lock.yaml'))

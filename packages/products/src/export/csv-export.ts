@@ -1,5 +1,5 @@
-import type { ShopProduct } from '../import/import-plan.ts'
 import type { DecimalSeparator } from '../model/amount.ts'
+import type { ShopProduct } from '../model/types.ts'
 import { formatCsv } from '../table/csv.ts'
 import { type ExportedListings, groupForExport } from './export-rows.ts'
 import { buildShopifyTable, shopifyCustomFields, shopifyListingHeaders, shopifyProductHeaders } from './shopify.ts'

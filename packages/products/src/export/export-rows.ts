@@ -1,6 +1,5 @@
-import type { ShopProduct } from '../import/import-plan.ts'
 import { indexListingsBySku } from '../listings/match-listings.ts'
-import type { ShopListing } from '../model/types.ts'
+import type { ShopListing, ShopProduct } from '../model/types.ts'
 import { escapeHtmlEntities, unescapeSpreadsheetText } from '../table/csv.ts'
 
 export interface ExportedListings {

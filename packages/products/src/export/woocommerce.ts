@@ -2,10 +2,9 @@ import { formatAmount } from '@bazaar/contract/api/money'
 import { addImageExtension } from '@bazaar/contract/store/image-rules'
 import { markdownToHtml } from '../descriptions/markdown.ts'
 import { escapeShortcodes } from '../descriptions/shortcodes.ts'
-import type { ShopProduct } from '../import/import-plan.ts'
 import { ListingIdAllocator } from '../listings/ids.ts'
 import { joinWooCommerceList } from '../model/cell-values.ts'
-import type { ShopListing } from '../model/types.ts'
+import type { ShopListing, ShopProduct } from '../model/types.ts'
 import { CustomFields } from './custom-fields.ts'
 import {
   type ExportGroup,

@@ -1,22 +1,9 @@
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { indexListingsBySku } from '../listings/match-listings.ts'
 import { isSameText, planListings } from '../listings/plan-listings.ts'
-import type { ImportedListing, ListingPlan, ShopListing } from '../model/types.ts'
+import type { ImportedListing, ListingPlan, ShopListing, ShopProduct } from '../model/types.ts'
 import { formatImportNotes, type ImportedProduct, type ImportNote, quoteValue } from '../model/validation.ts'
 import { findShopNames } from './product-names.ts'
-
-export interface ShopProduct {
-  name: string
-  /** The SKU in the owner's files, if it differs from `name`, as when the owner added SKUs later. */
-  sku?: string
-  title?: string
-  price: number
-  /** The units that customers can buy. */
-  quantity: number
-  /** The units on hand: available, reserved for unpaid orders, or paid but not yet shipped. */
-  onShelf?: number
-  perCustomer?: number
-}
 
 export interface ImportPlan extends ListingPlan {
   /** The new products and the changed values of existing ones. `PUT /products` takes this list. */

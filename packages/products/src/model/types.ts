@@ -3,6 +3,19 @@ import type { ListingDelivery, ListingFieldValues } from '@bazaar/contract'
 /** Who wrote a file. `bazaar` is the spreadsheet export, and `spreadsheet` is any other table. */
 export type FileFormat = 'bazaar' | 'shopify' | 'woocommerce' | 'spreadsheet'
 
+export interface ShopProduct {
+  name: string
+  /** The SKU in the owner's files, if it differs from `name`, as when the owner added SKUs later. */
+  sku?: string
+  title?: string
+  price: number
+  /** The units that customers can buy. */
+  quantity: number
+  /** The units on hand: available, reserved for unpaid orders, or paid but not yet shipped. */
+  onShelf?: number
+  perCustomer?: number
+}
+
 interface ListingOptionValues {
   name: string
   values: string[]

@@ -2,8 +2,12 @@ import { BazaarError, type Clock, type RecordWrite, recordPaths, sleep } from '@
 import { unconfirmedLocation } from '@bazaar/data-directory'
 import type { SharedState } from '../../records/shared-state.ts'
 import { BackgroundTask } from '../../tasks/background-task.ts'
-import { ungroupedState } from '../listings/title-groups.ts'
-import { createSnapshotWrites, draftSettingsPath, getSnapshotVersions } from '../storage/store-records.ts'
+import {
+  createSnapshotWrites,
+  draftSettingsPath,
+  getSnapshotVersions,
+  ungroupedState,
+} from '../storage/store-records.ts'
 import type { LegacyStoreFiles } from './store-files.ts'
 
 /** The pause between attempts, for example while the shop keeps its old log format. */

@@ -9,13 +9,13 @@ import {
 } from '@bazaar/contract'
 import type { RecordStore } from '../../records/record-store.ts'
 import type { LegacyImport } from '../legacy/file-import.ts'
+import { ungroupedState } from '../storage/store-records.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ProductDescriptions } from './descriptions.ts'
 import { createImplicitIdCache } from './listing-ids.ts'
 import { ListingIndex } from './listing-index.ts'
 import { decodeListing, type ListingRedirect, type ListingTexts, type StoredListing } from './stored-listing.ts'
 import { TextPacks } from './text-packs.ts'
-import { ungroupedState } from './title-groups.ts'
 
 /** What listings need from the store's images. */
 export interface ListingImageSource {

@@ -13,10 +13,10 @@ import { quoteExcerpt } from '../../http/validation.ts'
 import type { SharedState } from '../../records/shared-state.ts'
 import { isConflict, retryOnConflict } from '../../tasks/retry-on-conflict.ts'
 import type { LegacyImport } from '../legacy/file-import.ts'
+import { groupedState, ungroupedState } from '../storage/store-records.ts'
 import { applyListingChange, assertListingVersion, type ListingChangeContext } from './apply-change.ts'
 import type { ProductDescriptions } from './descriptions.ts'
 import type { StoredListing } from './stored-listing.ts'
-import { groupedState, ungroupedState } from './title-groups.ts'
 import { ListingTransaction } from './transaction.ts'
 
 /** How many requests may wait for their turn to change listings. Each holds its body in memory. */

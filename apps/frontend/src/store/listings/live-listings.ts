@@ -1,4 +1,3 @@
-import type { ActiveOrders } from '../checkout/active-orders.ts'
 import type { CatalogMirror } from './catalog-mirror.ts'
 import type { ListingDirectory } from './directory.ts'
 import { PublicListings } from './public-listings.ts'
@@ -6,7 +5,8 @@ import { PublicListings } from './public-listings.ts'
 export interface LiveListingsDeps {
   readonly directory: Pick<ListingDirectory, 'index' | 'revision'>
   readonly mirror: CatalogMirror
-  readonly activeOrders: Pick<ActiveOrders, 'all' | 'countReservedUnits'>
+  /** `all` is replaced whenever the orders change. */
+  readonly activeOrders: { readonly all: object; countReservedUnits(): Map<string, number> }
 }
 
 /** Keeps `PublicListings` up to date. Changes are only noted, and the next request that reads works them in once. */
@@ -15,7 +15,7 @@ export class LiveListings {
   readonly #changedSkus = new Set<string>()
   #listings: PublicListings | null = null
   #directoryRevision = ''
-  #countedOrders: ActiveOrders['all'] | null = null
+  #countedOrders: object | null = null
   #unitsInCarts = new Map<string, number>()
   #version = 0
   #contentVersion = 0

@@ -3,12 +3,6 @@ import { chooseListingId } from './listing-ids.ts'
 import { compareOptionValues, isSizeValue } from './size-order.ts'
 import { createUnsavedListing, type StoredListing } from './stored-listing.ts'
 
-/** The value of `recordPaths.listingState` from the import of an older store until its groups are saved. */
-export const ungroupedState = 'ungrouped'
-
-/** The value of `recordPaths.listingState` at any other time. */
-export const groupedState = 'grouped'
-
 interface GroupMember {
   readonly name: string
   readonly value: string

@@ -2,7 +2,7 @@ import { BazaarError, maxImageBytes } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import { publicRoute, routeOptions } from '../../http/route-options.ts'
 import { type BrandImageKind, brandImageKinds } from '../images/brand-images.ts'
-import type { StoreServices } from '../services.ts'
+import type { StoreServices } from './deps.ts'
 import { registerRawBodyRoutes } from './raw-body.ts'
 
 const ownerRoute = routeOptions({ requires: 'owner' })

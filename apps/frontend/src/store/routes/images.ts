@@ -6,7 +6,7 @@ import Type from 'typebox'
 import { dataEnvelope } from '../../http/responses.ts'
 import { routeOptions } from '../../http/route-options.ts'
 import { isPictureId } from '../images/image-records.ts'
-import type { StoreServices } from '../services.ts'
+import type { StoreServices } from './deps.ts'
 import { sendImage } from './image-response.ts'
 import { registerRawBodyRoutes } from './raw-body.ts'
 

@@ -9,10 +9,9 @@ import {
 } from '@bazaar/contract'
 import type { SharedState } from '../../records/shared-state.ts'
 import { retryOnConflict } from '../../tasks/retry-on-conflict.ts'
-import type { PaymentSystem } from '../checkout/payment-system.ts'
-import { verifyMailAccount } from '../email/delivery/smtp.ts'
 import type { LegacyImport } from '../legacy/file-import.ts'
 import type { StripeHealth } from '../payments/stripe-health.ts'
+import type { TestOrders } from '../payments/test-orders.ts'
 import { createSnapshotWrites, type StoreSnapshot } from '../storage/store-records.ts'
 import type { StoreSecrets, StoreSettings } from '../storage/stored-settings.ts'
 import { isTestKey, StripeGateway } from '../stripe/gateway.ts'
@@ -24,7 +23,8 @@ export interface SettingsEditorDeps {
   readonly store: OnlineStore
   readonly shared: SharedState
   readonly legacy: LegacyImport
-  readonly payments: Pick<PaymentSystem, 'testOrders'>
+  readonly testOrders: TestOrders
+  readonly verifyMailAccount: (account: MailAccount) => Promise<void>
   readonly health: StripeHealth
   readonly clock: Clock
   readonly stripeUrl: string
@@ -51,8 +51,7 @@ export class SettingsEditor {
 
   /** Changes the given settings and keeps the others. @throws BazaarError such as `INVALID` or `UPGRADING` */
   async change({ oldIsGone, voidTestOrders, ...change }: StoreChange): Promise<void> {
-    const { legacy, payments, store } = this.#deps
-    const { testOrders } = payments
+    const { legacy, testOrders, store } = this.#deps
 
     if (Object.keys(change).length > 0) {
       await legacy.requireFinished()
@@ -70,14 +69,14 @@ export class SettingsEditor {
   }
 
   async #saveWithKey(change: VerifiedChange, { key }: StripeCredentials): Promise<void> {
-    const { store, payments, health } = this.#deps
+    const { store, testOrders, health } = this.#deps
     const previousStripe = store.stripe
 
     // This is noted before the key is saved, so that a crash in between can't turn test orders into real ones.
-    if (isTestKey(key) || previousStripe?.isTest) await payments.testOrders.voidWhenLive()
+    if (isTestKey(key) || previousStripe?.isTest) await testOrders.voidWhenLive()
 
     const isGoingLive = previousStripe?.isTest === true && !isTestKey(key)
-    if (isGoingLive && !store.isPaused) await payments.testOrders.expireOpenSessions(previousStripe)
+    if (isGoingLive && !store.isPaused) await testOrders.expireOpenSessions(previousStripe)
 
     await this.#save(change)
     await health.reset()
@@ -88,7 +87,7 @@ export class SettingsEditor {
     mail,
     ...settings
   }: Omit<StoreChange, 'oldIsGone' | 'voidTestOrders'>): Promise<VerifiedChange> {
-    const { store, shared } = this.#deps
+    const { store, shared, verifyMailAccount } = this.#deps
 
     // The owner may just have saved something through another server.
     await shared.records.refresh()

@@ -9,6 +9,12 @@ export const draftSettingsPath = `${recordPaths.storeSettings}-draft`
 /** The records that a `StoreSnapshot` is made of. */
 export const snapshotPaths = [recordPaths.storeSettings, draftSettingsPath, recordPaths.storeSecrets] as const
 
+/** The value of `recordPaths.listingState` from the import of an older store until its groups are saved. */
+export const ungroupedState = 'ungrouped'
+
+/** The value of `recordPaths.listingState` at any other time. */
+export const groupedState = 'grouped'
+
 /** The version of each of the `snapshotPaths`, or 0 if the record doesn't exist. */
 export type SnapshotVersions = Readonly<Record<string, number>>
 

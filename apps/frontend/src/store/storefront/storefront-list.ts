@@ -1,9 +1,10 @@
 import { BazaarError, CoalescedCall, recordPaths, truncate } from '@bazaar/contract'
 import { CompressedBody } from '../../http/compressed-body.ts'
 import type { RecordStore } from '../../records/record-store.ts'
+import type { ProductImages } from '../images/product-images.ts'
 import type { MirroredProduct } from '../listings/catalog-mirror.ts'
-import { maxSkuDescriptionLength } from '../listings/descriptions.ts'
-import type { StoreServices } from '../services.ts'
+import { maxSkuDescriptionLength, type ProductDescriptions } from '../listings/descriptions.ts'
+import type { Listings } from '../listings/listings.ts'
 
 /** How long the list may show outdated products. Other websites may poll it. */
 const maxAgeMs = 1000
@@ -26,7 +27,7 @@ const watchedPaths = [
   recordPaths.location,
 ]
 
-type ListSources = Pick<StoreServices, 'listings' | 'descriptions' | 'images'>
+type ListSources = { listings: Listings; descriptions: ProductDescriptions; images: ProductImages }
 
 interface BuiltList {
   /** Null if the list is too large. */

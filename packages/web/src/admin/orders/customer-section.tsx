@@ -3,7 +3,6 @@ import { isAbandonedCart, isPickup } from '@bazaar/contract/api/order-status'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { isLoadTestOrder } from '../settings/system/load-test.ts'
 import { Button } from '../ui/button.tsx'
 import { Field } from '../ui/fields.tsx'
 import { getErrorMessages } from '../ui/form.tsx'
@@ -14,6 +13,7 @@ import { ActionError, openDialog } from './order-dialog.tsx'
 import {
   getCustomerNumber,
   getOrderedTitle,
+  isLoadTestOrder,
   isOnlineOrder,
   isRegisterOrder,
   parsePackerName,

@@ -1,8 +1,8 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { isAbandonedCart } from '@bazaar/contract/api/order-status'
 import { t } from '../../shared/i18n.ts'
-import { CopyableText } from '../settings/form/controls.tsx'
 import { baseUrl, externalUrl } from '../state/shop-state.ts'
+import { CopyableText } from '../ui/copyable-text.tsx'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
 
 /** The links that answer a customer who asks where their parcel is. */

@@ -7,6 +7,12 @@ import { t } from '../../shared/i18n.ts'
 /** Returns the index of the log entry that last changed the order. A higher number means a newer version. */
 export const getVersionNumber = ({ version }: OrderDetails): number => Number(/\d+/.exec(version ?? '')?.[0] ?? 0)
 
+/** The load test's orders are recognized by this prefix of their idempotency keys. */
+export const loadTestKeyPrefix = 'load'
+
+export const isLoadTestOrder = ({ key }: Pick<OrderDetails, 'key'>): boolean =>
+  key?.startsWith(`${loadTestKeyPrefix}-`) === true
+
 /** The labels of the register's payment methods, keyed by the value of an order's `data.payment`. */
 export const paymentMethodLabels: ReadonlyMap<string, string> = new Map(
   Object.entries({ cash: t('Cash'), card: t('Card') }),

@@ -5,11 +5,10 @@ import { createTimeFormatter } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
-import { isLoadTestOrder } from '../settings/system/load-test.ts'
 import { formatTimeOfDay, toShopDate } from '../state/format.ts'
 import { shopTimeZone, today } from '../state/shop-state.ts'
 import { Badge } from '../ui/layout.tsx'
-import { getCustomerNumber, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
+import { getCustomerNumber, isLoadTestOrder, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { getOrderStatus } from './order-status.ts'
 
 export function StatusBadge({ order }: { order: OrderWithBuyer }) {

@@ -5,7 +5,6 @@ import { computed, signal } from '@preact/signals'
 import { ApiRequestError, apiGet, apiGetAll, requestOnce } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { setMapEntry } from '../../shared/storage.ts'
-import type { KnownSku } from '../products/editor/product-form.ts'
 import { sendMutation } from './outbox.ts'
 import { fetchInactiveProducts, fetchProductsByName, getProductPath } from './product-api.ts'
 import { applyProductChanges, indexByName, products } from './shop-state.ts'
@@ -39,6 +38,8 @@ export async function loadListings(): Promise<void> {
 export async function loadArchivedProducts(): Promise<void> {
   archivedProducts.value = indexByName(await fetchInactiveProducts())
 }
+
+export type KnownSku = { product: Product; isActive: boolean }
 
 export function findKnownSku(name: string): KnownSku | undefined {
   const active = products.value.get(name)

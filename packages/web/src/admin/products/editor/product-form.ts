@@ -7,6 +7,7 @@ import {
   mapListingTexts,
   pickListingFields,
 } from '@bazaar/contract/store/listing-rules'
+import type { KnownSku } from '../../state/listing-state.ts'
 import type { StockSnapshot } from '../../state/stock-corrections.ts'
 import { getDisplayedSku } from '../../ui/sku.ts'
 
@@ -65,7 +66,6 @@ export type EditableListing = Pick<Listing, Exclude<CopiedMember, 'images'> | 'c
   images: string[]
 }
 
-export type KnownSku = { product: Product; isActive: boolean }
 type PriceFormatter = (price: number) => string
 
 export const createVariant = (values: string[]): VariantForm => ({

@@ -1,8 +1,6 @@
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import type { InputProps, Slots } from '../../../shared/ui/components.tsx'
-import { Button } from '../../ui/button.tsx'
 import { Field, TextField } from '../../ui/fields.tsx'
 import { Notice } from '../../ui/layout.tsx'
 import { fieldErrors, getFormValues, setDraft } from './drafts.ts'
@@ -54,24 +52,6 @@ export const SelectField = ({ options, value, onChange, ...fieldProps }: SelectF
 /** Returns the common choices in order, along with the saved number, which the API may have set to anything. */
 export function withSavedChoice(choices: readonly number[], saved: number | null): number[] {
   return [...new Set(saved === null ? choices : [...choices, saved])].sort((a, b) => a - b)
-}
-
-/** Text with a Copy button. The button is hidden over plain HTTP, where browsers provide no clipboard API. */
-export function CopyableText({ text, children }: { text: string; children?: ComponentChildren }) {
-  const [copiedText, setCopiedText] = useState('')
-  const copy = () => navigator.clipboard.writeText(text).then(() => setCopiedText(text))
-
-  return (
-    <div class="copyable">
-      <p class="once">{text}</p>
-      <div class="row wrap end">
-        {navigator.clipboard !== undefined && (
-          <Button onClick={copy} label={copiedText === text ? t('Copied') : t('Copy')} />
-        )}
-        {children}
-      </div>
-    </div>
-  )
 }
 
 export const LocalOnlyNotice = () => (

@@ -4,11 +4,12 @@ import { t } from '../../../shared/i18n.ts'
 import { QrCode } from '../../../shared/ui/qr-code.tsx'
 import { externalUrl } from '../../state/shop-state.ts'
 import { Button } from '../../ui/button.tsx'
+import { CopyableText } from '../../ui/copyable-text.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { Checkbox, Form, type GetFormField } from '../../ui/form.tsx'
 import { showToast } from '../../ui/toast.tsx'
-import { CopyableText, LocalOnlyNotice } from '../form/controls.tsx'
+import { LocalOnlyNotice } from '../form/controls.tsx'
 import {
   createCredential,
   describePermissions,

@@ -2,8 +2,9 @@ import { adjustAccent } from '@bazaar/contract/util/color'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { baseUrl, externalUrl, getProductTitle, products } from '../../state/shop-state.ts'
+import { CopyableText } from '../../ui/copyable-text.tsx'
 import { Card } from '../../ui/layout.tsx'
-import { CopyableText, LocalOnlyNotice, SelectField } from '../form/controls.tsx'
+import { LocalOnlyNotice, SelectField } from '../form/controls.tsx'
 import type { SectionProps } from '../form/store-settings.ts'
 
 export function ShareCard({ store }: SectionProps) {

@@ -1,6 +1,7 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { apiGetAll, catchApiError, delay, generateIdempotencyKey, requestWithRetry } from '../../../shared/api.ts'
+import { loadTestKeyPrefix } from '../../orders/order-helpers.ts'
 import { products } from '../../state/shop-state.ts'
 
 /** How many clients buy at once. A browser allows six connections per host, and the admin needs some of them. */
@@ -17,11 +18,6 @@ const idleDelayMs = 500
 
 /** Stands in for the time of a client's latest request until it has completed one. */
 const beforeFirstRequest = 0
-
-/** Test orders are recognized by this prefix of their idempotency keys. */
-const keyPrefix = 'load'
-export const isLoadTestOrder = ({ key }: Pick<OrderDetails, 'key'>): boolean =>
-  key?.startsWith(`${keyPrefix}-`) === true
 
 export const isLoadTestRunning = signal(false)
 
@@ -77,7 +73,7 @@ async function buyAndReturnUnit(clientId: number): Promise<void> {
 /** Returns whether the shop confirmed the order. The API's order type for a return is `sell`. */
 async function placeOrder(clientId: number, name: string, type: 'buy' | 'sell'): Promise<boolean> {
   const options = {
-    idempotencyKey: generateIdempotencyKey(keyPrefix),
+    idempotencyKey: generateIdempotencyKey(loadTestKeyPrefix),
     body: { name, quantity: 1, type },
     retryTimeoutMs: Infinity,
     maxBackoffMs: retryDelayMs,

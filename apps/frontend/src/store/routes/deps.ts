@@ -1,0 +1,25 @@
+import type { PaymentSystem } from '../checkout/payment-system.ts'
+import type { EmailSystem } from '../email/email-system.ts'
+import type { BrandImages } from '../images/brand-images.ts'
+import type { ProductImages } from '../images/product-images.ts'
+import type { SkuPictures } from '../images/sku-pictures.ts'
+import type { ProductDescriptions } from '../listings/descriptions.ts'
+import type { Listings } from '../listings/listings.ts'
+import type { StripeHealth } from '../payments/stripe-health.ts'
+import type { OnlineStore } from '../settings/online-store.ts'
+import type { SettingsEditor } from '../settings/settings-editor.ts'
+
+export interface StoreServices {
+  readonly store: OnlineStore
+  readonly editor: SettingsEditor
+  readonly images: ProductImages
+  readonly pictures: SkuPictures
+  readonly brandImages: BrandImages
+  readonly descriptions: ProductDescriptions
+  readonly listings: Listings
+  readonly payments: PaymentSystem
+  readonly emails: EmailSystem
+  readonly health: StripeHealth
+  /** Does the store's background work until `signal` aborts. Call it once the records are loaded. */
+  run(signal: AbortSignal): Promise<void>
+}
