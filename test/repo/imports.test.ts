@@ -1,5 +1,5 @@
 import { globSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 
@@ -58,21 +58,6 @@ const allowedImports: Record<string, readonly string[]> = {
 const frontendRoot = 'apps/frontend/src/'
 const frontendFeatures = ['alerts', 'backups', 'classroom', 'store', 'webhooks']
 
-/** The frontend's top-level directories and files, from the lowest level to the highest. */
-const frontendLevels = [
-  ['config.ts', 'http', 'tasks'],
-  ['openapi', 'records'],
-  ['auth'],
-  ['orders'],
-  ['products'],
-  ['cluster'],
-  ['events'],
-  ['core'],
-  frontendFeatures,
-  ['frontend.ts'],
-  ['main.ts'],
-]
-
 interface SourceFile {
   /** For example, `apps/order/src/main.ts`. */
   path: string
@@ -83,9 +68,18 @@ interface SourceFile {
   imports: string[]
 }
 
+interface Import {
+  from: string
+  to: string
+}
+
 const sourceFiles = globSync(['{apps,packages}/*/src/**/*.{ts,tsx}', 'infra/{bin,lib}/**/*.ts'], { cwd: repoRoot })
   .sort()
   .map(readSourceFile)
+
+const relativeImports: Import[] = sourceFiles.flatMap(({ path, imports }) =>
+  imports.filter(name => name.startsWith('.')).map(name => ({ from: path, to: resolveImport(path, name) })),
+)
 
 t.ok(sourceFiles.length > 50, 'the source files were found')
 
@@ -108,28 +102,13 @@ t.test('the allowed imports between workspaces have no cycles', async t => {
 })
 
 t.test('there are no import cycles between files', async t => {
-  const importsByPath = new Map(
-    sourceFiles.map(({ path, imports }) => [path, imports.map(name => resolveImport(path, name))]),
-  )
-  const cycleFreePaths = new Set<string>()
+  t.strictSame(findCycles(relativeImports), [])
+})
 
-  const findCycle = (path: string, ancestors: readonly string[]): readonly string[] | null => {
-    if (ancestors.includes(path)) return [...ancestors.slice(ancestors.indexOf(path)), path]
-    if (cycleFreePaths.has(path)) return null
+t.test('there are no import cycles between folders, at any depth', async t => {
+  const folderImports = relativeImports.map(toFolderImport).filter(({ from, to }) => from !== to)
 
-    for (const importedPath of importsByPath.get(path) ?? []) {
-      const cycle = findCycle(importedPath, [...ancestors, path])
-      if (cycle !== null) return cycle
-    }
-
-    cycleFreePaths.add(path)
-    return null
-  }
-
-  assertNoViolations(t, ({ path }) => {
-    const cycle = findCycle(path, [])
-    return cycle === null ? [] : [cycle.join(' → ')]
-  })
+  t.strictSame(findCycles(folderImports), [])
 })
 
 t.test('imports use string literals, so that none escapes these rules', async t => {
@@ -146,26 +125,16 @@ t.test('a relative import stays within its workspace', async t => {
   )
 })
 
-t.test(
-  'a part of the frontend imports only lower levels, so the core knows no feature, and no feature another',
-  async t => {
-    const getLevel = (part: string) => frontendLevels.findIndex(parts => parts.includes(part))
+t.test("only frontend.ts and main.ts import one of the frontend's features, and only its index.ts", async t => {
+  const entryPoints = [`${frontendRoot}frontend.ts`, `${frontendRoot}main.ts`]
 
-    assertNoViolations(t, file => {
-      const part = getFrontendPart(file.path)
-      if (part === undefined) return []
-      if (getLevel(part) === -1) return [`${part} is missing from frontendLevels`]
+  for (const feature of frontendFeatures) {
+    const folder = `${frontendRoot}${feature}/`
+    const fromOutside = relativeImports.filter(({ from, to }) => to.startsWith(folder) && !from.startsWith(folder))
+    const violations = fromOutside.filter(({ from, to }) => !entryPoints.includes(from) || to !== `${folder}index.ts`)
 
-      return listOtherFrontendParts(file).filter(path => getLevel(getFrontendPart(path) ?? '') >= getLevel(part))
-    })
-  },
-)
-
-t.test('a feature of the frontend is entered only through its index.ts', async t => {
-  const isInsideFeature = (path: string) =>
-    frontendFeatures.some(feature => getFrontendPart(path) === feature && path !== `${frontendRoot}${feature}/index.ts`)
-
-  assertNoViolations(t, file => listOtherFrontendParts(file).filter(isInsideFeature))
+    t.strictSame(violations, [], feature)
+  }
 })
 
 t.test("only core/app.ts, a feature's index.ts, and other routes import the frontend's routes", async t => {
@@ -173,14 +142,9 @@ t.test("only core/app.ts, a feature's index.ts, and other routes import the fron
 
   assertNoViolations(t, ({ path, imports }) => {
     if (isRoute(path) || /\/(?:core\/app|index)\.ts$/.test(path)) return []
-    return imports.filter(name => isRoute(resolveImport(path, name)))
-  })
-})
 
-t.test("the store's checkout builds on its payments, and not the other way around", async t => {
-  assertNoViolations(t, ({ path, imports }) => {
-    if (!path.startsWith(`${frontendRoot}store/payments/`)) return []
-    return imports.filter(name => name.includes('/checkout/'))
+    // A deps.ts has no routes. It only declares what they need.
+    return imports.filter(name => isRoute(resolveImport(path, name)) && !name.endsWith('/deps.ts'))
   })
 })
 
@@ -245,14 +209,34 @@ function assertNoViolations(t: Test, findViolations: (file: SourceFile) => strin
   t.strictSame(violations, [])
 }
 
-function getFrontendPart(path: string): string | undefined {
-  return path.startsWith(frontendRoot) ? path.slice(frontendRoot.length).split('/')[0] : undefined
+/**
+ * Lifts an import to the directory where the two paths part. There, each subfolder counts as one unit with everything
+ * beneath it (`store/email/`), and the loose files together count as another (`store/*`).
+ */
+function toFolderImport({ from, to }: Import): Import {
+  let parent = dirname(from)
+  while (parent !== '.' && !to.startsWith(`${parent}/`)) parent = dirname(parent)
+
+  const getUnit = (path: string) => join(parent, /^[^/]+\//.exec(relative(parent, path))?.[0] ?? '*')
+  return { from: getUnit(from), to: getUnit(to) }
 }
 
-/** Returns the paths of the frontend's files that a file imports from outside its own part. */
-function listOtherFrontendParts({ path, imports }: SourceFile): string[] {
-  const paths = imports.filter(name => name.startsWith('.')).map(name => resolveImport(path, name))
-  return paths.filter(imported => getFrontendPart(imported) !== getFrontendPart(path))
+/** Returns at least one cycle, such as `a → b → a`, if there are any. */
+function findCycles(imports: readonly Import[]): string[] {
+  const importsBySource = Map.groupBy(imports, ({ from }) => from)
+  const visited = new Set<string>()
+  const cycles = new Set<string>()
+
+  const visit = (node: string, ancestors: readonly string[]): void => {
+    if (ancestors.includes(node)) cycles.add([...ancestors.slice(ancestors.indexOf(node)), node].join(' → '))
+    if (visited.has(node)) return
+
+    visited.add(node)
+    for (const { to } of importsBySource.get(node) ?? []) visit(to, [...ancestors, node])
+  }
+
+  for (const node of importsBySource.keys()) visit(node, [])
+  return [...cycles]
 }
 
 function readSourceFile(path: string): SourceFile {
