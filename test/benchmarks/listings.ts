@@ -1,7 +1,8 @@
 /** Measures how importing, loading, and polling listings grow from 300 to 3,000 products. Run it on an idle machine. */
 import { maxListingsPerRequest } from '@bazaar/contract'
 import t from 'tap'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 
 const description = 'Printed by hand on heavy cotton. '.repeat(60)
 const sizes = ['S', 'M', 'L']
@@ -17,7 +18,7 @@ async function measureMs(task: () => Promise<unknown>): Promise<number> {
 }
 
 /** Adds the listings from `start` up to `end`, each with three SKUs and a description of 2,000 characters. */
-async function importListings(shop: TestStore, start: number, end: number): Promise<void> {
+async function importListings(shop: TestShop, start: number, end: number): Promise<void> {
   for (let first = start; first < end; first += maxListingsPerRequest) {
     const listings = Array.from({ length: Math.min(maxListingsPerRequest, end - first) }, (_, offset) => {
       const id = `shirt-${first + offset}`
@@ -43,9 +44,9 @@ async function measureRequestsPerSecond(url: string): Promise<number> {
 t.setTimeout(300_000)
 
 t.test('listings', { timeout: 300_000 }, async t => {
-  const shop = new TestStore(t, await startStripe(t))
-  await shop.start()
-  await shop.open()
+  const shop = new TestShop(t, storeOptions(await startStripe(t)))
+  await shop.up()
+  await openStore(shop)
 
   const poll = `/store/stock?${Array.from({ length: 24 }, (_, index) => `listing=shirt-${index}`).join('&')}`
   let count = 0
@@ -61,7 +62,7 @@ t.test('listings', { timeout: 300_000 }, async t => {
   }
 
   await shop.runOrThrow('down')
-  await shop.start()
+  await shop.up()
   t.comment(`the first poll after a restart: ${await measureMs(() => shop.request('GET', poll))} ms`)
   t.comment(`GET /store/products: ${await measureMs(() => shop.requestOrThrow('GET', '/store/products'))} ms`)
 

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { BazaarClient } from '@bazaar/client'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
-import { ownerToken, ShopServer } from '../support/store/shop-server.ts'
-import { openStore, storeArgs } from '../support/store/store-setup.ts'
+import { openStore, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 
 const searchesPerCase = 21
 const connections = 100
@@ -40,28 +40,28 @@ const cases = {
 }
 
 const stripe = await StripeServer.start()
-const shop = new ShopServer({ args: storeArgs, environment: { BAZAAR_STRIPE_URL: stripe.url } })
+const shop = new TestShop(null, storeOptions(stripe))
 
 try {
-  await shop.start()
+  await shop.upInForeground()
   await openStore(shop)
   await fillShop()
   await measureSearches()
   reportMemory('after taking the orders')
 
   await shop.cutPower()
-  await shop.start()
+  await shop.upInForeground()
   const { ms } = await timeSearch(cases['a common name'])
   console.log(`the first search after a restart, which waits for the index: ${Math.round(ms)} ms`)
   reportMemory('after the restart')
 } finally {
-  await shop.destroy()
+  await shop.stop()
   await stripe.stop()
 }
 
 /** Each order is reserved, paid and shipped, as in the online store, whose Stripe rate limit would take an hour. */
 async function fillShop(): Promise<void> {
-  const client = new BazaarClient(shop.url, { token: ownerToken, connections })
+  const client = new BazaarClient(shop.url, { token: shop.adminToken, connections })
   for (let index = 0; index < productCount; index++) {
     await client.putProduct(`LP-${index}`, { title: `Vinyl, volume ${index}`, price: 24, quantity: orderCount })
   }
@@ -114,7 +114,7 @@ async function measureSearches(): Promise<void> {
 
 async function timeSearch(query: string): Promise<{ ms: number; count: number }> {
   const startedAt = performance.now()
-  const { data } = await shop.requestOrThrow('GET', `/orders?${query}`)
+  const data = await shop.requestOrThrow('GET', `/orders?${query}`)
   return { ms: performance.now() - startedAt, count: data.length }
 }
 

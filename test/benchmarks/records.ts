@@ -9,8 +9,8 @@ import { parseArgs } from 'node:util'
 import { Requester } from '@bazaar/client'
 import { repoRoot } from '../support/exec.ts'
 import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
-import { ownerToken, ShopServer } from '../support/store/shop-server.ts'
-import { addProduct, addToken, createImage, openStore, servesImage, storeArgs } from '../support/store/store-setup.ts'
+import { createImage, openStore, servesImage, storeOptions } from '../support/store/store-setup.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
 
 const connectionCounts = [1, 64]
 const imageBytes = 150_000
@@ -48,7 +48,7 @@ for (const connections of connectionCounts) await withShops(shops => compareOrde
 
 await withShops(async shops => {
   for (const shop of Object.values(shops)) {
-    for (const name of productNames) await addProduct(shop, name, 1)
+    for (const name of productNames) await shop.addProduct({ name })
   }
 
   await compareDescriptions(shops)
@@ -56,30 +56,30 @@ await withShops(async shops => {
 })
 
 /** Runs a benchmark on a new shop of each release. Both have a store, so the current one uses records. */
-async function withShops(benchmark: (shops: Pair<ShopServer>) => Promise<void>): Promise<void> {
+async function withShops(benchmark: (shops: Pair<TestShop>) => Promise<void>): Promise<void> {
   const stripe = await StripeServer.start()
-  const options = { args: storeArgs, environment: { BAZAAR_STRIPE_URL: stripe.url } }
+  const options = storeOptions(stripe)
   const shops = {
-    older: new ShopServer({ ...options, repoDirectory: checkouts.older }),
-    current: new ShopServer({ ...options, repoDirectory: checkouts.current }),
+    older: new TestShop(null, { ...options, repoDirectory: checkouts.older }),
+    current: new TestShop(null, { ...options, repoDirectory: checkouts.current }),
   }
 
   try {
     for (const shop of Object.values(shops)) {
-      await shop.start()
-      await addProduct(shop, 'LP', stockUnits)
+      await shop.upInForeground()
+      await shop.addProduct({ name: 'LP', quantity: stockUnits })
       await openStore(shop)
-      await addToken(shop, 'integration')
-      await shop.requestOrThrow('PUT', '/products/LP/picture', { body: createImage(imageBytes) })
+      await shop.addToken('integration')
+      await shop.requestOrThrow('PUT', '/products/LP/picture', createImage(imageBytes))
     }
 
     await benchmark(shops)
   } finally {
-    await Promise.all([shops.older.destroy(), shops.current.destroy(), stripe.stop()])
+    await Promise.all([shops.older.stop(), shops.current.stop(), stripe.stop()])
   }
 }
 
-async function compareOrderRates(shops: Pair<ShopServer>, connections: number): Promise<void> {
+async function compareOrderRates(shops: Pair<TestShop>, connections: number): Promise<void> {
   const releases: (keyof Pair<unknown>)[] = ['older', 'current']
   for (const release of releases) await measureOrderRate(shops[release], connections)
 
@@ -98,11 +98,11 @@ async function compareOrderRates(shops: Pair<ShopServer>, connections: number): 
   console.log(`  ratio    ${getMedian(ratios).toFixed(3)} (${ratios.map(ratio => ratio.toFixed(2)).join(', ')})`)
 }
 
-async function measureOrderRate(shop: ShopServer, connections: number): Promise<number> {
+async function measureOrderRate(shop: TestShop, connections: number): Promise<number> {
   // `fetch` would use more CPU time than the shop does.
   const requester = new Requester(shop.url, connections)
   const body = JSON.stringify({ name: 'LP', quantity: 1 })
-  const options = { headers: { authorization: `Bearer ${ownerToken}` } }
+  const options = { headers: bearer(shop.adminToken) }
   let orderCount = 0
 
   const elapsedMs = await measureMs(async () => {
@@ -121,14 +121,14 @@ async function measureOrderRate(shop: ShopServer, connections: number): Promise<
   return (orderCount / elapsedMs) * 1000
 }
 
-async function compareDescriptions(shops: Pair<ShopServer>): Promise<void> {
+async function compareDescriptions(shops: Pair<TestShop>): Promise<void> {
   const body = { text: 'Printed on heavy paper, signed, and numbered. '.repeat(10) }
   console.log(`Saving the first and the last ${sampleSize} of ${productNames.length} descriptions`)
 
   for (const [release, shop] of Object.entries(shops)) {
     const save = (names: readonly string[]): Promise<number> =>
       measureMs(async () => {
-        for (const name of names) await shop.requestOrThrow('PUT', `/products/${name}/text`, { body })
+        for (const name of names) await shop.requestOrThrow('PUT', `/products/${name}/text`, body)
       })
 
     // Without a warm-up, slow first requests would hide any growth.
@@ -143,7 +143,7 @@ async function compareDescriptions(shops: Pair<ShopServer>): Promise<void> {
   }
 }
 
-async function compareMemory(shops: Pair<ShopServer>): Promise<void> {
+async function compareMemory(shops: Pair<TestShop>): Promise<void> {
   // Each shop is restarted and measured alone, because memory that it shared with the other would lower its PSS.
   await Promise.all([shops.older.cutPower(), shops.current.cutPower()])
   const olderMiB = await measureMemoryWithImages(shops.older)
@@ -155,14 +155,14 @@ async function compareMemory(shops: Pair<ShopServer>): Promise<void> {
   console.log(`  ratio    ${(currentMiB / olderMiB).toFixed(2)}`)
 }
 
-async function measureMemoryWithImages(shop: ShopServer): Promise<number> {
+async function measureMemoryWithImages(shop: TestShop): Promise<number> {
   // Each image ends in its product's name, so they all differ without being kept in memory here.
   const template = createImage(imageBytes)
   const getImage = (name: string): Buffer => Buffer.concat([template, Buffer.from(name)])
 
-  await shop.start()
+  await shop.upInForeground()
   for (const name of productNames) {
-    await shop.requestOrThrow('PUT', `/products/${name}/picture`, { body: getImage(name) })
+    await shop.requestOrThrow('PUT', `/products/${name}/picture`, getImage(name))
   }
   for (const name of productNames) {
     if (!(await servesImage(shop, name, getImage(name)))) throw new Error(`the image of ${name} isn't served`)

@@ -6,7 +6,7 @@ import type { BaseImage } from '../support/deploy/base-image.ts'
 import { DebianServer } from '../support/deploy/debian-server.ts'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { extractCommands } from '../support/docs/markdown.ts'
-import { liveKey, storeSettings } from '../support/test-store.ts'
+import { liveKey, storeSettings } from '../support/store/store-setup.ts'
 import { waitFor } from '../support/wait.ts'
 
 const shopUrl = 'https://shop.example'

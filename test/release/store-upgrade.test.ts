@@ -7,21 +7,20 @@ import type { SupervisorStatus } from '@bazaar/cluster'
 import t, { type Test } from 'tap'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { repoRoot } from '../support/exec.ts'
-import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import type { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { type Checkout, findPaymentMismatches, listOrders } from '../support/store/payment-audit.ts'
-import { ShopServer } from '../support/store/shop-server.ts'
 import {
-  addProduct,
-  addToken,
   createImage,
   fetchTokenStatus,
   openStore,
   servesImage,
-  storeArgs,
+  startStripe,
+  storeOptions,
 } from '../support/store/store-setup.ts'
 import { startWebhookReceiver } from '../support/store/webhook-receiver.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
+import { bearer, TestShop, withoutToken } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const latestRelease = 'bce05bb6'
@@ -30,6 +29,7 @@ const latestRelease = 'bce05bb6'
 const releaseWithFiles = '5013ac4b'
 const releaseWithoutStore = '7007e95'
 
+const ownerToken = 'the-owner-token-from-the-environment'
 const buyerCount = isSoak ? 3 : 2
 
 /** The pause after each purchase. It keeps the shop below Stripe's rate limit, and leaves CPU time for the builds. */
@@ -48,7 +48,7 @@ t.test(`a store on ${latestRelease} is upgraded and rolled back in one clone whi
 
   await repository.checkOut(latestRelease)
   linkDependencies(repoDirectory)
-  await server.start()
+  await server.upInForeground()
   const releaseBuild = hashBuild(repoDirectory)
 
   const { image, tokens } = await setUpStore(server, receiver.url)
@@ -66,9 +66,9 @@ t.test(`a store on ${latestRelease} is upgraded and rolled back in one clone whi
     await repository.checkOut(newCommit)
     t.match(await server.run('status'), {
       status: 0,
-      output: /newer than the running shop; apply it with "\S+ upgrade"/,
+      stderr: /newer than the running shop; apply it with "\S+ upgrade"/,
     })
-    t.match(await server.run('install'), { status: 1, output: /can't build in/ })
+    t.match(await server.run('install'), { status: 1, stderr: /can't build in/ })
 
     await server.runOrThrow('kill', 'order-1')
     await waitFor('order-1 to restart', async () =>
@@ -79,7 +79,7 @@ t.test(`a store on ${latestRelease} is upgraded and rolled back in one clone whi
 
   const assertRollingUpgrade = async (t: Test, ...options: string[]) => {
     const before = await readStatus(server)
-    t.match(await server.run('upgrade', ...options), { status: 0, output: /(\S+ restarted\n){5}upgraded/ })
+    t.match(await server.run('upgrade', ...options), { status: 0, stdout: /(\S+ restarted\n){5}upgraded/ })
 
     const after = await readStatus(server)
     const survivors = after.processes.filter(({ pid }) => before.processes.some(old => old.pid === pid))
@@ -109,7 +109,7 @@ t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip: sk
   const { repoDirectory, stripe, receiver, server } = await createServer(t)
   git(repoRoot, 'clone', '--quiet', repoRoot, repoDirectory)
   git(repoDirectory, 'checkout', '--quiet', releaseWithFiles)
-  await server.start()
+  await server.upInForeground()
   const { image, tokens } = await setUpStore(server, receiver.url)
   const storeDirectory = join(server.dataDirectory, 'store')
   t.ok(existsSync(storeDirectory))
@@ -120,12 +120,12 @@ t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip: sk
 
   const latestCommit = git(repoRoot, 'rev-parse', 'HEAD')
   git(repoDirectory, 'checkout', '--quiet', latestCommit)
-  t.match(await server.run('upgrade'), { status: 0, output: /upgraded/ })
+  t.match(await server.run('upgrade'), { status: 0, stdout: /upgraded/ })
   await waitFor('store/ to be imported and deleted', () => !existsSync(storeDirectory))
   await buyers.waitForPurchases()
 
   for (const release of [releaseWithoutStore, releaseWithFiles]) {
-    t.match(await server.run('upgrade', '--to', release), { status: 2, output: /can't roll back/ }, release)
+    t.match(await server.run('upgrade', '--to', release), { status: 2, stderr: /can't roll back/ }, release)
     t.equal(git(repoDirectory, 'rev-parse', 'HEAD'), latestCommit)
   }
 
@@ -134,27 +134,27 @@ t.test(`a store on ${releaseWithFiles} is upgraded while buyers pay`, { skip: sk
 
   // After a restart, nothing can come from the memory of a process that read the old files.
   await server.cutPower()
-  await server.start()
+  await server.upInForeground()
   await t.resolves(checkAccess(server, image, tokens), 'the image, the tokens, and the session survive a restart')
 
-  const { data: products } = await server.requestOrThrow('GET', '/store/products')
+  const products = await server.requestOrThrow('GET', '/store/products')
   t.match(
     products.find(({ name }: { name: string }) => name === 'LP'),
     { text: '180 g vinyl' },
   )
 
-  await server.requestOrThrow('POST', `/orders/${buyers.checkouts[0]?.number}/refund`, { body: { total: 10 } })
+  await server.requestOrThrow('POST', `/orders/${buyers.checkouts[0]?.number}/refund`, { total: 10 })
   t.match(stripe.all('refund'), { length: 1, 0: { amount: 1000 } }, 'an order from before the upgrade is refunded')
 })
 
 /** Returns a server that hasn't started, its mocks, and an empty directory for the clone that it will run. */
 async function createServer(t: Test) {
   const repoDirectory = createTempDirectory()
-  const stripe = await StripeServer.start()
+  const stripe = await startStripe(t)
   const receiver = await startWebhookReceiver()
-  const environment = { BAZAAR_STRIPE_URL: stripe.url, HOOK_SECRET: receiver.secret }
-  const server = new ShopServer({ args: storeArgs, environment, repoDirectory })
-  t.teardown(() => Promise.all([server.destroy(), stripe.stop(), receiver.stop()]))
+  t.teardown(() => receiver.stop())
+  const environment = { ADMIN_TOKEN: ownerToken, HOOK_SECRET: receiver.secret }
+  const server = new TestShop(t, { ...storeOptions(stripe, environment), repoDirectory })
 
   return { repoDirectory, stripe, receiver, server }
 }
@@ -179,15 +179,13 @@ function hashBuild(clone: string): Record<string, string> {
   return Object.fromEntries(paths.map(path => [path, hash('sha256', readFileSync(join(clone, path)))]))
 }
 
-async function readStatus(server: ShopServer): Promise<SupervisorStatus> {
-  // The JSON may be followed by a hint about the newer code.
-  const [json = ''] = /^\{.*\}$/ms.exec((await server.run('status', '--json')).output) ?? []
-  return JSON.parse(json)
+async function readStatus(server: TestShop): Promise<SupervisorStatus> {
+  return JSON.parse((await server.run('status', '--json')).stdout)
 }
 
 async function assertPaymentsRecorded(
   t: Test,
-  server: ShopServer,
+  server: TestShop,
   stripe: StripeServer,
   webhookOrderNumbers: ReadonlySet<number>,
   checkouts: readonly Checkout[],
@@ -201,53 +199,52 @@ async function assertPaymentsRecorded(
 
 type Tokens = Record<'kept' | 'removed' | 'session', string>
 
-async function setUpStore(server: ShopServer, webhookUrl: string): Promise<{ image: Buffer; tokens: Tokens }> {
+async function setUpStore(server: TestShop, webhookUrl: string): Promise<{ image: Buffer; tokens: Tokens }> {
   const image = createImage(150_000)
-  await addProduct(server, 'LP', 100_000)
+  await server.addProduct({ name: 'LP', quantity: 100_000 })
   await openStore(server)
-  await server.requestOrThrow('PUT', '/products/LP/picture', { body: image })
-  await server.requestOrThrow('PUT', '/products/LP/text', { body: { text: '180 g vinyl' } })
+  await server.requestOrThrow('PUT', '/products/LP/picture', image)
+  await server.requestOrThrow('PUT', '/products/LP/text', { text: '180 g vinyl' })
   await server.runOrThrow('hooks', 'add', webhookUrl, '--yes')
 
-  const kept = await addToken(server, 'kept')
-  const removed = await addToken(server, 'removed')
+  const kept = await server.addToken('kept')
+  const removed = await server.addToken('removed')
   await server.requestOrThrow('DELETE', '/tokens/removed')
 
-  const invitation = await server.requestOrThrow('POST', '/invitations', { body: { name: 'packer', may: ['orders'] } })
-  const session = await server.requestOrThrow('POST', '/sessions', {
-    body: { code: invitation.data.code },
-    token: null,
-  })
+  const invitation = await server.requestOrThrow('POST', '/invitations', { name: 'packer', may: ['orders'] })
+  const session = await server.requestOrThrow('POST', '/sessions', { code: invitation.code }, withoutToken)
 
-  return { image, tokens: { kept, removed, session: session.data.token } }
+  return { image, tokens: { kept, removed, session: session.token } }
 }
 
 /** Throws unless the image is served, the valid tokens work, and everyone else has to pay. */
-async function checkAccess(server: ShopServer, image: Buffer, tokens: Tokens): Promise<void> {
+async function checkAccess(server: TestShop, image: Buffer, tokens: Tokens): Promise<void> {
   if (!(await servesImage(server, 'LP', image))) throw new Error("the image isn't served")
 
-  for (const token of [tokens.kept, tokens.session]) await server.requestOrThrow('GET', '/orders?limit=1', { token })
+  for (const token of [tokens.kept, tokens.session]) {
+    await server.requestOrThrow('GET', '/orders?limit=1', undefined, bearer(token))
+  }
 
   const removedStatus = await fetchTokenStatus(server, tokens.removed)
   if (removedStatus !== 401) throw new Error(`the removed token got a ${removedStatus}`)
 
-  const { status } = await server.request('POST', '/orders', { body: { name: 'LP', quantity: 1 }, token: null })
+  const { status } = await server.requestAsBuyer('POST', '/orders', { name: 'LP', quantity: 1 })
   if (status !== 401) throw new Error(`an order without a payment got a ${status}`)
 }
 
 /** Keeps buying, without retries, and calls `check` after each purchase. `stop` returns the errors. */
-function startBuyers(server: ShopServer, stripe: StripeServer, check: () => Promise<void>) {
+function startBuyers(server: TestShop, stripe: StripeServer, check: () => Promise<void>) {
   const checkouts: Checkout[] = []
   const failures: string[] = []
   let isStopped = false
 
   const buy = async (): Promise<void> => {
     const body = { lines: [{ name: 'LP', quantity: 1 }] }
-    const { data: checkout } = await server.requestOrThrow('POST', '/checkout', { body, token: null })
+    const checkout = await server.requestOrThrow('POST', '/checkout', body, withoutToken)
     checkouts.push(checkout)
     stripe.pay(checkout.page)
 
-    await server.requestOrThrow('GET', `/checkout/${checkout.page}`, { token: null })
+    await server.requestOrThrow('GET', `/checkout/${checkout.page}`, undefined, withoutToken)
     await check()
   }
 

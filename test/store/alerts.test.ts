@@ -7,8 +7,9 @@ import { BazaarClient } from '@bazaar/client'
 import { type Alert, recordsLogFormat } from '@bazaar/contract'
 import t from 'tap'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
-import { TestShop } from '../support/test-shop.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy, withdraw } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
@@ -16,9 +17,9 @@ t.setTimeout(300_000)
 const dayMs = 86_400_000
 
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1')
-await store.open()
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1')
+await openStore(store)
 
 const listAll = async (shop: TestShop, headers = {}): Promise<Alert[]> =>
   (await shop.request('GET', '/alerts', undefined, headers)).data
@@ -35,9 +36,9 @@ const waitForKinds = (shop: TestShop, kinds: string) =>
 
 /** Buys a new product for 33.90, ships it, and withdraws. */
 async function buyAndWithdraw(): Promise<number> {
-  const { number, page } = await store.buy((await store.addProduct()).cart)
+  const { number, page } = await buy(store, stripe, (await store.addProduct()).cart)
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
-  await store.withdraw({ page })
+  await withdraw(store, { page })
   return number
 }
 
@@ -68,7 +69,7 @@ t.test('a withdrawal after shipping is listed everywhere with its deadline, unti
 
   const { token } = await store.requestOrThrow('POST', '/tokens', { name: 'counter', may: ['stock'] })
   t.strictSame(await listKinds(store, { authorization: `Bearer ${token}` }), [])
-  t.strictSame(await listKinds(store, await store.addOrdersToken('packer')), ['withdrawal'])
+  t.strictSame(await listKinds(store, bearer(await store.addToken('packer'))), ['withdrawal'])
 
   await store.refund(number, { total: 33.9 })
   await waitForNoAlert(number)
@@ -93,7 +94,7 @@ t.test('a withdrawal that is settled by a partial refund can be resolved, and re
 })
 
 t.test("a dispute has Stripe's deadline", async t => {
-  const { number, page } = await store.buy((await store.addProduct()).cart)
+  const { number, page } = await buy(store, stripe, (await store.addProduct()).cart)
   const dueBy = Math.floor((Date.now() + 7 * dayMs) / 1000)
   stripe.openDispute(page, { dueBy, amount: 1000 })
   await store.reconcile()

@@ -1,76 +1,58 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import t from 'tap'
 import type { PaymentOptions } from '../support/mocks/stripe-api/payments.ts'
-import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
+import { checkOut, withdraw } from '../support/store/buyer.ts'
 import { findPlainText, readFilesBelow } from '../support/store/plain-text.ts'
-import { ownerToken, type ShopServer } from '../support/store/shop-server.ts'
-import { addProduct, openStore, storeArgs } from '../support/store/store-setup.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
 import { startThreeNodes, startTwoServersOnPostgres } from '../support/store/topologies.ts'
+import { bearer, type TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const jurgen = { name: 'Jürgen Weiß', email: 'jw@example.org', phone: '+4930555017', address: { city: 'Köln' } }
 const soren = { name: 'Søren Łukasz', email: 'sl@example.org', address: { city: 'Göttingen' } }
 
-const stripe = await StripeServer.start()
-t.teardown(() => stripe.stop())
-const serverOptions = { args: storeArgs, environment: { BAZAAR_STRIPE_URL: stripe.url } }
+const stripe = await startStripe(t)
+const oneRecord = { lines: [{ name: 'LP-01', quantity: 1 }] }
 
-async function checkOut(server: ShopServer): Promise<{ number: number; page: string }> {
-  const body = { lines: [{ name: 'LP-01', quantity: 1 }] }
-  return (await server.requestOrThrow('POST', '/checkout', { body, token: null })).data
-}
-
-async function buy(server: ShopServer, payment: PaymentOptions): Promise<{ number: number; page: string }> {
-  const checkout = await checkOut(server)
+async function buyRecord(server: TestShop, payment: PaymentOptions): Promise<{ number: number; page: string }> {
+  const checkout = await checkOut(server, oneRecord)
   stripe.pay(checkout.page, payment)
   await server.requestOrThrow('GET', `/checkout/${checkout.page}`)
   return checkout
 }
 
-async function getOrder(server: ShopServer, number: number): Promise<OrderWithBuyer> {
-  return (await server.requestOrThrow('GET', `/orders/${number}`)).data
-}
-
-async function search(server: ShopServer, text: string, filters = ''): Promise<number[]> {
-  const { data } = await server.requestOrThrow('GET', `/orders?search=${encodeURIComponent(text)}${filters}`)
+async function search(server: TestShop, text: string, filters = ''): Promise<number[]> {
+  const data = await server.requestOrThrow('GET', `/orders?search=${encodeURIComponent(text)}${filters}`)
   return data.map(({ number }: OrderWithBuyer) => number)
 }
 
-/** Waits for its turn, because each client may send one withdrawal per second. */
-function withdraw(server: ShopServer, body: object) {
-  return waitFor('a turn to withdraw', async () => {
-    const response = await server.request('POST', '/withdrawals', { body, token: null })
-    return response.status !== 429 && response
-  })
-}
-
 t.test('on three nodes', async t => {
-  const { servers, findJobRunner } = await startThreeNodes(t, serverOptions)
-  const [a, b, c] = servers as [ShopServer, ShopServer, ShopServer]
+  const { servers, findJobRunner } = await startThreeNodes(t, storeOptions(stripe))
+  const [a, b, c] = servers as [TestShop, TestShop, TestShop]
   const findOnDisks = (texts: string[]) => {
     const files = servers.flatMap(({ dataDirectory }) => [...readFilesBelow(dataDirectory)])
     return texts.filter(text => findPlainText(files, text).length > 0)
   }
 
-  await a.requestOrThrow('PUT', '/products/LP-01', { body: { title: 'Café Nocturne', price: 24, quantity: 100 } })
-  await openStore(a)
+  await a.requestOrThrow('PUT', '/products/LP-01', { title: 'Café Nocturne', price: 24, quantity: 100 })
+  await openStore(a, { delivery: [{ title: 'Mail', countries: ['DE'], price: 5 }] })
   for (const server of servers) {
     await waitFor('the store to open', async () => (await server.request('GET', '/store')).data?.state === 'open')
   }
 
-  const first = await buy(a, jurgen)
-  const second = await buy(b, soren)
-  const debit = await buy(c, { name: 'Slow Payer', email: 'slow@example.org', delayed: true })
-  const cart = await checkOut(c)
+  const first = await buyRecord(a, jurgen)
+  const second = await buyRecord(b, soren)
+  const debit = await buyRecord(c, { name: 'Slow Payer', email: 'slow@example.org', delayed: true })
+  const cart = await checkOut(c, oneRecord)
   const addressPath = `/orders/${first.number}/address`
 
   await t.test('every server shows a buyer as soon as the checkout is complete', async t => {
-    t.match(await getOrder(c, first.number), { state: 'placed', buyer: jurgen })
-    t.match(await getOrder(a, debit.number), { state: 'held', buyer: { name: 'Slow Payer' } })
-    t.equal((await getOrder(a, cart.number)).buyer, undefined)
+    t.match(await c.getOrder(first.number), { state: 'placed', buyer: jurgen })
+    t.match(await a.getOrder(debit.number), { state: 'held', buyer: { name: 'Slow Payer' } })
+    t.equal((await a.getOrder(cart.number)).buyer, undefined)
 
-    const { data } = await b.requestOrThrow('GET', '/orders?abandoned=false')
+    const data = await b.requestOrThrow('GET', '/orders?abandoned=false')
     t.match(data, [{ buyer: jurgen }, { buyer: soren }, { number: debit.number }])
     t.equal(data.length, 3)
   })
@@ -85,37 +67,37 @@ t.test('on three nodes', async t => {
     t.same(await search(c, 'cafe'), [cart.number, debit.number, second.number, first.number])
     t.same(await search(c, 'lp-01', '&packed=false'), [second.number, first.number])
 
-    const page = await c.requestOrThrow('GET', '/orders?search=cafe&state=placed&limit=1')
+    const page = await c.request('GET', '/orders?search=cafe&state=placed&limit=1')
     t.match(page, { data: [{ number: second.number }], next: second.number })
     t.same(await search(c, 'cafe', `&state=placed&before=${page.next}`), [first.number])
   })
 
   await t.test('corrections on different servers at the same time all count', async t => {
     await Promise.all([
-      a.requestOrThrow('PUT', addressPath, { body: { email: 'corrected@example.org' } }),
-      b.requestOrThrow('PUT', addressPath, { body: { address: { line1: 'Corrected Lane 7' } } }),
-      c.requestOrThrow('PUT', `/orders/${first.number}/note`, { body: { text: 'Gift for Grandma' } }),
+      a.requestOrThrow('PUT', addressPath, { email: 'corrected@example.org' }),
+      b.requestOrThrow('PUT', addressPath, { address: { line1: 'Corrected Lane 7' } }),
+      c.requestOrThrow('PUT', `/orders/${first.number}/note`, { text: 'Gift for Grandma' }),
     ])
-    await a.requestOrThrow('POST', '/store/reconcile', { body: {} })
+    await a.requestOrThrow('POST', '/store/reconcile', {})
 
     const buyer = { ...jurgen, email: 'corrected@example.org', address: { line1: 'Corrected Lane 7', city: 'Köln' } }
     for (const server of servers) {
-      t.match(await getOrder(server, first.number), { buyer, note: 'Gift for Grandma' })
+      t.match(await server.getOrder(first.number), { buyer, note: 'Gift for Grandma' })
       t.same(await search(server, 'corrected@ grandma'), [first.number])
     }
 
-    const { data } = await a.requestOrThrow('GET', addressPath)
-    t.same((await b.requestOrThrow('PUT', addressPath, { body: data })).data, data, 'PUT takes what GET returns')
-    t.equal((await c.requestOrThrow('GET', `/page/orders/${first.number}/buyer-history`)).data.length, 2)
+    const data = await a.requestOrThrow('GET', addressPath)
+    t.same(await b.requestOrThrow('PUT', addressPath, data), data, 'PUT takes what GET returns')
+    t.equal((await c.requestOrThrow('GET', `/page/orders/${first.number}/buyer-history`)).length, 2)
   })
 
   await t.test('bad corrections are rejected', async t => {
     for (const body of [{}, { email: 'a@b.c, d@e.f' }, { name: 'a\nb' }, { address: { country: 'Germany' } }]) {
-      const { status, error } = await a.request('PUT', addressPath, { body })
+      const { status, error } = await a.request('PUT', addressPath, body)
       t.equal(status, 400, error?.message)
     }
 
-    t.equal((await a.request('PUT', '/orders/999/address', { body: { name: 'Nobody' } })).status, 404)
+    t.equal((await a.request('PUT', '/orders/999/address', { name: 'Nobody' })).status, 404)
     t.equal((await a.request('DELETE', addressPath)).error?.reason, 'WRONG_STATE', 'the order has yet to ship')
   })
 
@@ -132,15 +114,15 @@ t.test('on three nodes', async t => {
 
   await t.test("only the orders permission shows buyers and Stripe's ids, and events never show buyers", async t => {
     const body = { name: 'viewer', may: ['read', 'stock'] }
-    const { token } = (await a.requestOrThrow('POST', '/tokens', { body })).data
+    const { token } = await a.requestOrThrow('POST', '/tokens', body)
     const paths = ['/sales?from=2020-01-01&to=2099-01-01&payments', '/products/LP-01/history', '/alerts', '/metrics']
 
     for (const path of [...paths, '/store', '/page/shop', '/orders', `/orders/${first.number}`, addressPath]) {
-      const { bytes } = await a.request('GET', path, { token })
-      t.notMatch(bytes.toString(), /\b(pi|cs|ch|re)_\w|Weiß|corrected@/, path)
+      const { text } = await a.request('GET', path, undefined, bearer(token))
+      t.notMatch(text, /\b(pi|cs|ch|re)_\w|Weiß|corrected@/, path)
     }
 
-    const headers = { authorization: `Bearer ${ownerToken}`, accept: 'application/json' }
+    const headers = { authorization: `Bearer ${a.adminToken}`, accept: 'application/json' }
     const events = await (await fetch(`${a.url}/events?orders&after=0`, { headers })).text()
     t.match(events, /"state":"placed"/)
     t.notMatch(events, /Weiß|example\.org|Grandma/)
@@ -157,44 +139,44 @@ t.test('on three nodes', async t => {
       'Withdrawing Person',
     ]
     const runner = await findJobRunner()
-    const [survivor, other] = servers.filter(server => server !== runner) as [ShopServer, ShopServer]
+    const [survivor, other] = servers.filter(server => server !== runner) as [TestShop, TestShop]
     t.has(findOnDisks(personalTexts), [jurgen.name])
 
-    const last = await buy(runner, { name: 'Last Buyer' })
+    const last = await buyRecord(runner, { name: 'Last Buyer' })
     await runner.cutPower()
-    t.match(await getOrder(survivor, last.number), { state: 'placed', buyer: { name: 'Last Buyer' } })
+    t.match(await survivor.getOrder(last.number), { state: 'placed', buyer: { name: 'Last Buyer' } })
 
-    await survivor.requestOrThrow('POST', `/orders/${first.number}/refund`, { body: { total: 29, cancel: true } })
+    await survivor.requestOrThrow('POST', `/orders/${first.number}/refund`, { total: 29, cancel: true })
     await survivor.requestOrThrow('DELETE', addressPath)
     t.same(await search(other, 'weiss'), [])
 
-    await runner.start()
-    await other.requestOrThrow('POST', '/store/reconcile', { body: {} })
+    await runner.upInForeground()
+    await other.requestOrThrow('POST', '/store/reconcile', {})
     await waitFor('every disk to be clean', () => findOnDisks(personalTexts).length === 0)
 
     for (const server of servers) {
-      t.match(await getOrder(server, first.number), { isErased: true, buyer: undefined, note: undefined, total: 29 })
-      t.equal((await server.requestOrThrow('GET', addressPath)).data, null)
+      t.match(await server.getOrder(first.number), { isErased: true, buyer: undefined, note: undefined, total: 29 })
+      t.equal(await server.requestOrThrow('GET', addressPath), null)
       t.same(await search(server, 'soren'), [second.number])
     }
 
-    t.equal((await other.request('PUT', addressPath, { body: jurgen })).error?.reason, 'WRONG_STATE')
+    t.equal((await other.request('PUT', addressPath, jurgen)).error?.reason, 'WRONG_STATE')
     t.equal((await other.request('DELETE', addressPath)).status, 200)
   })
 })
 
 t.test('on PostgreSQL, without an online store', { skip: postgresSkipReason }, async t => {
-  const { servers, findJobRunner, dumpDatabase } = await startTwoServersOnPostgres(t, serverOptions)
+  const { servers, findJobRunner, dumpDatabase } = await startTwoServersOnPostgres(t, storeOptions(stripe))
   const active = await findJobRunner()
   const findAnywhere = (text: string) => {
     const files = servers.flatMap(({ dataDirectory }) => [...readFilesBelow(dataDirectory)])
     return findPlainText([...files, ['dump', dumpDatabase?.() as Buffer]], text)
   }
 
-  await addProduct(active, 'LP-01', 10)
+  await active.addProduct({ name: 'LP-01', quantity: 10 })
   const sale = { lines: [{ name: 'LP-01', quantity: 1 }], reference: 'WEB-8812', data: { note: 'old remark' } }
-  const { number } = (await active.requestOrThrow('POST', '/orders', { body: sale })).data
-  await active.requestOrThrow('PUT', `/orders/${number}/address`, { body: { name: 'Counter Customer' } })
+  const { number } = await active.requestOrThrow('POST', '/orders', sale)
+  await active.requestOrThrow('PUT', `/orders/${number}/address`, { name: 'Counter Customer' })
   t.not(findAnywhere('Counter Customer').length, 0)
 
   await active.cutPower()
@@ -203,5 +185,5 @@ t.test('on PostgreSQL, without an online store', { skip: postgresSkipReason }, a
 
   await successor.requestOrThrow('DELETE', `/orders/${number}/address`)
   await waitFor('the database to be clean', () => findAnywhere('Counter Customer').length === 0)
-  t.match(await getOrder(successor, number), { isErased: true, data: { note: 'old remark' } })
+  t.match(await successor.getOrder(number), { isErased: true, data: { note: 'old remark' } })
 })

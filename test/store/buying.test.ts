@@ -6,7 +6,9 @@ import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pr
 import { createPng } from '../support/images.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
-import { liveKey, startStripe, TestStore } from '../support/test-store.ts'
+import { buy, tryCheckout } from '../support/store/buyer.ts'
+import { liveKey, openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests the cart, the order page and withdrawals in real browsers, against real processes and a mock of Stripe.
@@ -15,8 +17,8 @@ const stripe = await startStripe(t)
 const mailServer = await startMockSmtpServer()
 t.teardown(() => mailServer.stop())
 
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1')
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1')
 
 const setStore = (settings: object) => store.requestOrThrow('PUT', '/store', settings)
 const putProduct = (name: string, title: string, price: number, quantity: number) =>
@@ -24,10 +26,8 @@ const putProduct = (name: string, title: string, price: number, quantity: number
 const createListing = (name: string, members: object) =>
   store.requestOrThrow('POST', '/listings', { variants: [{ name, values: [] }], ...members })
 
-async function uploadImage(method: string, path: string): Promise<{ id: string; url: string }> {
-  const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/png' }
-  const response = await fetch(store.url + path, { method, headers, body: new Uint8Array(createPng(300, 200)) })
-  return JSON.parse(await response.text()).data
+function uploadImage(method: string, path: string): Promise<{ id: string; url: string }> {
+  return store.requestOrThrow(method, path, createPng(300, 200))
 }
 
 const delivery = [
@@ -36,7 +36,7 @@ const delivery = [
   { title: 'Pick up at a concert', countries: [], price: 0 },
 ]
 
-await store.open({
+await openStore(store, {
   delivery,
   key: 'sk_test_51TheKeyThatNobodyReads',
   paymentMethods: 'Visa, <b>PayPal</b>',
@@ -271,7 +271,10 @@ t.test('a link from another website adds its product once, or says why it can’
   }
 
   t.same(await listTitles(page), ['Night Trains'])
-  t.equal((await store.tryCheckout({ lines: [{ name: 'Next album', quantity: 1 }] })).error.reason, 'PRODUCT_NOT_FOUND')
+  t.equal(
+    (await tryCheckout(store, { lines: [{ name: 'Next album', quantity: 1 }] })).error.reason,
+    'PRODUCT_NOT_FOUND',
+  )
 })
 
 t.test('a cart from an older release opens, and two tabs share it', async t => {
@@ -386,7 +389,7 @@ t.test('a size that sells out can be swapped for the next one', async t => {
 
 t.test('a buyer withdraws from two items one after the other, and their words stay out of the log', async t => {
   const email = 'mara@example.org'
-  const { number, page: sessionId } = await store.buy({ lines: [{ name: 'LP-01', quantity: 3 }] }, { email })
+  const { number, page: sessionId } = await buy(store, stripe, { lines: [{ name: 'LP-01', quantity: 3 }] }, { email })
   const waitForReceipt = (items: string) =>
     waitFor(`the receipt for ${items}`, () => mailServer.listEmailsTo(email).some(({ text }) => text.includes(items)))
 
@@ -427,7 +430,7 @@ t.test('a buyer withdraws from two items one after the other, and their words st
 
 t.test('every view passes axe and fits the screen width, in both languages and themes', async t => {
   await uploadImage('PUT', '/store/guarantee')
-  const { page: sessionId } = await store.buy({ lines: [{ name: 'TS-M', quantity: 2 }] })
+  const { page: sessionId } = await buy(store, stripe, { lines: [{ name: 'TS-M', quantity: 2 }] })
 
   for (const [locale, width, colorScheme] of [
     ['en-GB', 390, 'light'],

@@ -1,13 +1,15 @@
 import t from 'tap'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { checkOut, getBuyerOrder, tryCheckout } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1', '--trust-proxy', '127.0.0.0/8')
-await store.open()
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1', '--trust-proxy', '127.0.0.0/8')
+await openStore(store)
 
 /** The test plays the proxy. These addresses are only ever header values. */
 const from = (address: string) => ({ 'x-forwarded-for': address })
@@ -19,15 +21,15 @@ t.test('unknown session ids never reach Stripe', async t => {
   const responses = await Promise.all(ids.map(id => store.requestAsBuyer('GET', `/checkout/${id}`)))
   t.ok(responses.every(({ error }) => error.reason === 'ORDER_NOT_FOUND'))
   t.equal((await store.requestAsBuyer('POST', '/withdrawals', { page: ids[0] })).error.reason, 'ORDER_NOT_FOUND')
-  t.equal((await store.tryCheckout({ ...cart, instead: 'cs_live_unknown' })).status, 200)
+  t.equal((await tryCheckout(store, { ...cart, instead: 'cs_live_unknown' })).status, 200)
 
   t.notOk(stripe.requests.some(({ path }) => path.includes('unknown')))
 })
 
 t.test('many requests for one unpaid order cost one read', async t => {
-  const { page } = await store.checkOut((await store.addProduct()).cart)
+  const { page } = await checkOut(store, (await store.addProduct()).cart)
 
-  await Promise.all(Array.from({ length: 10 }, () => store.getBuyerOrder(page)))
+  await Promise.all(Array.from({ length: 10 }, () => getBuyerOrder(store, page)))
   t.equal(stripe.requests.filter(({ path }) => path.endsWith(page)).length, 1)
 })
 
@@ -37,18 +39,18 @@ t.test('of 20 simultaneous carts from one address, 12 are accepted', async t => 
 
   // Some proxies add the client's port, which differs for each connection.
   const responses = await Promise.all(
-    carts.map((cart, index) => store.tryCheckout(cart, from(`203.0.113.1:${50_000 + index}`))),
+    carts.map((cart, index) => tryCheckout(store, cart, from(`203.0.113.1:${50_000 + index}`))),
   )
   t.equal(responses.filter(({ status }) => status === 200).length, 12)
   t.equal(responses.filter(({ error }) => error?.reason === 'TOO_MANY_REQUESTS').length, 8)
 
   const { cart } = await store.addProduct()
-  t.equal((await store.tryCheckout(cart, from('203.0.113.2'))).status, 200, 'other buyers are unaffected')
+  t.equal((await tryCheckout(store, cart, from('203.0.113.2'))).status, 200, 'other buyers are unaffected')
 })
 
 t.test('one address can reserve only so many items of a product', async t => {
   const { name } = await store.addProduct({ quantity: 50 })
-  const reserve = (quantity: number) => store.tryCheckout({ lines: [{ name, quantity }] }, from('203.0.113.3'))
+  const reserve = (quantity: number) => tryCheckout(store, { lines: [{ name, quantity }] }, from('203.0.113.3'))
 
   t.match((await reserve(11)).error, { reason: 'INVALID', message: 'at most 10' })
   t.equal((await reserve(10)).status, 200)
@@ -61,7 +63,7 @@ t.test('one address can reserve only so many items of a product', async t => {
 t.test('a short idempotency key counts only for its address, and a long one everywhere', async t => {
   const { cart } = await store.addProduct({ quantity: 5 })
   const getSessionId = async (key: string, address: string) =>
-    (await store.checkOut(cart, { 'idempotency-key': key, ...from(address) })).page
+    (await checkOut(store, cart, { 'idempotency-key': key, ...from(address) })).page
 
   const first = await getSessionId('cart-7', '203.0.113.4')
   t.equal(await getSessionId('cart-7', '203.0.113.4:50000'), first)
@@ -74,9 +76,9 @@ t.test('a short idempotency key counts only for its address, and a long one ever
 t.test('an address that abandons the last item has to let others have it', async t => {
   await store.requestOrThrow('PUT', '/store', { payMinutes: 0.1 })
   const { name, cart } = await store.addProduct()
-  await store.checkOut(cart, from('203.0.113.6'))
+  await checkOut(store, cart, from('203.0.113.6'))
 
   await waitFor('the item to be on sale again', async () => (await store.getStock(name)) === 1)
-  t.match((await store.tryCheckout(cart, from('203.0.113.6'))).error, { code: 429, message: "didn't pay" })
-  t.equal((await store.tryCheckout(cart, from('203.0.113.7'))).status, 200)
+  t.match((await tryCheckout(store, cart, from('203.0.113.6'))).error, { code: 429, message: "didn't pay" })
+  t.equal((await tryCheckout(store, cart, from('203.0.113.7'))).status, 200)
 })

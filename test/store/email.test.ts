@@ -4,8 +4,9 @@ import type { OrderEmail } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../support/fake-clock.ts'
 import { type ReceivedEmail, startMockSmtpServer } from '../support/mocks/smtp-server.ts'
-import { createImage } from '../support/store/store-setup.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy, checkOut, getBuyerOrder, withdraw } from '../support/store/buyer.ts'
+import { createImage, openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const seller = 'merch@example.org'
@@ -13,10 +14,10 @@ const stripe = await startStripe(t)
 const server = await startMockSmtpServer()
 t.teardown(() => server.stop())
 
-const store = new TestStore(t, stripe)
+const store = new TestShop(t, storeOptions(stripe))
 const clock = new FakeClock(store)
-await store.start('--replicas', '1')
-await store.open({
+await store.up('--replicas', '1')
+await openStore(store, {
   contactEmail: seller,
   delivery: [
     { title: 'To Germany', text: 'Arrives in 2–4 days', countries: ['DE'], price: 4.9 },
@@ -56,7 +57,7 @@ async function waitForNoEmailAlerts(): Promise<void> {
 }
 
 t.test('setting up email mails nothing that is past, but what happens to old orders from then on', async t => {
-  const { number } = await store.buy(cart, { email: 'old@example.org' })
+  const { number } = await buy(store, stripe, cart, { email: 'old@example.org' })
   await store.refund(number, { total: 10 })
   t.match(await store.request('POST', '/store/test-email'), { status: 409, error: { message: 'no email account' } })
 
@@ -69,13 +70,12 @@ t.test('setting up email mails nothing that is past, but what happens to old ord
 })
 
 t.test('a buyer hears of each step once, and the seller of the first order and the withdrawal', async t => {
-  const headers = { authorization: `Bearer ${store.adminToken}`, 'content-type': 'image/png' }
-  await fetch(`${store.url}/store/logo`, { method: 'PUT', headers, body: createImage(100) })
+  await store.requestOrThrow('PUT', '/store/logo', createImage(100))
 
   const to = 'mara@example.org'
-  const { page, number } = await store.checkOut(cart)
+  const { page, number } = await checkOut(store, cart)
   stripe.pay(page, { name: 'Mara <b>Example</b>', email: to, delayed: true })
-  await store.getBuyerOrder(page)
+  await getBuyerOrder(store, page)
   await waitForOutbox(number, 'received sent')
 
   stripe.finishDebit(page)
@@ -98,7 +98,7 @@ t.test('a buyer hears of each step once, and the seller of the first order and t
   advanceMinutes(1)
   t.match((await waitForEmail(to, /shipped/)).text, /Track package: https:.*RIGHT2/)
 
-  for (const name of ['Mara Typed', 'Again']) await store.withdraw({ page, name })
+  for (const name of ['Mara Typed', 'Again']) await withdraw(store, { page, name })
   await waitForEmail(seller, /Needs attention: .*Withdrawal/)
   await store.refund(number, { total: 33.9 })
 
@@ -109,9 +109,9 @@ t.test('a buyer hears of each step once, and the seller of the first order and t
 
 t.test('a buyer whose bank debit fails is told that the order is canceled', async t => {
   const to = 'debit@example.org'
-  const { page, number } = await store.checkOut(cart)
+  const { page, number } = await checkOut(store, cart)
   stripe.pay(page, { email: to, delayed: true })
-  await store.getBuyerOrder(page)
+  await getBuyerOrder(store, page)
   await waitForOutbox(number, 'received sent')
 
   stripe.finishDebit(page, false)
@@ -125,8 +125,8 @@ t.test('a rejected address fails at once, and can be fixed and resent; a slow em
   server.beforeAcknowledging = ({ to }) => (to === 'slow@example.org' ? acknowledgment.promise : undefined)
   server.rejectRecipient = address => (address.startsWith('typo') ? `550 5.1.1 <${address}>: no such user` : null)
 
-  const slow = await store.buy(cart, { email: 'slow@example.org' })
-  const { number } = await store.buy({ ...cart, delivery: 'At the show' }, { email: 'typo@example.org' })
+  const slow = await buy(store, stripe, cart, { email: 'slow@example.org' })
+  const { number } = await buy(store, stripe, { ...cart, delivery: 'At the show' }, { email: 'typo@example.org' })
   await waitForOutbox(number, 'confirmation failed')
   await waitFor('the alert', async () => (await listEmailAlerts()).length > 0)
   t.match(await listEmailAlerts(), [{ order: number, cause: 'recipient-rejected' }])
@@ -149,9 +149,9 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
   server.password = 'second'
   const addresses = Array.from({ length: 8 }, (_, index) => `queued-${index}@example.org`)
   const numbers: number[] = []
-  for (const email of addresses) numbers.push((await store.buy(cart, { email })).number)
+  for (const email of addresses) numbers.push((await buy(store, stripe, cart, { email })).number)
 
-  const erased = await store.buy(cart, { email: 'erased@example.org' })
+  const erased = await buy(store, stripe, cart, { email: 'erased@example.org' })
   await store.requestOrThrow('PATCH', `/orders/${erased.number}`, { packed: true })
   await store.requestOrThrow('DELETE', `/orders/${erased.number}/address`)
 
@@ -167,12 +167,7 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
   server.beforeAcknowledging = () => undefined
   await store.runOrThrow('kill', 'frontend-1')
 
-  await waitFor('the frontend', () =>
-    store.request('GET', '/ready').then(
-      ({ status }) => status === 'ready',
-      () => false,
-    ),
-  )
+  await waitFor('the frontend', () => store.isReady())
   advanceMinutes(15)
   for (const number of numbers) await waitForOutbox(number, 'confirmation sent')
   await waitForOutbox(erased.number, '')

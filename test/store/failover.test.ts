@@ -9,19 +9,17 @@ import { runFailoverRefunds } from '../support/store/failover-refunds.ts'
 import { runFailoverSale, storefrontOrigin } from '../support/store/failover-sale.ts'
 import { type Checkout, findPaymentMismatches, listOrders } from '../support/store/payment-audit.ts'
 import { findPlainText, readFilesBelow } from '../support/store/plain-text.ts'
-import { ownerToken, type ShopServer } from '../support/store/shop-server.ts'
 import {
-  addProduct,
-  addToken,
   createImage,
   fetchTokenStatus,
+  liveKey,
   openStore,
   servesImage,
-  storeArgs,
-  stripeKey,
+  storeOptions,
 } from '../support/store/store-setup.ts'
 import { startThreeNodes, startTwoServersOnPostgres, type Topology } from '../support/store/topologies.ts'
 import { startWebhookReceiver, type WebhookReceiver } from '../support/store/webhook-receiver.ts'
+import type { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const { buyerCount, unitCount, imageCount } = isSoak
@@ -80,35 +78,36 @@ async function startShop(t: Test, startTopology: typeof startThreeNodes): Promis
   const receiver = await startWebhookReceiver()
   t.teardown(() => Promise.all([stripe.stop(), mailServer.stop(), receiver.stop()]))
 
-  const topology = await startTopology(t, {
-    args: [...storeArgs, '--cors', storefrontOrigin],
-    environment: { BAZAAR_STRIPE_URL: stripe.url, HOOK_SECRET: receiver.secret },
-  })
+  const { args, environment } = storeOptions(stripe, { HOOK_SECRET: receiver.secret })
+  const topology = await startTopology(t, { args: [...args, '--cors', storefrontOrigin], environment })
 
   // Everything is set up on the server that will lose its disk.
   const server = await topology.findJobRunner()
   const mail = { host: '127.0.0.1', port: mailServer.port, user: 'band', password: mailPassword, from: 'a@example.org' }
-  await addProduct(server, productName, unitCount)
+  await server.addProduct({ name: productName, quantity: unitCount })
   await openStore(server, { mail })
   await server.runOrThrow('hooks', 'add', receiver.url, '--yes')
-  const tokens = { kept: await addToken(server, 'kept'), removed: await addToken(server, 'removed') }
+  const tokens = { kept: await server.addToken('kept'), removed: await server.addToken('removed') }
 
   const images = new Map(Array.from({ length: imageCount }, (_, index) => [`POSTER-${index}`, createImage(imageBytes)]))
   for (const [name, image] of images) {
-    await addProduct(server, name, 1)
-    await server.requestOrThrow('PUT', `/products/${name}/picture`, { body: image })
+    await server.addProduct({ name })
+    await server.requestOrThrow('PUT', `/products/${name}/picture`, image)
   }
 
   return { ...topology, stripe, receiver, images, tokens }
 }
 
 /** On a busy machine, a node can lose its links for a moment after another one has stopped or started. */
-function requestWithRetry(server: ShopServer, method: string, path: string, body?: object) {
+function requestWithRetry(server: TestShop, method: string, path: string, body?: object) {
   return waitFor(`a quorum for ${method} ${path}`, () =>
-    server.requestOrThrow(method, path, { ...(body && { body }) }).catch(error => {
-      if (error.message.includes('NO_QUORUM')) return null
-      throw error
-    }),
+    server.requestOrThrow(method, path, body).then(
+      () => true,
+      error => {
+        if (error.message.includes('NO_QUORUM')) return false
+        throw error
+      },
+    ),
   )
 }
 
@@ -131,10 +130,7 @@ async function testEveryServer(t: Test, { servers, images, tokens }: Shop): Prom
 
     t.match(await server.request('GET', '/store'), { data: { name: 'Night Trains', state: 'open' } })
 
-    const unpaidOrder = await server.request('POST', '/orders', {
-      body: { name: 'POSTER-0', quantity: 1 },
-      token: null,
-    })
+    const unpaidOrder = await server.requestAsBuyer('POST', '/orders', { name: 'POSTER-0', quantity: 1 })
     t.equal(unpaidOrder.status, 401, 'nobody can order without paying')
   }
 }
@@ -142,8 +138,8 @@ async function testEveryServer(t: Test, { servers, images, tokens }: Shop): Prom
 async function testRefunds(t: Test, shop: Shop, checkouts: Checkout[]): Promise<void> {
   const { page, number } = checkouts[0] as Checkout
   const { runner, other } = await findRoles(shop)
-  const requestRefund = (server: ShopServer, total: number) =>
-    server.request('POST', `/orders/${number}/refund`, { body: { total } })
+  const requestRefund = (server: TestShop, total: number) =>
+    server.request('POST', `/orders/${number}/refund`, { total })
   const listRefundedCents = () => shop.stripe.all('refund').map(({ amount }) => amount)
 
   // A standby server doesn't serve orders, so its clients have to retry on the active one.
@@ -166,7 +162,7 @@ async function testInterruptedRefunds(t: Test, shop: Shop, checkouts: Checkout[]
   // Nobody has repeated a request, so the new job runner has to finish them by itself.
   for (const [index, number] of numbers.entries()) {
     await waitFor(`the refund of order ${number}`, async () => {
-      const { data } = await (servers[index % servers.length] as ShopServer).request('GET', `/orders/${number}`)
+      const { data } = await (servers[index % servers.length] as TestShop).request('GET', `/orders/${number}`)
       return data?.refunded === 10
     })
   }
@@ -211,7 +207,7 @@ async function testErasure(t: Test, shop: Shop): Promise<void> {
   const { runner, other } = await findRoles(shop)
   await other.cutPower()
   await requestWithRetry(runner, 'DELETE', `/products/${name}/picture`)
-  await other.start()
+  await other.upInForeground()
 
   await waitFor('every copy of the image to be erased', () => findCopies().length === 0)
   for (const server of shop.servers) {
@@ -233,20 +229,20 @@ async function testSecrets(t: Test, shop: Shop): Promise<void> {
   t.ok(filesWithImage.includes('backup') && filesWithImage.length > 1, "the search finds what isn't encrypted")
 
   const secrets = {
-    'Stripe API key': stripeKey,
+    'Stripe API key': liveKey,
     'email password': mailPassword,
     'webhook secret': Buffer.from(shop.receiver.secret.slice('whsec_'.length), 'base64'),
     'webhook secret as text': shop.receiver.secret,
     'webhook URL': new URL(shop.receiver.url).pathname,
-    "owner's token": ownerToken,
+    "owner's token": server.adminToken,
     'API token': shop.tokens.kept,
   }
   for (const [name, secret] of Object.entries(secrets)) t.strictSame(findPlainText(files, secret), [], name)
 }
 
-async function findRoles({ servers, findJobRunner }: Shop): Promise<{ runner: ShopServer; other: ShopServer }> {
+async function findRoles({ servers, findJobRunner }: Shop): Promise<{ runner: TestShop; other: TestShop }> {
   const runner = await findJobRunner()
-  return { runner, other: servers.find(server => server !== runner) as ShopServer }
+  return { runner, other: servers.find(server => server !== runner) as TestShop }
 }
 
 /** Returns the files of all servers, and the database's dump if there is one. */

@@ -1,11 +1,10 @@
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmdirSync, statfsSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
-import { type ShopResponse, ShopServer } from '../support/store/shop-server.ts'
-import { addProduct, createImage, openStore, servesImage, storeArgs } from '../support/store/store-setup.ts'
+import { createImage, openStore, servesImage, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
+import { type ShopResponse, TestShop, withoutToken } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const diskMegabytes = 96
@@ -19,30 +18,26 @@ const skip = process.getuid?.() !== 0 && 'only root can mount a small disk'
 t.setTimeout(300_000)
 
 t.test('an upload that would fill the disk is rejected, and orders go on', { skip }, async t => {
-  const disk = mkdtempSync(join(tmpdir(), 'bz-'))
+  const disk = createTempDirectory()
   execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${diskMegabytes}m`, 'tmpfs', disk])
+  t.teardown(() => execFileSync('umount', ['--lazy', disk]))
 
-  const stripe = await StripeServer.start()
-  const environment = { BAZAAR_STRIPE_URL: stripe.url }
-  const server = new ShopServer({ args: storeArgs, environment, parentDirectory: disk })
-  t.teardown(async () => {
-    await Promise.all([server.destroy(), stripe.stop()])
-    execFileSync('umount', ['--lazy', disk])
-    rmdirSync(disk)
-  })
+  const stripe = await startStripe(t)
+  const server = new TestShop(t, storeOptions(stripe))
+  server.dataDirectory = join(disk, 'data')
 
-  await server.start()
-  await addProduct(server, 'LP', 10_000)
+  await server.upInForeground()
+  await server.addProduct({ name: 'LP', quantity: 10_000 })
   await openStore(server)
 
   const image = createImage(imageBytes)
-  const upload = (index: number) => server.request('PUT', `/products/POSTER-${index}/picture`, { body: image })
-  const placeOrder = () => server.requestOrThrow('POST', '/orders', { body: { name: 'LP', quantity: 1 } })
+  const upload = (index: number) => server.request('PUT', `/products/POSTER-${index}/picture`, image)
+  const placeOrder = () => server.requestOrThrow('POST', '/orders', { name: 'LP', quantity: 1 })
 
   let storedCount = 0
   let rejection: ShopResponse | undefined
   while (rejection === undefined && storedCount < diskMegabytes) {
-    await addProduct(server, `POSTER-${storedCount}`, 1)
+    await server.addProduct({ name: `POSTER-${storedCount}` })
     const [response] = await Promise.all([upload(storedCount), placeOrder()])
     if (response.status === 200) storedCount++
     else rejection = response
@@ -62,7 +57,7 @@ t.test('an upload that would fill the disk is rejected, and orders go on', { ski
   }
 
   const body = { lines: [{ name: 'LP', quantity: 1 }] }
-  const { page } = (await server.requestOrThrow('POST', '/checkout', { body, token: null })).data
+  const { page } = await server.requestOrThrow('POST', '/checkout', body, withoutToken)
   stripe.pay(page)
   await waitFor('the payment', async () => (await server.request('GET', `/checkout/${page}`)).data?.state === 'paid')
 

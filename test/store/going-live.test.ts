@@ -4,13 +4,15 @@ import { paymentLogFormat } from '@bazaar/contract'
 import { keepFormatFile } from '@bazaar/data-directory'
 import t from 'tap'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
-import { getRefundedCents, liveKey, startStripe, storeSettings, TestStore } from '../support/test-store.ts'
+import { buy, checkOut, getBuyerOrder, getRefundedCents } from '../support/store/buyer.ts'
+import { liveKey, startStripe, storeOptions, storeSettings } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
+const store = new TestShop(t, storeOptions(stripe))
 const keepFormatPath = join(store.dataDirectory, keepFormatFile)
 
 /** Sets up the data directory as an upgrade finds it: with the store of an older release, in test mode. */
@@ -32,17 +34,17 @@ async function hasPaymentFormat(): Promise<boolean> {
 }
 
 // A free order with an adjustment moves the log to the format that the older store had.
-await store.start('--replicas', '1')
+await store.up('--replicas', '1')
 const gift = await store.addProduct({ price: 0 })
 await store.requestOrThrow('POST', '/orders', { ...gift.cart, extras: [{ title: 'Pickup', price: 0 }] })
 await store.runOrThrow('down')
 
 createOlderStore()
 writeFileSync(keepFormatPath, '')
-await store.start('--replicas', '1')
+await store.up('--replicas', '1')
 
 t.test('buyers can pay while an upgrade holds back the log format, and refunds wait for it', async t => {
-  const { page, number } = await store.buy((await store.addProduct()).cart)
+  const { page, number } = await buy(store, stripe, (await store.addProduct()).cart)
   t.match(await store.getOrder(number), { state: 'placed', data: { page, payment: /^pi_/ } })
   t.equal((await store.refund(number, { total: 10 })).error.reason, 'UPGRADING')
   t.equal(await hasPaymentFormat(), false)
@@ -68,21 +70,21 @@ t.test('a restricted key is rejected with the permissions that it lacks', async 
 
 t.test('a live key voids the test orders', async t => {
   const { name, cart } = await store.addProduct({ quantity: 3 })
-  const [toShip, shipped] = [await store.buy(cart), await store.buy(cart)]
+  const [toShip, shipped] = [await buy(store, stripe, cart), await buy(store, stripe, cart)]
   await store.requestOrThrow('PATCH', `/orders/${shipped.number}`, { packed: true })
-  const unpaid = await store.checkOut(cart)
+  const unpaid = await checkOut(store, cart)
   t.equal((await store.getOrder(toShip.number)).payment?.isTest, true)
 
   t.match(await store.requestOrThrow('PUT', '/store', { key: liveKey }), { isTest: false, hasTestOrders: false })
   t.equal(await store.getStock(name), 3)
   t.equal(stripe.get(unpaid.page).status, 'expired')
-  t.equal((await store.getBuyerOrder(toShip.page)).state, 'ended')
+  t.equal((await getBuyerOrder(store, toShip.page)).state, 'ended')
   t.strictSame(await store.requestOrThrow('GET', '/orders?packed=false'), [])
   t.strictSame(await store.requestOrThrow('GET', '/orders?owed=true'), [])
   t.match(await store.getSales(), { charged: 0, refunded: 0 })
 
   // Browsers remember the last session, whether it was paid or not.
-  for (const { page } of [unpaid, toShip]) await store.buy({ ...cart, instead: page })
+  for (const { page } of [unpaid, toShip]) await buy(store, stripe, { ...cart, instead: page })
   t.equal((await store.getSales()).charged, 67.8, 'buyers with a cart from the old key can order')
 
   await store.reconcile()

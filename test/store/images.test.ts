@@ -4,15 +4,15 @@ import type { AddressInfo } from 'node:net'
 import { BazaarClient, type Listing, maxImageBytes } from '@bazaar/client'
 import t from 'tap'
 import { createPng } from '../support/images.ts'
-import { createImage } from '../support/store/store-setup.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { createImage, openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
 
-const store = new TestStore(t, await startStripe(t))
-await store.start('--replicas', '1')
-await store.open()
+const store = new TestShop(t, storeOptions(await startStripe(t)))
+await store.up('--replicas', '1')
+await openStore(store)
 
 const client = new BazaarClient(store.url, { token: store.adminToken })
 t.teardown(() => client.close())

@@ -1,11 +1,13 @@
 import t from 'tap'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { checkOut, tryCheckout } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const stripe = await startStripe(t)
-const shop = new TestStore(t, stripe)
-await shop.start('--replicas', '1')
-await shop.open()
+const shop = new TestShop(t, storeOptions(stripe))
+await shop.up('--replicas', '1')
+await openStore(shop)
 
 async function listStoreProducts(prefix: string) {
   const { data } = await shop.requestAsBuyer('GET', '/store/products')
@@ -29,7 +31,7 @@ t.test('a draft is for sale only in the Register until it is published', async t
   const cart = { lines: [{ name: 'shirt-0', quantity: 1 }] }
 
   t.strictSame(await listStoreProducts('shirt'), [])
-  t.match(await shop.tryCheckout(cart), { status: 404 })
+  t.match(await tryCheckout(shop, cart), { status: 404 })
   t.notMatch((await shop.request('GET', '/sitemap.xml')).text, 'p/shirt')
   t.match(await shop.request('POST', '/orders', cart), { status: 200 })
 
@@ -56,7 +58,7 @@ t.test('a stock poll is small, and changes only with its stock', async t => {
   await shop.addProduct()
   t.equal((await poll(etag)).status, 304)
 
-  await shop.checkOut({ lines: [{ name: 'sock-0', quantity: 2 }] })
+  await checkOut(shop, { lines: [{ name: 'sock-0', quantity: 2 }] })
   await waitFor('the cart', async () => {
     const { data } = await shop.requestAsBuyer('GET', '/store/stock?name=sock-0')
     return data.products[0].join() === '0,2,12345.67'
@@ -81,7 +83,7 @@ t.test('listings are paginated, and survive a restart', async t => {
   t.match(before, { data: [{ id: 'shirt', description: 'Softer' }], next: 'shirt' })
 
   await shop.runOrThrow('down')
-  await shop.start('--replicas', '1')
+  await shop.up('--replicas', '1')
   t.strictSame((await shop.request('GET', '/listings?name=shirt-1')).data, before.data)
   t.match(await shop.request('GET', '/listings?custom&after=shirt'), { data: [{ id: 'sock' }], next: null })
 })

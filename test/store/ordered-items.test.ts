@@ -4,7 +4,9 @@ import { createSeededRandom } from '../../packages/lab/src/workload/seeded-rando
 import { launchBrowser, openPage } from '../support/browser.ts'
 import { FakeClock } from '../support/fake-clock.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy, getBuyerOrder } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 
 // The property: whatever the seller edits after a sale, the order shows what was sold. Set SEED to repeat a run.
 
@@ -15,9 +17,9 @@ t.comment(`SEED=${seed}`)
 
 const browser = await launchBrowser()
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
+const store = new TestShop(t, storeOptions(stripe))
 const clock = new FakeClock(store)
-await store.start('--replicas', '1', '--time-zone', 'UTC')
+await store.up('--replicas', '1', '--time-zone', 'UTC')
 
 // The variants have no SKUs of their own, so they are named after their first titles.
 const variants = ['Rust', 'Moss'].map(glaze => ({ name: `Mug - ${glaze}`, title: `Mug - ${glaze}`, price: 30 }))
@@ -35,7 +37,7 @@ const describeListing = (title: string, values: readonly string[]) => ({
   variants: variants.map(({ name }, index) => ({ name, values: [values[index]] })),
 })
 
-await store.open({ contactEmail: 'potter@example.org', delivery: methods })
+await openStore(store, { contactEmail: 'potter@example.org', delivery: methods })
 for (const variant of variants) await putVariant(variant)
 const listing = await store.requestOrThrow('POST', '/listings', describeListing('Mug', ['Rust', 'Moss']))
 
@@ -75,7 +77,10 @@ const sales: Sale[] = []
 async function sellAndEdit(): Promise<void> {
   for (const method of methods) {
     const variant = pick(variants)
-    const { number, page } = await store.buy({ lines: [{ name: variant.name, quantity: 1 }], delivery: method.title })
+    const { number, page } = await buy(store, stripe, {
+      lines: [{ name: variant.name, quantity: 1 }],
+      delivery: method.title,
+    })
     sales.push({ number, page, variant: { ...variant }, method: { ...method }, isReported: true })
     await editAtRandom()
   }
@@ -113,7 +118,7 @@ async function assertUnchanged(t: Test): Promise<void> {
     )
 
     const email = await store.requestOrThrow('GET', `/orders/${number}/emails/confirmation`)
-    const buyerOrder = JSON.stringify(await store.getBuyerOrder(page))
+    const buyerOrder = JSON.stringify(await getBuyerOrder(store, page))
     for (const text of [variant.title, method.title, method.text]) {
       t.match(email.text, text, label('email'))
       t.match(buyerOrder, text, label('order page'))
@@ -155,7 +160,7 @@ t.test('the same holds on PostgreSQL, after a restore with --since', { skip: pos
   Object.assign(store.environment, { BAZAAR_DATABASE: database.url, ADMIN_TOKEN: store.adminToken })
   store.dataDirectory += '-restored'
   t.match(await store.runOrThrow('restore', 'all.copy', '--since', since), 'orders archived: 1;')
-  await store.start('--replicas', '1')
+  await store.up('--replicas', '1')
 
   await editAtRandom()
   await assertUnchanged(t)

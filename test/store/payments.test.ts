@@ -1,16 +1,24 @@
 import t from 'tap'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
+import { buy, checkOut, getBuyerOrder, getRefundedCents, tryCheckout } from '../support/store/buyer.ts'
 import { findMatchingFiles } from '../support/store/plain-text.ts'
-import { createImage } from '../support/store/store-setup.ts'
-import { getRefundedCents, liveKey, startStripe, storeSettings, TestStore } from '../support/test-store.ts'
+import {
+  createImage,
+  liveKey,
+  openStore,
+  startStripe,
+  storeOptions,
+  storeSettings,
+} from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start()
+const store = new TestShop(t, storeOptions(stripe))
+await store.up()
 
 // New accounts have this default, and reject a session that doesn't turn it off.
 stripe.managedPaymentsByDefault = true
@@ -30,7 +38,7 @@ t.test('an API key opens the store, and ends ordering without a token', async t 
 
   stripe.rule = null
   t.equal((await store.requestAsBuyer('PUT', '/store', storeSettings)).status, 401)
-  await store.open()
+  await openStore(store)
   t.equal(await orderAsBuyer(), 401)
   t.match((await store.requestAsBuyer('GET', '/store')).data, { name: 'Night Trains', state: 'open', isTest: false })
 })
@@ -38,20 +46,20 @@ t.test('an API key opens the store, and ends ordering without a token', async t 
 t.test('a buyer reserves the last item and pays for it', async t => {
   const { name, cart } = await store.addProduct()
   const headers = { 'idempotency-key': 'twice' }
-  const checkout = await store.checkOut(cart, headers)
+  const checkout = await checkOut(store, cart, headers)
   const { page, number } = checkout
   t.equal(checkout.total, 33.9)
   t.match(stripe.get(page), { amount_total: 3390, managed_payments: { enabled: false } })
   t.ok(stripe.requests.every(request => request.headers['stripe-version'] !== undefined))
 
-  t.strictSame(await store.checkOut(cart, headers), checkout, 'a retry gets the same session')
-  t.strictSame(await store.checkOut({ ...cart, instead: page }, headers), checkout, 'even if it names that session')
-  t.match((await store.tryCheckout(cart)).error, { reason: 'OUT_OF_STOCK', short: [{ name, stock: 0 }] })
+  t.strictSame(await checkOut(store, cart, headers), checkout, 'a retry gets the same session')
+  t.strictSame(await checkOut(store, { ...cart, instead: page }, headers), checkout, 'even if it names that session')
+  t.match((await tryCheckout(store, cart)).error, { reason: 'OUT_OF_STOCK', short: [{ name, stock: 0 }] })
 
   const { payment_intent: intentId } = stripe.pay(page, { name: 'Mara Example', email: 'mara@example.org' })
-  t.match(await store.getBuyerOrder(page), { state: 'paid', number, total: 33.9 })
+  t.match(await getBuyerOrder(store, page), { state: 'paid', number, total: 33.9 })
   t.equal((await store.requestAsBuyer('GET', `/checkout/${intentId}`)).status, 404)
-  t.equal((await store.tryCheckout({ ...cart, instead: page })).error.reason, 'ALREADY_PAID')
+  t.equal((await tryCheckout(store, { ...cart, instead: page })).error.reason, 'ALREADY_PAID')
 
   const addressPath = `/orders/${number}/address`
   t.match(await store.requestOrThrow('GET', addressPath), { name: 'Mara Example', email: 'mara@example.org' })
@@ -62,14 +70,14 @@ t.test("the seller sees Stripe's reason for rejecting checkouts, until one works
   const { name, cart } = await store.addProduct()
   stripe.rule = ({ method }) => (method === 'POST' ? refusal(400, 'Your account is not activated.') : undefined)
 
-  const { error } = await store.tryCheckout(cart)
+  const { error } = await tryCheckout(store, cart)
   t.equal(error.reason, 'PAYMENT_DOWN')
   t.notMatch(error.message, 'activated')
   t.match(await store.listAlerts(), [{ kind: 'checkout-rejected', message: 'not activated' }])
   t.equal(await store.getStock(name), 1)
 
   stripe.rule = null
-  await store.buy(cart)
+  await buy(store, stripe, cart)
   t.strictSame(await store.listAlerts(), [])
 })
 
@@ -80,25 +88,25 @@ t.test('a checkout without a key learns its key from a 503, so that a retry rese
   t.equal(response.status, 503)
 
   stripe.rule = null
-  const { error } = await store.tryCheckout(cart, { 'idempotency-key': response.headers.get('idempotency-key') ?? '' })
+  const { error } = await tryCheckout(store, cart, { 'idempotency-key': response.headers.get('idempotency-key') ?? '' })
   t.match(error, { reason: 'WRONG_STATE', state: 'cancelled' }, 'the key names the first order')
   t.equal(await store.getStock(name), 2)
-  await store.buy(cart)
+  await buy(store, stripe, cart)
 })
 
 t.test('a cart that is too cheap or too long gets a message that says so', async t => {
   const { name, cart } = await store.addProduct({ price: 0.2 })
-  t.match((await store.tryCheckout({ ...cart, delivery: 'Pickup' })).error, { reason: 'INVALID', message: 'minimum' })
+  t.match((await tryCheckout(store, { ...cart, delivery: 'Pickup' })).error, { reason: 'INVALID', message: 'minimum' })
   t.equal(await store.getStock(name), 1)
   t.strictSame(await store.listAlerts(), [])
 
   const lines = Array.from({ length: 101 }, (_, index) => ({ name: `CD-${index}`, quantity: 1 }))
-  t.match((await store.tryCheckout({ lines })).error, { reason: 'INVALID', message: '100 different products' })
+  t.match((await tryCheckout(store, { lines })).error, { reason: 'INVALID', message: '100 different products' })
 })
 
 t.test('a free order needs no payment', async t => {
   const { cart } = await store.addProduct({ price: 0 })
-  const { number } = await store.buy({ ...cart, delivery: 'Pickup' })
+  const { number } = await buy(store, stripe, { ...cart, delivery: 'Pickup' })
   t.match(await store.getOrder(number), { state: 'placed', total: 0, payment: { status: 'paid', amount: 0 } })
 })
 
@@ -114,22 +122,22 @@ t.test('when the time to pay is over', async t => {
     return path === '/v1/events' ? { status: 200, body: { object: 'list', data: [], has_more: false } } : undefined
   }
 
-  const unpaid = await store.checkOut(abandoned.cart)
-  const paid = await store.checkOut(unnoticed.cart)
+  const unpaid = await checkOut(store, abandoned.cart)
+  const paid = await checkOut(store, unnoticed.cart)
   lastSecondSessionId = paid.page
 
   await store.waitForState(unpaid.number, 'cancelled')
   t.equal(stripe.get(unpaid.page).status, 'expired', 'an unpaid session expires')
   t.equal(await store.getStock(abandoned.name), 1)
-  t.equal((await store.getBuyerOrder(unpaid.page)).state, 'ended')
+  t.equal((await getBuyerOrder(store, unpaid.page)).state, 'ended')
 
   t.match(await store.waitForState(paid.number, 'placed'), { payment: { status: 'paid' } }, 'a paid one is found')
 })
 
 t.test('a buyer who leaves Stripe and comes back keeps the items, and pays once', async t => {
   const { cart } = await store.addProduct()
-  const first = await store.checkOut(cart)
-  const second = await store.checkOut({ ...cart, instead: first.page, delivery: 'Pickup' })
+  const first = await checkOut(store, cart)
+  const second = await checkOut(store, { ...cart, instead: first.page, delivery: 'Pickup' })
   t.equal(second.total, 29)
   t.equal(stripe.get(first.page).status, 'expired')
 
@@ -144,25 +152,25 @@ t.test('a buyer who leaves Stripe and comes back keeps the items, and pays once'
 
 t.test('a payment for an order that the owner has just canceled is refunded, with an alert', async t => {
   const { cart } = await store.addProduct()
-  const { page, number } = await store.checkOut(cart)
+  const { page, number } = await checkOut(store, cart)
   stripe.rule = ({ path }) => void (path === `/v1/checkout/sessions/${page}/expire` && stripe.pay(page))
 
   await store.requestOrThrow('PATCH', `/orders/${number}`, { state: 'cancelled' })
-  await store.buy(cart)
+  await buy(store, stripe, cart)
 
   await store.waitForOrder(number, 'to be refunded', ({ refunded }) => refunded === 33.9)
   t.equal(getRefundedCents(stripe, page), 3390)
-  t.equal((await store.getBuyerOrder(page)).state, 'refunded')
+  t.equal((await getBuyerOrder(store, page)).state, 'refunded')
   t.match(await store.listAlerts(), [{ kind: 'payment-mismatch', cause: 'late-payment', order: number }])
 })
 
 t.test('items stay reserved during a bank debit, and are restocked if it fails', async t => {
   const { name, cart } = await store.addProduct({ quantity: 2 })
-  const [good, bad] = [await store.checkOut(cart), await store.checkOut(cart)]
+  const [good, bad] = [await checkOut(store, cart), await checkOut(store, cart)]
 
   for (const { page, number } of [good, bad]) {
     stripe.pay(page, { delayed: true })
-    t.match(await store.getBuyerOrder(page), { state: 'unpaid', isSlow: true })
+    t.match(await getBuyerOrder(store, page), { state: 'unpaid', isSlow: true })
     t.ok(Date.parse((await store.getOrder(number)).expiresAt ?? '') > Date.now() + 20 * 86_400_000)
   }
 
@@ -175,7 +183,7 @@ t.test('items stay reserved during a bank debit, and are restocked if it fails',
 })
 
 t.test('a rejected "mark as paid" leaves the checkout open, and a payment at Stripe counts only once', async t => {
-  const { page, number } = await store.checkOut((await store.addProduct()).cart)
+  const { page, number } = await checkOut(store, (await store.addProduct()).cart)
 
   const rejected = await store.request('PATCH', `/orders/${number}`, { state: 'placed', ifState: 'expired' })
   t.equal(rejected.error.reason, 'WRONG_STATE')
@@ -189,7 +197,7 @@ t.test('a rejected "mark as paid" leaves the checkout open, and a payment at Str
 
 t.test('staff can mark an order as paid, and its buyer then cannot pay again', async t => {
   const { cart } = await store.addProduct()
-  const { page, number } = await store.checkOut(cart)
+  const { page, number } = await checkOut(store, cart)
 
   await store.requestOrThrow('PATCH', `/orders/${number}`, { state: 'placed', data: { payment: 'cash' } })
   t.equal(stripe.get(page).status, 'expired')
@@ -217,7 +225,7 @@ t.test('a buyer gets a confirmation in their language, withdraws, and gets a rec
     })
 
   const { cart } = await store.addProduct()
-  const { page, number } = await store.checkOut(cart, { 'accept-language': 'de-DE,de;q=0.9' })
+  const { page, number } = await checkOut(store, cart, { 'accept-language': 'de-DE,de;q=0.9' })
   t.equal((await withdraw({ page })).error.reason, 'WRONG_STATE')
 
   stripe.pay(page, { email: 'Mara@Example.org', discount: 500 })

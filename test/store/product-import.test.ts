@@ -3,13 +3,15 @@ import { join } from 'node:path'
 import type { Listing } from '@bazaar/contract'
 import t from 'tap'
 import { serveShopifyExport } from '../support/mocks/shopify-export.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const stripe = await startStripe(t)
 const shopify = await serveShopifyExport(t)
-const shop = new TestStore(t, stripe)
-await shop.start('--replicas', '1', '--products', 'none')
+const shop = new TestShop(t, storeOptions(stripe))
+await shop.up('--replicas', '1', '--products', 'none')
 
 const writeFile = (name: string, text: string) => writeFileSync(join(shop.directory, name), text)
 const runImport = (...args: string[]) => shop.runOrThrow('products', 'import', ...args)
@@ -71,7 +73,7 @@ t.test('a missing image fails nothing, and the next import downloads only that o
 })
 
 t.test('the export has become a finished store', async t => {
-  await shop.open()
+  await openStore(shop)
   const { images, options } = await getShirt()
   t.strictSame(options, [
     { name: 'Color', values: ['Black', 'White'] },
@@ -90,7 +92,7 @@ t.test('the export has become a finished store', async t => {
   t.match(await (await fetch(`${shop.url}/c/apparel`)).text(), 'p/tour-shirt')
   t.equal((await fetch(`${shop.url}/p/next-album`)).status, 404, 'the draft is hidden')
 
-  await shop.buy({ lines: [{ name: 'TS-Black-Large', quantity: 1 }] })
+  await buy(shop, stripe, { lines: [{ name: 'TS-Black-Large', quantity: 1 }] })
   t.match(await shop.getOrder(1), { lines: [{ title: 'Tour Shirt - Black, Large', price: 27 }] })
   t.equal(await shop.getStock('TS-Black-Large'), 4)
 })

@@ -5,7 +5,9 @@ import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { getProxySkipReason, startNginx } from '../support/reverse-proxy.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
@@ -19,11 +21,11 @@ t.test('behind nginx with only proxy_pass', { skip: getProxySkipReason('nginx') 
   const smtp = await startMockSmtpServer()
   t.teardown(() => smtp.stop())
 
-  const store = new TestStore(t, stripe)
-  await store.start('--replicas', '1')
-  await store.open({ contactEmail: seller })
+  const store = new TestShop(t, storeOptions(stripe))
+  await store.up('--replicas', '1')
+  await openStore(store, { contactEmail: seller })
   const { cart } = await store.addProduct({ quantity: 100 })
-  const olderOrder = await store.buy(cart, { email: 'early@example.org' })
+  const olderOrder = await buy(store, stripe, cart, { email: 'early@example.org' })
   let socketPath = await startNginx(t, `proxy_pass ${store.url};`)
 
   /** Sends what a browser on the public URL would. */
@@ -55,7 +57,7 @@ t.test('behind nginx with only proxy_pass', { skip: getProxySkipReason('nginx') 
   })
 
   await store.runOrThrow('down')
-  await store.start('--replicas', '1', '--public-url', 'HTTPS://Shop.Example:443/')
+  await store.up('--replicas', '1', '--public-url', 'HTTPS://Shop.Example:443/')
   await store.requestOrThrow('PUT', '/store', { mail: smtp.account })
   socketPath = await startNginx(t, `proxy_pass ${store.url};`)
 

@@ -2,14 +2,16 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
-import { getRefundedCents, startStripe, TestStore } from '../support/test-store.ts'
+import { buy, getBuyerOrder, getRefundedCents } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
 
 t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1')
-await store.open({
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1')
+await openStore(store, {
   promotionCodes: true,
   stripeTax: 'exclusive',
   delivery: [{ title: 'Post', countries: ['DE'], price: 5, extraItemPrice: 1.5 }],
@@ -20,7 +22,7 @@ t.afterEach(() => Object.assign(stripe, { rule: null, refundStatus: 'succeeded' 
 /** Buys a new product for 34.00, including shipping. */
 async function buyOne() {
   const { name, cart } = await store.addProduct()
-  return { name, ...(await store.buy(cart)) }
+  return { name, ...(await buy(store, stripe, cart)) }
 }
 
 const getLastRefundId = () => stripe.all('refund')[0]?.id ?? ''
@@ -28,7 +30,7 @@ const getLastRefundId = () => stripe.all('refund')[0]?.id ?? ''
 // This comes first, so that the reports have no other sales.
 t.test('a discount, tax and shipping agree with Stripe in the order, a return and the reports', async t => {
   const { name } = await store.addProduct({ price: 24, quantity: 3 })
-  const { page, number } = await store.buy({ lines: [{ name, quantity: 3 }] }, { discount: 1200, tax: 333 })
+  const { page, number } = await buy(store, stripe, { lines: [{ name, quantity: 3 }] }, { discount: 1200, tax: 333 })
   t.equal(stripe.get(page).amount_total, 7133)
 
   const order = await store.getOrder(number)
@@ -55,7 +57,7 @@ t.test('a discount, tax and shipping agree with Stripe in the order, a return an
 
 t.test('tax that is included in the prices is recorded, but not added', async t => {
   await store.requestOrThrow('PUT', '/store', { stripeTax: 'inclusive' })
-  const { number } = await store.buy((await store.addProduct()).cart, { tax: 543 })
+  const { number } = await buy(store, stripe, (await store.addProduct()).cart, { tax: 543 })
 
   const order = await store.getOrder(number)
   t.match(order, { total: 34, payment: { amount: 34, tax: 5.43 } })
@@ -165,11 +167,11 @@ t.test('a refund after a lost dispute is rejected, even if the shop has yet to h
 
 t.test("a client can't redirect a refund through `data`, and the history names it", async t => {
   const [own, other] = [await buyOne(), await buyOne()]
-  const headers = await store.addOrdersToken('support')
+  const headers = bearer(await store.addToken('support'))
 
   const data = { page: other.page, payment: stripe.get(other.page).payment_intent }
   t.match((await store.request('PATCH', `/orders/${own.number}`, { data }, headers)).data, { data })
-  t.equal((await store.getBuyerOrder(other.page)).number, other.number)
+  t.equal((await getBuyerOrder(store, other.page)).number, other.number)
 
   await store.refund(own.number, { total: 10 }, headers)
   t.strictSame([getRefundedCents(stripe, own.page), getRefundedCents(stripe, other.page)], [1000, 0])

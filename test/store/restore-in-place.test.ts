@@ -2,15 +2,17 @@ import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy, checkOut, getBuyerOrder, tryCheckout } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start()
-await store.open()
+const store = new TestShop(t, storeOptions(stripe))
+await store.up()
+await openStore(store)
 
 const listLogDirectories = (directory: string) =>
   readdirSync(directory).filter(name => /^(order|catalog)-\d$/.test(name))
@@ -33,36 +35,36 @@ const ways = {
 for (const [index, [way, getOptions]] of Object.entries(ways).entries()) {
   t.test(`after ${way} into its own directory, a shop sells nothing until it has caught up`, async t => {
     const [paid, debited, inCart] = [await store.addProduct(), await store.addProduct(), await store.addProduct()]
-    const { number } = await store.buy((await store.addProduct()).cart)
+    const { number } = await buy(store, stripe, (await store.addProduct()).cart)
     await store.reconcile()
     await store.runOrThrow('backup', `${index}.copy`)
 
-    await store.buy(paid.cart)
-    const debit = await store.checkOut(debited.cart)
+    await buy(store, stripe, paid.cart)
+    const debit = await checkOut(store, debited.cart)
     stripe.pay(debit.page, { delayed: true })
-    const cart = await store.checkOut(inCart.cart)
+    const cart = await checkOut(store, inCart.cart)
 
     await store.runOrThrow('down')
     removeLogs()
     await store.runOrThrow('restore', `${index}.copy`, ...getOptions(number))
 
     if (index === 0) stripe.rule = () => refusal(401, 'Invalid API key.')
-    await store.start()
+    await store.up()
     if (index === 0) {
       await waitFor('the alert', async () => (await store.listAlerts()).some(({ cause }) => cause === 'catching-up'))
-      t.equal((await store.tryCheckout(paid.cart)).error.reason, 'PAYMENT_DOWN')
+      t.equal((await tryCheckout(store, paid.cart)).error.reason, 'PAYMENT_DOWN')
       stripe.rule = null
       await store.reconcile()
     }
 
-    t.equal((await store.tryCheckout(paid.cart)).error.reason, 'OUT_OF_STOCK')
-    t.equal((await store.tryCheckout(debited.cart)).error.reason, 'OUT_OF_STOCK')
+    t.equal((await tryCheckout(store, paid.cart)).error.reason, 'OUT_OF_STOCK')
+    t.equal((await tryCheckout(store, debited.cart)).error.reason, 'OUT_OF_STOCK')
     t.equal(stripe.get(cart.page).status, 'expired')
-    await store.buy(inCart.cart)
+    await buy(store, stripe, inCart.cart)
 
     stripe.finishDebit(debit.page, true)
     await store.reconcile()
-    const order = await store.getOrder((await store.getBuyerOrder(debit.page)).number)
+    const order = await store.getOrder((await getBuyerOrder(store, debit.page)).number)
     t.match(order, { state: 'placed', packed: false, reference: String(debit.number), total: debit.total })
     t.notOk((await store.listAlerts()).some(({ kind }) => kind === 'checkout-rejected'))
   })
@@ -73,18 +75,18 @@ t.test('a shop that starts from the same snapshot twice loses no payment, and re
   const snapshot = join(store.directory, 'snapshot')
   await store.runOrThrow('down')
   copyLogs(store.dataDirectory, snapshot)
-  await store.start()
+  await store.up()
 
   const sales = []
   for (const { cart } of products) {
-    sales.push({ cart, ...(await store.buy(cart)) })
+    sales.push({ cart, ...(await buy(store, stripe, cart)) })
     await store.runOrThrow('down')
     removeLogs()
     copyLogs(snapshot, store.dataDirectory)
-    await store.start()
+    await store.up()
 
     for (const { cart, page, number } of sales) {
-      t.equal((await store.tryCheckout(cart)).error.reason, 'OUT_OF_STOCK')
+      t.equal((await tryCheckout(store, cart)).error.reason, 'OUT_OF_STOCK')
       t.match(await store.getOrder(number), {
         state: 'placed',
         reference: String(number),

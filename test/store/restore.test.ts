@@ -1,19 +1,23 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
-import { getRefundedCents, liveKey, startStripe, TestStore } from '../support/test-store.ts'
+import { buy, checkOut, getBuyerOrder, getRefundedCents, tryCheckout, withdraw } from '../support/store/buyer.ts'
+import { liveKey, openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 
 t.setTimeout(300_000)
 
 const stripe = await startStripe(t)
-const [original, restored, unrelated] = [new TestStore(t, stripe), new TestStore(t, stripe), new TestStore(t, stripe)]
-await Promise.all([original.start(), unrelated.start()])
-await Promise.all([original.open(), unrelated.open()])
+const options = storeOptions(stripe)
+const [original, unrelated] = [new TestShop(t, options), new TestShop(t, options)]
+const restored = new TestShop(t, { environment: options.environment })
+await Promise.all([original.up(), unrelated.up()])
+await Promise.all([openStore(original), openStore(unrelated)])
 
 const record = await original.addProduct({ quantity: 5 })
 const poster = await original.addProduct({ quantity: 0 })
 await original.requestOrThrow('PUT', `/products/${record.name}/text`, { text: 'Numbered' })
-const unpaidInBackup = await original.checkOut(record.cart)
+const unpaidInBackup = await checkOut(original, record.cart)
 
 const backupPath = join(original.directory, 'shop.backup')
 await original.runOrThrow('backup', backupPath)
@@ -21,12 +25,12 @@ await original.runOrThrow('backup', backupPath)
 // The backup has none of what follows.
 await original.requestOrThrow('PUT', `/products/${record.name}`, { price: 20, title: 'Second pressing' })
 await original.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })
-const lost = await original.buy(record.cart)
-const lostWithoutStock = await original.buy(poster.cart)
-const orphaned = await original.checkOut(record.cart)
+const lost = await buy(original, stripe, record.cart)
+const lostWithoutStock = await buy(original, stripe, poster.cart)
+const orphaned = await checkOut(original, record.cart)
 
 t.test("two shops on one Stripe account leave each other's payments alone", async t => {
-  const theirs = await unrelated.buy((await unrelated.addProduct()).cart)
+  const theirs = await buy(unrelated, stripe, (await unrelated.addProduct()).cart)
   t.equal(theirs.number, unpaidInBackup.number, 'both shops use the same order numbers')
 
   t.match(await original.reconcile(), { checked: 2, rebuilt: 0 })
@@ -51,12 +55,12 @@ t.test('a restored shop neither sells nor writes to Stripe until its owner confi
 
   t.match(await restored.requestOrThrow('PUT', '/store', { key: liveKey }), { state: 'closed', isCopy: true })
   t.match(await restored.listAlerts(), [{ kind: 'paused' }])
-  t.equal((await restored.tryCheckout(record.cart)).error.reason, 'STORE_CLOSED')
+  t.equal((await tryCheckout(restored, record.cart)).error.reason, 'STORE_CLOSED')
   t.equal((await restored.request('POST', '/store/reconcile', {})).error.reason, 'STORE_CLOSED')
 
   await restored.requestOrThrow('PATCH', `/orders/${unpaidInBackup.number}`, { state: 'cancelled' })
   stripe.pay(unpaidInBackup.page)
-  t.equal((await restored.getBuyerOrder(unpaidInBackup.page)).state, 'ended')
+  t.equal((await getBuyerOrder(restored, unpaidInBackup.page)).state, 'ended')
   t.equal((await restored.refund(unpaidInBackup.number, { total: 1 })).error.reason, 'STORE_CLOSED')
 
   t.notOk(stripe.requests.slice(requestCount).some(({ method }) => method === 'POST'))
@@ -67,7 +71,7 @@ t.test('once confirmed, it rebuilds the paid orders that it lost, and expires or
   await restored.reconcile()
   t.equal(stripe.get(orphaned.page).status, 'expired')
 
-  const { number } = await restored.getBuyerOrder(lost.page)
+  const { number } = await getBuyerOrder(restored, lost.page)
   const expected = { state: 'placed', reference: String(lost.number), lines: [{ price: 20 }], total: 24.9 }
   t.match(await restored.getOrder(number), expected)
   t.equal(await restored.getStock(record.name), 4)
@@ -86,18 +90,18 @@ t.test('a lost order without stock has an alert until the seller restocks, and i
   t.match(await listAlerts(), [{ kind: 'payment-mismatch', message }])
 
   await restored.requestOrThrow('POST', `/products/${poster.name}/stock`, { quantity: 1 })
-  t.equal((await restored.tryCheckout(poster.cart)).error.reason, 'PAYMENT_DOWN', 'nobody else gets that unit')
+  t.equal((await tryCheckout(restored, poster.cart)).error.reason, 'PAYMENT_DOWN', 'nobody else gets that unit')
   t.equal((await restored.reconcile()).rebuilt, 1)
   t.equal((await restored.reconcile()).rebuilt, 0)
   t.equal(getRefundedCents(stripe, lostWithoutStock.page), 0)
 
-  const { number } = await restored.getBuyerOrder(lostWithoutStock.page)
+  const { number } = await getBuyerOrder(restored, lostWithoutStock.page)
   await restored.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
   t.strictSame(await listAlerts(), [])
 })
 
 t.test("a rebuilt order's original number still leads to it", async t => {
-  const { number, originalNumber } = await restored.getBuyerOrder(lost.page)
+  const { number, originalNumber } = await getBuyerOrder(restored, lost.page)
   t.equal(originalNumber, lost.number)
   t.not(number, lost.number)
 
@@ -127,6 +131,6 @@ t.test("a rebuilt order's original number still leads to it", async t => {
   t.match(await restored.getOrder(number), { tracking: { number: '00340434161094042557' } })
 
   const { email } = await restored.requestOrThrow('GET', `/orders/${lost.number}/address`)
-  t.match(await restored.withdraw({ number: lost.number, email: 'other@example.org' }), { status: 404 })
-  t.match(await restored.withdraw({ number: lost.number, email }), { data: { number } })
+  t.match(await withdraw(restored, { number: lost.number, email: 'other@example.org' }), { status: 404 })
+  t.match(await withdraw(restored, { number: lost.number, email }), { data: { number } })
 })

@@ -1,26 +1,28 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy, checkOut, getBuyerOrder } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Follows a day's orders from the checkout to the carrier, in a shop of real processes with a mock of Stripe.
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1')
-await store.open()
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1')
+await openStore(store)
 
 const { cart } = await store.addProduct({ quantity: 10 })
 const address = { line1: 'Gleisweg 9', line2: null, postal_code: '04229', city: 'Leipzig', state: null, country: 'DE' }
 const tracking = { carrier: 'DHL', number: '00340434161094022115' }
 
-const parcel = await store.buy(cart, { name: 'Zoë Müller', email: 'zoe@example.org', address })
-const pickup = await store.buy({ ...cart, delivery: 'Pickup' }, { name: 'Jo Kim' })
-const withdrawn = await store.buy(cart, { name: 'Al Smith', address })
+const parcel = await buy(store, stripe, cart, { name: 'Zoë Müller', email: 'zoe@example.org', address })
+const pickup = await buy(store, stripe, { ...cart, delivery: 'Pickup' }, { name: 'Jo Kim' })
+const withdrawn = await buy(store, stripe, cart, { name: 'Al Smith', address })
 
 t.test("the storefront's language wins over the browser's", async t => {
   const body = { ...cart, language: 'de' }
-  const { page } = await store.checkOut(body, { 'accept-language': 'en-US' })
+  const { page } = await checkOut(store, body, { 'accept-language': 'en-US' })
   t.match(stripe.get(page), { locale: 'de', metadata: { language: 'de' } })
 })
 
@@ -89,18 +91,18 @@ t.test('staff, integrations and the buyer see the same shipment', async t => {
   t.strictSame(history.find(({ change }) => change && 'packed' in change)?.change, { packed: true, tracking })
 
   const shippingAddress = { name: 'Zoë Müller', ...address }
-  t.has(await store.getBuyerOrder(parcel.page), { ...shipment, shippingAddress, delivery: { isPickup: false } })
-  t.has(await store.getBuyerOrder(pickup.page), {
+  t.has(await getBuyerOrder(store, parcel.page), { ...shipment, shippingAddress, delivery: { isPickup: false } })
+  t.has(await getBuyerOrder(store, pickup.page), {
     shippingAddress: null,
     delivery: { title: 'Pickup', isPickup: true },
   })
 
   await store.requestOrThrow('DELETE', `/orders/${parcel.number}/address`)
-  t.has(await store.getBuyerOrder(parcel.page), { shippingAddress: null })
+  t.has(await getBuyerOrder(store, parcel.page), { shippingAddress: null })
 })
 
 t.test('a gift goes to its recipient, but the payer is greeted, found and erased by their own name', async t => {
-  const { number, page } = await store.buy(cart, { name: 'Pat Giver', recipient: 'Robin Lucky', address })
+  const { number, page } = await buy(store, stripe, cart, { name: 'Pat Giver', recipient: 'Robin Lucky', address })
   t.match(await store.getOrder(number), { buyer: { name: 'Robin Lucky' }, payerName: 'Pat Giver' })
   t.equal((await store.getOrder(pickup.number)).payerName, undefined)
   await waitFor('the payer', async () => (await store.requestOrThrow('GET', '/orders?search=giver')).length === 1)
@@ -124,8 +126,8 @@ t.test('an order keeps the directions and the tax wording of its checkout', asyn
   const studio = { title: 'Studio', text: 'Blue door, Fridays', countries: [], price: 0 }
   const market = { title: 'Market', countries: [], price: 0 }
   await store.requestOrThrow('PUT', '/store', { delivery: [studio, market], taxNote: 'custom', taxText: 'Tax free.' })
-  const atStudio = await store.buy({ ...cart, delivery: 'Studio' })
-  const atMarket = await store.buy({ ...cart, delivery: 'Market' })
+  const atStudio = await buy(store, stripe, { ...cart, delivery: 'Studio' })
+  const atMarket = await buy(store, stripe, { ...cart, delivery: 'Market' })
 
   const delivery = [
     { ...studio, title: 'Workshop', text: 'Red door' },
@@ -134,15 +136,15 @@ t.test('an order keeps the directions and the tax wording of its checkout', asyn
   await store.requestOrThrow('PUT', '/store', { delivery, taxNote: 'included', taxText: '' })
 
   const terms = { deliveryText: studio.text, taxNote: 'custom', taxText: 'Tax free.', stripeTax: null }
-  t.strictSame((await store.getBuyerOrder(atStudio.page)).terms, terms)
-  t.strictSame((await store.getBuyerOrder(atMarket.page)).terms, { ...terms, deliveryText: '' })
+  t.strictSame((await getBuyerOrder(store, atStudio.page)).terms, terms)
+  t.strictSame((await getBuyerOrder(store, atMarket.page)).terms, { ...terms, deliveryText: '' })
 
   const { text } = await store.requestOrThrow('GET', `/orders/${atStudio.number}/emails/confirmation`)
   t.match(text, /Tax free\..*Studio\nBlue door, Fridays/s)
 
   await store.requestOrThrow('PATCH', `/orders/${atStudio.number}`, { packed: true })
   await store.requestOrThrow('DELETE', `/orders/${atStudio.number}/address`)
-  t.strictSame((await store.getBuyerOrder(atStudio.page)).terms, terms, 'after an erasure')
+  t.strictSame((await getBuyerOrder(store, atStudio.page)).terms, terms, 'after an erasure')
 })
 
 t.test('tracking that makes no sense is rejected', async t => {

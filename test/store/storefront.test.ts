@@ -5,8 +5,8 @@ import t, { type Test } from 'tap'
 import { createTranslator } from '../../bin/translate.js'
 import { drawPhoto } from '../benchmarks/sample-photos.ts'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
+import { startStripe } from '../support/store/store-setup.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
-import { startStripe } from '../support/test-store.ts'
 import '../support/build.ts'
 
 // Tests browsing the storefront in a real browser, against a shop of real processes.

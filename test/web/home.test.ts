@@ -2,7 +2,9 @@ import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
-import { startStripe, storeSettings, TestStore } from '../support/test-store.ts'
+import { buy, withdraw } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions, storeSettings } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -10,8 +12,8 @@ t.setTimeout(300_000)
 
 useMiddayTimeZone()
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1', '--trust-proxy', '127.0.0.1')
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1', '--trust-proxy', '127.0.0.1')
 const browser = await launchBrowser()
 
 async function openHome(test: Parameters<typeof openPage>[0], token: string, locale = 'en-US'): Promise<Page> {
@@ -38,7 +40,7 @@ t.test('a shop without an online store is warned of open ordering, and offered a
 })
 
 t.test('the setup steps check themselves off, and stay until the last one is done', async t => {
-  await store.open({ key: 'sk_test_home' })
+  await openStore(store, { key: 'sk_test_home' })
   await owner.reload()
   await owner.getByText('4 of 9 steps done.').waitFor()
   t.same(await findAccessibilityViolations(owner), [])
@@ -52,11 +54,11 @@ t.test('the setup steps check themselves off, and stay until the last one is don
   await owner.getByRole('link', { name: 'Done: Choose how you charge tax' }).waitFor()
   await owner.getByText('Including VAT').waitFor()
 
-  await store.buy((await store.addProduct()).cart)
+  await buy(store, stripe, (await store.addProduct()).cart)
   await owner.reload()
   await owner.getByRole('link', { name: 'Done: Place a test order' }).waitFor()
 
-  await store.open(storeSettings)
+  await openStore(store, storeSettings)
   await store.runOrThrow('backup', join(store.directory, 'backup'))
   await owner.reload()
   const checklist = owner.getByRole('region', { name: 'Finish setting up' })
@@ -68,9 +70,9 @@ t.test('the setup steps check themselves off, and stay until the last one is don
 
 t.test("a withdrawal shows its buyer's name as text, its deadline and its refund, to those who may see it", async t => {
   const name = '<b>Lena</b> & Co'
-  const { number, page: sessionId } = await store.buy((await store.addProduct({ quantity: 3 })).cart)
+  const { number, page: sessionId } = await buy(store, stripe, (await store.addProduct({ quantity: 3 })).cart)
   await store.requestOrThrow('PUT', `/orders/${number}/address`, { name })
-  await store.withdraw({ page: sessionId })
+  await withdraw(store, { page: sessionId })
 
   await owner.reload()
   const row = getAttention(owner).getByRole('link', { name: `Withdrawal by ${name}` })
@@ -98,16 +100,16 @@ t.test("a withdrawal shows its buyer's name as text, its deadline and its refund
 t.test('refunds that are due, missing products and disputes are listed, each order once', async t => {
   const { cart } = await store.addProduct({ quantity: 9 })
   const [canceled, waiting, disputed, lost] = [
-    await store.buy(cart),
-    await store.buy(cart),
-    await store.buy(cart),
-    await store.buy(cart),
+    await buy(store, stripe, cart),
+    await buy(store, stripe, cart),
+    await buy(store, stripe, cart),
+    await buy(store, stripe, cart),
   ]
   const { lines } = await store.requestOrThrow('GET', `/orders/${waiting.number}`)
 
   await store.requestOrThrow('PATCH', `/orders/${canceled.number}`, { state: 'cancelled' })
   await store.requestOrThrow('PATCH', `/orders/${waiting.number}`, { data: { missing: lines[0].name } })
-  await store.withdraw({ page: disputed.page })
+  await withdraw(store, { page: disputed.page })
   stripe.openDispute(disputed.page)
   stripe.closeDispute(stripe.openDispute(lost.page).id, 'lost')
   await store.reconcile()

@@ -7,8 +7,10 @@ import { FakeClock } from '../support/fake-clock.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
 import { scan } from '../support/scanner.ts'
 import { isSoak } from '../support/soak.ts'
+import { buy, getRefundedCents } from '../support/store/buyer.ts'
 import { findMatchingFiles } from '../support/store/plain-text.ts'
-import { getRefundedCents, startStripe, TestStore } from '../support/test-store.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 // A seller's month after a record release. The seller and the packers use only the admin.
@@ -22,10 +24,10 @@ const stripe = await startStripe(t)
 const smtp = await startMockSmtpServer()
 t.teardown(() => smtp.stop())
 
-const store = new TestStore(t, stripe)
+const store = new TestShop(t, storeOptions(stripe))
 const clock = new FakeClock(store)
-await store.start()
-await store.open({ mail: smtp.account, contactEmail: 'merch@example.org' })
+await store.up()
+await openStore(store, { mail: smtp.account, contactEmail: 'merch@example.org' })
 await store.requestOrThrow('PUT', '/products/VINYL', { title: 'Night Trains LP', price: 24, quantity: initialStock })
 
 interface Purchase extends CheckoutResponse {
@@ -79,10 +81,10 @@ async function download(button: string): Promise<string[]> {
   return rows
 }
 
-async function buy(index: number): Promise<void> {
+async function buyNext(index: number): Promise<void> {
   const buyer = { name: `Käufer Müller-${1000 + index}`, email: `buyer-${index}@example.org` }
   const quantity = 1 + (index % 2)
-  const checkout = await store.buy({ lines: [{ name: 'VINYL', quantity }] }, buyer)
+  const checkout = await buy(store, stripe, { lines: [{ name: 'VINYL', quantity }] }, buyer)
   purchases.push({ ...checkout, ...buyer, quantity })
 }
 
@@ -117,7 +119,7 @@ t.test(`${orderCount} buyers order, and the job runner is killed while their con
 
   let nextIndex = 0
   const buyInTurn = async () => {
-    while (nextIndex < orderCount) await buy(nextIndex++)
+    while (nextIndex < orderCount) await buyNext(nextIndex++)
   }
   await Promise.all(Array.from({ length: 8 }, buyInTurn))
   purchases.sort((a, b) => a.number - b.number)

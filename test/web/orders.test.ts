@@ -2,7 +2,9 @@ import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { startMockSmtpServer } from '../support/mocks/smtp-server.ts'
-import { getRefundedCents, startStripe, TestStore } from '../support/test-store.ts'
+import { buy, checkOut, getRefundedCents } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -15,9 +17,9 @@ const smtp = await startMockSmtpServer()
 t.teardown(() => smtp.stop())
 smtp.rejectRecipient = address => (address.endsWith('.invalid') ? '550 5.1.1 No such user' : null)
 
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1')
-await store.open({
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1')
+await openStore(store, {
   mail: smtp.account,
   promotionCodes: true,
   stripeTax: 'exclusive',
@@ -30,18 +32,18 @@ await store.requestOrThrow('PUT', '/products/LP', {
   perCustomer: 5,
 })
 
-function buy(name: string, quantity = 1, options: object = {}) {
+function buyProduct(name: string, quantity = 1, options: object = {}) {
   const email = `${name.split(' ').at(-1)?.toLowerCase()}@example.org`
-  return store.buy({ lines: [{ name: 'LP', quantity }] }, { name, email, ...options })
+  return buy(store, stripe, { lines: [{ name: 'LP', quantity }] }, { name, email, ...options })
 }
 
-const discounted = await buy('Jörg Weiss', 3, { discount: 1200, tax: 333 })
-const shipped = await buy('=1+1 <b>Roux</b>', 1, { email: 'roux@example.org' })
-const withdrawn = await buy('Lena Hoffmann')
-const bounced = await buy('Ines Duarte', 1, { email: 'ines@example.invalid' })
-const failed = await buy('Elin Berg')
-const disputed = await buy('Ravi Menon')
-const cart = await store.checkOut({ lines: [{ name: 'LP', quantity: 1 }] })
+const discounted = await buyProduct('Jörg Weiss', 3, { discount: 1200, tax: 333 })
+const shipped = await buyProduct('=1+1 <b>Roux</b>', 1, { email: 'roux@example.org' })
+const withdrawn = await buyProduct('Lena Hoffmann')
+const bounced = await buyProduct('Ines Duarte', 1, { email: 'ines@example.invalid' })
+const failed = await buyProduct('Elin Berg')
+const disputed = await buyProduct('Ravi Menon')
+const cart = await checkOut(store, { lines: [{ name: 'LP', quantity: 1 }] })
 
 await store.requestAsBuyer('POST', '/withdrawals', { page: withdrawn.page })
 await store.refund(failed.number, { total: 10 })
@@ -234,7 +236,7 @@ t.test('each tab lists the orders that the server finds for it', async t => {
 
 t.test('a new order waits for a click, and has its buyer', async t => {
   const count = await rows.count()
-  await buy('Noor Haddad')
+  await buyProduct('Noor Haddad')
   await page.getByRole('button', { name: 'Show 1 new order' }).waitFor()
   t.equal(await rows.count(), count)
 
@@ -243,7 +245,7 @@ t.test('a new order waits for a click, and has its buyer', async t => {
 })
 
 t.test("erasing points to the customer's other orders", async () => {
-  const second = await buy('Jörg Weiss')
+  const second = await buyProduct('Jörg Weiss')
   await openOrder(discounted, 'erase')
   await dialog.getByRole('link', { name: `#${second.number}` }).click()
   await panel.getByRole('button', { name: 'Remove items' }).click()

@@ -3,12 +3,13 @@ import type { Listing } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { serveShopifyExport } from '../support/mocks/shopify-export.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 
 const browser = await launchBrowser()
 const shopify = await serveShopifyExport(t)
-const shop = new TestStore(t, await startStripe(t))
-await shop.start('--replicas', '1')
+const shop = new TestShop(t, storeOptions(await startStripe(t)))
+await shop.up('--replicas', '1')
 
 const page = await openPage(t, browser, `${shop.url}/#token=${shop.adminToken}`)
 const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click()

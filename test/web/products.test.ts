@@ -3,14 +3,15 @@ import type { Listing, ListingImage } from '@bazaar/contract'
 import t from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage, pressButton } from '../support/browser.ts'
 import { createPng, turnJpeg } from '../support/images.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Tests the product editor and its images while orders and other editors change the same products.
 t.setTimeout(300_000)
 
-const store = new TestStore(t, await startStripe(t))
-await store.start('--replicas', '1')
+const store = new TestShop(t, storeOptions(await startStripe(t)))
+await store.up('--replicas', '1')
 const client = new BazaarClient(store.url, { token: store.adminToken })
 t.teardown(() => client.close())
 const browser = await launchBrowser()
@@ -74,7 +75,7 @@ t.test('a title, a price, and stock are saved without a listing, and a sale in b
 })
 
 t.test('a new draft with two options is a draft before any of its SKUs exists', async t => {
-  await store.open()
+  await openStore(store)
   await page.reload()
   await openEditor('\n')
   await getField('Title').fill('Shirt')

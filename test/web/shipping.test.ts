@@ -3,7 +3,9 @@ import type { CheckoutResponse } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { scan } from '../support/scanner.ts'
-import { startStripe, TestStore } from '../support/test-store.ts'
+import { buy, checkOut, withdraw } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -11,9 +13,9 @@ import { waitFor } from '../support/wait.ts'
 useMiddayTimeZone()
 const browser = await launchBrowser()
 const stripe = await startStripe(t)
-const store = new TestStore(t, stripe)
-await store.start('--replicas', '1')
-await store.open({ contactEmail: 'merch@example.org' })
+const store = new TestShop(t, storeOptions(stripe))
+await store.up('--replicas', '1')
+await openStore(store, { contactEmail: 'merch@example.org' })
 
 const longTitle = 'Night Trains LP, limited red vinyl with a signed lyric sheet and a fold-out tour poster'
 await store.requestOrThrow('PUT', '/products/LP', { title: longTitle, price: 29, quantity: 100 })
@@ -24,18 +26,18 @@ const lines = [
   { name: 'LP', quantity: 1 },
   { name: 'TEE', quantity: 2 },
 ]
-const buy = (name: string, delivery = 'To Germany') => store.buy({ lines, delivery }, { name, address })
-const withdraw = ({ page }: CheckoutResponse) => store.withdraw({ page })
+const buyAs = (name: string, delivery = 'To Germany') => buy(store, stripe, { lines, delivery }, { name, address })
+const withdrawFrom = ({ page }: CheckoutResponse) => withdraw(store, { page })
 
-const [first, second, third] = [await buy('Buyer One'), await buy('=1+1 <b>Two</b>'), await buy('Buyer Three')]
-const [withdrawn, disputed] = [await buy('Buyer Four'), await buy('Buyer Five')]
-const pickup = await buy('Buyer Six', 'Pickup')
-const debit = await store.checkOut({ lines, delivery: 'To Germany' })
-await store.checkOut({ lines, delivery: 'To Germany' })
+const [first, second, third] = [await buyAs('Buyer One'), await buyAs('=1+1 <b>Two</b>'), await buyAs('Buyer Three')]
+const [withdrawn, disputed] = [await buyAs('Buyer Four'), await buyAs('Buyer Five')]
+const pickup = await buyAs('Buyer Six', 'Pickup')
+const debit = await checkOut(store, { lines, delivery: 'To Germany' })
+await checkOut(store, { lines, delivery: 'To Germany' })
 
 stripe.pay(debit.page, { name: 'Buyer Seven', address, delayed: true })
 stripe.openDispute(disputed.page)
-await withdraw(withdrawn)
+await withdrawFrom(withdrawn)
 await store.reconcile()
 await store.requestOrThrow('PUT', `/orders/${first.number}/note`, { text: 'Add a sticker.' })
 
@@ -160,7 +162,7 @@ t.test('shipping without tracking asks once, and Undo brings the tracking number
 
 t.test('an order that is withdrawn a moment before the click is not shipped', async t => {
   await page.route(`**/orders/${second.number}`, async route => {
-    if (route.request().method() === 'PATCH') await withdraw(second)
+    if (route.request().method() === 'PATCH') await withdrawFrom(second)
     await route.continue()
   })
 
@@ -177,7 +179,7 @@ t.test('an import explains each row that it skips', async t => {
   await Promise.all([page.waitForEvent('download'), clickButton('Download CSV')])
   await store.requestOrThrow('PUT', `/orders/${third.number}/address`, { address: { line1: 'Am Gleis 5' } })
 
-  const late = await buy('Buyer Nine')
+  const late = await buyAs('Buyer Nine')
   await page.getByText('Buyer Nine').waitFor()
 
   const csv = [
@@ -217,7 +219,7 @@ t.test('an import explains each row that it skips', async t => {
 })
 
 t.test('an import adds tracking to an order that was shipped without, and Undo leaves it shipped', async t => {
-  const { number } = await buy('Buyer Eleven')
+  const { number } = await buyAs('Buyer Eleven')
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
   const buffer = Buffer.from(`Order ID,Tracking Number,Carrier\n${number},00340434161094022252,DHL`)
 
@@ -238,14 +240,14 @@ t.test('packing one by one skips held orders, and stops when the customer withdr
   await page.getByLabel('Tour T-Shirt, L, 1 of 2').check()
   await assertAccessible(t, 'packing')
 
-  await withdraw(pickup)
+  await withdrawFrom(pickup)
   await page.getByText('Stop packing this order').waitFor()
   await clickButton('Next order')
   await page.getByText('Buyer Nine · To Germany').waitFor()
 })
 
 t.test('a pickup order is marked as ready, also while the shop is briefly out of reach', async t => {
-  const { number } = await buy('Buyer Ten', 'Pickup')
+  const { number } = await buyAs('Buyer Ten', 'Pickup')
   await goTo('ship/pickup')
   await page.getByText('Buyer Ten').waitFor()
   await assertAccessible(t, 'pickup')

@@ -1,7 +1,7 @@
 import { refusal } from '../mocks/stripe-api/errors.ts'
 import type { StripeMock } from '../mocks/stripe-api/stripe-mock.ts'
+import type { TestShop } from '../test-shop.ts'
 import { waitFor } from '../wait.ts'
-import type { ShopServer } from './shop-server.ts'
 import type { Topology } from './topologies.ts'
 
 /** What becomes of the refunds that are in flight when the power fails, in turn. */
@@ -26,8 +26,8 @@ export async function runFailoverRefunds({ topology, stripe, numbers, total }: F
 
   // Every fourth refund is requested on all servers at once, and the others on one server each.
   const requests = numbers.flatMap((number, index) => {
-    const asked = index % 4 === 3 ? servers : [servers[index % servers.length] as ShopServer]
-    return asked.map(server => server.request('POST', `/orders/${number}/refund`, { body: { total } }))
+    const asked = index % 4 === 3 ? servers : [servers[index % servers.length] as TestShop]
+    return asked.map(server => server.request('POST', `/orders/${number}/refund`, { total }))
   })
   const responses = Promise.allSettled(requests)
 
@@ -39,7 +39,7 @@ export async function runFailoverRefunds({ topology, stripe, numbers, total }: F
   outage.resolve()
 
   await findJobRunner()
-  await runner.start()
+  await runner.upInForeground()
   await waitFor('the server to be ready', () => runner.isReady())
   await responses
 }
@@ -76,7 +76,7 @@ function holdRefunds(stripe: StripeMock, outage: Promise<void>): ReadonlySet<unk
   return heldKeys
 }
 
-async function hasUnfinishedRefund(server: ShopServer, number: number): Promise<boolean> {
-  const { payment } = (await server.requestOrThrow('GET', `/orders/${number}`)).data
+async function hasUnfinishedRefund(server: TestShop, number: number): Promise<boolean> {
+  const { payment } = await server.requestOrThrow('GET', `/orders/${number}`)
   return (payment.requestedRefundTotal ?? payment.unconfirmedRefund) !== undefined
 }

@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto'
+import { rmSync } from 'node:fs'
 import type { StripeMock } from '../mocks/stripe-api/stripe-mock.ts'
+import type { RequestHeaders, ShopResponse, TestShop } from '../test-shop.ts'
 import { waitFor } from '../wait.ts'
 import type { Checkout } from './payment-audit.ts'
-import type { ShopRequest, ShopResponse, ShopServer } from './shop-server.ts'
 import type { Topology } from './topologies.ts'
 
 /** Where buyers return after paying, on every server. It has to be in `--cors`, and is never requested. */
@@ -38,15 +39,15 @@ export async function runFailoverSale(sale: FailoverSale): Promise<Checkout[]> {
     // to find out about all other payments by itself.
     if (buyer % 3 === 0) await outage
     stripe.pay(page, { email: `buyer-${buyer}@example.org` })
-    if (buyer % 3 === 1) await requestAnyServer(topology, buyer, 'GET', `/checkout/${page}`, { token: null })
+    if (buyer % 3 === 1) await requestAnyServer(topology, buyer, 'GET', `/checkout/${page}`)
   }
 
   const buyers = Array.from({ length: buyerCount }).keys()
   const serveBuyers = async (): Promise<void> => {
     for (const buyer of buyers) {
       const body = { lines: [{ name: productName, quantity: 1 }], home: storefrontOrigin }
-      const request = { body, token: null, idempotencyKey: randomUUID() }
-      const response = await requestAnyServer(topology, buyer, 'POST', '/checkout', request)
+      const headers = { 'idempotency-key': randomUUID() }
+      const response = await requestAnyServer(topology, buyer, 'POST', '/checkout', body, headers)
       if (response.error?.reason === 'OUT_OF_STOCK') continue
       if (response.status !== 200) throw new Error(`a checkout returned ${response.status}: ${response.bytes}`)
 
@@ -57,11 +58,11 @@ export async function runFailoverSale(sale: FailoverSale): Promise<Checkout[]> {
 
   const replaceServer = async (): Promise<void> => {
     const server = await outage
-    server.eraseDisk()
+    rmSync(server.dataDirectory, { recursive: true, maxRetries: 5 })
 
     // An empty server that started before the takeover might become the active one itself.
     await topology.findJobRunner()
-    await server.start()
+    await server.upInForeground()
   }
 
   await Promise.all([replaceServer(), ...Array.from({ length: concurrentBuyers }, serveBuyers)])
@@ -71,8 +72,8 @@ export async function runFailoverSale(sale: FailoverSale): Promise<Checkout[]> {
 }
 
 /** Resolves to the job runner's server once it has lost power. */
-function scheduleOutage({ topology, stripe, sessionsBeforeOutage }: FailoverSale): Promise<ShopServer> {
-  const { promise, resolve } = Promise.withResolvers<ShopServer>()
+function scheduleOutage({ topology, stripe, sessionsBeforeOutage }: FailoverSale): Promise<TestShop> {
+  const { promise, resolve } = Promise.withResolvers<TestShop>()
   let sessionCount = 0
 
   stripe.rule = async ({ method, path }, proceed) => {
@@ -96,12 +97,13 @@ function requestAnyServer(
   firstIndex: number,
   method: string,
   path: string,
-  request: ShopRequest,
+  body?: object,
+  headers?: RequestHeaders,
 ): Promise<ShopResponse> {
   let index = firstIndex
   const tryNextServer = async () => {
-    const server = servers[index++ % servers.length] as ShopServer
-    const response = await server.request(method, path, request).catch(() => null)
+    const server = servers[index++ % servers.length] as TestShop
+    const response = await server.requestAsBuyer(method, path, body, headers).catch(() => null)
     return response !== null && response.status !== 429 && response.status < 500 && response
   }
 

@@ -1,6 +1,6 @@
 import type { StripeMock } from '../mocks/stripe-api/stripe-mock.ts'
 import type { Session } from '../mocks/stripe-api/types.ts'
-import type { ShopServer } from './shop-server.ts'
+import type { TestShop } from '../test-shop.ts'
 
 /** The data of a response to `POST /checkout`. */
 export interface Checkout {
@@ -14,11 +14,11 @@ interface Order {
   total: number
 }
 
-export async function listOrders(server: ShopServer, state: 'held' | 'placed'): Promise<Order[]> {
+export async function listOrders(server: TestShop, state: 'held' | 'placed'): Promise<Order[]> {
   const orders: Order[] = []
 
   for (let after: number | null = 0; after !== null; ) {
-    const page = await server.requestOrThrow('GET', `/orders?state=${state}&limit=1000&after=${after}`)
+    const page = await server.request('GET', `/orders?state=${state}&limit=1000&after=${after}`)
     orders.push(...page.data)
     after = page.next ?? null
   }
@@ -28,7 +28,7 @@ export async function listOrders(server: ShopServer, state: 'held' | 'placed'): 
 
 /** Describes each payment without a paid order of the same amount, and each paid order without exactly one payment. */
 export async function findPaymentMismatches(
-  server: ShopServer,
+  server: TestShop,
   stripe: StripeMock,
   checkouts: readonly Checkout[],
 ): Promise<string[]> {

@@ -6,19 +6,21 @@ import type { Test } from 'tap'
 import { findPostgresBinDirectory, PostgresServer } from '../../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { findFreePort } from '../free-port.ts'
 import { createTempDirectory } from '../temp-directory.ts'
+import { type ShopOptions, TestShop } from '../test-shop.ts'
 import { waitFor } from '../wait.ts'
-import { ShopServer, type ShopServerOptions } from './shop-server.ts'
+
+const ownerToken = 'the-owner-token-that-all-servers-share'
 
 /** A running shop on several servers, all on loopback. */
 export interface Topology {
-  servers: readonly ShopServer[]
+  servers: readonly TestShop[]
   /** Waits for a leader and returns its server, which runs the background jobs. */
-  findJobRunner: () => Promise<ShopServer>
+  findJobRunner: () => Promise<TestShop>
   /** Only with PostgreSQL: returns the output of `pg_dump`. */
   dumpDatabase?: () => Buffer
 }
 
-export async function startThreeNodes(t: Test, options: ShopServerOptions): Promise<Topology> {
+export async function startThreeNodes(t: Test, options: ShopOptions): Promise<Topology> {
   const keyDirectory = createTempDirectory()
   const keyFile = join(keyDirectory, 'cluster.key')
   writeFileSync(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 })
@@ -28,11 +30,11 @@ export async function startThreeNodes(t: Test, options: ShopServerOptions): Prom
   const clusterArgs = ['--cluster-key', keyFile, '--machines', addresses.join(',')]
   const servers = names.map(name => createServer(t, options, [...clusterArgs, '--machine', name]))
 
-  await Promise.all(servers.map(server => server.start()))
+  await Promise.all(servers.map(server => server.upInForeground()))
   for (const server of servers) await waitFor('every node to be ready', () => server.isReady())
 
   // The nodes run order-1, order-2, and order-3, in that order.
-  const findJobRunner = (): Promise<ShopServer> =>
+  const findJobRunner = (): Promise<TestShop> =>
     waitFor('a leader', async () => {
       const responses = await Promise.all(servers.map(server => server.request('GET', '/cluster').catch(() => null)))
       return servers.find((_, index) => responses[index]?.data?.leader === `order-${index + 1}`) ?? null
@@ -41,15 +43,15 @@ export async function startThreeNodes(t: Test, options: ShopServerOptions): Prom
   return { servers, findJobRunner }
 }
 
-export async function startTwoServersOnPostgres(t: Test, options: ShopServerOptions): Promise<Topology> {
+export async function startTwoServersOnPostgres(t: Test, options: ShopOptions): Promise<Topology> {
   const database = await PostgresServer.create()
   t.teardown(() => database.destroy())
 
   const args = ['--database', database.url, '--replicas', '1']
   const servers = Array.from({ length: 2 }, () => createServer(t, options, args))
-  for (const server of servers) await server.start()
+  for (const server of servers) await server.upInForeground()
 
-  const findJobRunner = (): Promise<ShopServer> =>
+  const findJobRunner = (): Promise<TestShop> =>
     waitFor('an active server', async () => {
       const readiness = await Promise.all(servers.map(server => server.isReady()))
       return servers[readiness.indexOf(true)] ?? null
@@ -61,9 +63,7 @@ export async function startTwoServersOnPostgres(t: Test, options: ShopServerOpti
   return { servers, findJobRunner, dumpDatabase }
 }
 
-function createServer(t: Test, options: ShopServerOptions, topologyArgs: readonly string[]): ShopServer {
-  const server = new ShopServer({ ...options, args: [...(options.args ?? []), ...topologyArgs] })
-  t.teardown(() => server.destroy())
-
-  return server
+function createServer(t: Test, options: ShopOptions, topologyArgs: readonly string[]): TestShop {
+  const args = [...(options.args ?? []), ...topologyArgs]
+  return new TestShop(t, { args, environment: { ...options.environment, ADMIN_TOKEN: ownerToken } })
 }
