@@ -38,6 +38,9 @@ importers:
       '@bazaar/service':
         specifier: '*'
         version: link:../../packages/service
+      lowdb:
+        specifier: 7.0.1
+        version: 7.0.1
       typebox:
         specifier: 1.4.3
         version: 1.4.3

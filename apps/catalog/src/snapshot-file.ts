@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { type Clock, setDynamicInterval } from '@bazaar/contract'
 import { type FileStorage, localFileStorage } from '@bazaar/data-directory'
 import { CorruptFileError, DurableJSONFile, isDiskFull } from '@bazaar/service'
+import { Low } from 'lowdb'
 import type { CatalogSnapshot, ProductStore } from './product-store.ts'
 
 /**
@@ -21,13 +22,13 @@ export interface SnapshotFileDeps {
 
 /** Keeps the products in `catalog.json`, so that a restart reads only the end of the log. */
 export class SnapshotFile {
-  readonly #file: DurableJSONFile<CatalogSnapshot>
+  readonly #db: Low<CatalogSnapshot | null>
   readonly #deps: SnapshotFileDeps
   #savedIndex: number
   stop: () => void = () => {}
 
-  private constructor(file: DurableJSONFile<CatalogSnapshot>, deps: SnapshotFileDeps) {
-    this.#file = file
+  private constructor(db: Low<CatalogSnapshot | null>, deps: SnapshotFileDeps) {
+    this.#db = db
     this.#deps = deps
     this.#savedIndex = deps.products.appliedIndex
   }
@@ -38,14 +39,14 @@ export class SnapshotFile {
   static async open(deps: SnapshotFileDeps): Promise<SnapshotFile> {
     const { directory, products, warn, disk = localFileStorage } = deps
     const path = join(directory, 'catalog.json')
-    const file = new DurableJSONFile<CatalogSnapshot>(path, disk)
+    const db = new Low<CatalogSnapshot | null>(new DurableJSONFile(path, disk), null)
 
-    if (!(await loadSnapshot(file, products))) {
+    if (!(await loadSnapshot(db, products))) {
       await disk.rename(path, `${path}.corrupt`)
       warn(`${path} is corrupt: moved it to ${path}.corrupt; rebuilding the products from the log`)
     }
 
-    return new SnapshotFile(file, deps)
+    return new SnapshotFile(db, deps)
   }
 
   start(): void {
@@ -60,8 +61,9 @@ export class SnapshotFile {
     if (products.appliedIndex === this.#savedIndex) return
 
     const snapshot = products.snapshot()
+    this.#db.data = snapshot
     try {
-      await this.#file.write(snapshot)
+      await this.#db.write()
       this.#savedIndex = snapshot.appliedIndex
     } catch (error) {
       if (!isDiskFull(error)) throw error
@@ -71,10 +73,10 @@ export class SnapshotFile {
 }
 
 /** Returns false if the file is corrupt. A missing file is fine. */
-async function loadSnapshot(file: DurableJSONFile<CatalogSnapshot>, products: ProductStore): Promise<boolean> {
+async function loadSnapshot(db: Low<CatalogSnapshot | null>, products: ProductStore): Promise<boolean> {
   try {
-    const snapshot = await file.read()
-    return snapshot === null || products.restore(snapshot)
+    await db.read()
+    return db.data === null || products.restore(db.data)
   } catch (error) {
     if (error instanceof CorruptFileError) return false
     throw error
