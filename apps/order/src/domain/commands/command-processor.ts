@@ -35,6 +35,7 @@ import {
   validateOrderData,
   validateOrderTotal,
 } from './order-lifecycle.ts'
+import { initialStates } from './order-states.ts'
 import { applyPaymentUpdate, createRebuiltOrder, preservePayment } from './payment-updates.ts'
 import { processProductCommand } from './product-commands.ts'
 import { processRecordsCommand, type RecordsCommand } from './record-commands.ts'
@@ -196,7 +197,7 @@ export class CommandProcessor {
     return this.#acceptOrderEvent({
       type: 'order',
       number: batch.nextOrderNumber,
-      state: isReserved ? 'held' : 'placed',
+      state: initialStates[isReserved ? 'reserve' : 'pay'],
       until: isReserved ? now + hold * 1000 : 0,
       at: now,
       held: isReserved ? quantities.reduce((sum, quantity) => sum + quantity, 0) : 0,

@@ -20,6 +20,7 @@ import {
   wasPaid,
 } from '@bazaar/contract'
 import { priceChangedError } from '../state/errors.ts'
+import { getNextState, requireNextState, wrongStateError } from './order-states.ts'
 import { omitPaymentData } from './payment-data.ts'
 import { mergeOrderLines } from './requests.ts'
 
@@ -91,25 +92,25 @@ function dispatchChange(
 /** An order with a Checkout Session may be paid without the shop's knowing, so only Stripe or staff release it. */
 export function canExpire(order: LoggedOrder): boolean {
   const status = getOrderPayment(order)?.status
-  return order.state === 'held' && status !== 'open' && status !== 'processing'
+  return getNextState(order, 'expire') !== null && status !== 'open' && status !== 'processing'
 }
 
 export function expireOrder(order: LoggedOrder, now: number): OrderTransition | null {
   if (!canExpire(order) || order.until > now) return null
-  return { ...moveToState(order, 'expired', order.until), expired: sumQuantities(order.lines) }
+
+  const state = requireNextState(order, 'expire', 'expired')
+  return { ...moveToState(order, state, order.until), expired: sumQuantities(order.lines) }
 }
 
 /** Extends a reservation, or renews one that has expired. */
 function reserve(order: LoggedOrder, until: number): OrderTransition {
-  if (order.state !== 'held' && order.state !== 'expired') throw wrongStateError(order, 'held')
-  return moveToState(order, 'held', until)
+  return moveToState(order, requireNextState(order, 'reserve', 'held'), until)
 }
 
 function cancel(order: LoggedOrder, restock: boolean): OrderTransition | null {
   if (order.state === 'cancelled') return null
-  if (order.plain === 'sell') throw wrongStateError(order, 'cancelled')
 
-  const transition = moveToState(order, 'cancelled')
+  const transition = moveToState(order, requireNextState(order, 'cancel', 'cancelled'))
   return restock ? transition : { ...transition, lines: noopTransition(order).lines }
 }
 
@@ -149,13 +150,14 @@ function editOrder(
   quantities: readonly LineRequest[],
   products: ProductResolver,
 ): OrderTransition | null {
-  const state = getRequestedState(order, change)
+  const isPayment = change.state === 'placed' && order.state !== 'placed'
+  const state = isPayment ? requireNextState(order, 'pay', 'placed') : order.state
   const requestedLines = mergeOrderLines(quantities, products.resolveName)
   const data = mergeOrderData(order, change.data ?? {})
 
-  const editedLines = editCart(order, { state, requestedLines, extras: change.extras }, products)
+  const editedLines = editCart(order, { isPayment, requestedLines, extras: change.extras }, products)
   const isDataChanged = !isDeepStrictEqual(data, { ...order.data })
-  if (editedLines === null && state === order.state && !isDataChanged) return null
+  if (editedLines === null && !isPayment && !isDataChanged) return null
 
   const lines = editedLines ?? order.lines
   assertExpectedPrices(lines, requestedLines)
@@ -176,16 +178,9 @@ function editOrder(
   }
 }
 
-/** Returns `placed` if the change pays for the order, or else the order's current state. */
-function getRequestedState(order: LoggedOrder, change: OrderChange): OrderState {
-  if (change.state === undefined) return order.state
-  if (order.state === 'cancelled') throw wrongStateError(order, 'placed')
-  return change.state
-}
-
 interface CartEdit {
-  /** The order's state after the request. */
-  readonly state: OrderState
+  /** Whether the same request also pays for the order. */
+  readonly isPayment: boolean
   readonly requestedLines: readonly LineRequest[]
   readonly extras: readonly Extra[] | undefined
 }
@@ -199,10 +194,8 @@ function editCart(order: LoggedOrder, edit: CartEdit, products: ProductResolver)
   const adjustments = edit.extras ?? previousAdjustments
   if (!isResized && isDeepStrictEqual(adjustments, previousAdjustments)) return null
 
-  const isLatePayment = order.state === 'expired' && edit.state === 'placed'
-  if (order.state !== 'held' && !isLatePayment) {
-    throw wrongStateError(order, 'edited: only a held order can change its lines or extras')
-  }
+  const action = edit.isPayment ? 'editAndPay' : 'edit'
+  requireNextState(order, action, 'edited: only a held order can change its lines or extras')
 
   // Adjustments such as shipping or a discount were calculated for the old lines, so the client must restate them.
   if (isResized && edit.extras === undefined && previousAdjustments.length > 0) {
@@ -259,7 +252,9 @@ export function validateOrderTotal(lines: readonly OrderLine[], adjustments: rea
 /** Records the total refunded so far. Refund notices may arrive out of order, so a lower total is ignored. */
 function refund(order: LoggedOrder, refunded: number): OrderTransition | null {
   if (refunded <= (order.refunded ?? 0)) return null
-  if (order.plain === 'sell' || !wasPaid(order)) throw wrongStateError(order, 'refunded: it was not paid')
+
+  const isRefundable = getNextState(order, 'refund') !== null && wasPaid(order)
+  if (!isRefundable) throw wrongStateError(order, 'refunded: it was not paid')
 
   const total = calculateOrderTotal(order)
   if (refunded > total) {
@@ -270,8 +265,7 @@ function refund(order: LoggedOrder, refunded: number): OrderTransition | null {
 }
 
 function setPacked(order: LoggedOrder, packed: boolean, tracking: OrderChange['tracking']): OrderTransition | null {
-  if (order.state !== 'placed' || order.plain === 'sell')
-    throw wrongStateError(order, packed ? 'packed' : 'marked as unpacked')
+  requireNextState(order, 'ship', packed ? 'packed' : 'marked as unpacked')
   if (packed === order.packed) return tracking === undefined ? null : setTracking(order, tracking)
 
   if (packed && order.payment?.dispute !== undefined) {
@@ -334,7 +328,7 @@ function recordReturns(
   const totals = matchReturnsToLines(order, requests)
   const countNewReturns = (line: OrderLine): number => (totals.get(line) ?? line.returned) - line.returned
   if (order.lines.every(line => countNewReturns(line) === 0)) return null
-  if (order.state !== 'placed' || order.plain === 'sell') throw wrongStateError(order, 'returned')
+  requireNextState(order, 'return', 'returned')
 
   const decreasedLine = order.lines.find(line => countNewReturns(line) < 0)
   if (decreasedLine !== undefined) {
@@ -384,12 +378,4 @@ export function noopTransition({ state, until, lines }: LoggedOrder): OrderTrans
 
 export function sumQuantities(lines: readonly OrderLine[]): number {
   return lines.reduce((sum, { quantity }) => sum + quantity, 0)
-}
-
-/** `action` completes the sentence "the order cannot be …". */
-function wrongStateError({ number, state, plain }: LoggedOrder, action: string): BazaarError {
-  const description = plain === 'sell' ? 'a buyback' : state
-  return new BazaarError('WRONG_STATE', `order ${number} is ${description} and cannot be ${action}`, undefined, {
-    state,
-  })
 }

@@ -25,6 +25,7 @@ import {
   sumQuantities,
   validateOrderTotal,
 } from './order-lifecycle.ts'
+import { initialStates } from './order-states.ts'
 import { diffPaymentData, toPaymentData } from './payment-data.ts'
 
 /** A new version of an order, and the `change` that its log entry reports. */
@@ -150,7 +151,7 @@ export function createRebuiltOrder(batch: Batch, command: Command & { type: 'reb
   if (hasDuplicates) throw new BazaarError('INVALID', 'lines must name each product only once')
   validateOrderTotal(lines, extras)
 
-  const state = hold === undefined ? 'placed' : 'held'
+  const state = initialStates[hold === undefined ? 'pay' : 'reserve']
   return {
     type: 'order',
     number: batch.nextOrderNumber,
