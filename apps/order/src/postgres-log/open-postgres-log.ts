@@ -1,3 +1,4 @@
+import { AssertionError } from 'node:assert'
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
@@ -44,7 +45,7 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener {
         warn(`could not create the index on order creation time yet: ${message}`),
       )
     } catch (error) {
-      if (error instanceof ConfigError) throw error
+      if (error instanceof ConfigError || error instanceof AssertionError) throw error
       if (isPermanentDatabaseError(error)) throw new ConfigError(describePermanentError(error as Error))
       // The replica starts anyway, and `PostgresSessionManager` retries until the database responds.
       warn(`the database is unavailable: ${(error as Error).message}`)

@@ -167,8 +167,15 @@ export class PostgresLog implements ReplicatedLog {
     const count = await this.#writeAsLeader(session, () => this.#append(session, term, entries))
     if (count !== entries.length) throw this.#stepDown(session)
 
-    cache.append(entries)
-    this.#applyNewEntries()
+    try {
+      cache.append(entries)
+      this.#applyNewEntries()
+    } catch (error) {
+      // The entries are committed. A leader that went on without them would issue their order numbers again.
+      this.#options.onFatalError(error as Error)
+      throw error
+    }
+
     return firstIndex
   }
 
