@@ -67,6 +67,7 @@ t.test('while the order log is stalled, the frontend waits instead of sending it
     seed: 1,
     canUpgradeFormat: () => true,
     getRssMiB: () => 0,
+    onFatalError: error => t.error(error),
   })
   t.teardown(() => replica.backgroundJobs.stop())
 

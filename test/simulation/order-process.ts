@@ -118,6 +118,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
     seed,
     keyLimits,
     getRssMiB: () => 0,
+    onFatalError,
     processorClass: bug.CommandProcessor,
   })
 

@@ -50,6 +50,7 @@ await runMain(async () => {
     canUpgradeFormat: () => !existsSync(join(dataDirectory, keepFormatFile)),
     seed: randomInt(2 ** 32),
     getRssMiB,
+    onFatalError: storageOptions.onFatalError,
     info,
   })
 

@@ -21,7 +21,12 @@ export async function createTestShop(stock: Readonly<Record<string, number>>, fo
     if (reads.fail) throw new Error(`log.jsonl is corrupt at index ${index}`)
     return log.readLines(index, index)
   }, 3)
-  const listeners = { onApplied: () => {} }
+  const listeners = {
+    onApplied: () => {},
+    onFatalError: (error: Error): void => {
+      throw error
+    },
+  }
 
   /** The log may be upgraded up to this format when a feature needs it. */
   const formatLimit = { maxVersion: format, isUpgrading: false }
@@ -34,6 +39,7 @@ export async function createTestShop(stock: Readonly<Record<string, number>>, fo
     log,
     ledger,
     onApplied: () => listeners.onApplied(),
+    onFatalError: error => listeners.onFatalError(error),
     wallClock,
     formatPolicy,
   })

@@ -71,6 +71,9 @@ export class ShopState {
       log: this.#log,
       ledger: this.ledger,
       onApplied: () => {},
+      onFatalError: error => {
+        throw error
+      },
       wallClock: now,
       formatPolicy,
       processorClass: removedRule === 'no clock releases an order' ? ClockTrustingProcessor : undefined,

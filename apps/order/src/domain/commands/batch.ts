@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import {
   BazaarError,
   type CommandSuccess,
@@ -153,7 +154,13 @@ export class Batch {
 
     const formatUpgrade = this.#raiseFormat(getMinFormatVersion(event))
     this.#lastIndex++
-    if ('number' in event && event.number > this.#lastOrderNumber) this.#lastOrderNumber = event.number
+
+    // The ledger can't assert this, because a log that an older release wrote may have a repeated number.
+    const isNewOrder = 'number' in event && !('before' in event)
+    if (isNewOrder) {
+      assert.equal(event.number, this.nextOrderNumber, 'order numbers must have no repeats and no gaps')
+      this.#lastOrderNumber = event.number
+    }
 
     return { type: 'accept', formatUpgrade, payload, result: { index: this.#lastIndex, ...fields } }
   }
