@@ -182,7 +182,7 @@ export const shopSettings = {
   }),
   logLevel: choiceSetting({
     choices: ['error', 'warn', 'info', 'debug'],
-    help: 'how much to log; warn adds each 503 response, info adds elections, and debug adds every request (default: info)',
+    help: 'how much to log; warn adds the 5xx responses, info adds elections, and debug adds every request (default: info)',
     defaultValue: 'info',
   }),
 }
