@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { encodeLogEvent } from '@bazaar/contract'
 import t from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
+import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { minBulkFetchLines } from '../../src/postgres-log/log-cache.ts'
 import { openPostgresLog } from '../../src/postgres-log/open-postgres-log.ts'
@@ -14,11 +12,8 @@ const breakInvariant = (): void => assert.fail('a broken invariant')
 
 t.test('a replica stops if it cannot apply a committed entry', { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()
-  const dataDirectory = mkdtempSync(join(tmpdir(), 'bazaar-postgres-log-'))
-  t.teardown(() => {
-    server.destroy()
-    rmSync(dataDirectory, { recursive: true })
-  })
+  const dataDirectory = createTempDirectory()
+  t.teardown(() => server.destroy())
 
   const failures: Error[] = []
   const openLog = (id: number) =>
