@@ -1,7 +1,7 @@
 import t from 'tap'
+import { adjustAccent, getContrast } from '../src/store/color.ts'
 import { followsEuRules } from '../src/store/region.ts'
 import { formatTaxNote, type TaxSettings } from '../src/store/tax-note.ts'
-import { adjustAccent, getContrast } from '../src/util/color.ts'
 
 t.test('every accent is readable as text and as a button, in both schemes', async t => {
   t.equal(getContrast('#000000', '#ffffff'), 21)

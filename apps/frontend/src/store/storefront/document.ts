@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import type { StorefrontPageData } from '@bazaar/contract'
-import { adjustAccent } from '@bazaar/contract/util/color'
+import { adjustAccent } from '@bazaar/contract/store/color'
 import type { StorefrontBundle } from './bundles.ts'
 import { escapeMarkup, toEmbeddedJson } from './markup.ts'
 import { renderMetadata } from './metadata.ts'

@@ -1,6 +1,6 @@
 /** The look of all emails. Mail programs ignore most CSS, so it's built from tables and inline styles. */
 
-import { adjustAccent } from '@bazaar/contract/util/color'
+import { adjustAccent } from '@bazaar/contract/store/color'
 
 /** The largest header image that is attached. A larger one would slow down every email, so it's left out. */
 const maxHeaderBytes = 300 * 1024

@@ -1,4 +1,4 @@
-import { adjustAccent, type ColorScheme, defaultAccentColor } from '@bazaar/contract/util/color'
+import { adjustAccent, type ColorScheme, defaultAccentColor } from '@bazaar/contract/store/color'
 import { t } from '../../../shared/i18n.ts'
 import { Input } from '../../../shared/ui/components.tsx'
 import { Icon } from '../../ui/icon.tsx'

@@ -1,4 +1,4 @@
-import { adjustAccent } from '@bazaar/contract/util/color'
+import { adjustAccent } from '@bazaar/contract/store/color'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { baseUrl, externalUrl, getProductTitle, products } from '../../state/shop-state.ts'
