@@ -55,7 +55,8 @@ await t.test('records on three replicas', async t => {
   })
 
   await t.test('a body counts as lost only while every replica responds without it', async t => {
-    await shop.write([{ path: 'lost', body: Buffer.from('intact') }])
+    const version = await shop.write([{ path: 'lost', body: Buffer.from('intact') }])
+    await shop.readBody('order-1', 'lost', version)
     await waitForExactBodies(t, shop, listBodies)
     const paths = await Promise.all(shop.replicaNames.map(name => getBodyPath(shop, name, 'lost')))
     const readDetails = () =>
