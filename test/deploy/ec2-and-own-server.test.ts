@@ -15,12 +15,12 @@ else t.pass('deployments', { skip })
 
 async function testDeployments(image: BaseImage): Promise<void> {
   await t.test('deploying to an EC2 instance', { skip: getCdkSkipReason() ?? false }, t =>
-    testEc2Instance(t, image, createTempDirectory({ parent: directory })),
+    testEc2Instance(t, image, createTempDirectory({ parent: directory, prefix: 'instance-' })),
   )
 
   const skipServer = s3SkipReason || (!image.hasCaddy && 'needs a release that packages Caddy')
   await t.test('installing on your own server', { skip: skipServer }, t =>
-    testOwnServer(t, image, createTempDirectory({ parent: directory })),
+    testOwnServer(t, image, createTempDirectory({ parent: directory, prefix: 'server-' })),
   )
 }
 

@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { repoRoot } from '../docs/markdown.ts'
+import { createTempDirectory } from '../temp-directory.ts'
 import { waitFor } from '../wait.ts'
 
 /** The shop listens only on loopback, so the projector view shows an address that is reserved for documentation. */
@@ -11,7 +10,7 @@ const displayedUrl = 'http://192.0.2.20:8080'
 
 /** Runs `bazaar up --class` in a temporary directory, and passes the link to its projector view to `use`. */
 export async function withPracticeClass(use: (projectorUrl: URL) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'bazaar-class-'))
+  const directory = createTempDirectory()
   const args = ['up', '--class', '--host', '127.0.0.1', '--port', '0', '--public-url', displayedUrl]
   const child = spawn(join(repoRoot, 'bin/bazaar'), args, { cwd: directory, stdio: ['ignore', 'pipe', 'inherit'] })
   const exited = once(child, 'exit')
@@ -27,6 +26,5 @@ export async function withPracticeClass(use: (projectorUrl: URL) => Promise<void
   } finally {
     child.kill('SIGTERM')
     await exited
-    rmSync(directory, { recursive: true })
   }
 }

@@ -1,10 +1,8 @@
 import { randomUUID } from 'node:crypto'
-import { type CheckoutResponse, pollUntil } from '@bazaar/contract'
+import type { CheckoutResponse } from '@bazaar/contract'
 import type { BenchmarkShop } from '../../benchmarks/benchmark-shop.ts'
+import { waitFor } from '../wait.ts'
 import { type Artwork, header, logo, poster, record, shirt, toteBag } from './artwork.ts'
-
-/** This timeout only ends a hang. */
-const paymentTimeoutMs = 60_000
 
 const settings = {
   name: 'The Sleeper Cars',
@@ -85,7 +83,7 @@ async function placeOrder({ url, shop, stripe }: BenchmarkShop, order: SampleOrd
 
   // The shop checks the payment when the customer returns to their order page.
   const isPaid = async () => (await (await fetch(`${url}/checkout/${sessionId}`)).text()).includes('"state":"paid"')
-  if (!(await pollUntil(isPaid, paymentTimeoutMs))) throw new Error(`order ${number} wasn't marked as paid`)
+  await waitFor(`order ${number} to be paid`, isPaid)
 
   if (trackingNumber !== undefined) {
     await shop.changeOrder(number, { packed: true, tracking: { carrier: 'USPS', number: trackingNumber } })
