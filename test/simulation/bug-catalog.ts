@@ -25,7 +25,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'a deposed leader still answers': { seed: 146, log: trustOwnLeadership, readLog: trustOwnLeadership },
   'a cache fill without lease': {
-    seed: 19,
+    seed: 33,
     cache: class extends ProductCache {
       /** Ignores the changes that arrived while the product was being fetched. */
       protected override canCache(name: string, fetch: PendingFetch, index: number): boolean {
@@ -35,11 +35,11 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a miss answered without ReadIndex': {
-    seed: 93,
+    seed: 136,
     readLog: log => withOverrides(log, { readBarrier: async () => {} }),
   },
   'a follower acknowledges before its fsync': { seed: 57, disk: skipFollowerSyncWait },
-  'truncation of a committed entry': { seed: 17, disk: truncateOnOpen },
+  'truncation of a committed entry': { seed: 22, disk: truncateOnOpen },
   'a start does not look into the ring': {
     seed: 40,
     disk: disk => withFileOverrides(disk, (_, path) => (path.endsWith('.ring') ? { read: () => Buffer.alloc(0) } : {})),
@@ -52,7 +52,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'the end of a hold overtakes its payment': {
-    seed: 12,
+    seed: 26,
     CommandProcessor: class extends CommandProcessor {
       /** Expires an order that has been paid since its expiry was requested. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
@@ -134,7 +134,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'a basket loses units while it changes': {
-    seed: 25,
+    seed: 66,
     CommandProcessor: class extends CommandProcessor {
       /** Forgets the lines that are removed from the cart entirely. */
       protected override computeTransition(order: LoggedOrder, change: OrderChange | null) {
@@ -155,7 +155,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     },
   },
   'an answer shows what others did after it': {
-    seed: 152,
+    seed: 167,
     CommandProcessor: class extends CommandProcessor {
       readonly #ledger: Ledger
 

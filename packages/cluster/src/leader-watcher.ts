@@ -3,14 +3,15 @@ import type { ClusterControl } from './control.ts'
 import type { SupervisorNotice } from './managed-process.ts'
 import type { Supervisor } from './supervisor.ts'
 
-/** The leader is only displayed, so checking twice a second is fast enough. */
-const tickMs = 500
+/** The leader is only displayed, so checking twice a second is fast enough, and less often while nothing changes. */
+const fastTickMs = 500
+const idleTickMs = 2000
 
 /** An election is likely after a process starts, dies, or is paused, so every tick polls for this many ticks. */
 const fastPollTicks = 20
 
 /** While all processes are stable, a poll comes only every 30 seconds, because it wakes every process. */
-const ticksPerIdlePoll = 60
+const ticksPerIdlePoll = 15
 
 /** Reports the first leader and every leader change until the shop stops. */
 export async function watchLeader(
@@ -39,6 +40,6 @@ export async function watchLeader(
       }
     }
 
-    await sleep(tickMs, undefined, { ref: false })
+    await sleep(fastTicksLeft > 0 ? fastTickMs : idleTickMs, undefined, { ref: false })
   }
 }
