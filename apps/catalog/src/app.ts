@@ -42,13 +42,13 @@ export function buildCatalogApp(deps: CatalogAppDeps): Service {
 }
 
 const validateLookup = createValidator(ProductLookup, 'the lookup')
-const LogIndex = Type.String({ pattern: '^(0|[1-9][0-9]{0,14})$', description: 'a log index' })
+const LogIndex = Type.String({ pattern: '^(0|[1-9][0-9]{0,14})$', expected: 'a log index' })
 
 /** The parameter names are fixed by the wire format: `inside` selects staff fields, `offSale` inactive products. */
 const ListQuery = strictObject({
   index: Type.Optional(LogIndex),
   after: Type.Optional(Type.String()),
-  limit: Type.Optional(Type.String({ pattern: '^[1-9][0-9]{0,3}$', description: '1..9999' })),
+  limit: Type.Optional(Type.String({ pattern: '^[1-9][0-9]{0,3}$', expected: '1..9999' })),
   inside: Type.Optional(Type.Literal('true')),
   offSale: Type.Optional(Type.Literal('true')),
 })

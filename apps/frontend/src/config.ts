@@ -17,7 +17,7 @@ const Environment = Type.Object({
   BAZAAR_SIGN_IN_DIGEST: Type.String({ default: '' }),
   /** The owner's token, if they chose one. Otherwise, it's read from the `admin-token` file. */
   ADMIN_TOKEN: Type.Optional(
-    Type.String({ pattern: '^[\\x21-\\x7e]+$', description: 'visible ASCII characters', writeOnly: true }),
+    Type.String({ pattern: '^[\\x21-\\x7e]+$', expected: 'visible ASCII characters', writeOnly: true }),
   ),
 })
 

@@ -9,8 +9,8 @@ export class ConfigError extends Error {
 
 /** Environment variables that every process gets. Spread them into the process's own `Type.Object`. */
 export const commonEnvSchema = {
-  BAZAAR_NAME: Type.String({ pattern: '^[a-z]+-[1-9][0-9]?$', description: 'a name such as order-1' }),
-  BAZAAR_DATA: Type.String({ pattern: '^/', description: 'an absolute path' }),
+  BAZAAR_NAME: Type.String({ pattern: '^[a-z]+-[1-9][0-9]?$', expected: 'a name such as order-1' }),
+  BAZAAR_DATA: Type.String({ pattern: '^/', expected: 'an absolute path' }),
   BAZAAR_REPLICAS: Type.Integer({ minimum: 1, maximum: maxReplicas, default: 3 }),
   /** 1 if each replica runs on its own cluster node. The process `order-2` then runs on node 2. */
   BAZAAR_ON_MACHINES: Type.Integer({ minimum: 0, maximum: 1, default: 0 }),

@@ -103,7 +103,14 @@ export function buildService(options: ServiceOptions): Service {
   service.log = log
   if (isPublic && log.isLevelEnabled('debug'))
     service.addHook('onResponse', async (_request, reply) => logResponse(reply))
-  service.setValidatorCompiler(({ schema, httpPart = 'request' }) => createRequestValidator(schema, httpPart))
+
+  // Headers such as `Idempotency-Key` have a grammar of their own, so the handlers parse them.
+  service.setValidatorCompiler(({ schema, httpPart = 'request' }) =>
+    httpPart === 'headers' ? () => true : createRequestValidator(schema, httpPart),
+  )
+
+  // Response schemas type the handlers. Fastify's own serializer would also drop members and coerce values silently.
+  service.setSerializerCompiler(() => JSON.stringify)
 
   // Without Fastify's parser for plain text, a text/plain body gets a 415.
   service.removeContentTypeParser('text/plain')

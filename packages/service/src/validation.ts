@@ -52,7 +52,8 @@ interface Violation {
 /** The parts of a JSON schema that error messages use. */
 export interface SchemaRule {
   type?: unknown
-  description?: string
+  /** Our own keyword: what a valid value is, as the text after "must be". */
+  expected?: string
   /** True for secrets, which error messages must not show. */
   writeOnly?: boolean
   const?: unknown
@@ -78,7 +79,7 @@ function explainViolation(violations: readonly Violation[], label: string): stri
     return `${prefix}${formatFieldName(String(params.additionalProperty))} is not a known field`
   }
 
-  // A rule's description says what a value must look like, which doesn't help if it is only too long.
+  // A rule says what a value must look like, which doesn't help if it is only too long.
   const sizeProblem = explainExcessSize(violations)
   if (sizeProblem !== null) return `${field} ${sizeProblem}`
 
@@ -97,7 +98,7 @@ function explainExcessSize(violations: readonly Violation[]): string | null {
       const length = parentSchema?.writeOnly === true ? '' : `, got ${[...String(data)].length}`
       return `is too long: it may have at most ${params.limit} characters${length}`
     }
-    if (keyword === 'maxItems' && parentSchema?.description === undefined) {
+    if (keyword === 'maxItems' && parentSchema?.expected === undefined) {
       return `is too long: it may have at most ${params.limit} items, got ${(data as unknown[]).length}`
     }
   }
@@ -113,7 +114,7 @@ function explainMissing(prefix: string, field: string, { properties }: SchemaRul
 
 /** Describes a schema's rule for an error message, as the text after "must be", such as `at least 1`. */
 function describeRule(rule: SchemaRule, value?: unknown): string {
-  if (rule.description !== undefined) return rule.description
+  if (rule.expected !== undefined) return rule.expected
   if (rule.const !== undefined) return JSON.stringify(rule.const)
   if (rule.anyOf !== undefined) return rule.anyOf.map(alternative => describeRule(alternative)).join(' or ')
   if (rule.type === 'number') return describeRange(rule) ?? 'a number'

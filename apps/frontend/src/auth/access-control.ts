@@ -10,7 +10,8 @@ import {
 import { hashToken, type OrderAccess, type StoredToken, type TokenChange } from '@bazaar/data-directory'
 import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { type AccessRequirement, getRouteMetadata } from '../http/route-options.ts'
+import fastifyPlugin from 'fastify-plugin'
+import type { AccessRequirement } from '../http/route-options.ts'
 import type { StoredSession } from './session-store.ts'
 
 type Permission = TokenPermission | 'owner'
@@ -245,9 +246,10 @@ export class AccessControl {
    * Adds a token check, which runs before the body is read, to all routes that are registered later. An unknown token
    * is rejected, because a client with an expired token would otherwise order anonymously without noticing.
    */
-  protectRoutes(app: Service): void {
+  readonly protectRoutes = fastifyPlugin(async (app: Service) => {
     app.addHook('onRoute', route => {
-      const { requires, ignoresInvalidToken = false } = getRouteMetadata(route)
+      const { requires, ignoresInvalidToken = false } = route.config ?? {}
+      if (requires === undefined) throw new Error(`${route.method} ${route.url} has no access rule in config.requires`)
 
       const authorize = (request: FastifyRequest, reply: FastifyReply) => {
         const required = this.#getRequiredPermissions(requires)
@@ -267,7 +269,7 @@ export class AccessControl {
 
       route.onRequest = [...[route.onRequest ?? []].flat(), onRequest]
     })
-  }
+  })
 
   /** Waits for whatever this server needs to judge the request. Throws NO_QUORUM if it can't tell who may order. */
   async #catchUp(request: FastifyRequest, requires: AccessRequirement, ignoresInvalidToken: boolean): Promise<void> {

@@ -4,7 +4,7 @@ import Type from 'typebox'
 export const Permissions = Type.Array(Type.Union(tokenPermissions.map(permission => Type.Literal(permission))), {
   minItems: 1,
   maxItems: tokenPermissions.length,
-  description: `a list of ${tokenPermissions.join(', ')}`,
+  expected: `a list of ${tokenPermissions.join(', ')}`,
 })
 
 /** How long a rotated token or a sign-in link stays valid. */

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { hostname } from 'node:os'
 import type { Service } from '@bazaar/service'
+import fastifyPlugin from 'fastify-plugin'
 
 /** Matches host names that an attacker can't register: names without a dot, and reserved suffixes like `.local`. */
 const localNamePattern = /^([^.]+|.*\.(localhost|local|test|internal))$/
@@ -66,7 +67,7 @@ const preflightHeaders = {
 }
 
 /** Enables CORS for these origins, or for all with `*` (Fetch Standard, 3.2). It's safe: the shop uses no cookies. */
-export function enableCors(app: Service, origins: readonly string[]): void {
+export const allowOrigins = fastifyPlugin(async (app: Service, { origins }: { origins: readonly string[] }) => {
   const allowedOrigins = new Set(origins)
   const isAllowed = (origin: string | undefined): origin is string =>
     origin !== undefined && (allowedOrigins.has(origin) || allowedOrigins.has('*'))
@@ -84,12 +85,12 @@ export function enableCors(app: Service, origins: readonly string[]): void {
     if (!isPreflight || !isAllowed(headers.origin)) return done()
     reply.code(204).headers(preflightHeaders).send()
   })
-}
+})
 
 /** Sets `Cache-Control: no-store` by default. Without it, caches may keep even a 404 for minutes (RFC 9111, 4.2.2). */
-export function disableCachingByDefault(app: Service): void {
+export const disableCachingByDefault = fastifyPlugin(async (app: Service) => {
   app.addHook('onRequest', (_request, reply, done) => {
     reply.header('cache-control', 'no-store')
     done()
   })
-}
+})

@@ -2,6 +2,8 @@ import { isUtf8 } from 'node:buffer'
 import type { IncomingHttpHeaders } from 'node:http'
 import { BazaarError } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
+import type { FastifyRequest } from 'fastify'
+import fastifyPlugin from 'fastify-plugin'
 import type { PublicUrl } from './public-url.ts'
 
 const jsonContentType = 'application/json'
@@ -21,7 +23,7 @@ const colonPattern = /:/g
  * Parses every body as JSON, because many clients send the wrong `Content-Type`. Cross-origin pages are the exception:
  * they must send `application/json`, which makes the browser do a CORS preflight first (Fetch Standard, 2.2.2).
  */
-export function registerJsonBodyParser(app: Service, publicUrl: PublicUrl): void {
+export const jsonBodyParser = fastifyPlugin(async (app: Service, { publicUrl }: { publicUrl: PublicUrl }) => {
   useStrictJsonParser(app)
   app.addHook('onRequest', (request, _reply, done) => {
     // Skip GET requests, which have no body. This saves time, because Node only builds `request.headers` on first use.
@@ -41,6 +43,18 @@ export function registerJsonBodyParser(app: Service, publicUrl: PublicUrl): void
     if (type !== undefined || hasBody(headers)) headers['content-type'] = jsonContentType
     done()
   })
+
+  app.addHook('onRoute', route => {
+    if (route.schema?.isBodyOptional) route.preValidation = [useEmptyBodyByDefault, route.preValidation ?? []].flat()
+  })
+})
+
+async function useEmptyBodyByDefault(request: FastifyRequest): Promise<void> {
+  request.body ??= {}
+}
+
+function needsBody({ routeOptions: { schema } }: FastifyRequest): boolean {
+  return schema?.body !== undefined && schema.isBodyOptional !== true
 }
 
 function hasBody(headers: IncomingHttpHeaders): boolean {
@@ -56,7 +70,7 @@ function useStrictJsonParser(app: Service): void {
     if (encodingError !== null) return done(encodingError)
 
     // Some clients send the JSON content type with every request, even without a body.
-    if (bytes.length === 0 && request.method === 'DELETE') return done(null, undefined)
+    if (bytes.length === 0 && !needsBody(request)) return done(null, undefined)
     if (!isUtf8(bytes)) return done(new BazaarError('INVALID', 'body must be valid UTF-8'))
 
     const text = bytes.toString().replace(bidiControlPattern, match => (match === '\\\\' ? match : ''))

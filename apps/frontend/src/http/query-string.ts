@@ -1,19 +1,20 @@
 import { BazaarError } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import fastifyPlugin from 'fastify-plugin'
 import type { TSchema } from 'typebox'
-import { getRouteMetadata } from './route-options.ts'
 
 const wholeNumberPattern = /^(0|[1-9][0-9]{0,15})$/
+const falsePattern = /^(false|0)$/i
 
 /** Matches Unicode bidirectional control characters, which can make text display misleadingly. */
 const bidiControlPattern = /[\u202a-\u202e\u2066-\u2069]/g
 
-/** Parses integers in query strings and rejects unknown parameters, so a typo like `?limt=5` isn't silently ignored. */
-export function registerQueryParser(app: Service): void {
+/** Parses a query's integers and flags, and rejects unknown parameters, so a typo like `?limt=5` isn't ignored. */
+export const queryParser = fastifyPlugin(async (app: Service) => {
   app.addHook('onRoute', route => {
     const { properties = {} } = (route.schema?.querystring ?? {}) as { properties?: Record<string, TSchema> }
-    const isDocumented = 'id' in getRouteMetadata(route)
+    const isDocumented = route.schema?.hide !== true
 
     const parseQuery = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void) => {
       if (!request.url.includes('?')) return done()
@@ -33,9 +34,11 @@ export function registerQueryParser(app: Service): void {
 
     route.preValidation = [parseQuery, ...[route.preValidation ?? []].flat()]
   })
-}
+})
 
 function parseValue(value: unknown, type: string | undefined): unknown {
   if (type === 'integer' && wholeNumberPattern.test(String(value))) return Number(value)
+  // A flag without a value, as in `?offSale`, is true.
+  if (type === 'boolean' && typeof value === 'string') return !falsePattern.test(value)
   return typeof value === 'string' ? value.replace(bidiControlPattern, '') : value
 }

@@ -10,19 +10,22 @@ const publicReasons = Object.keys(httpStatusByReason).filter(reason => reason !=
 
 export const dataEnvelope = (data: TSchema) => Type.Object({ data })
 
-export const ErrorResponseSchema = Type.Object({
-  error: Type.Object({
-    code: Type.Integer({ description: 'The HTTP status.' }),
-    reason: Type.Union(publicReasons.map(reason => Type.Literal(reason))),
-    message: Type.String({ description: 'A human-readable explanation.' }),
-    short: Type.Optional(Type.Array(Type.Object({ name: Name, stock: Count }))),
-    prices: Type.Optional(Type.Array(Type.Object({ name: Name, price: Price }))),
-    state: Type.Optional(OrderState),
-    name: Type.Optional(Name),
-    left: Type.Optional(Count),
-    ended: Type.Optional(Text),
-  }),
-})
+export const ErrorResponseSchema = Type.Object(
+  {
+    error: Type.Object({
+      code: Type.Integer({ description: 'The HTTP status.' }),
+      reason: Type.Union(publicReasons.map(reason => Type.Literal(reason))),
+      message: Type.String({ description: 'A human-readable explanation.' }),
+      short: Type.Optional(Type.Array(Type.Object({ name: Name, stock: Count }))),
+      prices: Type.Optional(Type.Array(Type.Object({ name: Name, price: Price }))),
+      state: Type.Optional(OrderState),
+      name: Type.Optional(Name),
+      left: Type.Optional(Count),
+      ended: Type.Optional(Text),
+    }),
+  },
+  { title: 'Error' },
+)
 
 /** The response to a new order. It repeats the order number under the field names that older clients expect. */
 export const PlacedOrder = Type.Object({

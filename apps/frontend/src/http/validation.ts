@@ -1,5 +1,6 @@
 import { BazaarError, getMaxPrice, isDateOrTimestamp } from '@bazaar/contract'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
+import Type from 'typebox'
 
 /** How much of an invalid value an error message quotes. */
 const maxExcerptLength = 80
@@ -8,6 +9,10 @@ interface DateRange {
   from?: string
   to?: string
 }
+
+export const OrderParams = Type.Object({
+  number: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER, description: 'The order number.' }),
+})
 
 export function parseOrderNumberParam(text: string): number {
   if (/^[1-9][0-9]{0,15}$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text)

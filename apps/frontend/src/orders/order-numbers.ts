@@ -1,7 +1,9 @@
 import { maxOrdersPerPage, type PositionMap, recordPaths } from '@bazaar/contract'
 import { chooseOrder, isUnopenedCart } from '@bazaar/contract/log/original-numbers'
 import type { Service } from '@bazaar/service'
-import type { preHandlerHookHandler } from 'fastify'
+import type { FastifyRequest } from 'fastify'
+import fastifyPlugin from 'fastify-plugin'
+import { parseOrderNumberParam } from '../http/validation.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import type { OrderQueries } from './queries.ts'
 
@@ -31,22 +33,25 @@ export class OrderNumbers {
     return chooseOrder(number, undefined, orders)?.number ?? number
   }
 
-  /** Resolves the number in the path of every order route that is added after this call. */
-  resolveInRoutes(app: Service): void {
-    const resolveParam: preHandlerHookHandler = (request, _reply, done) => {
-      const params = request.params as { number: string }
-      if (!this.#wasRestored || !/^[1-9]\d{0,14}$/.test(params.number)) return done()
+  /** A plugin that parses and resolves the order number in the path of every order route. */
+  readonly resolveInRoutes = fastifyPlugin(async (app: Service) => {
+    const parseParam = async (request: FastifyRequest) => {
+      const params = request.params as { number: unknown }
+      params.number = parseOrderNumberParam(String(params.number))
+    }
 
-      this.resolve(Number(params.number)).then(number => {
-        params.number = String(number)
-        done()
-      }, done)
+    const resolveParam = async (request: FastifyRequest) => {
+      const params = request.params as { number: number }
+      params.number = await this.resolve(params.number)
     }
 
     app.addHook('onRoute', route => {
-      if (route.url.includes('/orders/:number')) route.preHandler = [route.preHandler ?? [], resolveParam].flat()
+      if (!route.url.includes('/orders/:number')) return
+
+      route.preValidation = [route.preValidation ?? [], parseParam].flat()
+      route.preHandler = [route.preHandler ?? [], resolveParam].flat()
     })
-  }
+  })
 
   /** A snapshot leaves no step in the positions. */
   get #wasRestored(): boolean {

@@ -28,7 +28,7 @@ export const strictObject = <Properties extends TProperties>(properties: Propert
 
 export const Name = Type.String({
   pattern: namePattern,
-  description: `1–${maxNameLength} characters without control characters`,
+  expected: `1–${maxNameLength} characters without control characters`,
 })
 
 export const Quantity = Type.Integer({ minimum: 1, maximum: maxQuantity })
@@ -63,16 +63,16 @@ export const Hold = Type.Integer({ minimum: 1, maximum: maxHoldSeconds })
 /** An ID that the owner attaches to an order to find it later: an external order number or a customer number. */
 export const Code = Type.String({
   pattern: '^[^\\p{Cc}\\p{Cs}]{1,255}$',
-  description: '1–255 characters without control characters',
+  expected: '1–255 characters without control characters',
 })
 
 const dataKeyPattern = '^[^\\p{Cc}\\p{Cs}]{1,64}$'
-const DataValue = Type.String({ pattern: '^\\P{Cs}*$', description: 'text' })
+const DataValue = Type.String({ pattern: '^\\P{Cs}*$', expected: 'text' })
 
 export const OrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, {
   maxProperties: maxDataTexts,
   additionalProperties: false,
-  description: `an object with at most ${maxDataTexts} strings`,
+  expected: `an object with at most ${maxDataTexts} strings`,
 })
 
 export type OrderData = Record<string, string>
@@ -85,14 +85,14 @@ const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), Type.Un
   minProperties: 1,
   maxProperties: 2 * maxDataTexts,
   additionalProperties: false,
-  description: 'an object with a string for each field to set and null for each field to remove',
+  expected: 'an object with a string for each field to set and null for each field to remove',
 })
 
 /** An adjustment: an amount that isn't for a product, such as shipping, tax, or (if negative) a discount. */
 export const Extra = strictObject({
   title: Type.String({
     pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxExtraTitleLength}}$`,
-    description: `1–${maxExtraTitleLength} characters without control characters`,
+    expected: `1–${maxExtraTitleLength} characters without control characters`,
   }),
   price: Type.Number({ minimum: -maxWholePrice, maximum: maxWholePrice }),
 })
@@ -106,11 +106,11 @@ const Packed = Type.Boolean()
 const TrackingRequest = strictObject({
   carrier: Type.String({
     pattern: `^[^\\p{Cc}\\p{Cs}]{0,${maxCarrierLength}}$`,
-    description: `a name of up to ${maxCarrierLength} characters, such as DHL, or "" if you don't know the carrier`,
+    expected: `a name of up to ${maxCarrierLength} characters, such as DHL, or "" if you don't know the carrier`,
   }),
   number: Type.String({
     pattern: trackingNumberPattern,
-    description: `a tracking number of 1–${maxTrackingNumberLength} letters and digits`,
+    expected: `a tracking number of 1–${maxTrackingNumberLength} letters and digits`,
   }),
 })
 
@@ -315,7 +315,7 @@ const productUpdateFields = {
 export const ProductRequest = Type.Object(productUpdateFields, {
   ...strict,
   minProperties: 1,
-  description: 'an object with at least one of price, title, perCustomer, quantity and sku',
+  expected: 'an object with at least one of price, title, perCustomer, quantity and sku',
 })
 
 export type ProductRequest = Static<typeof ProductRequest>
@@ -331,7 +331,7 @@ export const StockChange = Type.Integer({ minimum: -maxQuantity, maximum: maxQua
 
 export const Reason = Type.String({
   pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxReasonLength}}$`,
-  description: `1–${maxReasonLength} characters without control characters`,
+  expected: `1–${maxReasonLength} characters without control characters`,
 })
 
 const OnHand = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })

@@ -27,8 +27,8 @@ export const Buyer = Type.Object({ name: Text, email: Text, phone: Text, address
 
 export type Buyer = Static<typeof Buyer>
 
-const editableText = (pattern: string, description: string) =>
-  Type.Optional(Type.Union([Type.String({ pattern, description }), Type.Null()], { description }))
+const editableText = (pattern: string, expected: string) =>
+  Type.Optional(Type.Union([Type.String({ pattern, expected }), Type.Null()], { expected }))
 
 const Line = editableText(
   `^[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]{0,${maxBuyerFieldLength}}$`,
@@ -70,7 +70,7 @@ export const BuyerChange = Type.Object(
   {
     additionalProperties: false,
     minProperties: 1,
-    description: 'an object with at least one of name, email, phone and address',
+    expected: 'an object with at least one of name, email, phone and address',
   },
 )
 
@@ -80,7 +80,7 @@ export type BuyerChange = Static<typeof BuyerChange>
 export const OrderNote = strictObject({
   text: Type.String({
     pattern: `^([^\\p{Cc}\\p{Cs}]|[\\n\\r\\t]){0,${maxNoteLength}}$`,
-    description: `text of at most ${maxNoteLength} characters`,
+    expected: `text of at most ${maxNoteLength} characters`,
   }),
 })
 

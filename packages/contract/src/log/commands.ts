@@ -30,11 +30,11 @@ export const maxCommandsPerRequest = 1024
 /** A command's idempotency key. Keys that the shop generates contain a space, so they never clash with a client's. */
 const IdempotencyKey = Type.String({
   pattern: `^[\\x20-\\x7e]{1,${maxScopedKeyLength}}$`,
-  description: `1–${maxScopedKeyLength} printable ASCII characters`,
+  expected: `1–${maxScopedKeyLength} printable ASCII characters`,
 })
 
 /** The `If-Match` header: one or more order versions (see `getOrderETag`), or `*`. */
-const IfMatch = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', description: 'versions of an order' })
+const IfMatch = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', expected: 'versions of an order' })
 
 /** The most order numbers in one list query. The leader reads at most this many orders for a page anyway. */
 export const maxNumbersPerQuery = 2000
@@ -48,7 +48,7 @@ export const maxChangesPerPage = 1000
  */
 const PageCursor = Type.String({
   pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
-  description: 'the value of next from the previous page',
+  expected: 'the value of next from the previous page',
 })
 
 const OrderNumber = Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })

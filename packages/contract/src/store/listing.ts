@@ -19,23 +19,23 @@ import {
 const ListingId = Type.String({
   pattern: listingIdPattern,
   maxLength: maxListingIdLength,
-  description: 'lowercase letters and digits with single hyphens between them, such as tour-t-shirt',
+  expected: 'lowercase letters and digits with single hyphens between them, such as tour-t-shirt',
 })
 
 const Label = Type.String({
   maxLength: maxListingLabelLength,
   pattern: '^[^\\p{Cc}\\p{Cs}]*$',
-  description: 'one line of text',
+  expected: 'one line of text',
 })
 
-const longText = (maxLength: number) => Type.String({ maxLength, pattern: '^\\P{Cs}*$', description: 'text' })
+const longText = (maxLength: number) => Type.String({ maxLength, pattern: '^\\P{Cs}*$', expected: 'text' })
 
-const ImageReference = Type.String({ pattern: '^[\\w.-]{1,100}$', description: 'the id of an image' })
+const ImageReference = Type.String({ pattern: '^[\\w.-]{1,100}$', expected: 'the id of an image' })
 
 const ImageSources = Type.Record(Type.String({ pattern: '^[0-9a-f]{16}$' }), ImageReference, {
   maxProperties: maxListingImages + maxListingVariants,
   additionalProperties: false,
-  description: 'an object with image ids by 16 hexadecimal digits, with at most one for each image and variant',
+  expected: 'an object with image ids by 16 hexadecimal digits, with at most one for each image and variant',
 })
 
 /** How a listing's items reach the customer: shipped or picked up, pickup only, or not at all (such as tickets). */

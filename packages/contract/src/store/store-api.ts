@@ -10,7 +10,7 @@ import type { ListingDelivery } from './listing.ts'
 /** The id of a Stripe Checkout Session. Its prefix is up to Stripe. */
 export const CheckoutSessionId = Type.String({
   pattern: '^\\w{4,255}$',
-  description: 'the id of a Stripe Checkout Session, such as cs_…',
+  expected: 'the id of a Stripe Checkout Session, such as cs_…',
 })
 
 export const CheckoutBody = strictObject({
@@ -18,7 +18,7 @@ export const CheckoutBody = strictObject({
   lines: Type.Array(LineRequest, {
     minItems: 1,
     maxItems: maxLines,
-    description: `a cart with 1 to ${maxLines} different products`,
+    expected: `a cart with 1 to ${maxLines} different products`,
   }),
   delivery: Type.Optional(Type.String({ title: 'The title of a shipping method. Defaults to the first one.' })),
   deliveryIndex: Type.Optional(
@@ -30,7 +30,7 @@ export const CheckoutBody = strictObject({
   country: Type.Optional(
     Type.String({
       pattern: '^[A-Z]{2}$',
-      description: 'an ISO 3166 country code, such as DE',
+      expected: 'an ISO 3166 country code, such as DE',
       title: 'Where the order ships to. Stripe Checkout then accepts only an address in this country.',
     }),
   ),
@@ -50,7 +50,7 @@ export const CheckoutBody = strictObject({
   language: Type.Optional(
     Type.String({
       pattern: '^[A-Za-z]{2,3}(-[A-Za-z0-9]{1,8}){0,4}$',
-      description: 'a language tag, such as de',
+      expected: 'a language tag, such as de',
       title: 'The language of Stripe Checkout and of the emails. Defaults to the first one in `Accept-Language`.',
     }),
   ),
@@ -137,15 +137,13 @@ export const WithdrawalRequest = strictObject({
   page: Type.Optional(CheckoutSessionId),
   number: Type.Optional(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })),
   email: Type.Optional(Type.String({ maxLength: 320 })),
-  name: Type.Optional(
-    Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' }),
-  ),
+  name: Type.Optional(Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', expected: 'one line of text' })),
   /** The part of the order, in the buyer's own words. Without it, they withdraw from the whole order. */
   items: Type.Optional(
     Type.String({
       maxLength: maxWithdrawnItemsLength,
       pattern: '^[^\\p{Cc}\\p{Cs}]*$',
-      description: `one line of at most ${maxWithdrawnItemsLength} characters`,
+      expected: `one line of at most ${maxWithdrawnItemsLength} characters`,
     }),
   ),
 })

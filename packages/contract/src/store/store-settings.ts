@@ -16,20 +16,20 @@ const maxEraseAfterMonths = 120
 const maxCountries = 250
 
 const singleLineText = (maxLength: number) =>
-  Type.String({ maxLength, pattern: '^[^\\p{Cc}\\p{Cs}]*$', description: 'one line of text' })
+  Type.String({ maxLength, pattern: '^[^\\p{Cc}\\p{Cs}]*$', expected: 'one line of text' })
 
 export const multilineText = (maxLength: number): Type.TString =>
-  Type.String({ maxLength, pattern: '^\\P{Cs}*$', description: 'text' })
+  Type.String({ maxLength, pattern: '^\\P{Cs}*$', expected: 'text' })
 
-const Country = Type.String({ pattern: '^[A-Z]{2}$', description: 'an ISO 3166 country code, such as DE' })
+const Country = Type.String({ pattern: '^[A-Z]{2}$', expected: 'an ISO 3166 country code, such as DE' })
 
 const EmailAddress = Type.String({
   pattern: '^[^\\s\\p{C}@<>",;]{1,64}@[^\\s\\p{C}@<>",;]{1,255}$',
-  description: 'an email address',
+  expected: 'an email address',
 })
 
 export const ShippingMethod = strictObject({
-  title: Type.String({ pattern: '^[^\\p{Cc}\\p{Cs}]{1,100}$', description: '1–100 characters' }),
+  title: Type.String({ pattern: '^[^\\p{Cc}\\p{Cs}]{1,100}$', expected: '1–100 characters' }),
   text: Type.Optional(singleLineText(200)),
   /** The countries that this method ships to. If there are none, customers aren't asked for an address. */
   countries: Type.Array(Country, { maxItems: maxCountries }),
@@ -47,19 +47,19 @@ const publicSettings = {
   name: singleLineText(100),
   text: multilineText(500),
   /** Buyers' replies and the seller's notifications go here. Null means the address that sends the emails. */
-  contactEmail: Type.Union([EmailAddress, Type.Null()], { description: 'an email address or null' }),
+  contactEmail: Type.Union([EmailAddress, Type.Null()], { expected: 'an email address or null' }),
   publicEmail: Type.Union([EmailAddress, Type.Null()], {
-    description: 'an email address to show in the store, or null to show `contactEmail`',
+    expected: 'an email address to show in the store, or null to show `contactEmail`',
   }),
   /** Pass it through `adjustAccent` before use. */
   accentColor: Type.Union([Type.String({ pattern: '^#[0-9a-fA-F]{6}$' }), Type.Null()], {
-    description: 'a color such as #b4432a, or null',
+    expected: 'a color such as #b4432a, or null',
   }),
   /** The name, postal address and email of the manufacturer, for products that don't name their own. */
   manufacturer: multilineText(500),
   /** Null follows the currency and the shipping countries. Pass it through `followsEuRules`. */
   euRules: Type.Union([Type.Boolean(), Type.Null()], {
-    description: "true, false or null: whether to show the EU's withdrawal link and product fields",
+    expected: "true, false or null: whether to show the EU's withdrawal link and product fields",
   }),
   /** Names the ways to pay, which the cart shows before checkout. */
   paymentMethods: singleLineText(200),
@@ -67,11 +67,11 @@ const publicSettings = {
   pages: Type.Array(Policy, { maxItems: maxPolicies }),
   /** The launch time in ISO 8601, or null if customers can order right away. */
   opens: Type.Union([Type.String(), Type.Null()]),
-  currency: Type.String({ pattern: '^[A-Z]{3}$', description: 'an ISO 4217 currency code, such as EUR' }),
+  currency: Type.String({ pattern: '^[A-Z]{3}$', expected: 'an ISO 4217 currency code, such as EUR' }),
   hasVAT: Type.Boolean(),
   /** `formatTaxNote` turns this into a sentence. Null follows `stripeTax` and `hasVAT`. */
   taxNote: Type.Union([Type.Enum(taxNotes), Type.Null()], {
-    description: `${taxNotes.map(note => `"${note}"`).join(', ')} or null: what the store and its emails say about tax`,
+    expected: `${taxNotes.map(note => `"${note}"`).join(', ')} or null: what the store and its emails say about tax`,
   }),
   /** The seller's own sentence, for the `custom` tax note. */
   taxText: singleLineText(200),
@@ -122,11 +122,11 @@ export const StoreResponse = Type.Object({
 
 /** The SMTP account that sends emails to customers. */
 const MailAccount = strictObject({
-  host: Type.String({ pattern: '^[\\w.:-]{1,253}$', description: 'the host name of a mail server' }),
+  host: Type.String({ pattern: '^[\\w.:-]{1,253}$', expected: 'the host name of a mail server' }),
   port: Type.Optional(Type.Integer({ minimum: 1, maximum: 65_535 })),
   user: Type.Optional(singleLineText(320)),
   password: Type.Optional(singleLineText(1000)),
-  from: Type.String({ pattern: '^[^\\s@<>"]{1,64}@[^\\s@<>"]{1,255}$', description: 'an email address' }),
+  from: Type.String({ pattern: '^[^\\s@<>"]{1,64}@[^\\s@<>"]{1,255}$', expected: 'an email address' }),
 })
 
 export type MailAccount = Static<typeof MailAccount>
@@ -134,7 +134,7 @@ export type MailAccount = Static<typeof MailAccount>
 /** `writeOnly` keeps a rejected value out of the error message. */
 const StripeApiKey = Type.String({
   pattern: '^[sr]k_\\w{1,250}$',
-  description: 'a secret Stripe API key (sk_… or rk_…)',
+  expected: 'a secret Stripe API key (sk_… or rk_…)',
   writeOnly: true,
 })
 
@@ -145,7 +145,7 @@ export const StoreChange = Type.Object(
     isOpen: Type.Optional(Type.Boolean()),
     eraseAfterMonths: Type.Optional(
       Type.Union([Type.Integer({ minimum: 1, maximum: maxEraseAfterMonths }), Type.Null()], {
-        description: `1–${maxEraseAfterMonths} or null: how many months after shipping a buyer's data is erased`,
+        expected: `1–${maxEraseAfterMonths} or null: how many months after shipping a buyer's data is erased`,
       }),
     ),
     key: Type.Optional(StripeApiKey),

@@ -14,7 +14,7 @@ const HistoryQuery = Type.Object({
     Type.String({
       pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
       title: 'The `next` value from the previous page.',
-      description: 'the next value from the previous page',
+      expected: 'the next value from the previous page',
     }),
   ),
 })

@@ -38,7 +38,7 @@ const ListQuery = Type.Object({
   name: Type.Optional(
     Type.Union([Name, Type.Array(Name, { maxItems: maxNamesPerRequest })], {
       title: `Only products with these names, at most ${maxNamesPerRequest}: \`?name=A&name=B\`.`,
-      description: `a name, or up to ${maxNamesPerRequest}`,
+      expected: `a name, or up to ${maxNamesPerRequest}`,
     }),
   ),
   after: Type.Optional(Type.String({ title: 'The `next` value from the previous page.' })),
