@@ -2,7 +2,11 @@ import { BazaarError } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import fastifyPlugin from 'fastify-plugin'
-import type { TSchema } from 'typebox'
+
+interface QuerySchema {
+  properties?: Record<string, { type?: string }>
+  additionalProperties?: boolean
+}
 
 const wholeNumberPattern = /^(0|[1-9][0-9]{0,15})$/
 const falsePattern = /^(false|0)$/i
@@ -13,16 +17,16 @@ const bidiControlPattern = /[\u202a-\u202e\u2066-\u2069]/g
 /** Parses a query's integers and flags, and rejects unknown parameters, so a typo like `?limt=5` isn't ignored. */
 export const queryParser = fastifyPlugin(async (app: Service) => {
   app.addHook('onRoute', route => {
-    const { properties = {} } = (route.schema?.querystring ?? {}) as { properties?: Record<string, TSchema> }
-    const isDocumented = route.schema?.hide !== true
+    const { properties = {}, additionalProperties = false } = (route.schema?.querystring ?? {}) as QuerySchema
+    const isStrict = !route.schema?.hide && !additionalProperties
 
     const parseQuery = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void) => {
       if (!request.url.includes('?')) return done()
 
       const query = request.query as Record<string, unknown>
       for (const name of Object.keys(query)) {
-        const schema = properties[name] as { type?: string } | undefined
-        if (schema === undefined && isDocumented) {
+        const schema = properties[name]
+        if (schema === undefined && isStrict) {
           return done(new BazaarError('INVALID', `querystring.${name.slice(0, 80)} is not a known field`))
         }
 
