@@ -72,6 +72,19 @@ stageFile('packages/cli/dist/main.js', "import '../bundle/main.js'\n")
 
 const pageMetafiles = await buildPages(join(stagingDirectory, 'apps/frontend/dist'))
 
+/** Loads Node's built-ins without `require`, which a user's ESM bundle lacks. Node before 20.16 still needs it. */
+const portableBuiltins = {
+  name: 'portable-builtins',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^node:/ }, ({ path, namespace }) =>
+      namespace === 'builtin' ? { path, external: true } : { path, namespace: 'builtin' },
+    )
+    onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule?.('${path}') ?? require('${path}')`,
+    }))
+  },
+}
+
 // The client can be packaged on its own, so it shares no chunks with the rest. `public.js` re-exports `public.cjs`, so
 // a program that mixes `import` and `require` gets the same classes.
 const { metafile: clientMetafile } = await build({
@@ -79,6 +92,7 @@ const { metafile: clientMetafile } = await build({
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
   banner: {},
+  plugins: [portableBuiltins],
   entryPoints: [{ in: 'packages/client/src/public.ts', out: 'packages/client/bundle/public' }],
 })
 

@@ -419,7 +419,10 @@ export class BazaarClient {
 
   /** `PUT /backups/destination`: tests an S3-compatible bucket, saves it, and starts its first backup. */
   async setBackupBucket(bucket: BackupBucketChange, options?: CallOptions): Promise<BackupStatus> {
-    const requestOptions = { ...mergeRequestOptions({ timeoutMs: bucketTestTimeoutMs }, options), isSlow: true }
+    const requestOptions = {
+      ...mergeRequestOptions({ timeoutMs: bucketTestTimeoutMs }, options),
+      repeat: 'after-failure' as const,
+    }
     const response = await this.#requester.call('PUT', '/backups/destination', JSON.stringify(bucket), requestOptions)
     return (response.body as { data: BackupStatus }).data
   }
@@ -484,7 +487,7 @@ export class BazaarClient {
     options?: CallOptions,
   ): Promise<ListingImage> {
     const requestOptions = mergeRequestOptions({ timeoutMs: imageTimeoutMs }, options)
-    const response = await this.#requester.call(method, path, body, { ...requestOptions, isSlow: true })
+    const response = await this.#requester.call(method, path, body, { ...requestOptions, repeat: 'after-failure' })
     return (response.body as { data: ListingImage }).data
   }
 
@@ -502,7 +505,10 @@ export class BazaarClient {
 
   #call(method: Method, path: string, body?: object, ...options: TokenOrOptions[]): Promise<JSONResponse> {
     const json = body === undefined ? undefined : JSON.stringify(body)
-    return this.#requester.call(method, path, json, mergeRequestOptions(...options))
+    const isDeduplicated = /^\/(orders(\/\d+)?|products\/.*)$/.test(path)
+    const writeRepeat = method === 'POST' ? 'never' : 'after-failure'
+    const repeat = method === 'GET' || isDeduplicated ? 'concurrent' : writeRepeat
+    return this.#requester.call(method, path, json, { ...mergeRequestOptions(...options), repeat })
   }
 }
 

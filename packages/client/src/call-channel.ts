@@ -8,7 +8,8 @@ import {
   type RpcRequest,
   type RpcResponse,
 } from '@bazaar/contract'
-import { afterPendingIO, type Requester, requestTimeoutMs } from './requester.ts'
+import { afterPendingIO } from './deadline.ts'
+import { type Requester, requestTimeoutMs } from './requester.ts'
 import { deadConnectionMs } from './slow-peers.ts'
 
 interface PendingCall<Result> {

@@ -1,12 +1,16 @@
 export interface RequestOptions {
+  /** How long the call may take, including retries, up to the last byte of the response. */
   timeoutMs?: number | undefined
-  /** Aborts the request. The call then throws the signal's reason. */
+  /**
+   * Aborts the request. The call then throws the signal's reason, which gets a write's `idempotencyKey` unless several
+   * writes share the signal.
+   */
   signal?: AbortSignal | undefined
   headers?: Record<string, string> | undefined
 }
 
 export interface CallOptions extends RequestOptions {
-  /** The idempotency key. The shop applies calls with the same key only once. */
+  /** The idempotency key. The shop applies an order or stock change only once per key. Random by default. */
   key?: string | undefined
   /** Overrides the client's token. */
   token?: string | undefined
@@ -17,8 +21,9 @@ export interface CallOptions extends RequestOptions {
 export interface ClientOptions {
   /** The token for every call whose own options have no `token`. */
   token?: string | undefined
+  /** How many requests are sent at once; 32 by default. Retries of overdue requests use extra connections. */
   connections?: number | undefined
-  /** How long a call may take in total, including retries. */
+  /** How long a call may take in total, including retries. The default is 5 seconds. */
   timeoutMs?: number | undefined
 }
 

@@ -1,8 +1,9 @@
 import type { IncomingHttpHeaders } from 'node:http'
-import type { Duplex } from 'node:stream'
+import { addAbortSignal, type Duplex, type Readable } from 'node:stream'
 import { BazaarError, ConnectionError, LineSplitter } from '@bazaar/contract'
 import { type Dispatcher, Pool } from 'undici'
 import { isLocalMachineAddress } from './addresses.ts'
+import { Deadline } from './deadline.ts'
 import type { RequestOptions } from './request-options.ts'
 import { deadConnectionMs } from './slow-peers.ts'
 
@@ -15,6 +16,9 @@ export const requestTimeoutMs = 5_000
 /** The longest line that a client accepts in a stream, in bytes. Order log lines are always shorter. */
 export const maxStreamLineBytes = 256 * 1024
 
+/** How much of an unexpected response an error message quotes. */
+const maxExcerptLength = 200
+
 export interface JSONResponse {
   status: number
   headers: IncomingHttpHeaders
@@ -22,12 +26,27 @@ export interface JSONResponse {
 }
 
 export interface AttemptOptions extends RequestOptions {
-  /** True for a request that takes long by nature. A requester that retries then doesn't cut an attempt short. */
-  isSlow?: boolean
+  /**
+   * When a requester that retries may send the request again.
+   *
+   * - `concurrent`, the default for GET: also while a slow attempt is still open, and the first answer wins. For reads,
+   *   and writes that the shop deduplicates by idempotency key.
+   * - `after-failure`: only after an attempt has failed. For requests that are safe to repeat, but heavy.
+   * - `never`, the default otherwise: only if the shop certainly didn't receive it, or rejected it untouched.
+   */
+  repeat?: 'concurrent' | 'after-failure' | 'never' | undefined
+  /** Checks the JSON of a 2xx response other than 204. By default, a requester that retries expects a `data` member. */
+  isExpectedBody?: ((body: unknown) => boolean) | undefined
+  /** For a body that isn't JSON: what the `Content-Type` of a 2xx response must start with, such as `image/`. */
+  expectedType?: string | undefined
 }
 
-interface BytesResponse extends Omit<JSONResponse, 'body'> {
+export interface BytesResponse extends Omit<JSONResponse, 'body'> {
   bytes: Buffer
+}
+
+interface StreamOptions extends Pick<AttemptOptions, 'signal' | 'headers' | 'expectedType'> {
+  idleMs?: number | undefined
 }
 
 /** Sends HTTP requests to a URL or a Unix socket through undici's `Pool`. One timeout covers request and response. */
@@ -35,30 +54,43 @@ export class Requester {
   /** Default headers for every request. A request's own header of the same name replaces the default. */
   readonly headers: Readonly<Record<string, string>> = {}
   readonly #target: string
+  readonly #basePath: string
   readonly #pool: Pool
+  readonly #closing = new AbortController()
+  /** Aborts when `close` is called. */
+  readonly closed: AbortSignal = this.#closing.signal
 
   constructor(target: string, connections: number = defaultMaxConnections) {
-    const isUrl = /^https?:\/\//.test(target)
+    const url = /^https?:\/\//.test(target) ? new URL(target) : null
+    if (url?.search || url?.hash) throw new TypeError(`a shop's URL can't have a query or fragment, got ${target}`)
     this.#target = target
+    this.#basePath = url?.pathname.replace(/\/+$/, '') ?? ''
 
     // undici's own timeouts are off, because `Deadline` limits the whole request.
     const options = { connections, pipelining: 1, headersTimeout: 0, bodyTimeout: 0 }
-    this.#pool = isUrl
-      ? new Pool(target, { ...options, ...getTlsOptions(target) })
+    this.#pool = url
+      ? new Pool(url.origin, { ...options, ...getTlsOptions(target) })
       : new Pool('http://localhost', { ...options, socketPath: target })
   }
 
   /** Sends a JSON request. Throws a BazaarError for an error response, and a ConnectionError if none arrives. */
-  async call(
+  call(
     method: Dispatcher.HttpMethod,
     path: string,
     body?: string | Uint8Array,
     options?: AttemptOptions,
   ): Promise<JSONResponse> {
-    return ensureSuccess(await this.send(method, path, body, options))
+    return this.#request(method, path, body, options, async response => {
+      const { statusCode: status, headers } = response
+      const text = await response.body.text()
+      const json = parseJSON(text)
+      const isExpected = json !== undefined && (status === 204 || options?.isExpectedBody?.(json) !== false)
+      if (status < 300 && isExpected) return { status, headers, body: json }
+      throw this.createResponseError(`${method} ${path}`, response, text)
+    })
   }
 
-  async get<Body>(path: string, options?: RequestOptions): Promise<Body> {
+  async get<Body>(path: string, options?: AttemptOptions): Promise<Body> {
     const response = await this.call('GET', path, undefined, options)
     return response.body as Body
   }
@@ -76,19 +108,31 @@ export class Requester {
     })
   }
 
-  text(path: string, options?: RequestOptions): Promise<string> {
-    return this.#request('GET', path, undefined, options, async ({ statusCode: status, headers, body }) => {
-      if (status >= 400) ensureSuccess({ status, headers, body: await body.json() })
-      return body.text()
-    })
+  async text(path: string, options?: AttemptOptions): Promise<string> {
+    const { bytes } = await this.bytes('GET', path, undefined, options)
+    return bytes.toString()
   }
 
   /** Like `call`, for binary requests and responses. */
-  bytes(method: Dispatcher.HttpMethod, path: string, body?: Buffer, options?: RequestOptions): Promise<BytesResponse> {
-    return this.#request(method, path, body, options, async ({ statusCode: status, headers, body }) => {
-      if (status >= 400) ensureSuccess({ status, headers, body: await body.json() })
-      return { status, headers, bytes: Buffer.from(await body.arrayBuffer()) }
+  bytes(method: Dispatcher.HttpMethod, path: string, body?: Buffer, options?: AttemptOptions): Promise<BytesResponse> {
+    return this.#request(method, path, body, options, async response => {
+      const { statusCode: status, headers, body } = response
+      if (isSuccess(response, options)) return { status, headers, bytes: Buffer.from(await body.arrayBuffer()) }
+      throw this.createResponseError(`${method} ${path}`, response, await body.text())
     })
+  }
+
+  /**
+   * Streams a response of any size, without retries. `timeoutMs` limits the wait for the headers and for each chunk.
+   * The iteration throws a ConnectionError if the body is cut short. Leaving the loop disconnects.
+   */
+  async download(path: string, options: AttemptOptions = {}): Promise<AsyncIterable<Uint8Array>> {
+    const deadline = new Deadline(options.timeoutMs ?? requestTimeoutMs, options.signal)
+    // Unlike the deadline, undici's body timeout doesn't count the time that a slow reader takes.
+    const body = await this.#openStream(path, options, deadline, deadline.timeoutMs)
+    deadline.clear()
+    if (options.signal) addAbortSignal(options.signal, body)
+    return this.#readChunks(`GET ${path}`, body, options.signal)
   }
 
   async #request<Result>(
@@ -103,7 +147,7 @@ export class Requester {
       const mediaType = typeof body === 'string' ? 'application/json' : 'application/octet-stream'
       const contentType = body === undefined ? {} : { 'content-type': mediaType }
       const headers = { ...this.headers, ...contentType, ...customHeaders }
-      const request = { method, path, signal: deadline.signal, headers, body: body ?? null }
+      const request = { method, path: this.#basePath + path, signal: deadline.signal, headers, body: body ?? null }
       return await readResponse(await this.#pool.request(request))
     } catch (error) {
       throw this.#translateError(error, `${method} ${path}`, deadline)
@@ -118,19 +162,19 @@ export class Requester {
    *
    * @throws BazaarError, ConnectionError as `call` does
    */
-  async lines(
-    path: string,
-    options: { idleMs?: number | undefined } & Pick<RequestOptions, 'signal' | 'headers'> = {},
-  ): Promise<AsyncIterable<Buffer>> {
-    const operation = `GET ${path}`
+  async lines(path: string, options: StreamOptions = {}): Promise<AsyncIterable<Buffer>> {
     const deadline = new Deadline(options.idleMs ?? deadConnectionMs, options.signal)
+    return this.#readLines(`GET ${path}`, await this.#openStream(path, options, deadline), deadline)
+  }
+
+  async #openStream(path: string, options: StreamOptions, deadline: Deadline, bodyTimeout = 0): Promise<Readable> {
+    const operation = `GET ${path}`
     try {
       const headers = { ...this.headers, ...options.headers }
-      const response = await this.#pool.request({ method: 'GET', path, signal: deadline.signal, headers })
-      if (response.statusCode === 200) return this.#readLines(operation, response.body, deadline)
-
-      const error = BazaarError.from(await response.body.json())
-      throw error ?? new Error(`got status ${response.statusCode} without an error body`)
+      const request = { method: 'GET', path: this.#basePath + path, signal: deadline.signal, headers, bodyTimeout }
+      const response = await this.#pool.request(request)
+      if (isSuccess(response, options)) return response.body
+      throw this.createResponseError(operation, response, await response.body.text())
     } catch (error) {
       deadline.clear()
       throw this.#translateError(error, operation, deadline)
@@ -160,7 +204,29 @@ export class Requester {
   }
 
   async close(): Promise<void> {
+    this.#closing.abort()
     await this.#pool.destroy()
+  }
+
+  /** Returns the shop's own error, or one that says what came back instead. */
+  protected createResponseError(operation: string, response: Dispatcher.ResponseData, text: string): Error {
+    const { statusCode: status, headers } = response
+    const shopError = status >= 400 ? BazaarError.from(parseJSON(text)) : null
+    if (shopError !== null) return shopError
+
+    const redirect = headers.location === undefined ? '' : `, a redirect to ${headers.location},`
+    const body =
+      text === '' ? 'an empty body' : `an unexpected body: ${JSON.stringify(text.slice(0, maxExcerptLength))}`
+    return this.createConnectionError(operation, `got status ${status}${redirect} with ${body}`)
+  }
+
+  async *#readChunks(operation: string, body: Readable, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array> {
+    try {
+      yield* body
+    } catch (error) {
+      signal?.throwIfAborted()
+      throw this.createConnectionError(operation, (error as Error).message, error)
+    }
   }
 
   async *#readLines(operation: string, body: AsyncIterable<Buffer>, deadline: Deadline): AsyncGenerator<Buffer> {
@@ -181,7 +247,7 @@ export class Requester {
   }
 
   #translateError(error: unknown, operation: string, deadline: Deadline): unknown {
-    if (error instanceof BazaarError) return error
+    if (error instanceof BazaarError || error instanceof ConnectionError) return error
     if (deadline.abortedByCaller) return deadline.signal.reason
 
     const reason = deadline.expired ? `no response within ${deadline.timeoutMs} ms` : (error as Error).message
@@ -195,60 +261,15 @@ function getTlsOptions(url: string): Pool.Options {
   return isLocalHttps ? { connect: { rejectUnauthorized: false } } : {}
 }
 
-export function ensureSuccess(response: JSONResponse): JSONResponse {
-  if (response.status < 400) return response
-  throw BazaarError.from(response.body) ?? new ConnectionError(`got status ${response.status} without an error body`)
+function isSuccess({ statusCode, headers }: Dispatcher.ResponseData, { expectedType }: AttemptOptions = {}): boolean {
+  return statusCode < 300 && (expectedType === undefined || String(headers['content-type']).startsWith(expectedType))
 }
 
-/** Delays a timeout's callback until pending I/O is read. A busy process could otherwise overlook a response. */
-export function afterPendingIO(callback: () => void): NodeJS.Immediate {
-  return setImmediate(callback)
-}
-
-/**
- * Aborts a request after a timeout, or when the caller's signal aborts. This is faster than `AbortSignal.any` with
- * `AbortSignal.timeout`.
- */
-class Deadline {
-  readonly timeoutMs: number
-  expired = false
-  readonly #controller = new AbortController()
-  readonly #callerSignal: AbortSignal | undefined
-  readonly #timer: NodeJS.Timeout
-  #pendingExpiry: NodeJS.Immediate | undefined
-  readonly #abort = () => this.#controller.abort(this.#callerSignal?.reason)
-
-  readonly #expire = () => {
-    this.#pendingExpiry = afterPendingIO(() => {
-      this.expired = true
-      this.#controller.abort()
-    })
-  }
-
-  constructor(timeoutMs: number, callerSignal: AbortSignal | undefined) {
-    this.timeoutMs = timeoutMs
-    this.#callerSignal = callerSignal
-    this.#timer = setTimeout(this.#expire, timeoutMs)
-    if (callerSignal?.aborted) this.#abort()
-    else callerSignal?.addEventListener('abort', this.#abort)
-  }
-
-  get signal(): AbortSignal {
-    return this.#controller.signal
-  }
-
-  get abortedByCaller(): boolean {
-    return this.#callerSignal?.aborted === true && !this.expired
-  }
-
-  restart(): void {
-    clearImmediate(this.#pendingExpiry)
-    this.#timer.refresh()
-  }
-
-  clear(): void {
-    clearTimeout(this.#timer)
-    clearImmediate(this.#pendingExpiry)
-    this.#callerSignal?.removeEventListener('abort', this.#abort)
+/** Returns null for an empty body, and undefined for one that isn't JSON. */
+export function parseJSON(text: string): unknown {
+  try {
+    return text === '' ? null : JSON.parse(text)
+  } catch {
+    return undefined
   }
 }

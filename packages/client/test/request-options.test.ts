@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -189,6 +190,7 @@ const server = createServer((request, response) => {
   receivedHeaders.push(request.headers)
   const isStream = request.url?.startsWith('/events')
   const event = ['order', 'product'].map(type => `id: 4\nevent: ${type}\ndata: {}\n\n`).join('')
+  response.setHeader('content-type', isStream ? 'text/event-stream' : 'application/json')
   response.end(isStream ? event : '{"data":{}}')
 })
 
@@ -211,7 +213,7 @@ t.teardown(async () => {
 async function captureHeaders(call: () => Promise<unknown>): Promise<unknown[]> {
   receivedHeaders = []
   await call()
-  t.equal(receivedHeaders.length, 1)
+  assert.equal(receivedHeaders.length, 1)
   return ['idempotency-key', 'authorization', 'x-custom'].map(name => receivedHeaders[0]?.[name])
 }
 

@@ -24,7 +24,7 @@ export const clockCommand = defineCommand({
 
     await withShopConnection(args.data, async shop => {
       if (timeZone !== undefined || today !== undefined) {
-        await shop.requester.call('PUT', '/clock', JSON.stringify({ timeZone, today }))
+        await shop.requester.call('PUT', '/clock', JSON.stringify({ timeZone, today }), { repeat: 'after-failure' })
       }
 
       const zone = await fetchShopTimeZone(shop)

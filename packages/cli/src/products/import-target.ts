@@ -31,7 +31,7 @@ async function send<Data>({ requester }: ShopConnection, request: ImportRequest)
   const headers = ifMatch === undefined ? undefined : { 'if-match': ifMatch }
 
   try {
-    const response = await requester.call(method, path, JSON.stringify(body), { headers })
+    const response = await requester.call(method, path, JSON.stringify(body), { headers, repeat: 'after-failure' })
     return response.body as { data: Data }
   } catch (error) {
     if (!isRejection(error)) throw error

@@ -70,6 +70,12 @@ export class BazaarError extends Error {
   /** With `NOT_LEADER`: the name of the leader (`order-3`), or null during an election. */
   readonly leader: string | null | undefined
   readonly details: ErrorDetails
+  /** From the client: the HTTP status of the response. */
+  declare status?: number
+  /** From the client, if the call was a write. Pass it as `key` when you retry that call. */
+  declare idempotencyKey?: string
+  /** From the client: how long the response's `Retry-After` header says to wait. */
+  declare retryAfterMs?: number
 
   constructor(reason: ErrorReason, message: string, leader?: string | null, details: ErrorDetails = {}) {
     super(message)
@@ -79,7 +85,7 @@ export class BazaarError extends Error {
   }
 
   get code(): number {
-    return httpStatusByReason[this.reason]
+    return httpStatusByReason[this.reason] ?? this.status
   }
 
   toBody(): ErrorBody {
@@ -88,10 +94,11 @@ export class BazaarError extends Error {
     return { error: leader === undefined ? error : { ...error, leader } }
   }
 
-  /** Parses an error response. Returns null if the body isn't one of the shop's errors. */
-  static from(body: unknown): BazaarError | null {
+  /** Parses an error response. Returns null if the body isn't one of the shop's errors, or its reason is unknown. */
+  static from(body: unknown, { allowUnknownReason = false } = {}): BazaarError | null {
     const error = (body as Partial<ErrorBody> | null)?.error
-    if (typeof error !== 'object' || error === null || !Object.hasOwn(httpStatusByReason, error.reason)) return null
+    if (typeof error?.reason !== 'string') return null
+    if (!allowUnknownReason && !Object.hasOwn(httpStatusByReason, error.reason)) return null
 
     const { code: _, reason, message, leader, ...details } = error
     return new BazaarError(reason, message, leader, details)
@@ -99,10 +106,17 @@ export class BazaarError extends Error {
 }
 
 /**
- * Another process refused or closed the connection, or timed out (see `cause`). It may still have handled the request.
+ * Another process refused or closed the connection or timed out (see `cause`), or something else responded in its
+ * place, such as a proxy. It may still have handled the request.
  */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError'
+  /** The HTTP status, if there was a response. The message then quotes the start of its body. */
+  declare status?: number
+  /** From the client, if the call was a write. Pass it as `key` when you retry that call. */
+  declare idempotencyKey?: string
+  /** From the client: how long the response's `Retry-After` header says to wait. */
+  declare retryAfterMs?: number
 }
 
 /** For `catch` blocks: ignores error responses and connection failures, which are expected. Rethrows anything else. */

@@ -1,0 +1,56 @@
+/** Delays a timeout's callback until pending I/O is read. A busy process could otherwise overlook a response. */
+export function afterPendingIO(callback: () => void): NodeJS.Immediate {
+  return setImmediate(callback)
+}
+
+/**
+ * Aborts a request after a timeout, or when the caller's signal aborts. This is faster than `AbortSignal.any` with
+ * `AbortSignal.timeout`.
+ */
+export class Deadline {
+  readonly timeoutMs: number
+  expired = false
+  readonly #controller = new AbortController()
+  readonly #callerSignal: AbortSignal | undefined
+  readonly #timer: NodeJS.Timeout
+  #pendingExpiry: NodeJS.Immediate | undefined
+
+  readonly #abort = () => {
+    clearTimeout(this.#timer)
+    this.#controller.abort(this.#callerSignal?.reason)
+  }
+
+  readonly #expire = () => {
+    this.#pendingExpiry = afterPendingIO(() => {
+      this.expired = true
+      this.#controller.abort()
+    })
+  }
+
+  constructor(timeoutMs: number, callerSignal: AbortSignal | undefined) {
+    this.timeoutMs = timeoutMs
+    this.#callerSignal = callerSignal
+    this.#timer = setTimeout(this.#expire, timeoutMs)
+    if (callerSignal?.aborted) this.#abort()
+    else callerSignal?.addEventListener('abort', this.#abort)
+  }
+
+  get signal(): AbortSignal {
+    return this.#controller.signal
+  }
+
+  get abortedByCaller(): boolean {
+    return this.#callerSignal?.aborted === true && !this.expired
+  }
+
+  restart(): void {
+    clearImmediate(this.#pendingExpiry)
+    this.#timer.refresh()
+  }
+
+  clear(): void {
+    clearTimeout(this.#timer)
+    clearImmediate(this.#pendingExpiry)
+    this.#callerSignal?.removeEventListener('abort', this.#abort)
+  }
+}
