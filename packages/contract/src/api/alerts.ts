@@ -1,4 +1,5 @@
 import Type, { type Static } from 'typebox'
+import { member, optional, Timestamp } from '../util/schema.ts'
 
 /** Every kind of alert, most urgent first. Money and legal deadlines come before the state of the servers. */
 export const alertKinds = [
@@ -23,27 +24,38 @@ export const alertKinds = [
 ] as const
 
 /** Something that needs the seller's attention. It goes away when its cause does, and holds no personal data. */
-export const Alert = Type.Object({
-  kind: Type.Enum(alertKinds),
-  order: Type.Optional(Type.Integer()),
-  since: Type.String({ description: 'In ISO 8601.' }),
-  message: Type.String({ description: 'The problem and its fix, in English.' }),
-  deadline: Type.Optional(Type.String({ description: 'The deadline for acting, in ISO 8601.' })),
-  amount: Type.Optional(Type.Number({ description: "The money at stake, in the shop's currency." })),
-  cause: Type.Optional(
-    Type.String({
-      description: 'Distinguishes alerts of the same kind, such as `key-rejected`. New values may be added.',
+export const Alert = Type.Object(
+  {
+    kind: member(Type.Enum(alertKinds), 'The kind of problem. New values may be added.'),
+    order: optional(Type.Integer(), 'The number of the affected order.'),
+    since: member(Timestamp, 'When the problem began.'),
+    message: Type.String({
+      description: 'The problem and its fix, in English.',
+      examples: ['The customer withdrew from order 1054.'],
     }),
-  ),
-  subject: Type.Optional(
-    Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),
-  ),
-  detail: Type.Optional(Type.String({ description: 'The reason that Stripe or another service gave.' })),
-  count: Type.Optional(Type.Integer({ description: 'How many days old the last backup is.' })),
-})
+    deadline: Type.Optional(Type.String({ description: 'The deadline for acting, in ISO 8601.' })),
+    amount: Type.Optional(Type.Number({ description: "The money at stake, in the shop's currency." })),
+    cause: Type.Optional(
+      Type.String({
+        description: 'Distinguishes alerts of the same kind, such as `key-rejected`. New values may be added.',
+      }),
+    ),
+    subject: Type.Optional(
+      Type.String({ description: 'What is affected, such as a replica, a webhook, or a Stripe permission.' }),
+    ),
+    detail: Type.Optional(Type.String({ description: 'The reason that Stripe or another service gave.' })),
+    count: Type.Optional(Type.Integer({ description: 'How many days old the last backup is.' })),
+  },
+  { title: 'Alert' },
+)
 
 export type Alert = Static<typeof Alert>
 export type AlertKind = Alert['kind']
 
 /** The body of `PUT /orders/:number/withdrawal`. */
-export const WithdrawalChange = Type.Object({ isResolved: Type.Boolean() }, { additionalProperties: false })
+export const WithdrawalChange = Type.Object(
+  { isResolved: member(Type.Boolean(), 'Whether the withdrawal has been dealt with.') },
+  { additionalProperties: false },
+)
+
+export type WithdrawalChange = Static<typeof WithdrawalChange>

@@ -1,4 +1,5 @@
-import Type, { type Static, type TProperties, type TSchema } from 'typebox'
+import Type, { type Static, type TObjectOptions, type TProperties } from 'typebox'
+import { member, nullable, optional, Timestamp } from '../util/schema.ts'
 import { maxNameLength, maxQuantity, maxWholePrice, namePattern } from './limits.ts'
 import { PaymentDetails } from './order-payment.ts'
 import { maxCarrierLength, maxTrackingNumberLength, trackingNumberPattern } from './shipping.ts'
@@ -24,17 +25,19 @@ export const maxExtras = 20
 export const maxExtraTitleLength = 100
 
 const strict = { additionalProperties: false } as const
-export const strictObject = <Properties extends TProperties>(properties: Properties) => Type.Object(properties, strict)
+export const strictObject = <Properties extends TProperties>(properties: Properties, options?: TObjectOptions) =>
+  Type.Object(properties, { ...options, ...strict })
 
 export const Name = Type.String({
   pattern: namePattern,
+  examples: ['Tux'],
   expected: `1–${maxNameLength} characters without control characters`,
 })
 
 export const Quantity = Type.Integer({ minimum: 1, maximum: maxQuantity })
 
 /** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getMaxPrice`. */
-export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice })
+export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99] })
 
 /** The total of an order's refunds. Its limit is the order's total, which can exceed any price. */
 export const RefundTotal = Type.Number({ minimum: 0 })
@@ -42,18 +45,22 @@ export const RefundTotal = Type.Number({ minimum: 0 })
 /** Whether the customer buys units from the shop or returns them (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
-/** A product as clients see it. `quantity` is the available stock. `title` is set only if it differs from `name`. */
-export const Product = strictObject({
-  name: Name,
-  title: Type.Optional(Name),
-  price: Price,
-  quantity: Type.Integer({ minimum: 0 }),
-  perCustomer: Type.Optional(Quantity),
-  /** Units on hand: `quantity` plus those reserved, or sold but not yet shipped. Only for authenticated clients. */
-  onShelf: Type.Optional(Type.Integer({ minimum: 0 })),
-  /** Omitted if it equals the name. Only for authenticated clients. */
-  sku: Type.Optional(Name),
-})
+/** A product as clients see it. */
+export const Product = strictObject(
+  {
+    name: member(Name, "The product's SKU."),
+    title: optional(Name, "The product's display name, if it differs from `name`."),
+    price: member(Price, "The unit price, in the shop's currency."),
+    quantity: member(Type.Integer({ minimum: 0 }), 'The available stock.'),
+    perCustomer: optional(Quantity, 'How many units each customer may buy.'),
+    onShelf: optional(
+      Type.Integer({ minimum: 0 }),
+      'Units on hand: available, reserved, or sold but not yet shipped. Only with a token.',
+    ),
+    sku: optional(Name, 'The SKU that staff see, if it differs from `name`. Only with a token.'),
+  },
+  { title: 'Product', examples: [{ name: 'Tux', price: 25.99, quantity: 100 }] },
+)
 
 export type Product = Static<typeof Product>
 
@@ -80,8 +87,7 @@ export type OrderData = Record<string, string>
 /** `data` in a response. The fields that the online store adds don't count toward the limits. */
 export const StoredOrderData = Type.Record(Type.String({ pattern: dataKeyPattern }), DataValue, strict)
 
-/** A change to an order's custom fields (`data`). Null removes a field. */
-const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), Type.Union([DataValue, Type.Null()]), {
+const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), nullable(DataValue), {
   minProperties: 1,
   maxProperties: 2 * maxDataTexts,
   additionalProperties: false,
@@ -89,13 +95,22 @@ const DataChange = Type.Record(Type.String({ pattern: dataKeyPattern }), Type.Un
 })
 
 /** An adjustment: an amount that isn't for a product, such as shipping, tax, or (if negative) a discount. */
-export const Extra = strictObject({
-  title: Type.String({
-    pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxExtraTitleLength}}$`,
-    expected: `1–${maxExtraTitleLength} characters without control characters`,
-  }),
-  price: Type.Number({ minimum: -maxWholePrice, maximum: maxWholePrice }),
-})
+export const Extra = strictObject(
+  {
+    title: member(
+      Type.String({
+        pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxExtraTitleLength}}$`,
+        expected: `1–${maxExtraTitleLength} characters without control characters`,
+      }),
+      'What the amount is for.',
+    ),
+    price: member(
+      Type.Number({ minimum: -maxWholePrice, maximum: maxWholePrice }),
+      'The amount. A discount is negative.',
+    ),
+  },
+  { title: 'Extra', examples: [{ title: 'Shipping', price: 4.9 }] },
+)
 
 export type Extra = Static<typeof Extra>
 const Extras = Type.Array(Extra, { maxItems: maxExtras })
@@ -104,56 +119,74 @@ const Extras = Type.Array(Extra, { maxItems: maxExtras })
 const Packed = Type.Boolean()
 
 const TrackingRequest = strictObject({
-  carrier: Type.String({
-    pattern: `^[^\\p{Cc}\\p{Cs}]{0,${maxCarrierLength}}$`,
-    expected: `a name of up to ${maxCarrierLength} characters, such as DHL, or "" if you don't know the carrier`,
-  }),
-  number: Type.String({
-    pattern: trackingNumberPattern,
-    expected: `a tracking number of 1–${maxTrackingNumberLength} letters and digits`,
-  }),
+  carrier: member(
+    Type.String({
+      pattern: `^[^\\p{Cc}\\p{Cs}]{0,${maxCarrierLength}}$`,
+      expected: `a name of up to ${maxCarrierLength} characters, such as DHL, or "" if you don't know the carrier`,
+    }),
+    'The carrier, such as DHL. Empty if unknown.',
+  ),
+  number: member(
+    Type.String({
+      pattern: trackingNumberPattern,
+      expected: `a tracking number of 1–${maxTrackingNumberLength} letters and digits`,
+    }),
+    'The tracking number.',
+  ),
 })
 
-/** An order's tracking number. `url` is null for a carrier that the shop doesn't know. */
 export const TrackingDetails = Type.Object({
-  carrier: Type.String(),
-  number: Type.String(),
-  url: Type.Union([Type.String(), Type.Null()]),
+  carrier: member(Type.String(), 'The carrier, such as DHL. Empty if unknown.'),
+  number: member(Type.String(), 'The tracking number.'),
+  url: member(nullable(Type.String()), "The tracking page, or null if the shop doesn't know the carrier."),
 })
 
 export type TrackingDetails = Static<typeof TrackingDetails>
 
 /** Optional fields that the owner attaches to an order. The order log can't erase them, so avoid personal data. */
 const orderMetadata = {
-  reference: Type.Optional(Code),
-  customer: Type.Optional(Code),
-  data: Type.Optional(OrderData),
+  reference: optional(Code, 'Your own order number.'),
+  customer: optional(Code, 'Your own customer ID. Per-customer limits use it.'),
+  data: optional(OrderData, "Custom fields. They can't be erased, so avoid personal data."),
 }
 
 /** The body of `POST /orders` for one product. The order is rejected if `price` differs from the current price. */
-export const OrderRequest = strictObject({
-  name: Name,
-  quantity: Quantity,
-  type: Type.Optional(Side),
-  price: Type.Optional(Price),
-  hold: Type.Optional(Hold),
-  packed: Type.Optional(Packed),
-  ...orderMetadata,
-})
+export const OrderRequest = strictObject(
+  {
+    name: member(Name, "The product's SKU."),
+    quantity: member(Quantity, 'The number of units.'),
+    type: optional(Side, '`buy` is the default. `sell` records a return without an original order.'),
+    price: optional(Price, 'The unit price that you expect. The request fails if it differs.'),
+    hold: optional(Hold, 'Reserves the items for this many seconds instead of selling them.'),
+    packed: optional(Packed, 'False lists the order as one to ship, once it is paid.'),
+    ...orderMetadata,
+  },
+  { title: 'OrderRequest' },
+)
 
 export type OrderRequest = Static<typeof OrderRequest>
 
-export const LineRequest = strictObject({ name: Name, quantity: Quantity, price: Type.Optional(Price) })
+export const LineRequest = strictObject(
+  {
+    name: member(Name, "The product's SKU."),
+    quantity: member(Quantity, 'The number of units.'),
+    price: optional(Price, 'The unit price that you expect. The request fails if it differs.'),
+  },
+  { title: 'LineRequest' },
+)
 export type LineRequest = Static<typeof LineRequest>
 
 /** The body of `POST /orders` for several products. The customer gets all of them or none. */
-export const BasketRequest = strictObject({
-  lines: Type.Array(LineRequest, { minItems: 1, maxItems: maxLines }),
-  extras: Type.Optional(Extras),
-  hold: Type.Optional(Hold),
-  packed: Type.Optional(Packed),
-  ...orderMetadata,
-})
+export const BasketRequest = strictObject(
+  {
+    lines: member(Type.Array(LineRequest, { minItems: 1, maxItems: maxLines }), 'The line items.'),
+    extras: optional(Extras, 'Adjustments, such as shipping or a discount.'),
+    hold: optional(Hold, 'Reserves the items for this many seconds instead of selling them.'),
+    packed: optional(Packed, 'False lists the order as one to ship, once it is paid.'),
+    ...orderMetadata,
+  },
+  { title: 'BasketRequest' },
+)
 
 export type BasketRequest = Static<typeof BasketRequest>
 
@@ -170,30 +203,40 @@ export type OrderState = Static<typeof OrderState>
 const UnitCount = Type.Integer({ minimum: 0, maximum: maxQuantity })
 
 const ChangedLine = strictObject({
-  name: Name,
-  returned: Type.Optional(UnitCount),
-  quantity: Type.Optional(UnitCount),
-  price: Type.Optional(Price),
+  name: member(Name, "The product's SKU."),
+  returned: optional(UnitCount, 'In a paid order: the total of returned units.'),
+  quantity: optional(UnitCount, 'In a reserved order: the new number of units.'),
+  price: optional(Price, 'The unit price that you expect. The request fails if it differs.'),
 })
 
-/** The body of `PATCH /orders/:number`. Omitted fields don't change. `refunded` is a total, not an increment. */
-export const OrderChange = strictObject({
-  state: Type.Optional(Type.Union([Type.Literal('placed'), Type.Literal('cancelled')])),
-  hold: Type.Optional(Hold),
-  /** Sets each product's `quantity` in an unpaid order, or its total of `returned` units in a paid order. */
-  lines: Type.Optional(Type.Array(ChangedLine, { minItems: 1, maxItems: maxLines })),
-  /** False if returned units shouldn't go back into stock. */
-  restock: Type.Optional(Type.Boolean()),
-  /** Replaces all adjustments, such as shipping, of an unpaid order. */
-  extras: Type.Optional(Extras),
-  refunded: Type.Optional(RefundTotal),
-  packed: Type.Optional(Packed),
-  /** Only a shipped order can have tracking. Null removes it, and so does `"packed": false`. */
-  tracking: Type.Optional(Type.Union([TrackingRequest, Type.Null()])),
-  data: Type.Optional(DataChange),
-  /** A precondition: the change is rejected if the order is in another state, unless it was already applied. */
-  ifState: Type.Optional(OrderState),
-})
+/** The body of `PATCH /orders/:number`. Omitted fields don't change. */
+export const OrderChange = strictObject(
+  {
+    state: optional(
+      Type.Union([Type.Literal('placed'), Type.Literal('cancelled')]),
+      'Marks the order as paid, or cancels it.',
+    ),
+    hold: optional(Hold, 'Ends the reservation this many seconds from now.'),
+    lines: optional(
+      Type.Array(ChangedLine, { minItems: 1, maxItems: maxLines }),
+      'The line items to change or return.',
+    ),
+    restock: optional(Type.Boolean(), "False if returned units shouldn't go back into stock."),
+    extras: optional(Extras, 'Replaces all adjustments, such as shipping, of an unpaid order.'),
+    refunded: optional(RefundTotal, 'The total refunded so far, not an increment. It moves no money.'),
+    packed: optional(Packed, 'Whether the order has shipped.'),
+    tracking: optional(
+      nullable(TrackingRequest),
+      'Only for a shipped order. Null removes it, and so does `"packed": false`.',
+    ),
+    data: optional(DataChange, 'The custom fields to set. Null removes a field.'),
+    ifState: optional(
+      OrderState,
+      'Rejects the change if the order is in another state, unless it was already applied.',
+    ),
+  },
+  { title: 'OrderChange' },
+)
 
 export type OrderChange = Static<typeof OrderChange>
 
@@ -234,14 +277,16 @@ export const Order = strictObject({
 
 export type Order = Static<typeof Order>
 
-/** A line item: the product's title and unit price at order time, and how many units were `returned`. */
-export const OrderLine = strictObject({
-  name: Name,
-  title: Type.Optional(Name),
-  quantity: Quantity,
-  price: Price,
-  returned: Type.Integer({ minimum: 0 }),
-})
+export const OrderLine = strictObject(
+  {
+    name: member(Name, "The product's SKU."),
+    title: optional(Name, "The product's display name, if it differs from `name`."),
+    quantity: member(Quantity, 'The number of units.'),
+    price: member(Price, 'The unit price at the time of the order.'),
+    returned: member(Type.Integer({ minimum: 0 }), 'How many units were returned.'),
+  },
+  { title: 'OrderLine' },
+)
 
 export type OrderLine = Static<typeof OrderLine>
 
@@ -249,41 +294,40 @@ export type OrderLine = Static<typeof OrderLine>
  * An order as clients see it. Only authenticated clients get `version`, `key`, `reference`, `customer`, `data`,
  * `payment`, and `tracking`.
  */
-export const OrderDetails = Type.Object({
-  number: Type.Integer({ minimum: 1 }),
-  state: OrderState,
-  /** Null for orders from early releases, which stored no dates. Events about old orders may also lack `paidAt`. */
-  createdAt: Type.Union([Type.String(), Type.Null()]),
-  expiresAt: Type.Union([Type.String(), Type.Null()]),
-  paidAt: Type.Optional(Type.Union([Type.String(), Type.Null()])),
-  updatedAt: Type.Union([Type.String(), Type.Null()]),
-  version: Type.Optional(
-    Type.String({
-      description:
-        'Send this as `If-Match` when you update the order. The update is rejected if the order has changed in the meantime.',
-    }),
-  ),
-  key: Type.Optional(Type.String()),
-  ...orderMetadata,
-  data: Type.Optional(StoredOrderData),
-  /** Only for orders of the online store. */
-  payment: Type.Optional(PaymentDetails),
-  lines: Type.Array(OrderLine),
-  extras: Type.Optional(Type.Array(Extra)),
-  total: Type.Number({ minimum: 0 }),
-  /** The amount owed to the customer for returned units. `refunded` is the amount that was actually paid back. */
-  refund: Type.Number({ minimum: 0 }),
-  refunded: Type.Optional(Type.Number({ minimum: 0 })),
-  packed: Type.Optional(Packed),
-  shippedAt: Type.Optional(Type.String({ description: 'When the order was shipped, or became ready for pickup.' })),
-  tracking: Type.Optional(TrackingDetails),
-  currency: Type.Union([Type.String(), Type.Null()]),
-  /** This field and the next three are present only if the order was placed for a single product. */
-  name: Type.Optional(Name),
-  type: Type.Optional(Side),
-  quantity: Type.Optional(Quantity),
-  price: Type.Optional(Price),
-})
+export const OrderDetails = Type.Object(
+  {
+    number: member(Type.Integer({ minimum: 1 }), 'The order number.'),
+    state: member(OrderState, "`held` is reserved, `placed` is paid, and `expired` wasn't paid in time."),
+    createdAt: member(nullable(Timestamp), 'When the order was created. Null for orders from early releases.'),
+    expiresAt: member(nullable(Timestamp), 'When the reservation ends, or null.'),
+    paidAt: optional(nullable(Timestamp), 'When the order was paid, or null. Events about old orders may lack it.'),
+    updatedAt: member(nullable(Timestamp), 'When the order last changed.'),
+    version: Type.Optional(
+      Type.String({
+        description:
+          'Send this as `If-Match` when you update the order. The update is rejected if the order has changed in the meantime.',
+      }),
+    ),
+    key: optional(Type.String(), 'The idempotency key that the order was placed with.'),
+    ...orderMetadata,
+    data: optional(StoredOrderData, 'Custom fields.'),
+    payment: optional(PaymentDetails, 'The Stripe payment. Only for orders of the online store.'),
+    lines: member(Type.Array(OrderLine), 'The line items.'),
+    extras: optional(Type.Array(Extra), 'Adjustments, such as shipping or a discount.'),
+    total: member(Type.Number({ minimum: 0, examples: [25.99] }), 'The sum of the line items and adjustments.'),
+    refund: member(Type.Number({ minimum: 0 }), 'The value of the returned units.'),
+    refunded: optional(Type.Number({ minimum: 0 }), 'The amount that was paid back.'),
+    packed: optional(Packed, 'Whether the order has shipped. Omitted if shipping is not tracked.'),
+    shippedAt: Type.Optional(Type.String({ description: 'When the order was shipped, or became ready for pickup.' })),
+    tracking: optional(TrackingDetails, "The shipment's carrier and tracking number."),
+    currency: member(nullable(Type.String()), "The shop's currency, such as EUR, or null if none is set."),
+    name: optional(Name, 'Only in a single-product order: the SKU.'),
+    type: optional(Side, 'Only in a single-product order: `sell` for a return.'),
+    quantity: optional(Quantity, 'Only in a single-product order: the number of units.'),
+    price: optional(Price, 'Only in a single-product order: the unit price.'),
+  },
+  { title: 'Order' },
+)
 
 export type OrderDetails = Static<typeof OrderDetails>
 
@@ -299,21 +343,20 @@ export const OrderCounts = Type.Object({
 export type OrderCounts = Static<typeof OrderCounts>
 
 /** How many units of a product each customer may buy; null for no limit. */
-export const PerCustomer = Type.Union([Quantity, Type.Null()])
+export const PerCustomer = nullable(Quantity)
 
-const optionalNullable = <Schema extends TSchema>(schema: Schema) => Type.Optional(Type.Union([schema, Type.Null()]))
-
-/** The fields of a product update. Omit a field to keep it; null removes it. Only new products use `quantity`. */
+/** The fields of a product update. Omit a field to keep it. */
 const productUpdateFields = {
-  price: Type.Optional(Price),
-  title: optionalNullable(Name),
-  perCustomer: Type.Optional(PerCustomer),
-  quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: maxQuantity })),
-  sku: Type.Optional(Name),
+  price: optional(Price, 'The unit price. A new product needs one.'),
+  title: optional(nullable(Name), 'The display name. Null removes it.'),
+  perCustomer: optional(PerCustomer, 'How many units each customer may buy. Null removes the limit.'),
+  quantity: optional(Type.Integer({ minimum: 0, maximum: maxQuantity }), "A new product's initial stock."),
+  sku: optional(Name, "The SKU that staff see. `name` stays the product's ID."),
 }
 
 export const ProductRequest = Type.Object(productUpdateFields, {
   ...strict,
+  title: 'ProductRequest',
   minProperties: 1,
   expected: 'an object with at least one of price, title, perCustomer, quantity and sku',
 })
@@ -323,7 +366,10 @@ export type ProductRequest = Static<typeof ProductRequest>
 /** Exported from the client package for integrations that were written against early releases. */
 export const PriceRequest = Type.Pick(ProductRequest, ['price', 'perCustomer'])
 
-export const NamedProductRequest = strictObject({ name: Name, ...productUpdateFields })
+export const NamedProductRequest = strictObject(
+  { name: member(Name, "The product's SKU."), ...productUpdateFields },
+  { title: 'NamedProductRequest' },
+)
 export type NamedProductRequest = Static<typeof NamedProductRequest>
 
 /** How many units to add to the stock, or to remove if negative. */
@@ -336,22 +382,23 @@ export const Reason = Type.String({
 
 const OnHand = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })
 
-/**
- * The body of `POST /products/:name/stock`. It has either `quantity`, the units to add, or an inventory count:
- * `counted` is how many units were found, and `seen` is how many the shop showed on hand when the count began.
- */
-export const StockRequest = strictObject({
-  quantity: Type.Optional(StockChange),
-  counted: Type.Optional(OnHand),
-  seen: Type.Optional(OnHand),
-  ifCorrections: Type.Optional(
-    Type.Integer({
-      minimum: 0,
-      maximum: Number.MAX_SAFE_INTEGER,
-      title: "The `corrections` in the product's history. The request fails with `CHANGED` if there has been another.",
-    }),
-  ),
-  reason: Type.Optional(Reason),
-})
+/** The body of `POST /products/:name/stock`. It has either `quantity`, or `counted` and `seen`. */
+export const StockRequest = strictObject(
+  {
+    quantity: optional(StockChange, 'How many units to add, or to remove if negative.'),
+    counted: optional(OnHand, 'How many units an inventory count found.'),
+    seen: optional(OnHand, "The product's `onShelf` when the count began."),
+    ifCorrections: Type.Optional(
+      Type.Integer({
+        minimum: 0,
+        maximum: Number.MAX_SAFE_INTEGER,
+        description:
+          "The `corrections` in the product's history. The request fails with `CHANGED` if there has been another.",
+      }),
+    ),
+    reason: optional(Reason, "Why the stock changed, for the product's history."),
+  },
+  { title: 'StockRequest' },
+)
 
 export type StockRequest = Static<typeof StockRequest>

@@ -1,4 +1,5 @@
 import Type, { type Static } from 'typebox'
+import { member, nullable, optional } from '../util/schema.ts'
 import { OrderDetails, strictObject } from './api.ts'
 import { maxBuyerFieldLength, maxNoteLength } from './limits.ts'
 import { taxNotes } from './money.ts'
@@ -9,26 +10,37 @@ import { hasItemsToShip, type StatusOrder } from './order-status.ts'
 /** The longest search text. It fits a name together with an email address. */
 export const maxSearchLength = 400
 
-const Text = Type.Union([Type.String(), Type.Null()])
+const Text = nullable(Type.String())
 
-export const Address = Type.Object({
-  line1: Text,
-  line2: Text,
-  postal_code: Text,
-  city: Text,
-  state: Text,
-  country: Text,
-})
+export const Address = Type.Object(
+  {
+    line1: member(Text, 'The street and number.'),
+    line2: member(Text, 'The apartment, suite, or similar.'),
+    postal_code: member(Text, 'The postal code.'),
+    city: member(Text, 'The city.'),
+    state: member(Text, 'The state or province.'),
+    country: member(Text, 'The two-letter country code.'),
+  },
+  { title: 'Address' },
+)
 
 export type Address = Static<typeof Address>
 
-/** Who placed an order. `address` is null if nothing is shipped, as with pickup. */
-export const Buyer = Type.Object({ name: Text, email: Text, phone: Text, address: Type.Union([Address, Type.Null()]) })
+/** Who placed an order. */
+export const Buyer = Type.Object(
+  {
+    name: member(Text, "The recipient's name."),
+    email: member(Text, 'The email address.'),
+    phone: member(Text, 'The phone number.'),
+    address: member(nullable(Address), 'The shipping address. Null if nothing is shipped, as with pickup.'),
+  },
+  { title: 'Buyer', examples: [{ name: 'Example Buyer', email: 'buyer@example.com', phone: null, address: null }] },
+)
 
 export type Buyer = Static<typeof Buyer>
 
 const editableText = (pattern: string, expected: string) =>
-  Type.Optional(Type.Union([Type.String({ pattern, expected }), Type.Null()], { expected }))
+  Type.Union([Type.String({ pattern, expected }), Type.Null()], { expected })
 
 const Line = editableText(
   `^[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]{0,${maxBuyerFieldLength}}$`,
@@ -41,33 +53,41 @@ const emailPart = '[^\\s\\p{Cc}\\p{Cs}@<>,;"]+'
 /** The body of `PUT /orders/:number/address`. An omitted member stays as it is, and null or '' clears it. */
 export const BuyerChange = Type.Object(
   {
-    name: Line,
-    email: editableText(
-      `^(?=.{0,${maxBuyerFieldLength}}$) *(${emailPart}@${emailPart} *)?$`,
-      'one email address, such as name@example.com, or null',
+    name: optional(Line, "The recipient's name."),
+    email: optional(
+      editableText(
+        `^(?=.{0,${maxBuyerFieldLength}}$) *(${emailPart}@${emailPart} *)?$`,
+        'one email address, such as name@example.com, or null',
+      ),
+      'The email address.',
     ),
-    phone: Line,
+    phone: optional(Line, 'The phone number.'),
     address: Type.Optional(
       Type.Union(
         [
           strictObject({
-            line1: Line,
-            line2: Line,
-            postal_code: Line,
-            city: Line,
-            state: Line,
-            country: editableText('^([A-Za-z]{2})?$', 'a two-letter country code, such as DE, or null'),
+            line1: optional(Line, 'The street and number.'),
+            line2: optional(Line, 'The apartment, suite, or similar.'),
+            postal_code: optional(Line, 'The postal code.'),
+            city: optional(Line, 'The city.'),
+            state: optional(Line, 'The state or province.'),
+            country: optional(
+              editableText('^([A-Za-z]{2})?$', 'a two-letter country code, such as DE, or null'),
+              'The two-letter country code.',
+            ),
           }),
           Type.Null(),
         ],
         {
-          description:
+          description: 'The parts of the shipping address to change. Null removes it.',
+          expected:
             'null, or an object whose line1, line2, postal_code, city and state are single lines, and whose country is a two-letter code such as DE',
         },
       ),
     ),
   },
   {
+    title: 'BuyerChange',
     additionalProperties: false,
     minProperties: 1,
     expected: 'an object with at least one of name, email, phone and address',
@@ -80,36 +100,47 @@ export type BuyerChange = Static<typeof BuyerChange>
 export const OrderNote = strictObject({
   text: Type.String({
     pattern: `^([^\\p{Cc}\\p{Cs}]|[\\n\\r\\t]){0,${maxNoteLength}}$`,
+    description: 'The staff note. Empty for none.',
+    examples: ['Please sign the record.'],
     expected: `text of at most ${maxNoteLength} characters`,
   }),
 })
 
 export type OrderNote = Static<typeof OrderNote>
 
-/** What a buyer wrote to withdraw from part of an order. `at` matches an entry of the order's `payment.withdrawals`. */
-export const WithdrawnItems = Type.Object({ at: Type.String(), items: Type.String() })
+/** What a buyer wrote to withdraw from part of an order. */
+export const WithdrawnItems = Type.Object({
+  at: member(Type.String(), 'The time of the matching entry in `payment.withdrawals`.'),
+  items: member(Type.String(), "The items, in the buyer's words."),
+})
 
 export type WithdrawnItems = Static<typeof WithdrawnItems>
 
 /** The store's settings that an order shows, as they were at its checkout. */
 export const OrderTerms = Type.Object({
   deliveryText: Type.String({ description: "The shipping method's delivery time, or where and when to pick up." }),
-  taxNote: Type.Enum(taxNotes),
-  taxText: Type.String(),
-  stripeTax: Type.Union([Type.Literal('inclusive'), Type.Literal('exclusive'), Type.Null()]),
+  taxNote: member(Type.Enum(taxNotes), 'What the store says about tax on its prices.'),
+  taxText: member(Type.String(), 'The wording of a `custom` tax note.'),
+  stripeTax: member(
+    Type.Union([Type.Literal('inclusive'), Type.Literal('exclusive'), Type.Null()]),
+    'Whether Stripe Tax is included in prices or added. Null if it is off.',
+  ),
 })
 
 export type OrderTerms = Static<typeof OrderTerms>
 
 /** An order as a caller with the `orders` permission reads it. */
-export const OrderWithBuyer = Type.Object({
-  ...OrderDetails.properties,
-  buyer: Type.Optional(Buyer),
-  payerName: Type.Optional(Type.String({ description: "Who paid, if that isn't the recipient in `buyer.name`." })),
-  note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
-  withdrawnItems: Type.Optional(Type.Array(WithdrawnItems)),
-  isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
-})
+export const OrderWithBuyer = Type.Object(
+  {
+    ...OrderDetails.properties,
+    buyer: optional(Buyer, 'Who placed the order.'),
+    payerName: Type.Optional(Type.String({ description: "Who paid, if that isn't the recipient in `buyer.name`." })),
+    note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
+    withdrawnItems: optional(Type.Array(WithdrawnItems), 'What the buyer named in partial withdrawals.'),
+    isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
+  },
+  { title: 'OrderWithBuyer' },
+)
 
 export type OrderWithBuyer = Static<typeof OrderWithBuyer>
 

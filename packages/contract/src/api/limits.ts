@@ -32,3 +32,6 @@ export const maxNoteLength = 2000
 
 /** The longest text that names the items of a withdrawal. A hundred orders share one record body. */
 export const maxWithdrawnItemsLength = 500
+
+/** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
+export const maxChangesPerPage = 1000

@@ -1,11 +1,14 @@
 import Type, { type Static } from 'typebox'
+import { member, optional } from '../util/schema.ts'
 
 /** The first log format whose order entries have the field `payment`. */
 export const paymentLogFormat = 6
 
 const strict = { additionalProperties: false }
 const Amount = Type.Number({ minimum: 0 })
-const Time = Type.Number({ description: 'A time in ms since 1970.' })
+
+/** A time in ms since 1970. */
+const Time = Type.Number()
 const OptionalText = Type.Optional(Type.String())
 
 /** The most withdrawals that name part of one order. Every later entry of the order repeats them. */
@@ -14,8 +17,8 @@ export const maxPartialWithdrawals = 10
 /** The items of a partial withdrawal are free text, so they are kept with the buyer, where they can be erased. */
 const Withdrawal = Type.Object(
   {
-    at: Type.String({ description: 'In ISO 8601.' }),
-    isPartial: Type.Boolean(),
+    at: Type.String({ description: 'When the customer withdrew, in ISO 8601.' }),
+    isPartial: member(Type.Boolean(), 'Whether it covers only part of the order.'),
     isSettled: Type.Optional(Type.Literal(true, { description: 'It was refunded or resolved before a later one.' })),
   },
   strict,
@@ -43,11 +46,19 @@ export const OrderPayment = Type.Object(
           '`processing`: a bank debit is pending. `paidOutside`: staff marked the order as paid. `unpaid`: the session expired, or the debit failed.',
       },
     ),
-    isTest: Type.Boolean(),
+    isTest: member(Type.Boolean(), "Whether it was made in Stripe's test mode."),
     isVoid: Type.Optional(Type.Literal(true, { description: 'A test order that no longer counts anywhere.' })),
-    deadline: Type.Optional(Time),
-    /** The shipping method that the buyer chose. Orders from older releases lack it. */
-    delivery: Type.Optional(Type.Object({ title: Type.String(), isPickup: Type.Boolean() }, strict)),
+    deadline: optional(Time, 'When the time to pay ends, in ms since 1970.'),
+    delivery: optional(
+      Type.Object(
+        {
+          title: member(Type.String(), "The method's name."),
+          isPickup: member(Type.Boolean(), 'Whether the buyer picks the order up.'),
+        },
+        strict,
+      ),
+      'The shipping method that the buyer chose. Orders from older releases lack it.',
+    ),
     intentId: Type.Optional(Type.String({ description: "The id of Stripe's PaymentIntent. A free order has none." })),
     amount: Type.Optional(Type.Number({ minimum: 0, description: 'What Stripe charged.' })),
     currency: Type.Optional(Type.String({ description: 'The currency of `amount`, such as EUR.' })),
@@ -59,14 +70,19 @@ export const OrderPayment = Type.Object(
       Type.Array(Amount, { description: 'What each order line cost in the end, after discounts and with tax.' }),
     ),
     refunded: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the refunds that have succeeded.' })),
-    pendingRefunds: Type.Optional(Amount),
+    pendingRefunds: optional(Amount, 'The sum of the refunds that Stripe is still processing.'),
     chargedBack: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the lost disputes.' })),
-    /** Set while a dispute is open, which blocks shipping and refunds. */
-    dispute: Type.Optional(
+    dispute: optional(
       Type.Object(
-        { reason: Type.String(), since: Time, amount: Type.Optional(Amount), respondBy: Type.Optional(Time) },
+        {
+          reason: member(Type.String(), "Stripe's reason for the dispute."),
+          since: member(Time, 'When it began, in ms since 1970.'),
+          amount: optional(Amount, 'The disputed amount.'),
+          respondBy: optional(Time, 'The deadline for evidence, in ms since 1970.'),
+        },
         strict,
       ),
+      'Set while a dispute is open, which blocks shipping and refunds.',
     ),
     /** A refund up to this total, which the job runner has yet to start. `by` is the name of the token. */
     refundRequest: Type.Optional(Type.Object({ total: Amount, by: OptionalText }, strict)),
@@ -74,18 +90,34 @@ export const OrderPayment = Type.Object(
     refundAttempt: Type.Optional(
       Type.Object({ id: Type.String(), amount: Amount, since: Time, by: OptionalText }, strict),
     ),
-    /** Set until the refunds reach `total`, or the seller requests another refund. */
-    failedRefund: Type.Optional(Type.Object({ total: Amount, reason: Type.String(), since: Time }, strict)),
+    failedRefund: optional(
+      Type.Object(
+        {
+          total: member(Amount, 'The refund total that was requested.'),
+          reason: member(Type.String(), 'Why the refund failed.'),
+          since: member(Time, 'When it failed, in ms since 1970.'),
+        },
+        strict,
+      ),
+      'Set until the refunds reach `total`, or the seller requests another refund.',
+    ),
     /** How many of Stripe's refunds had failed when it was last asked, so that each failure is reported once. */
     failedRefundCount: Type.Optional(Type.Integer({ minimum: 0 })),
-    /** Something for the seller to check before shipping. */
-    mismatch: Type.Optional(Type.Object({ message: Type.String(), since: Time }, strict)),
+    mismatch: optional(
+      Type.Object(
+        {
+          message: member(Type.String(), 'What to check, in English.'),
+          since: member(Time, 'When it began, in ms since 1970.'),
+        },
+        strict,
+      ),
+      'Something for the seller to check before shipping.',
+    ),
     withdrawnAt: Type.Optional(Type.String({ description: 'When the customer first withdrew, in ISO 8601.' })),
     withdrawals: Type.Optional(
       Type.Array(Withdrawal, { description: 'Oldest first. Omitted if the only withdrawal covers the whole order.' }),
     ),
-    /** The refunds that preceded the latest withdrawal, and therefore don't settle it. */
-    paidBackBeforeWithdrawal: Type.Optional(Amount),
+    paidBackBeforeWithdrawal: optional(Amount, "The refunds that preceded the latest withdrawal, and don't settle it."),
     withdrawalResolvedAt: Type.Optional(
       Type.String({ description: 'When staff marked the withdrawal as resolved, in ISO 8601.' }),
     ),
@@ -106,12 +138,19 @@ const {
 } = OrderPayment.properties
 
 /** An order's payment as clients with a token see it. */
-export const PaymentDetails = Type.Object({
-  ...shared,
-  /** The total that a refund was requested up to, until the refund is sent to Stripe. */
-  requestedRefundTotal: Type.Optional(Amount),
-  /** A refund that was sent to Stripe, which hasn't confirmed it yet. */
-  unconfirmedRefund: Type.Optional(Type.Object({ amount: Amount, since: Time })),
-})
+export const PaymentDetails = Type.Object(
+  {
+    ...shared,
+    requestedRefundTotal: optional(Amount, 'The total that a refund was requested up to, until it is sent to Stripe.'),
+    unconfirmedRefund: optional(
+      Type.Object({
+        amount: member(Amount, "The refund's amount."),
+        since: member(Time, 'When it began, in ms since 1970.'),
+      }),
+      "A refund that was sent to Stripe, which hasn't confirmed it yet.",
+    ),
+  },
+  { title: 'PaymentDetails' },
+)
 
 export type PaymentDetails = Static<typeof PaymentDetails>

@@ -1,4 +1,5 @@
 import Type, { type Static } from 'typebox'
+import { Count, member, nullable, optional, Timestamp } from '../util/schema.ts'
 import { Extra, Name, type OrderLine, Price, StoredOrderData } from './api.ts'
 import { sumAmounts } from './money.ts'
 
@@ -15,22 +16,23 @@ const changeKinds = [
   'on sale',
 ] as const
 
-/**
- * What one log entry did to a product. The field names are fixed by the public API. `what` is the kind of change.
- * `change` is how many units it added to the stock, and `quantity` is the stock afterward. `by` names the token that
- * was used. `at` is null if an old release stored no timestamp. Reserved units have already left the stock, so their
- * later sale has a `change` of 0.
- */
-export const ProductChange = Type.Object({
-  at: Type.Union([Type.String(), Type.Null()]),
-  by: Type.Optional(Type.String()),
-  what: Type.Unsafe<(typeof changeKinds)[number]>(Type.Union(changeKinds.map(kind => Type.Literal(kind)))),
-  reason: Type.Optional(Type.String()),
-  order: Type.Optional(Type.Integer({ minimum: 1 })),
-  change: Type.Integer(),
-  quantity: Type.Integer({ minimum: 0 }),
-  price: Type.Optional(Price),
-})
+/** What one log entry did to a product. */
+export const ProductChange = Type.Object(
+  {
+    at: member(nullable(Timestamp), 'When it happened. Null if an old release stored no time.'),
+    by: optional(Type.String(), 'The name of the token that was used.'),
+    what: member(
+      Type.Unsafe<(typeof changeKinds)[number]>(Type.Union(changeKinds.map(kind => Type.Literal(kind)))),
+      'The kind of change.',
+    ),
+    reason: optional(Type.String(), 'The reason given for a stock change.'),
+    order: optional(Type.Integer({ minimum: 1 }), 'The number of the order that caused it.'),
+    change: member(Type.Integer(), 'How many units it added to the stock. The sale of reserved units has 0.'),
+    quantity: member(Count, 'The available stock afterward.'),
+    price: optional(Price, 'The unit price that was set.'),
+  },
+  { title: 'ProductChange' },
+)
 
 export type ProductChange = Static<typeof ProductChange>
 
@@ -58,70 +60,90 @@ export interface SalesReportPage extends AdjustmentTotals {
   next: string | null
 }
 
-/** A row of the accounting export: a payment, or a refund if `amount` is negative. `lines` lists the whole order. */
-export const Payment = Type.Object({
-  at: Type.String(),
-  order: Type.Integer({ minimum: 1 }),
-  reference: Type.Optional(Type.String()),
-  payment: Type.Optional(
-    Type.String({
-      title:
-        "The `payment` field of the order's `data`, such as `cash`, or Stripe's payment id. Only tokens with the `orders` permission see Stripe's ids.",
-    }),
-  ),
-  isOnline: Type.Optional(Type.Literal(true, { title: 'The order was placed in the online store.' })),
-  lines: Type.Array(Type.Object({ name: Name, title: Type.Optional(Name), quantity: Type.Integer({ minimum: 0 }) })),
-  extras: Type.Array(Extra),
-  reversedExtras: Type.Optional(
-    Type.Array(Extra, { title: 'The part of `amount` that reverses each adjustment, such as refunded shipping.' }),
-  ),
-  amount: Type.Number(),
-  kind: Type.Optional(
-    Type.Union(
-      [
-        Type.Literal('failed refund'),
-        Type.Literal('chargeback'),
-        Type.Literal('reversed chargeback'),
-        Type.Literal('tax correction'),
-      ],
-      { title: 'Omitted for a payment or a refund.' },
+/** A row of the accounting export. */
+export const Payment = Type.Object(
+  {
+    at: member(Timestamp, 'When the money moved.'),
+    order: member(Type.Integer({ minimum: 1 }), 'The order number.'),
+    reference: optional(Type.String(), 'Your own order number.'),
+    payment: Type.Optional(
+      Type.String({
+        description:
+          "The `payment` field of the order's `data`, such as `cash`, or Stripe's payment id. Only tokens with the `orders` permission see Stripe's ids.",
+      }),
     ),
-  ),
-  tax: Type.Optional(Type.Number({ title: 'The tax in `amount`, if Stripe calculated any.' })),
-  country: Type.Optional(Type.String({ title: "The buyer's country. Only for tokens with the `orders` permission." })),
-  /** The order's current custom fields. Only for tokens with the `orders` permission. */
-  data: Type.Optional(StoredOrderData),
-})
+    isOnline: Type.Optional(Type.Literal(true, { description: 'The order was placed in the online store.' })),
+    lines: member(
+      Type.Array(
+        Type.Object({
+          name: member(Name, "The product's SKU."),
+          title: optional(Name, "The product's display name, if it differs from `name`."),
+          quantity: member(Count, 'The number of units.'),
+        }),
+      ),
+      'The line items of the whole order.',
+    ),
+    extras: member(Type.Array(Extra), 'Adjustments, such as shipping or a discount.'),
+    reversedExtras: Type.Optional(
+      Type.Array(Extra, {
+        description: 'The part of `amount` that reverses each adjustment, such as refunded shipping.',
+      }),
+    ),
+    amount: member(Type.Number(), 'The amount. A refund is negative.'),
+    kind: Type.Optional(
+      Type.Union(
+        [
+          Type.Literal('failed refund'),
+          Type.Literal('chargeback'),
+          Type.Literal('reversed chargeback'),
+          Type.Literal('tax correction'),
+        ],
+        { description: 'Omitted for a payment or a refund.' },
+      ),
+    ),
+    tax: Type.Optional(Type.Number({ description: 'The tax in `amount`, if Stripe calculated any.' })),
+    country: Type.Optional(
+      Type.String({ description: "The buyer's country. Only for tokens with the `orders` permission." }),
+    ),
+    data: optional(StoredOrderData, "The order's current custom fields. Only for tokens with the `orders` permission."),
+  },
+  { title: 'Payment' },
+)
 
 export type Payment = Static<typeof Payment>
 
-export const ProductSales = Type.Object({
-  name: Name,
-  title: Type.Optional(Name),
-  sold: Type.Integer({ minimum: 0 }),
-  returned: Type.Integer({ minimum: 0 }),
-  total: Type.Number({ minimum: 0 }),
-  refund: Type.Number({ minimum: 0 }),
-})
+export const ProductSales = Type.Object(
+  {
+    name: member(Name, "The product's SKU."),
+    title: optional(Name, "The product's display name, if it differs from `name`."),
+    sold: member(Count, 'How many units were sold.'),
+    returned: member(Count, 'How many units were returned.'),
+    total: member(Type.Number({ minimum: 0 }), 'The value of the sold units.'),
+    refund: member(Type.Number({ minimum: 0 }), 'The value of the returned units.'),
+  },
+  { title: 'ProductSales' },
+)
 
 export type ProductSales = Static<typeof ProductSales>
 
 /** The total of all adjustments with one title, such as shipping. The API calls adjustments `extras`. */
-export const ExtraSales = Type.Object({ title: Type.String(), total: Type.Number() })
+export const ExtraSales = Type.Object(
+  { title: member(Type.String(), "The adjustments' title."), total: member(Type.Number(), 'Their sum.') },
+  { title: 'ExtraSales', examples: [{ title: 'Shipping', total: 49 }] },
+)
 export type ExtraSales = Static<typeof ExtraSales>
 
 /** The totals of a sales report for a date range. `charged` is what customers paid, including adjustments. */
 export const salesTotalsProperties = {
-  charged: Type.Number({ minimum: 0 }),
-  /** A refund that fails later is subtracted on that day, so this can be negative. So can the next two. */
-  refunded: Type.Number(),
-  /** The money lost in disputes. */
-  chargedBack: Type.Number(),
-  /** The tax that Stripe calculated, minus the tax in refunds. */
-  tax: Type.Number(),
-  /** The 50 largest kinds of adjustments, such as shipping. `otherExtras` is the sum of the rest. */
-  extras: Type.Array(ExtraSales),
-  otherExtras: Type.Number(),
+  charged: member(Type.Number({ minimum: 0 }), 'What customers paid, including adjustments.'),
+  refunded: member(
+    Type.Number(),
+    'What was paid back. A refund that fails is subtracted on that day, so this can be negative.',
+  ),
+  chargedBack: member(Type.Number(), 'The money lost in disputes.'),
+  tax: member(Type.Number(), 'The tax that Stripe calculated, minus the tax in refunds.'),
+  extras: member(Type.Array(ExtraSales), 'The 50 largest kinds of adjustments, such as shipping.'),
+  otherExtras: member(Type.Number(), 'The sum of the remaining adjustments.'),
 }
 
 export interface AdjustmentTotals {

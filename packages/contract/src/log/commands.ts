@@ -19,7 +19,7 @@ import {
 } from '../api/api.ts'
 import type { ErrorBody } from '../api/errors.ts'
 import { maxScopedKeyLength } from '../api/idempotency-key.ts'
-import { maxQuantity } from '../api/limits.ts'
+import { maxChangesPerPage, maxQuantity } from '../api/limits.ts'
 import { OrderPayment } from '../api/order-payment.ts'
 import type { ProductHistoryPage, SalesReportPage } from '../api/product-history.ts'
 import type { LoggedOrder } from './log-entry.ts'
@@ -38,9 +38,6 @@ const IfMatch = Type.String({ pattern: '^[\\x20-\\x7e]{1,1000}$', expected: 'ver
 
 /** The most order numbers in one list query. The leader reads at most this many orders for a page anyway. */
 export const maxNumbersPerQuery = 2000
-
-/** Limits the page size of a product's history, so that a single request cannot block the leader for long. */
-export const maxChangesPerPage = 1000
 
 /**
  * A pagination cursor, `INDEX-VALUE`. INDEX is the log index where the next page starts. VALUE is the stock at that

@@ -1,0 +1,37 @@
+import Type from 'typebox'
+import { Count, member, optional } from '../util/schema.ts'
+import { Name, OrderState, Price } from './api.ts'
+import { type ErrorBody, httpStatusByReason } from './errors.ts'
+
+const publicReasons = Object.keys(httpStatusByReason).filter(reason => reason !== 'NOT_LEADER')
+
+const ErrorObject = Type.Object({
+  code: Type.Integer({ description: 'The HTTP status.' }),
+  reason: member(
+    Type.Union(publicReasons.map(reason => Type.Literal(reason))),
+    'What went wrong, for programs. New values may be added.',
+  ),
+  message: Type.String({ description: 'A human-readable explanation.' }),
+  short: optional(
+    Type.Array(Type.Object({ name: member(Name, "The product's SKU."), stock: member(Count, 'The available stock.') })),
+    'With `OUT_OF_STOCK`: the products that ran short.',
+  ),
+  prices: optional(
+    Type.Array(Type.Object({ name: member(Name, "The product's SKU."), price: member(Price, 'The current price.') })),
+    'With `PRICE_CHANGED`: the products whose price differs.',
+  ),
+  state: optional(OrderState, "With `WRONG_STATE`: the order's current state."),
+  name: optional(Name, 'With `CUSTOMER_LIMIT`: the limited product.'),
+  left: optional(Count, 'With `CUSTOMER_LIMIT`: how many more units the customer may buy.'),
+  ended: optional(Type.String(), 'With `UNAUTHORIZED`: when the owner ended the session.'),
+  held: optional(Count, 'With `OUT_OF_STOCK` when reducing the stock: how many units are reserved.'),
+  cause: optional(Type.String(), 'Tells errors with the same reason apart. New values may be added.'),
+})
+
+/** The schema of `ErrorBody`, for the OpenAPI document. */
+export const ErrorResponse = Type.Object(
+  {
+    error: member(Type.Unsafe<ErrorBody['error']>(ErrorObject), 'Why the request failed.'),
+  },
+  { title: 'Error' },
+)

@@ -1,0 +1,160 @@
+import Type, { type Static } from 'typebox'
+import { Count, member, nullable, optional } from '../util/schema.ts'
+import { Code, maxOrdersPerPage, Name, OrderDetails, OrderState } from './api.ts'
+import { maxSearchLength, OrderWithBuyer } from './buyer.ts'
+import { Payment, ProductSales, salesTotalsProperties } from './product-history.ts'
+
+export const defaultOrdersPerPage = 100
+
+const cursorParam = (minimum: number, description: string) =>
+  Type.Optional(Type.Integer({ minimum, maximum: Number.MAX_SAFE_INTEGER, description }))
+
+const dateParam = (description: string) => Type.Optional(Type.String({ description }))
+
+export const OrdersQuery = Type.Object(
+  {
+    after: cursorParam(0, 'Only orders with a higher number, oldest first.'),
+    before: cursorParam(1, 'Only orders with a lower number, newest first.'),
+    limit: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        maximum: maxOrdersPerPage,
+        description: `Page size (default ${defaultOrdersPerPage}).`,
+      }),
+    ),
+    search: Type.Optional(
+      Type.String({
+        maxLength: maxSearchLength,
+        description:
+          "Only orders that match all of these words, newest first. Searches the customer's name, email address, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` matches only the order number.",
+      }),
+    ),
+    state: optional(OrderState, 'Only orders in this state.'),
+    reference: optional(Code, 'Only orders with this order number of your own.'),
+    customer: optional(Code, 'Only orders with this customer ID.'),
+    alike: Type.Optional(
+      Type.Boolean({
+        description:
+          'Matches `reference` and `customer` loosely, ignoring case and accents. `8812` also finds the reference `WEB-8812`.',
+      }),
+    ),
+    product: optional(Name, 'Only orders with this product.'),
+    from: dateParam('Only orders since this date or time: 2026-12-20 or 2026-12-20T18:00+01:00.'),
+    to: dateParam('Only orders through the end of this date, or until this time.'),
+    packed: Type.Optional(
+      Type.Literal('false', {
+        description: 'Only paid orders with `"packed": false`, oldest first. Orders without `packed` are left out.',
+      }),
+    ),
+    owed: Type.Optional(
+      Type.Literal('true', {
+        description: "Only paid orders with a cancellation or return that hasn't been refunded.",
+      }),
+    ),
+    refunded: Type.Optional(Type.Literal('true', { description: 'Only orders with a refund.' })),
+    abandoned: Type.Optional(
+      Type.Union([Type.Literal('true'), Type.Literal('false')], {
+        description: "`false` leaves out the online store's carts that were never paid, and `true` lists only those.",
+      }),
+    ),
+    awaitingPickup: Type.Optional(
+      Type.Literal('true', { description: 'Only pickup orders that are ready and have no `data.pickedUpAt` yet.' }),
+    ),
+    key: Type.Optional(
+      Type.String({
+        description:
+          "Finds the order that was placed with this `Idempotency-Key` and the same token. Can't be combined with other parameters.",
+      }),
+    ),
+  },
+  { additionalProperties: false },
+)
+
+export type OrdersQuery = Static<typeof OrdersQuery>
+
+export const OrderListPage = Type.Object({
+  data: member(Type.Array(OrderWithBuyer), 'The orders.'),
+  next: Type.Union([Type.Integer({ minimum: 0 }), Type.Null()], {
+    description: 'The `after` or `before` value for the next page, or null on the last page.',
+  }),
+})
+
+export type OrderListPage = Static<typeof OrderListPage>
+
+/** The response to a new order. It repeats the order number under the field names that older clients expect. */
+export const PlacedOrder = Type.Object(
+  {
+    ...OrderDetails.properties,
+    order_number: optional(Count, 'An alias of `number`.'),
+    transaction_number: optional(Count, 'An alias of `number`.'),
+  },
+  { title: 'PlacedOrder' },
+)
+
+export type PlacedOrder = Static<typeof PlacedOrder>
+
+export const SalesQuery = Type.Object({
+  from: Type.String({
+    description: 'The first date, such as 2026-12-20, or a time, such as 2026-12-20T18:00+01:00.',
+    examples: ['2026-12-20'],
+  }),
+  to: Type.Optional(
+    Type.String({
+      description: 'The last date or time. Defaults to `from` if that is a date, and to now if it is a time.',
+    }),
+  ),
+  payments: Type.Optional(Type.Boolean({ description: 'Also lists each payment, refund and chargeback.' })),
+})
+
+export type SalesQuery = Static<typeof SalesQuery>
+
+export const SalesReport = Type.Object(
+  {
+    data: member(Type.Array(ProductSales), 'The sales of each product.'),
+    total: member(Type.Number({ minimum: 0 }), 'The value of the sold units.'),
+    refund: member(Type.Number({ minimum: 0 }), 'The value of the returned units.'),
+    ...salesTotalsProperties,
+    payments: optional(Type.Array(Payment), 'Each payment, refund and chargeback, if requested.'),
+    currency: member(nullable(Type.String()), "The shop's currency, such as EUR, or null if none is set."),
+    from: member(Type.String({ examples: ['2026-12-20'] }), 'The start of the period.'),
+    to: member(Type.String({ examples: ['2026-12-20'] }), 'The end of the period.'),
+  },
+  { title: 'SalesReport' },
+)
+
+export type SalesReport = Static<typeof SalesReport>
+
+export const EventId = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, expected: 'an event ID' })
+
+export const EventsQuery = Type.Object({
+  orders: Type.Optional(
+    Type.Boolean({ description: 'Sends order events instead of product events. Requires a token.' }),
+  ),
+  after: optional(
+    EventId,
+    "The event ID to start after, if you don't send `Last-Event-ID`. With 0, you first get every product, or every change to every order.",
+  ),
+  limit: Type.Optional(
+    Type.Integer({
+      minimum: 1,
+      maximum: maxOrdersPerPage,
+      description: `Page size (default ${defaultOrdersPerPage}).`,
+    }),
+  ),
+})
+
+export type EventsQuery = Static<typeof EventsQuery>
+
+export const OrderChangeEvent = Type.Object(
+  { ...OrderDetails.properties, position: member(Type.Integer(), 'The event ID.') },
+  { title: 'OrderChangeEvent' },
+)
+
+export type OrderChangeEvent = Static<typeof OrderChangeEvent>
+
+export const OrderEventList = Type.Object({
+  data: member(Type.Array(OrderChangeEvent), 'The state after each change, oldest first.'),
+  next: member(Type.Integer(), 'The `after` value for the next request.'),
+})
+
+export type OrderEventList = Static<typeof OrderEventList>

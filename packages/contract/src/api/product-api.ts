@@ -1,0 +1,106 @@
+import Type, { type Static } from 'typebox'
+import { Count, member, nullable, optional } from '../util/schema.ts'
+import { Name, NamedProductRequest, Price, Product } from './api.ts'
+import { ErrorResponse } from './error-response.ts'
+import { maxChangesPerPage } from './limits.ts'
+import { ProductChange } from './product-history.ts'
+
+export const defaultProductsPerPage = 100
+export const defaultChangesPerPage = 50
+
+/** The maximum page size. Paginated responses aren't cached, so they must be small. */
+const maxPageSize = 1000
+
+/** How many products one request can ask for by name. Each name costs a lookup. */
+const maxNamesPerRequest = 100
+
+export const ProductListQuery = Type.Object({
+  name: Type.Optional(
+    Type.Union([Name, Type.Array(Name, { maxItems: maxNamesPerRequest })], {
+      description: `Only products with these names, at most ${maxNamesPerRequest}: \`?name=A&name=B\`.`,
+      expected: `a name, or up to ${maxNamesPerRequest}`,
+    }),
+  ),
+  after: Type.Optional(Type.String({ description: 'The `next` value from the previous page.' })),
+  limit: Type.Optional(
+    Type.Integer({
+      minimum: 1,
+      maximum: maxPageSize,
+      description: `Page size. Without it, you get all products at once, or ${defaultProductsPerPage} if you use \`after\` or \`offSale\`.`,
+    }),
+  ),
+  offSale: Type.Optional(Type.Boolean({ description: 'Lists inactive products instead. Requires a token.' })),
+})
+
+export type ProductListQuery = Static<typeof ProductListQuery>
+
+export const ProductList = Type.Object({
+  data: member(Type.Array(Product), 'The products.'),
+  next: Type.Optional(
+    Type.Union([Type.String(), Type.Null()], {
+      description: 'The `after` value for the next page, or null on the last page.',
+    }),
+  ),
+})
+
+export type ProductList = Static<typeof ProductList>
+
+export const ProductHistoryQuery = Type.Object({
+  limit: Type.Optional(
+    Type.Integer({
+      minimum: 1,
+      maximum: maxChangesPerPage,
+      description: `Page size (default ${defaultChangesPerPage}).`,
+    }),
+  ),
+  before: Type.Optional(
+    Type.String({
+      pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
+      description: 'The `next` value from the previous page.',
+      expected: 'the next value from the previous page',
+    }),
+  ),
+})
+
+export type ProductHistoryQuery = Static<typeof ProductHistoryQuery>
+
+export const ProductHistory = Type.Object({
+  data: member(Type.Array(ProductChange), 'The changes, newest first.'),
+  next: member(nullable(Type.String()), 'The `before` value for the next page, or null on the last page.'),
+  corrections: Type.Optional(
+    Type.Integer({ description: 'How many counts and adjustments the product has had in all.' }),
+  ),
+})
+
+export type ProductHistory = Static<typeof ProductHistory>
+
+/** How many products one request can change. A longer list would make orders wait. */
+export const maxProductsPerRequest = 1000
+
+export const BulkProductRequest = Type.Array(NamedProductRequest, { minItems: 1, maxItems: maxProductsPerRequest })
+
+export type BulkProductRequest = Static<typeof BulkProductRequest>
+
+const RejectedProduct = Type.Object(
+  { name: optional(Type.String(), 'The `name` that was sent.'), ...ErrorResponse.properties },
+  { title: 'RejectedProduct' },
+)
+
+export const BulkProductResult = Type.Union([Product, RejectedProduct])
+
+export type BulkProductResult = Static<typeof BulkProductResult>
+
+/** The payload of the `product` server-sent event. */
+export const ProductEvent = Type.Object(
+  {
+    index: member(Count, "The change's index in the order log."),
+    name: member(Name, "The product's SKU."),
+    title: optional(Name, "The product's display name, if it differs from `name`."),
+    price: optional(Price, 'The unit price. Omitted if the product is inactive.'),
+    quantity: optional(Count, 'The available stock. Omitted if the product is inactive.'),
+    perCustomer: optional(Count, 'How many units each customer may buy.'),
+  },
+  { title: 'ProductEvent' },
+)
+
+export type ProductEvent = Static<typeof ProductEvent>
