@@ -12,7 +12,7 @@ const bundleDirectory = join(packagesDirectory, 'client/bundle')
 const typesDirectory = join(bundleDirectory, 'types')
 
 /** The contract modules whose types are derived from schemas. */
-const schemaModules = ['alerts', 'api', 'backups', 'buyer', 'image', 'listing', 'product-history']
+const schemaModules = ['alerts', 'api', 'backups', 'buyer', 'email-api', 'image', 'listing', 'product-history']
 
 /** The contract modules that the client may import. The others depend on third-party libraries. */
 const contractModules = [...schemaModules, 'email', 'errors', 'status']

@@ -28,21 +28,6 @@ export const emailFailureReasons = [
 
 export type EmailFailureReason = (typeof emailFailureReasons)[number]
 
-export interface OrderEmail {
-  kind: EmailKind
-  status: 'queued' | 'sent' | 'failed'
-  /** When the email was queued, was sent, or failed, in ISO 8601. */
-  at: string
-  /** Why it failed, as an English sentence. `reason` says the same for programs. */
-  error?: string
-  reason?: EmailFailureReason
-}
-
-export interface EmailPreview {
-  subject: string
-  text: string
-}
-
 /**
  * What a seller has to know about a provider:
  * - `app-password`: it needs an app password instead of the account's own.

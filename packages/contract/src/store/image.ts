@@ -1,22 +1,42 @@
 import Type, { type Static } from 'typebox'
+import { member } from '../util/schema.ts'
 
 /** The longest URL that the server downloads an image from. Shops' CDN links have a few hundred characters. */
 const maxImageUrlLength = 2000
 
 /** A product image. Its content never changes, so both of its URLs can be cached forever. */
-export const ListingImage = Type.Object({
-  id: Type.String(),
-  url: Type.String({ description: "Relative to the shop's URL." }),
-  thumbnailUrl: Type.Union([Type.String(), Type.Null()], {
-    description: 'A thumbnail of at most 600 pixels on its longer side. Null until the admin has generated one.',
-  }),
-  width: Type.Integer({ description: 'In pixels, after EXIF rotation.' }),
-  height: Type.Integer(),
-})
+export const ListingImage = Type.Object(
+  {
+    id: member(Type.String({ examples: ['9f86d081884c7d65'] }), "Send this in a listing's `images`."),
+    url: Type.String({ description: "Relative to the shop's URL.", examples: ['images/9f86d081884c7d65'] }),
+    thumbnailUrl: Type.Union([Type.String(), Type.Null()], {
+      description: 'A thumbnail of at most 600 pixels on its longer side. Null until the admin has generated one.',
+    }),
+    width: Type.Integer({ description: 'In pixels, after EXIF rotation.' }),
+    height: member(Type.Integer(), 'In pixels, after EXIF rotation.'),
+  },
+  { title: 'ListingImage' },
+)
 export type ListingImage = Static<typeof ListingImage>
 
 export const ImageDownload = Type.Object(
-  { url: Type.String({ minLength: 1, maxLength: maxImageUrlLength, description: 'A public HTTP or HTTPS URL.' }) },
+  {
+    url: Type.String({
+      minLength: 1,
+      maxLength: maxImageUrlLength,
+      description: 'A public HTTP or HTTPS URL.',
+      expected: 'a public HTTP or HTTPS URL',
+    }),
+  },
   { additionalProperties: false },
 )
 export type ImageDownload = Static<typeof ImageDownload>
+
+export const ImageQuery = Type.Object({
+  v: Type.Optional(Type.String({ description: "The version, if the image's URL has one." })),
+})
+
+export type ImageQuery = Static<typeof ImageQuery>
+
+export const PictureResult = Type.Object({ name: member(Type.String({ examples: ['TS-M'] }), "The SKU's name.") })
+export type PictureResult = Static<typeof PictureResult>

@@ -14,6 +14,9 @@ export const maxListingImages = 10
 /** The longest description, in characters. That is about six printed pages. */
 export const maxListingDescriptionLength = 20_000
 
+/** The most characters in the description of a single SKU. */
+export const maxSkuDescriptionLength = 2000
+
 /** The longest name of a category or an option. Both are shown as labels. */
 export const maxListingLabelLength = 100
 
@@ -47,7 +50,7 @@ interface ListingFieldRule {
   /** What an import's summary says about the listings in which it changes the field. */
   readonly changeSummary: string
   /** For the API reference. */
-  readonly description?: string
+  readonly description: string
 }
 
 interface ListingTextRule extends ListingFieldRule {
@@ -63,7 +66,7 @@ const listingTextRules = {
     column: 'manufacturer',
     otherColumns: 'hersteller fabricant fabricante produttore fabrikant',
     changeSummary: 'new manufacturers',
-    description: "If empty, the store's default is shown.",
+    description: "The manufacturer's details. If empty, the store's default is shown.",
   },
   safety: {
     max: 2000,
@@ -72,6 +75,7 @@ const listingTextRules = {
     otherColumns:
       'safetyinformation warnings sicherheitshinweise warnhinweise securite avertissements seguridad advertencias sicurezza avvertenze veiligheid waarschuwingen seguranca',
     changeSummary: 'new safety information',
+    description: 'Warnings and other product safety information.',
   },
 } satisfies Record<string, ListingTextRule>
 

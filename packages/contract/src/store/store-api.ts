@@ -1,7 +1,8 @@
 import Type, { type Static } from 'typebox'
-import { LineRequest, maxLines, RefundTotal, strictObject, TrackingDetails } from '../api/api.ts'
+import { Extra, LineRequest, maxLines, OrderLine, RefundTotal, TrackingDetails } from '../api/api.ts'
 import { Address, Buyer, OrderTerms } from '../api/buyer.ts'
 import { maxWithdrawnItemsLength } from '../api/limits.ts'
+import { member, nullable, optional, Timestamp } from '../util/schema.ts'
 import type { ListingImage } from './image.ts'
 import type { ListingDelivery } from './listing.ts'
 
@@ -11,57 +12,75 @@ import type { ListingDelivery } from './listing.ts'
 export const CheckoutSessionId = Type.String({
   pattern: '^\\w{4,255}$',
   expected: 'the id of a Stripe Checkout Session, such as cs_…',
+  examples: ['cs_test_a1B2c3'],
 })
 
-export const CheckoutBody = strictObject({
-  // A Checkout Session takes 100 lines, just like an order.
-  lines: Type.Array(LineRequest, {
-    minItems: 1,
-    maxItems: maxLines,
-    expected: `a cart with 1 to ${maxLines} different products`,
-  }),
-  delivery: Type.Optional(Type.String({ title: 'The title of a shipping method. Defaults to the first one.' })),
-  deliveryIndex: Type.Optional(
-    Type.Integer({
-      minimum: 0,
-      title: "The method's position in the store's `delivery`, to distinguish methods with the same title.",
-    }),
-  ),
-  country: Type.Optional(
-    Type.String({
-      pattern: '^[A-Z]{2}$',
-      expected: 'an ISO 3166 country code, such as DE',
-      title: 'Where the order ships to. Stripe Checkout then accepts only an address in this country.',
-    }),
-  ),
-  cancelUrl: Type.Optional(
-    Type.String({
-      maxLength: 2000,
-      title: 'Where the customer returns if they leave without paying. Defaults to `home`.',
-    }),
-  ),
-  home: Type.Optional(
-    Type.String({
-      maxLength: 2000,
-      title: 'Where the customer returns after paying: a page of this shop, or of a site in `--cors`.',
-    }),
-  ),
-  instead: Type.Optional(CheckoutSessionId),
-  language: Type.Optional(
-    Type.String({
-      pattern: '^[A-Za-z]{2,3}(-[A-Za-z0-9]{1,8}){0,4}$',
-      expected: 'a language tag, such as de',
-      title: 'The language of Stripe Checkout and of the emails. Defaults to the first one in `Accept-Language`.',
-    }),
-  ),
-})
+export const CheckoutBody = Type.Object(
+  {
+    // A Checkout Session takes 100 lines, just like an order.
+    lines: member(
+      Type.Array(LineRequest, {
+        minItems: 1,
+        maxItems: maxLines,
+        expected: `a cart with 1 to ${maxLines} different products`,
+      }),
+      'The products in the cart.',
+    ),
+    delivery: Type.Optional(Type.String({ description: 'The title of a shipping method. Defaults to the first one.' })),
+    deliveryIndex: Type.Optional(
+      Type.Integer({
+        minimum: 0,
+        description: "The method's position in the store's `delivery`, to distinguish methods with the same title.",
+      }),
+    ),
+    country: Type.Optional(
+      Type.String({
+        pattern: '^[A-Z]{2}$',
+        expected: 'an ISO 3166 country code, such as DE',
+        description: 'Where the order ships to. Stripe Checkout then accepts only an address in this country.',
+      }),
+    ),
+    cancelUrl: Type.Optional(
+      Type.String({
+        maxLength: 2000,
+        description: 'Where the customer returns if they leave without paying. Defaults to `home`.',
+      }),
+    ),
+    home: Type.Optional(
+      Type.String({
+        maxLength: 2000,
+        description: 'Where the customer returns after paying: a page of this shop, or of a site in `--cors`.',
+      }),
+    ),
+    instead: optional(CheckoutSessionId, 'An abandoned checkout to close. The new one keeps its deadline.'),
+    language: Type.Optional(
+      Type.String({
+        pattern: '^[A-Za-z]{2,3}(-[A-Za-z0-9]{1,8}){0,4}$',
+        expected: 'a language tag, such as de',
+        description:
+          'The language of Stripe Checkout and of the emails. Defaults to the first one in `Accept-Language`.',
+      }),
+    ),
+  },
+  { title: 'CheckoutBody', additionalProperties: false },
+)
 
-export const CheckoutResponse = Type.Object({
-  page: CheckoutSessionId,
-  url: Type.String(),
-  number: Type.Integer(),
-  total: Type.Number({ description: 'Before the discount and any tax that Stripe adds.' }),
-})
+export type CheckoutBody = Static<typeof CheckoutBody>
+
+export const CheckoutResponse = Type.Object(
+  {
+    page: member(CheckoutSessionId, 'The ID of the Checkout Session.'),
+    url: member(Type.String(), 'Where the customer pays.'),
+    number: member(Type.Integer(), 'The order number.'),
+    total: Type.Number({ description: 'Before the discount and any tax that Stripe adds.' }),
+  },
+  {
+    title: 'CheckoutResponse',
+    examples: [
+      { page: 'cs_test_a1B2c3', url: 'https://checkout.stripe.com/c/pay/cs_test_a1B2c3', number: 13, total: 30.89 },
+    ],
+  },
+)
 
 export type CheckoutResponse = Static<typeof CheckoutResponse>
 
@@ -88,9 +107,9 @@ export interface CartItem {
   readonly alternative?: { readonly name: string; readonly variant: string } | undefined
 }
 
-const BuyerWithdrawal = Type.Object({
-  at: Type.String(),
-  isPartial: Type.Boolean(),
+export const BuyerWithdrawal = Type.Object({
+  at: member(Timestamp, 'When the customer withdrew.'),
+  isPartial: member(Type.Boolean(), 'Whether it covers only part of the order.'),
   items: Type.Union([Type.String(), Type.Null()], {
     description: "Null for the whole order, and after the buyer's data was erased.",
   }),
@@ -99,65 +118,92 @@ const BuyerWithdrawal = Type.Object({
 export type BuyerWithdrawal = Static<typeof BuyerWithdrawal>
 
 /** An order as its buyer sees it. */
-export const BuyerOrder = Type.Object({
-  number: Type.Integer(),
-  originalNumber: Type.Optional(
-    Type.Integer({ description: 'The number before a restore, if the order was rebuilt.' }),
-  ),
-  state: Type.Union([
-    Type.Literal('unpaid'),
-    Type.Literal('paid'),
-    Type.Literal('packed'),
-    Type.Literal('refunded'),
-    Type.Literal('ended'),
-  ]),
-  isSlow: Type.Boolean({ description: 'The customer is paying by bank debit, which takes several days.' }),
-  total: Type.Number(),
-  refunded: Type.Number(),
-  lines: Type.Array(Type.Unknown()),
-  extras: Type.Array(Type.Unknown()),
-  withdrawnAt: Type.Union([Type.String(), Type.Null()]),
-  withdrawals: Type.Array(BuyerWithdrawal),
-  tax: Type.Number({ description: 'The tax in `total`, if Stripe Tax calculated it, and otherwise 0.' }),
-  needsShipping: Type.Boolean({ description: 'False if there is nothing to ship or pick up.' }),
-  createdAt: Type.String(),
-  delivery: Type.Union([Type.Object({ title: Type.String(), isPickup: Type.Boolean() }), Type.Null()]),
-  terms: OrderTerms,
-  shippedAt: Type.Union([Type.String(), Type.Null()]),
-  tracking: Type.Union([TrackingDetails, Type.Null()]),
-  shippingAddress: Type.Union([Type.Object({ name: Buyer.properties.name, ...Address.properties }), Type.Null()], {
-    description: "Null for pickup, and after the buyer's data was erased.",
-  }),
-})
+export const BuyerOrder = Type.Object(
+  {
+    number: member(Type.Integer(), 'The order number.'),
+    originalNumber: Type.Optional(
+      Type.Integer({ description: 'The number before a restore, if the order was rebuilt.' }),
+    ),
+    state: member(
+      Type.Enum(['unpaid', 'paid', 'packed', 'refunded', 'ended']),
+      '`packed` means shipped or ready for pickup, and `ended` means closed without a payment.',
+    ),
+    isSlow: Type.Boolean({ description: 'The customer is paying by bank debit, which takes several days.' }),
+    total: member(Type.Number(), 'The total of the lines and extras.'),
+    refunded: member(Type.Number(), 'The amount refunded so far.'),
+    lines: member(Type.Array(OrderLine), 'The ordered products.'),
+    extras: member(Type.Array(Extra), 'Adjustments such as shipping, a discount, or added tax.'),
+    withdrawnAt: member(nullable(Type.String()), 'When the customer first withdrew, in ISO 8601.'),
+    withdrawals: member(Type.Array(BuyerWithdrawal), "The customer's withdrawals."),
+    tax: Type.Number({ description: 'The tax in `total`, if Stripe Tax calculated it, and otherwise 0.' }),
+    needsShipping: Type.Boolean({ description: 'False if there is nothing to ship or pick up.' }),
+    createdAt: member(Timestamp, 'When the checkout began.'),
+    delivery: member(
+      nullable(
+        Type.Object({
+          title: member(Type.String(), "The method's title."),
+          isPickup: member(Type.Boolean(), 'Whether the customer picks the order up.'),
+        }),
+      ),
+      'The shipping method.',
+    ),
+    terms: member(OrderTerms, 'The shipping and tax terms at the time of checkout.'),
+    shippedAt: member(nullable(Type.String()), 'When the order shipped, in ISO 8601.'),
+    tracking: member(nullable(TrackingDetails), "The shipment's tracking details."),
+    shippingAddress: Type.Union([Type.Object({ name: Buyer.properties.name, ...Address.properties }), Type.Null()], {
+      description: "Null for pickup, and after the buyer's data was erased.",
+    }),
+  },
+  { title: 'BuyerOrder' },
+)
 
 export type BuyerOrder = Static<typeof BuyerOrder>
 
 /** Names the order by its Checkout Session (`page`), or by its number and the buyer's email address. */
-export const WithdrawalRequest = strictObject({
-  page: Type.Optional(CheckoutSessionId),
-  number: Type.Optional(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER })),
-  email: Type.Optional(Type.String({ maxLength: 320 })),
-  name: Type.Optional(Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', expected: 'one line of text' })),
-  /** The part of the order, in the buyer's own words. Without it, they withdraw from the whole order. */
-  items: Type.Optional(
-    Type.String({
-      maxLength: maxWithdrawnItemsLength,
-      pattern: '^[^\\p{Cc}\\p{Cs}]*$',
-      expected: `one line of at most ${maxWithdrawnItemsLength} characters`,
-    }),
-  ),
-})
+export const WithdrawalRequest = Type.Object(
+  {
+    page: optional(CheckoutSessionId, "The ID of the order's Checkout Session. Without it, send `number` and `email`."),
+    number: optional(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), 'The order number.'),
+    email: optional(Type.String({ maxLength: 320 }), 'The email address that the customer ordered with.'),
+    name: optional(
+      Type.String({ maxLength: 200, pattern: '^[^\\p{Cc}\\p{Cs}]*$', expected: 'one line of text' }),
+      "The customer's name.",
+    ),
+    items: optional(
+      Type.String({
+        maxLength: maxWithdrawnItemsLength,
+        pattern: '^[^\\p{Cc}\\p{Cs}]*$',
+        expected: `one line of at most ${maxWithdrawnItemsLength} characters`,
+      }),
+      "The part of the order, in the customer's own words. Omit it for the whole order.",
+    ),
+  },
+  { title: 'WithdrawalRequest', additionalProperties: false },
+)
 
 export type WithdrawalRequest = Static<typeof WithdrawalRequest>
 
-/** `isMailed` says whether the buyer also gets the receipt by email. */
-export type WithdrawalReceipt = BuyerWithdrawal & { readonly number: number; readonly isMailed: boolean }
+export const WithdrawalReceipt = Type.Object(
+  {
+    number: member(Type.Integer({ minimum: 1 }), 'The order number.'),
+    ...BuyerWithdrawal.properties,
+    isMailed: member(Type.Boolean(), 'Whether the customer also gets the receipt by email.'),
+  },
+  { title: 'WithdrawalReceipt' },
+)
 
-export const RefundBody = strictObject({
-  total: RefundTotal,
-  cancel: Type.Optional(Type.Boolean()),
-  release: Type.Optional(Type.Boolean({ title: 'Gives up on a refund that Stripe has not confirmed for 23 hours.' })),
-})
+export type WithdrawalReceipt = Static<typeof WithdrawalReceipt>
+
+export const RefundBody = Type.Object(
+  {
+    total: member(RefundTotal, "What all of the order's refunds should add up to. Only the difference is refunded."),
+    cancel: optional(Type.Boolean(), 'Whether to cancel the order too.'),
+    release: Type.Optional(
+      Type.Boolean({ description: 'Gives up on a refund that Stripe has not confirmed for 23 hours.' }),
+    ),
+  },
+  { title: 'RefundBody', additionalProperties: false },
+)
 
 export type RefundBody = Static<typeof RefundBody>
 

@@ -1,5 +1,11 @@
-import type { BuyerHistoryEntry, OrderHistoryEntry, OrderWithBuyer } from '@bazaar/contract'
-import type { EmailKind, EmailPreview, OrderEmail } from '@bazaar/contract/store/email'
+import type {
+  BuyerHistoryEntry,
+  EmailKind,
+  EmailPreview,
+  OrderEmail,
+  OrderHistoryEntry,
+  OrderWithBuyer,
+} from '@bazaar/contract'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiRequestError, apiGet, catchApiError, startPolling } from '../../shared/api.ts'

@@ -1,4 +1,4 @@
-import type { EmailKind, EmailPreview } from '@bazaar/contract/store/email'
+import type { EmailKind, EmailPreview } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { apiGet, catchApiError } from '../../../shared/api.ts'
 import { language, t } from '../../../shared/i18n.ts'
