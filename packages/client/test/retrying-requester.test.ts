@@ -1,0 +1,142 @@
+import { on, once } from 'node:events'
+import { createServer, type RequestListener, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import tap, { type Test } from 'tap'
+import { RetryingRequester, streamShopEvents } from '../src/index.ts'
+
+/** Starts a server that uses these handlers in turn. Later requests wait for the test to respond. */
+async function setUp(t: Test, ...handlers: RequestListener[]) {
+  const keys: unknown[] = []
+  const server = createServer((request, response) => {
+    keys.push(request.headers['idempotency-key'])
+    handlers.shift()?.(request, response)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const requester = new RetryingRequester(url, { token: 'secret', connections: 1, timeoutMs: 20_000 })
+  t.teardown(async () => {
+    await requester.close()
+    server.close().closeAllConnections()
+  })
+
+  const requests = on(server, 'request')
+  const nextResponse = async (): Promise<ServerResponse> => (await requests.next()).value[1]
+  return { url, requester, keys, nextResponse }
+}
+
+function respond(status: number, body: string, headers = {}): RequestListener {
+  return (_, response) => response.writeHead(status, headers).end(body)
+}
+
+function fail(code: number, reason: string, headers = {}): RequestListener {
+  return respond(code, JSON.stringify({ error: { code, reason, message: reason } }), headers)
+}
+
+const succeed = respond(200, '{"data":{}}')
+const cutMidway: RequestListener = (_, response) => response.write('{"da', () => response.destroy())
+const orderStream = { type: 'order', path: '/events' }
+
+tap.test('an overdue attempt gets a second one beside it, and either may answer', async t => {
+  const answerAttempt = async (index: number) => {
+    const { requester, keys, nextResponse } = await setUp(t)
+    const call = requester.call('POST', '/orders', '{}', { repeat: 'concurrent' })
+    const responses = [await nextResponse(), await nextResponse()]
+    const closed = responses.map(response => once(response, 'close'))
+    responses[index]?.end(`{"data":[${index}]}`)
+
+    t.same((await call).body, { data: [index] })
+    t.equal(keys[0], keys[1])
+    t.equal(responses[1]?.req.headers.authorization, 'Bearer secret')
+    await Promise.all(closed)
+  }
+
+  const heavy = await setUp(t)
+  const heavyCall = heavy.requester.call('POST', '/images', '{}', { repeat: 'after-failure' })
+  const heavyResponse = await heavy.nextResponse()
+  await Promise.all([0, 1].map(answerAttempt))
+  heavyResponse.end('{"data":{}}')
+  await heavyCall
+  t.equal(heavy.keys.length, 1, 'a heavy request is left to finish')
+})
+
+tap.test('a write that may have been received is repeated only if that is safe', async t => {
+  for (const failure of [cutMidway, respond(502, '<html>'), fail(503, 'NO_QUORUM')]) {
+    const { requester, keys } = await setUp(t, failure, failure, succeed)
+    const error = await requester.call('POST', '/x').catch(error => error)
+    t.strictSame(keys, [error.idempotencyKey])
+    await t.resolves(requester.call('POST', '/x', '{}', { repeat: 'after-failure' }))
+  }
+
+  const { requester, keys } = await setUp(t, fail(429, 'TOO_MANY_REQUESTS'), fail(503, 'STANDBY'), cutMidway)
+  await t.rejects(requester.call('POST', '/x'), { name: 'ConnectionError' })
+  t.equal(keys.length, 3, 'a request that was rejected untouched is repeated')
+})
+
+tap.test("an answer that a retry won't change is an error that says what came back", async t => {
+  const cases: [RequestListener, object][] = [
+    [respond(301, '', { location: '/new' }), { status: 301, message: /redirect to \/new/ }],
+    [respond(200, '<h1>Sign in'), { name: 'ConnectionError', message: /status 200 .*<h1>Sign in/ }],
+    [respond(200, '{"ok":true}'), { message: /unexpected body.*ok/ }],
+    [respond(200, ''), { message: /empty body/ }],
+    [respond(403, 'Blocked'), { status: 403, message: /Blocked/ }],
+    [fail(409, 'NEWER'), { name: 'BazaarError', reason: 'NEWER', code: 409 }],
+  ]
+
+  for (const [handler, expected] of cases) {
+    const { requester } = await setUp(t, handler, handler, handler)
+    await t.rejects(requester.get('/x'), expected)
+    await t.rejects(requester.bytes('GET', '/x', undefined, { expectedType: 'image/' }), expected)
+    await t.rejects(streamShopEvents(requester, orderStream, {}).next(), expected)
+  }
+})
+
+tap.test("a checkout isn't retried after PAYMENT_DOWN, and nothing is before Retry-After", async t => {
+  const { requester } = await setUp(
+    t,
+    fail(503, 'PAYMENT_DOWN'),
+    fail(503, 'OVERLOADED', { 'retry-after': 60 }),
+    succeed,
+  )
+  await t.rejects(requester.call('POST', '/checkout', '{}', { repeat: 'concurrent' }), { reason: 'PAYMENT_DOWN' })
+  await t.rejects(requester.get('/x'), { reason: 'OVERLOADED', retryAfterMs: 60_000 })
+})
+
+tap.test('a timeout, a signal and close() each end a write with its key, even one that is queued', async t => {
+  const { requester, nextResponse } = await setUp(t)
+  const write = (key: string, options = {}) =>
+    requester.call('POST', '/x', '{}', { ...options, headers: { 'idempotency-key': key } }).catch(error => error)
+  const open = write('open')
+  await nextResponse()
+  t.match(await write('late', { timeoutMs: 10 }), { message: /within 10 ms/, idempotencyKey: 'late' })
+
+  const signal = AbortSignal.timeout(10)
+  t.match(await write('aborted', { signal }), { name: 'TimeoutError', idempotencyKey: 'aborted' })
+  t.equal((await write('other', { signal })).idempotencyKey, undefined, "no write gets another's key")
+
+  await requester.close()
+  t.match(await open, { message: /client is closed/, idempotencyKey: 'open' })
+  t.match(await write('after'), { message: /client is closed/ })
+})
+
+tap.test('a stream delivers an event that was cut off once, and close() ends it', async t => {
+  const send = (body: string) => respond(200, body, { 'content-type': 'text/event-stream' })
+  const event = 'id: 1\nevent: order\ndata: {}\n'
+  const { requester, nextResponse } = await setUp(t, send(event), send(`${event}\n`))
+  const events = Array.fromAsync(streamShopEvents(requester, orderStream, {}))
+  for (let count = 0; count < 3; count++) await nextResponse()
+  await requester.close()
+  t.same(await events, [{ position: 1 }])
+})
+
+tap.test("requests go below the URL's path, and a download that is cut short throws", async t => {
+  const echo: RequestListener = (request, response) => response.end(request.url)
+  for (const path of ['/merch', '/merch/']) {
+    const requester = new RetryingRequester((await setUp(t, echo, echo, cutMidway)).url + path, {})
+    t.teardown(() => requester.close())
+    t.equal(await requester.text('/metrics'), '/merch/metrics')
+    t.equal(await text(await requester.download('/file')), '/merch/file')
+    await t.rejects(requester.download('/file').then(text), { name: 'ConnectionError' })
+  }
+})
