@@ -32,7 +32,11 @@ class PublicRequester extends Requester {
     // The header has either seconds or a date (RFC 9110, 10.2.3).
     const retryAfter = String(headers['retry-after'])
     const retryAfterMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : Date.parse(retryAfter) - Date.now()
-    return Object.assign(error, { status }, retryAfterMs >= 0 && { retryAfterMs })
+    return Object.assign(
+      error,
+      shopError ? { responseCode: status } : { status },
+      retryAfterMs >= 0 && { retryAfterMs },
+    )
   }
 }
 
@@ -148,7 +152,7 @@ export class RetryingRequester extends PublicRequester {
     const handleFailure = (error: RequestError) => {
       if (!canRepeat(operation, options, error)) return reject(error)
       // An error response is more useful than a timeout, unless it hides that an unrepeatable write may have happened.
-      if (error.status !== undefined && options.repeat !== 'never') lastErrorResponse = error
+      if (getStatus(error) !== undefined && options.repeat !== 'never') lastErrorResponse = error
 
       clearTimeout(nextAttempt)
       const delayMs = Math.max(backoffDelayMs(++failures, retryBackoff), error.retryAfterMs ?? 0)
@@ -179,6 +183,7 @@ export class RetryingRequester extends PublicRequester {
 type RequestError = BazaarError | ConnectionError
 
 const hasData = (body: unknown): boolean => typeof (body as { data?: unknown } | null)?.data === 'object'
+const getStatus = (error: RequestError) => (error instanceof BazaarError ? error.code : error.status)
 const getCauseCode = (error: Error): string => (error.cause as NodeJS.ErrnoException | undefined)?.code ?? ''
 
 /** Writes that share a signal throw the same reason, and none of them may get another's key. */
@@ -207,7 +212,7 @@ function canRepeat(operation: string, { repeat }: AttemptOptions, error: unknown
   if (reason === 'PAYMENT_DOWN' && /^POST \/checkout\b/.test(operation)) return false
 
   if (repeat !== 'never') return true
-  return error.status === 429 || unprocessedReasons.includes(reason) || unsentCodes.includes(getCauseCode(error))
+  return getStatus(error) === 429 || unprocessedReasons.includes(reason) || unsentCodes.includes(getCauseCode(error))
 }
 
 /** How long an event stream may be idle before the client reconnects. The shop sends something every 10 s. */

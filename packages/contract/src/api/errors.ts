@@ -70,8 +70,8 @@ export class BazaarError extends Error {
   /** With `NOT_LEADER`: the name of the leader (`order-3`), or null during an election. */
   readonly leader: string | null | undefined
   readonly details: ErrorDetails
-  /** From the client: the HTTP status of the response. */
-  declare status?: number
+  /** @internal The HTTP status of a reason that only a newer release knows. */
+  declare responseCode?: number
   /** From the client, if the call was a write. Pass it as `key` when you retry that call. */
   declare idempotencyKey?: string
   /** From the client: how long the response's `Retry-After` header says to wait. */
@@ -85,7 +85,7 @@ export class BazaarError extends Error {
   }
 
   get code(): number {
-    return httpStatusByReason[this.reason] ?? this.status
+    return httpStatusByReason[this.reason] ?? this.responseCode
   }
 
   toBody(): ErrorBody {
