@@ -1,6 +1,6 @@
-import type { ClusterStatus } from '@bazaar/client'
 import {
   BazaarError,
+  type Cluster,
   normalizeProductName,
   rethrowUnexpected,
   sampleProducts,
@@ -220,7 +220,7 @@ export class AccessControl {
   }
 
   /** Hides order counts from unauthenticated clients if ordering requires a token. */
-  redactClusterStatus(status: ClusterStatus, { permissions }: Caller = anonymousCaller): object {
+  redactClusterStatus(status: Cluster, { permissions }: Caller = anonymousCaller): Cluster {
     if (!this.ordersRequireToken || permissions.length > 0) return status
 
     return {
@@ -337,6 +337,7 @@ function toSessionCaller({ id, isWall }: StoredSession, tokenCaller: Caller): Ca
   return { ...tokenCaller, sessionId: id }
 }
 
-function omitConfidentialFields(status: object): object {
-  return Object.fromEntries(Object.entries(status).filter(([field]) => !confidentialStatusFields.has(field)))
+/** The fields are all optional in `Cluster`, so the type stays the same. */
+function omitConfidentialFields<Status extends object>(status: Status): Status {
+  return Object.fromEntries(Object.entries(status).filter(([field]) => !confidentialStatusFields.has(field))) as Status
 }

@@ -25,8 +25,9 @@ export interface BuiltPage {
 }
 
 /** Serves a built page in the visitor's language. */
-export function servePage(app: Service, url: string, name: PageName): void {
-  app.get(url, publicRoute, createPageHandler(name))
+export async function pageRoutes(app: Service, { name, urls }: { name: PageName; urls: string[] }): Promise<void> {
+  const handler = createPageHandler(name)
+  for (const url of urls) app.get(url, publicRoute, handler)
 }
 
 export function createPageHandler(name: PageName) {

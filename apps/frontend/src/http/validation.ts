@@ -1,4 +1,4 @@
-import { BazaarError, getMaxPrice, isDateOrTimestamp } from '@bazaar/contract'
+import { BazaarError, getMaxPrice, isDateOrTimestamp, member, Name } from '@bazaar/contract'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 import Type from 'typebox'
 
@@ -9,6 +9,8 @@ interface DateRange {
   from?: string
   to?: string
 }
+
+export const ProductParams = Type.Object({ name: member(Name, "The product's SKU.") })
 
 export const OrderParams = Type.Object({
   number: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER, description: 'The order number.' }),

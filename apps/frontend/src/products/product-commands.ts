@@ -6,6 +6,7 @@ import {
   Name,
   type NamedProductRequest,
   normalizeProductName,
+  type Product,
   type StockRequest,
 } from '@bazaar/contract'
 import { isRelativePath } from '@bazaar/contract/api/product-name'
@@ -63,8 +64,10 @@ export function validateProductName(name: string): string {
 }
 
 /** Returns the product that a command changed. The result has it under `gone` if the product is inactive. */
-export function getChangedProduct({ product, gone }: CommandSuccess) {
-  return product ?? gone
+export function getChangedProduct({ product, gone }: CommandSuccess): Product {
+  const changed = product ?? gone
+  if (changed === undefined) throw new Error('the leader changed a product without returning it')
+  return changed
 }
 
 function normalizeLabel(field: string, text: string): string {

@@ -1,4 +1,5 @@
 import Type, { type Static } from 'typebox'
+import type { ShopTimeZone } from '../util/days.ts'
 import { Count, member, nullable, optional } from '../util/schema.ts'
 import { strictObject } from './api.ts'
 
@@ -43,10 +44,13 @@ const Replica = Type.Object(
     units: optional(Units, 'Unit counts over all orders.'),
     format: member(Count, 'The format of the order log.'),
     zone: optional(Type.String(), "The shop's time zone, as an IANA name."),
-    chosenZone: optional(ChosenZone, 'The time zone that the owner chose, if any.'),
+    chosenZone: optional(Type.Unsafe<ShopTimeZone>(ChosenZone), 'The time zone that the owner chose, if any.'),
     datedUntil: optional(Count, 'The latest future timestamp in the log, in ms since 1970.'),
     clockWarning: optional(Type.String(), 'What may be wrong with the clock or the time zone.'),
-    steps: optional(Type.Array(Jump), 'Where the event IDs jump ahead after a restore.'),
+    steps: optional(
+      Type.Unsafe<readonly Static<typeof Jump>[]>(Type.Array(Jump)),
+      'Where the event IDs jump ahead after a restore.',
+    ),
     isOpening: optional(Type.Literal(true), 'Set while a new shop starts up.'),
     missingBodies: optional(Count, 'How many record bodies, such as images, the replica lacks.'),
     diskFull: member(Type.Boolean(), "Whether the replica's disk is full."),

@@ -1,94 +1,111 @@
 import type { CoalescedCall } from '@bazaar/contract'
-import { BazaarError, strictObject } from '@bazaar/contract'
+import { BazaarError, ClockChange, Cluster, dataEnvelope, Health, Ready } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
-import { idempotencyKeyHeader } from '../../http/idempotency-key.ts'
-import { dataEnvelope, responseSchemas } from '../../http/responses.ts'
-import { routeOptions } from '../../http/route-options.ts'
+import { KeyHeaders } from '../../http/idempotency-key.ts'
+import { writeErrors } from '../../http/route-options.ts'
 import type { ClusterRouteDeps } from './deps.ts'
 
-const OptionalText = Type.Optional(Type.String({ maxLength: 64 }))
+type Deps = Pick<ClusterRouteDeps, 'cluster' | 'access' | 'commands' | 'withIdempotencyKey'>
 
-export function registerClusterRoutes(
+export async function clusterRoutes(
   app: Service,
-  { cluster, access, commands, withIdempotencyKey }: ClusterRouteDeps,
-  metrics: CoalescedCall<string>,
-): void {
+  { cluster, access, commands, withIdempotencyKey }: Deps,
+): Promise<void> {
   app.get(
     '/cluster',
-    routeOptions({
-      requires: 'nothing',
-      id: 'getCluster',
-      summary: 'Get the status of all processes',
-      description:
-        'If the shop requires a token for ordering, order counts are only included for requests with a token.',
-      response: dataEnvelope(responseSchemas.Cluster),
-    }),
+    {
+      config: { requires: 'nothing', acceptsToken: true },
+      schema: {
+        operationId: 'getCluster',
+        tags: ['shop'],
+        summary: 'Get the status of all processes',
+        description:
+          'If the shop requires a token for ordering, order counts are only included for requests with a token.',
+        response: { 200: dataEnvelope(Cluster) },
+      },
+    },
     async request => ({ data: access.redactClusterStatus(await cluster.status(), access.getCaller(request)) }),
   )
 
   app.put(
     '/clock',
-    routeOptions({
-      schema: { body: strictObject({ timeZone: OptionalText, today: OptionalText }) },
-      requires: 'owner',
-      id: 'setClock',
-      summary: 'Change the time zone, or correct dates after the clock ran ahead',
-      description:
-        "`today` confirms the date on the shop's clock. Sales and reservations with a later time are permanently moved back.",
-      headers: idempotencyKeyHeader,
-      requestExamples: {
-        'Change the time zone': { timeZone: 'Europe/Berlin' },
-        'Correct the dates': { today: '2026-12-20' },
+    {
+      config: { requires: 'owner' },
+      schema: {
+        operationId: 'setClock',
+        tags: ['shop'],
+        summary: 'Change the time zone, or correct dates after the clock ran ahead',
+        description:
+          "`today` confirms the date on the shop's clock. Sales and reservations with a later time are permanently moved back.",
+        headers: KeyHeaders,
+        body: ClockChange,
+        requestExamples: {
+          'Change the time zone': { timeZone: 'Europe/Berlin' },
+          'Correct the dates': { today: '2026-12-20' },
+        },
+        response: { 200: dataEnvelope(ClockChange) },
+        errors: ['KEY_REUSED', ...writeErrors],
       },
-      response: dataEnvelope(Type.Object({ timeZone: OptionalText, today: OptionalText })),
-      errors: ['KEY_REUSED', 'UPGRADING', 'NO_QUORUM'],
-    }),
+    },
     async (request, reply) => {
       const change = parseClockChange(request.body)
       await withIdempotencyKey(request, reply, key => commands.submit({ type: 'clock', key, ...change }))
       return { data: change }
     },
   )
+}
 
+/** The routes that load balancers and Prometheus poll. */
+export async function monitoringRoutes(
+  app: Service,
+  { cluster, metrics }: Pick<Deps, 'cluster'> & { metrics: CoalescedCall<string> },
+): Promise<void> {
   app.get(
     '/ready',
-    routeOptions({
-      requires: 'nothing',
-      ignoresInvalidToken: true,
-      id: 'getReady',
-      summary: 'Check whether the shop can take orders',
-      response: Type.Object({ status: Type.Literal('ready') }),
-      errors: ['NO_QUORUM', 'STANDBY'],
-    }),
+    {
+      config: { requires: 'nothing', ignoresInvalidToken: true },
+      schema: {
+        operationId: 'getReady',
+        tags: ['shop'],
+        summary: 'Check whether the shop can take orders',
+        response: { 200: Ready },
+        errors: ['NO_QUORUM', 'STANDBY'],
+      },
+    },
     async () => {
       const readinessError = await cluster.confirmReadinessError()
       if (readinessError !== null) throw readinessError
-      return { status: 'ready' }
+      return { status: 'ready' } as const
     },
   )
 
   app.get(
     '/health',
-    routeOptions({
-      requires: 'nothing',
-      ignoresInvalidToken: true,
-      id: 'getHealth',
-      summary: 'Check whether the frontend is running',
-      response: Type.Object({ status: Type.Literal('ok') }),
-    }),
-    () => ({ status: 'ok' }),
+    {
+      config: { requires: 'nothing', ignoresInvalidToken: true },
+      schema: {
+        operationId: 'getHealth',
+        tags: ['shop'],
+        summary: 'Check whether the frontend is running',
+        response: { 200: Health },
+      },
+    },
+    () => ({ status: 'ok' }) as const,
   )
 
   app.get(
     '/metrics',
-    routeOptions({
-      requires: 'read',
-      id: 'getMetrics',
-      summary: 'Get Prometheus metrics for all processes',
-      response: Type.String(),
-      responseContentType: 'text/plain',
-    }),
+    {
+      config: { requires: 'read' },
+      schema: {
+        operationId: 'getMetrics',
+        tags: ['shop'],
+        summary: 'Get Prometheus metrics for all processes',
+        produces: ['text/plain'],
+        response: { 200: Type.String({ examples: ['# TYPE bazaar_cache_entries gauge\n'] }) },
+      },
+    },
     async (_request, reply) => {
       reply.header('content-type', 'text/plain; version=0.0.4; charset=utf-8')
       return metrics.run()
@@ -96,7 +113,7 @@ export function registerClusterRoutes(
   )
 }
 
-function parseClockChange({ timeZone, today }: { timeZone?: string; today?: string }) {
+function parseClockChange({ timeZone, today }: ClockChange) {
   if (timeZone !== undefined && today === undefined) return { timeZone }
   if (today !== undefined && timeZone === undefined) return { today }
   throw new BazaarError('INVALID', 'body must have either timeZone or today')

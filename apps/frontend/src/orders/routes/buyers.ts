@@ -1,67 +1,85 @@
-import { BazaarError, Buyer, BuyerChange, canEraseBuyer, OrderNote, rethrowUnexpected } from '@bazaar/contract'
+import {
+  BazaarError,
+  Buyer,
+  BuyerChange,
+  canEraseBuyer,
+  dataEnvelope,
+  nullable,
+  OrderNote,
+  rethrowUnexpected,
+} from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
-import { dataEnvelope } from '../../http/responses.ts'
-import { routeOptions } from '../../http/route-options.ts'
-import { parseOrderNumberParam } from '../../http/validation.ts'
+import { IgnoredKeyHeaders } from '../../http/idempotency-key.ts'
+import { readErrors, writeErrors } from '../../http/route-options.ts'
+import { OrderParams } from '../../http/validation.ts'
 import { type BuyerRecord, hasDataToErase } from '../buyers/buyer-entry.ts'
 import type { OrderRouteDeps } from './deps.ts'
 
-type OrderRoute = { Params: { number: string } }
+type Deps = Pick<OrderRouteDeps, 'access' | 'queries' | 'buyers' | 'store'>
 
-/** Adds the routes that read, correct and erase an order's personal data. */
-export function registerBuyerRoutes(app: Service, deps: OrderRouteDeps): void {
+/** The routes that read, correct and erase an order's personal data. */
+export async function buyerRoutes(app: Service, deps: Deps): Promise<void> {
   registerReadRoutes(app, deps)
   registerEditRoutes(app, deps)
   registerEraseRoute(app, deps)
 }
 
-function registerReadRoutes(app: Service, deps: OrderRouteDeps): void {
-  app.get<OrderRoute>(
+function registerReadRoutes(app: Service, deps: Deps): void {
+  app.get(
     '/orders/:number/address',
-    routeOptions({
-      requires: 'orders',
-      id: 'getBuyer',
-      summary: "Get the name, email address, phone number and shipping address of an order's buyer",
-      description: '`data` is null if the order has no buyer, or the buyer has been erased.',
-      response: dataEnvelope(Type.Union([Buyer, Type.Null()])),
-      errors: ['ORDER_NOT_FOUND', 'PAYMENT_DOWN'],
-    }),
+    {
+      config: { requires: 'orders' },
+      schema: {
+        operationId: 'getBuyer',
+        tags: ['orders'],
+        summary: "Get the name, email address, phone number and shipping address of an order's buyer",
+        description: '`data` is null if the order has no buyer, or the buyer has been erased.',
+        params: OrderParams,
+        response: { 200: dataEnvelope(nullable(Buyer)) },
+        errors: ['ORDER_NOT_FOUND', 'PAYMENT_DOWN', ...readErrors],
+      },
+    },
     async ({ params }) => {
-      const record = await findBuyer(deps, parseOrderNumberParam(params.number))
+      const record = await findBuyer(deps, params.number)
       return { data: record?.buyer ?? null }
     },
   )
 
-  app.get<OrderRoute>(
+  app.get(
     '/page/orders/:number/buyer-history',
-    routeOptions({ requires: 'orders' }),
+    { config: { requires: 'orders' }, schema: { hide: true, params: OrderParams } },
     async ({ params }) => {
-      const record = await deps.buyers.get(parseOrderNumberParam(params.number))
+      const record = await deps.buyers.get(params.number)
       return { data: record?.history ?? [] }
     },
   )
 }
 
-function registerEditRoutes(app: Service, deps: OrderRouteDeps): void {
+function registerEditRoutes(app: Service, deps: Deps): void {
   const { buyers, access } = deps
 
-  app.put<OrderRoute & { Body: BuyerChange }>(
+  app.put(
     '/orders/:number/address',
-    routeOptions({
-      schema: { body: BuyerChange },
-      requires: 'orders',
-      id: 'updateBuyer',
-      summary: "Enter or correct an order's buyer",
-      description:
-        "Omit a field to leave it unchanged, or send null to clear it. The same applies inside `address`. The change isn't sent to Stripe and doesn't trigger an order event.",
-      requestExamples: {
-        'a new street': { address: { line1: '2 Example Street', line2: null } },
-        'a new email address': { email: 'buyer@example.com' },
+    {
+      config: { requires: 'orders' },
+      schema: {
+        operationId: 'updateBuyer',
+        tags: ['orders'],
+        summary: "Enter or correct an order's buyer",
+        description:
+          "Omit a field to leave it unchanged, or send null to clear it. The same applies inside `address`. The change isn't sent to Stripe and doesn't trigger an order event.",
+        params: OrderParams,
+        headers: IgnoredKeyHeaders,
+        body: BuyerChange,
+        requestExamples: {
+          'a new street': { address: { line1: '2 Example Street', line2: null } },
+          'a new email address': { email: 'buyer@example.com' },
+        },
+        response: { 200: dataEnvelope(Buyer) },
+        errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'PAYMENT_DOWN', ...writeErrors],
       },
-      response: dataEnvelope(Buyer),
-      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING', 'PAYMENT_DOWN'],
-    }),
+    },
     async request => {
       const { number } = await requireOrder(deps, request.params.number)
 
@@ -72,22 +90,30 @@ function registerEditRoutes(app: Service, deps: OrderRouteDeps): void {
       await (isPartial ? earlierBuyer : earlierBuyer.catch(rethrowUnexpected))
 
       const { buyer } = await buyers.correct(number, request.body, access.getCaller(request).tokenName)
+      if (buyer === null) throw new Error(`order ${number} has no buyer after its correction`)
+
       return { data: buyer }
     },
   )
 
-  app.put<OrderRoute & { Body: OrderNote }>(
+  app.put(
     '/orders/:number/note',
-    routeOptions({
-      schema: { body: OrderNote },
-      requires: 'orders',
-      id: 'setOrderNote',
-      summary: "Set an order's staff note",
-      description: "Unlike the order's `data`, the note is erased together with the buyer. An empty `text` removes it.",
-      requestExamples: { 'a note': { text: 'Please sign the record.' } },
-      response: dataEnvelope(OrderNote),
-      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING'],
-    }),
+    {
+      config: { requires: 'orders' },
+      schema: {
+        operationId: 'setOrderNote',
+        tags: ['orders'],
+        summary: "Set an order's staff note",
+        description:
+          "Unlike the order's `data`, the note is erased together with the buyer. An empty `text` removes it.",
+        params: OrderParams,
+        headers: IgnoredKeyHeaders,
+        body: OrderNote,
+        requestExamples: { 'a note': { text: 'Please sign the record.' } },
+        response: { 200: dataEnvelope(OrderNote) },
+        errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', ...writeErrors],
+      },
+    },
     async request => {
       const { number } = await requireOrder(deps, request.params.number)
       const { note } = await buyers.setNote(number, request.body.text)
@@ -96,20 +122,25 @@ function registerEditRoutes(app: Service, deps: OrderRouteDeps): void {
   )
 }
 
-function registerEraseRoute(app: Service, deps: OrderRouteDeps): void {
+function registerEraseRoute(app: Service, deps: Deps): void {
   const { buyers, access } = deps
 
-  app.delete<OrderRoute>(
+  app.delete(
     '/orders/:number/address',
-    routeOptions({
-      requires: 'orders',
-      id: 'eraseBuyer',
-      summary: "Permanently erase an order's buyer and staff note",
-      description:
-        "The order must not be reserved or have items to ship. Its amounts and the buyer's country stay. Stripe and earlier backups keep their own copies.",
-      response: dataEnvelope(Type.Null()),
-      errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', 'UPGRADING'],
-    }),
+    {
+      config: { requires: 'orders' },
+      schema: {
+        operationId: 'eraseBuyer',
+        tags: ['orders'],
+        summary: "Permanently erase an order's buyer and staff note",
+        description:
+          "The order must not be reserved or have items to ship. Its amounts and the buyer's country stay. Stripe and earlier backups keep their own copies.",
+        params: OrderParams,
+        headers: IgnoredKeyHeaders,
+        response: { 200: dataEnvelope(Type.Null()) },
+        errors: ['ORDER_NOT_FOUND', 'WRONG_STATE', ...writeErrors],
+      },
+    },
     async request => {
       const order = await requireOrder(deps, request.params.number)
       const { number } = order
@@ -129,14 +160,13 @@ function registerEraseRoute(app: Service, deps: OrderRouteDeps): void {
   )
 }
 
-async function requireOrder({ queries }: OrderRouteDeps, numberParam: string) {
-  const number = parseOrderNumberParam(numberParam)
+async function requireOrder({ queries }: Deps, number: number) {
   const order = await queries.execute({ number, withKey: true })
   if (order === null) throw new BazaarError('ORDER_NOT_FOUND', `${number}: no such order`)
 
   return order
 }
 
-function findBuyer({ store, buyers }: OrderRouteDeps, number: number): Promise<BuyerRecord | null> {
+function findBuyer({ store, buyers }: Deps, number: number): Promise<BuyerRecord | null> {
   return store.findBuyer?.(number) ?? buyers.get(number)
 }

@@ -1,21 +1,23 @@
 import {
   type AdjustmentTotals,
   BazaarError,
-  Payment,
-  ProductSales,
+  type Payment,
+  type ProductSales,
   type Sale,
-  salesTotalsProperties,
+  SalesQuery,
+  SalesReport,
   sumAdjustments,
   sumAmounts,
   sumLineItems,
 } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
-import Type from 'typebox'
-import { routeOptions } from '../../http/route-options.ts'
+import { readErrors } from '../../http/route-options.ts'
 import { parseDateRangeQuery } from '../../http/validation.ts'
 import type { BuyerDirectory } from '../buyers/buyer-directory.ts'
 import type { OrderQueries } from '../queries.ts'
 import type { OrderRouteDeps } from './deps.ts'
+
+type Deps = Pick<OrderRouteDeps, 'access' | 'queries' | 'buyers' | 'getCurrency'>
 
 /** The maximum number of payments in one response: about one day's worth for a large shop. */
 const maxPayments = 200_000
@@ -26,45 +28,30 @@ const maxListedAdjustments = 50
 /** How many distinct adjustment titles are kept in memory while the report is added up. */
 const maxTrackedAdjustments = 10_000
 
-const SalesQuery = Type.Object({
-  from: Type.String({ title: 'The first date, such as 2026-12-20, or a time, such as 2026-12-20T18:00+01:00.' }),
-  to: Type.Optional(
-    Type.String({ title: 'The last date or time. Defaults to `from` if that is a date, and to now if it is a time.' }),
-  ),
-  payments: Type.Optional(Type.String({ title: 'Also lists each payment, refund and chargeback.' })),
-})
-
-const SalesResponse = Type.Object({
-  data: Type.Array(ProductSales),
-  total: Type.Number({ minimum: 0 }),
-  refund: Type.Number({ minimum: 0 }),
-  ...salesTotalsProperties,
-  payments: Type.Optional(Type.Array(Payment)),
-  currency: Type.Union([Type.String(), Type.Null()]),
-  from: Type.String(),
-  to: Type.String(),
-})
-
 const getSoldUnits = (sale: Sale): number => sale.sold
 const getReturnedUnits = (sale: Sale): number => sale.returned
 
-export function registerSalesRoute(app: Service, { queries, buyers, access, getCurrency }: OrderRouteDeps): void {
+export async function salesRoutes(app: Service, { queries, buyers, access, getCurrency }: Deps): Promise<void> {
   app.get(
     '/sales',
-    routeOptions({
-      schema: { querystring: SalesQuery },
-      requires: 'read',
-      id: 'listSales',
-      summary: 'Get sales and returns by product for a date range',
-      description:
-        "An order counts on the date it's paid, and a return on the date it's returned, so the figures for a past date only change when test orders are voided. Dates are in the shop's time zone.",
-      response: SalesResponse,
-    }),
+    {
+      config: { requires: 'read' },
+      schema: {
+        operationId: 'listSales',
+        tags: ['sales'],
+        summary: 'Get sales and returns by product for a date range',
+        description:
+          "An order counts on the date it's paid, and a return on the date it's returned, so the figures for a past date only change when test orders are voided. Dates are in the shop's time zone.",
+        querystring: SalesQuery,
+        response: { 200: SalesReport },
+        errors: readErrors,
+      },
+    },
     async request => {
       const range = parseDateRangeQuery(request.query)
       const from = range.from ?? ''
       const to = range.to ?? getDefaultRangeEnd(from)
-      const includePayments = request.query.payments !== undefined
+      const includePayments = request.query.payments === true
 
       const { sales, amounts, payments, adjustments } = await fetchSales(queries, from, to, includePayments)
       const total = sumLineItems(sales, getSoldUnits)

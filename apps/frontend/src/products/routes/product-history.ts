@@ -1,45 +1,36 @@
-import { BazaarError, maxChangesPerPage, Name, ProductChange } from '@bazaar/contract'
+import {
+  BazaarError,
+  defaultChangesPerPage,
+  type ProductChange,
+  ProductHistory,
+  ProductHistoryQuery,
+} from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
-import Type from 'typebox'
-import { routeOptions } from '../../http/route-options.ts'
-import type { ProductRouteDeps } from './deps.ts'
+import { readErrors } from '../../http/route-options.ts'
+import { ProductParams } from '../../http/validation.ts'
+import type { OrderRouteDeps } from '../../orders/routes/deps.ts'
 
-const defaultPageSize = 50
+type Deps = Pick<OrderRouteDeps, 'queries'>
 
-const HistoryQuery = Type.Object({
-  limit: Type.Optional(
-    Type.Integer({ minimum: 1, maximum: maxChangesPerPage, title: `Page size (default ${defaultPageSize}).` }),
-  ),
-  before: Type.Optional(
-    Type.String({
-      pattern: '^[1-9][0-9]{0,15}-[0-9]{1,15}$',
-      title: 'The `next` value from the previous page.',
-      expected: 'the next value from the previous page',
-    }),
-  ),
-})
-
-export function registerProductHistoryRoute(app: Service, { queries }: ProductRouteDeps): void {
+export async function productHistoryRoutes(app: Service, { queries }: Deps): Promise<void> {
   app.get(
     '/products/:name/history',
-    routeOptions({
-      schema: { params: Type.Object({ name: Name }), querystring: HistoryQuery },
-      requires: 'read',
-      id: 'getProductHistory',
-      summary: "List a product's stock and price changes: when, why, and by whom",
-      description:
-        'The newest change comes first. `quantity` is the stock after the change. A reserved unit leaves the stock when the reservation begins, not when the customer pays.',
-      response: Type.Object({
-        data: Type.Array(ProductChange),
-        next: Type.Union([Type.String(), Type.Null()]),
-        corrections: Type.Optional(
-          Type.Integer({ title: 'How many counts and adjustments the product has had in all.' }),
-        ),
-      }),
-      errors: ['PRODUCT_NOT_FOUND'],
-    }),
+    {
+      config: { requires: 'read' },
+      schema: {
+        operationId: 'getProductHistory',
+        tags: ['products'],
+        summary: "List a product's stock and price changes: when, why, and by whom",
+        description:
+          'The newest change comes first. `quantity` is the stock after the change. A reserved unit leaves the stock when the reservation begins, not when the customer pays.',
+        params: ProductParams,
+        querystring: ProductHistoryQuery,
+        response: { 200: ProductHistory },
+        errors: ['PRODUCT_NOT_FOUND', ...readErrors],
+      },
+    },
     async ({ params: { name }, query }) => {
-      const { limit = defaultPageSize } = query
+      const { limit = defaultChangesPerPage } = query
       const changes: ProductChange[] = []
       let cursor = query.before
       let corrections: number | undefined

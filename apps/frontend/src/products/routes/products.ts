@@ -1,10 +1,22 @@
-import { BazaarError, Name, normalizeProductName, Product, ProductRequest, StockRequest } from '@bazaar/contract'
+import {
+  BazaarError,
+  dataEnvelope,
+  defaultProductsPerPage,
+  normalizeProductName,
+  Product,
+  ProductList,
+  ProductListQuery,
+  ProductRequest,
+  StockRequest,
+} from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
 import type { FastifyReply } from 'fastify'
 import Type from 'typebox'
+import { KeyHeaders } from '../../http/idempotency-key.ts'
+import { preparedJson } from '../../http/prepared-response.ts'
 import { getClientKey } from '../../http/rate-limit.ts'
-import { dataEnvelope } from '../../http/responses.ts'
-import { routeOptions } from '../../http/route-options.ts'
+import { readErrors, skipValidation, writeErrors } from '../../http/route-options.ts'
+import { ProductParams } from '../../http/validation.ts'
 import { submitStockChange } from '../../orders/older-leader.ts'
 import type { ProductCache } from '../cache.ts'
 import { ListDownloadTracker } from '../list-download-tracker.ts'
@@ -17,91 +29,61 @@ import {
 } from '../product-commands.ts'
 import type { ProductRouteDeps } from './deps.ts'
 
-/** The content type for responses that are already serialized, which Fastify would otherwise send as text/plain. */
-const jsonContentType = 'application/json; charset=utf-8'
-const defaultPageSize = 100
-
-/** The maximum page size. Paginated responses aren't cached, so they must be small. */
-const maxPageSize = 1000
-
 /** The header that tells clients whether a lookup was served from the cache (RFC 9211), and its values. */
 const cacheStatusHeader = 'cache-status'
 const cacheHit = 'bazaar; hit'
 const cacheMiss = 'bazaar; fwd=miss'
 
-const Params = Type.Object({ name: Name })
-
-/** How many products one request can ask for by name. Each name costs a lookup. */
-const maxNamesPerRequest = 100
-
-const ListQuery = Type.Object({
-  name: Type.Optional(
-    Type.Union([Name, Type.Array(Name, { maxItems: maxNamesPerRequest })], {
-      title: `Only products with these names, at most ${maxNamesPerRequest}: \`?name=A&name=B\`.`,
-      expected: `a name, or up to ${maxNamesPerRequest}`,
-    }),
-  ),
-  after: Type.Optional(Type.String({ title: 'The `next` value from the previous page.' })),
-  limit: Type.Optional(
-    Type.Integer({
-      minimum: 1,
-      maximum: maxPageSize,
-      title: `Page size. Without it, you get all products at once, or ${defaultPageSize} if you use \`after\` or \`offSale\`.`,
-    }),
-  ),
-  offSale: Type.Optional(Type.String({ title: 'Lists inactive products instead.' })),
-})
-
-const ProductPage = Type.Object({
-  data: Type.Array(Product),
-  next: Type.Optional(
-    Type.Union([Type.String(), Type.Null()], {
-      description: 'The `after` value for the next page, or null on the last page.',
-    }),
-  ),
-})
+const cacheHeaders = {
+  'Cache-Status': Type.Enum([cacheHit, cacheMiss], { description: "Whether the response came from the shop's cache." }),
+}
 
 /** One of the two paths that serve products. `noun` goes into the OpenAPI operation IDs. */
 interface ProductResource {
   path: '/products' | '/stocks'
   noun: 'Product' | 'Stock'
+  tag: string
 }
 
 const resources: readonly ProductResource[] = [
-  { path: '/products', noun: 'Product' },
-  { path: '/stocks', noun: 'Stock' },
+  { path: '/products', noun: 'Product', tag: 'products' },
+  { path: '/stocks', noun: 'Stock', tag: 'stocks' },
 ]
 
-/** Adds the product routes under `/products` and, for older clients, under `/stocks`. */
-export function registerProductRoutes(app: Service, deps: ProductRouteDeps): void {
+/** The product routes under `/products` and, for older clients, under `/stocks`. */
+export async function productRoutes(app: Service, deps: ProductRouteDeps): Promise<void> {
   const downloads = new ListDownloadTracker()
   for (const resource of resources) {
     registerReadRoutes(app, deps, resource, downloads)
     registerWriteRoutes(app, deps, resource)
+    registerStockRoute(app, deps, resource)
   }
 }
 
 function registerReadRoutes(
   app: Service,
   { cache, access }: ProductRouteDeps,
-  { path, noun }: ProductResource,
+  { path, noun, tag }: ProductResource,
   downloads: ListDownloadTracker,
 ): void {
   app.get(
     path,
-    routeOptions({
-      schema: { querystring: ListQuery },
-      requires: 'nothing',
-      id: `list${noun}s`,
-      summary: 'List products',
-      description:
-        'With a token, each product also has `onShelf`, the units on hand: available, reserved, and paid but not yet shipped. `?offSale` requires a token.',
-      response: ProductPage,
-      errors: ['UNAUTHORIZED', 'FORBIDDEN'],
-    }),
+    {
+      config: { requires: 'nothing', acceptsToken: true },
+      schema: {
+        operationId: `list${noun}s`,
+        tags: [tag],
+        summary: 'List products',
+        description:
+          'With a token, each product also has `onShelf`, the units on hand: available, reserved, and paid but not yet shipped. `?offSale` requires a token.',
+        querystring: ProductListQuery,
+        response: { 200: ProductList },
+        responseHeaders: cacheHeaders,
+        errors: ['FORBIDDEN', ...readErrors],
+      },
+    },
     async (request, reply) => {
-      const { after, limit, name, offSale } = request.query
-      const wantsInactive = offSale !== undefined
+      const { after, limit, name, offSale: wantsInactive = false } = request.query
       if (wantsInactive) access.requirePermission('read', request, reply)
 
       const isStaff = access.hasPermission('read', request)
@@ -110,25 +92,30 @@ function registerReadRoutes(
         if (isPaginated) throw new BazaarError('INVALID', 'name must not be combined with after, limit, or offSale')
         return { data: await findProducts(cache, [name].flat(), isStaff) }
       }
-      if (isPaginated) return cache.fetchPage(after, limit ?? defaultPageSize, isStaff, wantsInactive)
+      if (isPaginated) return cache.fetchPage(after, limit ?? defaultProductsPerPage, isStaff, wantsInactive)
 
       if (!isStaff) downloads.startDownload(getClientKey(request.ip), reply.raw)
       const json = await downloads.scheduleSend(await cache.getListJson(isStaff), reply.raw)
-      reply.header('content-type', jsonContentType).header(cacheStatusHeader, cacheMiss)
-      return json
+      return preparedJson(reply.header(cacheStatusHeader, cacheMiss), json)
     },
   )
 
   // This handler isn't async, because Fastify sends a cached product fastest without a promise.
-  app.get<{ Params: { name: string } }>(
+  app.get(
     `${path}/:name`,
-    routeOptions({
-      requires: 'nothing',
-      id: `get${noun}`,
-      summary: 'Get a product with its price and stock',
-      response: dataEnvelope(Product),
-      errors: ['PRODUCT_NOT_FOUND'],
-    }),
+    {
+      config: { requires: 'nothing', acceptsToken: true },
+      validatorCompiler: skipValidation,
+      schema: {
+        operationId: `get${noun}`,
+        tags: [tag],
+        summary: 'Get a product with its price and stock',
+        params: ProductParams,
+        response: { 200: dataEnvelope(Product) },
+        responseHeaders: cacheHeaders,
+        errors: ['PRODUCT_NOT_FOUND', ...readErrors],
+      },
+    },
     (request, reply) => {
       const { name } = request.params
       const isStaff = request.headers.authorization !== undefined && access.hasPermission('read', request)
@@ -137,29 +124,35 @@ function registerReadRoutes(
       const json = cache.get(name)
       if (json === undefined) return fetchUncachedProduct(cache, name, reply)
 
-      return reply.header('content-type', jsonContentType).header(cacheStatusHeader, cacheHit).send(json)
+      return preparedJson(reply.header(cacheStatusHeader, cacheHit), json)
     },
   )
 }
 
-function registerWriteRoutes(app: Service, deps: ProductRouteDeps, { path, noun }: ProductResource): void {
+function registerWriteRoutes(app: Service, deps: ProductRouteDeps, { path, noun, tag }: ProductResource): void {
   const { commands, withIdempotencyKey, getPriceDecimals } = deps
-  const writeOptions = { requires: 'stock', response: dataEnvelope(Product) } as const
 
   app.put(
     `${path}/:name`,
-    routeOptions({
-      schema: { params: Params, body: ProductRequest },
-      ...writeOptions,
-      id: `put${noun}`,
-      summary: 'Create, update, or reactivate a product',
-      description: "`quantity` is a new product's initial stock. It doesn't change the stock of an existing product.",
-      requestExamples: {
-        'a price': { price: 9.5 },
-        'at most two per customer': { perCustomer: 2 },
-        'a new product': { price: 19.9, title: 'T-shirt red, size L', quantity: 40 },
+    {
+      config: { requires: 'stock' },
+      schema: {
+        operationId: `put${noun}`,
+        tags: [tag],
+        summary: 'Create, update, or reactivate a product',
+        description: "`quantity` is a new product's initial stock. It doesn't change the stock of an existing product.",
+        params: ProductParams,
+        headers: KeyHeaders,
+        body: ProductRequest,
+        requestExamples: {
+          'a price': { price: 9.5 },
+          'at most two per customer': { perCustomer: 2 },
+          'a new product': { price: 19.9, title: 'T-shirt red, size L', quantity: 40 },
+        },
+        response: { 200: dataEnvelope(Product) },
+        errors: ['KEY_REUSED', ...writeErrors],
       },
-    }),
+    },
     async (request, reply) => {
       const product = { name: request.params.name, ...request.body }
       const result = await withIdempotencyKey(request, reply, key =>
@@ -171,36 +164,51 @@ function registerWriteRoutes(app: Service, deps: ProductRouteDeps, { path, noun 
 
   app.delete(
     `${path}/:name`,
-    routeOptions({
-      schema: { params: Params },
-      ...writeOptions,
-      id: `withdraw${noun}`,
-      summary: 'Deactivate a product',
-      errors: ['PRODUCT_NOT_FOUND'],
-    }),
+    {
+      config: { requires: 'stock' },
+      schema: {
+        operationId: `withdraw${noun}`,
+        tags: [tag],
+        summary: 'Deactivate a product',
+        params: ProductParams,
+        headers: KeyHeaders,
+        response: { 200: dataEnvelope(Product) },
+        errors: ['PRODUCT_NOT_FOUND', 'KEY_REUSED', ...writeErrors],
+      },
+    },
     async (request, reply) => {
       const name = validateProductName(request.params.name)
       const result = await withIdempotencyKey(request, reply, key => commands.submit({ type: 'withdraw', key, name }))
       return { data: getChangedProduct(result) }
     },
   )
+}
+
+function registerStockRoute(app: Service, deps: ProductRouteDeps, { path, noun, tag }: ProductResource): void {
+  const { commands, withIdempotencyKey } = deps
 
   app.post(
     `${path}/:name/stock`,
-    routeOptions({
-      schema: { params: Params, body: StockRequest },
-      ...writeOptions,
-      id: `change${noun}Quantity`,
-      summary: "Adjust a product's stock, or correct it after an inventory count",
-      description:
-        "To correct the stock, read `onShelf` before you count. Then send it as `seen`, along with the number you `counted`. The stock changes by the difference. The shop can keep selling, but don't take anything off the shelf until you've finished counting.",
-      requestExamples: {
-        delivered: { quantity: 50 },
-        damaged: { quantity: -3, reason: 'damaged' },
-        counted: { counted: 46, seen: 47 },
+    {
+      config: { requires: 'stock' },
+      schema: {
+        operationId: `change${noun}Quantity`,
+        tags: [tag],
+        summary: "Adjust a product's stock, or correct it after an inventory count",
+        description:
+          "To correct the stock, read `onShelf` before you count. Then send it as `seen`, along with the number you `counted`. The stock changes by the difference. The shop can keep selling, but don't take anything off the shelf until you've finished counting.",
+        params: ProductParams,
+        headers: KeyHeaders,
+        body: StockRequest,
+        requestExamples: {
+          delivered: { quantity: 50 },
+          damaged: { quantity: -3, reason: 'damaged' },
+          counted: { counted: 46, seen: 47 },
+        },
+        response: { 200: dataEnvelope(Product) },
+        errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK', 'CHANGED', 'KEY_REUSED', ...writeErrors],
       },
-      errors: ['PRODUCT_NOT_FOUND', 'OUT_OF_STOCK', 'CHANGED'],
-    }),
+    },
     async (request, reply) => {
       const name = validateProductName(request.params.name)
       const change = { ...parseStockChange(request.body), ifCorrections: request.body.ifCorrections }
@@ -220,7 +228,7 @@ async function findProducts(cache: ProductCache, names: readonly string[], forSt
 }
 
 /** Handles a cache miss. The product may still be cached under its normalized name. */
-async function fetchUncachedProduct(cache: ProductCache, name: string, reply: FastifyReply): Promise<string> {
+async function fetchUncachedProduct(cache: ProductCache, name: string, reply: FastifyReply): Promise<never> {
   const normalizedName = normalizeProductName(validateName(name))
   const cachedJson = normalizedName === name ? undefined : cache.get(normalizedName)
   reply.header(cacheStatusHeader, cachedJson === undefined ? cacheMiss : cacheHit)
@@ -228,8 +236,7 @@ async function fetchUncachedProduct(cache: ProductCache, name: string, reply: Fa
   const json = cachedJson ?? (await cache.fetch(name))
   if (json === null) throw new BazaarError('PRODUCT_NOT_FOUND', `${name}: no such product`)
 
-  reply.header('content-type', jsonContentType)
-  return json
+  return preparedJson(reply, json)
 }
 
 /** Looks up a product with its staff-only fields. Bypasses the cache and always queries a catalog. */
