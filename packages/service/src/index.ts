@@ -7,4 +7,4 @@ export { getRssMiB, type MetricsRegistry, registerHealthRoute, registerMetricsRo
 export { Histogram, RequestDurationMetrics } from './request-durations.ts'
 export { buildService, type Service, type ServiceOptions } from './service.ts'
 export { type ListenAddress, type ServiceListener, startService } from './start.ts'
-export { createValidator } from './validation.ts'
+export { createRequestValidator, createValidator } from './validation.ts'

@@ -14,7 +14,7 @@ export const maxListingImages = 10
 /** The longest description, in characters. That is about six printed pages. */
 export const maxListingDescriptionLength = 20_000
 
-/** The most characters in the description of a single SKU. */
+/** The longest description of a single SKU. These stay in the log and in memory, unlike those of listings. */
 export const maxSkuDescriptionLength = 2000
 
 /** The longest name of a category or an option. Both are shown as labels. */

@@ -19,8 +19,7 @@ const maxCountries = 250
 const singleLineText = (maxLength: number) =>
   Type.String({ maxLength, pattern: '^[^\\p{Cc}\\p{Cs}]*$', expected: 'one line of text' })
 
-export const multilineText = (maxLength: number): Type.TString =>
-  Type.String({ maxLength, pattern: '^\\P{Cs}*$', expected: 'text' })
+const multilineText = (maxLength: number) => Type.String({ maxLength, pattern: '^\\P{Cs}*$', expected: 'text' })
 
 const Country = Type.String({ pattern: '^[A-Z]{2}$', expected: 'an ISO 3166 country code, such as DE' })
 

@@ -3,9 +3,6 @@ import type { RecordStore } from '../../records/record-store.ts'
 import type { LegacyImport } from '../legacy/file-import.ts'
 import { hashProductName } from '../storage/store-records.ts'
 
-/** The longest description of a single SKU. These stay in the log and in memory, unlike those of listings. */
-export const maxSkuDescriptionLength = 2000
-
 /** The descriptions of single SKUs. A listing shows them unless it has one of its own. */
 export class ProductDescriptions {
   readonly #records: RecordStore

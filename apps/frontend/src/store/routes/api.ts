@@ -1,39 +1,42 @@
 import type { Service } from '@bazaar/service'
 import type { Core } from '../../core/core.ts'
-import { registerBrandImageRoutes } from './brand-images.ts'
-import { registerBuyerOrderRoutes, registerCheckoutRoutes } from './checkout.ts'
+import { brandImageRoutes } from './brand-images.ts'
+import { buyerOrderRoutes, checkoutRoutes } from './checkout.ts'
 import type { StoreServices } from './deps.ts'
-import { registerEmailRoutes } from './emails.ts'
-import { registerImageRoutes } from './images.ts'
-import { registerListingRoutes } from './listings.ts'
-import { registerPaymentRoutes } from './payments.ts'
-import { registerCoverRoute, registerPictureRoutes } from './pictures.ts'
-import { registerStoreRoutes } from './store.ts'
-import { registerStockRoute, registerStoreProductRoutes } from './store-products.ts'
+import { orderEmailRoutes, storeEmailRoutes } from './emails.ts'
+import { imageRoutes } from './images.ts'
+import { listingRoutes } from './listings.ts'
+import { paymentRoutes } from './payments.ts'
+import { coverRoutes, pictureRoutes } from './pictures.ts'
+import { settingsRoutes } from './store.ts'
+import { productListRoutes, productTextRoutes, stockPollRoutes } from './store-products.ts'
 
 /** Adds the store's API. This is the one place where its requests wait for a server that has just started. */
 export function registerStoreApi(app: Service, core: Core, services: StoreServices): void {
-  const { store, listings } = services
+  const { access, buyers, cache, getPriceDecimals, orderNumbers, proxyWatch, publicUrl, queries, shared } = core
+  const { brandImages, descriptions, editor, emails, health, images, listings, payments, pictures, store } = services
 
   // These catch up with the other servers anyway, so that staff see each other's changes.
-  registerListingRoutes(app, listings, core.getPriceDecimals)
+  app.register(listingRoutes, { listings, getPriceDecimals })
 
   registerAfter(app, [store], scope => {
-    registerStoreRoutes(scope, core, services)
-    registerBrandImageRoutes(scope, services)
-    registerStoreProductRoutes(scope, core, services)
-    registerImageRoutes(scope, services)
-    registerPictureRoutes(scope, core, services)
-    registerEmailRoutes(scope, core, services)
-    registerBuyerOrderRoutes(scope, core, services)
-    registerPaymentRoutes(scope, core, services)
+    scope.register(settingsRoutes, { access, getPriceDecimals, store, editor, brandImages, payments, health, emails })
+    scope.register(brandImageRoutes, { brandImages })
+    scope.register(productListRoutes, { shared, store, listings, descriptions, images })
+    scope.register(productTextRoutes, { cache, listings })
+    scope.register(imageRoutes, { images })
+    scope.register(pictureRoutes, { cache, images, pictures })
+    scope.register(orderEmailRoutes, { queries, emails })
+    scope.register(storeEmailRoutes, { emails })
+    scope.register(buyerOrderRoutes, { buyers, orderNumbers, store, payments })
+    scope.register(paymentRoutes, { access, store, payments })
   })
 
   // The listings need a catalog, which a standby server doesn't have.
   registerAfter(app, [store, listings], scope => {
-    registerStockRoute(scope, services)
-    registerCoverRoute(scope, services)
-    registerCheckoutRoutes(scope, core, services)
+    scope.register(stockPollRoutes, { store, listings })
+    scope.register(coverRoutes, { images, pictures })
+    scope.register(checkoutRoutes, { publicUrl, proxyWatch, cache, store, listings, payments })
   })
 }
 

@@ -1,49 +1,109 @@
-import { BazaarError, maxImageBytes } from '@bazaar/contract'
+import { BazaarError, dataEnvelope, maxImageBytes, member, StoreResponse } from '@bazaar/contract'
 import type { Service } from '@bazaar/service'
-import { publicRoute, routeOptions } from '../../http/route-options.ts'
+import Type from 'typebox'
+import { prepared } from '../../http/prepared-response.ts'
+import { readErrors, skipValidation, writeErrors } from '../../http/route-options.ts'
 import { type BrandImageKind, brandImageKinds } from '../images/brand-images.ts'
 import type { StoreServices } from './deps.ts'
-import { registerRawBodyRoutes } from './raw-body.ts'
+import { acceptRawBodies } from './raw-body.ts'
+import { AnyImageQuery, AnyQuery, imageDownload, imageUpload } from './schemas.ts'
 
-const ownerRoute = routeOptions({ requires: 'owner' })
+type BrandImageDeps = Pick<StoreServices, 'brandImages'>
 
-/** Adds the routes for the store's own images, such as `/store/logo`. */
-export function registerBrandImageRoutes(app: Service, services: StoreServices): void {
+/** How the API reference names each image. */
+const operations = {
+  logo: { id: 'StoreLogo', label: 'logo' },
+  header: { id: 'StoreHeader', label: 'header image' },
+  guarantee: { id: 'StoreGuarantee', label: 'legal guarantee notice' },
+}
+
+/** The routes for the store's own images, such as `/store/logo`. */
+export async function brandImageRoutes(app: Service, deps: BrandImageDeps): Promise<void> {
   for (const kind of brandImageKinds) {
-    registerReadRoute(app, services, kind)
-    registerWriteRoutes(app, services, kind)
+    registerReadRoute(app, deps, kind)
+    registerWriteRoutes(app, deps, kind)
   }
 }
 
-function registerReadRoute(app: Service, { brandImages }: StoreServices, kind: BrandImageKind): void {
-  app.get<{ Querystring: { v?: string } }>(`/store/${kind}`, publicRoute, async ({ query, headers }, reply) => {
-    const version = brandImages.getVersion(kind)
-    const image = await brandImages.read(kind)
-    if (image === null) throw new BazaarError('ROUTE_NOT_FOUND', `this store has no ${kind}`)
+function registerReadRoute(app: Service, { brandImages }: BrandImageDeps, kind: BrandImageKind): void {
+  const { id, label } = operations[kind]
 
-    // A server that lags behind may not have the requested version yet, and then browsers must not keep its image.
-    const etag = `"${version}"`
-    reply.headers({
-      'cache-control': query.v === version ? 'public, max-age=31536000, immutable' : 'no-cache',
-      'content-security-policy': "default-src 'none'",
-      'x-content-type-options': 'nosniff',
-      etag,
-    })
+  app.get(
+    `/store/${kind}`,
+    {
+      validatorCompiler: skipValidation,
+      config: { requires: 'nothing' },
+      schema: {
+        operationId: `get${id}`,
+        tags: ['shop'],
+        summary: `Get the store's ${label}`,
+        querystring: AnyImageQuery,
+        ...imageDownload,
+        errors: ['ROUTE_NOT_FOUND', ...readErrors],
+      },
+    },
+    async ({ query, headers }, reply) => {
+      const version = brandImages.getVersion(kind)
+      const image = await brandImages.read(kind)
+      if (image === null) throw new BazaarError('ROUTE_NOT_FOUND', `this store has no ${kind}`)
 
-    return headers['if-none-match'] === etag ? reply.code(304).send() : reply.type(image.contentType).send(image.bytes)
-  })
+      // A server that lags behind may not have the requested version yet, and then browsers must not keep its image.
+      const etag = `"${version}"`
+      reply.headers({
+        'cache-control': query.v === version ? 'public, max-age=31536000, immutable' : 'no-cache',
+        'content-security-policy': "default-src 'none'",
+        'x-content-type-options': 'nosniff',
+        etag,
+      })
+
+      if (headers['if-none-match'] === etag) return reply.code(304).send(prepared(undefined))
+      return reply.type(image.contentType).send(image.bytes)
+    },
+  )
 }
 
-function registerWriteRoutes(app: Service, { brandImages }: StoreServices, kind: BrandImageKind): void {
-  app.delete(`/store/${kind}`, ownerRoute, async () => {
-    await brandImages.remove(kind)
-    return { data: { [kind]: null } }
-  })
+function registerWriteRoutes(app: Service, { brandImages }: BrandImageDeps, kind: BrandImageKind): void {
+  const { id, label } = operations[kind]
 
-  registerRawBodyRoutes(app, scope => {
-    scope.put<{ Body: Buffer | undefined }>(
+  app.delete(
+    `/store/${kind}`,
+    {
+      config: { requires: 'owner' },
+      schema: {
+        operationId: `delete${id}`,
+        tags: ['shop'],
+        summary: `Remove the store's ${label}`,
+        querystring: AnyQuery,
+        errors: writeErrors,
+        response: {
+          200: dataEnvelope(Type.Object({ [kind]: member(Type.Null(), 'The store no longer has this image.') })),
+        },
+      },
+    },
+    async () => {
+      await brandImages.remove(kind)
+      return { data: { [kind]: null } }
+    },
+  )
+
+  app.register(async (scope: Service) => {
+    acceptRawBodies(scope)
+
+    scope.put(
       `/store/${kind}`,
-      { bodyLimit: maxImageBytes, ...ownerRoute },
+      {
+        bodyLimit: maxImageBytes,
+        config: { requires: 'owner' },
+        schema: {
+          operationId: `put${id}`,
+          tags: ['shop'],
+          summary: `Set the store's ${label}`,
+          querystring: AnyQuery,
+          ...imageUpload,
+          errors: writeErrors,
+          response: { 200: dataEnvelope(Type.Object({ [kind]: StoreResponse.properties[kind] })) },
+        },
+      },
       async ({ body = Buffer.alloc(0) }) => {
         await brandImages.write(kind, body)
         return { data: { [kind]: kind === 'logo' ? brandImages.getUrl(kind) : brandImages.describe(kind) } }

@@ -1,4 +1,5 @@
 import type { FastifyReply } from 'fastify'
+import { prepared } from '../../http/prepared-response.ts'
 
 interface ImageResponse {
   /** Undefined if there is no such image. */
@@ -10,7 +11,7 @@ interface ImageResponse {
 }
 
 /** Sends an uploaded image, or a 304 without reading it. */
-export async function sendImage(reply: FastifyReply, response: ImageResponse): Promise<FastifyReply> {
+export async function sendImage(reply: FastifyReply, response: ImageResponse): Promise<never> {
   const { version, isImmutable, read, notFound } = response
   if (version === undefined) throw notFound()
 
@@ -26,5 +27,5 @@ export async function sendImage(reply: FastifyReply, response: ImageResponse): P
     etag,
   })
 
-  return image === null ? reply.code(304).send() : reply.type(image.contentType).send(image.bytes)
+  return prepared(image === null ? reply.code(304).send() : reply.type(image.contentType).send(image.bytes))
 }

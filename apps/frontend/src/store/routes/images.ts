@@ -1,46 +1,57 @@
 import { downloadImage } from '@bazaar/client/image-download'
-import { BazaarError, ImageDownload, ListingImage, maxImageBytes, maxThumbnailBytes } from '@bazaar/contract'
+import {
+  BazaarError,
+  dataEnvelope,
+  ImageDownload,
+  ImageQuery,
+  ListingImage,
+  maxImageBytes,
+  maxThumbnailBytes,
+  member,
+} from '@bazaar/contract'
 import { removeImageExtension } from '@bazaar/contract/store/image-rules'
 import type { Service } from '@bazaar/service'
 import Type from 'typebox'
-import { dataEnvelope } from '../../http/responses.ts'
-import { routeOptions } from '../../http/route-options.ts'
+import { internalRoute, readErrors, writeErrors } from '../../http/route-options.ts'
 import { isPictureId } from '../images/image-records.ts'
 import type { StoreServices } from './deps.ts'
 import { sendImage } from './image-response.ts'
-import { registerRawBodyRoutes } from './raw-body.ts'
+import { acceptRawBodies } from './raw-body.ts'
+import { imageDownload, imageUpload } from './schemas.ts'
 
 /** Each download holds an image in memory until it's stored. This lets two imports run side by side. */
 const maxConcurrentDownloads = 8
 
-const ImageFile = Type.String({ format: 'binary', description: 'A JPEG, PNG, WebP or GIF file.' })
-const VersionQuery = Type.Object({
-  v: Type.Optional(Type.String({ title: "The version, if the image's `url` or `thumbnailUrl` has one." })),
-})
-const writeErrors = ['NO_QUORUM', 'OVERLOADED', 'UPGRADING'] as const
+const Params = Type.Object({ id: member(Type.String(), "The image's ID.") })
 
-type ImageRoute = { Params: { id: string }; Querystring: { v?: string } }
-type Upload = { Body: Buffer | undefined }
+type ImageDeps = Pick<StoreServices, 'images'>
 
-/** Adds the routes for the images of listings. */
-export function registerImageRoutes(app: Service, services: StoreServices): void {
-  registerReadRoutes(app, services)
-  registerUploadRoutes(app, services)
-  registerDownloadRoute(app, services)
+/** The routes for the images of listings. */
+export async function imageRoutes(app: Service, { images }: ImageDeps): Promise<void> {
+  registerReadRoutes(app, { images })
+  app.register(uploadRoutes, { images })
+  registerDownloadRoute(app, { images })
 }
 
-function registerReadRoutes(app: Service, { images }: StoreServices): void {
-  const readOperation = {
-    schema: { querystring: VersionQuery },
-    requires: 'nothing',
-    response: ImageFile,
-    responseContentType: 'image/*',
-    errors: ['ROUTE_NOT_FOUND', 'NO_QUORUM', 'OVERLOADED'],
+function registerReadRoutes(app: Service, { images }: ImageDeps): void {
+  const readSchema = {
+    ...imageDownload,
+    params: Params,
+    querystring: ImageQuery,
+    errors: ['ROUTE_NOT_FOUND', ...readErrors],
   } as const
 
-  app.get<ImageRoute>(
+  app.get(
     '/images/:id',
-    routeOptions({ ...readOperation, id: 'getImage', summary: 'Get an image' }),
+    {
+      config: { requires: 'nothing' },
+      schema: {
+        operationId: 'getImage',
+        tags: ['shop'],
+        summary: 'Get an image',
+        ...readSchema,
+      },
+    },
     async ({ params, query }, reply) => {
       const id = removeImageExtension(params.id)
       await images.catchUp([id])
@@ -52,9 +63,17 @@ function registerReadRoutes(app: Service, { images }: StoreServices): void {
     },
   )
 
-  app.get<ImageRoute>(
+  app.get(
     '/images/:id/thumbnail',
-    routeOptions({ ...readOperation, id: 'getImageThumbnail', summary: "Get an image's thumbnail" }),
+    {
+      config: { requires: 'nothing' },
+      schema: {
+        operationId: 'getImageThumbnail',
+        tags: ['shop'],
+        summary: "Get an image's thumbnail",
+        ...readSchema,
+      },
+    },
     async ({ params: { id }, query }, reply) => {
       await images.catchUp([id])
 
@@ -70,67 +89,75 @@ function registerReadRoutes(app: Service, { images }: StoreServices): void {
   )
 
   // The admin makes the missing thumbnails, because the server can't decode images.
-  app.get('/page/missing-thumbnails', routeOptions({ requires: 'stock' }), async () => {
+  app.get('/page/missing-thumbnails', internalRoute('stock'), async () => {
     return { data: images.listMissingThumbnails() }
   })
 }
 
-function registerUploadRoutes(app: Service, { images }: StoreServices): void {
-  const uploadOperation = {
-    requires: 'stock',
-    body: ImageFile,
-    bodyContentType: 'image/*',
-    response: dataEnvelope(ListingImage),
-  } as const
+async function uploadRoutes(app: Service, { images }: ImageDeps): Promise<void> {
+  acceptRawBodies(app)
 
-  const imageOptions = routeOptions({
-    ...uploadOperation,
-    id: 'uploadImage',
-    summary: 'Upload an image',
-    description:
-      'Stores a file of up to 2 MiB without modifying it. The same file always gets the same `id`, so retrying is safe. An image that no listing uses is deleted after 7 days.',
-    errors: writeErrors,
-  })
-
-  const thumbnailOptions = routeOptions({
-    ...uploadOperation,
-    schema: { querystring: VersionQuery },
-    id: 'putImageThumbnail',
-    summary: "Set an image's thumbnail",
-    description: 'Optional, because the admin generates missing thumbnails. Scale the longer side to 600 pixels.',
-    errors: ['ROUTE_NOT_FOUND', 'CHANGED', ...writeErrors],
-  })
-
-  registerRawBodyRoutes(app, scope => {
-    scope.post<Upload>('/images', { bodyLimit: maxImageBytes, ...imageOptions }, async ({ body = Buffer.alloc(0) }) => {
-      return { data: await images.add(body) }
-    })
-
-    scope.put<ImageRoute & Upload>(
-      '/images/:id/thumbnail',
-      { bodyLimit: maxThumbnailBytes, ...thumbnailOptions },
-      async ({ params, query, body = Buffer.alloc(0) }) => {
-        return { data: await images.setThumbnail(params.id, body, query.v) }
+  app.post(
+    '/images',
+    {
+      bodyLimit: maxImageBytes,
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'uploadImage',
+        tags: ['shop'],
+        summary: 'Upload an image',
+        description:
+          'Stores a file of up to 2 MiB without modifying it. The same file always gets the same `id`, so retrying is safe. An image that no listing uses is deleted after 7 days.',
+        ...imageUpload,
+        errors: writeErrors,
+        response: { 200: dataEnvelope(ListingImage) },
       },
-    )
-  })
+    },
+    async ({ body = Buffer.alloc(0) }) => ({ data: await images.add(body) }),
+  )
+
+  app.put(
+    '/images/:id/thumbnail',
+    {
+      bodyLimit: maxThumbnailBytes,
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'putImageThumbnail',
+        tags: ['shop'],
+        summary: "Set an image's thumbnail",
+        description: 'Optional, because the admin generates missing thumbnails. Scale the longer side to 600 pixels.',
+        params: Params,
+        querystring: ImageQuery,
+        ...imageUpload,
+        errors: ['ROUTE_NOT_FOUND', 'CHANGED', ...writeErrors],
+        response: { 200: dataEnvelope(ListingImage) },
+      },
+    },
+    async ({ params, query, body = Buffer.alloc(0) }) => ({
+      data: await images.setThumbnail(params.id, body, query.v),
+    }),
+  )
 }
 
-function registerDownloadRoute(app: Service, { images }: StoreServices): void {
+function registerDownloadRoute(app: Service, { images }: ImageDeps): void {
   let activeDownloads = 0
 
-  app.post<{ Body: ImageDownload }>(
+  app.post(
     '/images/download',
-    routeOptions({
-      schema: { body: ImageDownload },
-      requires: 'stock',
-      id: 'importImage',
-      summary: 'Import an image from a URL',
-      description:
-        'The shop downloads up to 2 MiB within 20 seconds, and follows up to 5 redirects. It never connects to a private address. If the download fails, the reason is `INVALID` and the message says why.',
-      response: dataEnvelope(ListingImage),
-      errors: writeErrors,
-    }),
+    {
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'importImage',
+        tags: ['shop'],
+        summary: 'Import an image from a URL',
+        description:
+          'The shop downloads up to 2 MiB within 20 seconds, and follows up to 5 redirects. It never connects to a private address. If the download fails, the reason is `INVALID` and the message says why.',
+        body: ImageDownload,
+        requestExamples: { 'a photo': { url: 'https://band.example/tour-shirt.jpg' } },
+        response: { 200: dataEnvelope(ListingImage) },
+        errors: writeErrors,
+      },
+    },
     async ({ body }) => {
       if (activeDownloads >= maxConcurrentDownloads) {
         throw new BazaarError('OVERLOADED', `${maxConcurrentDownloads} images are already being downloaded; try again`)

@@ -1,48 +1,40 @@
 import {
   BazaarError,
   BulkListingChange,
+  BulkListingRequest,
   BulkListingResult,
+  dataEnvelope,
+  defaultListingPageSize,
   Listing,
   ListingChange,
+  ListingPage,
+  ListingQuery,
   maxListingRequestBytes,
   maxListingsPerRequest,
-  Name,
+  member,
   normalizeProductName,
+  optional,
   strictObject,
 } from '@bazaar/contract'
-import { createValidator, type Service } from '@bazaar/service'
+import { createRequestValidator, createValidator, type Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import Type from 'typebox'
-import { dataEnvelope } from '../../http/responses.ts'
-import { routeOptions } from '../../http/route-options.ts'
+import { readErrors, writeErrors } from '../../http/route-options.ts'
 import { quoteExcerpt, validatePrice } from '../../http/validation.ts'
 import { createListingNotFoundError } from '../listings/editor.ts'
 import type { Listings } from '../listings/listings.ts'
 import type { StoredListing } from '../listings/stored-listing.ts'
 
-const defaultPageSize = 100
+const Params = Type.Object({ id: Type.String({ description: "The listing's ID.", examples: ['tour-t-shirt'] }) })
 
-const readErrors = ['NO_QUORUM', 'STANDBY'] as const
-const writeErrors = [...readErrors, 'OVERLOADED', 'UPGRADING'] as const
-
-const Params = Type.Object({ id: Type.String() })
-
-const ListQuery = Type.Object({
-  after: Type.Optional(Type.String({ title: 'The `next` value from the previous page.' })),
-  limit: Type.Optional(
-    Type.Integer({ minimum: 1, maximum: maxListingsPerRequest, title: `Page size. Defaults to ${defaultPageSize}.` }),
-  ),
-  name: Type.Optional(Type.String({ ...Name, title: 'Only the listing that has the SKU with this name.' })),
-  custom: Type.Optional(
-    Type.String({ title: 'Leaves out the SKUs that have no saved listing, no description, and no image.' }),
+const VersionHeaders = Type.Object({
+  'If-Match': optional(
+    Type.String(),
+    "The listing's `version` from when you read it. If it has changed since, the request is rejected.",
   ),
 })
 
-const ifMatchHeader = {
-  'If-Match': Type.String({
-    title: "The listing's `version` from when you read it. If it has changed since, the request is rejected.",
-  }),
-}
+const versionHeader = { ETag: member(Type.String(), "The listing's `version`, in quotes.") }
 
 const exampleListing = {
   title: 'Tour T-Shirt',
@@ -54,14 +46,22 @@ const exampleListing = {
 }
 
 const validateBulkChange = createValidator(BulkListingChange, 'the listing')
-const bulkBody = <Item extends Type.TSchema>(item: Item) =>
-  strictObject({ listings: Type.Array(item, { minItems: 1, maxItems: maxListingsPerRequest }) })
+
+/** The handler validates each listing, so that an invalid one doesn't fail the whole request. */
+const BulkEnvelope = strictObject({
+  listings: Type.Array(Type.Unknown(), { minItems: 1, maxItems: maxListingsPerRequest }),
+})
+
+interface ListingRouteDeps {
+  listings: Listings
+  getPriceDecimals: () => number
+}
 
 /** Returns the change, if the shop's currency can express its amounts. */
 type AmountCheck = <Change extends ListingChange>(change: Change) => Change
 
-/** Adds the routes with which staff group SKUs into listings. */
-export function registerListingRoutes(app: Service, listings: Listings, getPriceDecimals: () => number): void {
+/** The routes with which staff group SKUs into listings. */
+export async function listingRoutes(app: Service, { listings, getPriceDecimals }: ListingRouteDeps): Promise<void> {
   const checkAmounts: AmountCheck = change => {
     validatePrice(change.extraShipping ?? 0, getPriceDecimals(), 'extraShipping')
     return change
@@ -77,27 +77,29 @@ function registerReadRoutes(app: Service, listings: Listings): void {
 
   app.get(
     '/listings',
-    routeOptions({
-      schema: { querystring: ListQuery },
-      requires: 'stock',
-      id: 'listListings',
-      summary: 'List listings',
-      description:
-        'Sorted by ID, including drafts. An active SKU that does not belong to a saved listing appears as its own listing.',
-      response: Type.Object({ data: Type.Array(Listing), next: Type.Union([Type.String(), Type.Null()]) }),
-      errors: readErrors,
-    }),
-    async ({ query: { after = '', limit = defaultPageSize, name, custom } }) => {
+    {
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'listListings',
+        tags: ['listings'],
+        summary: 'List listings',
+        description:
+          'Sorted by ID, including drafts. An active SKU that does not belong to a saved listing appears as its own listing.',
+        querystring: ListingQuery,
+        response: { 200: ListingPage },
+        errors: readErrors,
+      },
+    },
+    async ({ query: { after = '', limit = defaultListingPageSize, name, custom } }) => {
       await listings.catchUp()
 
       const { index } = directory
       const candidates = name === undefined ? index.sortedById : [index.findBySku(normalizeProductName(name))]
-      const onlyCustom = custom !== undefined && custom !== 'false'
 
       const page: StoredListing[] = []
       for (const listing of candidates) {
         if (page.length > limit) break
-        if (listing && listing.id > after && (!onlyCustom || directory.isCustom(listing))) page.push(listing)
+        if (listing && listing.id > after && (!custom || directory.isCustom(listing))) page.push(listing)
       }
 
       const data = await Promise.all(page.slice(0, limit).map(listing => directory.describe(listing)))
@@ -107,15 +109,19 @@ function registerReadRoutes(app: Service, listings: Listings): void {
 
   app.get(
     '/listings/:id',
-    routeOptions({
-      schema: { params: Params },
-      requires: 'stock',
-      id: 'getListing',
-      summary: 'Get a listing',
-      description: 'The ID of a deleted or merged listing resolves to the listing that replaced it.',
-      response: dataEnvelope(Listing),
-      errors: ['PRODUCT_NOT_FOUND', ...readErrors],
-    }),
+    {
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'getListing',
+        tags: ['listings'],
+        summary: 'Get a listing',
+        description: 'The ID of a deleted or merged listing resolves to the listing that replaced it.',
+        params: Params,
+        response: { 200: dataEnvelope(Listing) },
+        responseHeaders: versionHeader,
+        errors: ['PRODUCT_NOT_FOUND', ...readErrors],
+      },
+    },
     async ({ params: { id } }, reply) => {
       await listings.catchUp()
 
@@ -127,77 +133,98 @@ function registerReadRoutes(app: Service, listings: Listings): void {
 }
 
 function registerCreateRoutes(app: Service, { editor }: Listings, checkAmounts: AmountCheck): void {
-  const createOptions = routeOptions({
-    schema: { body: ListingChange },
-    requires: 'stock',
-    id: 'createListing',
-    summary: 'Create a listing',
-    description:
-      "The ID is generated from the title. The SKUs are moved from their current listings, and don't have to exist yet. If a saved listing contains only SKUs from this request, it is updated instead, so a retry is safe.",
-    requestExamples: { 'two sizes': exampleListing },
-    response: dataEnvelope(Listing),
-    errors: writeErrors,
-  })
-
-  app.post('/listings', { bodyLimit: maxListingRequestBytes, ...createOptions }, async ({ body }, reply) =>
-    respondWithVersion(reply, await editor.create(checkAmounts(body))),
+  app.post(
+    '/listings',
+    {
+      bodyLimit: maxListingRequestBytes,
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'createListing',
+        tags: ['listings'],
+        summary: 'Create a listing',
+        description:
+          "The ID is generated from the title. The SKUs are moved from their current listings, and don't have to exist yet. If a saved listing contains only SKUs from this request, it is updated instead, so a retry is safe.",
+        body: ListingChange,
+        requestExamples: { 'two sizes': exampleListing },
+        response: { 200: dataEnvelope(Listing) },
+        responseHeaders: versionHeader,
+        errors: writeErrors,
+      },
+    },
+    async ({ body }, reply) => respondWithVersion(reply, await editor.create(checkAmounts(body))),
   )
 
-  const bulkOptions = routeOptions({
-    // The handler validates each listing, so that an invalid one doesn't fail the whole request.
-    schema: { body: bulkBody(Type.Unknown()) },
-    requires: 'stock',
-    id: 'putListings',
-    summary: `Create or update up to ${maxListingsPerRequest} listings`,
-    description:
-      'A listing with `id` is updated, or created with that id. One without works like `POST /listings`. The response has one entry per listing, in the same order.',
-    body: bulkBody(BulkListingChange),
-    requestExamples: { 'one listing': { listings: [{ id: 'tour-t-shirt', ...exampleListing }] } },
-    response: dataEnvelope(Type.Array(BulkListingResult)),
-    errors: writeErrors,
-  })
+  app.put(
+    '/listings',
+    {
+      bodyLimit: maxListingRequestBytes,
+      validatorCompiler: () => createRequestValidator(BulkEnvelope, 'body'),
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'putListings',
+        tags: ['listings'],
+        summary: `Create or update up to ${maxListingsPerRequest} listings`,
+        description:
+          'A listing with `id` is updated, or created with that id. One without works like `POST /listings`. The response has one entry per listing, in the same order.',
+        body: BulkListingRequest,
+        requestExamples: { 'one listing': { listings: [{ id: 'tour-t-shirt', ...exampleListing }] } },
+        response: { 200: dataEnvelope(Type.Array(BulkListingResult)) },
+        errors: writeErrors,
+      },
+    },
+    async ({ body }) => {
+      const items = body.listings.map(item => parseBulkItem(item, checkAmounts))
+      const results = await editor.saveAll(items.flatMap(item => ('change' in item ? item.change : [])))
 
-  app.put('/listings', { bodyLimit: maxListingRequestBytes, ...bulkOptions }, async ({ body }) => {
-    const items = body.listings.map(item => parseBulkItem(item, checkAmounts))
-    const results = await editor.saveAll(items.flatMap(item => ('change' in item ? item.change : [])))
-
-    return { data: items.map(item => ('change' in item ? results.shift() : item)) }
-  })
+      return { data: items.flatMap(item => ('change' in item ? results.splice(0, 1) : item)) }
+    },
+  )
 }
 
 function registerChangeRoutes(app: Service, { editor }: Listings, checkAmounts: AmountCheck): void {
-  const updateOptions = routeOptions({
-    schema: { params: Params, body: ListingChange },
-    requires: 'stock',
-    id: 'updateListing',
-    summary: 'Update a listing',
-    description: 'Omitted fields are left unchanged. A SKU that you leave out of `variants` becomes its own listing.',
-    headers: ifMatchHeader,
-    requestExamples: { 'a category': { category: 'Apparel' } },
-    response: dataEnvelope(Listing),
-    errors: ['PRODUCT_NOT_FOUND', 'CHANGED', ...writeErrors],
-  })
-
-  app.put('/listings/:id', { bodyLimit: maxListingRequestBytes, ...updateOptions }, async (request, reply) =>
-    respondWithVersion(
-      reply,
-      await editor.update(request.params.id, checkAmounts(request.body), parseVersion(request)),
-    ),
+  app.put(
+    '/listings/:id',
+    {
+      bodyLimit: maxListingRequestBytes,
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'updateListing',
+        tags: ['listings'],
+        summary: 'Update a listing',
+        description:
+          'Omitted fields are left unchanged. A SKU that you leave out of `variants` becomes its own listing.',
+        params: Params,
+        body: ListingChange,
+        headers: VersionHeaders,
+        requestExamples: { 'a category': { category: 'Apparel' } },
+        response: { 200: dataEnvelope(Listing) },
+        responseHeaders: versionHeader,
+        errors: ['PRODUCT_NOT_FOUND', 'CHANGED', ...writeErrors],
+      },
+    },
+    async (request, reply) =>
+      respondWithVersion(
+        reply,
+        await editor.update(request.params.id, checkAmounts(request.body), parseVersion(request)),
+      ),
   )
 
   app.delete(
     '/listings/:id',
-    routeOptions({
-      schema: { params: Params },
-      requires: 'stock',
-      id: 'deleteListing',
-      summary: 'Delete a listing',
-      description:
-        'Its SKUs are kept, and each active one becomes its own listing, even if the deleted listing was a draft.',
-      headers: ifMatchHeader,
-      response: dataEnvelope(Params),
-      errors: ['PRODUCT_NOT_FOUND', 'CHANGED', ...writeErrors],
-    }),
+    {
+      config: { requires: 'stock' },
+      schema: {
+        operationId: 'deleteListing',
+        tags: ['listings'],
+        summary: 'Delete a listing',
+        description:
+          'Its SKUs are kept, and each active one becomes its own listing, even if the deleted listing was a draft.',
+        params: Params,
+        headers: VersionHeaders,
+        response: { 200: dataEnvelope(Params) },
+        errors: ['PRODUCT_NOT_FOUND', 'CHANGED', ...writeErrors],
+      },
+    },
     async request => {
       await editor.remove(request.params.id, parseVersion(request))
       return { data: { id: request.params.id } }

@@ -1,15 +1,16 @@
-import type { Service } from '@bazaar/service'
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { createRequestValidator, type Service } from '@bazaar/service'
+import type { FastifyRequest } from 'fastify'
+import { skipValidation } from '../../http/route-options.ts'
 
-/** Adds routes whose body is a buffer, whatever its content type. An empty body is undefined. */
-export function registerRawBodyRoutes(app: Service, register: (scope: FastifyInstance) => void): void {
-  // A body parser applies to a whole scope, so these routes need their own.
-  void app.register(async scope => {
-    scope.removeAllContentTypeParsers()
-    scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request: FastifyRequest, bytes: Buffer, done) =>
-      done(null, bytes),
-    )
+/** Makes the body of every route in this scope a buffer, whatever its content type. An empty body is undefined. */
+export function acceptRawBodies(scope: Service): void {
+  scope.removeAllContentTypeParsers()
+  scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request: FastifyRequest, bytes: Buffer, done) =>
+    done(null, bytes),
+  )
 
-    register(scope)
-  })
+  // A JSON schema can describe a file, but can't validate it.
+  scope.setValidatorCompiler(({ schema, httpPart }) =>
+    httpPart === 'querystring' || httpPart === 'params' ? createRequestValidator(schema, httpPart) : skipValidation(),
+  )
 }
