@@ -86,4 +86,5 @@ t.test('listings are paginated, and survive a restart', async t => {
   await shop.up('--replicas', '1')
   t.strictSame((await shop.request('GET', '/listings?name=shirt-1')).data, before.data)
   t.match(await shop.request('GET', '/listings?custom&after=shirt'), { data: [{ id: 'sock' }], next: null })
+  t.same(await shop.request('GET', '/listings?custom=0'), await shop.request('GET', '/listings'))
 })
