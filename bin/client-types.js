@@ -3,7 +3,7 @@
  * from schemas are spelled out, so users don't need TypeBox. Also writes a `package.json`, so that
  * `npm pack ./packages/client/bundle` produces a client-only package.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { importSource } from './import-source.js'
 
@@ -11,40 +11,40 @@ const packagesDirectory = join(import.meta.dirname, '../packages')
 const bundleDirectory = join(packagesDirectory, 'client/bundle')
 const typesDirectory = join(bundleDirectory, 'types')
 
-/** The contract modules whose types are derived from schemas. */
-const schemaModules = ['alerts', 'api', 'backups', 'buyer', 'email-api', 'image', 'listing', 'product-history']
+/** A top-level declaration with its doc comment. It continues while lines are indented or close a bracket. */
+const declarationPattern =
+  /^(\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?(export )?(?:declare )?(type|interface|class|const) (\w+).*\n(?:[ }\])].*\n)*/gm
 
-/** The contract modules that the client may import. The others depend on third-party libraries. */
-const contractModules = [...schemaModules, 'email', 'errors', 'status']
+const schemas = await importSource('packages/contract/src/index.ts')
+const contractDeclarations = readdirSync(join(packagesDirectory, 'contract/src'), { recursive: true })
+  .filter(file => /^(api|store|util)\b.*\.ts$/.test(file))
+  .sort()
+  .flatMap(file => readContractDeclarations(file.slice(0, -'.ts'.length)))
 
-/** Each contract module's path without its extension, by name. The package's types are all in one directory. */
-const contractPaths = new Map(
-  readdirSync(join(packagesDirectory, 'contract/src'), { recursive: true })
-    .filter(file => file.endsWith('.ts'))
-    .map(file => [basename(file, '.ts'), file.slice(0, -'.ts'.length)]),
-)
-
-const importPattern = / from '(.+)'/g
 rmSync(typesDirectory, { recursive: true, force: true })
 mkdirSync(typesDirectory, { recursive: true })
 
-// The set grows during the loop as imports are discovered.
+// Both sets grow during their loops as references are discovered.
 const modules = new Set(['public'])
+const contractNames = new Set()
+
 for (const module of modules) {
-  const source = stripInternalConstructor(await readDeclarations(module))
-  const declarations = source.replaceAll(importPattern, (_, specifier) => {
-    const isLibrary = !/^(?:\.|@bazaar\/contract)/.test(specifier)
-    if (isLibrary) throw new Error(`${module}.ts: users of the client would need ${specifier}`)
-
-    const dependency = basename(specifier, '.ts')
-    modules.add(dependency)
-    return ` from './${dependency}.js'`
-  })
-
-  // Programs that load the client with `require` use the `.d.cts` file.
-  writeFileSync(join(typesDirectory, `${module}.d.ts`), declarations)
-  writeFileSync(join(typesDirectory, `${module}.d.cts`), declarations.replaceAll(/ from '(.+)\.js'/g, " from '$1.cjs'"))
+  const source = readFileSync(join(packagesDirectory, `client/dist/${module}.d.ts`), 'utf8')
+  const rewriteImport = (_, names, specifier) => resolveImport(module, names, specifier)
+  writeModule(module, stripInternals(source).replaceAll(/(\{.*\}|\*) from '(.+)'/g, rewriteImport))
 }
+
+let contract = ''
+for (const name of contractNames) {
+  const text = expandDeclaration(name)
+  const code = text.replaceAll(/\/\*[\s\S]*?\*\/|".*?"|'.*?'/g, '')
+  if (/\bType\.|\bStatic<|\bimport\(/.test(code)) throw new Error(`${name}: users of the client would need TypeBox`)
+
+  for (const [reference] of code.matchAll(/\b[A-Z]\w*|(?<=typeof )\w+/g)) contractNames.add(reference)
+  contract += text
+}
+
+writeModule('contract', contract)
 
 const { name, version, license } = JSON.parse(readFileSync(join(packagesDirectory, '../package.json'), 'utf8'))
 
@@ -56,61 +56,82 @@ const clientExport = {
 const manifest = { name, version, license, type: 'module', exports: { './client': clientExport } }
 writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 
-async function readDeclarations(module) {
-  if (module === 'contract') return contractModules.map(name => `export * from './${name}.ts'\n`).join('')
-  if (schemaModules.includes(module))
-    return expandModuleTypes(module, await importSource(`packages/contract/src/${contractPaths.get(module)}.ts`))
-
-  const clientPath = join(packagesDirectory, `client/dist/${module}.d.ts`)
-  return existsSync(clientPath) ? readFileSync(clientPath, 'utf8') : readContractDeclarations(module)
+function writeModule(module, text) {
+  writeFileSync(join(typesDirectory, `${module}.d.ts`), text)
+  // Programs that load the client with `require` use the `.d.cts` file.
+  writeFileSync(join(typesDirectory, `${module}.d.cts`), text.replaceAll(/ from '(.+)\.js'/g, " from '$1.cjs'"))
 }
 
-function readContractDeclarations(module) {
-  return readFileSync(join(packagesDirectory, `contract/dist/${contractPaths.get(module)}.d.ts`), 'utf8')
+/** Removes the members that only the shop's own code uses, because their types need a library. */
+function stripInternals(text) {
+  return text.replaceAll(/^import .* from '\.\/(requester|api-caller)\.ts';\n|^ *\/\*\* @internal \*\/\n.*\n/gm, '')
 }
 
-/** Removes the constructor that only the shop's own processes use, because its types need a library. */
-function stripInternalConstructor(text) {
-  return text.replaceAll(/^import .* from '\.\/requester\.ts';\n|^.*\(requester: Requester\);\n/gm, '')
+/** Notes what an import or export needs, and points it to the package's own files. */
+function resolveImport(module, names, specifier) {
+  if (specifier.startsWith('.')) {
+    modules.add(basename(specifier, '.ts'))
+    return `${names} from '${specifier.replace(/\.ts$/, '.js')}'`
+  }
+
+  if (!specifier.startsWith('@bazaar/contract'))
+    throw new Error(`${module}.ts: users of the client would need ${specifier}`)
+
+  const exportedTypes = contractDeclarations.filter(
+    ({ path, isExported, kind }) => specifier.endsWith(`/${path}`) && isExported && kind !== 'const',
+  )
+  const list = names === '*' ? `{ ${exportedTypes.map(({ name }) => name).join(', ')} }` : names
+  for (const [name] of list.matchAll(/\w+/g)) contractNames.add(name)
+  return `${list} from './contract.js'`
 }
 
-/** Returns the types that a module exports, with their doc comments. Types derived from schemas are spelled out. */
-function expandModuleTypes(module, schemas) {
-  const text = readContractDeclarations(module)
-  const declarations = text.matchAll(/(\/\*\*(?:(?!\*\/).)*\*\/\n)?export declare const (\w+): Type\./gs)
-  const comments = new Map(Array.from(declarations, ([, comment = '', name]) => [name, comment]))
-
-  // A type ends at a semicolon, unless the next line is indented or closes a brace.
-  const typeAliases = text.matchAll(/^(?:export )?type (\w+)[\s\S]*?;\n(?![\s}])/gm)
-  const types = Array.from(typeAliases, ([type, name]) => {
-    if (schemas[name] === undefined) return type
-    return `${comments.get(name) ?? ''}export type ${name} = ${schemaToType(schemas[name])}\n`
+function readContractDeclarations(path) {
+  const source = readFileSync(join(packagesDirectory, `contract/dist/${path}.d.ts`), 'utf8')
+  return Array.from(source.matchAll(declarationPattern), ([text, comment = '', exported, kind, name]) => {
+    return { path, text, comment, isExported: exported !== undefined, kind, name }
   })
+}
 
-  return types.join('')
+/** Returns the contract's declaration of a name, or nothing for a name such as `Promise` that it doesn't declare. */
+function expandDeclaration(name) {
+  const declarations = contractDeclarations.filter(declaration => declaration.name === name)
+  const type = declarations.find(({ kind }) => kind !== 'const')
+  if (type === undefined) return /^[a-z]/.test(name) ? (declarations[0]?.text ?? '') : ''
+  if (!type.text.includes(`Static<typeof ${name}>`)) return type.text
+
+  const comment = declarations[0].comment || toDocComment(schemas[name], '')
+  return `${comment}export type ${name} = ${schemaToType(schemas[name], '')}\n`
+}
+
+function toDocComment({ description }, indent) {
+  return description === undefined ? '' : `${indent}/** ${description.replaceAll('*/', '*\\/')} */\n`
 }
 
 /** Turns a JSON schema into a TypeScript type. */
-function schemaToType({
-  anyOf,
-  enum: values,
-  const: value,
-  type,
-  items,
-  properties,
-  patternProperties,
-  required = [],
-}) {
-  if (anyOf !== undefined) return anyOf.map(schemaToType).join(' | ')
+function schemaToType(schema, indent) {
+  const { anyOf, allOf, enum: values, const: value, type = 'unknown', prefixItems, items = {} } = schema
+  const toType = member => schemaToType(member, indent)
+  const tuple = prefixItems ?? items
+
+  if (anyOf !== undefined) return anyOf.map(toType).join(' | ')
+  if (allOf !== undefined) return allOf.map(member => `(${toType(member)})`).join(' & ')
   if (values !== undefined) return values.map(member => JSON.stringify(member)).join(' | ')
   if (value !== undefined) return JSON.stringify(value)
   if (type === 'integer') return 'number'
-  if (type === 'array') return `Array<${schemaToType(items)}>`
+  if (type === 'array') return Array.isArray(tuple) ? `[${tuple.map(toType).join(', ')}]` : `Array<${toType(items)}>`
   if (type !== 'object') return type
-  if (patternProperties !== undefined) {
-    return `Record<string, ${Object.values(patternProperties).map(schemaToType).join(' | ')}>`
+
+  const { properties, patternProperties, additionalProperties = {}, required = [] } = schema
+  if (properties === undefined) {
+    return `Record<string, ${Object.values(patternProperties ?? [additionalProperties])
+      .map(toType)
+      .join(' | ')}>`
   }
 
-  const formatProperty = ([name, schema]) => `${name}${required.includes(name) ? '' : '?'}: ${schemaToType(schema)}`
-  return `{ ${Object.entries(properties).map(formatProperty).join('; ')} }`
+  const inner = `${indent}  `
+  const members = Object.entries(properties).map(([name, member]) => {
+    const key = required.includes(name) ? name : `${name}?`
+    return `${toDocComment(member, inner)}${inner}${key}: ${schemaToType(member, inner)}\n`
+  })
+  return `{\n${members.join('')}${indent}}`
 }

@@ -60,7 +60,7 @@ function saveCustomers(): void {
 }
 
 const routes: Record<string, (request: IncomingMessage, query: URLSearchParams) => Promise<unknown>> = {
-  'GET /': async () => (await shop.products()).map(({ name, price, quantity }) => ({ name, price, quantity })),
+  'GET /': async () => (await shop.listProducts()).data.map(({ name, price, quantity }) => ({ name, price, quantity })),
 
   'POST /customers': async request => {
     const id = `c_${randomUUID()}`
@@ -97,9 +97,9 @@ const routes: Record<string, (request: IncomingMessage, query: URLSearchParams) 
     return {}
   },
 
-  'GET /orders': async (_, query) => (await shop.orders({ customer: query.get('customer') ?? '' })).data,
+  'GET /orders': async (_, query) => (await shop.listOrders({ customer: query.get('customer') ?? '' })).data,
 
-  'GET /sales': async (_, query) => shop.sales({ from: query.get('day') ?? '', to: query.get('day') ?? '' }),
+  'GET /sales': async (_, query) => shop.getSalesReport({ from: query.get('day') ?? '', to: query.get('day') ?? '' }),
 }
 
 async function readJSON(request: IncomingMessage) {
@@ -126,7 +126,7 @@ async function getAdjustments(lines: LineRequest[], code = ''): Promise<Adjustme
   const percent = discounts[code]
   if (percent === undefined) return [shipping]
 
-  const prices = await Promise.all(lines.map(async line => (await shop.product(line.name)).product?.price ?? 0))
+  const prices = await Promise.all(lines.map(async line => (await shop.getProduct(line.name))?.price ?? 0))
   const subtotal = lines.reduce((sum, { quantity }, index) => sum + quantity * (prices[index] ?? 0), 0)
 
   return [shipping, { title: `${code}, ${percent} % off`, price: -Math.round(subtotal * percent) / 100 }]
@@ -139,7 +139,7 @@ async function reserveCart(
   lines: LineRequest[],
   extras: Adjustment[],
 ): Promise<OrderDetails> {
-  const latest = (await shop.orders({ reference: cartId, customer, limit: 1000 })).data.at(-1)
+  const latest = (await shop.listOrders({ reference: cartId, customer, limit: 1000 })).data.at(-1)
   if (latest?.state === 'placed') return latest
   if (latest?.state === 'held') return updateReservation(latest, lines, extras)
 
@@ -147,7 +147,7 @@ async function reserveCart(
   if (latest?.state === 'expired') await shop.changeOrder(latest.number, { state: 'cancelled', ifState: 'expired' })
 
   const order = { lines, extras, customer, reference: cartId, hold: reservationMinutes * 60 }
-  return shop.orderBasket(order, { key: `${cartId}-${latest?.number ?? 0}` })
+  return shop.placeOrder(order, { key: `${cartId}-${latest?.number ?? 0}` })
 }
 
 async function updateReservation(
@@ -208,7 +208,7 @@ async function settlePayment(id: string): Promise<void> {
   }
 
   // If two payments arrive at once, `ifMatch` rejects the second. Its retried webhook then sees the first payment.
-  const outcome = await shop.paid(number, { data: { payment: id } }, { ifMatch: order.version })
+  const outcome = await shop.markOrderPaid(number, { data: { payment: id } }, { ifMatch: order.version })
   if (outcome === 'refund') await refundPayment(id)
   else if (refunded > 0) await shop.changeOrder(number, { refunded: refunded / 100 })
 }
@@ -248,7 +248,7 @@ function sendConfirmationEmail({ number, customer = '', lines, total }: OrderDet
 // Follow the order events forever, resuming from the saved position after a restart.
 for (;;) {
   try {
-    for await (const order of shop.orderEvents({ after: Number(readDataFile('position', '0')) })) {
+    for await (const order of shop.streamOrderEvents({ after: Number(readDataFile('position', '0')) })) {
       if (order.state === 'placed') sendConfirmationEmail(order)
       writeDataFile('position', String(order.position))
     }

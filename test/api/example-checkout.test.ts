@@ -112,7 +112,7 @@ t.test('every charge is fulfilled or refunded, despite declined cards, late noti
     await shop.changeOrder(order, { hold: 1 })
     await waitFor('the reservation to expire', async () => (await shop.findOrder(order))?.state === 'expired')
 
-    const registerOrder = await shop.orderBasket({ lines: [{ name, quantity: stock }], hold: 600 })
+    const registerOrder = await shop.placeOrder({ lines: [{ name, quantity: stock }], hold: 600 })
     t.equal((await pay(page, validCard)).status, 200)
 
     await waitFor('a refund', async () => (await shop.findOrder(order))?.state === 'cancelled')
@@ -187,7 +187,7 @@ t.test('every charge is fulfilled or refunded, despite declined cards, late noti
   await waitFor('every notification to be delivered', areAllDelivered)
 
   const paid = (await listSessions()).filter(({ state }) => state === 'paid')
-  const placed = (await shop.orders({ state: 'placed', limit: 1000 })).data
+  const placed = (await shop.listOrders({ state: 'placed', limit: 1000 })).data
   const unrefunded = paid.filter(({ refunded }) => refunded === 0)
   t.same(
     unrefunded.map(({ order, amount }) => [order, amount]).sort(),
@@ -196,7 +196,7 @@ t.test('every charge is fulfilled or refunded, despite declined cards, late noti
   )
 
   const getDate = (offsetDays: number) => new Date(Date.now() + offsetDays * 86_400_000).toISOString().slice(0, 10)
-  const { charged } = await shop.sales({ from: getDate(-1), to: getDate(1) })
+  const { charged } = await shop.getSalesReport({ from: getDate(-1), to: getDate(1) })
   t.equal(
     getTotalCents({ total: charged }),
     unrefunded.reduce((sum, { amount }) => sum + amount, 0),
@@ -208,7 +208,7 @@ t.test('every charge is fulfilled or refunded, despite declined cards, late noti
   const sold = placed
     .flatMap(({ lines }) => lines.filter(({ name }) => name === 'Fox'))
     .reduce((sum, { quantity }) => sum + quantity, 0)
-  t.equal((await shop.product('Fox')).product?.quantity, stock - sold, 'every unit is accounted for')
+  t.equal((await shop.getProduct('Fox'))?.quantity, stock - sold, 'every unit is accounted for')
 
   const listEmails = () => readdirSync(join(directory, 'storefront/mails')).filter(name => name.startsWith('order-'))
   await waitFor('an email for each order', () => listEmails().length >= placed.length)
@@ -220,7 +220,7 @@ t.test('every charge is fulfilled or refunded, despite declined cards, late noti
 })
 
 t.test('manual refunds are recorded, and a full refund cancels the order', async t => {
-  const [order] = (await shop.orders({ state: 'placed', limit: 1 })).data
+  const [order] = (await shop.listOrders({ state: 'placed', limit: 1 })).data
   if (order === undefined) return t.fail('the previous test placed no orders')
 
   const refund = (body: object) => send(`${paymentsUrl}/pages/${order.data?.payment}/refund`, body)

@@ -32,7 +32,7 @@ t.test(
     }
 
     // Measure the baseline after one client has read the whole list, as a storefront does.
-    t.equal((await shop.products()).length, products.length)
+    t.equal((await shop.listProducts()).data.length, products.length)
     const baselineMiB = await getFrontendMemoryMiB()
 
     const { hostname, port } = new URL(cluster.url)
@@ -51,11 +51,11 @@ t.test(
     while (performance.now() < deadline) {
       const name = `SKU-${Math.floor(Math.random() * products.length)}`
       const startedAtMs = performance.now()
-      await shop.product(name)
+      await shop.getProduct(name)
       slowestLookupMs = Math.max(slowestLookupMs, performance.now() - startedAtMs)
 
       // Every order changes the stock, so the frontend has to build a new list.
-      await shop.order({ name, quantity: 1 }, randomUUID())
+      await shop.placeOrder({ name, quantity: 1 }, { key: randomUUID() })
       peakMiB = Math.max(peakMiB, await getFrontendMemoryMiB())
     }
 

@@ -29,10 +29,10 @@ t.test(
 
     const shop = new FrontendClient(cluster.url)
     t.teardown(() => shop.close())
-    t.match(await shop.order({ name: 'Tux', quantity: 1 }), { number: 1 })
+    t.match(await shop.placeOrder({ name: 'Tux', quantity: 1 }), { number: 1 })
 
     // The allowance refills over time, so send several orders at once to be sure of exceeding it.
-    const burst = Array.from({ length: 20 }, () => shop.order({ name: 'Tux', quantity: 1 }))
+    const burst = Array.from({ length: 20 }, () => shop.placeOrder({ name: 'Tux', quantity: 1 }))
     await t.rejects(Promise.all(burst), { reason: 'TOO_MANY_REQUESTS' })
     await Promise.allSettled(burst)
 
@@ -103,7 +103,7 @@ t.test(
     t.match(await shop.runOrThrow('status'), /^frontend-1: \S+ is not the key of /m)
     t.match(await shop.run('restart', 'frontend-1'), { status: 0 })
     t.strictSame(await fetchCertificateMetrics(), { end: oldExpiry, unusable: 1 }, 'after a restart of the frontend')
-    t.match(await client.order({ name: 'Tux', quantity: 1 }), { number: 1 })
+    t.match(await client.placeOrder({ name: 'Tux', quantity: 1 }), { number: 1 })
 
     await shop.runOrThrow('down')
     rmSync(live.key)

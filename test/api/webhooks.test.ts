@@ -111,12 +111,12 @@ await t.test('a client that polls gets each change once, page by page', async t 
   const { data, next: start } = await fetchEventPage('')
   t.strictSame(data, [], 'without `after`, the response only has the position to start from')
 
-  const { number } = await shop.orderBasket({ lines, hold: 60 })
-  await shop.addStock('TEA-1', 1)
+  const { number } = await shop.placeOrder({ lines, hold: 60 })
+  await shop.adjustStock('TEA-1', { quantity: 1 })
 
-  const { outcome, order } = await shop.paid(number, {}, { withOrder: true })
+  const { outcome, order } = await shop.markOrderPaid(number, {}, { withOrder: true })
   t.match([outcome, order], ['placed', { number, lines: [{ title: 'Green tea' }] }])
-  t.match(await shop.order({ name: 'TEA-1', quantity: 1 }), { lines: [{ title: 'Green tea' }] })
+  t.match(await shop.placeOrder({ name: 'TEA-1', quantity: 1 }), { lines: [{ title: 'Green tea' }] })
 
   const first = await fetchEventPage(`&after=${start}&limit=2`)
   t.match(first.data, { length: 2, 0: { number, state: 'held', lines: [{ title: 'Green tea' }] } })
@@ -125,10 +125,10 @@ await t.test('a client that polls gets each change once, page by page', async t 
   const second = await fetchEventPage(`&after=${first.next}`)
   t.match(second.data, { length: 1, 0: { number: number + 1 } })
   t.strictSame(await fetchEventPage(`&after=${second.next}`), { data: [], next: second.next })
-  t.match((await shop.orders({ limit: 1 })).data, [{ lines: [{ title: 'Green tea' }] }])
+  t.match((await shop.listOrders({ limit: 1 })).data, [{ lines: [{ title: 'Green tea' }] }])
 
   await shop.changeOrder(number, { state: 'cancelled' })
-  t.match(await shop.paid(number, {}, { withOrder: true }), {
+  t.match(await shop.markOrderPaid(number, {}, { withOrder: true }), {
     outcome: 'refund',
     order: { number, state: 'cancelled' },
   })
@@ -142,7 +142,11 @@ await t.test('a client that polls gets each change once, page by page', async t 
   )
 
   const withPayments = { from: '2020-01-01', to: '2999-01-01', payments: '' }
-  t.notMatch(JSON.stringify(await shop.sales(withPayments, { token })), 'A19', 'a read-only token does not see it')
+  t.notMatch(
+    JSON.stringify(await shop.getSalesReport(withPayments, { token })),
+    'A19',
+    'a read-only token does not see it',
+  )
 
   t.equal((await fetch(`${cluster.url}/events?orders`, { headers: { accept: 'application/json' } })).status, 401)
 
@@ -192,14 +196,14 @@ await t.test('receivers get every change, signed and in order, while the leader 
 
   const { next: start } = await fetchEventPage('')
   for (let round = 0; round < 12; round++) {
-    const { number } = await shop.orderBasket({ lines, hold: 60, packed: false })
+    const { number } = await shop.placeOrder({ lines, hold: 60, packed: false })
     if (round === 3) await cluster.kill('leader')
     if (round === 7) {
       await waitFor('the 410 response', () => gone.received.length > 2)
       await cluster.kill('frontend-1')
     }
 
-    await shop.paid(number)
+    await shop.markOrderPaid(number)
     await shop.changeOrder(number, { data: { packer: 'anna 7f3a 14:05' } })
     await shop.changeOrder(number, { packed: true })
   }
@@ -272,7 +276,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
 
   await t.test('after a restore, a webhook gets the new changes with new IDs', async t => {
     let currentCluster = cluster
-    let lastOrderNumber = (await shop.orderBasket({ lines })).number
+    let lastOrderNumber = (await shop.placeOrder({ lines })).number
 
     // With `--next-number`, the restored shop uses the positions of the lost changes again.
     for (const [name, ...args] of [['gap'], ['no-gap', '--next-number', String(lastOrderNumber)]] as const) {
@@ -294,7 +298,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
       t.match(await bazaar(['hooks', 'resume'], data), /^confirmed/)
       t.match(await readWebhooks(data), { length: 1 }, 'the webhooks that were removed after the backup stay removed')
 
-      const numbers = [(await restored.orderBasket({ lines })).number, (await restored.orderBasket({ lines })).number]
+      const numbers = [(await restored.placeOrder({ lines })).number, (await restored.placeOrder({ lines })).number]
       await waitFor('two changes', () => healthy.accepted.length >= previousCount + 2)
       t.strictSame(
         healthy.accepted.slice(previousCount).map(({ order }) => order.number),
@@ -402,7 +406,7 @@ await t.test('a receiver that hangs, redirects, and is down all night gets every
   const [receiver, redirectTarget] = await Promise.all([startReceiver(t), startReceiver(t)])
   const { clock, secret, getStuckState, waitForFailure } = await startSender(t, { url: receiver.url })
   receiver.getReply = () => hang
-  const numbers = [(await shop.orderBasket({ lines })).number]
+  const numbers = [(await shop.placeOrder({ lines })).number]
   await waitFor('a message', () => receiver.received.length === 1)
   await clock.advance(15_000)
   t.match(await waitFor('a failure', getStuckState), { reason: 'no response within 15 s' })
@@ -413,7 +417,7 @@ await t.test('a receiver that hangs, redirects, and is down all night gets every
   receiver.getReply = () => disconnect
 
   while (clock.now() < 10 * hourMs) {
-    numbers.push((await shop.orderBasket({ lines })).number)
+    numbers.push((await shop.placeOrder({ lines })).number)
     backoffsMs.push(await waitForFailure(backoffsMs.length + 1))
   }
 
@@ -435,7 +439,7 @@ await t.test('a webhook stops after three days, and can be resumed where it stop
   const receiver = await startReceiver(t)
   const { data, clock, getStuckState, waitForFailure } = await startSender(t, { url: receiver.url })
   receiver.getReply = () => 503
-  const orders = [await shop.orderBasket({ lines }), await shop.orderBasket({ lines })]
+  const orders = [await shop.placeOrder({ lines }), await shop.placeOrder({ lines })]
 
   let attempt = 1
   while ((await waitForFailure(attempt)) > 0) attempt++
@@ -461,7 +465,7 @@ await t.test('days when the shop was not running do not count against a stuck we
   const { getStuckState } = await startSender(t, { url: receiver.url, stuck: stateBeforeShutdown })
   receiver.getReply = () => 503
 
-  await shop.orderBasket({ lines })
+  await shop.placeOrder({ lines })
   await waitFor('the third attempt', async () => (await getStuckState())?.attempts === 3)
   t.match(await getStuckState(), { since, reason: 'answered 503', isStopped: false })
 })
@@ -490,7 +494,7 @@ await t.test('webhooks are not sent to a private network unless the owner allows
     url: receiver.url.replace('127.0.0.1', 'localhost'),
     mayBeInside: false,
   })
-  await shop.orderBasket({ lines })
+  await shop.placeOrder({ lines })
   t.match(
     await waitFor('a rejection', getStuckState),
     { reason: /own network/ },
@@ -506,7 +510,7 @@ await t.test('a webhook of an older release, in a shop that is copied and later 
     const client = createClient(node)
     const stop = () => client.close().then(node.stop)
     t.teardown(node.stop)
-    return { node, stop, order: async () => (await client.order({ name: 'Tux', quantity: 1 })).number }
+    return { node, stop, order: async () => (await client.placeOrder({ name: 'Tux', quantity: 1 })).number }
   }
 
   const original = await start('original')
@@ -582,7 +586,7 @@ await t.test('a second server that never had the webhook takes it over', { skip:
   const [first, second] = [createClient(firstNode), createClient(secondNode)]
   t.teardown(() => Promise.all([first.close(), second.close(), firstNode.stop(), secondNode.stop()]))
 
-  const order = async (client: BazaarClient) => (await client.order({ name: 'Tux', quantity: 1 })).number
+  const order = async (client: BazaarClient) => (await client.placeOrder({ name: 'Tux', quantity: 1 })).number
   const waitForList = ({ data }: Cluster, pattern: RegExp) =>
     waitFor(`a list with ${pattern}`, async () => pattern.test(await bazaar(['hooks'], data)))
 

@@ -68,7 +68,7 @@ async function fillShop(): Promise<void> {
 
   const placeOrder = async (index: number) => {
     const lines = [index, index + 7].map(product => ({ name: `LP-${product % productCount}`, quantity: 1 }))
-    const { number } = await client.orderBasket({ lines, hold: 900, packed: false })
+    const { number } = await client.placeOrder({ lines, hold: 900, packed: false })
     await client.updateBuyer(number, createBuyer(number))
     await client.changeOrder(number, { state: 'placed' })
     if (number > orderCount - unshippedCount) return

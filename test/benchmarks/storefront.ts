@@ -141,7 +141,7 @@ async function measureServer({ url, shop }: BenchmarkShop, firstUnseen: number):
 
   const samples = []
   for (let index = 0; index < timedRequestCount; index++) {
-    await shop.addStock('ED-2', 1)
+    await shop.adjustStock('ED-2', { quantity: 1 })
     const changed = await load('/')
     samples.push({ changed, home: await load('/'), product: await load(`/p/edition-${firstUnseen + index}`) })
   }

@@ -49,8 +49,8 @@ t.test("a shop sells the products from another platform's export, and imports up
 
   const runProducts = (...args: string[]) => runInTimeZone(undefined, 'products', ...args)
 
-  t.match(await client.order({ name: 'TS-499/R', quantity: 1 }), { number: 1, price: 19.9 })
-  t.match(await client.order({ name: 'TEA-07', quantity: 2 }), { price: 5.5 })
+  t.match(await client.placeOrder({ name: 'TS-499/R', quantity: 1 }), { number: 1, price: 19.9 })
+  t.match(await client.placeOrder({ name: 'TEA-07', quantity: 2 }), { price: 5.5 })
 
   // These two time zones never have the same date.
   for (const zone of ['Pacific/Kiritimati', 'Pacific/Pago_Pago']) {
@@ -70,8 +70,8 @@ t.test("a shop sells the products from another platform's export, and imports up
   t.equal((await runInTimeZone(undefined, 'sales', '--day', 'yesterday')).length, 1, 'nor does a chosen day')
 
   t.strictSame(await runProducts('--low', '7'), [''], 'nothing is low on stock, so cron has no output to email')
-  await client.order({ name: 'TS-4/B', quantity: 3 })
-  await client.order({ name: 'TS-1/B', quantity: 1 })
+  await client.placeOrder({ name: 'TS-4/B', quantity: 3 })
+  await client.placeOrder({ name: 'TS-1/B', quantity: 1 })
   t.match(await runProducts('--low', '7'), {
     length: 4,
     2: /^TS-1\/B .* 0 +sold out$/,
@@ -97,9 +97,9 @@ t.test("a shop sells the products from another platform's export, and imports up
     'changed: 4 of 4 (2 SKUs, 1 stock count, 1 deactivation)',
   ])
 
-  t.match((await client.product('TEA-07')).product, { title: 'Sencha', price: 6, quantity: 37 })
-  t.match((await client.product('MUG')).product, { title: 'Mug', price: 14.9, quantity: 5 })
-  t.equal((await client.product('TS-0/R')).product, null)
+  t.match(await client.getProduct('TEA-07'), { title: 'Sencha', price: 6, quantity: 37 })
+  t.match(await client.getProduct('MUG'), { title: 'Mug', price: 14.9, quantity: 5 })
+  t.equal(await client.getProduct('TS-0/R'), null)
   t.strictSame(await runProducts('import', 'shop.csv', '--counted', '--replace'), ['nothing to change'])
 
   writeFileSync(join(directory, 'prices.csv'), 'SKU,Price,Shelf\nTEA-07,6.5,top\nNEW-1,3,\n')
@@ -111,11 +111,11 @@ t.test("a shop sells the products from another platform's export, and imports up
     'changed: 1 of 1 (1 SKU)',
   ])
   t.match(
-    await client.order({ name: 'Sencha', quantity: 1 }),
+    await client.placeOrder({ name: 'Sencha', quantity: 1 }),
     { name: 'TEA-07', price: 6.5 },
     'ordering by title works',
   )
-  t.match((await client.product('Sencha')).product, { name: 'TEA-07', quantity: 36 })
+  t.match(await client.getProduct('Sencha'), { name: 'TEA-07', quantity: 36 })
 
   writeFileSync(join(directory, 'lista.csv'), 'Kod;Cena\nMUG;"15,00"\n')
   await t.rejects(runProducts('import', 'lista.csv', '--yes'), {
@@ -134,12 +134,12 @@ t.test("a shop sells the products from another platform's export, and imports up
 
   writeFileSync(join(directory, 'flawed.csv'), 'SKU,Price\nMUG,17\nTEA-07,ask us\n')
   await t.rejects(runProducts('import', 'flawed.csv', '--yes', '--replace'), { stderr: /--replace would deactivate/ })
-  t.match((await client.product('MUG')).product, { price: 16 })
+  t.match(await client.getProduct('MUG'), { price: 16 })
   await t.rejects(runProducts('import', 'flawed.csv', '--yes'), {
     code: 1,
     stderr: /skipped row 3: the price "ask us" is not a number/,
   })
-  t.match((await client.product('MUG')).product, { price: 17 }, 'the other rows are imported')
+  t.match(await client.getProduct('MUG'), { price: 17 }, 'the other rows are imported')
 
   await runProducts('export', 'other.csv', '--for', 'shopify')
   await t.rejects(runProducts('import', 'other.csv', '--counted'), { stderr: /was exported for another shop/ })

@@ -62,18 +62,18 @@ t.test('a replica repairs a flipped bit in the middle of its log', async t => {
 })
 
 t.test('the shop keeps taking orders while its catalog is down, and lookups recover', async t => {
-  const initialStock = (await shop.product('Kite')).product?.quantity ?? 0
+  const initialStock = (await shop.getProduct('Kite'))?.quantity ?? 0
   const pendingOrders = buyMany('Kite', 150)
 
-  const tryLookup = () => shop.product('Kite').catch(() => null)
+  const tryLookup = () => shop.getProduct('Kite').catch(() => null)
   await assertRecovers(t, 'catalog-1', 2000, () => waitFor('a lookup succeeds', tryLookup))
 
   const unitsSold = (await pendingOrders).length
-  t.equal((await shop.product('Kite')).product?.quantity, initialStock - unitsSold)
+  t.equal((await shop.getProduct('Kite'))?.quantity, initialStock - unitsSold)
 })
 
 t.test('a killed frontend comes back', async t => {
-  await assertRecovers(t, 'frontend-1', 1000, () => waitFor('the frontend is ready', () => shop.ready()))
+  await assertRecovers(t, 'frontend-1', 1000, () => waitFor('the frontend is ready', () => shop.isReady()))
   t.ok((await buy('Tux')).number > 0)
 })
 
@@ -91,7 +91,7 @@ t.test('requests that arrive while the frontend is down are served by its replac
 })
 
 t.test('five clients see no errors while ten leaders are killed', { timeout: 900_000 }, async t => {
-  const productsBefore = await shop.products()
+  const productsBefore = (await shop.listProducts()).data
   let isStopped = false
   const shoppers = Array.from({ length: 5 }, (_, index) => runShopper(index, () => isStopped))
 
@@ -112,7 +112,7 @@ t.test('five clients see no errors while ten leaders are killed', { timeout: 900
   checkSpeedGoal(t, `the slowest request took ${slowestMs} ms`, slowestMs, 1000)
 
   await assertConsistent(t, orders)
-  const productsAfter = await shop.products()
+  const productsAfter = (await shop.listProducts()).data
   const sumStock = (products: { quantity: number }[]) => products.reduce((sum, { quantity }) => sum + quantity, 0)
   t.equal(sumStock(productsBefore) - sumStock(productsAfter), orders.length, 'stock dropped by exactly the units sold')
 })
@@ -170,7 +170,7 @@ interface ShopperResult {
 /** Looks up products and buys four out of five of them until it's stopped. It never retries a request. */
 async function runShopper(index: number, isStopped: () => boolean): Promise<ShopperResult> {
   const client = new FrontendClient(cluster.url, 1)
-  const names = (await client.products()).map(({ name }) => name)
+  const names = (await client.listProducts()).data.map(({ name }) => name)
   const result: ShopperResult = { orders: [], failures: [], slowestRequestMs: 0 }
 
   const track = async <T>(request: Promise<T>): Promise<T | null> => {
@@ -186,10 +186,10 @@ async function runShopper(index: number, isStopped: () => boolean): Promise<Shop
 
   for (let step = 0; !isStopped(); step += 1) {
     const name = names[(step * 7 + index) % names.length] as string
-    await track(client.product(name))
+    await track(client.getProduct(name))
     if (step % 5 === 0) continue
 
-    const order = await track(client.order({ name, quantity: 1 }))
+    const order = await track(client.placeOrder({ name, quantity: 1 }))
     if (order !== null) result.orders.push(order)
   }
 

@@ -17,14 +17,14 @@ import {
 } from '../support/shared-cluster.ts'
 
 t.test('when 20 clients compete for 100 units, exactly 100 orders succeed', async t => {
-  await shop.putProduct('Ticket', 5, cluster.adminToken)
-  await shop.addStock('Ticket', 100, cluster.adminToken)
+  await shop.putProduct('Ticket', { price: 5 }, { token: cluster.adminToken })
+  await shop.adjustStock('Ticket', { quantity: 100 }, { token: cluster.adminToken })
 
   const outcomes: string[] = []
   const buyEightTickets = async () => {
     const client = new FrontendClient(cluster.url, 1)
     for (let attempt = 0; attempt < 8; attempt += 1) {
-      const order = client.order({ name: 'Ticket', quantity: 1 })
+      const order = client.placeOrder({ name: 'Ticket', quantity: 1 })
       const outcome = await order.then(() => 'bought').catch((error: BazaarError) => `${error.code} ${error.reason}`)
       outcomes.push(outcome)
     }
@@ -36,7 +36,7 @@ t.test('when 20 clients compete for 100 units, exactly 100 orders succeed', asyn
   const count = (expected: string) => outcomes.filter(outcome => outcome === expected).length
   t.equal(count('bought'), 100)
   t.equal(count('409 OUT_OF_STOCK'), 60)
-  t.equal((await shop.product('Ticket')).product?.quantity, 0)
+  t.equal((await shop.getProduct('Ticket'))?.quantity, 0)
 })
 
 t.test("a client can't block the shop's own commands by using their idempotency keys", async t => {
@@ -45,7 +45,11 @@ t.test("a client can't block the shop's own commands by using their idempotency 
   t.equal(internalKeys.length, 13, 'one key for each of the 12 products, and one that marks them as created')
 
   for (const key of internalKeys) {
-    await t.rejects(shop.order({ name: 'Tux', quantity: 1 }, key), { message: /^Idempotency-Key must be/ }, key)
+    await t.rejects(
+      shop.placeOrder({ name: 'Tux', quantity: 1 }, { key }),
+      { message: /^Idempotency-Key must be/ },
+      key,
+    )
   }
 })
 

@@ -98,7 +98,7 @@ async function runPostgresTests(): Promise<void> {
     )
 
     const shop = new FrontendClient(restored.url)
-    t.equal((await shop.product('Tux')).product?.quantity, 94)
+    t.equal((await shop.getProduct('Tux'))?.quantity, 94)
     await shop.close()
     await restored.stop()
   })
@@ -277,7 +277,7 @@ function runBazaar(...args: string[]): string {
 
 async function placeOrders({ url }: Cluster, count: number): Promise<void> {
   const shop = new FrontendClient(url)
-  for (let placed = 0; placed < count; placed++) await shop.order({ name: 'Tux', quantity: 1, type: 'buy' })
+  for (let placed = 0; placed < count; placed++) await shop.placeOrder({ name: 'Tux', quantity: 1, type: 'buy' })
   await shop.close()
 }
 

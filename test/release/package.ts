@@ -133,7 +133,7 @@ function assertDocLinksResolve(t: Test): void {
 const commonJsProgram = `import shop = require('@bazaar/shop/client')
 const client = new shop.BazaarClient('http://127.0.0.1:8080', { token: 'secret' })
 export const order: Promise<shop.OrderDetails | null> = client.findOrder(1)
-export const paid: Promise<'placed' | 'refund'> = client.paid(1, { data: { payment: 'pi_3X' } })
+export const paid: Promise<'placed' | 'refund'> = client.markOrderPaid(1, { data: { payment: 'pi_3X' } })
 // @ts-expect-error "packed" can't be combined with other changes.
 export const wrong = client.changeOrder(1, { state: 'placed', packed: true })`
 
@@ -158,7 +158,7 @@ const loadProgram = `import { BazaarClient } from '@bazaar/shop/client'
 const shop = new BazaarClient(process.argv[2], 64)
 const numbers = new Set()
 const customer = async () => {
-  for (let order = 0; order < 50; order++) numbers.add((await shop.order({ name: 'Fox', quantity: 1 })).number)
+  for (let order = 0; order < 50; order++) numbers.add((await shop.placeOrder({ name: 'Fox', quantity: 1 })).number)
 }
 await Promise.all(Array.from({ length: 64 }, customer))
 console.log(numbers.size)

@@ -82,7 +82,7 @@ t.test('a withdrawal that is settled by a partial refund can be resolved, and re
   const number = await buyAndWithdraw()
   await store.refund(number, { total: 20 })
   await waitFor('the partial refund to show', async () => (await waitForAlert(number)).amount !== 33.9)
-  t.match(await client.alerts(), [{ order: number, amount: 13.9 }])
+  t.match(await client.listAlerts(), [{ order: number, amount: 13.9 }])
 
   const [first, second] = await Promise.all([client.resolveWithdrawal(number), client.resolveWithdrawal(number)])
   t.equal(first.payment?.withdrawalResolvedAt, second.payment?.withdrawalResolvedAt)

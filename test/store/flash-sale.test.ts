@@ -89,7 +89,7 @@ t.test('300 buyers wait for one product’s launch while another product keeps s
   t.equal(mugDuring, 'paid')
 
   const orders = await waitFor('the paid vases', async () => {
-    const { data } = await shop.orders({ state: 'placed', limit: 1000 })
+    const { data } = await shop.listOrders({ state: 'placed', limit: 1000 })
     const vaseOrders = data.filter(({ lines }) => lines[0]?.name === 'VASE')
     return vaseOrders.length === 5 && vaseOrders
   })

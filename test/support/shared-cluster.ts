@@ -20,7 +20,7 @@ t.teardown(() => Promise.all([shop.close(), checkout.close()]))
 t.teardown(() => cluster.stop())
 
 export const buy = (name: string, quantity = 1): Promise<Order> =>
-  shop.order({ name, quantity, type: 'buy' }, randomUUID())
+  shop.placeOrder({ name, quantity, type: 'buy' }, { key: randomUUID() })
 
 export async function buyMany(name: string, count: number): Promise<Order[]> {
   const orders: Order[] = []
@@ -32,7 +32,7 @@ export async function buyMany(name: string, count: number): Promise<Order[]> {
 export async function assertConsistent(t: Test, orders: readonly Order[]): Promise<void> {
   await waitForConvergence(cluster, checkout)
 
-  const storedOrders = await Promise.all(orders.map(({ number }) => shop.getOrder(number)))
+  const storedOrders = await Promise.all(orders.map(({ number }) => shop.findOrder(number)))
   const mismatches = orders.filter((order, index) => !isSameOrder(order, storedOrders[index]))
   t.strictSame(mismatches, [], `${orders.length} orders read back as they were acknowledged`)
   t.equal(new Set(orders.map(({ number }) => number)).size, orders.length, 'order numbers are unique')

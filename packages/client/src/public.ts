@@ -25,15 +25,10 @@ export type {
   maxQuantity as quantityMax,
 } from '@bazaar/contract/api/limits'
 export type { ExtraSales, ProductChange, ProductSales } from '@bazaar/contract/api/product-history'
-export {
-  BazaarClient,
-  type ClusterStatus,
-  type Down,
-  type OrderEvent,
-  type OrderList,
-  type OrderListQuery,
-  type PaidWith,
-  type Sales,
-  type StockEvent,
-} from './bazaar-client.ts'
+export { BazaarClient } from './bazaar-client.ts'
+export type { OrderEvent, StockEvent } from './event-methods.ts'
+export type { ClusterStatus, Down } from './operations-methods.ts'
+export type { OrderList, OrderListQuery, PaidWith } from './order-methods.ts'
+export type { PagedList } from './paged-list.ts'
+export type { Sales } from './product-methods.ts'
 export type { CallOptions, ClientOptions, EventsOptions, RequestOptions } from './request-options.ts'

@@ -38,7 +38,7 @@ const held = { number: 7, state: 'held', lines: [] }
 
 t.test('a change is retried with the same idempotency key until the shop responds', async t => {
   const { shop, seen } = await startMockShop(t, dropConnection, unavailable, respondWith(200, { data: held }))
-  t.match(await shop.orderBasket({ lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }), held)
+  t.match(await shop.placeOrder({ lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }), held)
   const keys = seen.map(({ headers }) => headers['idempotency-key'])
   t.equal(keys.length, 3)
   t.equal(new Set(keys).size, 1, 'every attempt has the same key')
@@ -84,7 +84,7 @@ t.test('events resume after the last position when the connection is lost', asyn
   )
 
   const received: [number, string][] = []
-  for await (const { position, state } of shop.orderEvents({ after: 3 })) {
+  for await (const { position, state } of shop.streamOrderEvents({ after: 3 })) {
     received.push([position, state])
     if (state === 'placed') break
   }
@@ -97,7 +97,7 @@ t.test('events resume after the last position when the connection is lost', asyn
   )
 })
 
-t.test('paid() ends in a confirmed order or a refund, whatever happened to the order meanwhile', async t => {
+t.test('markOrderPaid ends in a confirmed order or a refund, whatever happened to the order meanwhile', async t => {
   const order = (state: string) => respondWith(200, { data: { ...held, state } })
   const rejectWith = (reason: string, state?: string) =>
     respondWith(409, { error: { code: 409, reason, message: reason, state } })
@@ -122,7 +122,7 @@ t.test('paid() ends in a confirmed order or a refund, whatever happened to the o
 
   for (const [scenario, [outcome, ...handlers]] of Object.entries(scenarios)) {
     const { shop, seen } = await startMockShop(t, ...handlers)
-    t.equal(await shop.paid(7, { data: { payment: 'pi_3X' } }, { key: 'paid-7' }), outcome, scenario)
+    t.equal(await shop.markOrderPaid(7, { data: { payment: 'pi_3X' } }, { key: 'paid-7' }), outcome, scenario)
     t.equal(seen.length, handlers.length, scenario)
 
     const keys = seen.map(({ headers }) => headers['idempotency-key'])
@@ -133,5 +133,5 @@ t.test('paid() ends in a confirmed order or a refund, whatever happened to the o
     t,
     respondWith(404, { error: { code: 404, reason: 'ORDER_NOT_FOUND', message: 'no such' } }),
   )
-  await t.rejects(shop.paid(7), { reason: 'ORDER_NOT_FOUND' }, 'an order from another shop')
+  await t.rejects(shop.markOrderPaid(7), { reason: 'ORDER_NOT_FOUND' }, 'an order from another shop')
 })

@@ -11,8 +11,8 @@ const name = 'Shopper'
 const ordersToReadBack = 200
 
 const shop = new FrontendClient(url, concurrency)
-await shop.putProduct(name, 1.5, token)
-await shop.addStock(name, Number(count), token)
+await shop.putProduct(name, { price: 1.5 }, { token })
+await shop.adjustStock(name, { quantity: Number(count) }, { token })
 
 const orderNumbers: number[] = []
 let remaining = Number(count)
@@ -20,7 +20,7 @@ let remaining = Number(count)
 const buyUntilSoldOut = async () => {
   while (remaining > 0) {
     remaining--
-    const order = await shop.order({ name, quantity: 1 })
+    const order = await shop.placeOrder({ name, quantity: 1 })
     orderNumbers.push(order.number)
   }
 }
@@ -28,8 +28,8 @@ const buyUntilSoldOut = async () => {
 await Promise.all(Array.from({ length: concurrency }, buyUntilSoldOut))
 
 assert.equal(new Set(orderNumbers).size, Number(count), 'every order has a unique number')
-for (const number of orderNumbers.slice(-ordersToReadBack)) assert.equal((await shop.getOrder(number))?.name, name)
-assert.equal((await shop.product(name)).product?.quantity, 0, 'the product is sold out')
+for (const number of orderNumbers.slice(-ordersToReadBack)) assert.equal((await shop.findOrder(number))?.name, name)
+assert.equal((await shop.getProduct(name))?.quantity, 0, 'the product is sold out')
 
 await shop.close()
 console.log(Math.max(...orderNumbers))

@@ -78,7 +78,7 @@ export async function runCheckoutScenarios(t: Test, deps: ScenarioDeps): Promise
 
     let placedCount = 0
     for (const index of held.keys()) {
-      const { data } = await shop.orders({ reference: `WEB-${index}` }, cluster.adminToken)
+      const { data } = await shop.listOrders({ reference: `WEB-${index}` }, { token: cluster.adminToken })
       const isSold = data[0]?.state === 'placed'
       if (data.length !== 1 || isSold !== charged.has(index)) {
         t.fail(`checkout ${index}: ${JSON.stringify(data)}, SEED=${seed}`)
@@ -129,21 +129,21 @@ export async function runCheckoutScenarios(t: Test, deps: ScenarioDeps): Promise
     t.teardown(() => client.close())
 
     const lines = [{ name: 'Relic', quantity: 1 }]
-    const { number: lateOrder } = await client.orderBasket({ lines, hold: 1 })
+    const { number: lateOrder } = await client.placeOrder({ lines, hold: 1 })
     await waitFor('the reservation to expire', async () => (await getStock('Relic')) === 1)
 
-    const { number: otherOrder } = await client.orderBasket({ lines })
-    t.equal(await killLeaderDuring(() => client.paid(lateOrder, {}, { key: 'relic-1' })), 'refund')
+    const { number: otherOrder } = await client.placeOrder({ lines })
+    t.equal(await killLeaderDuring(() => client.markOrderPaid(lateOrder, {}, { key: 'relic-1' })), 'refund')
 
     await client.changeOrder(otherOrder, { lines: [{ name: 'Relic', returned: 1 }] })
     t.equal(await getStock('Relic'), 1)
-    const retries = ['relic-1', 'relic-2', 'relic-2'].map(key => client.paid(lateOrder, {}, { key }))
+    const retries = ['relic-1', 'relic-2', 'relic-2'].map(key => client.markOrderPaid(lateOrder, {}, { key }))
 
     await cluster.kill('leader')
     t.same(await Promise.all(retries), ['refund', 'refund', 'refund'])
     t.equal((await client.findOrder(lateOrder))?.state, 'cancelled')
     t.equal(await getStock('Relic'), 1, 'the returned unit is available')
-    t.equal(await client.paid(otherOrder), 'placed', 'a late notification for the other order changes nothing')
+    t.equal(await client.markOrderPaid(otherOrder), 'placed', 'a late notification for the other order changes nothing')
   })
 
   await t.test('a conditional change can be retried, and never overwrites a concurrent change', async t => {
@@ -151,7 +151,7 @@ export async function runCheckoutScenarios(t: Test, deps: ScenarioDeps): Promise
     const client = new BazaarClient(cluster.url, { token: cluster.adminToken, timeoutMs: 60_000 })
     t.teardown(() => client.close())
 
-    const { number, version } = await client.orderBasket({ lines: [{ name: 'Letter', quantity: 1 }], packed: false })
+    const { number, version } = await client.placeOrder({ lines: [{ name: 'Letter', quantity: 1 }], packed: false })
     const claim = (packer: string) =>
       client.changeOrder(number, { data: { packer } }, { ifMatch: version, key: `${packer}-${number}` })
 

@@ -109,7 +109,7 @@ export class FlashSale {
 
     return {
       soldUnits: paidOrders.length,
-      unitsInStock: (await shop.product(productName)).product?.quantity ?? 0,
+      unitsInStock: (await shop.getProduct(productName))?.quantity ?? 0,
       paymentsWithoutOrder: [...unmatchedCharges.keys()],
       ordersWithoutPayment,
       unknownIdsSentToStripe: stripe.requests.filter(({ path }) => path.includes(unknownIdPrefix)).length,
@@ -207,7 +207,7 @@ async function waitUntilNothingIsReserved(shop: BazaarClient): Promise<void> {
 
   while (reservedCount > 0) {
     reservedCount = await waitFor(`fewer than ${reservedCount} unpaid orders`, async () => {
-      const { length } = (await shop.orders({ state: 'held', limit: 1000 })).data
+      const { length } = (await shop.listOrders({ state: 'held', limit: 1000 })).data
       return length < reservedCount && length
     })
   }
@@ -217,7 +217,7 @@ async function listPaidOrders(shop: BazaarClient): Promise<OrderDetails[]> {
   const orders: OrderDetails[] = []
 
   for (let after: number | null = 0; after !== null; ) {
-    const page = await shop.orders({ state: 'placed', after, limit: 1000 })
+    const page = await shop.listOrders({ state: 'placed', after, limit: 1000 })
     orders.push(...page.data)
     after = page.next
   }

@@ -75,11 +75,11 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
     changeOrder(key, order, { state: 'placed' })
 
   async function createStockedProduct(name: string, quantity: number): Promise<void> {
-    await shop.putProduct(name, 9.5, cluster.adminToken)
-    await shop.addStock(name, quantity, cluster.adminToken)
+    await shop.putProduct(name, { price: 9.5 }, { token: cluster.adminToken })
+    await shop.adjustStock(name, { quantity }, { token: cluster.adminToken })
   }
 
-  const getStock = async (name: string): Promise<number | undefined> => (await shop.product(name)).product?.quantity
+  const getStock = async (name: string): Promise<number | undefined> => (await shop.getProduct(name))?.quantity
 
   /** Counts how many of the orders are currently in each state. */
   async function countStates(orders: readonly CommandOutcome[]): Promise<Record<string, number>> {
@@ -214,7 +214,7 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
 
   await t.test('a cart with one sold-out item takes no stock at all', async t => {
     await createStockedProduct('Tux 4', 5)
-    await shop.putProduct('Kite 4', 12, cluster.adminToken)
+    await shop.putProduct('Kite 4', { price: 12 }, { token: cluster.adminToken })
     await waitForReplicas()
 
     const pendingOrders = Array.from({ length: 20 }, (_, index) => placeOrder(`gap-${index}`, ['1 Tux 4', '1 Kite 4']))

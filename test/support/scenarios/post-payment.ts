@@ -105,14 +105,14 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
 
   await shop.putProduct('Cup', { price: 19.99 })
   await shop.putProduct('Pen', { price: 0.35 })
-  await Promise.all([shop.addStock('Cup', 6000), shop.addStock('Pen', 8000)])
+  await Promise.all([shop.adjustStock('Cup', { quantity: 6000 }), shop.adjustStock('Pen', { quantity: 8000 })])
 
   const payments: Payment[] = []
   let latePayments: Payment[] = []
 
   /** The payment provider sends every notification twice. */
   const notifyShop = async (payment: Payment): Promise<void> => {
-    const notify = () => shop.paid(payment.order.number)
+    const notify = () => shop.markOrderPaid(payment.order.number)
     const outcomes = [await notify(), await notify()]
     if (outcomes[0] !== outcomes[1]) t.fail(`order ${payment.order.number}: ${outcomes}`)
     payment.confirmedOn = outcomes[0] === 'placed' ? today() : null
@@ -121,21 +121,21 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
   const firstDay = today()
   for (let day = 1; day <= 3; day++) {
     if (latePayments.length > 0) {
-      const getPrintStock = async () => (await shop.product(`Print ${day - 1}`)).product?.quantity
+      const getPrintStock = async () => (await shop.getProduct(`Print ${day - 1}`))?.quantity
       await waitFor(
         "the previous day's reservations to expire",
         async () => (await getPrintStock()) === latePaymentsPerDay,
       )
 
       // Another customer buys half of the released units, so that half of the late payments have to be refunded.
-      const order = await shop.orderBasket({ lines: [{ name: `Print ${day - 1}`, quantity: latePaymentsPerDay / 2 }] })
+      const order = await shop.placeOrder({ lines: [{ name: `Print ${day - 1}`, quantity: latePaymentsPerDay / 2 }] })
       payments.push({ order, day: today(), confirmedOn: today(), refunded: 0 })
     }
 
     const lateNotifications = forEachConcurrently(latePayments, notifyShop)
     latePayments = []
     await shop.putProduct(`Print ${day}`, { price: 45.5 })
-    await shop.addStock(`Print ${day}`, latePaymentsPerDay)
+    await shop.adjustStock(`Print ${day}`, { quantity: latePaymentsPerDay })
 
     const shopping = forEachConcurrently(Array(checkoutsPerDay).keys(), async index => {
       const isLate = index < latePaymentsPerDay && day < 3
@@ -150,7 +150,7 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
         randomInt(2) === 0 ? [] : { title, price: prices[titleIndex] as number },
       )
 
-      const order = await shop.orderBasket({ lines, extras, hold: 2400 })
+      const order = await shop.placeOrder({ lines, extras, hold: 2400 })
       const payment: Payment = { order, day: today(), confirmedOn: null, refunded: 0 }
       payments.push(payment)
       if (isLate) {
@@ -174,7 +174,7 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
       if (!isExchange) return
 
       const exchange = { lines: [{ name: 'Cup', quantity: 1 }], extras: [{ title: 'Exchange', price: -19.99 }] }
-      t.equal((await shop.orderBasket(exchange)).total, 0)
+      t.equal((await shop.placeOrder(exchange)).total, 0)
     })
 
     await waitFor("half of the day's checkouts", () => payments.length > (day - 0.5) * checkoutsPerDay)
@@ -187,7 +187,7 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
   const fulfilled = payments.filter(({ confirmedOn }) => confirmedOn !== null)
   const rejected = payments.filter(({ confirmedOn }) => confirmedOn === null)
 
-  const month = await shop.sales({ from: firstDay, to: today() })
+  const month = await shop.getSalesReport({ from: firstDay, to: today() })
   t.equal(
     month.charged,
     sumTotals(fulfilled),
@@ -204,7 +204,7 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
   t.equal(rejected.length, latePaymentsPerDay, 'half of the late payments are rejected')
 
   for (const day of new Set(payments.map(({ day }) => day))) {
-    const { charged } = await shop.sales({ from: day })
+    const { charged } = await shop.getSalesReport({ from: day })
     const dayPayments = payments.filter(payment => payment.day === day)
     const confirmedLater = dayPayments.filter(({ confirmedOn }) => confirmedOn !== null && confirmedOn !== day)
     const carriedOver = fulfilled.filter(payment => payment.confirmedOn === day && payment.day !== day)
@@ -222,11 +222,11 @@ async function testMonthEnd(t: Test, { cluster, shop, today, nextDay }: ShopWith
 async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promise<void> {
   const count = isSoak ? 500 : 200
   await shop.putProduct('Box', { price: 5 })
-  await shop.addStock('Box', count)
+  await shop.adjustStock('Box', { quantity: count })
 
   const orders: OrderDetails[] = []
   await forEachConcurrently(Array(count).keys(), async () => {
-    orders.push(await shop.orderBasket({ lines: [{ name: 'Box', quantity: 1 }], packed: false }))
+    orders.push(await shop.placeOrder({ lines: [{ name: 'Box', quantity: 1 }], packed: false }))
   })
   orders.sort((a, b) => a.number - b.number)
 
@@ -236,7 +236,7 @@ async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promis
   /** Claims and ships the first unclaimed order, until there are none left. */
   const pack = async (packer: string): Promise<void> => {
     for (;;) {
-      const { data } = await shop.orders({ packed: false, product: 'Box', limit: 100 })
+      const { data } = await shop.listOrders({ packed: false, product: 'Box', limit: 100 })
       const next = data.find(({ data }) => data?.packer === undefined)
       if (next === undefined) return
 
@@ -281,7 +281,7 @@ async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promis
   await Promise.all([packing, canceling])
   t.ok(canceled.size > 0 && canceled.size < count / 5, 'some customers canceled in time, but not all')
   t.equal(packedBy.size + canceled.size, count, `${packedBy.size} shipped, ${canceled.size} canceled`)
-  t.same((await shop.orders({ packed: false })).data, [], 'no order is left to ship')
+  t.same((await shop.listOrders({ packed: false })).data, [], 'no order is left to ship')
 
   await forEachConcurrently(orders, async ({ number }) => {
     const order = await shop.findOrder(number)
@@ -295,42 +295,42 @@ async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promis
 
 async function testInventoryCount(t: Test, { cluster, shop }: ShopWithClock): Promise<void> {
   await shop.putProduct('Vase', { price: 30 })
-  await shop.addStock('Vase', 10)
+  await shop.adjustStock('Vase', { quantity: 10 })
 
   const orderVases = (quantity: number, options: object) =>
-    shop.orderBasket({ lines: [{ name: 'Vase', quantity }], packed: false, ...options })
+    shop.placeOrder({ lines: [{ name: 'Vase', quantity }], packed: false, ...options })
   await orderVases(3, { hold: 2400 })
 
   const paid = await orderVases(2, {})
   // Only authenticated clients see the on-hand count.
-  const getVase = async () => (await shop.products()).find(({ name }) => name === 'Vase')
+  const getVase = async () => (await shop.listProducts()).data.find(({ name }) => name === 'Vase')
   t.match(await getVase(), { quantity: 5, onShelf: 10 })
 
   const sold = orderVases(1, {})
-  const counted = shop.addStock('Vase', { counted: 10, seen: 10 })
+  const counted = shop.adjustStock('Vase', { counted: 10, seen: 10 })
   await cluster.kill('leader')
   await Promise.all([sold, counted])
   t.match(await getVase(), { quantity: 4, onShelf: 10 }, 'no unit is missing')
 
-  await shop.addStock('Vase', { counted: 9, seen: 10 })
+  await shop.adjustStock('Vase', { counted: 9, seen: 10 })
   t.match(await getVase(), { quantity: 3, onShelf: 9 }, 'one unit is missing')
 
   await shop.changeOrder(paid.number, { packed: true })
   t.match(await getVase(), { quantity: 3, onShelf: 7 }, 'shipped units are no longer on hand')
-  await t.rejects(shop.addStock('Vase', -4), { reason: 'OUT_OF_STOCK', message: /held/ })
+  await t.rejects(shop.adjustStock('Vase', { quantity: -4 }), { reason: 'OUT_OF_STOCK', message: /held/ })
 }
 
 async function testOfflineRegister(t: Test, { cluster, shop, today }: ShopWithClock): Promise<void> {
   await shop.putProduct('Badge', { price: 2 })
-  await shop.addStock('Badge', 30)
-  const reservation = await shop.orderBasket({ lines: [{ name: 'Badge', quantity: 20 }], hold: 2400 })
+  await shop.adjustStock('Badge', { quantity: 30 })
+  const reservation = await shop.placeOrder({ lines: [{ name: 'Badge', quantity: 20 }], hold: 2400 })
 
   let bought = 0
   let isStopped = false
   const onlineBuyers = forEachConcurrently(Array(8).keys(), async () => {
     while (!isStopped) {
       try {
-        await shop.order({ name: 'Badge', quantity: 1 })
+        await shop.placeOrder({ name: 'Badge', quantity: 1 })
         bought++
       } catch (error) {
         if (!isRejection(error, 409)) throw error
@@ -346,9 +346,9 @@ async function testOfflineRegister(t: Test, { cluster, shop, today }: ShopWithCl
   await waitFor('online buyers to take the units that the register released', () => bought === 17)
   isStopped = true
   await onlineBuyers
-  t.equal((await shop.product('Badge')).product?.quantity, 0)
+  t.equal((await shop.getProduct('Badge'))?.quantity, 0)
 
-  const { data } = await shop.sales({ from: today() })
+  const { data } = await shop.getSalesReport({ from: today() })
   t.match(
     data.filter(({ name }) => name === 'Badge'),
     [{ sold: 30, total: 60 }],

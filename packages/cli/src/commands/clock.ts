@@ -28,7 +28,7 @@ export const clockCommand = defineCommand({
       }
 
       const zone = await fetchShopTimeZone(shop)
-      const { replicas } = await shop.client.cluster()
+      const { replicas } = await shop.client.getCluster()
       const leader = replicas.find(replica => replica.role === 'leader')
       const warning = leader?.role === 'leader' ? leader.clockWarning : undefined
 

@@ -79,7 +79,7 @@ async function waitUntilReady(shop: FrontendClient, url: string, getTimeoutMs: (
   let waitedMs = 0
   let timeoutMs = getTimeoutMs()
 
-  while ((await pollUntil(() => shop.ready(), timeoutMs - waitedMs)) === null) {
+  while ((await pollUntil(() => shop.isReady(), timeoutMs - waitedMs)) === null) {
     waitedMs = timeoutMs
     timeoutMs = getTimeoutMs()
     if (timeoutMs <= waitedMs) throw new Error(`not ready after ${waitedMs / 1000} s (GET ${redactUrl(url)}/ready)`)
@@ -95,13 +95,13 @@ function estimateReplayMs(dataDirectory: string | undefined): number {
 
 /** Tests a read and, given a token, a write that saves a product's price unchanged. Returns a summary. */
 async function runSmokeTest(shop: FrontendClient, token: string | null): Promise<string> {
-  const products = await shop.products({ timeoutMs: requestTimeoutMs })
+  const { data: products } = await shop.listProducts({}, { timeoutMs: requestTimeoutMs })
   const summary = `ready, with ${products.length} products`
 
   // The API rejects prices with more than two decimals, so skip those.
   const product = products.find(({ price }) => Number(price.toFixed(2)) === price)
   if (token === null || product === undefined) return summary
 
-  await shop.putProduct(product.name, product.price, token, { timeoutMs: requestTimeoutMs })
+  await shop.putProduct(product.name, { price: product.price }, { token, timeoutMs: requestTimeoutMs })
   return `${summary}, and accepting writes`
 }

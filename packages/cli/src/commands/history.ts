@@ -24,7 +24,7 @@ export const historyCommand = defineCommand({
   async run({ args }) {
     const limit = parseIntegerOption('limit', args.limit, 1, maxChangesPerPage)
     await withShopConnection(args.data, async ({ client }) => {
-      const { data: changes } = await client.productHistory(args.product, { limit })
+      const { data: changes } = await client.getProductHistory(args.product, { limit })
       console.log(args.json ? JSON.stringify(changes) : formatHistoryTable(changes))
     })
   },

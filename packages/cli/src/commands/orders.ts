@@ -112,7 +112,7 @@ async function fetchOrders(
 
   while (cursor !== null && orders.length < limit) {
     const pageSize = Math.min(maxOrdersPerPage, limit - orders.length)
-    const page = await client.orders({ ...query, [direction]: cursor, limit: pageSize })
+    const page = await client.listOrders({ ...query, [direction]: cursor, limit: pageSize })
     orders.push(...page.data)
     cursor = page.next
   }
@@ -121,7 +121,7 @@ async function fetchOrders(
 }
 
 async function fetchOrdersByKey({ client }: ShopConnection, key: string): Promise<OrderWithBuyer[]> {
-  const { data: orders } = await client.orders({ key })
+  const { data: orders } = await client.listOrders({ key })
   if (orders.length > 0) return orders
   throw new BazaarError('ORDER_NOT_FOUND', `no order found with idempotency key ${key}; keys expire after a day`)
 }

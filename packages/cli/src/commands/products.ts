@@ -98,7 +98,7 @@ async function exportProducts(shop: ShopConnection, target: ExportTarget): Promi
 /** Prints the products that will sell out within `maxDays`. Silent if there are none, so cron sends no email. */
 async function printLowStock(shop: ShopConnection, maxDays: number): Promise<void> {
   const zone = await fetchShopTimeZone(shop)
-  const sales = await shop.client.sales({
+  const sales = await shop.client.getSalesReport({
     from: toLocalDate(Date.now() - salesLookbackDays * dayMs, zone),
     to: toLocalDate(Date.now(), zone),
   })

@@ -48,7 +48,7 @@ export const salesCommand = defineCommand({
         return writeOutput(paymentsFile, exportPaymentsCsv(payments, zone), 0o600)
       }
 
-      const sales = await shop.client.sales({ from, to })
+      const sales = await shop.client.getSalesReport({ from, to })
       if (csvFile !== null) writeOutput(csvFile, formatSalesCsv(sales))
       else console.log(args.json ? JSON.stringify(sales) : formatSalesTable(sales))
 
@@ -60,7 +60,7 @@ export const salesCommand = defineCommand({
 
 /** Someone who has just made a sale would otherwise read only that nothing was sold yesterday. */
 async function mentionSalesToday(today: string, { client, dataDirectory }: ShopConnection): Promise<void> {
-  const sales = await client.sales({ from: today, to: today })
+  const sales = await client.getSalesReport({ from: today, to: today })
   if (isEmptyReport(sales)) return
 
   const command = formatShopCommand(dataDirectory, 'sales --day today')
@@ -83,8 +83,8 @@ async function resolveDate(text: string, shop: ShopConnection): Promise<string> 
 async function fetchPayments({ from, to }: DateRange, { client }: ShopConnection): Promise<Payment[]> {
   const payments: Payment[] = []
   for (let date = from; date <= to; date = addDays(date, 1)) {
-    const query = { from: date, payments: '' }
-    const report = await client.sales(query)
+    const query = { from: date, payments: true }
+    const report = await client.getSalesReport(query)
     payments.push(...(report.payments ?? []))
   }
 

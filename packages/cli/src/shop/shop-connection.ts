@@ -35,7 +35,7 @@ export async function withShopConnection(
 /** Fetches the shop's time zone, which may differ from the system time zone. */
 export async function fetchShopTimeZone({ client }: ShopConnection): Promise<ShopTimeZone> {
   const zone = await pollUntil(async () => {
-    const { replicas } = await client.cluster()
+    const { replicas } = await client.getCluster()
     const running = replicas.filter(replica => replica.role !== 'down')
     const replica = running.find(({ role }) => role === 'leader') ?? running[0]
     return replica?.chosenZone ?? replica?.zone ?? null

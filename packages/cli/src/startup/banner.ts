@@ -119,7 +119,8 @@ async function printOwnerLink(label: string, { data: dataDirectory }: Cluster): 
 async function fetchFirstProductName({ url, adminToken }: Cluster): Promise<string | undefined> {
   const frontend = new FrontendClient(url, 1)
   const headers = { authorization: `Bearer ${adminToken}` }
-  const [product] = await frontend.products({ headers, limit: 1 }).finally(() => frontend.close())
+  const page = await frontend.listProducts({ limit: 1 }, { headers }).finally(() => frontend.close())
+  const [product] = page.data
   return product?.name
 }
 

@@ -71,7 +71,7 @@ async function countPlacedOrders(client: FrontendClient, token: string): Promise
   let placed = 0
   let after: number | null = 0
   while (after !== null) {
-    const page: OrderList = await client.orders({ after, limit: pageSize, state: 'placed' }, token)
+    const page: OrderList = await client.listOrders({ after, limit: pageSize, state: 'placed' }, { token })
     placed += page.data.length
     after = page.next
   }

@@ -1,0 +1,15 @@
+import type { ApiCaller } from './api-caller.ts'
+
+/** The methods for one area of the API. `BazaarClient` combines all groups, so they can't have state of their own. */
+export abstract class MethodGroup {
+  /** @internal */
+  declare protected apiCaller: ApiCaller
+}
+
+/** A route's query parameters. An optional one may also be `undefined`, which leaves it out. */
+export type Query<Parameters> = {
+  [Name in keyof Parameters]: QueryValue<Parameters[Name]> | (undefined extends Parameters[Name] ? undefined : never)
+}
+
+/** A flag that a URL spells as text is a boolean in the client. */
+type QueryValue<Value> = Value extends 'true' ? true : Value extends 'false' ? false : Value

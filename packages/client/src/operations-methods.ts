@@ -1,0 +1,74 @@
+import type {
+  Alert,
+  BackupBucketChange,
+  BackupStatus,
+  CatalogStatus,
+  FrontendStatus,
+  ReplicaStatus,
+} from '@bazaar/contract'
+import { slowTimeoutMs } from './api-caller.ts'
+import { MethodGroup } from './method-group.ts'
+import type { CallOptions } from './request-options.ts'
+
+/** A process that didn't respond in time. */
+export interface Down {
+  name: string
+  role: 'down'
+}
+
+/** The response to `GET /cluster`. `lag` is how many entries a process is behind the longest order log. */
+export interface ClusterStatus {
+  leader: string | null
+  term: number
+  replicas: ((ReplicaStatus & { lag: number }) | Down)[]
+  catalogs: ((CatalogStatus & { role: 'catalog'; lag: number }) | Down)[]
+  frontend: FrontendStatus
+}
+
+/** Backups, monitoring and maintenance. */
+export abstract class OperationsMethods extends MethodGroup {
+  /** `GET /backups`: where the nightly backups go, and how they have gone. */
+  getBackups(options?: CallOptions): Promise<BackupStatus> {
+    return this.apiCaller.data('GET', '/backups', options)
+  }
+
+  /** `POST /backups/run`: starts a backup to every destination. Poll `getBackups` for the outcome. */
+  startBackup(options?: CallOptions): Promise<BackupStatus> {
+    return this.apiCaller.data('POST', '/backups/run', options)
+  }
+
+  /** `POST /backups`: records a backup that was made without `bazaar backup`, such as a disk snapshot. */
+  recordBackup(options?: CallOptions): Promise<{ lastAt: string }> {
+    return this.apiCaller.data('POST', '/backups', options, { repeat: 'after-failure' })
+  }
+
+  /** `PUT /backups/destination`: tests an S3-compatible bucket, saves it, and starts its first backup. */
+  setBackupBucket(bucket: BackupBucketChange, options?: CallOptions): Promise<BackupStatus> {
+    return this.apiCaller.data('PUT', '/backups/destination', options, { body: bucket, minTimeoutMs: slowTimeoutMs })
+  }
+
+  /** `DELETE /backups/destination`: stops backing up to the bucket. The backups in it stay. */
+  removeBackupBucket(options?: CallOptions): Promise<BackupStatus> {
+    return this.apiCaller.data('DELETE', '/backups/destination', options)
+  }
+
+  /** `GET /alerts`: what needs attention, most urgent first, as far as the token may see it. */
+  listAlerts(options?: CallOptions): Promise<Alert[]> {
+    return this.apiCaller.data('GET', '/alerts', options)
+  }
+
+  /** `GET /cluster`: the status of every process. */
+  getCluster(options?: CallOptions): Promise<ClusterStatus> {
+    return this.apiCaller.data('GET', '/cluster', options)
+  }
+
+  /** `GET /ready`: whether the shop can take orders. It asks once, and returns false if there is no response. */
+  isReady(options?: CallOptions): Promise<boolean> {
+    return this.apiCaller.probe('/ready', options)
+  }
+
+  /** `GET /health`: whether the frontend is running. It asks once, and returns false if there is no response. */
+  isHealthy(options?: CallOptions): Promise<boolean> {
+    return this.apiCaller.probe('/health', options)
+  }
+}

@@ -1,0 +1,157 @@
+import { randomUUID } from 'node:crypto'
+import {
+  type BasketRequest,
+  BazaarError,
+  type Buyer,
+  type BuyerChange,
+  type FittingChange,
+  type Order,
+  type OrderChange,
+  type OrderDetails,
+  type OrderListPage,
+  type OrderRequest,
+  type OrderState,
+  type OrdersQuery,
+  type OrderWithBuyer,
+} from '@bazaar/contract'
+import { returnNullOn } from './api-caller.ts'
+import { MethodGroup, type Query } from './method-group.ts'
+import { type PagedList, paginate } from './paged-list.ts'
+import { type CallOptions, mergeRequestOptions } from './request-options.ts'
+
+/** The filters of `GET /orders`. Without `after` and `before`, the list begins with the first order. */
+export type OrderListQuery = Query<OrdersQuery>
+
+export type OrderList = OrderListPage
+
+/** The fields of an order that `markOrderPaid` can update while it marks the order as paid. */
+export type PaidWith = Pick<OrderChange, 'lines' | 'extras' | 'data'>
+type Outcome = 'placed' | 'refund'
+
+/** How many times `markOrderPaid` tries. An attempt can fail because of a concurrent change. */
+const maxPaidAttempts = 5
+
+/** Orders and their buyers. */
+export abstract class OrderMethods extends MethodGroup {
+  /** `POST /orders`: orders one product, which counts as paid right away. */
+  placeOrder(order: OrderRequest, options?: CallOptions): Promise<Order & OrderDetails>
+  /** `POST /orders`: orders a cart, or reserves it for `hold` seconds. The customer gets all of its items or none. */
+  placeOrder(order: BasketRequest | OrderRequest, options?: CallOptions): Promise<OrderDetails>
+
+  placeOrder(order: BasketRequest | OrderRequest, options?: CallOptions): Promise<OrderDetails> {
+    return this.apiCaller.data('POST', '/orders', options, { body: order, repeat: 'concurrent' })
+  }
+
+  /** `GET /orders/:number`: returns null if there is no such order. */
+  findOrder(number: number, options?: CallOptions): Promise<OrderWithBuyer | null> {
+    const request = this.apiCaller.data<OrderWithBuyer>('GET', `/orders/${number}`, options)
+    return request.catch(returnNullOn('ORDER_NOT_FOUND'))
+  }
+
+  /** `GET /orders`: the orders that match `query`, oldest first. With `before` or `search`, the newest come first. */
+  listOrders(query: OrderListQuery = {}, options?: CallOptions): PagedList<OrderList> {
+    const isNewestFirst = query.after === undefined && (query.before !== undefined || Boolean(query.search?.trim()))
+    const direction = isNewestFirst ? 'before' : 'after'
+    return paginate<OrderList>((cursor = query[direction]) =>
+      this.apiCaller.get('/orders', options, { query: { ...query, [direction]: cursor } }),
+    )
+  }
+
+  /** `PATCH /orders/:number`: pays, ships, cancels or edits an order, or records a return. Returns the result. */
+  changeOrder<Change extends OrderChange>(
+    number: number,
+    change: Change & FittingChange<Change>,
+    options?: CallOptions,
+  ): Promise<OrderDetails>
+  /** @deprecated Pass the token as `{ token }`. */
+  changeOrder<Change extends OrderChange>(
+    number: number,
+    change: Change & FittingChange<Change>,
+    token?: string | CallOptions,
+    options?: CallOptions,
+  ): Promise<OrderDetails>
+
+  changeOrder(number: number, change: OrderChange, token?: string | CallOptions, options?: CallOptions) {
+    const request = { body: change, repeat: 'concurrent' } as const
+    return this.apiCaller.data<OrderDetails>('PATCH', `/orders/${number}`, mergeRequestOptions(token, options), request)
+  }
+
+  /** With `withOrder`, the result also has the order. */
+  markOrderPaid(
+    number: number,
+    changes: PaidWith,
+    options: CallOptions & { withOrder: true },
+  ): Promise<{ outcome: Outcome; order: OrderDetails }>
+
+  /**
+   * Marks an order as paid. Call it for every "payment succeeded" notification, even a duplicate or late one. Returns
+   * `placed` if the order is confirmed, or `refund` if you must refund the payment.
+   */
+  markOrderPaid(number: number, changes?: PaidWith, options?: CallOptions): Promise<Outcome>
+
+  async markOrderPaid(
+    number: number,
+    changes: PaidWith = {},
+    { withOrder, ...options }: CallOptions & { withOrder?: true } = {},
+  ): Promise<unknown> {
+    const buildResult = async (state: OrderState, order?: OrderDetails) => {
+      const outcome = state === 'placed' ? 'placed' : 'refund'
+      if (!withOrder) return outcome
+      return { outcome, order: order ?? (await this.findOrder(number, options)) }
+    }
+
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const order = await this.changeOrder(number, { state: 'placed', ...changes }, options)
+        return buildResult(order.state, order)
+      } catch (error) {
+        if (!isConflict(error)) throw error
+
+        // The shop rejected the payment, for example because the order has expired and its items are sold out.
+        const state = await cancelIfExpired(this, number, options)
+        if (state === 'placed' || state === 'cancelled') return buildResult(state)
+        if (attempt === maxPaidAttempts) throw error
+      }
+    }
+  }
+
+  /** `GET /orders/:number/address`: an order's buyer; null if it has none, or the buyer has been erased. */
+  getBuyer(number: number, options?: CallOptions): Promise<Buyer | null> {
+    return this.apiCaller.data('GET', `/orders/${number}/address`, options)
+  }
+
+  /** `PUT /orders/:number/address`: enters or corrects an order's buyer. Omitted fields are left unchanged. */
+  updateBuyer(number: number, change: BuyerChange, options?: CallOptions): Promise<Buyer> {
+    return this.apiCaller.data('PUT', `/orders/${number}/address`, options, { body: change })
+  }
+
+  /** `DELETE /orders/:number/address`: erases the buyer and the note of a finished order for good. */
+  async eraseBuyer(number: number, options?: CallOptions): Promise<void> {
+    await this.apiCaller.call('DELETE', `/orders/${number}/address`, options, { repeat: 'after-failure' })
+  }
+
+  /** `PUT /orders/:number/note`: sets an order's staff note, or removes it if `text` is empty. */
+  async setOrderNote(number: number, text: string, options?: CallOptions): Promise<void> {
+    await this.apiCaller.call('PUT', `/orders/${number}/note`, options, { body: { text } })
+  }
+}
+
+/**
+ * Cancels the order if it has expired, and returns its new state. Otherwise, a duplicate notification could mark
+ * an order as paid after it was refunded and its items were restocked.
+ */
+async function cancelIfExpired(orders: OrderMethods, number: number, options: CallOptions) {
+  try {
+    const change = { state: 'cancelled', ifState: 'expired' } as const
+    await orders.changeOrder(number, change, mergeRequestOptions(options, { key: randomUUID() }))
+    return 'cancelled'
+  } catch (error) {
+    if (!isConflict(error)) throw error
+    return error.details.state
+  }
+}
+
+/** Whether the error is a 409 Conflict: the state of the order or the stock does not allow the change. */
+function isConflict(error: unknown): error is BazaarError {
+  return error instanceof BazaarError && error.code === 409
+}

@@ -1,0 +1,83 @@
+import type {
+  Product,
+  ProductHistory,
+  ProductHistoryQuery,
+  ProductList,
+  ProductListQuery,
+  ProductRequest,
+  SalesQuery,
+  SalesReport,
+  StockRequest,
+} from '@bazaar/contract'
+import { returnNullOn } from './api-caller.ts'
+import { MethodGroup, type Query } from './method-group.ts'
+import { type PagedList, paginate } from './paged-list.ts'
+import { type CallOptions, mergeRequestOptions } from './request-options.ts'
+
+export type Sales = SalesReport
+
+/** Products, their stock, and what they sold. */
+export abstract class ProductMethods extends MethodGroup {
+  /** `GET /products`: the active products, or the inactive ones with `offSale`. Without a query, one page has all. */
+  listProducts(query: Query<ProductListQuery> = {}, options?: CallOptions): PagedList<ProductList> {
+    // An empty list of names can't be written in a URL, where it would select every product.
+    if (Array.isArray(query.name) && query.name.length === 0) return paginate<ProductList>(async () => ({ data: [] }))
+
+    return paginate<ProductList>((after = query.after) =>
+      this.apiCaller.get('/products', options, { query: { ...query, after } }),
+    )
+  }
+
+  /** `GET /products/:name`: returns null if there is no such product. */
+  getProduct(name: string, options?: CallOptions): Promise<Product | null> {
+    const request = this.apiCaller.data<Product>('GET', `/products/${encodeURIComponent(name)}`, options)
+    return request.catch(returnNullOn('PRODUCT_NOT_FOUND'))
+  }
+
+  /** `PUT /products/:name`: creates or updates a product. `quantity` counts only for a new one. */
+  putProduct(name: string, product: ProductRequest, options?: CallOptions): Promise<Product>
+  /** @deprecated Pass the price as `{ price }`, and the token as `{ token }`. */
+  putProduct(
+    name: string,
+    product: number | ProductRequest,
+    token?: string | CallOptions,
+    options?: CallOptions,
+  ): Promise<Product>
+
+  putProduct(name: string, product: number | ProductRequest, token?: string | CallOptions, options?: CallOptions) {
+    const path = `/products/${encodeURIComponent(name)}`
+    const body = typeof product === 'number' ? { price: product } : product
+    return this.apiCaller.data<Product>('PUT', path, mergeRequestOptions(token, options), {
+      body,
+      repeat: 'concurrent',
+    })
+  }
+
+  /** `POST /products/:name/stock`: adds units, removes them (a negative `quantity`), or records a stock count. */
+  adjustStock(name: string, change: StockRequest, options?: CallOptions): Promise<Product> {
+    const path = `/products/${encodeURIComponent(name)}/stock`
+    return this.apiCaller.data('POST', path, options, { body: change, repeat: 'concurrent' })
+  }
+
+  /** `DELETE /products/:name`: makes a product inactive. `putProduct` reactivates it. */
+  withdrawProduct(name: string, options?: CallOptions): Promise<Product> {
+    return this.apiCaller.data('DELETE', `/products/${encodeURIComponent(name)}`, options, { repeat: 'concurrent' })
+  }
+
+  /** `GET /products/:name/history`: a product's changes, newest first. */
+  getProductHistory(
+    name: string,
+    query: Query<ProductHistoryQuery> = {},
+    options?: CallOptions,
+  ): PagedList<ProductHistory> {
+    const path = `/products/${encodeURIComponent(name)}/history`
+    return paginate<ProductHistory>((before = query.before) =>
+      this.apiCaller.get(path, options, { query: { ...query, before } }),
+    )
+  }
+
+  /** `GET /sales`: the sales and returns between two dates, such as `2026-12-20`. */
+  getSalesReport(query: Query<SalesQuery>, options?: CallOptions): Promise<Sales> {
+    return this.apiCaller.get('/sales', options, { query, repeat: 'after-failure' })
+  }
+}
