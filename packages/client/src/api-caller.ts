@@ -1,6 +1,6 @@
 import { BazaarError, type ErrorReason } from '@bazaar/contract'
 import { type CallOptions, mergeRequestOptions } from './request-options.ts'
-import type { AttemptOptions, JSONResponse, Requester } from './requester.ts'
+import type { AttemptOptions, BytesResponse, JSONResponse, Requester } from './requester.ts'
 
 /** The default timeout of a route that transfers a file or waits for another service. It outlasts the shop's limits. */
 export const slowTimeoutMs = 45_000
@@ -8,7 +8,7 @@ export const slowTimeoutMs = 45_000
 /** The default timeout of a route that goes through all of a shop's data. */
 export const wholeShopTimeoutMs = 600_000
 
-export interface RouteRequest {
+interface RouteRequest extends Pick<AttemptOptions, 'expectedType' | 'isExpectedBody'> {
   query?: object
   /** Bytes are sent as they are, and anything else as JSON. */
   body?: object
@@ -47,6 +47,14 @@ export class ApiCaller {
     return response.body as Body
   }
 
+  bytes(path: string, options: CallOptions | undefined, request: RouteRequest): Promise<BytesResponse> {
+    return this.#requester.bytes('GET', path, undefined, this.#toAttemptOptions(options, request))
+  }
+
+  download(path: string, options: CallOptions | undefined, request: RouteRequest): Promise<AsyncIterable<Uint8Array>> {
+    return this.#requester.download(path, this.#toAttemptOptions(options, request))
+  }
+
   /** Whether a single attempt gets a 200. */
   async probe(path: string, options?: CallOptions): Promise<boolean> {
     try {
@@ -63,9 +71,9 @@ export class ApiCaller {
     return this.#requester.call(method, addQuery(path, query), payload, this.#toAttemptOptions(options, request))
   }
 
-  #toAttemptOptions(callOptions: CallOptions | undefined, { repeat, minTimeoutMs }: RouteRequest): AttemptOptions {
-    const options: AttemptOptions = mergeRequestOptions(callOptions)
-    if (repeat !== undefined) options.repeat = repeat
+  #toAttemptOptions(callOptions: CallOptions | undefined, request: RouteRequest): AttemptOptions {
+    const { repeat, expectedType, isExpectedBody, minTimeoutMs } = request
+    const options = Object.assign(mergeRequestOptions(callOptions), { repeat, expectedType, isExpectedBody })
     if (minTimeoutMs !== undefined) options.timeoutMs ??= Math.max(minTimeoutMs, this.#clientTimeoutMs)
     return options
   }

@@ -1,3 +1,4 @@
+import { AccessMethods } from './access-methods.ts'
 import { ApiCaller } from './api-caller.ts'
 import { DeprecatedMethods } from './deprecated-methods.ts'
 import { EventMethods } from './event-methods.ts'
@@ -19,6 +20,7 @@ const methodGroups = [
   ListingMethods,
   ImageMethods,
   StoreMethods,
+  AccessMethods,
   OperationsMethods,
   DeprecatedMethods,
 ]
@@ -30,6 +32,7 @@ export interface BazaarClient
     ListingMethods,
     ImageMethods,
     StoreMethods,
+    AccessMethods,
     OperationsMethods,
     DeprecatedMethods {}
 

@@ -1,6 +1,7 @@
-import type { OrderChangeEvent, OrderDetails, Product } from '@bazaar/contract'
-import { MethodGroup } from './method-group.ts'
-import type { EventsOptions } from './request-options.ts'
+import type { EventsQuery, OrderChangeEvent, OrderDetails, OrderEventList, Product } from '@bazaar/contract'
+import { MethodGroup, type Query } from './method-group.ts'
+import { type PagedList, paginate } from './paged-list.ts'
+import { type CallOptions, type EventsOptions, mergeRequestOptions } from './request-options.ts'
 import { streamShopEvents } from './retrying-requester.ts'
 
 /** An event that carries an order's new state. `position` is the event id for resuming the stream. */
@@ -19,5 +20,14 @@ export abstract class EventMethods extends MethodGroup {
   /** `GET /events`: yields products as they change, with their latest price and stock. */
   streamProductEvents(options: EventsOptions = {}): AsyncGenerator<StockEvent> {
     return streamShopEvents(this.apiCaller.requester, { type: 'product', path: '/events' }, options)
+  }
+
+  /** `GET /events?orders`: the order changes after a position, for polling. `for await` ends once it has caught up. */
+  listOrderEvents(query: Query<Omit<EventsQuery, 'orders'>> = {}, options?: CallOptions): PagedList<OrderEventList> {
+    const jsonOptions = mergeRequestOptions(options, { headers: { accept: 'application/json' } })
+    return paginate<OrderEventList>(
+      (after = query.after) => this.apiCaller.get('/events', jsonOptions, { query: { ...query, orders: true, after } }),
+      page => page.data.length === 0,
+    )
   }
 }

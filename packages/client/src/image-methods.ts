@@ -1,7 +1,15 @@
-import type { ListingImage } from '@bazaar/contract'
-import { slowTimeoutMs } from './api-caller.ts'
+import type { ListingImage, StoreResponse } from '@bazaar/contract'
+import { type ApiCaller, slowTimeoutMs } from './api-caller.ts'
 import { MethodGroup } from './method-group.ts'
 import type { CallOptions } from './request-options.ts'
+
+export interface ImageFile {
+  bytes: Uint8Array
+  /** Such as `image/png`. */
+  contentType: string
+}
+
+export type StoreImageKind = keyof Pick<StoreResponse, 'logo' | 'header' | 'guarantee'>
 
 /** An image's ID comes from its content, so storing it again changes nothing. */
 const repeatableTransfer = { repeat: 'after-failure', minTimeoutMs: slowTimeoutMs } as const
@@ -25,4 +33,55 @@ export abstract class ImageMethods extends MethodGroup {
       body: bytes,
     })
   }
+
+  /** `GET /images/:id`: downloads an image. */
+  getImage(id: string, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/images/${encodeURIComponent(id)}`, options)
+  }
+
+  /** `GET /images/:id/thumbnail`: downloads an image's thumbnail, or the image if it has none. */
+  getImageThumbnail(id: string, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/images/${encodeURIComponent(id)}/thumbnail`, options)
+  }
+
+  /** `GET /products/:name/picture`: downloads a SKU's image. */
+  getProductImage(name: string, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/products/${encodeURIComponent(name)}/picture`, options)
+  }
+
+  /** `PUT /products/:name/picture`: sets a SKU's image. */
+  async putProductImage(name: string, bytes: Uint8Array, options?: CallOptions): Promise<void> {
+    const path = `/products/${encodeURIComponent(name)}/picture`
+    await this.apiCaller.call('PUT', path, options, { body: bytes, minTimeoutMs: slowTimeoutMs })
+  }
+
+  /** `DELETE /products/:name/picture`: removes a SKU's image. */
+  async deleteProductImage(name: string, options?: CallOptions): Promise<void> {
+    await this.apiCaller.call('DELETE', `/products/${encodeURIComponent(name)}/picture`, options)
+  }
+
+  /** `GET /store/picture`: downloads the product image that represents the store. */
+  getCoverImage(options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, '/store/picture', options)
+  }
+
+  /** `GET /store/:kind`: downloads one of the store's own images. */
+  getStoreImage(kind: StoreImageKind, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/store/${kind}`, options)
+  }
+
+  /** `PUT /store/:kind`: sets one of the store's own images. `getStore` then has its URL. */
+  async putStoreImage(kind: StoreImageKind, bytes: Uint8Array, options?: CallOptions): Promise<void> {
+    await this.apiCaller.call('PUT', `/store/${kind}`, options, { body: bytes, minTimeoutMs: slowTimeoutMs })
+  }
+
+  /** `DELETE /store/:kind`: removes one of the store's own images. */
+  async deleteStoreImage(kind: StoreImageKind, options?: CallOptions): Promise<void> {
+    await this.apiCaller.call('DELETE', `/store/${kind}`, options)
+  }
+}
+
+async function downloadImage(apiCaller: ApiCaller, path: string, options?: CallOptions): Promise<ImageFile> {
+  const { bytes, headers } = await apiCaller.bytes(path, options, { ...repeatableTransfer, expectedType: 'image/' })
+  return { bytes, contentType: String(headers['content-type']) }
 }

@@ -5,6 +5,7 @@ import type {
   ListingChange,
   ListingPage,
   ListingQuery,
+  ProductText,
 } from '@bazaar/contract'
 import { returnNullOn } from './api-caller.ts'
 import { MethodGroup, type Query } from './method-group.ts'
@@ -44,5 +45,10 @@ export abstract class ListingMethods extends MethodGroup {
   /** `DELETE /listings/:id`: its SKUs stay, as listings of their own. */
   async deleteListing(id: string, options?: CallOptions): Promise<void> {
     await this.apiCaller.call('DELETE', `/listings/${encodeURIComponent(id)}`, options)
+  }
+
+  /** `PUT /products/:name/text`: sets a SKU's description. */
+  setProductDescription(name: string, text: string, options?: CallOptions): Promise<ProductText> {
+    return this.apiCaller.data('PUT', `/products/${encodeURIComponent(name)}/text`, options, { body: { text } })
   }
 }

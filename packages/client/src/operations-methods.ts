@@ -3,10 +3,12 @@ import type {
   BackupBucketChange,
   BackupStatus,
   CatalogStatus,
+  ClockChange,
   FrontendStatus,
+  RecordedBackup,
   ReplicaStatus,
 } from '@bazaar/contract'
-import { slowTimeoutMs } from './api-caller.ts'
+import { slowTimeoutMs, wholeShopTimeoutMs } from './api-caller.ts'
 import { MethodGroup } from './method-group.ts'
 import type { CallOptions } from './request-options.ts'
 
@@ -27,6 +29,17 @@ export interface ClusterStatus {
 
 /** Backups, monitoring and maintenance. */
 export abstract class OperationsMethods extends MethodGroup {
+  /**
+   * `GET /backup`: streams a new backup, without retries. `timeoutMs` limits the wait for each chunk. The iteration
+   * throws if the backup is cut short.
+   */
+  downloadBackup(options?: CallOptions): Promise<AsyncIterable<Uint8Array>> {
+    return this.apiCaller.download('/backup', options, {
+      expectedType: 'application/x-ndjson',
+      minTimeoutMs: wholeShopTimeoutMs,
+    })
+  }
+
   /** `GET /backups`: where the nightly backups go, and how they have gone. */
   getBackups(options?: CallOptions): Promise<BackupStatus> {
     return this.apiCaller.data('GET', '/backups', options)
@@ -38,7 +51,7 @@ export abstract class OperationsMethods extends MethodGroup {
   }
 
   /** `POST /backups`: records a backup that was made without `bazaar backup`, such as a disk snapshot. */
-  recordBackup(options?: CallOptions): Promise<{ lastAt: string }> {
+  recordBackup(options?: CallOptions): Promise<RecordedBackup> {
     return this.apiCaller.data('POST', '/backups', options, { repeat: 'after-failure' })
   }
 
@@ -60,6 +73,22 @@ export abstract class OperationsMethods extends MethodGroup {
   /** `GET /cluster`: the status of every process. */
   getCluster(options?: CallOptions): Promise<ClusterStatus> {
     return this.apiCaller.data('GET', '/cluster', options)
+  }
+
+  /** `GET /metrics`: the metrics in Prometheus's text format. */
+  async getMetrics(options?: CallOptions): Promise<string> {
+    const { bytes } = await this.apiCaller.bytes('/metrics', options, { expectedType: 'text/plain' })
+    return bytes.toString()
+  }
+
+  /** `GET /openapi.json`: the description of this shop's API. */
+  getOpenApiDocument(options?: CallOptions): Promise<Record<string, unknown>> {
+    return this.apiCaller.get('/openapi.json', options, { isExpectedBody: body => 'openapi' in Object(body) })
+  }
+
+  /** `PUT /clock`: changes the time zone, or corrects dates after the clock ran ahead. */
+  setClock(change: ClockChange, options?: CallOptions): Promise<ClockChange> {
+    return this.apiCaller.data('PUT', '/clock', options, { body: change, repeat: 'concurrent' })
   }
 
   /** `GET /ready`: whether the shop can take orders. It asks once, and returns false if there is no response. */

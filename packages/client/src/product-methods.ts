@@ -1,4 +1,6 @@
 import type {
+  BulkProductRequest,
+  BulkProductResult,
   Product,
   ProductHistory,
   ProductHistoryQuery,
@@ -9,7 +11,7 @@ import type {
   SalesReport,
   StockRequest,
 } from '@bazaar/contract'
-import { returnNullOn } from './api-caller.ts'
+import { returnNullOn, slowTimeoutMs } from './api-caller.ts'
 import { MethodGroup, type Query } from './method-group.ts'
 import { type PagedList, paginate } from './paged-list.ts'
 import { type CallOptions, mergeRequestOptions } from './request-options.ts'
@@ -50,6 +52,15 @@ export abstract class ProductMethods extends MethodGroup {
     return this.apiCaller.data<Product>('PUT', path, mergeRequestOptions(token, options), {
       body,
       repeat: 'concurrent',
+    })
+  }
+
+  /** `PUT /products`: creates or updates up to 1,000 products. Each result is the product, or has an `error`. */
+  putProducts(products: Readonly<BulkProductRequest>, options?: CallOptions): Promise<BulkProductResult[]> {
+    return this.apiCaller.data('PUT', '/products', options, {
+      body: products,
+      repeat: 'after-failure',
+      minTimeoutMs: slowTimeoutMs,
     })
   }
 

@@ -6,15 +6,49 @@ export type {
   BackupStatus,
   BulkListingChange,
   BulkListingResult,
+  BulkProductResult,
+  BuyerOrder,
   CatalogStatus,
+  CheckoutBody,
+  CheckoutResponse,
+  ClockChange,
+  CreateTokenRequest,
   EmailKind,
   EmailPreview,
   FrontendStatus,
+  InvitationRequest,
   Listing,
   ListingChange,
   ListingImage,
+  ListingPage,
+  ListingQuery,
+  NewInvitation,
+  NewSession,
+  NewToken,
   OrderEmail,
+  OrderEventList,
+  ProductHistory,
+  ProductHistoryQuery,
+  ProductList,
+  ProductListQuery,
+  ProductText,
+  ReconciliationResult,
+  RefundBody,
   ReplicaStatus as OrderStatus,
+  RotateTokenRequest,
+  SalesQuery,
+  SampleEmail,
+  SessionList,
+  SignInRequest,
+  StockPoll,
+  StockPollQuery,
+  StoreChange,
+  StoreProduct,
+  StoreProductList,
+  StoreResponse,
+  TokenSummary,
+  WithdrawalReceipt,
+  WithdrawalRequest,
 } from '@bazaar/contract'
 export { BazaarError, ConnectionError, type ErrorBody, type ErrorDetails, type ErrorReason } from '@bazaar/contract'
 export type * from '@bazaar/contract/api/api'
@@ -27,6 +61,7 @@ export type {
 export type { ExtraSales, ProductChange, ProductSales } from '@bazaar/contract/api/product-history'
 export { BazaarClient } from './bazaar-client.ts'
 export type { OrderEvent, StockEvent } from './event-methods.ts'
+export type { ImageFile, StoreImageKind } from './image-methods.ts'
 export type { ClusterStatus, Down } from './operations-methods.ts'
 export type { OrderList, OrderListQuery, PaidWith } from './order-methods.ts'
 export type { PagedList } from './paged-list.ts'

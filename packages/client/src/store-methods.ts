@@ -1,10 +1,89 @@
-import type { EmailKind, EmailPreview, OrderDetails, OrderEmail } from '@bazaar/contract'
-import { slowTimeoutMs } from './api-caller.ts'
-import { MethodGroup } from './method-group.ts'
+import type {
+  BuyerOrder,
+  CheckoutBody,
+  CheckoutResponse,
+  EmailKind,
+  EmailPreview,
+  OrderDetails,
+  OrderEmail,
+  ReconciliationResult,
+  RefundBody,
+  ResendResult,
+  SampleEmail,
+  SampleEmailQuery,
+  StockPoll,
+  StockPollQuery,
+  StoreChange,
+  StoreProductList,
+  StoreResponse,
+  TestEmailResult,
+  WithdrawalReceipt,
+  WithdrawalRequest,
+} from '@bazaar/contract'
+import { slowTimeoutMs, wholeShopTimeoutMs } from './api-caller.ts'
+import { MethodGroup, type Query } from './method-group.ts'
 import type { CallOptions } from './request-options.ts'
 
 /** The online store: its settings, payments and emails. */
 export abstract class StoreMethods extends MethodGroup {
+  /** `GET /store`: the public settings. With the owner's token, also the state of Stripe and email. */
+  getStore(options?: CallOptions): Promise<StoreResponse> {
+    return this.apiCaller.data('GET', '/store', options)
+  }
+
+  /** `PUT /store`: changes only the settings that you pass. The first Stripe API `key` opens the store. */
+  updateStore(change: StoreChange, options?: CallOptions): Promise<StoreResponse> {
+    return this.apiCaller.data('PUT', '/store', options, { body: change, minTimeoutMs: slowTimeoutMs })
+  }
+
+  /** `GET /store/products`: every SKU that customers can see, with its description and image. */
+  getStoreProducts(options?: CallOptions): Promise<StoreProductList> {
+    return this.apiCaller.get('/store/products', options, { repeat: 'after-failure', minTimeoutMs: slowTimeoutMs })
+  }
+
+  /** `GET /store/stock`: the current stock and prices of some listings or SKUs. */
+  getStoreStock(query: Query<StockPollQuery> = {}, options?: CallOptions): Promise<StockPoll> {
+    return this.apiCaller.data('GET', '/store/stock', options, { query })
+  }
+
+  /** `POST /checkout`: reserves a cart. Send the customer to the result's `url` to pay. */
+  beginCheckout(cart: CheckoutBody, options?: CallOptions): Promise<CheckoutResponse> {
+    return this.apiCaller.data('POST', '/checkout', options, {
+      body: cart,
+      repeat: 'after-failure',
+      minTimeoutMs: slowTimeoutMs,
+    })
+  }
+
+  /** `GET /checkout/:page`: the order as its customer sees it. `page` comes from `beginCheckout`. */
+  getCheckout(page: string, options?: CallOptions): Promise<BuyerOrder> {
+    const path = `/checkout/${encodeURIComponent(page)}`
+    return this.apiCaller.data('GET', path, options, { repeat: 'after-failure', minTimeoutMs: slowTimeoutMs })
+  }
+
+  /** `POST /orders/:number/refund`: refunds through Stripe. `total` includes the order's earlier refunds. */
+  refundOrder(number: number, refund: RefundBody, options?: CallOptions): Promise<OrderDetails> {
+    const path = `/orders/${number}/refund`
+    return this.apiCaller.data('POST', path, options, {
+      body: refund,
+      repeat: 'after-failure',
+      minTimeoutMs: slowTimeoutMs,
+    })
+  }
+
+  /** `POST /store/reconcile`: compares the orders with Stripe, and resolves the differences. */
+  reconcileStore(options?: CallOptions): Promise<ReconciliationResult> {
+    return this.apiCaller.data('POST', '/store/reconcile', options, {
+      repeat: 'after-failure',
+      minTimeoutMs: wholeShopTimeoutMs,
+    })
+  }
+
+  /** `POST /withdrawals`: records that a customer withdraws from their purchase. It refunds nothing. */
+  createWithdrawal(withdrawal: WithdrawalRequest, options?: CallOptions): Promise<WithdrawalReceipt> {
+    return this.apiCaller.data('POST', '/withdrawals', options, { body: withdrawal, minTimeoutMs: slowTimeoutMs })
+  }
+
   /** `PUT /orders/:number/withdrawal`: ends the alert for a withdrawal that was settled without a full refund. */
   resolveWithdrawal(number: number, isResolved = true, options?: CallOptions): Promise<OrderDetails> {
     return this.apiCaller.data('PUT', `/orders/${number}/withdrawal`, options, { body: { isResolved } })
@@ -20,18 +99,27 @@ export abstract class StoreMethods extends MethodGroup {
     return this.apiCaller.data('GET', `/orders/${number}/emails/${kind}`, options)
   }
 
+  /** `GET /store/emails/:kind`: an email for a sample order. */
+  previewSampleEmail(
+    kind: EmailKind,
+    query: Query<SampleEmailQuery> = {},
+    options?: CallOptions,
+  ): Promise<SampleEmail> {
+    return this.apiCaller.data('GET', `/store/emails/${kind}`, options, { query })
+  }
+
   /** `POST /orders/:number/emails/resend`: queues an order's failed emails again, to the buyer's current address. */
   resendOrderEmails(number: number, options?: CallOptions): Promise<OrderEmail[]> {
     return this.apiCaller.data('POST', `/orders/${number}/emails/resend`, options)
   }
 
   /** `POST /store/emails/resend`: queues all failed emails again. */
-  resendFailedEmails(options?: CallOptions): Promise<{ orders: number }> {
+  resendFailedEmails(options?: CallOptions): Promise<ResendResult> {
     return this.apiCaller.data('POST', '/store/emails/resend', options)
   }
 
   /** `POST /store/test-email`: emails the contact address. Rejects with the mail server's problem. */
-  sendTestEmail(options?: CallOptions): Promise<{ to: string }> {
+  sendTestEmail(options?: CallOptions): Promise<TestEmailResult> {
     return this.apiCaller.data('POST', '/store/test-email', options, { minTimeoutMs: slowTimeoutMs })
   }
 }

@@ -135,3 +135,41 @@ t.test('markOrderPaid ends in a confirmed order or a refund, whatever happened t
   )
   await t.rejects(shop.markOrderPaid(7), { reason: 'ORDER_NOT_FOUND' }, 'an order from another shop')
 })
+
+t.test('a list continues past an empty page, and fails if a later page does', async t => {
+  const { shop, seen } = await startMockShop(
+    t,
+    respondWith(200, { data: [], next: 5 }),
+    respondWith(200, { data: [held], next: 7 }),
+    respondWith(401, { error: { code: 401, reason: 'UNAUTHORIZED', message: 'the token was removed' } }),
+  )
+
+  const orders = shop.listOrders({ state: 'held' })[Symbol.asyncIterator]()
+  t.same((await orders.next()).value, held)
+  t.same(
+    seen.map(({ url }) => url),
+    ['/orders?state=held', '/orders?state=held&after=5'],
+  )
+  await t.rejects(orders.next(), { reason: 'UNAUTHORIZED' })
+})
+
+t.test('productsOffSale returns every page', async t => {
+  const page = (name: string, next: string | null) => respondWith(200, { data: [{ name }], next })
+  const { shop } = await startMockShop(t, page('A', 'A'), page('B', null))
+  t.same(await shop.productsOffSale(), [{ name: 'A' }, { name: 'B' }])
+})
+
+t.test("a write that the shop can't deduplicate isn't repeated after a lost response", async t => {
+  const { shop, seen } = await startMockShop(t, dropConnection)
+  const writes = [
+    shop.addToken({ name: 'erp', may: ['orders'] }),
+    shop.renewToken('erp'),
+    shop.sendTestEmail(),
+    shop.updateStore({ isOpen: false }),
+    shop.updateListing('shirt', { title: 'Shirt' }),
+    shop.setOrderNote(7, 'A gift'),
+  ]
+
+  await Promise.all(writes.map(write => t.rejects(write, { name: 'ConnectionError' })))
+  t.equal(seen.length, writes.length)
+})

@@ -28,7 +28,7 @@ type MaybeOptions = CallOptions | undefined
 const cart = { lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }
 const dateRange = { from: '2026-12-20', to: '2026-12-20' }
 
-/** A call to every released method, with its expected return type. The last test type-checks this file. */
+/** A call to every method, with its expected return type. The last test type-checks this file. */
 const methods = {
   product: (shop, options) => shop.product('Tux', options) satisfies Promise<{ product: Product | null; hit: boolean }>,
   products: (shop, options) => shop.products({ ...options, limit: 5 }) satisfies Promise<Product[]>,
@@ -80,7 +80,61 @@ const methods = {
   startBackup: (shop, options) => shop.startBackup(options),
   cluster: (shop, options) => shop.cluster(options) satisfies Promise<ClusterStatus>,
   ready: (shop, options) => shop.ready(options) satisfies Promise<boolean>,
-} satisfies Partial<Record<keyof BazaarClient, (shop: BazaarClient, options: MaybeOptions) => Promise<unknown>>>
+  listProducts: (shop, options) => shop.listProducts({}, options),
+  getProduct: (shop, options) => shop.getProduct('Tux', options),
+  getProductHistory: (shop, options) => shop.getProductHistory('Tux', {}, options),
+  getSalesReport: (shop, options) => shop.getSalesReport(dateRange, options),
+  listOrders: (shop, options) => shop.listOrders({ packed: false }, options),
+  getBuyer: (shop, options) => shop.getBuyer(7, options),
+  listOrderEvents: (shop, options) => shop.listOrderEvents({}, options),
+  getImage: (shop, options) => shop.getImage('a', options),
+  getImageThumbnail: (shop, options) => shop.getImageThumbnail('a', options),
+  getProductImage: (shop, options) => shop.getProductImage('Tux', options),
+  getStoreImage: (shop, options) => shop.getStoreImage('logo', options),
+  getStoreStock: (shop, options) => shop.getStoreStock({}, options),
+  getCheckout: (shop, options) => shop.getCheckout('cs_1', options),
+  previewSampleEmail: (shop, options) => shop.previewSampleEmail('shipped', {}, options),
+  getCoverImage: (shop, options) => shop.getCoverImage(options),
+  getStore: (shop, options) => shop.getStore(options),
+  getStoreProducts: (shop, options) => shop.getStoreProducts(options),
+  listTokens: (shop, options) => shop.listTokens(options),
+  listSessions: (shop, options) => shop.listSessions(options),
+  downloadBackup: (shop, options) => shop.downloadBackup(options),
+  getBackups: (shop, options) => shop.getBackups(options),
+  listAlerts: (shop, options) => shop.listAlerts(options),
+  getCluster: (shop, options) => shop.getCluster(options),
+  getMetrics: (shop, options) => shop.getMetrics(options),
+  getOpenApiDocument: (shop, options) => shop.getOpenApiDocument(options),
+  isReady: (shop, options) => shop.isReady(options),
+  isHealthy: (shop, options) => shop.isHealthy(options),
+  putProducts: (shop, options) => shop.putProducts([], options),
+  adjustStock: (shop, options) => shop.adjustStock('Tux', { quantity: 1 }, options),
+  placeOrder: (shop, options) => shop.placeOrder(cart, options),
+  markOrderPaid: (shop, options) => shop.markOrderPaid(7, {}, options),
+  setOrderNote: (shop, options) => shop.setOrderNote(7, '', options),
+  setProductDescription: (shop, options) => shop.setProductDescription('Tux', '', options),
+  putProductImage: (shop, options) => shop.putProductImage('Tux', new Uint8Array(1), options),
+  deleteProductImage: (shop, options) => shop.deleteProductImage('Tux', options),
+  putStoreImage: (shop, options) => shop.putStoreImage('logo', new Uint8Array(1), options),
+  deleteStoreImage: (shop, options) => shop.deleteStoreImage('logo', options),
+  updateStore: (shop, options) => shop.updateStore({}, options),
+  beginCheckout: (shop, options) => shop.beginCheckout({ lines: cart.lines }, options),
+  refundOrder: (shop, options) => shop.refundOrder(7, { total: 5 }, options),
+  reconcileStore: (shop, options) => shop.reconcileStore(options),
+  createWithdrawal: (shop, options) => shop.createWithdrawal({ page: 'cs_1' }, options),
+  addToken: (shop, options) => shop.addToken({ name: 'erp', may: ['orders'] }, options),
+  renewToken: (shop, options) => shop.renewToken('erp', {}, options),
+  removeToken: (shop, options) => shop.removeToken('erp', options),
+  createInvitation: (shop, options) => shop.createInvitation({}, options),
+  signIn: (shop, options) => shop.signIn({ code: 'a' }, options),
+  signOut: (shop, options) => shop.signOut('this', options),
+  setClock: (shop, options) => shop.setClock({ timeZone: 'UTC' }, options),
+  streamOrderEvents: (shop, options) => readFirstEvent(shop.streamOrderEvents(options)),
+  streamProductEvents: (shop, options) => readFirstEvent(shop.streamProductEvents(options)),
+} satisfies Record<
+  Exclude<keyof BazaarClient, 'close'>,
+  (shop: BazaarClient, options: MaybeOptions) => Promise<unknown>
+>
 
 const mutatingMethods = [
   'createListing',
@@ -108,6 +162,28 @@ const mutatingMethods = [
   'setBackupBucket',
   'removeBackupBucket',
   'startBackup',
+  'putProducts',
+  'adjustStock',
+  'placeOrder',
+  'markOrderPaid',
+  'setOrderNote',
+  'setProductDescription',
+  'putProductImage',
+  'deleteProductImage',
+  'putStoreImage',
+  'deleteStoreImage',
+  'updateStore',
+  'beginCheckout',
+  'refundOrder',
+  'reconcileStore',
+  'createWithdrawal',
+  'addToken',
+  'renewToken',
+  'removeToken',
+  'createInvitation',
+  'signIn',
+  'signOut',
+  'setClock',
 ]
 
 async function readFirstEvent(events: AsyncGenerator<unknown>): Promise<void> {
@@ -183,12 +259,21 @@ export const rejected = (shop: BazaarClient) => [
 
 let receivedHeaders: IncomingHttpHeaders[] = []
 
+function getContentType(operation: string): string {
+  if (operation === 'GET /backup') return 'application/x-ndjson'
+  if (operation === 'GET /metrics') return 'text/plain'
+  return /^GET .*(images|picture|logo)/.test(operation) ? 'image/png' : 'application/json'
+}
+
 const server = createServer((request, response) => {
   receivedHeaders.push(request.headers)
-  const isStream = request.url?.startsWith('/events')
+  const isStream = request.url?.startsWith('/events') && request.headers.accept !== 'application/json'
   const event = ['order', 'product'].map(type => `id: 4\nevent: ${type}\ndata: {}\n\n`).join('')
-  response.setHeader('content-type', isStream ? 'text/event-stream' : 'application/json')
-  response.end(isStream ? event : '{"data":{}}')
+  response.setHeader(
+    'content-type',
+    isStream ? 'text/event-stream' : getContentType(`${request.method} ${request.url}`),
+  )
+  response.end(isStream ? event : '{"data":[],"openapi":"3.1.0"}')
 })
 
 await once(server.listen(0, '127.0.0.1'), 'listening')
