@@ -1,1 +1,0 @@
-export { dataEnvelope } from '@bazaar/contract'
