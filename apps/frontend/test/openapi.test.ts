@@ -1,21 +1,78 @@
+import { readFileSync } from 'node:fs'
 import { httpStatusByReason } from '@bazaar/contract'
 import tap from 'tap'
-import { setUpFrontend } from './fixtures/frontend.ts'
-import {
-  assertResponseMatchesSpec,
-  listRoutes,
-  openApiDocument,
-  undocumentedRoutePattern,
-} from './fixtures/openapi-validator.ts'
+import { apiRoutes, assertResponseMatchesSpec, openApiDocument } from './fixtures/openapi-validator.ts'
 
-tap.test('the OpenAPI document lists exactly the public routes', async t => {
-  const { app, get } = await setUpFrontend(t)
-  t.same(Object.keys((await get('/openapi.json')).json().paths), Object.keys(openApiDocument.paths))
-  const documentedRoutes = Object.entries(openApiDocument.paths).flatMap(([path, methods]) =>
-    Object.keys(methods).map(method => `${method.toUpperCase()} ${path.replaceAll(/\{(\w+)\}/g, ':$1')}`),
+const operations = new Map(
+  Object.entries(openApiDocument.paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, operation]) => [
+      `${method.toUpperCase()} ${path.replaceAll(/\{(\w+)\}/g, ':$1')}`,
+      operation,
+    ]),
+  ),
+)
+
+/** Lists every object in the document with its path, apart from those in examples. */
+function listNodes(node = openApiDocument, path = '') {
+  if (typeof node !== 'object' || node === null || /\/examples?$/.test(path)) return []
+  return [{ path, node }, ...Object.entries(node).flatMap(([key, child]) => listNodes(child, `${path}/${key}`))]
+}
+
+const findPaths = isWanted =>
+  listNodes()
+    .filter(({ node, path }) => isWanted(node, path))
+    .map(({ path }) => path)
+
+tap.test('every route is an operation, unless it is marked as a page or as internal', async t => {
+  t.same([...operations.keys()].sort(), apiRoutes.toSorted())
+  t.same(
+    apiRoutes.filter(route => !['operationId', 'summary', 'tags'].every(key => operations.get(route)[key])),
+    [],
   )
-  const routes = listRoutes(app).filter(route => !undocumentedRoutePattern.test(route.replace(/^\w+ /, '')))
-  t.same(routes.sort(), documentedRoutes.sort())
+})
+
+tap.test('every route in the API reference is an operation', async t => {
+  const reference = readFileSync(new URL('../../../docs/developers/api.md', import.meta.url), 'utf8')
+  const routes = reference.match(/(?<=`)(GET|PUT|POST|PATCH|DELETE) \/[\w/:.-]+/g)
+  t.same(
+    routes.filter(route => !operations.has(route)),
+    [],
+  )
+})
+
+tap.test('every member and parameter has a description', async t => {
+  t.same(
+    findPaths((node, path) => /\/(properties|parameters)\/[^/]+$/.test(path) && !node.description),
+    [],
+  )
+})
+
+tap.test('every body that is not a file has an example', async t => {
+  const isText = path => /\/content\/(application\/json|text\/[^/]+)$/.test(path)
+  t.same(
+    findPaths((node, path) => isText(path) && !node.example && !node.examples),
+    [],
+  )
+})
+
+tap.test('patterns use no syntax that only JavaScript knows', async t => {
+  t.same(
+    findPaths(node => /\\[pPu]|\(\?[<=!]|\[\^\]/.test(node.pattern ?? '')),
+    [],
+  )
+
+  const namePattern = new RegExp(openApiDocument.components.schemas.Product.properties.name.pattern)
+  t.same(
+    ['Käse 🧀', 'a\nb', 'a\u0085b'].map(name => namePattern.test(name)),
+    [true, false, false],
+  )
+})
+
+tap.test('an operation says whether it needs, accepts, or ignores a token', async t => {
+  t.same(operations.get('GET /orders').security, [{ token: [] }])
+  t.same(operations.get('POST /orders').security, [{}, { token: [] }])
+  t.same(operations.get('GET /products/:name').security, [{}, { token: [] }])
+  t.same(operations.get('GET /health').security, [])
 })
 
 tap.test('every public error reason has an example', async t => {
