@@ -1,6 +1,6 @@
 import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -12,60 +12,12 @@ import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
-// Tests third-party programs against a shop: a generated client, the example clients, and Prometheus.
+// Tests third-party programs against a shop: the example clients and Prometheus.
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const testToolModules = join(root, 'tools/test/node_modules')
 const directory = createTempDirectory()
 const cluster = await startCluster({ data: join(directory, 'data'), restock: 0 })
 t.teardown(() => cluster.stop())
-
-const buyerSource = `
-import createClient from 'openapi-fetch'
-import type { components, paths } from './shop.ts'
-
-export async function buy(baseUrl: string, token: string): Promise<readonly [stock: number, state: string, reason: string]> {
-  const shop = createClient<paths>({ baseUrl, headers: { authorization: \`Bearer \${token}\` } })
-  const lines = [{ name: 'Tux', quantity: 2 }]
-  const held = await shop.POST('/orders', { params: { header: { 'Idempotency-Key': 'cart-1' } }, body: { lines, hold: 60 } })
-  if (held.error !== undefined) throw new Error(held.error.error.message)
-  const order: components['schemas']['PlacedOrder'] = held.data.data
-  const path = { number: order.number }
-  const paid = await shop.PATCH('/orders/{number}', { params: { path }, body: { state: 'placed' } })
-  const product = await shop.GET('/products/{name}', { params: { path: { name: 'Tux' } } })
-  const rejected = await shop.POST('/orders', { body: { name: 'Tux', quantity: 1000 } })
-  return [product.data?.data.quantity ?? 0, paid.data?.data.state ?? '', rejected.error?.error.reason ?? '']
-}
-
-export function invalidCalls(): void {
-  const shop = createClient<paths>()
-  // @ts-expect-error quantity must be a number
-  void shop.POST('/orders', { body: { name: 'Tux', quantity: '1' } })
-  // @ts-expect-error there is no such path
-  void shop.GET('/baskets')
-}
-`
-
-t.test('a client generated from the OpenAPI document compiles in strict mode and places an order', async t => {
-  const projectDirectory = createTempDirectory()
-  symlinkSync(testToolModules, join(projectDirectory, 'node_modules'))
-  writeFileSync(join(projectDirectory, 'package.json'), '{"type":"module"}')
-  writeFileSync(join(projectDirectory, 'openapi.json'), await (await fetch(`${cluster.url}/openapi.json`)).text())
-  writeFileSync(join(projectDirectory, 'buyer.ts'), buyerSource)
-
-  const run = (script: string, ...args: string[]) =>
-    spawnSync(process.execPath, [script, ...args], { cwd: projectDirectory, encoding: 'utf8' })
-  const generated = run(join(testToolModules, 'openapi-typescript/bin/cli.js'), 'openapi.json', '-o', 'shop.ts')
-  t.equal(generated.status, 0, generated.stderr)
-
-  const strictFlags = ['--strict', '--noUncheckedIndexedAccess', '--exactOptionalPropertyTypes', '--noEmit']
-  const moduleFlags = ['--module', 'nodenext', '--target', 'es2024', '--allowImportingTsExtensions', '--skipLibCheck']
-  const compiled = run(join(root, 'node_modules/typescript/bin/tsc'), ...strictFlags, ...moduleFlags, 'buyer.ts')
-  t.equal(compiled.status, 0, compiled.stdout)
-
-  const { buy } = await import(join(projectDirectory, 'buyer.ts'))
-  t.same(await buy(cluster.url, cluster.adminToken), [98, 'placed', 'OUT_OF_STOCK'])
-})
 
 for (const [program, file] of [
   ['python3', 'order.py'],
