@@ -201,6 +201,7 @@ t.test('the deprecated methods keep their arguments and results', async t => {
   t.same(await client.product('Nothing'), { product: null, hit: false })
   t.same(await client.products({ after: 'Tux' }), (await client.products()).slice(1))
   t.same(await client.products({ after: 'Tux', limit: 1 }), [await client.getProduct('Fox')])
+  t.match(await client.productsOffSale(), [{ name: 'CAP' }])
   t.same(await client.productHistory('PIN'), await client.getProductHistory('PIN'))
 
   const { number } = await client.order({ name: 'PIN', quantity: 1 }, 'pin-1')
