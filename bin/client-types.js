@@ -5,6 +5,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { importSource } from './import-source.js'
 
 const packagesDirectory = join(import.meta.dirname, '../packages')
@@ -46,6 +47,9 @@ for (const name of contractNames) {
 
 writeModule('contract', contract)
 
+// An ES module can use CommonJS declarations, so one copy serves both `import` and `require`.
+writeFileSync(join(typesDirectory, 'public.d.ts'), "export * from './public.cjs'\n")
+
 const { name, version, license } = JSON.parse(readFileSync(join(packagesDirectory, '../package.json'), 'utf8'))
 
 const clientExport = {
@@ -57,9 +61,7 @@ const manifest = { name, version, license, type: 'module', exports: { './client'
 writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 
 function writeModule(module, text) {
-  writeFileSync(join(typesDirectory, `${module}.d.ts`), text)
-  // Programs that load the client with `require` use the `.d.cts` file.
-  writeFileSync(join(typesDirectory, `${module}.d.cts`), text.replaceAll(/ from '(.+)\.js'/g, " from '$1.cjs'"))
+  writeFileSync(join(typesDirectory, `${module}.d.cts`), text)
 }
 
 /** Removes the members that only the shop's own code uses, because their types need a library. */
@@ -71,7 +73,7 @@ function stripInternals(text) {
 function resolveImport(module, names, specifier) {
   if (specifier.startsWith('.')) {
     modules.add(basename(specifier, '.ts'))
-    return `${names} from '${specifier.replace(/\.ts$/, '.js')}'`
+    return `${names} from '${specifier.replace(/\.ts$/, '.cjs')}'`
   }
 
   if (!specifier.startsWith('@bazaar/contract'))
@@ -82,7 +84,7 @@ function resolveImport(module, names, specifier) {
   )
   const list = names === '*' ? `{ ${exportedTypes.map(({ name }) => name).join(', ')} }` : names
   for (const [name] of list.matchAll(/\w+/g)) contractNames.add(name)
-  return `${list} from './contract.js'`
+  return `${list} from './contract.cjs'`
 }
 
 function readContractDeclarations(path) {
@@ -107,10 +109,18 @@ function toDocComment({ description }, indent) {
   return description === undefined ? '' : `${indent}/** ${description.replaceAll('*/', '*\\/')} */\n`
 }
 
+/** Finds the exported type of a nested object, so that it's spelled out only once. */
+function findTypeName({ properties, required }) {
+  if (properties === undefined) return undefined
+
+  const hasShape = schema => isDeepStrictEqual([schema?.properties, schema?.required], [properties, required])
+  return contractDeclarations.find(({ kind, name }) => kind === 'type' && hasShape(schemas[name]))?.name
+}
+
 /** Turns a JSON schema into a TypeScript type. */
 function schemaToType(schema, indent) {
   const { anyOf, allOf, enum: values, const: value, type = 'unknown', prefixItems, items = {} } = schema
-  const toType = member => schemaToType(member, indent)
+  const toType = member => findTypeName(member) ?? schemaToType(member, indent)
   const tuple = prefixItems ?? items
 
   if (anyOf !== undefined) return anyOf.map(toType).join(' | ')
@@ -131,7 +141,7 @@ function schemaToType(schema, indent) {
   const inner = `${indent}  `
   const members = Object.entries(properties).map(([name, member]) => {
     const key = required.includes(name) ? name : `${name}?`
-    return `${toDocComment(member, inner)}${inner}${key}: ${schemaToType(member, inner)}\n`
+    return `${toDocComment(member, inner)}${inner}${key}: ${findTypeName(member) ?? schemaToType(member, inner)}\n`
   })
   return `{\n${members.join('')}${indent}}`
 }
