@@ -50,7 +50,7 @@ export const jsonBodyParser = fastifyPlugin(async (app: Service, { publicUrl }: 
 })
 
 async function useEmptyBodyByDefault(request: FastifyRequest): Promise<void> {
-  request.body ??= {}
+  if (request.body === undefined) request.body = {}
 }
 
 function needsBody({ routeOptions: { schema } }: FastifyRequest): boolean {

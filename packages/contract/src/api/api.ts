@@ -136,8 +136,8 @@ const TrackingRequest = strictObject({
 })
 
 export const TrackingDetails = Type.Object({
-  carrier: member(Type.String(), 'The carrier, such as DHL. Empty if unknown.'),
-  number: member(Type.String(), 'The tracking number.'),
+  carrier: member(Type.String({ examples: ['DHL'] }), 'The carrier, such as DHL. Empty if unknown.'),
+  number: member(Type.String({ examples: ['00340434161094015902'] }), 'The tracking number.'),
   url: member(nullable(Type.String()), "The tracking page, or null if the shop doesn't know the carrier."),
 })
 

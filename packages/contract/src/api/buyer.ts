@@ -39,8 +39,8 @@ export const Buyer = Type.Object(
 
 export type Buyer = Static<typeof Buyer>
 
-const editableText = (pattern: string, expected: string) =>
-  Type.Union([Type.String({ pattern, expected }), Type.Null()], { expected })
+const editableText = (pattern: string, expected: string, limits: { maxLength?: number } = {}) =>
+  Type.Union([Type.String({ pattern, expected, ...limits }), Type.Null()], { expected })
 
 const Line = editableText(
   `^[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]{0,${maxBuyerFieldLength}}$`,
@@ -55,10 +55,9 @@ export const BuyerChange = Type.Object(
   {
     name: optional(Line, "The recipient's name."),
     email: optional(
-      editableText(
-        `^(?=.{0,${maxBuyerFieldLength}}$) *(${emailPart}@${emailPart} *)?$`,
-        'one email address, such as name@example.com, or null',
-      ),
+      editableText(`^ *(${emailPart}@${emailPart} *)?$`, 'one email address, such as name@example.com, or null', {
+        maxLength: maxBuyerFieldLength,
+      }),
       'The email address.',
     ),
     phone: optional(Line, 'The phone number.'),
@@ -118,9 +117,12 @@ export type WithdrawnItems = Static<typeof WithdrawnItems>
 
 /** The store's settings that an order shows, as they were at its checkout. */
 export const OrderTerms = Type.Object({
-  deliveryText: Type.String({ description: "The shipping method's delivery time, or where and when to pick up." }),
+  deliveryText: Type.String({
+    description: "The shipping method's delivery time, or where and when to pick up.",
+    examples: ['3–5 days'],
+  }),
   taxNote: member(Type.Enum(taxNotes), 'What the store says about tax on its prices.'),
-  taxText: member(Type.String(), 'The wording of a `custom` tax note.'),
+  taxText: member(Type.String({ examples: [''] }), 'The wording of a `custom` tax note.'),
   stripeTax: member(
     Type.Union([Type.Literal('inclusive'), Type.Literal('exclusive'), Type.Null()]),
     'Whether Stripe Tax is included in prices or added. Null if it is off.',

@@ -141,7 +141,7 @@ export const BuyerOrder = Type.Object(
     delivery: member(
       nullable(
         Type.Object({
-          title: member(Type.String(), "The method's title."),
+          title: member(Type.String({ examples: ['Standard shipping'] }), "The method's title."),
           isPickup: member(Type.Boolean(), 'Whether the customer picks the order up.'),
         }),
       ),
