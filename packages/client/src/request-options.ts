@@ -10,11 +10,11 @@ export interface RequestOptions {
 }
 
 export interface CallOptions extends RequestOptions {
-  /** The idempotency key. The shop applies an order or stock change only once per key. Random by default. */
+  /** The idempotency key. The shop applies an order or stock change once per key and token. Random by default. */
   key?: string | undefined
   /** Overrides the client's token. */
   token?: string | undefined
-  /** The `version` that the order had when you read it. If it has changed since, the shop rejects your change. */
+  /** The `version` that the order or listing had when you read it. If it's outdated, the call fails with `CHANGED`. */
   ifMatch?: string | undefined
 }
 
@@ -50,7 +50,8 @@ export function mergeRequestOptions(...sources: readonly (string | CallOptions |
 
     if (key !== undefined) headers['idempotency-key'] = key
     if (ifMatch !== undefined) headers['if-match'] = ifMatch
-    if (token) headers.authorization = `Bearer ${token}`
+    // A token that was read from a file ends with a newline.
+    if (token) headers.authorization = `Bearer ${token.trim()}`
 
     for (const [name, value] of Object.entries(customHeaders ?? {})) {
       if (value !== undefined) headers[name.toLowerCase()] = value

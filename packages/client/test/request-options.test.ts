@@ -349,3 +349,7 @@ t.test("by default, a call uses the client's token, and each change gets a new k
     }
   }
 })
+
+tap.test('a token that was read from a file works with its line ending', async t => {
+  t.same(mergeRequestOptions({ token: 'secret\r\n' }).headers, { authorization: 'Bearer secret' })
+})
