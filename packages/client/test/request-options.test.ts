@@ -23,6 +23,7 @@ import {
   type Sales,
   type StockEvent,
 } from '../src/public.ts'
+import { mergeRequestOptions } from '../src/request-options.ts'
 
 type MaybeOptions = CallOptions | undefined
 const cart = { lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }
@@ -350,6 +351,6 @@ t.test("by default, a call uses the client's token, and each change gets a new k
   }
 })
 
-tap.test('a token that was read from a file works with its line ending', async t => {
+t.test('a token that was read from a file works with its line ending', async t => {
   t.same(mergeRequestOptions({ token: 'secret\r\n' }).headers, { authorization: 'Bearer secret' })
 })
