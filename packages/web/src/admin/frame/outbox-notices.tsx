@@ -1,7 +1,7 @@
 import { t } from '../../shared/i18n.ts'
 import { dismissNotice, isNoticePending, type OutboxNotice, outboxNotices } from '../state/outbox.ts'
 import { Button } from '../ui/button.tsx'
-import { getErrorMessages } from '../ui/form.tsx'
+import { getErrorMessages } from '../ui/error-messages.ts'
 
 /** The summary of pending requests names at most this many of them. */
 const maxListedRequests = 5

@@ -9,7 +9,7 @@ import { storeInfo } from '../state/store-info.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
-import { showToast } from '../ui/toast.tsx'
+import { showToast } from '../ui/toast-state.ts'
 import { describeAlert } from './alert-wording.ts'
 
 const close = () => replaceRoute(buildHref('home'))

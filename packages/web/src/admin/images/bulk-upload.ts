@@ -1,7 +1,7 @@
 import type { Listing } from '@bazaar/contract'
 import { type ApiRequestError, catchApiError, isRetryableApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { getErrorMessages } from '../ui/form.tsx'
+import { getErrorMessages } from '../ui/error-messages.ts'
 import { addImagesToListing, type ImageAddition } from './add-to-listing.ts'
 import { uploadImage } from './image-api.ts'
 import type { FileMatches } from './match-files.ts'

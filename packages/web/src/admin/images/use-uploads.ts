@@ -3,7 +3,7 @@ import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { getErrorMessages } from '../ui/form.tsx'
+import { getErrorMessages } from '../ui/error-messages.ts'
 import { uploadImage } from './image-api.ts'
 import { describeFullListing, type SkippedFile } from './skipped-files.tsx'
 

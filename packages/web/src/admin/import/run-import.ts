@@ -7,7 +7,7 @@ import { createMissingThumbnails } from '../images/thumbnails.ts'
 import { getStockCorrections } from '../state/product-api.ts'
 import { buildHref, navigate, replaceRoute, route } from '../state/router.ts'
 import { remainingSampleProducts } from '../state/shop-state.ts'
-import { showToast } from '../ui/toast.tsx'
+import { showToast } from '../ui/toast-state.ts'
 import { adminImportTarget } from './import-target.ts'
 
 export interface RunningImport {

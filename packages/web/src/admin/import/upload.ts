@@ -15,7 +15,7 @@ import { persistedSignal, safeLocalStorage } from '../../shared/storage.ts'
 import { getShopDecimals } from '../state/format.ts'
 import { buildHref, navigate } from '../state/router.ts'
 import { shopInfo, today, userCan } from '../state/shop-state.ts'
-import { showToast } from '../ui/toast.tsx'
+import { showToast } from '../ui/toast-state.ts'
 
 /** The largest file that is read, as in the CLI. A larger one would exhaust the tab's memory. */
 const maxUploadBytes = 128 * 1024 * 1024

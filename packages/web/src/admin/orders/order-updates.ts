@@ -6,7 +6,7 @@ import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/a
 import { t } from '../../shared/i18n.ts'
 import { refreshAlerts } from '../state/alerts.ts'
 import { sendMutation } from '../state/outbox.ts'
-import { showToast } from '../ui/toast.tsx'
+import { showToast } from '../ui/toast-state.ts'
 import { cacheOrders, loadOrder } from './order-cache.ts'
 import { isPaidThroughStripe } from './order-helpers.ts'
 import { getOrderStatus, isRefundUnderway } from './order-status.ts'

@@ -5,7 +5,7 @@ import { computed } from '@preact/signals'
 import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
-import { showToast } from '../ui/toast.tsx'
+import { showToast } from '../ui/toast-state.ts'
 import { cachedOrders, cacheFetchedOrders, cacheOrders, loadOrder, maxPageSize } from './order-cache.ts'
 import { sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 

@@ -100,6 +100,10 @@ export function chooseItems(order: OrderDetails, draft: RefundDraft, quantities:
   return { ...draft, quantities, includesShipping, areItemsChosen: true, typedAmount: undefined }
 }
 
+export function toggleShipping(draft: RefundDraft): RefundDraft {
+  return { ...draft, includesShipping: !draft.includesShipping, isShippingChosen: true, typedAmount: undefined }
+}
+
 /** Typing an amount drops the preselection, so that it never records a return that the seller didn't choose. */
 export function typeAmount(draft: RefundDraft, typedAmount: string): RefundDraft {
   return {

@@ -15,7 +15,7 @@ import {
   takeStockSnapshot,
 } from '../state/stock-corrections.ts'
 import { Button } from '../ui/button.tsx'
-import { getErrorMessages } from '../ui/form.tsx'
+import { getErrorMessages } from '../ui/error-messages.ts'
 import { parsePriceInput, parseQuantityInput, requireValidNumber } from '../ui/number-input.ts'
 
 const fieldLabels = {
@@ -148,7 +148,13 @@ const getFieldLabel = (field: FieldName, name: string): string =>
 /** Fetches a product from the server, because change events can arrive up to a second late. */
 async function fetchLatestProduct(name: string): Promise<Partial<Product>> {
   const result = await requestOnce<{ data: Product }>('GET', getProductPath(name))
-  return result instanceof ApiRequestError ? (products.peek().get(name) ?? {}) : result.data
+  const known = products.peek().get(name)
+  if (result instanceof ApiRequestError) return known ?? {}
+
+  // If the user keeps the other price, the field must show it, even though its event hasn't arrived.
+  const { price } = result.data
+  if (known !== undefined && known.price !== price) applyProductChanges([{ ...known, price }])
+  return result.data
 }
 
 /** An input that saves on blur. Enter moves to the same field in the next row, and Escape discards the draft. */

@@ -1,37 +1,29 @@
-import { sumLineItems } from '@bazaar/contract/api/money'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { QuantityStepper } from '../../shared/ui/components.tsx'
 import { formatCurrency, formatInteger, formatPlainAmount } from '../state/format.ts'
-import { getProductTitle, products, userCan } from '../state/shop-state.ts'
+import { getProductTitle, userCan } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { MoneyInput } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { SumRow } from '../ui/layout.tsx'
-import { parsePriceInput } from '../ui/number-input.ts'
 import {
   buyAsGuest,
   completeSale,
   isRegisterBusy,
   reduceCartToAvailable,
-  registerCart,
   registerError,
   registerMessage,
   registerReservationSeconds,
   reserveCart,
   setCartQuantity,
 } from './cart.ts'
+import { type CartLine, describeObstacle, describeReduction, summarizeCart } from './cart-lines.ts'
+import { calculateChange } from './cash.ts'
 import { PayLaterDialog } from './pay-later-dialog.tsx'
 
-type CartLine = { name: string; units: number; available: number; price: number; perCustomer: number | undefined }
-
 export function CartPanel() {
-  const lines = Array.from(registerCart.value, ([name, units]): CartLine => {
-    const { price = 0, quantity: available = 0, perCustomer } = products.value.get(name) ?? {}
-    return { name, units, available, price, perCustomer }
-  })
-  const total = sumLineItems(lines, ({ units }) => units)
-  const count = lines.reduce((sum, { units }) => sum + units, 0)
+  const { lines, total, count } = summarizeCart()
   const message = registerMessage.value
   const isIdle = lines.length === 0 && message === null && registerError.value === null
 
@@ -94,20 +86,6 @@ function CartRow({ line: { name, units, available, price, perCustomer } }: { lin
   )
 }
 
-/** Says why the shop would reject the sale, so that nobody takes money for it. Null if it wouldn't. */
-function describeObstacle(lines: readonly CartLine[]): string | null {
-  for (const { name, units, available, perCustomer = available } of lines) {
-    const maxUnits = Math.min(available, perCustomer)
-    if (units <= maxUnits) continue
-
-    const values = { product: getProductTitle(name), units: formatInteger(maxUnits) }
-    return maxUnits === 0
-      ? t('To take payment, remove {product}.', values)
-      : t('To take payment, reduce {product} to {units}.', values)
-  }
-  return null
-}
-
 type PaymentProps = { total: number; obstacle: string | null }
 
 /** The cart's buttons. If there isn't enough stock, they offer to order only the available units. */
@@ -138,24 +116,12 @@ function CartActions(payment: PaymentProps) {
   )
 }
 
-function describeReduction([shortage, ...others]: readonly { name: string; stock: number }[]): string {
-  if (shortage === undefined || others.length > 0) return t('Keep what’s in stock')
-  if (shortage.stock > 0) return t('Reduce to {units}', { units: formatInteger(shortage.stock) })
-  return t('Remove {product}', { product: getProductTitle(shortage.name) })
-}
-
 /** Takes an in-person payment, and calculates the change from the amount that the customer hands over. */
 function PaymentControls({ total, obstacle }: PaymentProps) {
   const [input, setInput] = useState('')
   const hasInput = input.trim() !== ''
-  const tendered = hasInput ? parsePriceInput(input) : total
-  const change = typeof tendered === 'number' ? tendered - total : 0
-  const isEnough = typeof tendered === 'number' && change >= 0
+  const { change, isEnough, message } = calculateChange(total, input)
   const isBlocked = isRegisterBusy.value || obstacle !== null
-
-  const changeMessage = isEnough
-    ? t('Change due: {amount}', { amount: formatCurrency(change) })
-    : t('{amount} short', { amount: formatCurrency(-change) })
 
   return (
     <>
@@ -166,7 +132,7 @@ function PaymentControls({ total, obstacle }: PaymentProps) {
       </label>
       {hasInput && (
         <p class={isEnough ? 'change' : 'due'} role="status">
-          {typeof tendered === 'number' ? changeMessage : tendered}
+          {message}
         </p>
       )}
       <div class="pair">

@@ -8,7 +8,7 @@ import { sendOrderUpdate, updateOrderIfUnchanged } from '../orders/order-updates
 import { formatCurrency, formatDateTime, formatElapsedTime, formatInteger } from '../state/format.ts'
 import { type FollowUp, hasPendingRequest, sendOrder, settledListeners } from '../state/outbox.ts'
 import { canPlaceOrders, getProductTitle, products, userCan } from '../state/shop-state.ts'
-import { discardDraft } from '../ui/form.tsx'
+import { discardDraft } from '../ui/form-drafts.ts'
 
 export const registerReservationSeconds = 15 * 60
 export const payLaterDraftKey = 'telephone'

@@ -1,7 +1,6 @@
 import type { Payment } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
-import { paymentMethodLabels } from '../orders/order-helpers.ts'
-import { getCachedSalesReport, isCharge, sumPayments, useSalesReports } from '../sales/sales-report.ts'
+import { getCachedSalesReport, useSalesReports } from '../sales/sales-report.ts'
 import { formatCurrency } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { today } from '../state/shop-state.ts'
@@ -9,6 +8,7 @@ import { ButtonLink } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { SumRow } from '../ui/layout.tsx'
+import { calculateCloseOut, type MethodSummary } from './cash.ts'
 
 /** Today's in-person payments, to compare with the cash drawer and the card terminal. */
 export function CloseOutDialog({ onClose }: { onClose: () => void }) {
@@ -26,22 +26,21 @@ export function CloseOutDialog({ onClose }: { onClose: () => void }) {
 }
 
 function Totals({ payments }: { payments: readonly Payment[] }) {
-  const inPerson = payments.filter(({ payment = '' }) => paymentMethodLabels.has(payment))
-  const other = payments.filter(({ payment = '', isOnline }) => !isOnline && !paymentMethodLabels.has(payment))
+  const { methods, total, other } = calculateCloseOut(payments)
 
   return (
     <>
-      {Array.from(paymentMethodLabels, ([method, label]) => (
-        <MethodTotals key={method} label={label} payments={inPerson.filter(({ payment }) => payment === method)} />
+      {methods.map(method => (
+        <MethodTotals key={method.label} {...method} />
       ))}
       <div class="sums">
-        <SumRow class="total" label={t('Total after refunds')} amount={formatCurrency(sumPayments(inPerson))} />
+        <SumRow class="total" label={t('Total after refunds')} amount={formatCurrency(total)} />
       </div>
       <small>
         {t('Compare these with your cash drawer and card terminal. Online payments aren’t included.')}{' '}
-        {other.length > 0 &&
+        {other.count > 0 &&
           t('The totals also exclude {amount} from orders not marked as cash or card.', {
-            amount: formatCurrency(sumPayments(other)),
+            amount: formatCurrency(other.amount),
           })}
       </small>
       <ButtonLink href={buildHref('sales', today.value)} label={t('View all of today’s sales')} />
@@ -49,21 +48,12 @@ function Totals({ payments }: { payments: readonly Payment[] }) {
   )
 }
 
-function MethodTotals({ label, payments }: { label: string; payments: readonly Payment[] }) {
-  const sales = payments.filter(isCharge)
-  const refunds = payments.filter(payment => !isCharge(payment))
-
+function MethodTotals({ label, total, sales, refunds }: MethodSummary) {
   return (
     <section class="sums" aria-label={label}>
-      <SumRow label={<b>{label}</b>} amount={<b>{formatCurrency(sumPayments(payments))}</b>} />
-      <SumRow
-        class="quiet"
-        label={t('{count} sales', { count: sales.length })}
-        amount={formatCurrency(sumPayments(sales))}
-      />
-      {refunds.length > 0 && (
-        <SumRow class="quiet" label={t('Refunds')} amount={formatCurrency(sumPayments(refunds))} />
-      )}
+      <SumRow label={<b>{label}</b>} amount={<b>{formatCurrency(total)}</b>} />
+      <SumRow class="quiet" label={t('{count} sales', { count: sales.count })} amount={formatCurrency(sales.amount)} />
+      {refunds.count > 0 && <SumRow class="quiet" label={t('Refunds')} amount={formatCurrency(refunds.amount)} />}
     </section>
   )
 }

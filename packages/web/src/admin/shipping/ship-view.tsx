@@ -7,7 +7,7 @@ import { cacheOrders, loadOrder, loadOrdersToShip, subscribeToOrders } from '../
 import { loadReadyPickups, readyPickups } from '../orders/pickups.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
-import { getErrorMessages } from '../ui/form.tsx'
+import { getErrorMessages } from '../ui/error-messages.ts'
 import { EmptyState, PageHeader, Tabs } from '../ui/layout.tsx'
 import { ExportDialog } from './export-dialog.tsx'
 import { GuidedPacking } from './guided-packing.tsx'

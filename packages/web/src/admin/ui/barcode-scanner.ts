@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { findProductByCode } from './product-search.tsx'
+import { findProductByCode } from './product-codes.ts'
 
 // A scanner acts as a keyboard that types very fast and then presses Enter.
 const minCodeLength = 3

@@ -2,10 +2,10 @@ import type { ComponentChildren, ComponentProps } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { getStorageKey, safeSessionStorage } from '../../shared/storage.ts'
+import { safeSessionStorage } from '../../shared/storage.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { capitalize, formatCurrency, formatInteger } from '../state/format.ts'
-import { getProductTitle } from '../state/shop-state.ts'
+import { getErrorMessages } from './error-messages.ts'
+import { discardDraft, getDraftStorageKey, restoreDraft } from './form-drafts.ts'
 
 interface FormProps {
   class?: string
@@ -68,21 +68,6 @@ export function Form({ onSubmit, shouldKeepValues = true, draftKey, children, ..
   )
 }
 
-const getDraftStorageKey = (draftKey: string): string => getStorageKey(`typed ${draftKey}`)
-
-export const discardDraft = (draftKey: string): void => safeSessionStorage.removeItem(getDraftStorageKey(draftKey))
-
-function restoreDraft(form: HTMLFormElement, storageKey: string): void {
-  const entries: [name: string, value: string][] = JSON.parse(safeSessionStorage.getItem(storageKey) || '[]')
-  for (const [name, value] of entries) {
-    const field = form.elements.namedItem(name) as HTMLInputElement | HTMLSelectElement | null
-    if (field === null || field.type === 'checkbox') continue
-
-    field.value = value
-    field.dispatchEvent(new InputEvent('input', { bubbles: true }))
-  }
-}
-
 export function ErrorAlert({ error }: { error: ApiRequestError | null }) {
   if (error === null) return null
 
@@ -98,57 +83,3 @@ export function ErrorAlert({ error }: { error: ApiRequestError | null }) {
     </div>
   )
 }
-
-/** User-friendly messages for the API's error codes. */
-const messagesByReason: Readonly<Record<string, string>> = {
-  UNAUTHORIZED: t('You’ve been signed out.'),
-  FORBIDDEN: t('You don’t have permission to do this. Ask the owner for access.'),
-  PRODUCT_NOT_FOUND: t('This product is no longer for sale.'),
-  TOKEN_NOT_FOUND: t('This staff member or integration was removed.'),
-  ORDER_NOT_FOUND: t('This order doesn’t exist.'),
-  WRONG_STATE: t('This order’s status has changed. Review it and try again.'),
-  CHANGED: t('Someone else changed this. Review it and try again.'),
-  BODY_TOO_LARGE: t('This is too large to send at once.'),
-  PROXY_BODY_LIMIT: t(
-    'Your proxy rejected this as too large. Raise its limit to 4 MB. In nginx, set client_max_body_size to 4m.',
-  ),
-  TOO_MANY_REQUESTS: t('The server is busy. Try again in a moment.'),
-}
-
-/** Explains an API error in one or more sentences. */
-export function getErrorMessages(error: ApiRequestError): readonly string[] {
-  const { short: shortages = [], prices: priceChanges = [], left: remainingLimit, name = '' } = error.details
-
-  const productMessages = [...shortages.map(describeShortage), ...priceChanges.map(describePriceChange)]
-  if (productMessages.length > 0) return productMessages
-
-  if (remainingLimit !== undefined) {
-    const values = { left: formatInteger(remainingLimit), product: getProductTitle(name) }
-    return [t('{product} has a purchase limit. This customer can buy {left} more.', values)]
-  }
-
-  return [toSentence(describeError(error))]
-}
-
-function describeShortage({ name, stock }: { name: string; stock: number }): string {
-  const product = getProductTitle(name)
-  if (stock === 0) return t('{product} is sold out.', { product })
-  return t('{product}: only {left} left.', { product, left: formatInteger(stock) })
-}
-
-const describePriceChange = ({ name, price }: { name: string; price: number }): string =>
-  t('{product} now costs {price}.', { product: getProductTitle(name), price: formatCurrency(price) })
-
-function describeError({ reason, status, message }: ApiRequestError): string {
-  // An error that was created in the browser already has a translated message.
-  const isLocalError = status === 0
-  if (isLocalError) return message
-
-  const fallback =
-    status >= 500
-      ? t('The server can’t do this right now. Try again.')
-      : t('The server rejected this: {reason}', { reason: message })
-  return messagesByReason[reason] ?? fallback
-}
-
-const toSentence = (text: string): string => capitalize(/[.!?]$/.test(text) ? text : `${text}.`)

@@ -5,7 +5,7 @@ import { t } from '../../shared/i18n.ts'
 import { decimalSeparator, formatInteger, formatPlainAmount, getShopDecimals } from '../state/format.ts'
 import { getProductTitle, shopInfo } from '../state/shop-state.ts'
 import { looksLikeBarcode } from './barcodes.ts'
-import { findProductByCode } from './product-search.tsx'
+import { findProductByCode } from './product-codes.ts'
 
 /** A parsed number, or an error message if the input is invalid or ambiguous. */
 type NumberOrError = number | string

@@ -1,9 +1,7 @@
 import type { Product } from '@bazaar/contract'
-import { normalizeForSearch } from '@bazaar/contract/api/product-name'
 import { createWordMatcher, toSearchText } from '@bazaar/contract/api/search-text'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { products } from '../state/shop-state.ts'
 import { listCodeSpellings } from './barcodes.ts'
 import { getDisplayedSku } from './sku.ts'
 
@@ -23,21 +21,6 @@ export function createSearchMatcher(query: string): (text: string) => boolean {
     normalizedTexts.set(text, normalized)
     return matchers.every(spellings => spellings.some(isIn => isIn(normalized)))
   }
-}
-
-/** Returns the name of the product with this barcode or SKU, if there is one. */
-export function findProductByCode(code: string): string | undefined {
-  if (products.peek().has(code)) return code
-
-  // The code as it was sent comes first, in case two products have spellings of one barcode.
-  for (const spelling of new Set([normalizeForSearch(code), ...listCodeSpellings(code)])) {
-    const match = [...products.peek().values()].find(
-      ({ name, sku = name }) => normalizeForSearch(sku) === spelling || normalizeForSearch(name) === spelling,
-    )
-    if (match !== undefined) return match.name
-  }
-
-  return undefined
 }
 
 const clothingSizes = ['XXS', 'XS', 'S', 'M', 'L', 'XL', 'XXL', '2XL', 'XXXL', '3XL', '4XL', '5XL']

@@ -1,28 +1,15 @@
-import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { Button } from './button.tsx'
-import { getErrorMessages } from './form.tsx'
+import { getErrorMessages } from './error-messages.ts'
+import { currentToast, hideToast, showToast } from './toast-state.ts'
 
 /** Long enough to read a sentence. */
 const toastDurationMs = 6000
 
 /** Long enough to notice a mistake and reach the Undo button. */
 const undoToastDurationMs = 20_000
-
-type ToastOptions = { onUndo?: () => unknown; durationMs?: number }
-
-const currentToast = signal<(ToastOptions & { message: string }) | null>(null)
-
-/** Confirms an action, in place of any earlier toast. If `onUndo` fails with an API error, the toast says so. */
-export function showToast(message: string, options: ToastOptions = {}): void {
-  currentToast.value = { message, ...options }
-}
-
-function hideToast(): void {
-  currentToast.value = null
-}
 
 export function ToastRegion() {
   const toast = currentToast.value

@@ -5,8 +5,8 @@ import { pollWhileVisible } from '../state/live-data.ts'
 import { formatStorePrice, toStoreUrl } from '../state/store-info.ts'
 import { Picture } from '../ui/picture.tsx'
 import { addLinkProblem, followAddLink, hasAddLink } from './add-link.ts'
-import { cartMessage, checkoutStatus } from './begin-checkout.ts'
-import { cart, cartCount, countUnits, setCartQuantities, type UnitsByName } from './cart.ts'
+import { cart, cartCount } from './cart.ts'
+import { changeQuantities, swapVariant } from './cart-actions.ts'
 import { type CartLine, cartLines, isCartLoaded, loadCartItems } from './cart-items.ts'
 import { CartSummary } from './cart-summary.tsx'
 import { LoadingPage, MessagePage } from './components.tsx'
@@ -72,15 +72,6 @@ export function CartPage() {
   )
 }
 
-/** While a checkout is being opened, the cart must stay what was sent. */
-function changeQuantities(changes: UnitsByName): void {
-  if (checkoutStatus.value !== 'none') return
-
-  setCartQuantities(changes)
-  cartMessage.value = ''
-  addLinkProblem.value = ''
-}
-
 function CartLineRow({ line }: { line: CartLine }) {
   const { name, item, title, quantity } = line
   const details = [item?.variant, item?.delivery === 'pickup' && t('Pickup only')].filter(Boolean).join(' · ')
@@ -135,13 +126,8 @@ function AlternativeButton({ line: { name, item } }: { line: CartLine }) {
   if (!item?.alternative) return null
 
   const { name: otherName, variant } = item.alternative
-  const swap = async () => {
-    await catchApiError(() => loadCartItems([otherName]))
-    changeQuantities({ [name]: 0, [otherName]: countUnits(cart.value.units, otherName) + 1 })
-  }
-
   return (
-    <button type="button" class="button" onClick={swap}>
+    <button type="button" class="button" onClick={() => swapVariant(name, otherName)}>
       {t('Take {variant} instead', { variant })}
     </button>
   )

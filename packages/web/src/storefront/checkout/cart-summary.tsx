@@ -1,10 +1,10 @@
 import { isPickupMethod } from '@bazaar/contract/store/cart-delivery'
 import { t } from '../../shared/i18n.ts'
-import { formatStorePrice, getTaxNote, storefrontInfo, storeState, toStoreUrl } from '../state/store-info.ts'
+import { formatStorePrice, getTaxNote, storefrontInfo, toStoreUrl } from '../state/store-info.ts'
 import { beginCheckout, cartMessage, checkoutStatus } from './begin-checkout.ts'
-import { setCartQuantities } from './cart.ts'
-import { isCartLoaded, orderableLines, reducedLines, upcomingLine } from './cart-items.ts'
-import { cartSubtotal, cartTotal, isCountryUnserved, selectedDelivery } from './cart-totals.ts'
+import { canOrder, reduceToAvailable } from './cart-actions.ts'
+import { orderableLines, reducedLines } from './cart-items.ts'
+import { cartSubtotal, cartTotal, selectedDelivery } from './cart-totals.ts'
 import { describeShortage, describeStoreState, describeUpcomingLine } from './checkout-errors.ts'
 import { AmountRow, formatShippingPrice } from './components.tsx'
 import { DeliveryChoice } from './delivery-choice.tsx'
@@ -84,25 +84,16 @@ function OrderButton() {
     waiting: t('You’re in line. Keep this page open…'),
   }
 
-  const isOpen = storeState.value === 'open' || storeState.value === 'down'
-  const lacksDelivery = isCountryUnserved.value && selectedDelivery.value === undefined
-  const canOrder = status === 'none' && isOpen && isCartLoaded.value && !lacksDelivery && !upcomingLine.value
-
   return (
-    <button type="submit" class="button primary large" disabled={!canOrder}>
+    <button type="submit" class="button primary large" disabled={!canOrder()}>
       {labels[status]}
     </button>
   )
 }
 
 function ReduceButton() {
-  const reduce = () => {
-    setCartQuantities(Object.fromEntries(reducedLines.value.map(({ name, quantity }) => [name, quantity])))
-    cartMessage.value = ''
-  }
-
   return (
-    <button type="button" class="button primary large" onClick={reduce}>
+    <button type="button" class="button primary large" onClick={reduceToAvailable}>
       {orderableLines.value.length > 0 ? t('Continue with what’s available') : t('Empty cart')}
     </button>
   )

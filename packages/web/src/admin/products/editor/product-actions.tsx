@@ -6,7 +6,7 @@ import { buildHref, navigate, newProductId } from '../../state/router.ts'
 import { products, shopInfo } from '../../state/shop-state.ts'
 import { Button } from '../../ui/button.tsx'
 import { ErrorAlert } from '../../ui/form.tsx'
-import { showToast } from '../../ui/toast.tsx'
+import { showToast } from '../../ui/toast-state.ts'
 import { productDrafts, startProductDraft, storeProductDraft } from './product-drafts.ts'
 import { createEmptyForm, duplicateForm, type ProductForm } from './product-form.ts'
 

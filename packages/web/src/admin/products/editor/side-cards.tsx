@@ -9,7 +9,7 @@ import { Button } from '../../ui/button.tsx'
 import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { isParseError, parsePriceInput } from '../../ui/number-input.ts'
-import { showToast } from '../../ui/toast.tsx'
+import { showToast } from '../../ui/toast-state.ts'
 import type { EditorProps } from './editor-state.ts'
 import type { ProductForm } from './product-form.ts'
 

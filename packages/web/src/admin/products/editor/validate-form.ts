@@ -7,7 +7,7 @@ import { findKnownSku } from '../../state/listing-state.ts'
 import { getCommittedUnits, getProductTitle, products } from '../../state/shop-state.ts'
 import { listCodeSpellings } from '../../ui/barcodes.ts'
 import { isParseError, parsePriceInput, parseQuantityInput } from '../../ui/number-input.ts'
-import { findProductByCode } from '../../ui/product-search.tsx'
+import { findProductByCode } from '../../ui/product-codes.ts'
 import { getVariantStock, type ProductErrors } from './editor-state.ts'
 import { getSkuTitle, hasOptionValues, type ProductForm, type VariantForm } from './product-form.ts'
 

@@ -6,7 +6,7 @@ import { useAction } from '../../../shared/ui/hooks.ts'
 import { loadStoreInfo } from '../../state/store-info.ts'
 import { Button } from '../../ui/button.tsx'
 import { ErrorAlert } from '../../ui/form.tsx'
-import { showToast } from '../../ui/toast.tsx'
+import { showToast } from '../../ui/toast-state.ts'
 import { resizeStoreImage, type StoreImageKind } from './resize-image.ts'
 import { loadStoreSettings } from './store-settings.ts'
 

@@ -8,7 +8,7 @@ import { CopyableText } from '../../ui/copyable-text.tsx'
 import { Dialog, DialogActions } from '../../ui/dialog.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { Checkbox, Form, type GetFormField } from '../../ui/form.tsx'
-import { showToast } from '../../ui/toast.tsx'
+import { showToast } from '../../ui/toast-state.ts'
 import { LocalOnlyNotice } from '../form/controls.tsx'
 import {
   createCredential,

@@ -6,9 +6,9 @@ import { formatLongDate, formatShortDate, formatTimeOfDay, toShopDate } from '..
 import { buildHref, replaceRoute, route } from '../../state/router.ts'
 import { shopInfo, today } from '../../state/shop-state.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
-import { getErrorMessages } from '../../ui/form.tsx'
+import { getErrorMessages } from '../../ui/error-messages.ts'
 import { Card, EmptyState, ListRow } from '../../ui/layout.tsx'
-import { showToast } from '../../ui/toast.tsx'
+import { showToast } from '../../ui/toast-state.ts'
 import { describePermissions, loadStaffAccess, revokeAccess, staffAccess, type TokenListItem } from './staff-access.ts'
 import { GrantAccessDialog, OwnerLinkDialog, TokenDialog } from './staff-dialogs.tsx'
 

@@ -1,0 +1,58 @@
+import type { ApiRequestError } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { capitalize, formatCurrency, formatInteger } from '../state/format.ts'
+import { getProductTitle } from '../state/shop-state.ts'
+
+/** User-friendly messages for the API's error codes. */
+const messagesByReason: Readonly<Record<string, string>> = {
+  UNAUTHORIZED: t('You’ve been signed out.'),
+  FORBIDDEN: t('You don’t have permission to do this. Ask the owner for access.'),
+  PRODUCT_NOT_FOUND: t('This product is no longer for sale.'),
+  TOKEN_NOT_FOUND: t('This staff member or integration was removed.'),
+  ORDER_NOT_FOUND: t('This order doesn’t exist.'),
+  WRONG_STATE: t('This order’s status has changed. Review it and try again.'),
+  CHANGED: t('Someone else changed this. Review it and try again.'),
+  BODY_TOO_LARGE: t('This is too large to send at once.'),
+  PROXY_BODY_LIMIT: t(
+    'Your proxy rejected this as too large. Raise its limit to 4 MB. In nginx, set client_max_body_size to 4m.',
+  ),
+  TOO_MANY_REQUESTS: t('The server is busy. Try again in a moment.'),
+}
+
+/** Explains an API error in one or more sentences. */
+export function getErrorMessages(error: ApiRequestError): readonly string[] {
+  const { short: shortages = [], prices: priceChanges = [], left: remainingLimit, name = '' } = error.details
+
+  const productMessages = [...shortages.map(describeShortage), ...priceChanges.map(describePriceChange)]
+  if (productMessages.length > 0) return productMessages
+
+  if (remainingLimit !== undefined) {
+    const values = { left: formatInteger(remainingLimit), product: getProductTitle(name) }
+    return [t('{product} has a purchase limit. This customer can buy {left} more.', values)]
+  }
+
+  return [toSentence(describeError(error))]
+}
+
+function describeShortage({ name, stock }: { name: string; stock: number }): string {
+  const product = getProductTitle(name)
+  if (stock === 0) return t('{product} is sold out.', { product })
+  return t('{product}: only {left} left.', { product, left: formatInteger(stock) })
+}
+
+const describePriceChange = ({ name, price }: { name: string; price: number }): string =>
+  t('{product} now costs {price}.', { product: getProductTitle(name), price: formatCurrency(price) })
+
+function describeError({ reason, status, message }: ApiRequestError): string {
+  // An error that was created in the browser already has a translated message.
+  const isLocalError = status === 0
+  if (isLocalError) return message
+
+  const fallback =
+    status >= 500
+      ? t('The server can’t do this right now. Try again.')
+      : t('The server rejected this: {reason}', { reason: message })
+  return messagesByReason[reason] ?? fallback
+}
+
+const toSentence = (text: string): string => capitalize(/[.!?]$/.test(text) ? text : `${text}.`)

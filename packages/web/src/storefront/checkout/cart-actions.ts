@@ -1,0 +1,32 @@
+import { catchApiError } from '../../shared/api.ts'
+import { storeState } from '../state/store-info.ts'
+import { addLinkProblem } from './add-link.ts'
+import { cartMessage, checkoutStatus } from './begin-checkout.ts'
+import { cart, countUnits, setCartQuantities, type UnitsByName } from './cart.ts'
+import { isCartLoaded, loadCartItems, reducedLines, upcomingLine } from './cart-items.ts'
+import { isCountryUnserved, selectedDelivery } from './cart-totals.ts'
+
+/** While a checkout is being opened, the cart must stay what was sent. */
+export function changeQuantities(changes: UnitsByName): void {
+  if (checkoutStatus.value !== 'none') return
+
+  setCartQuantities(changes)
+  cartMessage.value = ''
+  addLinkProblem.value = ''
+}
+
+export async function swapVariant(name: string, otherName: string): Promise<void> {
+  await catchApiError(() => loadCartItems([otherName]))
+  changeQuantities({ [name]: 0, [otherName]: countUnits(cart.value.units, otherName) + 1 })
+}
+
+export function reduceToAvailable(): void {
+  setCartQuantities(Object.fromEntries(reducedLines.value.map(({ name, quantity }) => [name, quantity])))
+  cartMessage.value = ''
+}
+
+export function canOrder(): boolean {
+  const isOpen = storeState.value === 'open' || storeState.value === 'down'
+  const lacksDelivery = isCountryUnserved.value && selectedDelivery.value === undefined
+  return checkoutStatus.value === 'none' && isOpen && isCartLoaded.value && !lacksDelivery && !upcomingLine.value
+}

@@ -1,0 +1,108 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { createEmptyForm, createVariant, describeSku } from '../src/admin/products/editor/product-form.ts'
+import { findConflictingMembers, getSkuChanges } from '../src/admin/products/editor/save-plan.ts'
+import { validateProductForm } from '../src/admin/products/editor/validate-form.ts'
+import { getStockCorrections, saveStockCount } from '../src/admin/state/product-api.ts'
+import { applyProductChanges, products } from '../src/admin/state/shop-state.ts'
+import { findCorrectionsSince, findCountsSince, retryIfCorrected } from '../src/admin/state/stock-corrections.ts'
+import { parsePriceInput, parseQuantityInput } from '../src/admin/ui/number-input.ts'
+import { mug, openAdmin } from './fixtures/admin.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+
+const form = { ...createEmptyForm(), title: 'Mug', price: '8.1' }
+const variant = {
+  ...createVariant([]),
+  key: 'MUG',
+  name: 'MUG',
+  ...describeSku({ product: mug, isActive: true }, 'Mug', '8.1', String),
+}
+
+t.beforeEach(() => openAdmin())
+
+t.test("a typed price is accepted only if it's unmistakable and fits the currency", async t => {
+  t.strictSame(['0', '12.5', '12,50', '€3', '1,234.50'].map(parsePriceInput), [0, 12.5, 12.5, 3, 1234.5])
+  for (const [text, problem] of [
+    ['-1', /valid price/],
+    ['abc', /valid price/],
+    ['1.234', /ambiguous/],
+    ['5 GBP', /prices are in/],
+    ['1.2345', /2 decimal/],
+    ['2027', /code for Ticket/],
+    ['40123455', /barcode/],
+  ] as const) {
+    t.match(parsePriceInput(text), problem)
+  }
+
+  openAdmin({ currency: 'JPY' })
+  t.equal(parsePriceInput('1,234'), 1234)
+  t.match(parsePriceInput('1.5'), /0 decimal/)
+  openAdmin({ currency: 'KWD' })
+  t.equal(parsePriceInput('1.234'), 1.234)
+})
+
+t.test('a typed quantity is a whole number, and never a scanned code', async t => {
+  t.strictSame(['0', '+3', '−4', '1,200', '2.027', '１２'].map(parseQuantityInput), [0, 3, -4, 1200, 2027, 12])
+  for (const text of ['', '1.5', '1,20', '1e3', '2027', '40123455']) t.type(parseQuantityInput(text), 'string', text)
+})
+
+t.test('a change event keeps the ordered units on hand, and removes an inactive product', async t => {
+  applyProductChanges([{ name: 'MUG', price: 9, quantity: 1 }, { name: '2027' }])
+  t.strictSame([...products.value.values()], [{ name: 'MUG', price: 9, quantity: 1, onShelf: 3 }])
+})
+
+t.test("other people's stock corrections are summed across pages, without sales or what was already seen", async t => {
+  const entry = (what: string, change: number, quantity: number, day: number) => ({
+    what,
+    change,
+    quantity,
+    at: `2027-01-0${day}T00:00:00.000Z`,
+  })
+  const newer = { data: [entry('ordered', -7, 5, 5), entry('stocked', 10, 12, 4)], next: 9, corrections: 3 }
+  const older = { data: [entry('counted', -3, 2, 3), entry('counted', 5, 5, 1)], next: null }
+  const snapshot = { available: 5, atMs: Date.parse('2027-01-02') }
+  mockApi(newer, older, newer, older, { ...newer, data: [entry('counted', 1, 6, 6), ...newer.data], corrections: 4 })
+
+  t.strictSame(await findCountsSince('MUG', '2027-01-02'), { sum: -3, total: 3 })
+  t.strictSame(await findCorrectionsSince('MUG', snapshot), { sum: 7, total: 3 })
+  t.strictSame(await findCorrectionsSince('MUG', snapshot), { sum: 8, total: 4 })
+})
+
+t.test('a count is sent with the stock that was seen, and is repeated only after a conflict', async t => {
+  const count = { counted: 4, seen: 7, ifCorrections: 2 }
+  for (const [reason, attempts] of Object.entries({ CHANGED: 3, INVALID: 1 })) {
+    const { requests } = mockApi(...Array.from({ length: 4 }, () => createFailure(reason)))
+    await t.rejects(
+      retryIfCorrected(() => saveStockCount({ name: 'MUG', ...count })),
+      { reason },
+    )
+    t.strictSame(requests, Array(attempts).fill(['POST /products/MUG/stock', count]))
+  }
+})
+
+t.test('an import corrects the stock on hand of inactive and sample products only where it differs', async t => {
+  mockApi({ data: [{ name: 'OLD', quantity: 3 }], next: null })
+  const targets = ['MUG', 'OLD', 'NEW'].map(name => ({ name, quantity: 3 }))
+  t.strictSame(await getStockCorrections(targets, [mug]), [{ name: 'MUG', counted: 3, seen: 7 }])
+})
+
+t.test('the editor writes only what changed, and sets the stock only of a new SKU', async t => {
+  const stock = { text: '4', seen: 7 }
+  t.strictSame(getSkuChanges(form, { ...variant, stock }), {})
+  t.strictSame(getSkuChanges(form, { ...variant, price: '9', limit: '2' }), { price: 9, perCustomer: 2 })
+  t.strictSame(getSkuChanges(form, { ...variant, stock, saved: null }), { price: 8.1, quantity: 4, title: 'Mug' })
+})
+
+t.test('a price conflicts only if someone else has set a third value', async t => {
+  const findConflicts = (price: number) => findConflictingMembers({ price: 9 }, mug, { ...mug, price })
+  t.strictSame([8.1, 9, 10].map(findConflicts), [[], [], ['price']])
+})
+
+t.test('the editor rejects stock below the ordered units, a limit of 0, and an excessive price', async t => {
+  const listErrors = (change: object) =>
+    Object.keys(validateProductForm({ ...form, variants: [{ ...variant, ...change }] }))
+  t.strictSame(listErrors({ stock: { text: '2', seen: 7 }, limit: '1', price: '0' }), [])
+  t.strictSame(listErrors({ stock: { text: '1', seen: 7 } }), ['stock MUG'])
+  t.strictSame(listErrors({ stock: { text: '2', seen: 8 } }), ['stock MUG'], 'one unit was sold while typing')
+  t.strictSame(listErrors({ limit: '0', price: '999999999999.00' }), ['price MUG', 'limit MUG'])
+})

@@ -1,0 +1,244 @@
+import './fixtures/browser-globals.ts'
+import type { OrderDetails } from '@bazaar/contract'
+import { sumAmounts } from '@bazaar/contract/api/money'
+import t from 'tap'
+import { canRefund, getOrderStatus } from '../src/admin/orders/order-status.ts'
+import {
+  describeRefundEffects,
+  explainNoRefund,
+  parseRefundAmount,
+  recordFailedRefundAsPaid,
+  submitRefund,
+} from '../src/admin/orders/refund-form.ts'
+import {
+  chooseItems,
+  createReturnChange,
+  getDefaultSelection,
+  getOutstandingRefund,
+  getRefundableAmount,
+  getRefundableShipping,
+  getStripeRefunds,
+  isCanceledByRefund,
+  selectAllItems,
+  suggestRefundAmount,
+  toggleShipping,
+  typeAmount,
+  withReturns,
+} from '../src/admin/orders/refund-plan.ts'
+import { currentToast, hideToast } from '../src/admin/ui/toast-state.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+
+/** Three records at 24.00 and shipping at 8.00, with a discount and tax. The records came to 62.95 and shipping to 8.38. */
+function createOrder(payment: object = {}, overrides: Partial<OrderDetails> = {}): OrderDetails {
+  const time = '2027-03-16T10:00:00.000Z'
+  return {
+    number: 1,
+    state: 'placed',
+    createdAt: time,
+    paidAt: time,
+    updatedAt: time,
+    expiresAt: null,
+    packed: true,
+    lines: [{ name: 'LP', quantity: 3, price: 24, returned: 0 }],
+    total: 71.33,
+    refund: 0,
+    refunded: 0,
+    currency: 'EUR',
+    payment: { sessionId: 'cs_1', status: 'paid', isTest: false, amount: 71.33, lineTotals: [62.95], ...payment },
+    ...overrides,
+  }
+}
+
+const oneRecord = new Map([['LP', 1]])
+
+t.test('refunding one item at a time, and then shipping, adds up to what was paid', async t => {
+  let order = createOrder()
+  const amounts: number[] = []
+
+  for (let unit = 0; unit < 3; unit++) {
+    amounts.push(suggestRefundAmount(order, { quantities: oneRecord, includesShipping: false }))
+    order = { ...withReturns(order, oneRecord), refunded: sumAmounts(amounts) }
+    t.equal(getOutstandingRefund(order), 0)
+  }
+
+  t.strictSame(amounts, [20.98, 20.99, 20.98])
+  t.equal(getRefundableShipping(order), 8.38)
+  t.equal(getRefundableAmount(order), 8.38)
+})
+
+t.test('everything with shipping is what is left after earlier refunds and chargebacks', async t => {
+  const order = createOrder({ pendingRefunds: 5, chargedBack: 30 }, { refunded: 10 })
+  t.equal(suggestRefundAmount(order, { quantities: selectAllItems(order), includesShipping: true }), 26.33)
+  t.equal(getRefundableAmount(createOrder({ chargedBack: 71.33 })), 0)
+})
+
+t.test('shipping that was refunded first is not offered again, and the items keep their value', async t => {
+  const order = createOrder({}, { refunded: 8.38 })
+  t.equal(getRefundableShipping(order), 0)
+  t.equal(suggestRefundAmount(order, { quantities: oneRecord, includesShipping: true }), 20.98)
+})
+
+t.test('a recorded return or a failed refund is suggested without selecting anything', async t => {
+  const nothing = { quantities: new Map(), includesShipping: false }
+  const failedRefund = { total: 10, reason: 'declined', since: 1 }
+
+  t.equal(suggestRefundAmount(withReturns(createOrder(), oneRecord), nothing), 20.98)
+  t.equal(suggestRefundAmount(createOrder({ failedRefund }), nothing), 10)
+  t.equal(suggestRefundAmount(createOrder({ failedRefund }, { refunded: 10 }), nothing), 0)
+})
+
+t.test("a refund that staff paid in another way doesn't count as Stripe's", async t => {
+  t.equal(getStripeRefunds(createOrder({ refunded: 2, pendingRefunds: 1 }, { refunded: 12 })), 3)
+})
+
+t.test('a return is sent as a total, and only an unshipped order is canceled by its refund', async t => {
+  const order = withReturns(createOrder(), oneRecord)
+  t.strictSame(createReturnChange(order, oneRecord, false), { lines: [{ name: 'LP', returned: 2 }], restock: false })
+  t.equal(createReturnChange(order, new Map(), true), null)
+
+  t.notOk(isCanceledByRefund(order, 71.33))
+  t.notOk(isCanceledByRefund({ ...order, packed: false }, 71.32))
+  t.ok(isCanceledByRefund({ ...order, packed: false }, 71.33))
+})
+
+t.test('typing an amount records only the returns that the seller chose', async t => {
+  t.equal(getDefaultSelection(createOrder()).quantities.size, 0, 'a shipped order starts empty')
+
+  const unshipped = createOrder({}, { packed: false })
+  const draft = getDefaultSelection(unshipped)
+  t.equal(suggestRefundAmount(unshipped, draft), 71.33)
+  t.equal(typeAmount(draft, '5').quantities.size, 0)
+  t.strictSame(typeAmount(chooseItems(unshipped, draft, oneRecord), '5').quantities, oneRecord)
+})
+
+t.test('shipping is refunded with part of an order only on request', async t => {
+  const order = createOrder({}, { packed: false })
+  const draft = getDefaultSelection(order)
+
+  t.notOk(chooseItems(order, draft, oneRecord).includesShipping)
+  t.ok(chooseItems(order, draft, selectAllItems(order)).includesShipping)
+  t.ok(chooseItems(order, { ...draft, isShippingChosen: true }, oneRecord).includesShipping)
+})
+
+t.test('nothing can be refunded for an unpaid order or a voided test order', async t => {
+  t.equal(getRefundableAmount(createOrder({}, { state: 'cancelled', paidAt: null, payment: undefined })), 0)
+  t.equal(getRefundableAmount(createOrder({ isVoid: true })), 0)
+})
+
+t.test('choosing shipping or items replaces a typed amount', async t => {
+  const order = createOrder()
+  const draft = typeAmount(getDefaultSelection(order), '5')
+  t.equal(toggleShipping(draft).typedAmount, undefined)
+  t.equal(chooseItems(order, draft, oneRecord).typedAmount, undefined)
+  t.equal(suggestRefundAmount(order, chooseItems(order, toggleShipping(draft), oneRecord)), 29.36)
+})
+
+t.test("items can't be returned twice, or from a canceled order", async t => {
+  const order = createOrder()
+  t.strictSame([...selectAllItems(withReturns(order, oneRecord))], [['LP', 2]])
+  t.equal(selectAllItems(withReturns(order, selectAllItems(order))).size, 0)
+  t.equal(selectAllItems({ ...order, state: 'cancelled' }).size, 0)
+})
+
+t.test("a typed refund can't exceed what is left, and the seller is told what it does", async t => {
+  const order = createOrder({}, { refunded: 10 })
+  t.strictSame(
+    [' ', '61.33', '61.34'].map(text => parseRefundAmount(text, order)),
+    [0, 61.33, 'You can refund up to 61.33.'],
+  )
+  t.match(describeRefundEffects(createOrder(), oneRecord, 20), /^You’ll still owe 0.98 .* original payment method/)
+  t.match(describeRefundEffects(order, new Map(), 5), /money only/)
+  t.match(describeRefundEffects({ ...order, packed: false }, new Map(), 61.33), /^A full refund cancels/)
+})
+
+t.test('no refund is offered during a dispute or another refund, or once the money is gone', async t => {
+  t.ok(canRefund(createOrder()))
+  for (const [order, status, explanation] of [
+    [createOrder({ dispute: {} }), 'disputed', /dispute/],
+    [createOrder({ unconfirmedRefund: { since: 1 } }), 'refundUnconfirmed', /confirmed/],
+    [createOrder({ requestedRefundTotal: 5 }), 'fulfilled', /confirmed/],
+    [createOrder({ chargedBack: 71.33 }), 'chargedBack', /bank/],
+    [createOrder({ pendingRefunds: 71.33 }), 'refundPending', /nothing left/],
+    [createOrder({}, { refunded: 71.33 }), 'refunded', /nothing left/],
+  ] as const) {
+    t.notOk(canRefund(order), status)
+    t.equal(getOrderStatus(order).id, status)
+    t.match(explainNoRefund(order), explanation)
+  }
+})
+
+const patchRoute = 'PATCH /orders/1'
+const refundRoute = 'POST /orders/1/refund'
+const moneyOnly = { quantities: new Map(), restock: true, amount: 5, reason: '' }
+
+/** Submits a refund and returns its writes. The shop responds with `states`, and then with the unchanged order. */
+async function listWrites(order: OrderDetails, input: Partial<typeof moneyOnly>, ...states: OrderDetails[]) {
+  const { requests } = mockApi(...[...states, ...Array(5).fill(order)].map(data => ({ data })))
+  await submitRefund(order, { ...moneyOnly, ...input })
+  return requests.filter(([route]) => !route.startsWith('GET'))
+}
+
+t.test('a full refund of an unshipped order restocks its items only if the seller chose that', async t => {
+  const order = createOrder({}, { packed: false })
+  const amount = order.total
+  t.strictSame(await listWrites(order, { amount }), [[refundRoute, { total: amount, cancel: true }]])
+  t.strictSame(await listWrites(order, { amount, restock: false }), [
+    [patchRoute, { state: 'cancelled', restock: false }],
+    [refundRoute, { total: amount, cancel: false }],
+  ])
+  t.strictSame(await listWrites({ ...order, payment: undefined }, { amount }), [
+    [patchRoute, { state: 'cancelled', restock: true }],
+    [patchRoute, { refunded: amount }],
+  ])
+})
+
+t.test('a partial refund records the return first, restocks as chosen, and adds to earlier refunds', async t => {
+  for (const restock of [true, false]) {
+    t.strictSame(await listWrites(createOrder({}, { refunded: 10 }), { quantities: oneRecord, restock }), [
+      [patchRoute, { lines: [{ name: 'LP', returned: 1 }], restock }],
+      [refundRoute, { total: 15, cancel: false }],
+    ])
+  }
+})
+
+t.test("Stripe doesn't repay what staff paid, and only a refund that it accepted is recorded", async t => {
+  const before = createOrder({ refunded: 2 }, { refunded: 12 })
+  const accepted = createOrder({ refunded: 7 }, { refunded: 12 })
+  const request = [refundRoute, { total: 7, cancel: false }]
+  const input = { reason: 'Scratched' }
+
+  hideToast()
+  t.strictSame(await listWrites(before, input), [request])
+  t.equal(currentToast.value, null)
+
+  t.strictSame(await listWrites(before, input, before, accepted, accepted, { ...accepted, refunded: 17 }), [
+    request,
+    [patchRoute, { refunded: 17 }],
+    [patchRoute, { data: { refund: 'Scratched' } }],
+  ])
+  t.equal(currentToast.value?.message, '5.00 refunded.')
+})
+
+t.test('no money is refunded if someone else has changed or refunded the order meanwhile', async t => {
+  const order = createOrder()
+  await t.rejects(listWrites(order, {}, { ...order, version: '"2"' }), { reason: 'CHANGED' })
+  await t.rejects(listWrites(order, { quantities: oneRecord }, { ...order, refunded: 5 }), { reason: 'CHANGED' })
+})
+
+t.test('if a refund is rejected after its return was recorded, the seller is told both', async t => {
+  const data = createOrder()
+  mockApi({ data }, { data }, createFailure('WRONG_STATE'), { data: createOrder({ dispute: {} }) })
+  await t.rejects(submitRefund(data, { ...moneyOnly, quantities: oneRecord }), {
+    message: /items were recorded, but not the refund.*disputed/,
+  })
+})
+
+t.test('an order shows a due or failed refund, and a failed one can be recorded as paid without Stripe', async t => {
+  const order = createOrder({ failedRefund: { total: 10 } }, { refunded: 4 })
+  t.equal(getOrderStatus(withReturns(createOrder(), oneRecord)).id, 'refundDue')
+  t.equal(getOrderStatus(order).id, 'refundFailed')
+
+  const { requests } = mockApi({ data: order })
+  await recordFailedRefundAsPaid(order)
+  t.strictSame(requests, [[patchRoute, { refunded: 10 }]])
+})

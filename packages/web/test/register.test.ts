@@ -1,0 +1,219 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import {
+  addToCart,
+  buyAsGuest,
+  cancelReservation,
+  completeSale,
+  createPayLaterOrder,
+  payReservation,
+  reduceCartToAvailable,
+  registerCart,
+  registerError,
+  registerMessage,
+  registerReservations,
+  renewReservation,
+  reserveCart,
+  setCartQuantity,
+} from '../src/admin/register/cart.ts'
+import { describeObstacle, describeReduction, summarizeCart } from '../src/admin/register/cart-lines.ts'
+import { calculateChange, calculateCloseOut } from '../src/admin/register/cash.ts'
+import { getNetSales } from '../src/admin/sales/sales-report.ts'
+import { resumeOutbox, settledListeners } from '../src/admin/state/outbox.ts'
+import { getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
+import { openAdmin } from './fixtures/admin.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+
+const lines = [{ name: 'MUG', quantity: 2, price: 8.1 }]
+const sale = { number: 7, state: 'placed', total: 16.2, lines, expiresAt: null, version: '"1"' }
+const readCart = () => Object.fromEntries(registerCart.value)
+
+t.beforeEach(() => {
+  openAdmin()
+  registerCart.value = new Map([['MUG', 2]])
+})
+
+t.test('each scan adds one unit, a quantity of 0 removes the product, and the total is exact', async t => {
+  addToCart('MUG')
+  addToCart('2027')
+  t.strictSame(readCart(), { MUG: 3, 2027: 1 })
+  t.hasStrict(summarizeCart(), { total: 44.3, count: 4 })
+
+  setCartQuantity('2027', 0)
+  t.strictSame(readCart(), { MUG: 3 })
+  t.equal(summarizeCart().total, 24.3)
+})
+
+t.test('no payment is taken for more than the stock or the purchase limit', async t => {
+  for (const [name, units, obstacle] of [
+    ['MUG', 5, null],
+    ['MUG', 6, 'To take payment, reduce Mug to 5.'],
+    ['2027', 2, null],
+    ['2027', 3, 'To take payment, reduce Ticket to 2.'],
+    ['GONE', 1, 'To take payment, remove GONE.'],
+  ] as const) {
+    registerCart.value = new Map([['MUG', 1]]).set(name, units)
+    t.equal(describeObstacle(summarizeCart().lines), obstacle)
+  }
+})
+
+t.test('the change is the cash received less the total, and too little cash is not accepted', async t => {
+  t.strictSame(calculateChange(16.5, '20'), { change: 3.5, isEnough: true, message: 'Change due: €3.50' })
+  for (const exact of ['', ' ', '16.50', '16,50'])
+    t.hasStrict(calculateChange(16.5, exact), { change: 0, isEnough: true })
+  t.hasStrict(calculateChange(16.5, '16.49'), { isEnough: false, message: '€0.01 short' })
+  for (const text of ['0', 'abc', '-20', '4006381333931']) t.equal(calculateChange(16.5, text).isEnough, false, text)
+})
+
+t.test('a double click sells once at the shown prices, and what is scanned meanwhile stays in the cart', async t => {
+  const { requests } = mockApi({ data: sale })
+  const clicks = [completeSale('cash', 3.8), completeSale('cash', 3.8)]
+  addToCart('MUG')
+  await Promise.all(clicks)
+
+  t.strictSame(requests, [['POST /orders', { data: { payment: 'cash' }, lines }]])
+  t.strictSame(readCart(), { MUG: 1 })
+  t.hasStrict(registerMessage.value, { title: 'Order #7 is paid: €16.20', detail: 'Change due: €3.80' })
+})
+
+t.test('a sale is retried under its own idempotency key, and the next sale gets a new one', async t => {
+  const { headers } = mockApi(createFailure('UNAVAILABLE', {}, 503), { data: sale }, { data: sale })
+  await completeSale('cash')
+  addToCart('MUG')
+  await completeSale('cash')
+
+  const [first, retry, next] = headers.map(sent => sent['idempotency-key'])
+  t.equal(retry, first)
+  t.not(next, first)
+})
+
+t.test('a sale that a reload interrupted is resent under its key, and empties the cart', async t => {
+  const request = { key: 'page-1', method: 'POST', path: '/orders', body: { lines }, sinceMs: Date.now() }
+  safeSessionStorage.setItem(getStorageKey('outbox'), JSON.stringify([request]))
+  const { requests, headers } = mockApi({ data: sale })
+  resumeOutbox()
+  await new Promise(resolve => settledListeners.push(resolve))
+
+  t.strictSame(requests, [['POST /orders', { lines }]])
+  t.equal(headers[0]?.['idempotency-key'], 'page-1')
+  t.strictSame(readCart(), {})
+})
+
+t.test('undoing a sale cancels it, records the refund, and puts its items back in the cart', async t => {
+  const { requests, headers } = mockApi({ data: sale }, { data: { ...sale, version: '"2"' } }, { data: sale })
+  await completeSale('card')
+  const undo = registerMessage.value?.onUndo
+  addToCart('MUG')
+  await undo?.()
+
+  t.strictSame(requests, [
+    ['POST /orders', { data: { payment: 'card' }, lines }],
+    ['PATCH /orders/7', { state: 'cancelled' }],
+    ['PATCH /orders/7', { refunded: 16.2 }],
+  ])
+  t.strictSame(
+    headers.map(sent => sent['if-match']),
+    [undefined, '"1"', '"2"'],
+  )
+  t.strictSame(readCart(), { MUG: 3 })
+  t.match(registerMessage.value?.detail, 'refund €16.20 on your terminal')
+})
+
+t.test('a sale that is short on stock keeps its cart, which can be reduced to what is left', async t => {
+  const short = [
+    { name: 'MUG', stock: 1 },
+    { name: '2027', stock: 0 },
+  ]
+  mockApi(createFailure('OUT_OF_STOCK', { short }))
+  addToCart('2027')
+  await completeSale('cash')
+  t.strictSame(readCart(), { MUG: 2, 2027: 1 })
+  t.strictSame([short, short.slice(0, 1), short.slice(1)].map(describeReduction), [
+    'Keep what’s in stock',
+    'Reduce to 1',
+    'Remove Ticket',
+  ])
+
+  reduceCartToAvailable()
+  t.strictSame(readCart(), { MUG: 1 })
+  t.equal(registerError.value, null)
+})
+
+t.test('each sale of a limited product counts as a new customer', async t => {
+  const { requests } = mockApi({ data: sale }, { data: sale })
+  for (const payment of ['cash', 'card'] as const) {
+    addToCart('2027')
+    await completeSale(payment)
+  }
+  t.equal(new Set(requests.map(([, body]) => body?.customer)).size, 2)
+})
+
+t.test('a guest buys one product at a time, only in an open shop, and none with a purchase limit', async t => {
+  const { requests } = mockApi({ data: sale })
+  openAdmin({ may: [] })
+  addToCart('2027')
+  t.strictSame(readCart(), { MUG: 2 })
+
+  openAdmin({ may: [], ordersNeedToken: false })
+  addToCart('2027')
+  await buyAsGuest()
+  t.match(registerError.value?.message, 'purchase limit')
+
+  setCartQuantity('MUG', 2)
+  await buyAsGuest()
+  t.strictSame(requests, [['POST /orders', lines[0]]])
+  t.strictSame(readCart(), {})
+})
+
+t.test('a reservation lasts 15 minutes, and is listed until it is paid or canceled', async t => {
+  for (const [number, settle, state] of [
+    [8, payReservation, 'placed'],
+    [9, cancelReservation, 'cancelled'],
+  ] as const) {
+    const held = { ...sale, number, state: 'held' }
+    const { requests } = mockApi({ data: held }, { data: held }, { data: { ...held, state, version: '"2"' } })
+    setCartQuantity('MUG', 2)
+    await reserveCart()
+    await renewReservation(registerReservations.value[0])
+    await settle(registerReservations.value[0])
+
+    t.strictSame(
+      requests.map(([, body]) => body),
+      [{ hold: 900, lines }, { hold: 900 }, { state }],
+    )
+    t.strictSame(registerReservations.value, [])
+  }
+})
+
+t.test('a pay-later order is reserved for days, and its name and note stay out of the order log', async t => {
+  const { requests } = mockApi({ data: sale }, {}, {})
+  await createPayLaterOrder({ name: ' Box\toffice ', note: 'By phone', days: 7 })
+  t.strictSame(requests, [
+    ['POST /orders', { hold: 604_800, packed: false, lines }],
+    ['PUT /orders/7/address', { name: 'Box office' }],
+    ['PUT /orders/7/note', { text: 'By phone' }],
+  ])
+})
+
+t.test('closing out totals cash and card after refunds, without online or unmarked payments', async t => {
+  const payments = [
+    ...[10.1, 20.2, 0, -5].map(amount => ({ payment: 'cash', amount })),
+    { payment: 'card', amount: 40 },
+    { payment: 'card', amount: 1, kind: 'correction' },
+    { isOnline: true, amount: 100 },
+    { payment: 'check', amount: 7 },
+    { amount: 2 },
+  ]
+  t.strictSame(calculateCloseOut(payments as never), {
+    methods: [
+      { label: 'Cash', total: 25.3, sales: { count: 3, amount: 30.3 }, refunds: { count: 1, amount: -5 } },
+      { label: 'Card', total: 41, sales: { count: 1, amount: 40 }, refunds: { count: 1, amount: 1 } },
+    ],
+    total: 66.3,
+    other: { count: 2, amount: 9 },
+  })
+})
+
+t.test('net sales leave out refunds and chargebacks', async t => {
+  t.equal(getNetSales({ charged: 100.3, refunded: 20.1, chargedBack: 5 } as never), 75.2)
+})

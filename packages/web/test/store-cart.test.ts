@@ -1,0 +1,209 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { getStorageKey, safeLocalStorage } from '../src/shared/storage.ts'
+import { addLinkProblem, followAddLink } from '../src/storefront/checkout/add-link.ts'
+import { beginCheckout, cartMessage, checkoutStatus } from '../src/storefront/checkout/begin-checkout.ts'
+import {
+  addToStoreCart,
+  cart,
+  cartCount,
+  readStoredCart,
+  removePaidItems,
+  updateCart,
+} from '../src/storefront/checkout/cart.ts'
+import { canOrder, changeQuantities, reduceToAvailable, swapVariant } from '../src/storefront/checkout/cart-actions.ts'
+import {
+  cartItems,
+  cartLines,
+  loadCartItems,
+  orderableLines,
+  reducedLines,
+  updateCartItem,
+} from '../src/storefront/checkout/cart-items.ts'
+import { cartSubtotal, cartTotal, selectedDelivery } from '../src/storefront/checkout/cart-totals.ts'
+import { getShippingNote } from '../src/storefront/pages/shipping-note.ts'
+import { storefrontInfo } from '../src/storefront/state/store-info.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+
+const mug = { name: 'MUG', title: 'Mug', price: 8, available: 5, inCarts: 0, limit: 10, delivery: 'ship', opens: null }
+const cap = { ...mug, name: 'CAP', title: 'Cap', price: 20, limit: 2 }
+const delivery = [
+  { title: 'Express', countries: ['DE', 'AT'], price: 9 },
+  { title: 'Standard', countries: ['DE'], price: 4 },
+  { title: 'Pickup', countries: [], price: 0 },
+]
+const store = { state: 'open', currency: 'EUR', delivery }
+const session = { page: 'cs_2', url: 'http://127.0.0.1/pay', total: 20 }
+const listItems = (...data: unknown[]) => ({ data, state: 'open' })
+const readUnits = () => readStoredCart().units
+
+t.beforeEach(() => {
+  location.assign('cart')
+  storefrontInfo.value = store as never
+  cart.value = { units: { MUG: 2 } }
+  cartItems.value = new Map(Object.entries({ MUG: mug, CAP: cap })) as never
+  checkoutStatus.value = 'none'
+})
+
+t.test('adding a product that is already in the cart adds to its quantity', async t => {
+  addToStoreCart('MUG', 3)
+  addToStoreCart('constructor', 1)
+  t.strictSame(Object.entries(readUnits()), [
+    ['MUG', 5],
+    ['constructor', 1],
+  ])
+  t.equal(cartCount.value, 6)
+})
+
+t.test('a change to the cart keeps what another tab has just saved', async t => {
+  safeLocalStorage.setItem(getStorageKey('store'), JSON.stringify({ units: { MUG: 3, CAP: 1 }, country: 'AT' }))
+  addToStoreCart('MUG', 1)
+  t.strictSame(readStoredCart(), { units: { MUG: 4, CAP: 1 }, country: 'AT' })
+})
+
+t.test('paying removes only the paid units and their reservation', async t => {
+  updateCart({ units: { MUG: 3, CAP: 1 }, country: 'AT', page: 'cs_1', kept: { MUG: 2, CAP: 2 } })
+  removePaidItems(['MUG', 'CAP'].map(name => ({ name, quantity: 2 })))
+  t.strictSame(readStoredCart(), { units: { MUG: 1 }, country: 'AT' })
+})
+
+t.test("a line is capped by its limit, and by the stock plus the customer's own reservation", async t => {
+  t.strictSame(reducedLines.value, [])
+  updateCart({ units: { MUG: 9, CAP: 3 }, kept: { MUG: 1, CAP: 1 } })
+  t.equal(cartSubtotal.value, 88)
+  reduceToAvailable()
+  t.strictSame(readUnits(), { MUG: 6, CAP: 2 })
+})
+
+t.test('products that are sold out or no longer for sale keep their titles, and are not ordered', async t => {
+  addToStoreCart('CAP', 1)
+  mockApi(listItems(mug, cap), listItems(null, { ...cap, available: 0 }))
+  await loadCartItems()
+  await loadCartItems()
+  t.strictSame(
+    reducedLines.value.map(({ title }) => title),
+    ['Mug', 'Cap'],
+  )
+  t.strictSame(orderableLines.value, [])
+  t.equal(cartTotal.value, 0)
+})
+
+t.test('taking another variant replaces the line with one more unit of that variant', async t => {
+  addToStoreCart('CAP', 1)
+  mockApi(listItems(cap))
+  await swapVariant('MUG', 'CAP')
+  t.strictSame(readUnits(), { CAP: 2 })
+})
+
+t.test('the total includes the chosen shipping method, or else the cheapest to the country', async t => {
+  for (const [choice, total] of [
+    [{}, 20],
+    [{ delivery: 'Express' }, 25],
+    [{ delivery: 'Pickup' }, 16],
+    [{ country: 'AT', delivery: 'Standard' }, 25],
+  ] as const) {
+    cart.value = { units: { MUG: 2 }, ...choice }
+    t.equal(cartTotal.value, total)
+  }
+  t.match(getShippingNote({ delivery: 'ship', extraShipping: 1 }), 'Shipping to Germany from €5.00.')
+})
+
+t.test('a customer in a country without shipping has to choose pickup themselves', async t => {
+  updateCart({ country: 'US' })
+  t.equal(selectedDelivery.value, undefined)
+  t.notOk(canOrder())
+  updateCart({ delivery: 'Pickup' })
+  t.ok(canOrder())
+})
+
+t.test("a cart can't be ordered before it has loaded, before a launch, or in a closed store", async t => {
+  changeQuantities({ NEW: 1 })
+  t.notOk(canOrder())
+  updateCartItem('CAP', { opens: '2999-01-01T00:00:00.000Z' })
+  changeQuantities({ NEW: 0, CAP: 1 })
+  t.notOk(canOrder())
+  changeQuantities({ CAP: 0 })
+  t.ok(canOrder())
+  storefrontInfo.value = { ...storefrontInfo.value, state: 'closed' }
+  t.notOk(canOrder())
+})
+
+t.test('a link adds its quantity once, up to what is available', async t => {
+  for (const [quantity, units, isShort] of [
+    ['-2', 3, false],
+    ['3', 5, false],
+    ['4', 5, true],
+  ] as const) {
+    changeQuantities({ MUG: 2 })
+    mockApi(listItems(mug), listItems(mug))
+    location.assign(`cart?add=MUG&quantity=${quantity}`)
+    await followAddLink()
+    await followAddLink()
+    t.strictSame(readUnits(), { MUG: units })
+    t.equal(addLinkProblem.value !== '', isShort)
+  }
+})
+
+t.test('a checkout orders what the cart showed, once, in place of the previous checkout', async t => {
+  const { requests } = mockApi({ data: session })
+  updateCart({ page: 'cs_1' })
+  const clicks = [beginCheckout(), beginCheckout()]
+  changeQuantities({ MUG: 5 })
+  t.notOk(canOrder())
+  await Promise.all(clicks)
+
+  t.equal(requests.length, 1)
+  t.hasStrict(requests[0]?.[1], {
+    lines: [{ name: 'MUG', quantity: 2, price: 8 }],
+    delivery: 'Standard',
+    deliveryIndex: 1,
+    country: 'DE',
+    instead: 'cs_1',
+  })
+  t.strictSame(readStoredCart(), { units: { MUG: 2 }, page: 'cs_2', kept: { MUG: 2 } })
+  t.equal(location.href, session.url)
+})
+
+t.test('a customer is never sent to pay a total that differs from the one they saw', async t => {
+  for (const total of [19.99, 20.01]) {
+    mockApi({ data: { ...session, total } }, { data: store }, listItems(mug))
+    await beginCheckout()
+    t.not(location.href, session.url)
+    t.match(cartMessage.value, 'review your total')
+  }
+})
+
+t.test('a checkout keeps its idempotency key until it is rejected, the cart changes, or it is old', async t => {
+  const send = async (reason = 'TOO_MANY_REQUESTS') => {
+    const { headers } = mockApi(createFailure(reason))
+    await beginCheckout()
+    return headers[0]?.['idempotency-key']
+  }
+
+  const first = await send()
+  t.equal(await send('OUT_OF_STOCK'), first)
+  const second = await send()
+  t.not(second, first)
+  addToStoreCart('MUG', 1)
+  t.not(await send(), second)
+  updateCart({ sent: { key: 'old', body: {}, at: Date.now() - 600_000 } })
+  t.not(await send(), 'old')
+})
+
+t.test('a rejected checkout updates the prices and stock, without counting reserved units twice', async t => {
+  for (const stock of [3, 1]) {
+    updateCart({ units: { MUG: 4 }, kept: { MUG: 2 } })
+    mockApi(createFailure('OUT_OF_STOCK', { short: [{ name: 'MUG', stock }], prices: [{ name: 'MUG', price: 9 }] }))
+    await beginCheckout()
+    t.hasStrict(cartLines.value, [{ quantity: stock, item: { price: 9, available: stock === 3 ? 1 : 0 } }])
+  }
+})
+
+t.test('a checkout that was already paid leads to its order, and a closed one is forgotten', async t => {
+  updateCart({ page: 'cs_1', kept: { MUG: 2 } })
+  mockApi(createFailure('ALREADY_PAID'), createFailure('WRONG_STATE'))
+  await beginCheckout()
+  t.equal(location.search, '?paid=cs_1')
+  await beginCheckout()
+  t.strictSame(readStoredCart(), { units: { MUG: 2 } })
+})
