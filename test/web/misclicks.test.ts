@@ -324,14 +324,23 @@ t.test('a stock adjustment that was typed survives viewing another product', asy
   t.equal(await owner.getByLabel('Adjust by').inputValue(), '40')
 })
 
-t.test('after a price conflict, the other price can be kept', async t => {
-  await goTo('products')
-  await owner.getByLabel('Price of Mug, red').fill('7')
-  await callApi('PUT', '/products/MUG', { price: 8 })
-  await owner.getByLabel('Price of Mug, red').press('Enter')
+t.test('after a price conflict, the other price can be kept, even before its change event arrives', async t => {
+  const page = await open(t)
+  await page.addInitScript(`{
+    const send = fetch
+    const headers = { 'content-type': 'text/event-stream' }
+    window.fetch = async (url, options) =>
+      url === './events' ? new Response(new ReadableStream(), { headers }) : send(url, options)
+  }`)
+  await openView(page, 'Products')
+  await page.reload()
 
-  await owner.getByRole('button', { name: 'Keep 8.00' }).click()
-  t.equal(await owner.getByLabel('Price of Mug, red').inputValue(), '8.00')
+  await page.getByLabel('Price of Mug, red').fill('7')
+  await callApi('PUT', '/products/MUG', { price: 8 })
+  await page.getByLabel('Price of Mug, red').press('Enter')
+
+  await page.getByRole('button', { name: 'Keep 8.00' }).click()
+  t.equal(await page.getByLabel('Price of Mug, red').inputValue(), '8.00')
 })
 
 t.test('a count survives a reload while its field has the focus, and a scan focuses the product’s field', async t => {
