@@ -259,7 +259,7 @@ t.test('changes to one order in the same batch build on each other', async t => 
     [
       { record: { lines: [{ returned: 1 }] }, products: [{ quantity: 7 }] },
       { record: { lines: [{ returned: 3 }] }, products: [{ quantity: 9 }] },
-      { record: { state: 'cancelled', lines: [{ returned: 3 }] }, products: [] },
+      { record: { state: 'cancelled', lines: [{ returned: 3 }] }, products: { length: 0 } },
     ],
   )
   t.same(getStock(), { Tux: 9 })
@@ -357,7 +357,9 @@ t.test('an inactive product cannot be ordered, and keeps its stock', async t => 
     'PRODUCT_NOT_FOUND',
   ])
   t.same(getStock(), { Kite: 8 })
-  t.match(await execute(change('f', 2, { state: 'cancelled' })), [{ record: { state: 'cancelled' }, products: [] }])
+  t.match(await execute(change('f', 2, { state: 'cancelled' })), [
+    { record: { state: 'cancelled' }, products: { length: 0 } },
+  ])
 
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 })

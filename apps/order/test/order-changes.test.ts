@@ -320,7 +320,7 @@ t.test('order data is limited in size and in number of fields', async t => {
     rejection('INVALID', { message: /at most 2048 bytes, got 2171/ }),
   )
   t.match(await change(1, { data: { more: '' } }), rejection('INVALID', { message: /at most 20 fields, got 21/ }))
-  t.match(await change(1, { data: { more: '', t0: null } }), { record: { data: { more: '', t1: /^x+$/ } } })
+  t.match(await change(1, { data: { more: '', t0: null } }), { record: { data: { more: /^$/, t1: /^x+$/ } } })
 })
 
 t.test('orders in an old log format still report when they were paid', async t => {

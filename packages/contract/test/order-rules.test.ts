@@ -1,0 +1,168 @@
+import t from 'tap'
+import * as money from '../src/api/money.ts'
+import * as status from '../src/api/order-status.ts'
+import { getOrderPayment, isPaymentActive } from '../src/log/payment-state.ts'
+
+const withdrawnAt = '2026-01-01T00:00:00.000Z'
+const partial = { withdrawnAt, withdrawals: [{ at: withdrawnAt, isPartial: true }] }
+const withReturns = (returned: number) => ({ lines: [{ name: 'Tux', price: 10, quantity: 3, returned }] })
+const neverPaid = { state: 'cancelled', paid: 0 }
+
+/** The expected result, and how the order and its payment differ from a paid, unshipped store order of 3 × 10. */
+type Case = [expected: unknown, order: object, payment?: object]
+
+function testRule(name: string, rule: (order: never) => unknown, cases: Case[]): void {
+  t.test(name, async t => {
+    for (const [expected, fields, paymentFields] of cases) {
+      const payment = { sessionId: 'cs_a', status: 'paid', ...paymentFields }
+      const order = { key: 'store a', state: 'placed', packed: false, paid: 1, ...withReturns(0), payment, ...fields }
+      t.strictSame(rule(order as never), expected, JSON.stringify([fields, paymentFields]))
+    }
+  })
+}
+
+testRule('the refund due is what was paid for the returns, less what was paid back', money.calculateRefundDue, [
+  [0, {}],
+  [10, withReturns(1)],
+  [6.67, withReturns(1), { lineTotals: [20] }],
+  [7, withReturns(1), { lineTotals: [20], decimals: 0 }],
+  [10, withReturns(1), { lineTotals: [5, 5] }],
+  [25, withReturns(3), { amount: 25 }],
+  [3, { ...withReturns(1), refunded: 1 }, { pendingRefunds: 2, chargedBack: 4 }],
+  [0, { ...withReturns(1), refunded: 11 }],
+  [35, { state: 'cancelled', extras: [{ title: 'Shipping', price: 5 }] }],
+  [0, { state: 'cancelled' }, { isVoid: true }],
+])
+
+testRule('the returns of a void order are worth nothing', money.calculateReturnedValue, [
+  [0, withReturns(1), { isVoid: true }],
+])
+
+testRule('a refund includes its share of the tax, and never more than all of it', money.calculateRefundedTax, [
+  [1.67, { refunded: 10 }, { amount: 30, tax: 5 }],
+  [5, { refunded: 31 }, { amount: 30, tax: 5 }],
+  [0, {}, { amount: 30, tax: 5, chargedBack: 30 }],
+  [0, { refunded: 10 }, { tax: 5 }],
+])
+
+testRule('a full refund pays what is left of the charge', status.calculateUnrefundedAmount, [
+  [18, { refunded: 1 }, { amount: 25, pendingRefunds: 2, chargedBack: 4 }],
+  [0, { refunded: 30 }, { chargedBack: 30 }],
+])
+
+testRule('an unshipped order is on hold while its money is in doubt', status.getHoldReason, [
+  [null, {}],
+  [null, { payment: null }],
+  ['unpaid', { state: 'held' }],
+  ['disputed', {}, { dispute: {}, withdrawnAt }],
+  [null, { packed: true }, { dispute: {} }],
+  [null, { state: 'cancelled' }, { dispute: {} }],
+  ['withdrawn', {}, partial],
+  ['withdrawn', { ...withReturns(1), refunded: 10 }, { withdrawnAt }],
+  [null, { ...withReturns(1), refunded: 10 }, partial],
+  [null, {}, { withdrawnAt, withdrawalResolvedAt: withdrawnAt }],
+  [null, { refunded: 29.99 }],
+  ['refunding', { refunded: 30 }],
+  ['refunding', {}, { refundRequest: { total: 30 } }],
+  ['refunding', {}, { requestedRefundTotal: 30 }],
+  ['refunding', { refunded: 10 }, { refundAttempt: { amount: 20 } }],
+  ['refunding', { refunded: 10 }, { unconfirmedRefund: { amount: 20 } }],
+  [null, {}, { amount: 0 }],
+  ['mismatch', {}, { mismatch: 'amount' }],
+])
+
+testRule('a withdrawal is open until the order or its returns are refunded', status.hasOpenWithdrawal, [
+  [false, {}],
+  [true, { refunded: 29.99 }, { withdrawnAt }],
+  [false, { refunded: 30 }, { withdrawnAt }],
+  [false, {}, { withdrawnAt, isVoid: true }],
+  [true, { ...withReturns(1), refunded: 9.99 }, { withdrawnAt }],
+  [false, { ...withReturns(1), refunded: 10 }, { withdrawnAt }],
+  [true, { ...withReturns(1), refunded: 10 }, { withdrawnAt, paidBackBeforeWithdrawal: 10 }],
+])
+
+testRule('only a paid order with unreturned items has something to ship', status.hasItemsToShip, [
+  [true, withReturns(2)],
+  [false, withReturns(3)],
+  [false, { state: 'held' }],
+  [false, { packed: true }],
+  [false, { packed: undefined }],
+])
+
+testRule("only the store's unpaid carts count as abandoned", status.isAbandonedCart, [
+  [true, neverPaid, { status: 'open' }],
+  [true, { ...neverPaid, key: undefined }, { status: 'unpaid' }],
+  [true, { ...neverPaid, payment: null }],
+  [false, { ...neverPaid, payment: null, key: 'storefront' }],
+  [false, neverPaid, { status: 'processing' }],
+  [false, { state: 'cancelled', payment: null }],
+  [false, { ...neverPaid, paidAt: withdrawnAt, payment: null }],
+  [false, { paid: 0, payment: null }],
+])
+
+const pickup = { delivery: { isPickup: true } }
+testRule('a ready order awaits pickup until it is collected, returned or refunded', status.isAwaitingPickup, [
+  [true, { packed: true }, pickup],
+  [false, { packed: true }],
+  [false, {}, pickup],
+  [false, { packed: true, state: 'cancelled' }, pickup],
+  [false, { packed: true, data: { pickedUpAt: withdrawnAt } }, pickup],
+  [false, { packed: true, refunded: 30 }, pickup],
+  [false, { packed: true, ...withReturns(3) }, pickup],
+])
+
+testRule('a practice sale is void only once it is marked and canceled', status.isVoidPracticeSale, [
+  [true, { state: 'cancelled', data: status.voidPracticeSaleData }],
+  [false, { data: status.voidPracticeSaleData }],
+  [false, { state: 'cancelled' }],
+])
+
+testRule('a payment is active while the store has work or an alert for it', isPaymentActive, [
+  [false, {}],
+  [true, { state: 'held', payment: null }],
+  [false, { state: 'expired', payment: null }],
+  [false, { state: 'held', payment: null, key: 'client' }],
+  [true, {}, { status: 'open' }],
+  [true, {}, { status: 'processing' }],
+  [false, {}, { status: 'open', isVoid: true }],
+  ...['dispute', 'refundRequest', 'refundAttempt', 'failedRefund'].map((item): Case => [true, {}, { [item]: {} }]),
+  [true, {}, { emailStatus: 'pending' }],
+  [true, {}, { withdrawnAt }],
+  [true, {}, { mismatch: 'amount' }],
+  [false, { packed: true }, { mismatch: 'amount' }],
+  [false, { state: 'cancelled' }, { mismatch: 'amount' }],
+  [true, neverPaid, { mismatch: 'amount' }],
+  [false, neverPaid],
+])
+
+const legacy = (payment?: string) => ({ payment: undefined, data: { page: 'cs_a', payment } })
+testRule("an older store order's payment is read from its data", order => getOrderPayment(order)?.status, [
+  ['paid', legacy('pi_a')],
+  ['paid', legacy('none')],
+  ['paidOutside', legacy('cash')],
+  ['open', { ...legacy(), state: 'held' }],
+  ['unpaid', { ...legacy(), state: 'cancelled' }],
+  [undefined, { ...legacy('pi_a'), key: 'client' }],
+])
+
+t.test('the refund period starts with the first unsettled withdrawal, and the last one sets the scope', async t => {
+  const withdrawals = [
+    { at: withdrawnAt, isPartial: true, isSettled: true },
+    { at: '2026-01-02', isPartial: true },
+    { at: '2026-01-03', isPartial: false },
+  ]
+  t.equal(status.getRefundPeriodStart({ withdrawnAt, withdrawals }), Date.UTC(2026, 0, 2))
+  t.equal(status.isPartlyWithdrawn({ withdrawnAt, withdrawals }), false)
+  t.equal(status.isPartlyWithdrawn(partial), true)
+})
+
+t.test('amounts are exact to nine decimals, and are shown with two or three', async t => {
+  t.strictSame([[0.1, 0.2], [1.125, 0.001], [1 / 3]].map(money.sumAmounts), [0.3, 1.126, 0.333333333])
+  t.strictSame([3, 29.9, 1.125, 1 / 3].map(money.formatAmount), ['3.00', '29.90', '1.125', '0.333'])
+  t.strictSame(['', 'JPY', 'KWD', 'ZZZ'].map(money.getCurrencyDecimals), [2, 0, 3, null])
+})
+
+t.test('shipping costs extra from the second item on', async t => {
+  const prices = [0, 1, 3].map(count => money.calculateShippingPrice({ price: 4.9, extraItemPrice: 0.1 }, count))
+  t.strictSame(prices, [4.9, 4.9, 5.1])
+})
