@@ -398,8 +398,8 @@ t.test('deploy parses its arguments and rejects unknown ones', async t => {
   t.match(parseDeployOptions(['bench', '--clients', '9']), {
     command: 'bench',
     commandArgs: ['--clients', '9'],
-    context: {},
   })
+  t.strictSame(parseDeployOptions(['bench', '--clients', '9']).context, {})
   t.throws(() => parseDeployOptions(['statsu']), /unknown command "deploy statsu": use one of status, login, logs/)
   t.throws(() => parseDeployOptions(['--prot', '80']), /Unknown option '--prot'; valid options: --stack/)
   t.throws(() => parseDeployOptions(['logs', '--lines', '0']), /--lines must be an integer 1..10000, got "0"/)

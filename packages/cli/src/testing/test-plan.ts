@@ -37,8 +37,10 @@ const quickFiles = [
   'test/store/short-simulation.test.ts',
 ]
 
-/** This test is quick too, but the AWS tools take long to install. Without them, it's in the slow tier. */
 export const templateTestFile = 'infra/test/template.test.ts'
+
+/** These tests are quick too, but the AWS tools take long to install. Without them, they're in the slow tier. */
+const quickAwsFiles = [templateTestFile, 'infra/test/commands.test.ts']
 
 /** Patterns of the slow test files, the slowest first. */
 const slowFilePatterns = [
@@ -81,7 +83,7 @@ export function needsAwsTools(file: string): boolean {
 
 function isInTier(file: string, tier: TestTier, hasAwsTools: boolean): boolean {
   const isUnit = unitTestPattern.test(file)
-  const isQuick = isUnit || quickFiles.includes(file) || (hasAwsTools && file === templateTestFile)
+  const isQuick = isUnit || quickFiles.includes(file) || (hasAwsTools && quickAwsFiles.includes(file))
   return { unit: isUnit, quick: isQuick, slow: !isQuick, all: true }[tier]
 }
 
