@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,8 +6,16 @@ import { findMissingPrograms } from './exec.ts'
 import { createTempDirectory } from './temp-directory.ts'
 import { waitFor } from './wait.ts'
 
-/** The `skip` option of a test that needs `S3Server`: false if rclone is installed. */
-export const s3SkipReason = findMissingPrograms('rclone').length > 0 && 'no rclone'
+/** The `skip` option of a test that needs `S3Server`: false if a recent rclone is installed. */
+export const s3SkipReason = findRcloneProblem()
+
+function findRcloneProblem(): string | false {
+  if (findMissingPrograms('rclone').length > 0) return 'no rclone'
+
+  const { stdout } = spawnSync('rclone', ['version'], { encoding: 'utf8' })
+  const minorVersion = Number(/^rclone v1\.(\d+)/.exec(stdout)?.[1])
+  return minorVersion < 65 && `rclone 1.${minorVersion} has no S3 server; install 1.65 or later`
+}
 
 /** A real S3 server (`rclone serve s3`, version 1.65 or later) that checks signatures. It has one empty bucket. */
 export class S3Server {
@@ -23,6 +31,8 @@ export class S3Server {
 
   /** @param commandPrefix goes in front of the server's command, for example to run it in another network */
   static async start(commandPrefix: readonly string[] = []): Promise<S3Server> {
+    if (s3SkipReason) throw new Error(s3SkipReason)
+
     const server = new S3Server()
     mkdirSync(server.bucketDirectory)
     await server.#listen(commandPrefix)
