@@ -1,7 +1,7 @@
 import { appendFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createDataLossEvents, encodeLogEvent, type LogTail, nextOrderNumberAfterDataLoss } from '@bazaar/contract'
-import { writeFileAtomic } from '@bazaar/data-directory'
+import { syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
 import type { LogFile } from '../log/log-file.ts'
 import type { StateMachine } from '../log/replicated-log.ts'
 import { databaseHasEntry } from './log-cache.ts'
@@ -44,6 +44,7 @@ export class LostEntryTracker {
       batchStart = batchEnd + 1
     }
 
+    await syncDirectory(this.#directory)
     await cache.truncate(firstLostIndex)
     return (
       `the database no longer has the entries ${firstLostIndex} to ${lastIndex}, which are now in ${path}; ` +

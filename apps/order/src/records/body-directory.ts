@@ -22,6 +22,7 @@ export async function openBodyDirectory(path: string): Promise<BodyDirectory> {
   }
 
   let writeCount = 0
+  let isParentSynced = false
 
   return {
     listIds: async () => (await listFiles()).filter(name => bodyIdPattern.test(name)),
@@ -30,7 +31,9 @@ export async function openBodyDirectory(path: string): Promise<BodyDirectory> {
 
     async write(id, bytes) {
       const isNewDirectory = (await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined
-      if (isNewDirectory) await syncDirectory(dirname(path))
+      // A concurrent write or a killed process may have created the directory without syncing its name yet.
+      if (isNewDirectory || !isParentSynced) await syncDirectory(dirname(path))
+      isParentSynced = true
 
       // The leader's copy and a repair may write the same body at once, so each gets its own partial file.
       writeCount++

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { appendFile, cp, mkdir, open, readFile, rm } from 'node:fs/promises'
+import { appendFile, mkdir, open, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { BazaarError } from '@bazaar/contract'
-import { localFilePath } from '@bazaar/data-directory'
+import { localFilePath, syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
 import { UnusableBackupError } from './errors.ts'
 
 /** Older releases keep the online store in the directory `store/`. It stays there until it is imported into records. */
@@ -71,7 +71,15 @@ export class StagedStore {
   async install(dataDirectory: string): Promise<boolean> {
     if (!this.isComplete || hasStoreFiles(dataDirectory)) return false
 
-    await cp(this.#directory, localFilePath(dataDirectory, 'store'), { recursive: true })
+    // The settings sort after the images, so that an interrupted copy doesn't count as a store.
+    const names = readdirSync(this.#directory, { recursive: true, encoding: 'utf8' }).sort()
+    for (const name of names.filter(name => backedUpFilePattern.test(name))) {
+      const path = join(localFilePath(dataDirectory, 'store'), name)
+      await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+      await writeFileAtomic(path, await readFile(join(this.#directory, name)))
+    }
+
+    await syncDirectory(dataDirectory)
     return true
   }
 }
