@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BackupLog, BackupWriter, copyBodies, readBackup } from '@bazaar/backup'
 import type { OrderClient } from '@bazaar/client'
@@ -16,11 +16,14 @@ import {
   recordPaths,
   type StoredRecord,
 } from '@bazaar/contract'
-import { hashBody } from '@bazaar/data-directory'
+import { hashBody, syncDirectory } from '@bazaar/data-directory'
 import t from 'tap'
+import { SyncTracker } from '../../../test/support/sync-tracker.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { OverwriteGuard } from '../src/commands/backup-overwrite-guard.ts'
 import { archiveOrdersBefore } from '../src/restore/archive.ts'
+import { fillReplicaDirectories } from '../src/restore/restore-targets.ts'
+import { writeOutputAtomically } from '../src/terminal/atomic-output.ts'
 
 const file = join(createTempDirectory(), 'shop.copy')
 const salted = randomBytes(2000)
@@ -236,4 +239,30 @@ t.test('copying bodies', async t => {
     () => true,
   )
   t.strictSame(ids, ['3-3'], 'leaves out sessions, and keys that a short token protects')
+})
+
+t.test("a command's backup file and its directory are synced before the command succeeds", async t => {
+  const disk = new SyncTracker()
+  await writeOutputAtomically(join(disk.root, 'backup.jsonl'), write => write('orders'))
+  t.equal(disk.readDurable('backup.jsonl'), 'orders')
+  t.same(disk.findRisks(), [])
+})
+
+t.test('a restore syncs the bodies that it has read', async t => {
+  const disk = new SyncTracker()
+  await fillReplicaDirectories(disk.root, 1, target => target.writeBody('1-1', Buffer.from('image')))
+
+  // The recovery that ends a restore syncs these two directories when it opens the replica.
+  for (const name of ['.', 'order-1']) await syncDirectory(join(disk.root, name))
+  t.equal(disk.readDurable('order-1/bodies/1-1'), 'image')
+})
+
+t.test("a restore that can't create every replica leaves none of its own", async t => {
+  const directory = t.testdir()
+  mkdirSync(join(directory, 'order-2'))
+  await t.rejects(
+    fillReplicaDirectories(directory, 3, target => target.writeLog(Buffer.from('log'))),
+    { code: 'EEXIST' },
+  )
+  t.same(readdirSync(directory).sort(), ['order-2', 'restoring'])
 })

@@ -1,0 +1,147 @@
+import { encodeLogLine } from '@bazaar/contract'
+import { hashBody } from '@bazaar/data-directory'
+import t, { type Test } from 'tap'
+import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
+import { waitFor } from '../../../../test/support/wait.ts'
+import { bodyStatements, PostgresBodyStore } from '../../src/postgres-log/postgres-body-store.ts'
+import { RecordSession } from '../../src/postgres-log/record-session.ts'
+import { createSchemaSql } from '../../src/postgres-log/schema.ts'
+import { PostgresSession } from '../../src/postgres-log/session.ts'
+import { buildFormatGuardStatement, statements } from '../../src/postgres-log/statements.ts'
+
+// The guards back each other up, so a whole shop still works if one is missing. Each test here reaches only one.
+
+const skip = postgresSkipReason
+let server: ReplicatedPostgresServer
+let databaseCount = 0
+
+t.before(async () => {
+  if (!postgresSkipReason) server = await ReplicatedPostgresServer.create()
+})
+t.teardown(() => server?.destroy())
+
+/** Creates a database with an empty log, in term 1. */
+async function setUp(t: Test) {
+  const database = `shop${++databaseCount}`
+  server.sql(`CREATE DATABASE ${database}`)
+  const url = server.url.replace(/shop$/, database)
+  const connect = async (name = 'test') => {
+    const session = await PostgresSession.open(url, name)
+    t.teardown(() => session.end(new Error('the test has ended')))
+    return session
+  }
+
+  const session = await connect()
+  await session.run(createSchemaSql)
+  await claim(session, 0, 1)
+  return { session, connect, database, url, sql: (text: string) => server.sql(text, database) }
+}
+
+async function append(session: PostgresSession, index: number, term: number): Promise<number> {
+  return (await session.query(statements.append, [index, term, encodeLogLine(index, term, null).trim()])).count
+}
+
+async function claim(session: PostgresSession, seenTerm: number, term: number): Promise<number> {
+  return (await session.query(statements.claimLeadership, [seenTerm, term, 'order-1', 'here'])).count
+}
+
+t.test('only the next index can be appended', { skip }, async t => {
+  const { session } = await setUp(t)
+  t.equal(await append(session, 2, 1), 0)
+  t.equal(await append(session, 1, 1), 1)
+  t.equal(await append(session, 1, 1), 0)
+})
+
+t.test(
+  "a deposed leader can't append, send a heartbeat, or claim a term that it hasn't seen end",
+  { skip },
+  async t => {
+    const { session } = await setUp(t)
+    t.equal(await claim(session, 1, 2), 1)
+    t.equal(await append(session, 1, 1), 0)
+    t.equal((await session.query(statements.heartbeat, [1])).count, 0)
+    t.equal((await session.query(statements.heartbeat, [2])).count, 1)
+    t.equal(await claim(session, 1, 3), 0)
+  },
+)
+
+t.test('of two concurrent appends at one index, the second is rejected', { skip }, async t => {
+  const { session, connect } = await setUp(t)
+  const other = await connect()
+  await other.run('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM bazaar_log')
+  await append(session, 1, 1)
+  await t.rejects(append(other, 1, 1), { code: '23505' })
+  t.ok(other.isOpen)
+})
+
+t.test("only one session has a term's lock, until it is evicted", { skip }, async t => {
+  const { session, connect } = await setUp(t)
+  const other = await connect()
+  const isLeaderGone = async () => (await other.query(statements.selectLeader)).rows[0]?.at(-1) === true
+  t.equal(await session.queryValue(statements.tryLeaderLock, [1]), true)
+  t.equal(await other.queryValue(statements.tryLeaderLock, [1]), false)
+  t.equal((await other.query(statements.evictLeader, [2])).count, 0)
+  t.equal(await isLeaderGone(), false)
+
+  await other.query(statements.evictLeader, [1])
+  await waitFor('the lock to be free', isLeaderGone)
+})
+
+t.test("a release that can't read the log's format can't become leader", { skip }, async t => {
+  const { session, connect } = await setUp(t)
+  await session.query(buildFormatGuardStatement(6))
+  await t.rejects(claim(await connect('bazaar order-1 reads format 5'), 1, 2), /the log has format 6/)
+  t.equal(await claim(await connect('bazaar order-1 reads format 6'), 1, 2), 1)
+})
+
+t.test('a warning or an unexpected error fails the statement and ends the session', { skip }, async t => {
+  const { connect } = await setUp(t)
+  for (const level of ['WARNING', 'EXCEPTION']) {
+    const session = await connect()
+    await t.rejects(session.run(`DO $$ BEGIN RAISE ${level} 'trouble'; END $$`), /trouble/)
+    await t.rejects(append(session, 1, 1), /trouble/)
+  }
+})
+
+t.test('a connection that a pooler has reused is rejected', { skip }, async t => {
+  const { session, connect, database, sql } = await setUp(t)
+  const mark = await session.queryValue({ name: 'mark', text: 'SHOW bazaar.mark' })
+  sql(`ALTER DATABASE ${database} SET bazaar.mark = '${mark}'`)
+  await t.rejects(connect(), /pool/)
+})
+
+t.test("a damaged body isn't served, and only the current leader can erase one", { skip }, async t => {
+  const { url, sql } = await setUp(t)
+  const session = new RecordSession(url)
+  t.teardown(() => session.close())
+  const bytes = Buffer.from('image')
+  const body = { id: '1-1', size: bytes.length, hash: hashBody(bytes) }
+  const ledger = { records: { liveBodies: new Map([[body.id, body]]) } }
+  const bodies = new PostgresBodyStore({ session, ledger, changes: { notify() {} } } as never)
+
+  await bodies.store(body.id, bytes)
+  t.equal(sql('SELECT id FROM bazaar_bodies'), body.id)
+  await session.query(bodyStatements.delete, [[body.id], 0])
+  t.same(await bodies.read(body), bytes)
+
+  sql("UPDATE bazaar_bodies SET bytes = 'other'")
+  t.equal(await bodies.read(body), null)
+  t.same([...bodies.lostIds], [body.id])
+  await session.query(bodyStatements.delete, [[body.id], 1])
+  t.equal(sql('SELECT id FROM bazaar_bodies'), '')
+})
+
+t.test("commits are synchronous even if the server's default is synchronous_commit=off", { skip }, async t => {
+  const { connect, sql } = await setUp(t)
+  server.configure({ synchronous_commit: 'off', wal_writer_delay: '10s' })
+  sql('SELECT pg_reload_conf()')
+  await waitFor('the new default', () => sql('SHOW synchronous_commit') === 'off')
+
+  const session = await connect()
+  t.equal(await session.queryValue({ name: 'setting', text: 'SHOW synchronous_commit' }), 'on')
+  await append(session, 1, 1)
+  server.kill()
+  await waitFor('the session to end', () => !session.isOpen)
+  server.start()
+  t.equal(sql('SELECT index FROM bazaar_log'), '1', 'the entry survives a crash of the server')
+})

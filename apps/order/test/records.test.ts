@@ -1,0 +1,209 @@
+import { randomBytes } from 'node:crypto'
+import { BazaarError, bodyLostCause, maxRecordBodyBytes } from '@bazaar/contract'
+import t, { type Test } from 'tap'
+import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { unpaced } from '../src/records/body-pacer.ts'
+import { FileBodyStore } from '../src/records/file-body-store.ts'
+import { RecordReader } from '../src/records/record-reader.ts'
+import { maxPendingRecordWrites, RecordWriter } from '../src/records/record-writer.ts'
+import { createTestShop } from './test-shop.ts'
+
+const garbage = Buffer.from('garbage')
+const failWith = (reason: 'NO_QUORUM' | 'OVERLOADED') => () => Promise.reject(new BazaarError(reason, 'failed'))
+
+/** One replica's bodies. `beforeAccess` can delay or fail each access. */
+class MemoryBodies {
+  readonly files = new Map<string, Buffer>()
+  freeBytes = 2 ** 30
+  beforeAccess = async () => {}
+
+  read = (id: string) => this.beforeAccess().then(() => this.files.get(id) ?? null)
+  write = (id: string, bytes: Buffer) => this.beforeAccess().then(() => void this.files.set(id, bytes))
+  remove = (id: string) => this.beforeAccess().then(() => void this.files.delete(id))
+  listIds = async () => [...this.files.keys()]
+  getDiskSpace = async () => ({ freeBytes: this.freeBytes, totalBytes: 1000 * 2 ** 20 })
+
+  /** Holds accesses until the returned function is called. */
+  pause(): () => void {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.beforeAccess = () => promise
+    return resolve
+  }
+}
+
+async function setUp(t: Test) {
+  const shop = await createTestShop({ Tux: 1 }, 6)
+  const { records } = shop.ledger
+  const [local, second, third] = [new MemoryBodies(), new MemoryBodies(), new MemoryBodies()]
+  const peers = [second, third].map(({ read, write }) => ({ getBody: read, putBody: write }))
+  const deps = { directory: local, peers, records, clock: shop.clock, createPacer: () => unpaced }
+  const openBodies = async () => {
+    const bodies = await FileBodyStore.open({ ...deps, location: 'here', warn() {} })
+    t.teardown(() => bodies.stop())
+    return bodies
+  }
+
+  const bodies = await openBodies()
+  const writer = new RecordWriter({ ...shop, bodies, randomBytes })
+  const reader = new RecordReader({ ...shop, bodies })
+  let writeCount = 0
+  const write = (text: string) => writer.write(`key-${++writeCount}`, [{ path: 'logo', body: Buffer.from(text) }])
+  const read = async () => (await reader.readBody('logo'))?.bytes.toString()
+
+  return { ...shop, records, local, second, third, bodies, openBodies, writer, reader, write, read }
+}
+
+for (const slow of ['local', 'second'] as const) {
+  t.test(`with a replica down, a record is committed only once the ${slow} copy is stored`, async t => {
+    const shop = await setUp(t)
+    shop.third.beforeAccess = failWith('NO_QUORUM')
+    const resume = shop[slow].pause()
+    const writes = [shop.write('one'), shop.writer.write('later', [{ path: 'note', value: 'x' }])]
+    await shop.clock.advance(100)
+    t.equal(shop.records.changedAtIndex, 0, 'a later write waits too')
+
+    resume()
+    await Promise.all(writes)
+    t.equal(await shop.read(), 'one')
+  })
+}
+
+t.test('a write that no majority has stored fails with the cause, and its body is erased', async t => {
+  const { local, second, third, bodies, clock, write, read } = await setUp(t)
+  for (const reason of ['NO_QUORUM', 'OVERLOADED'] as const) {
+    for (const peer of [second, third]) peer.beforeAccess = failWith(reason)
+    await t.rejects(write('one'), { reason })
+  }
+
+  bodies.start()
+  await clock.advance(1000)
+  t.equal(await read(), undefined)
+  t.equal(local.files.size, 0)
+})
+
+t.test('a write fails if the local disk does, or if its term has ended', async t => {
+  const { local, log, write } = await setUp(t)
+  local.beforeAccess = () => Promise.reject(new Error('EIO'))
+  await t.rejects(write('one'), { reason: 'OVERLOADED' })
+
+  const resume = local.pause()
+  const writing = write('two')
+  log.stepDown()
+  log.becomeLeader()
+  resume()
+  await t.rejects(writing, { reason: 'NOT_LEADER' })
+})
+
+t.test('writes are limited in type, size, and number', async t => {
+  const { writer, write } = await setUp(t)
+  await t.rejects(writer.write('key', [{ path: 'note', value: 1 as never }]), { reason: 'INVALID' })
+  await t.rejects(write('x'.repeat(maxRecordBodyBytes + 1)), { reason: 'BODY_TOO_LARGE' })
+  await write('x'.repeat(maxRecordBodyBytes))
+
+  const writes = Array.from({ length: maxPendingRecordWrites }, () => write('one'))
+  await t.rejects(write('two'), { reason: 'OVERLOADED' })
+  await Promise.all(writes)
+})
+
+t.test('a replica that hangs is sent only 32 bodies', async t => {
+  const { third, write } = await setUp(t)
+  const resume = third.pause()
+  for (let count = 0; count < 40; count++) await write('one')
+  resume()
+  await flushPromises()
+  t.equal(third.files.size, 32)
+})
+
+t.test('large bodies leave a tenth of the disk to orders, and small ones half of that', async t => {
+  const { local, bodies } = await setUp(t)
+  for (const { size, reservedMiB } of [
+    { size: 32_768, reservedMiB: 100 },
+    { size: 32_767, reservedMiB: 50 },
+  ]) {
+    local.freeBytes = reservedMiB * 2 ** 20 + size
+    await bodies.storeLocalCopy('1-1', Buffer.alloc(size))
+    local.freeBytes--
+    await t.rejects(bodies.storeLocalCopy('1-2', Buffer.alloc(size)), { reason: 'OVERLOADED' })
+  }
+})
+
+t.test('a damaged copy is never served, and is repaired by a read or in the background', async t => {
+  const { local, second, third, bodies, clock, write, read } = await setUp(t)
+  await write('one')
+  for (const { files } of [local, second]) files.set('1-1', garbage)
+  t.equal(await read(), 'one')
+  t.same(local.files, third.files)
+  t.equal(bodies.missingCount, 0)
+
+  local.files.set('1-1', garbage)
+  bodies.start()
+  await clock.advance(3000)
+  t.same(local.files, third.files)
+})
+
+t.test('a body counts as lost only if every replica has said that it has no copy', async t => {
+  const { local, second, third, bodies, reader, write, read } = await setUp(t)
+  await write('one')
+  for (const { files } of [local, second, third]) files.clear()
+  for (const silent of [local, third]) {
+    silent.beforeAccess = failWith('NO_QUORUM')
+    await t.rejects(read(), { reason: 'NO_QUORUM' })
+    t.same([bodies.lostIds.size, bodies.missingCount], [0, 1])
+    silent.beforeAccess = async () => {}
+  }
+
+  await t.rejects(read(), { details: { cause: bodyLostCause } })
+  t.same(reader.getUpdates(0).lostBodyIds, ['1-1'])
+  await write('two')
+  t.same([bodies.lostIds.size, bodies.missingCount], [0, 0])
+})
+
+t.test('a replaced body is erased for good, even after a failure, but one that awaits its entry is kept', async t => {
+  const { local, bodies, clock, write } = await setUp(t)
+  await write('one')
+  await write('two')
+  await bodies.storeLocalCopy('1-3', garbage)
+  local.beforeAccess = failWith('OVERLOADED')
+  bodies.start()
+  await clock.advance(500)
+
+  local.beforeAccess = async () => {}
+  await clock.advance(500)
+  await bodies.storeLocalCopy('1-1', garbage)
+  t.same(await local.listIds(), ['1-2', '1-3'])
+})
+
+t.test('a restarted replica erases dead bodies and fetches missing ones', async t => {
+  const { local, openBodies, clock, write } = await setUp(t)
+  await write('one')
+  await write('two')
+  local.files.delete('1-2')
+
+  const restarted = await openBodies()
+  restarted.start()
+  await clock.advance(1000)
+  t.same(await local.listIds(), ['1-2'])
+})
+
+t.test('a read whose body is replaced and erased meanwhile returns the new one', async t => {
+  const { local, second, third, write, read } = await setUp(t)
+  await write('one')
+  const resume = local.pause()
+  const reading = read()
+  local.beforeAccess = async () => {}
+  await write('two')
+  for (const { files } of [local, second, third]) files.delete('1-1')
+  resume()
+  t.equal(await reading, 'two')
+})
+
+t.test('a reader that is up to date waits for the next change', async t => {
+  const { reader, write } = await setUp(t)
+  for (const text of ['one', 'two']) {
+    const version = await write(text)
+    const waiting = reader.waitForChange(version).then(() => 'changed')
+    t.equal(await Promise.race([waiting, flushPromises()]), undefined)
+    await write('next')
+    t.equal(await Promise.race([waiting, flushPromises()]), 'changed')
+  }
+})

@@ -1,0 +1,193 @@
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { BazaarError, encodeLogEvent, encodeLogLine, type RecordChange, recordPaths } from '@bazaar/contract'
+import { hashBody, minBackupTokenLength } from '@bazaar/data-directory'
+import t from 'tap'
+import { SyncTracker } from '../../../test/support/sync-tracker.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { DirectoryDestination } from '../src/destinations/directory-destination.ts'
+import { BackupWriter, readBackup } from '../src/format/backup-file.ts'
+import { appendRecordChanges, BackupLog, buildPostRestoreEntries } from '../src/format/backup-log.ts'
+import { copyBodies } from '../src/format/copy-bodies.ts'
+import { encryptSecrets, restoreSecrets } from '../src/format/local-secrets.ts'
+import { readStoreFiles, StagedStore } from '../src/format/store-files.ts'
+import { writeBackup } from '../src/format/write-backup.ts'
+
+delete process.env.ADMIN_TOKEN
+
+const image = Buffer.from('a salted image')
+const logo = { path: `${recordPaths.images}logo`, body: { id: '1-1', size: 1, hash: hashBody(image) } }
+const orderEvent = encodeLogEvent({ type: 'buy', number: 7, name: 'Tux', quantity: 1, price: 5, at: 1, key: 'a' })
+const orderLine = encodeLogLine(1, 1, orderEvent)
+
+function createLog(changes: RecordChange[]) {
+  const log = new BackupLog()
+  const lines = Buffer.concat([log.consume(Buffer.from(orderLine)), appendRecordChanges(log, changes)])
+  return { log, lines }
+}
+
+async function createBackup(body: Buffer | null = image, lostImages: string[] = []): Promise<string> {
+  const chunks: unknown[] = []
+  const writer = new BackupWriter(async bytes => void chunks.push(bytes))
+  const { log, lines } = createLog([logo])
+  if (body !== null) await writer.writeBody('1-1', body)
+  await writer.writeLines(lines)
+  await writer.writeStoreFile('settings.json', Buffer.from('{}'), { index: 2, term: 1 })
+  await writer.writeTrailer(log, { lostImages })
+  return chunks.join('')
+}
+
+async function restore(text: string) {
+  const parts: string[] = []
+  const add = async (...values: unknown[]) => {
+    await new Promise(resolve => setImmediate(resolve))
+    parts.push(values.join(': '))
+  }
+  const source = { name: 'backup', chunks: Readable.from([Buffer.from(text)]) }
+  const trailer = await readBackup(source, new BackupLog(), { writeBody: add, writeLog: add, appendToStoreFile: add })
+  return { parts, trailer }
+}
+
+function createReplica(changes: RecordChange[], body: Buffer | null = image, lostBodyIds: string[] = []) {
+  const { log, lines } = createLog(changes)
+  const index = log.lastIndex
+  const updates = { index, isSnapshot: true, records: log.records.list(), deletedPaths: [], lostBodyIds }
+  const status = { name: 'order-1', role: 'leader', leader: 'order-1', term: 1, lastIndex: index, commitIndex: index }
+
+  return {
+    status: async () => status,
+    log: async () => [Buffer.from(lines + encodeLogLine(index + 1, 1, null))],
+    records: { getUpdates: async () => updates, readSaltedBody: async () => body },
+  }
+}
+
+t.test('a backup and its directory are synced before it counts as stored', async t => {
+  const disk = new SyncTracker()
+  await new DirectoryDestination(join(disk.root, 'backups')).put('one', Readable.from(['or', 'ders']))
+  t.equal(disk.readDurable('backups/one'), 'orders')
+  t.same(disk.findRisks(), [])
+  t.equal(statSync(join(disk.root, 'backups/one')).mode & 0o777, 0o600)
+})
+
+t.test("a destination keeps to its directory, and leaves another shop's upload alone", async t => {
+  const directory = t.testdir({ 'mine.incomplete': '', 'other.incomplete': '', nested: {} })
+  const destination = new DirectoryDestination(directory)
+  t.same(await destination.list(), [])
+  await destination.discardIncomplete('mine')
+  t.same(readdirSync(directory).sort(), ['nested', 'other.incomplete'])
+
+  for (const name of ['', '..', 'nested/a']) await t.rejects(destination.delete(name), { problem: 'invalid-settings' })
+  const unmounted = new DirectoryDestination(join(directory, 'disk/backups'))
+  await t.rejects(unmounted.put('one', Readable.from([])), { problem: 'missing-bucket' })
+})
+
+t.test('every part of a backup comes back', async t => {
+  const { parts, trailer } = await restore(await createBackup())
+  t.same(parts, [`1-1: ${image}`, `${createLog([logo]).lines}`, 'settings.json: {}'])
+  t.has(trailer, { entries: 3, orders: 1, isSelfContained: true })
+  await t.resolves(restore(await createBackup(null, [logo.path])), 'a body may be missing if the trailer says so')
+})
+
+t.test('each kind of damage to a backup is found by its own check', async t => {
+  const text = await createBackup()
+  const replaceOrder = (line: string) => restore(text.replace(orderLine, line))
+
+  await t.rejects(restore(text.slice(0, -1)), /its end is missing/)
+  await t.rejects(restore(text + orderLine), /extra data/)
+  await t.rejects(restore(text.replace('"entries":3', '"entries":4')), /3 entries don't match the 4/)
+  await t.rejects(replaceOrder(encodeLogLine(1, 1, null)), /checksum doesn't match/)
+  await t.rejects(replaceOrder(orderLine.replace('Tux', 'Tex')), /line 1 is corrupt/)
+  await t.rejects(replaceOrder(orderLine + orderLine), /line 2 is corrupt/)
+  await t.rejects(replaceOrder(''), /line 1 is corrupt/)
+  await t.rejects(replaceOrder(encodeLogLine(1, 1, '"type":"format","version":99')), /99/)
+  await t.rejects(restore(text.replace('settings.json', 'pictures/a')), /line 3 is corrupt/)
+  await t.rejects(restore(await createBackup(null)), /no intact copy/)
+  await t.rejects(restore(await createBackup(Buffer.from('other'))), /no intact copy/)
+  await t.rejects(restore('name,price\n'), /not a Bazaar backup/)
+})
+
+t.test('a restore never reuses an order number, and always tells an online store', async t => {
+  const { log } = createLog([])
+  t.throws(() => buildPostRestoreEntries(log, {}, 7), /must be above 7/)
+  t.same(buildPostRestoreEntries(log, {}, null), { lines: Buffer.alloc(0), nextOrder: 8 })
+
+  const { lines, nextOrder } = buildPostRestoreEntries(log, { madeAt: 1 }, null)
+  log.consume(lines)
+  t.ok(nextOrder > 8 && log.positionOffset > 0)
+  t.equal(log.lastOrderNumber, nextOrder - 1)
+
+  const store = createLog([{ path: recordPaths.storeSettings, value: '{}' }])
+  t.match(buildPostRestoreEntries(store.log, {}, 8).lines.toString(), /"restored"/)
+})
+
+t.test(
+  'a backup ends where its records do, stays closed, and has no sessions, weak keys, or deleted bodies',
+  async t => {
+    const withBody = (id: string, path: string, value?: string) => ({ path, value, body: { ...logo.body, id } })
+    const replica = createReplica([
+      withBody('1-1', recordPaths.storeSecrets),
+      withBody('1-2', `${recordPaths.secretKeys}strong`, '{"isBackedUp":true}'),
+      withBody('1-3', `${recordPaths.secretKeys}weak`, '{"isBackedUp":false}'),
+      withBody('1-4', `${recordPaths.sessions}a`),
+      withBody('1-5', 'deleted'),
+      { path: 'deleted' },
+      { path: recordPaths.orderAccess, value: 'token' },
+    ])
+    const chunks: unknown[] = []
+    const replicas = new Map([['order-1', replica as never]])
+    const { warnings } = await writeBackup(createTempDirectory(), replicas, async bytes => void chunks.push(bytes))
+
+    const { parts, trailer } = await restore(chunks.join(''))
+    t.same(parts.slice(0, -1), [`1-1: ${image}`, `1-2: ${image}`])
+    t.has(trailer, { entries: 2, access: { isClosed: true, hasStore: false } })
+    t.match(warnings, [/has no Stripe API key/])
+  },
+)
+
+t.test('bodies come from a replica that is up to date, and only images and lost bodies are left out', async t => {
+  const copy = (...replicas: unknown[]) => copyBodies(replicas as never, 2, { writeBody: async () => {} })
+  const fail = () => Promise.reject(new BazaarError('NO_QUORUM', 'down'))
+  const down = { records: { getUpdates: fail, readSaltedBody: fail } }
+  const { index, lostPaths } = await copy(down, createReplica([], null), createReplica([logo]))
+  t.same([index, lostPaths], [2, []])
+
+  const settings = { ...logo, path: recordPaths.storeSettings }
+  t.same((await copy(createReplica([logo], null))).lostPaths, [logo.path])
+  t.same((await copy(createReplica([settings], null, ['1-1']))).lostPaths, [settings.path])
+  await t.rejects(copy(createReplica([settings], null)), { reason: 'NO_QUORUM' })
+})
+
+t.test("secrets are backed up only with a long owner's token, and restored only with the same one", async t => {
+  const ownerToken = 'x'.repeat(minBackupTokenLength)
+  const secrets = { webhooks: [{ url: 'https://example.com/secret' } as never], store: { key: 'secret' } }
+  const encrypt = (token: string) => encryptSecrets(secrets, t.testdir({ 'admin-token': `${token}\n` }))
+  t.same(await encrypt(ownerToken.slice(1)), { webhookHosts: ['example.com'] })
+
+  const backup = await encrypt(ownerToken)
+  const disk = new SyncTracker()
+  mkdirSync(join(disk.root, 'store'))
+  const restoreWith = (ownerToken: string) => restoreSecrets(backup, disk.root, { isStoreInstalled: true, ownerToken })
+  t.match(await restoreWith('wrong'), [/add the webhooks/, /enter your Stripe API key/, /old owner's token/])
+  t.same(await restoreWith(ownerToken), [])
+  t.equal(disk.readDurable('hooks.json'), JSON.stringify(secrets.webhooks))
+  t.equal(disk.readDurable('store/secrets.json'), JSON.stringify(secrets.store))
+  t.notMatch((await restoreWith('wrong')).join(), /webhooks/, 'existing webhooks stay')
+})
+
+t.test("an older release's store is synced when it is restored, and its secrets never travel as a file", async t => {
+  const disk = new SyncTracker()
+  const store = new StagedStore(createTempDirectory())
+  for (const name of ['secrets.json', '../settings.json']) await t.rejects(store.append(name, image), /unexpected file/)
+  await store.append('pictures/0a', image)
+  t.equal(await store.install(disk.root), false, 'a store needs its settings')
+
+  await store.append('settings.json', Buffer.from('{}'))
+  t.equal(await store.install(disk.root), true)
+  t.same(disk.findRisks(), [])
+  t.equal(await store.install(disk.root), false, 'an existing store stays')
+
+  writeFileSync(join(disk.root, 'store/secrets.json'), '{}')
+  const names = await Array.fromAsync(readStoreFiles(disk.root), ({ name }) => name)
+  t.same(names.sort(), ['pictures/0a', 'settings.json'])
+})

@@ -1,0 +1,143 @@
+import { readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { maxTokens, ownerTokenName } from '@bazaar/contract'
+import t from 'tap'
+import { SyncTracker } from '../../../test/support/sync-tracker.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import {
+  addToken,
+  clearOrderAccessRequest,
+  clearTokenChanges,
+  decrypt,
+  encrypt,
+  generateEncryptionKey,
+  getTokenByName,
+  getTokenId,
+  hashToken,
+  hashWebhookUrl,
+  readJsonFile,
+  readLocalWebhooks,
+  readOrderAccess,
+  readOrderAccessRequest,
+  readTokenChanges,
+  readTokens,
+  removeToken,
+  rotateToken,
+  saveLocation,
+  saveOrderAccessRequest,
+  updateLocalWebhooks,
+  writeFileAtomic,
+  writeSecretKeys,
+} from '../src/index.ts'
+
+const saversByFile: Record<string, (directory: string) => Promise<unknown>> = {
+  'tokens.json': directory => addToken(directory, 'till', []),
+  'location.json': directory => saveLocation(directory, 'here'),
+  'secret-keys.json': directory => writeSecretKeys(directory, { currentKeyId: null, keys: {} }),
+  'orders-request.json': directory => saveOrderAccessRequest(directory, { access: 'token', reason: 'changed' }),
+  'hooks-state.json': directory => updateLocalWebhooks(directory, ({ removals }) => removals.push({ id: 'a' })),
+}
+
+t.test('a saved file is synced before its rename, its directory after, and only its owner can read it', async t => {
+  for (const [name, save] of Object.entries(saversByFile)) {
+    const disk = new SyncTracker()
+    await save(disk.root)
+    t.same(disk.findRisks(), [], name)
+    t.equal(statSync(join(disk.root, name)).mode & 0o777, 0o600, name)
+  }
+})
+
+t.test('an atomic write follows no link, and leaves no temporary file if it fails', async t => {
+  const directory = t.testdir({ other: 'kept', occupied: {} })
+  symlinkSync(join(directory, 'other'), join(directory, 'file.new'))
+  await writeFileAtomic(join(directory, 'file'), 'new')
+  t.equal(readFileSync(join(directory, 'other'), 'utf8'), 'kept')
+
+  await t.rejects(writeFileAtomic(join(directory, 'occupied'), 'new'), { code: 'EISDIR' })
+  t.same(readdirSync(directory).sort(), ['file', 'occupied', 'other'])
+})
+
+t.test("a damaged JSON file isn't taken for a missing one, and isn't quoted", async t => {
+  const directory = t.testdir({ damaged: 'secret' })
+  t.equal(await readJsonFile(join(directory, 'missing'), 'fallback'), 'fallback')
+  await t.rejects(readJsonFile(join(directory, 'damaged'), null), { message: /: it is not valid JSON$/ })
+  await t.rejects(readJsonFile(directory, null), /EISDIR/)
+})
+
+t.test('concurrent changes of tokens are all kept, until each has reached the records', async t => {
+  const directory = createTempDirectory()
+  await Promise.all(['a', 'b', 'c'].map(name => addToken(directory, name, [])))
+  const shared = await readTokenChanges(directory)
+  t.equal(shared.length, 3)
+
+  await removeToken(directory, 'B')
+  await clearTokenChanges(directory, shared)
+  t.same((await readTokens(directory)).map(({ name }) => name).sort(), ['a', 'c'])
+  t.same(
+    (await readTokenChanges(directory)).map(({ type, token }) => [type, token.name]),
+    [['remove', 'b']],
+  )
+  await t.rejects(removeToken(directory, 'b'), { reason: 'TOKEN_NOT_FOUND' })
+  t.same(readdirSync(directory).sort(), ['token-changes.json', 'tokens.json'], 'the lock is released')
+})
+
+t.test('tokens have valid, unique names and a limit, but can always be removed', async t => {
+  const tokens = Array.from({ length: maxTokens - 1 }, (_, index) => ({ name: `till-${index}` }))
+  const directory = t.testdir({ 'tokens.json': JSON.stringify({ tokens }) })
+  const add = async (name: string) => addToken(directory, name, [])
+  await t.rejects(add('two words'), /name must be up to/)
+  for (const name of ['TILL-1', ownerTokenName.toUpperCase()]) await t.rejects(add(name), /must be unique/)
+  await add('last')
+  await t.rejects(add('extra'), /at most/)
+
+  writeFileSync(join(directory, 'token-changes.json'), JSON.stringify(Array(2 * maxTokens).fill({})))
+  await t.rejects(rotateToken(directory, 'last'), /waiting to be saved/)
+  await t.resolves(removeToken(directory, 'last'))
+})
+
+t.test('a rotated token keeps its id, and its old secret only for the grace period', async t => {
+  t.capture(Date, 'now', () => 1000)
+  const directory = createTempDirectory()
+  const first = hashToken(await addToken(directory, 'till', []))
+  const second = hashToken(await rotateToken(directory, 'till', 60))
+  t.has(await getTokenByName(directory, 'till'), { digest: second, old: { digest: first, until: 61_000 } })
+
+  await rotateToken(directory, 'till')
+  const token = await getTokenByName(directory, 'till')
+  t.same([token.old, getTokenId(token)], [undefined, first])
+  t.has((await readTokenChanges(directory)).at(-1), { type: 'renew', previousDigest: second })
+})
+
+t.test('an unrecognized order setting closes the shop, and a newer request is not cleared', async t => {
+  t.equal(readOrderAccess(t.testdir({ 'orders-setting': 'open\n' })), 'open')
+  t.equal(readOrderAccess(t.testdir({ 'orders-setting': '' })), 'token')
+
+  const directory = createTempDirectory()
+  const request = { access: 'token', reason: 'changed' } as const
+  await saveOrderAccessRequest(directory, request)
+  await clearOrderAccessRequest(directory, { ...request, access: 'open' })
+  await clearOrderAccessRequest(directory, { ...request, reason: 'repeated' })
+  t.same(await readOrderAccessRequest(directory), request)
+  await clearOrderAccessRequest(directory, request)
+  t.equal(await readOrderAccessRequest(directory), null)
+})
+
+t.test("a removed webhook stays removed after a crash, and a password doesn't make it another one", async t => {
+  const directory = t.testdir({
+    'hooks.json': JSON.stringify([{ id: 'removed' }, { edition: 'older' }]),
+    'hooks-state.json': JSON.stringify({ removals: [{ id: 'removed' }] }),
+  })
+  t.same((await readLocalWebhooks(directory)).webhooks, [{ id: 'older', edition: 'older' }])
+  t.equal(hashWebhookUrl('https://a:b@example.com/'), hashWebhookUrl('https://example.com/'))
+})
+
+t.test('a secret decrypts only if it is intact, with its own key and context', async t => {
+  const key = generateEncryptionKey()
+  const secret = Buffer.from('secret')
+  const encrypted = encrypt(key, secret, 'a')
+  t.same(decrypt(key, encrypted, 'a'), secret)
+  t.notSame(encrypt(key, secret, 'a'), encrypted, 'each encryption has its own nonce')
+  t.equal(decrypt(key, encrypted, 'b'), null)
+  t.equal(decrypt(generateEncryptionKey(), encrypted, 'a'), null)
+  t.equal(decrypt(key, encrypted.subarray(0, -1), 'a'), null)
+})
