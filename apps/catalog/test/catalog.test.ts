@@ -482,3 +482,30 @@ t.test('a full disk causes a warning, but any other disk error is thrown', async
   code = 'EIO'
   await t.rejects(file.save(), { code: 'EIO' })
 })
+
+t.test('both cached lists and the titles follow every kind of change', async t => {
+  const products = createStore(2)
+  const apply = (event: LogEvent) => products.apply(createLineCursor(buildLogLine(products.appliedIndex + 1, 1, event)))
+  const readLists = () => [false, true].map(forStaff => JSON.parse(products.serializeList(forStaff)))
+  const product = { name: 'Tux', price: 25.99, quantity: 3 }
+  t.strictSame(readLists(), [[product], [{ ...product, onShelf: 3 }]])
+  t.equal(products.product('Penguin'), null)
+
+  apply({ type: 'product', name: 'Tux', price: 5, title: 'Penguin', perCustomer: 2, key: 'g' })
+  const edited = { ...product, price: 5, title: 'Penguin', perCustomer: 2 }
+  t.strictSame(readLists(), [[edited], [{ ...edited, onShelf: 3 }]])
+  t.equal(products.product('Penguin')?.name, 'Tux')
+
+  apply({ type: 'withdrawn', name: 'Tux', key: 'h' })
+  t.strictSame(readLists(), [[], []])
+  t.strictSame(products.getChangesSince(3), [{ index: 4, name: 'Tux' }])
+  t.equal(products.product('Penguin'), null)
+
+  apply({ type: 'product', name: 'Tux', price: 5, key: 'i' })
+  t.strictSame(readLists(), [[edited], [{ ...edited, onShelf: 3 }]])
+  t.equal(products.product('Penguin')?.name, 'Tux')
+
+  products.reset()
+  t.strictSame(readLists(), [[], []])
+  t.equal(products.product('Penguin'), null)
+})

@@ -278,10 +278,12 @@ t.test('a changed list applies new products and prices once, but leaves stock an
   t.equal(catalog.products.get('Lego')?.price, 12)
 })
 
+const countChanges = ({ added, entries }: { added: string[]; entries: number }) => ({ added: added.length, entries })
+
 t.test('a product is matched by name, even if an older release stored the name unnormalized', async t => {
   const { catalog, startWith } = await openShop([{ name: 'Fu\u0308chsin\u00a0', price: 1, quantity: 3 }], seedKeyPrefix)
-  t.match(await startWith([{ name: 'F\u00fcchsin', price: 1 }]), { added: [], entries: 0 })
-  t.match(await startWith([{ name: 'F\u00fcchsin', price: 2 }]), { added: [], entries: 1 })
+  t.strictSame(countChanges(await startWith([{ name: 'F\u00fcchsin', price: 1 }])), { added: 0, entries: 0 })
+  t.strictSame(countChanges(await startWith([{ name: 'F\u00fcchsin', price: 2 }])), { added: 0, entries: 1 })
   t.equal(catalog.products.size, 1)
 })
 
@@ -293,7 +295,7 @@ t.test('a product keeps its identity when the list gains SKUs and when its title
   const tea = { name: 'T-1', title: 'Earl Grey', price: 4 }
   const green = { name: 'T-2', title: 'Sencha', price: 5 }
   t.match(await startWith([tea, green]), { added: ['T-2'], entries: 2 })
-  t.match(await startWith([tea, green]), { added: [], entries: 0 })
+  t.strictSame(countChanges(await startWith([tea, green])), { added: 0, entries: 0 })
   t.match(
     await startWith([
       { ...tea, title: 'Earl Grey, loose' },

@@ -178,6 +178,7 @@ for (const requiresToken of [false, true]) {
     `each route enforces its permissions when orders are ${requiresToken ? 'restricted' : 'public'}`,
     async t => {
       const { app, tokenHeaders } = await setUpShopWithTokens(t, { ordersRequireToken: requiresToken })
+      const mismatches: string[] = []
       for (const { method, url, callers } of permissionsTable) {
         const allowed = requiresToken ? callers.replaceAll(/\(.*?\)/g, '') : callers
         for (const [sign, headers] of Object.entries(tokenHeaders)) {
@@ -189,13 +190,12 @@ for (const requiresToken of [false, true]) {
           // On this route, it's the link's code that gets rejected.
           const statusCode = url === '/sessions' && method === 'POST' ? 400 : response.statusCode
           const rejection = '-?x'.includes(sign) ? 401 : 403
-          t.equal(
-            statusCode === 401 || statusCode === 403 ? statusCode : 0,
-            allowed.includes(sign) ? 0 : rejection,
-            `${sign} ${method} ${url}`,
-          )
+          const actual = statusCode === 401 || statusCode === 403 ? statusCode : 0
+          if (actual !== (allowed.includes(sign) ? 0 : rejection))
+            mismatches.push(`${sign} ${method} ${url}: ${statusCode}`)
         }
       }
+      t.strictSame(mismatches, [])
     },
   )
 }
@@ -376,7 +376,9 @@ tap.test('a sign-in link works once, and its session ends with its token', async
   const { code, until } = await invite({ name: 'anna', may: ['orders'] })
   const validFromMs = Date.parse(until) - 86_400_000
   t.ok(validFromMs >= beforeInviteMs && validFromMs <= Date.now(), 'the link is valid for a day')
-  t.match((await get('/sessions', ownerHeaders)).json(), { data: [], invitations: [{ name: 'anna' }] })
+  const beforeSignIn = (await get('/sessions', ownerHeaders)).json()
+  t.strictSame(beforeSignIn.data, [])
+  t.match(beforeSignIn.invitations, [{ name: 'anna' }])
 
   // Two people open the link at once, and the first one retries because the response was lost.
   const [first, second] = await Promise.all([signIn(code, 'one'), signIn(code, 'two')])

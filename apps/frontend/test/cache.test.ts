@@ -697,3 +697,39 @@ tap.test('the starting index is confirmed by a majority', async t => {
   await readIndexPromise
   t.equal(index, 12)
 })
+
+tap.test("the staff's list is never served to the public, nor the public's to staff", async t => {
+  const { cache, catalog } = setUpCache()
+  for (const forStaff of [true, false, true]) {
+    const data = [forStaff ? { ...tux(5), onShelf: 7 } : tux(5)]
+    const list = cache.getListJson(forStaff)
+    await flushPromises()
+    catalog.lastRequest(null).respondWithList({ index: 10, data })
+    t.strictSame(JSON.parse(String(await list)), { data })
+  }
+})
+
+tap.test('a read by staff replaces an older cached product, without caching what only staff may see', async t => {
+  const product = { ...tux(4), onShelf: 7, sku: 'T-1' }
+  const listReads: [read: (cache: ProductCache) => Promise<unknown>, cached?: string][] = [
+    [cache => cache.getListJson(true)],
+    [cache => cache.fetchPage(undefined, 5, true), json(tux(4))],
+    [cache => cache.fetchPage(undefined, 5, true, true)],
+  ]
+  for (const [read, cached] of listReads) {
+    const { cache, catalog, fill } = setUpCache()
+    await fill(10, tux(5))
+    const reading = read(cache)
+    await flushPromises()
+    catalog.lastRequest(null).respondWithList({ index: 11, data: [product] })
+    await reading
+    t.equal(cache.get('Tux'), cached)
+  }
+
+  const { cache, catalog, fill } = setUpCache()
+  await fill(10, tux(5))
+  const reading = cache.fetchForStaff('Tux')
+  catalog.lastRequest('Tux').respond({ index: 11, data: product })
+  t.strictSame(await reading, product)
+  t.equal(cache.get('Tux'), undefined)
+})

@@ -1,6 +1,9 @@
 import t from 'tap'
+import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { getPollIntervalMs } from '../src/store/payments/event-feed.ts'
 import { ReadAllowance } from '../src/store/payments/read-allowance.ts'
+import { toCheckoutSession, toDispute, toRefund } from '../src/store/stripe/convert.ts'
+import { StripeRateLimiter } from '../src/store/stripe/rate-limiter.ts'
 import { StripeError } from '../src/store/stripe/types.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
@@ -82,4 +85,34 @@ t.test('only reads that reach the account count, even before they are saved', as
 
   allowance.observeResponse('Checkout Sessions: Read', new StripeError(404, 'resource_missing', 'no such session'))
   t.notOk(allowance.hasSpareReads)
+})
+
+t.test(
+  'requests are spaced out, urgent ones go first, the longest backoff counts, and the queue is limited',
+  async t => {
+    const clock = new FakeClock()
+    const limiter = new StripeRateLimiter(clock)
+    const startTimes = [false, false, true].map(isUrgent => limiter.waitForTurn(isUrgent).then(() => clock.now()))
+    limiter.backOff(1000)
+    limiter.backOff(10)
+    await clock.advance(5000)
+    t.strictSame(await Promise.all(startTimes), [0, 1100, 1050])
+
+    for (let count = 0; count <= 5000; count++) void limiter.waitForTurn(false)
+    await t.rejects(limiter.waitForTurn(true), { reason: 'OVERLOADED' })
+  },
+)
+
+t.test('a payment, a refund or a dispute counts as finished only when Stripe says so', async t => {
+  const readSession = (payment_status: string, status?: string) =>
+    toCheckoutSession({ status: 'complete', payment_status, payment_intent: { status }, shipping_options: [] } as never)
+      .status
+  t.equal(readSession('no_payment_required'), 'paid')
+  t.equal(readSession('unpaid', 'processing'), 'processing')
+  t.equal(readSession('unpaid', 'requires_payment_method'), 'failed')
+
+  const refunds = { succeeded: 'succeeded', requires_action: 'pending', failed: 'failed', canceled: 'failed' }
+  for (const [status, expected] of Object.entries(refunds)) t.equal(toRefund({ status } as never).status, expected)
+  const disputes = { lost: 'lost', won: 'won', warning_closed: 'won', under_review: 'open' }
+  for (const [status, expected] of Object.entries(disputes)) t.equal(toDispute({ status } as never).status, expected)
 })

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { json } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { BazaarClient, BazaarError } from '../src/public.ts'
 
@@ -172,4 +173,87 @@ t.test("a write that the shop can't deduplicate isn't repeated after a lost resp
 
   await Promise.all(writes.map(write => t.rejects(write, { name: 'ConnectionError' })))
   t.equal(seen.length, writes.length)
+})
+
+const failWith = (code: number, reason: string, state?: string) =>
+  respondWith(code, { error: { code, reason, message: reason, state } })
+
+t.test('markOrderPaid never cancels an order that a duplicate notification has just placed', async t => {
+  let state = 'placed'
+  const { shop } = await startMockShop(t, failWith(409, 'OUT_OF_STOCK'), async (request, response) => {
+    const change = (await json(request)) as { state: string; ifState?: string }
+    if ((change.ifState ?? state) !== state) return failWith(409, 'WRONG_STATE', state)(request, response)
+    state = change.state
+    respondWith(200, { data: { ...held, state } })(request, response)
+  })
+
+  t.equal(await shop.markOrderPaid(7), 'placed')
+  t.equal(state, 'placed')
+})
+
+t.test('markOrderPaid gives up after five conflicts, and cancels nothing after another error', async t => {
+  const contested = await startMockShop(t, failWith(409, 'WRONG_STATE', 'held'))
+  await t.rejects(contested.shop.markOrderPaid(7), { reason: 'WRONG_STATE' })
+  t.equal(contested.seen.length, 10)
+
+  const invalid = await startMockShop(t, failWith(400, 'INVALID'))
+  await t.rejects(invalid.shop.markOrderPaid(7), { reason: 'INVALID' })
+  t.equal(invalid.seen.length, 1)
+})
+
+t.test('a name stays one segment of the path, and a rejection always reaches the caller', async t => {
+  const { shop, seen } = await startMockShop(t, failWith(403, 'FORBIDDEN'))
+  const byName = [
+    'product',
+    'getProduct',
+    'putProduct',
+    'adjustStock',
+    'withdrawProduct',
+    'getProductHistory',
+    'getListing',
+    'updateListing',
+    'deleteListing',
+    'setProductDescription',
+    'getImage',
+    'getImageThumbnail',
+    'putImageThumbnail',
+    'getProductImage',
+    'putProductImage',
+    'deleteProductImage',
+    'getCheckout',
+    'renewToken',
+    'removeToken',
+    'signOut',
+  ] as const
+
+  for (const method of byName) {
+    await t.rejects(Reflect.apply(shop[method], shop, ['a/b?c', {}]), { reason: 'FORBIDDEN' }, method)
+    t.match(seen.at(-1)?.url, /\/a%2Fb%3Fc(\/|$)/, method)
+  }
+  await t.rejects(shop.eraseBuyer(7), { reason: 'FORBIDDEN' })
+  await t.rejects(shop.setOrderNote(7, ''), { reason: 'FORBIDDEN' })
+  t.equal(await shop.isReady(), false)
+  t.strictSame((await shop.listProducts({ name: [] })).data, [], 'an empty list of names needs no request')
+})
+
+t.test('each list keeps its filter and direction on the next page', async t => {
+  const lists: Record<string, (shop: BazaarClient) => AsyncIterable<unknown>> = {
+    '/orders?packed=false&after=5': shop => shop.listOrders({ packed: false }),
+    '/orders?before=5': shop => shop.listOrders({ before: 9 }),
+    '/orders?search=x&before=5': shop => shop.listOrders({ search: 'x' }),
+    '/orders?search=x&after=5': shop => shop.listOrders({ search: 'x', after: 0 }),
+    '/listings?limit=1&after=5': shop => shop.listListings({ limit: 1 }),
+    '/products/Tux/history?before=5': shop => shop.getProductHistory('Tux'),
+    '/events?orders=true&after=5': shop => shop.listOrderEvents(),
+  }
+
+  for (const [url, list] of Object.entries(lists)) {
+    const { shop, seen } = await startMockShop(
+      t,
+      respondWith(200, { data: [held], next: 5 }),
+      respondWith(200, { data: [], next: null }),
+    )
+    t.strictSame(await Array.fromAsync(list(shop)), [held])
+    t.equal(seen[1]?.url, url)
+  }
 })

@@ -24,6 +24,7 @@ import {
   type StockEvent,
 } from '../src/public.ts'
 import { mergeRequestOptions } from '../src/request-options.ts'
+import { type AttemptOptions, Requester } from '../src/requester.ts'
 
 type MaybeOptions = CallOptions | undefined
 const cart = { lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }
@@ -300,6 +301,7 @@ async function captureHeaders(call: () => Promise<unknown>): Promise<unknown[]> 
   return ['idempotency-key', 'authorization', 'x-custom'].map(name => receivedHeaders[0]?.[name])
 }
 
+// The inner loops use `assert`, because thousands of tap assertions would take seconds.
 t.test('every method sends the key, the token and the headers, however they are passed', async t => {
   const names = Object.getOwnPropertyNames(BazaarClient.prototype).filter(name => !/^(constructor|close)$/.test(name))
   t.same(Object.keys(methods).sort(), names.sort(), 'every method is tried')
@@ -307,7 +309,7 @@ t.test('every method sends the key, the token and the headers, however they are 
     for (const [method, call] of Object.entries(methods)) {
       for (const [style, options] of Object.entries(optionStyles)) {
         const headers = await captureHeaders(() => call(shop, options))
-        t.same(headers, ['K', 'Bearer T', 'custom'], `${method} of ${clientName}: ${style}`)
+        assert.deepEqual(headers, ['K', 'Bearer T', 'custom'], `${method} of ${clientName}: ${style}`)
       }
     }
 
@@ -335,19 +337,84 @@ t.test('a change can be conditional on the version of an order', async t => {
 })
 
 t.test("by default, a call uses the client's token, and each change gets a new key", async t => {
-  const keys = new Set<unknown>()
+  const keys: unknown[] = []
   for (const [clientName, shop] of Object.entries(clients)) {
     for (const [method, call] of Object.entries(methods)) {
       for (const options of [undefined, {}, undefinedOptions, { ...undefinedOptions, token: '' }]) {
         const [key, token] = await captureHeaders(() => call(shop, options))
         const isKeyed = mutatingMethods.includes(method) && !(shop instanceof FrontendClient)
-        t.match(String(key), isKeyed ? /^[0-9a-f-]{36}$/ : /^undefined$/, `${method} of ${clientName}`)
+        assert.match(String(key), isKeyed ? /^[0-9a-f-]{36}$/ : /^undefined$/, `${method} of ${clientName}`)
 
-        if (isKeyed) t.notOk(keys.has(key))
-        keys.add(key)
-        t.equal(token, clientName === 'a client with a token' ? 'Bearer own' : undefined, `${method} of ${clientName}`)
+        if (isKeyed) keys.push(key)
+        assert.equal(
+          token,
+          clientName === 'a client with a token' ? 'Bearer own' : undefined,
+          `${method} of ${clientName}`,
+        )
       }
     }
+  }
+  t.equal(new Set(keys).size, keys.length)
+})
+
+t.test('only writes that are safe to repeat are retried, and only those that the log deduplicates overlap', async t => {
+  const overlapping = [
+    'order',
+    'orderBasket',
+    'placeOrder',
+    'changeOrder',
+    'paid',
+    'markOrderPaid',
+    'putProduct',
+    'addStock',
+    'adjustStock',
+    'withdrawProduct',
+    'setClock',
+  ]
+  const sequential = [
+    'uploadImage',
+    'importImage',
+    'putImageThumbnail',
+    'eraseBuyer',
+    'recordBackup',
+    'putProducts',
+    'beginCheckout',
+    'refundOrder',
+    'reconcileStore',
+    'signIn',
+    // These reads are too costly to run twice at once.
+    'sales',
+    'getSalesReport',
+    'getStoreProducts',
+    'getCheckout',
+    'getImage',
+    'getImageThumbnail',
+    'getProductImage',
+    'getStoreImage',
+    'getCoverImage',
+  ]
+  const probesAndStreams = [
+    'ready',
+    'isReady',
+    'isHealthy',
+    'downloadBackup',
+    'orderEvents',
+    'stockEvents',
+    'streamOrderEvents',
+    'streamProductEvents',
+  ]
+  const getExpected = (method: string) => {
+    if (sequential.includes(method)) return 'after-failure'
+    return mutatingMethods.includes(method) && !overlapping.includes(method) ? 'never' : 'concurrent'
+  }
+  const takeCalls = t.capture(Requester.prototype, 'call', Requester.prototype.call)
+  const takeDownloads = t.capture(Requester.prototype, 'bytes', Requester.prototype.bytes)
+
+  for (const [method, call] of Object.entries(methods)) {
+    if (probesAndStreams.includes(method)) continue
+    await call(clients['a client with a token'], undefined)
+    const repeats = [...takeCalls(), ...takeDownloads()].map(({ args }) => (args[3] as AttemptOptions).repeat)
+    t.strictSame(repeats, [getExpected(method)], method)
   }
 })
 

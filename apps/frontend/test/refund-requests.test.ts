@@ -1,0 +1,118 @@
+import type { PaymentUpdate } from '@bazaar/contract'
+import t from 'tap'
+import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { fromMinorUnits, toMinorUnits } from '../src/store/payments/amounts.ts'
+import { type RefundRequest, Refunds } from '../src/store/payments/refunds.ts'
+
+const now = Date.UTC(2027, 0, 1)
+
+/** Each member overrides a default. `settled` is what the settler changes in the payment afterward. */
+type Scenario = Partial<RefundRequest & Record<'order' | 'payment' | 'account' | 'settled', object>>
+
+/** Requests a refund of an order for which 20 were paid. Returns what was written, and the error's reason. */
+async function refund({ order, payment, account, settled, ...request }: Scenario) {
+  const clock = new FakeClock()
+  const current = {
+    number: 7,
+    state: 'placed',
+    lines: [{ price: 9, quantity: 2 }],
+    extras: [{ price: 4 }],
+    payment: { status: 'paid', isTest: false, amount: 20, ...payment },
+    ...order,
+  }
+  const result: { update?: PaymentUpdate; reason?: string } = {}
+  const update = async (_: number, createUpdate: (order: object) => PaymentUpdate) => {
+    result.update = createUpdate(current)
+    return current
+  }
+  const findWithPayment = async () => ({
+    ...current,
+    payment: { ...result.update?.payment, refundRequest: undefined, refundAttempt: undefined, ...settled },
+  })
+  const refunds = new Refunds({
+    account: { currency: 'EUR', stripe: { isTest: false }, ...account },
+    settler: { update },
+    orders: { findWithPayment },
+    isJobRunner: () => false,
+    now: () => now,
+    clock,
+  } as never)
+
+  const finished = refunds
+    .request({ number: 7, total: 20, cancel: false, release: false, by: 'support', ...request })
+    .catch(error => {
+      result.reason = error.reason ?? error.message
+    })
+  await clock.advance(20_000)
+  await finished
+  return result
+}
+
+t.test("a refund that isn't allowed is rejected before anything is written", async t => {
+  const cases: Record<string, [Scenario, reason: string]> = {
+    'a cent more than was paid': [{ total: 20.01 }, 'INVALID'],
+    "more than an older order's total": [{ total: 22.01, payment: { amount: undefined } }, 'INVALID'],
+    unpaid: [{ payment: { status: 'processing' } }, 'ORDER_NOT_FOUND'],
+    voided: [{ payment: { isVoid: true } }, 'WRONG_STATE'],
+    'paid in the other mode': [{ payment: { isTest: true } }, 'WRONG_STATE'],
+    disputed: [{ payment: { dispute: {} } }, 'WRONG_STATE'],
+    'charged back': [{ total: 15.01, payment: { chargedBack: 5 } }, 'WRONG_STATE'],
+    'after an unconfirmed refund': [{ payment: { refundAttempt: { since: 0 } } }, 'WRONG_STATE'],
+    'in a paused shop': [{ account: { isPaused: true } }, 'STORE_CLOSED'],
+    'without an API key': [{ account: { stripe: null } }, 'STORE_CLOSED'],
+  }
+  for (const [name, [scenario, reason]] of Object.entries(cases)) t.strictSame(await refund(scenario), { reason }, name)
+})
+
+t.test('everything that the shop still has can be refunded', async t => {
+  const scenarios = [
+    { total: 20 },
+    { total: 22, payment: { amount: undefined } },
+    { total: 15, payment: { chargedBack: 5 } },
+    { total: 8, payment: { chargedBack: 20, refunded: 5, pendingRefunds: 3 } },
+    { total: 5, payment: { failedRefund: { reason: 'declined' } } },
+  ]
+  for (const scenario of scenarios) {
+    const { update, reason } = await refund(scenario)
+    t.strictSame([reason, update?.payment.refundRequest], [undefined, { total: scenario.total, by: 'support' }])
+  }
+})
+
+t.test('a second request can raise a waiting refund, but not lower it', async t => {
+  const payment = { refundRequest: { total: 10, by: 'owner' } }
+  for (const total of [5, 10])
+    t.strictSame((await refund({ payment, total })).update?.payment.refundRequest, payment.refundRequest)
+  t.equal((await refund({ payment, total: 11 })).update?.payment.refundRequest?.total, 11)
+})
+
+t.test("a refund cancels only on request, and restocks only what hasn't shipped", async t => {
+  const getChange = async (cancel: boolean, order = {}) => (await refund({ cancel, order })).update?.change
+  t.equal(await getChange(false), undefined)
+  t.equal(await getChange(true, { state: 'cancelled' }), undefined)
+  t.strictSame(await getChange(true), { state: 'cancelled', restock: true })
+  t.strictSame(await getChange(true, { packed: true }), { state: 'cancelled', restock: false })
+})
+
+t.test('release drops a stale attempt, but never one that Stripe may still carry out', async t => {
+  const stale = await refund({ release: true, payment: { refundAttempt: { since: 0 } } })
+  t.strictSame([stale.reason, stale.update?.payment.refundAttempt], [undefined, undefined])
+  const recent = await refund({ release: true, payment: { refundAttempt: { since: now } } })
+  t.strictSame(recent.update?.payment.refundAttempt, { since: now })
+})
+
+t.test("a refund isn't reported as done unless Stripe has made it", async t => {
+  t.equal((await refund({ settled: { failedRefund: { reason: 'declined' } } })).reason, 'INVALID')
+  t.equal((await refund({ settled: { chargedBack: 20 } })).reason, 'WRONG_STATE')
+  t.equal((await refund({ settled: { refundRequest: {} } })).reason, 'PAYMENT_DOWN')
+  t.equal((await refund({ settled: { refundAttempt: {} } })).reason, 'PAYMENT_DOWN')
+})
+
+t.test("amounts convert to and from each currency's smallest unit", async t => {
+  for (const [currency, amount, units] of [
+    ['EUR', 19.99, 1999],
+    ['JPY', 500, 500],
+    ['KWD', 1.25, 1250],
+  ] as const) {
+    t.strictSame([toMinorUnits(amount, currency), fromMinorUnits(units, currency)], [units, amount], currency)
+  }
+})

@@ -1,0 +1,150 @@
+import { Notifier, recordPaths, systemClock } from '@bazaar/contract'
+import {
+  addToken,
+  hashToken,
+  readLocalWebhooks,
+  readTokenChanges,
+  removeToken,
+  rotateToken,
+  type StoredWebhook,
+  updateLocalWebhooks,
+} from '@bazaar/data-directory'
+import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
+import { AccessSync } from '../src/auth/access-sync.ts'
+import { watchCredentials } from '../src/auth/credential-loader.ts'
+import { SessionStore } from '../src/auth/session-store.ts'
+import type { SharedState } from '../src/records/shared-state.ts'
+import { WebhookSync } from '../src/webhooks/sync.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
+
+/** Pauses end at once, and time limits never do, however busy the computer is. */
+const clock = {
+  now: () => 0,
+  setTimer: (callback: () => void, delayMs: number) => delayMs < 1000 && setImmediate(callback),
+  clearTimer() {},
+}
+
+async function startServer(records: FakeRecords, policy?: AccessPolicy) {
+  const vault = {
+    encrypt: async (path: string, data: unknown) => ({ path, body: Buffer.from(JSON.stringify(data)) }),
+    async read(path: string) {
+      const body = await records.readBody(path)
+      return body && { version: body.version, isLocked: false, data: JSON.parse(String(body.bytes)) }
+    },
+  }
+  const shared = {
+    records,
+    vault,
+    isLoaded: true,
+    changes: new Notifier(systemClock),
+    jobs: { isActive: true },
+    pause: { isPaused: false, createLocationWrites: () => [] },
+  } as unknown as SharedState
+  const dataDirectory = createTempDirectory()
+  const access = new AccessControl('owner', policy)
+  const deps = { shared, access, dataDirectory, clock, warn: () => {} }
+  await watchCredentials({ ...deps, ownerToken: 'owner' })
+  await new AccessSync(deps).load()
+
+  const isValid = (secret: string) => access.isValidTokenHash(hashToken(secret))
+  return { access, dataDirectory, isValid, sessions: new SessionStore(dataDirectory), webhooks: new WebhookSync(deps) }
+}
+
+async function startServers(firstPolicy?: AccessPolicy) {
+  const records = Object.assign(new FakeRecords(), { location: 'cluster', isMultiServer: true })
+  return { records, first: await startServer(records, firstPolicy), second: await startServer(records) }
+}
+
+t.test('a token that is added, rotated or removed on one server changes on the other at once', async t => {
+  const { first, second } = await startServers()
+  const token = await addToken(first.dataDirectory, 'packing', ['orders'])
+  await first.access.publish()
+  t.ok(second.isValid(token))
+  t.strictSame(await readTokenChanges(first.dataDirectory), [])
+
+  await second.access.refresh()
+  const renewed = await rotateToken(second.dataDirectory, 'packing')
+  await second.access.publish()
+  t.strictSame([token, renewed].map(first.isValid), [false, true])
+
+  await removeToken(first.dataDirectory, 'packing')
+  await first.access.publish()
+  t.notOk(second.isValid(renewed))
+})
+
+t.test("a change that can't be shared yet works locally, and is shared later", async t => {
+  const { records, first, second } = await startServers()
+  records.isUpgrading = true
+  const token = await addToken(first.dataDirectory, 'packing', ['orders'])
+  await first.access.publish()
+  t.strictSame([first.isValid(token), second.isValid(token)], [true, false])
+
+  records.isUpgrading = false
+  await first.access.publish()
+  t.ok(second.isValid(token))
+})
+
+t.test('a link works once across servers, and signing out ends its session on all of them', async t => {
+  const { first, second } = await startServers()
+  const code = await first.sessions.createInvitation({
+    of: hashToken('owner'),
+    name: null,
+    until: Date.now() + 3_600_000,
+  })
+  await first.access.publish()
+  await second.access.refresh()
+  const session = await second.sessions.redeemInvitation(code, 'key')
+  await second.access.publish()
+  await first.access.refresh()
+  t.ok(first.isValid(session))
+  await t.rejects(first.sessions.redeemInvitation(code, 'another key'), { reason: 'UNAUTHORIZED' })
+
+  await first.sessions.revoke(() => true)
+  await first.access.publish()
+  t.notOk(second.isValid(session))
+})
+
+t.test("one server's token requirement reaches the other, and then the record decides", async t => {
+  const { records, first, second } = await startServers({ ordersRequireToken: true })
+  await first.access.publish()
+  t.ok(records.isEmpty, 'an existing setting never causes the first record')
+
+  await records.write([{ path: recordPaths.location, value: 'cluster' }])
+  await first.access.publish()
+  await second.access.publish()
+  t.equal(second.access.ordersRequireToken, true)
+  await records.write([{ path: recordPaths.orderAccess, value: 'open' }])
+  t.equal(first.access.ordersRequireToken, false)
+})
+
+t.test('a webhook and its removal reach the other server, and its host stays out of the log', async t => {
+  const { records, first, second } = await startServers()
+  const readProgress = () => records.get(`${recordPaths.webhookProgress}a`)?.value
+  const pullUrls = async () => {
+    await second.webhooks.pull()
+    return (await readLocalWebhooks(second.dataDirectory)).webhooks.map(({ url }) => url)
+  }
+  const url = 'http://127.0.0.1:1/hook'
+  const stuck = { reason: 'connect ECONNREFUSED 127.0.0.1:1' }
+  await updateLocalWebhooks(first.dataDirectory, ({ webhooks }) =>
+    webhooks.push({ id: 'a', edition: 'a', url, secret: 'whsec_', after: 0, addedAt: 1, stuck } as StoredWebhook),
+  )
+
+  const stopped = new AbortController()
+  const running = first.webhooks.run(stopped.signal)
+  t.teardown(() => {
+    stopped.abort()
+    return running
+  })
+  await waitFor('the webhook to be shared', () => readProgress() !== undefined)
+  t.strictSame(await pullUrls(), [url])
+  t.equal(JSON.parse(readProgress() ?? '').stuck.reason, 'ECONNREFUSED')
+
+  await updateLocalWebhooks(first.dataDirectory, ({ removals }) => removals.push({ id: 'a' }))
+  await waitFor('the removal to be shared', () => readProgress() === 'removed')
+  t.strictSame(await pullUrls(), [])
+  t.equal(records.bodies.size, 0, 'its secret is deleted')
+})
