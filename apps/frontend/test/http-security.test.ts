@@ -6,7 +6,13 @@ import { text } from 'node:stream/consumers'
 import tap, { type Test } from 'tap'
 import { waitFor } from '../../../test/support/wait.ts'
 import { createHostValidator } from '../src/http/browser-security.ts'
-import { getClientKey, limitConnections, maxRateLimitClients, RateLimiter } from '../src/http/rate-limit.ts'
+import {
+  getClientKey,
+  isPrivateClient,
+  limitConnections,
+  maxRateLimitClients,
+  RateLimiter,
+} from '../src/http/rate-limit.ts'
 import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
 async function startShop(t: Test, http: object): Promise<{ port: number; server: Server }> {
@@ -157,4 +163,9 @@ tap.test('the error for oversized headers states the limit', async t => {
   const socket = connect(port, '127.0.0.1')
   socket.write(`GET /products HTTP/1.1\r\nhost: x\r\nx: ${'x'.repeat(20_000)}\r\n\r\n`)
   t.match(Buffer.concat(await socket.toArray()).toString(), /^HTTP\/1\.1 431 .*headers must be at most 16384 bytes/s)
+})
+
+tap.test("only private and unknown addresses are exempt from a network's cart limits", async t => {
+  const exempt = ['127.0.0.1', '10.0.0.1', '100.64.0.1', 'fd00::1', '::ffff:192.168.0.1', 'unknown']
+  t.strictSame([...exempt, '1.2.3.4', '::ffff:1.2.3.4', '2001:db8::1'].filter(isPrivateClient), exempt)
 })

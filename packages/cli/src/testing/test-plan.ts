@@ -25,6 +25,7 @@ const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/[^/]+$/
 const quickFiles = [
   'apps/frontend/test/integration/storefront-pages.test.ts',
   'apps/frontend/test/integration/web-routes.test.ts',
+  'test/api/client-methods.test.ts',
   'test/cluster/orders.test.ts',
   'test/repo/docs-figures.test.ts',
   'test/repo/docs-links.test.ts',
