@@ -131,7 +131,7 @@ t.test('the documented steps archive completed orders and keep everything else e
   const events = await readEventsAfter(0)
   const decemberSales = await get('/sales?from=2026-12-01&to=2026-12-31')
 
-  const output = await shop.runDocCommands('docs/operations/move-and-archive.md', 'A shop keeps every order', {
+  const output = await shop.runDocCommands('docs/operations/move-and-archive.md', '## Archive old orders', {
     '2026-01-01': '2027-01-01',
   })
   t.match(output, `restored ${retained.length} orders`)

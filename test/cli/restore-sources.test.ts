@@ -66,7 +66,7 @@ async function restoreOnTerminal(args: string, answers: [question: string, keys:
 t.test('a directory yields its newest backup, as documented', async t => {
   fillDirectory(pathOf('nightly'), { ...bothBackups, 'notes.txt': '' })
   shop.dataDirectory = pathOf('trial')
-  const output = await shop.runDocCommands('docs/operations/restore.md', 'A trial restore', {
+  const output = await shop.runDocCommands('docs/operations/restore.md', '## Try a backup', {
     '/mnt/backups': 'nightly',
   })
   await shop.runOrThrow('down')

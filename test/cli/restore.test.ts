@@ -39,7 +39,7 @@ t.test('moving a shop as documented keeps every acknowledged order', async t => 
 
   const newDirectory = join(shop.directory, 'moved')
   await shop
-    .runDocCommands('docs/operations/move-and-archive.md', 'To move a shop', { '/mnt/new/shop': newDirectory })
+    .runDocCommands('docs/operations/move-and-archive.md', '## Move a shop', { '/mnt/new/shop': newDirectory })
     .finally(stop)
   shop.dataDirectory = newDirectory
 
@@ -71,7 +71,7 @@ t.test('a restored shop still requires a token for orders, and its tokens work',
 
     // The colon turns `git checkout` into a no-op.
     const replacements = { 'git checkout': ': git checkout', ' data/': ` ${shop.dataDirectory}/` }
-    await shop.runDocCommands('docs/operations/older-releases.md', 'restore the backup that you made', replacements)
+    await shop.runDocCommands('docs/operations/older-releases.md', '### Roll back from a backup', replacements)
 
     t.strictSame(
       await Promise.all([null, checkoutToken, renewedToken, ownerToken].map(getOrderStatus)),

@@ -55,7 +55,7 @@ t.test("the README's throughput table matches the evaluation, and so does what i
 })
 
 t.test("the README's failover figures match the evaluation", async t => {
-  const phrases = [/Only as a delay/, /--failover \d+/, /[\d.]+ ms at the median/, /[\d.]+ ms at most/, /Of .+? failed/]
+  const phrases = [/--failover \d+/, /[\d.]+ ms at the median/, /[\d.]+ ms at most/, /[\d,]+ requests, \d+ failed/]
 
   for (const phrase of phrases) {
     const shown = phrase.exec(readRepoFile('README.md'))?.[0] ?? `no match for ${phrase}`

@@ -300,7 +300,7 @@ function findShellBlock(markdown: string, marker: string): string | undefined {
   const markerIndex = markdown.indexOf(marker)
   if (markerIndex === -1) return undefined
 
-  const [section = ''] = markdown.slice(markerIndex).split(/^#{2,} /m)
+  const [section = ''] = markdown.slice(markerIndex + marker.length).split(/^#{2,} /m)
   return /```sh\n(.*?)```/s.exec(section)?.[1]
 }
 

@@ -136,7 +136,7 @@ t.test('a new store is set up across sections, and neither a reload nor a wrong 
     contactEmail: 'merch@example.org',
     delivery: [
       { title: 'Standard', countries: ['DE', 'AT'], price: 4.9, extraItemPrice: 1.5 },
-      { title: 'Local pickup', countries: [], price: 0 },
+      { title: 'Local pickup', countries: { length: 0 }, price: 0 },
     ],
     pages: [{ title: 'Legal notice', text: 'Example Band, 10115 Berlin' }],
   })

@@ -82,7 +82,7 @@ t.test("notes report anything that wasn't imported as written", async t => {
   const odd = await read('name,price,quantity,a\u009b2Jb\u202ec\nTux,1,2,x')
   t.match(odd.notes, ['not used: "a\\u009b2Jb\\u202ec"'], 'a terminal obeys none of it')
   t.match((await read('SKU,Name,Price,Shelf,Pack\nC-1,A chair,13,white,4\n')).notes, ['not used: "Shelf", "Pack"'])
-  t.match(await read('name;price\nTux;1\n'), { products: [{ name: 'Tux', price: 1 }], notes: [] })
+  t.match(await read('name;price\nTux;1\n'), { products: [{ name: 'Tux', price: 1 }], notes: { length: 0 } })
 })
 
 t.test('in a dollar shop, 1,200 is twelve hundred, unless the file has decimal commas', async t => {
