@@ -84,7 +84,7 @@ t.test(
 
     const adminToken = readFileSync(join(clone.dataDirectory, 'admin-token'), 'latin1').trim()
     const response = await fetch(`${url}/orders?packed=false`, { headers: { authorization: `Bearer ${adminToken}` } })
-    t.match(await response.json(), { data: [], next: null }, "older orders aren't waiting to be shipped")
+    t.match(await response.json(), { data: { length: 0 }, next: null }, "older orders aren't waiting to be shipped")
 
     const countAfterUpgrade = numbers.length
     t.match(await clone.run('upgrade', '--to', '6557d3f'), { status: 0 })

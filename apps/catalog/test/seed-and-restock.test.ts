@@ -301,7 +301,7 @@ t.test('a product keeps its identity when the list gains SKUs and when its title
       { ...tea, title: 'Earl Grey, loose' },
       { ...green, title: 'Earl Grey' },
     ]),
-    { added: [], entries: 2 },
+    { added: { length: 0 }, entries: 2 },
   )
   t.match(catalog.products.product('Earl Grey', true), { title: 'Earl Grey, loose', quantity: 18, sku: 'T-1' })
   t.match(catalog.products.product('T-2'), { title: 'Earl Grey', quantity: 5 })

@@ -138,7 +138,7 @@ t.test('invalid and incomplete messages are rejected', async t => {
   assertRejected({ ...valid, bytes: makeLines(1, 2).length }, /expected 0 lines .* got 2/, makeLines(1, 2))
 
   const { entries, ...rest } = valid as typeof valid & { entries: unknown }
-  t.match(new MessageReader().read(Buffer.from(`${JSON.stringify(rest)}\n`)), [{ entries: [] }])
+  t.match(new MessageReader().read(Buffer.from(`${JSON.stringify(rest)}\n`)), [{ entries: { length: 0 } }])
 })
 
 t.test('a sender that is not in the cluster or addresses another replica is disconnected', async t => {

@@ -292,7 +292,11 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
     await killLeaderDuring(() => changeOrder('tea-back', tea ?? {}, { lines: [{ name: 'TEA/1', returned: 1 }] }))
     const salesAfterReturn = await callApi<ProductSales[]>('GET', `/sales?${dateRange}`)
     t.match(salesAfterReturn, { total: sales.total, refund: 4.5 })
-    t.match(await callApi('GET', '/sales?from=2020-01-01'), { data: [], total: 0 }, 'a past date without sales')
+    t.match(
+      await callApi('GET', '/sales?from=2020-01-01'),
+      { data: { length: 0 }, total: 0 },
+      'a past date without sales',
+    )
   })
 
   const { setProduct } = checkout
