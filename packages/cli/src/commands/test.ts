@@ -10,6 +10,7 @@ import {
   projectRoot,
   runProgram,
 } from '../terminal/index.ts'
+import { reportCoverage, startCoverage } from '../testing/coverage.ts'
 import { runTestFile, type TestFileOptions, type TestFileResult } from '../testing/run-test-file.ts'
 import { runStaticCheck, staticChecksByTier } from '../testing/static-checks.ts'
 import { needsAwsTools, needsBuild, planTests, type TestTier, templateTestFile } from '../testing/test-plan.ts'
@@ -30,6 +31,7 @@ export const testCommand = defineCommand({
     unit: booleanOption("run only the static checks and the unit tests, which don't need a build"),
     slow: booleanOption('run the other tests instead: browsers, PostgreSQL, containers, deployments, and upgrades'),
     soak: booleanOption('run every test, and run the randomized ones for hours instead of seconds'),
+    coverage: booleanOption("also report each package's branch and line coverage"),
   },
   async run({ args }) {
     const { file: filter = '', soak: isSoak } = args
@@ -45,22 +47,25 @@ export const testCommand = defineCommand({
     }
 
     const options = createTestOptions(isSoak, tier === 'quick' || process.env.CI === 'true')
+    const fileOptions = args.coverage ? startCoverage(options) : options
     const checks = filter === '' ? staticChecksByTier[tier] : []
     const tasks = [
       ...checks.map(check => () => runStaticCheck(check, options)),
-      ...parallel.map(file => () => runTestFile(file, options)),
+      ...parallel.map(file => () => runTestFile(file, fileOptions)),
     ]
 
     console.log(`running ${pluralize(checks.length, 'static check')} and ${pluralize(files.length, 'test file')}`)
     const results = [
       // Tests spend part of their time waiting, so one more file than there are cores keeps the cores busy.
       ...(await pMap(tasks, runAndPrint, { concurrency: availableParallelism() + 1 })),
-      ...(await pMap(serial, file => runAndPrint(() => runTestFile(file, options)), { concurrency: 1 })),
+      ...(await pMap(serial, file => runAndPrint(() => runTestFile(file, fileOptions)), { concurrency: 1 })),
     ]
 
     if (tier === 'quick' && !files.includes(templateTestFile)) {
       console.log("left out the CDK template's tests; to include them, run ./bin/bazaar install --aws")
     }
+
+    if (args.coverage) console.log(`\n${reportCoverage(options)}`)
 
     const passed = results.reduce((sum, result) => sum + result.passed, 0)
     const failed = results.reduce((sum, result) => sum + result.failed, 0)

@@ -96,8 +96,10 @@ function createParser(result: TestFileResult, failsOnSkip: boolean): Parser {
     else result.skipped.push(description)
   })
   parser.on('complete', () => {
+    // Only a result that closes a `t.test` is a test. The others are assertions on the root `t`.
     result.passed = tests.filter(
-      ({ ok, skip, todo }, index) => ok && !skip && !todo && !failedIndexes.has(index),
+      ({ ok, skip, todo, closingTestPoint }, index) =>
+        closingTestPoint && ok && !skip && !todo && !failedIndexes.has(index),
     ).length
     result.failed = failedIndexes.size
   })

@@ -13,7 +13,8 @@ export interface StaticCheck {
 const checkTypes = (name: string, ...projects: string[]): StaticCheck => ({
   name,
   command: 'tsc',
-  args: ['--build', ...projects],
+  // The tests keep the other cores busy, and parallel checkers would repeat each other's work.
+  args: ['--build', '--singleThreaded', ...projects],
 })
 
 const linters: readonly StaticCheck[] = [

@@ -1,5 +1,7 @@
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import t from 'tap'
+import { repoRoot } from '../../../../test/support/exec.ts'
+import { reportCoverage, startCoverage } from '../../src/testing/coverage.ts'
 import { runTestFile } from '../../src/testing/run-test-file.ts'
 import { planTests, type TestTier } from '../../src/testing/test-plan.ts'
 
@@ -25,18 +27,19 @@ const failingFiles = {
   },
   killed: {
     source: `${importTap}t.pass(); process.kill(process.pid, 'SIGKILL')`,
-    passed: 1,
+    passed: 0,
     failure: /^the file ended with SIGKILL$/,
   },
   broken: { source: 'process.exit(9)', passed: 0, failure: /^the file ended with status 9$/ },
   empty: { source: importTap, passed: 0, failure: /^the file has no tests$/ },
+  bare: { source: `${importTap}t.ok(1); t.ok(2)`, passed: 0, failure: /^the file has no tests$/ },
   untidy: {
     source: `${importTap}import { spawn } from 'node:child_process'
       import { mkdtempSync } from 'node:fs'
       import { tmpdir } from 'node:os'
       mkdtempSync(tmpdir() + '/lost-')
       spawn('sleep', ['1000'], { detached: true, stdio: 'ignore' }).unref()
-      t.pass()`,
+      t.test('passes', async t => t.pass())`,
     passed: 1,
     failure: /^the file left behind \S+\/lost-\w+, process \d+: sleep 1000$/,
   },
@@ -58,6 +61,7 @@ t.test('the runner reports each way in which a file can fail', async t => {
 t.test('the runner counts tests, and lists every failed assertion', async t => {
   const cwd = t.testdir({
     'counts.ts': `${importTap}t.test('right', async t => { t.ok(1); t.ok(2); t.ok(3) })
+      for (const value of [1, 2, 3]) t.ok(value, 'an assertion on the root is not a test')
       t.test('wrong twice', async t => { t.fail('first'); t.ok(1); t.fail('second') })
       t.test('wrong inside', async t => { t.test('inner', async t => t.fail('third')) })
       t.test('throws', async () => { throw new Error('fourth') })
@@ -68,6 +72,20 @@ t.test('the runner counts tests, and lists every failed assertion', async t => {
 
   t.match(result, { passed: 2, failed: 3, failures: [/> first/, /> second/, /inner > third/, /> fourth/] })
   t.equal(result.failures.length, 4)
+})
+
+t.test("coverage counts each package's branches, and says how many files weren't loaded", async t => {
+  const cwd = t.testdir({
+    '.taprc': `extends: ${join(repoRoot, '.taprc')}`,
+    apps: { math: { src: { 'sign.ts': 'export const sign = (n: number) => (n < 0 ? -1 : 1)', 'unused.ts': '' } } },
+    'sign.ts': `${importTap}import { sign } from './apps/math/src/sign.ts'
+      t.test('positive', async t => t.equal(sign(2), 1))`,
+  })
+  const env = { PATH: [join(repoRoot, 'node_modules/.bin'), process.env.PATH].join(delimiter) }
+  const options = { cwd, env, timeoutSeconds: 120 }
+
+  await runTestFile('sign.ts', startCoverage(options))
+  t.match(reportCoverage(options), /^apps\/math +66\.7% +100\.0% +1 of 2$/m)
 })
 
 t.test('in CI, a skipped test fails the run unless it is soak-only', async t => {
