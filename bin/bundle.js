@@ -6,6 +6,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
 import { build } from 'esbuild'
 import { apiViewerPath, buildPages } from './build-pages.js'
@@ -19,6 +20,11 @@ const isPackageBuild = process.argv.includes('--package')
 
 // esbuild inherits this soft limit. Without it, a build beside a running shop takes more memory than a t2.micro has.
 process.env.GOMEMLIMIT ??= '256MiB'
+
+/** Source maps let a crash name its source line. Making them takes memory that a small server can't spare. */
+const minSourceMapMemoryBytes = 3 * 2 ** 30
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
+const hasSourceMaps = !isPackageBuild && memoryBytes >= minSourceMapMemoryBytes
 
 // esbuild prints its own errors. Callers show only the end of the output, where a stack trace would take their place.
 process.on('uncaughtException', error => {
@@ -57,11 +63,16 @@ const chartPackages = ['@expo-google-fonts/inter', '@observablehq/plot', '@resvg
 rmSync(stagingDirectory, { recursive: true, force: true })
 forgetOlderBuild()
 
+// If this build makes no maps, those of the last one would point to the wrong lines.
+for (const service of services) rmSync(join(root, `${getServiceEntry(service).out}.js.map`), { force: true })
+
 const entryPoints = [...services.map(getServiceEntry), ...toolEntries, backupWorkerEntry, cliEntry]
 const { metafile: programMetafile } = await build({
   ...sharedOptions,
   entryPoints: isPackageBuild ? [...entryPoints, ...labEntries] : entryPoints,
   external: [...programOptions.external, ...chartPackages],
+  sourcemap: hasSourceMaps && 'external',
+  sourcesContent: false,
   // In the npm package, shared code goes into separate chunks instead of being duplicated.
   splitting: isPackageBuild,
   chunkNames: 'packages/cli/bundle/[name]-[hash]',

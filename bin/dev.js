@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { ClusterError, getServiceName } from '@bazaar/cluster'
 import { context } from 'esbuild'
 import { createLocalSignInLink } from '../packages/cli/src/sign-in/create-link.ts'
@@ -53,8 +53,13 @@ try {
   rmSync(buildDirectory, { recursive: true })
 }
 
-function watchProgram(entry, service) {
-  return watch({ ...programOptions, entryPoints: [entry], outdir: buildDirectory }, service)
+/** Node reads the source maps only of files that it loads after they're turned on, so a loader comes first. */
+async function watchProgram(entry, service) {
+  const outfile = join(buildDirectory, `${entry.out}.mapped.js`)
+  await watch({ ...programOptions, entryPoints: [entry.in], outfile, sourcemap: true, sourcesContent: false }, service)
+
+  const loader = `process.setSourceMapsEnabled(true)\nawait import('./${basename(outfile)}')\n`
+  writeFileSync(join(buildDirectory, `${entry.out}.js`), loader)
 }
 
 /** Resolves after the first successful build. Each later one restarts the processes of `service`, unless it's null. */

@@ -50,6 +50,14 @@ t.test('an edit restarts only the process that it affects, also after a failed b
   t.notMatch(output, /order-\d restarted/)
 })
 
+t.test('a stack trace points to the source line', async t => {
+  const file = join(clone, 'apps/catalog/src/config.ts')
+  writeFileSync(file, `console.log(new Error('traced').stack)\n${readFileSync(file, 'utf8')}`)
+
+  const [, frame] = await waitForOutput(/^Error: traced\n([^\n]+).*^catalog-1 restarted$/ms)
+  t.match(frame, `${file}:1:`)
+})
+
 t.test('a service that runs from source can replace a stopped process', async t => {
   await cluster.kill('catalog-1', { keepDown: true })
   const env = { ...process.env, BAZAAR_DATA: dataDirectory, BAZAAR_NAME: 'catalog-1', BAZAAR_SUPERVISED: '1' }

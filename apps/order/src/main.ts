@@ -4,7 +4,7 @@ import { totalmem } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@bazaar/contract'
 import { keepFormatFile, socketPath } from '@bazaar/data-directory'
-import { createLogger, getRssMiB, runMain, startService } from '@bazaar/service'
+import { createLogger, getRssMiB, runMain, startService, withSourceLines } from '@bazaar/service'
 import { buildOrderApp } from './app.ts'
 import { readOrderConfig } from './config.ts'
 import type { LogOpener, ReplicatedLogOptions } from './log/replicated-log.ts'
@@ -34,7 +34,7 @@ await runMain(async () => {
     info,
     warn,
     onFatalError: error => {
-      logger.fatal(`cannot continue: ${error.stack}`)
+      logger.fatal(`cannot continue: ${withSourceLines(error).stack}`)
       process.exit(1)
     },
   }

@@ -1,5 +1,6 @@
 import { maxReplicas, parseSettings, type Setting, type SettingValues, toEnvVarName } from '@bazaar/contract'
 import Type, { type Static, type TObject, type TProperties } from 'typebox'
+import { withSourceLines } from './source-lines.ts'
 import { createValidator, type SchemaRule } from './validation.ts'
 
 /** An error in the process's configuration. The process prints only the message, and exits with status 2. */
@@ -61,7 +62,7 @@ export async function runMain(main: () => Promise<void>): Promise<void> {
     await main()
   } catch (error) {
     const isConfigError = error instanceof ConfigError
-    console.error(isConfigError ? error.message : error)
+    console.error(isConfigError ? error.message : withSourceLines(error))
     process.exit(isConfigError ? 2 : 1)
   }
 }

@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:net'
 import { removeStaleSocket } from '@bazaar/data-directory'
 import closeWithGrace from 'close-with-grace'
 import type { Service } from './service.ts'
+import { withSourceLines } from './source-lines.ts'
 
 /** How long a process may take to stop, in ms. After that it exits with status 1. */
 export const gracefulShutdownTimeoutMs = 5_000
@@ -37,7 +38,7 @@ export async function startService({ listeners, isSupervised, onStop }: StartSer
   let shutdown: Promise<void> | undefined
   const grace = closeWithGrace({ delay: gracefulShutdownTimeoutMs, logger: log }, async ({ err }) => {
     if (err !== undefined) {
-      log.fatal({ err })
+      log.fatal({ err: withSourceLines(err) })
       process.exit(1)
     }
 
