@@ -1,0 +1,112 @@
+// These tests share one clone, and run the real npm and pnpm in it. Each starts with what the one before has left.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, existsSync, globSync, readFileSync, rmSync } from 'node:fs'
+import { totalmem } from 'node:os'
+import { delimiter, join } from 'node:path'
+import t, { type Test } from 'tap'
+import { repoRoot, run } from '../support/exec.ts'
+import { getStripeUrl } from '../support/stripe-url.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
+import { TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
+
+const clone = createTempDirectory()
+
+/** A user's environment has nothing from this checkout, or from the package manager that started the tests. */
+const env = {
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(_?TAP|npm_(?!config_registry))/.test(name))),
+  PATH: (process.env.PATH ?? '')
+    .split(delimiter)
+    .filter(path => !path.startsWith(repoRoot))
+    .join(delimiter),
+  TMPDIR: createTempDirectory(),
+  npm_config_audit: 'false',
+  npm_config_update_notifier: 'false',
+}
+
+const shell = (command: string) => run('sh', ['-c', `(${command}) </dev/null 2>&1`], { cwd: clone, env })
+const { packageManager } = JSON.parse(readFileSync(join(repoRoot, 'package.json'), 'utf8'))
+const pnpmInstall = `npx --yes ${packageManager.replace(/\+.*/, '')} install --prefer-offline`
+
+// Unlike `git clone`, this includes the changes that aren't committed yet.
+const files = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: repoRoot })
+for (const file of files.split('\0')) {
+  if (file !== '' && existsSync(join(repoRoot, file))) cpSync(join(repoRoot, file), join(clone, file))
+}
+await shell('git init --quiet && git add --all')
+
+async function assertTakesOrder(t: Test, url: string): Promise<void> {
+  const response = await fetch(`${url}/orders`, { method: 'POST', body: JSON.stringify({ name: 'Fox', quantity: 1 }) })
+  t.match(await response.json(), { data: { order_number: 1 } })
+}
+
+t.test('npm ci and then the launcher install and build', t => t.resolves(shell('npm ci && ./bin/bazaar install')))
+
+const skip = totalmem() < 3 * 2 ** 30 && 'the build makes source maps only with 3 GiB of memory'
+
+t.test("a bundle's crash points to the source line", { skip }, async t => {
+  const command = 'BAZAAR_NAME=order-1 BAZAAR_DATA=/dev/null node_modules/.bin/node apps/order/dist/bundle.js'
+  await t.rejects(shell(command), / apps\/order\/src\/main\.ts:\d+:\d+/)
+})
+
+t.test('npm, pnpm, and the launcher can follow each other, and change no tracked file', async t => {
+  for (const command of ['npm install', pnpmInstall, 'npm install', 'npm pack', pnpmInstall]) {
+    await shell(command)
+    t.equal(await shell('./bin/bazaar setup'), '', `nothing needs repair after ${command}`)
+  }
+  t.equal(await shell('git ls-files --modified --others --exclude-standard'), '')
+})
+
+t.test('the launcher repairs damaged dependencies, while a shop keeps taking orders', async t => {
+  const shop = new TestShop(t, { repoDirectory: clone })
+  await shop.up()
+
+  const patterns = [
+    'node_modules/.pnpm/node-*/node_modules/*/bin/node',
+    'node_modules/.pnpm/fastify@*',
+    'apps/order/node_modules/pg',
+  ]
+  const paths = patterns.map(pattern => join(clone, globSync(pattern, { cwd: clone })[0]))
+  for (const path of paths) rmSync(path, { recursive: true })
+
+  await shell('./bin/bazaar install')
+  for (const path of paths) t.ok(existsSync(path), path)
+  await assertTakesOrder(t, shop.url)
+})
+
+t.test('without node_modules, a script installs its tools, and tap then runs inside a package', async t => {
+  rmSync(join(clone, 'node_modules'), { recursive: true })
+  t.match(await shell('npm run format -- --help'), /Usage: .*check/)
+  t.match(await shell('cd apps/order && npx --no tap test/config.test.ts'), /^ok 1 - test\/config/m)
+})
+
+t.test('npm start in each app forms a shop', async t => {
+  let output = ''
+  for (const app of ['frontend', 'catalog', 'order']) {
+    // A supervised service stops when its standard input closes.
+    const settings = { BAZAAR_PORT: '0', BAZAAR_SUPERVISED: '1', BAZAAR_STRIPE_URL: getStripeUrl() }
+    const service = spawn('npm', ['start'], { cwd: join(clone, 'apps', app), env: { ...env, ...settings } })
+    const closed = once(service, 'close')
+    t.teardown(async () => {
+      service.stdin.end()
+      await closed
+    })
+
+    for (const stream of [service.stdout, service.stderr]) {
+      stream.on('data', chunk => {
+        output += chunk
+      })
+    }
+  }
+
+  const [, url] = await waitFor('the frontend', () => /started on (http:\/\/[\d.:]+)/.exec(output))
+  await waitFor('the shop', async () => (await fetch(`${url}/ready`)).ok)
+  await assertTakesOrder(t, url)
+})
+
+t.test('after all that, up starts a shop that takes an order', async t => {
+  const shop = new TestShop(t, { repoDirectory: clone })
+  await shop.up()
+  await assertTakesOrder(t, shop.url)
+})
