@@ -1,5 +1,6 @@
+import { rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { recordPaths } from '@bazaar/contract'
-import { unconfirmedLocation } from '@bazaar/data-directory'
+import { localFilePath, unconfirmedLocation } from '@bazaar/data-directory'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { PauseGuard } from '../src/records/pause-guard.ts'
@@ -18,7 +19,7 @@ function createShop() {
     return guard
   }
 
-  return { records, start }
+  return { records, start, locationFile: localFilePath(dataDirectory, 'location') }
 }
 
 t.test('a copy stays paused across restarts until it is confirmed', async t => {
@@ -69,4 +70,17 @@ t.test('no location is saved while the replicas run an older release', async t =
 
   records.location = 'here'
   t.match(guard.createLocationWrites(), [{ value: 'here' }])
+})
+
+t.test("a damaged location file pauses the shop, but one that can't be read decides nothing", async t => {
+  const { records, start, locationFile } = createShop()
+  writeFileSync(locationFile, 'garbage')
+  t.ok((await start('here')).isPaused)
+
+  rmSync(locationFile)
+  symlinkSync(locationFile, locationFile)
+  await t.rejects(start('here'), { message: /ELOOP/ })
+
+  await records.write([{ path: recordPaths.location, value: 'here' }])
+  t.notOk((await start('here')).isPaused, 'with a record, the file is not needed')
 })

@@ -145,7 +145,7 @@ t.test(
   },
 )
 
-t.test('bodies come from a replica that is up to date, and only images and lost bodies are left out', async t => {
+t.test('bodies come from a replica that is up to date, and only lost bodies are left out', async t => {
   const copy = (...replicas: unknown[]) => copyBodies(replicas as never, 2, { writeBody: async () => {} })
   const fail = () => Promise.reject(new BazaarError('NO_QUORUM', 'down'))
   const down = { records: { getUpdates: fail, readSaltedBody: fail } }
@@ -153,7 +153,7 @@ t.test('bodies come from a replica that is up to date, and only images and lost 
   t.same([index, lostPaths], [2, []])
 
   const settings = { ...logo, path: recordPaths.storeSettings }
-  t.same((await copy(createReplica([logo], null))).lostPaths, [logo.path])
+  await t.rejects(copy(createReplica([logo], null)), { reason: 'NO_QUORUM' })
   t.same((await copy(createReplica([settings], null, ['1-1']))).lostPaths, [settings.path])
   await t.rejects(copy(createReplica([settings], null)), { reason: 'NO_QUORUM' })
 })

@@ -220,7 +220,7 @@ t.test('copying bodies', async t => {
     copy(() => [settings(1)], never),
     /no reachable replica has an intact copy of store\/settings/,
   )
-  t.strictSame((await copy(() => [image], never)).lostPaths, [image.path], 'goes on without a lost image')
+  t.strictSame((await copy(() => [image], never, ['1-1'])).lostPaths, [image.path], 'goes on without a lost image')
 
   const lost = await copy(() => [settings(1)], never, ['2-1'])
   t.strictSame(lost.lostPaths, [recordPaths.storeSettings], 'goes on without any body that no replica has')
@@ -252,8 +252,8 @@ t.test('a restore syncs the bodies that it has read', async t => {
   const disk = new SyncTracker()
   await fillReplicaDirectories(disk.root, 1, target => target.writeBody('1-1', Buffer.from('image')))
 
-  // The recovery that ends a restore syncs these two directories when it opens the replica.
-  for (const name of ['.', 'order-1']) await syncDirectory(join(disk.root, name))
+  // The recovery that ends a restore syncs this directory when it opens the replica.
+  await syncDirectory(join(disk.root, 'order-1'))
   t.equal(disk.readDurable('order-1/bodies/1-1'), 'image')
 })
 

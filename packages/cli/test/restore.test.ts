@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { bodySaltBytes, getStockChanges, recordPaths } from '@bazaar/contract'
@@ -87,11 +87,34 @@ t.test("if one replica can't be created, the others are removed", async t => {
   t.strictSame(readdirSync(restore.data).sort(), ['order-3', 'restoring'])
 })
 
-t.test('a restore fails if recovery does', async t => {
+t.test('a restore whose recovery fails leaves nothing, and can be repeated', async t => {
   const restore = new TestRestore()
-  restore.recover = () => 1
-  t.equal(await restore.run(), 1)
+  restore.trailer = { access: { isClosed: true } }
+  restore.recover = () => {
+    t.notOk(existsSync(join(restore.data, 'order-1')), 'a crash at this point would leave no shop either')
+    return 1
+  }
+  await t.rejects(restore.run(), { message: /nothing was restored/ })
   t.equal(restore.output, '')
+  t.strictSame(readdirSync(restore.root), ['backup.jsonl'])
+
+  restore.recover = () => 0
+  t.equal(await restore.run(), 0)
+})
+
+t.test("a file that can't be read stops a restore, instead of counting as missing", async t => {
+  for (const name of ['hooks.json', 'location.json', 'orders-setting', 'tokens.json']) {
+    const restore = new TestRestore()
+    restore.trailer = { access: { tokens: gzipSync('{}').toString('base64') } }
+    mkdirSync(restore.data, { recursive: true })
+    symlinkSync(name, join(restore.data, name))
+    await t.rejects(restore.run(), { message: /ELOOP/ }, name)
+    t.strictSame(readdirSync(restore.data), [name])
+  }
+
+  const restore = new TestRestore()
+  mkdirSync(join(restore.data, 'admin-token'), { recursive: true })
+  await t.rejects(restore.run(), { code: 'EISDIR' })
 })
 
 t.test("the user chooses among shops, and a damaged backup points to the same shop's previous one", async t => {

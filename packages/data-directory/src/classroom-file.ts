@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs'
 import { LowSync } from 'lowdb'
 import { JSONFileSync } from 'lowdb/node'
+import { pathExists } from './files.ts'
 import { localFilePath } from './local-files.ts'
 import { generateToken } from './token-file.ts'
 
@@ -24,7 +24,7 @@ export function openClassroomFile(dataDir: string): ClassroomFile {
 }
 
 export function isClassroomShop(dataDir: string): boolean {
-  return existsSync(classroomFilePath(dataDir))
+  return pathExists(classroomFilePath(dataDir))
 }
 
 function classroomFilePath(dataDir: string): string {

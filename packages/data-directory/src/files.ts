@@ -1,3 +1,4 @@
+import { accessSync, statSync } from 'node:fs'
 import { lchown, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -73,6 +74,18 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+/** Unlike `existsSync`, throws if it can't tell, as after a disk error or without permission. */
+export function pathExists(path: string): boolean {
+  try {
+    accessSync(path)
+    return true
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'ENOTDIR') return false
+    throw error
+  }
+}
+
 /** Rethrows a file error with the path in its message. Node omits the path if a file can be opened but not read. */
 function rethrowWithPath(error: NodeJS.ErrnoException, path: string): never {
   if (error.path !== undefined) throw error
@@ -87,8 +100,9 @@ export async function readJsonFile<Data>(path: string, fallback: Data): Promise<
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return fallback
 
     const { message, syscall = 'read' } = error as NodeJS.ErrnoException
-    const reason = error instanceof SyntaxError ? 'it is not valid JSON' : message
-    throw Object.assign(new Error(`${path} cannot be read: ${reason}`), { syscall })
+    const isDamaged = error instanceof SyntaxError
+    const reason = isDamaged ? 'it is not valid JSON' : message
+    throw Object.assign(new Error(`${path} cannot be read: ${reason}`), { syscall, isDamaged })
   }
 }
 
@@ -127,7 +141,7 @@ async function acquireLock(lockPath: string): Promise<void> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
 
-      const lockedAt = (await stat(lockPath).catch(() => null))?.mtimeMs ?? Number.NaN
+      const lockedAt = statSync(lockPath, { throwIfNoEntry: false })?.mtimeMs ?? Number.NaN
       if (lockedAt !== seen.lockedAt) seen = { lockedAt, sinceMs: performance.now() }
 
       if (performance.now() - seen.sinceMs > staleLockMs) await rm(lockPath, { force: true })

@@ -8,9 +8,15 @@ function locationFilePath(dataDirectory: string): string {
   return localFilePath(dataDirectory, 'location')
 }
 
-/** Where this shop last ran as the real one. The file counts only until the shop has a `location` record. */
+/**
+ * Where this shop last ran as the real one. The file counts only until the shop has a `location` record. A damaged
+ * file confirms no location.
+ */
 export function readSavedLocation(dataDirectory: string): Promise<string | null> {
-  return readJsonFile<string | null>(locationFilePath(dataDirectory), null)
+  return readJsonFile<string | null>(locationFilePath(dataDirectory), null).catch(error => {
+    if (error.isDamaged) return unconfirmedLocation
+    throw error
+  })
 }
 
 export function saveLocation(dataDirectory: string, location: string): Promise<void> {

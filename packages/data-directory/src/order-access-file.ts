@@ -1,6 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { readJsonFile, writeFileAtomic } from './files.ts'
+import { pathExists, readJsonFile, writeFileAtomic } from './files.ts'
 import { localFilePath } from './local-files.ts'
 
 /** Who may order: anyone, or only clients with a token. */
@@ -19,7 +19,7 @@ export interface OrderAccessRequest {
 /** Reads this server's setting. An unrecognized value counts as `token`, the safer choice. */
 export function readOrderAccess(dataDirectory: string): OrderAccess {
   const path = localFilePath(dataDirectory, 'orderAccess')
-  return !existsSync(path) || readFileSync(path, 'utf8').trim() === 'open' ? 'open' : 'token'
+  return !pathExists(path) || readFileSync(path, 'utf8').trim() === 'open' ? 'open' : 'token'
 }
 
 export function readOrderAccessRequest(dataDirectory: string): Promise<OrderAccessRequest | null> {

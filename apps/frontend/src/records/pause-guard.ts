@@ -42,9 +42,13 @@ export class PauseGuard {
 
   /** Call this once the records are loaded. */
   async load(): Promise<void> {
-    const { dataDirectory, hasIntegrations } = this.#deps
+    const { records, dataDirectory, hasIntegrations } = this.#deps
 
-    this.#savedLocation = await readSavedLocation(dataDirectory).catch(() => unconfirmedLocation)
+    this.#savedLocation = await readSavedLocation(dataDirectory).catch(error => {
+      // The record overrides the file, so only a shop without one has to wait until the file can be read.
+      if (records.get(recordPaths.location) === undefined) throw error
+      return unconfirmedLocation
+    })
     this.#isHarmless = !(await hasIntegrations())
     this.#isLoaded = true
   }

@@ -77,7 +77,12 @@ export class SharedState {
 
   async #loadAndMaintain(loadFeatures: () => Promise<void>, signal: AbortSignal): Promise<void> {
     // The pause comes first, so that a feature that imports its files can't make a copy the real shop.
-    await this.pause.load()
+    const loading = new BackgroundTask('find out whether this shop is a copy', this.#deps)
+    while (!(await loading.attempt(() => this.pause.load(), signal))) {
+      await sleep(this.#deps.clock, maintenanceIntervalMs, signal)
+      if (signal.aborted) return
+    }
+
     await loadFeatures()
     this.#loading.abort()
     this.changes.notify()

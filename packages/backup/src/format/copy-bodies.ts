@@ -4,7 +4,6 @@ import {
   type BodyRef,
   isBodyLost,
   type RecordUpdates,
-  recordPaths,
   rethrowUnexpected,
   type StoredRecord,
   sleep,
@@ -156,10 +155,9 @@ class BodyCopier {
     return result
   }
 
-  /** Of the bodies that may only be out of reach, none but an image is left out: a later backup can have them. */
+  /** Only a lost body is left out. A backup without one that is merely out of reach could displace a complete one. */
   #leaveOut({ path, body }: RecordWithBody): string {
-    const isLost = this.#lostBodyIds.includes(body.id) || isBodyLost(this.#records, path)
-    if (isLost || path.startsWith(recordPaths.images)) return path
+    if (this.#lostBodyIds.includes(body.id) || isBodyLost(this.#records, path)) return path
 
     throw new BazaarError('NO_QUORUM', `no reachable replica has an intact copy of ${path}; check 'bazaar status'`)
   }

@@ -1,10 +1,10 @@
-import { existsSync } from 'node:fs'
 import { constants, readFile } from 'node:fs/promises'
 import {
   decryptWithToken,
   encryptWithToken,
   localFilePath,
   minBackupTokenLength,
+  pathExists,
   readJsonFile,
   readLocalWebhooks,
   type StoredWebhook,
@@ -55,7 +55,7 @@ export async function restoreSecrets(
   { isStoreInstalled, ownerToken }: { isStoreInstalled: boolean; ownerToken: string | null },
 ): Promise<string[]> {
   const webhooksPath = localFilePath(dataDirectory, 'webhooks')
-  const webhookHosts = existsSync(webhooksPath) ? [] : (backup?.webhookHosts ?? [])
+  const webhookHosts = pathExists(webhooksPath) ? [] : (backup?.webhookHosts ?? [])
   const secrets = await decryptLocalSecrets(backup, ownerToken ?? (await readBackupOwnerToken(dataDirectory)))
   const messages: string[] = []
 
@@ -91,6 +91,9 @@ export async function readBackupOwnerToken(dataDirectory: string): Promise<strin
   if (process.env.ADMIN_TOKEN) return process.env.ADMIN_TOKEN
 
   const flag = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK
-  const token = await readFile(localFilePath(dataDirectory, 'ownerToken'), { encoding: 'utf8', flag }).catch(() => '')
+  const token = await readFile(localFilePath(dataDirectory, 'ownerToken'), { encoding: 'utf8', flag }).catch(error => {
+    if (['ENOENT', 'ENOTDIR', 'ELOOP'].includes(error.code)) return ''
+    throw error
+  })
   return token.trim()
 }

@@ -1,8 +1,8 @@
-import { existsSync, readdirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { appendFile, mkdir, open, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { BazaarError } from '@bazaar/contract'
-import { localFilePath, syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
+import { localFilePath, pathExists, syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
 import { UnusableBackupError } from './errors.ts'
 
 /** Older releases keep the online store in the directory `store/`. It stays there until it is imported into records. */
@@ -11,7 +11,7 @@ import { UnusableBackupError } from './errors.ts'
 const backedUpFilePattern = /^(?:settings\.json|pictures\/[0-9a-f]+)$/
 
 export function hasStoreFiles(dataDirectory: string): boolean {
-  return existsSync(localFilePath(dataDirectory, 'storeSettings'))
+  return pathExists(localFilePath(dataDirectory, 'storeSettings'))
 }
 
 /** Yields the store's settings and images. Throws if the store is imported, and its files deleted, in the meantime. */
@@ -41,7 +41,7 @@ export class StagedStore {
 
   /** Without its settings, a store is incomplete. */
   get isComplete(): boolean {
-    return existsSync(join(this.#directory, 'settings.json'))
+    return pathExists(join(this.#directory, 'settings.json'))
   }
 
   async append(name: string, bytes: Buffer): Promise<void> {
@@ -62,6 +62,9 @@ export class StagedStore {
       if (!this.isComplete) throw new Error("it doesn't have the store's settings")
       return []
     } catch (error) {
+      // A failed system call says nothing about the file's content.
+      if ((error as NodeJS.ErrnoException).syscall !== undefined) throw error
+
       await rm(this.#directory, { recursive: true, force: true })
       return [`${path} cannot be used: ${(error as Error).message}`]
     }

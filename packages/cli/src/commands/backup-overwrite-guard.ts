@@ -41,9 +41,11 @@ export class OverwriteGuard {
 
     const handle = await open(file).catch(error => {
       if (error.code !== 'EACCES') throw error
-      console.error(`${shellQuote(file)} isn't readable, so it is replaced without checking whose backup it is`)
+      throw new CommandLineError(
+        `${shellQuote(file)} was not replaced, because it isn't readable and may be another shop's backup; ` +
+          'fix its permissions, choose another file, or overwrite it with --force',
+      )
     })
-    if (handle === undefined) return null
 
     try {
       const trailer = await readTrailer(handle)

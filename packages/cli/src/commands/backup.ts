@@ -1,10 +1,9 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { lowerProcessPriority, writeBackup } from '@bazaar/backup'
 import { OrderClient } from '@bazaar/client'
 import { ClusterError, getProcessNames, listReplicaDirectories, readStoredReplicaCount } from '@bazaar/cluster'
 import { shellQuote } from '@bazaar/contract'
-import { lastBackupFile, socketPath, writeFileAtomic } from '@bazaar/data-directory'
+import { lastBackupFile, pathExists, socketPath, writeFileAtomic } from '@bazaar/data-directory'
 import { writeOutputAtomically } from '../terminal/atomic-output.ts'
 import { booleanOption, defineCommand } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, resolveOutputPath } from '../terminal/options.ts'
@@ -27,7 +26,7 @@ export const backupCommand = defineCommand({
     const file = resolveOutputPath('file', args.file) as string
     const dataDirectory = enterDataDirectory(args.data)
     const replicas = connectToReplicas(dataDirectory)
-    const isOverwrite = file !== '-' && existsSync(file)
+    const isOverwrite = file !== '-' && pathExists(file)
     lowerProcessPriority()
 
     try {

@@ -1,7 +1,7 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatShopCommand, nodeFilePath, readStoredReplicaCount } from '@bazaar/cluster'
 import { maxReplicas } from '@bazaar/contract'
+import { pathExists } from '@bazaar/data-directory'
 import { runProgram } from '../terminal/child-process.ts'
 import { booleanOption, CommandLineError, defineCommand, exitCodes, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory, parseIntegerOption } from '../terminal/options.ts'
@@ -21,7 +21,7 @@ export const recoverCommand = defineCommand({
   },
   async run({ args }) {
     const dataDirectory = enterDataDirectory(args.data)
-    if (existsSync(nodeFilePath(dataDirectory))) {
+    if (pathExists(nodeFilePath(dataDirectory))) {
       throw new CommandLineError(
         `${dataDirectory} belongs to one node of a cluster, and other nodes may have newer orders; ` +
           `see ${locateGuide('docs/operations/cluster.md')}`,

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hasStoreFiles, restoreSecrets } from '@bazaar/backup'
-import { formatShopCommand, prepareDataDirectory, rotateAdminToken } from '@bazaar/cluster'
+import { ClusterError, formatShopCommand, prepareDataDirectory, rotateAdminToken } from '@bazaar/cluster'
 import { isDateOrTimestamp, shopSettings } from '@bazaar/contract'
 import { localFilePath, saveLocation, unconfirmedLocation } from '@bazaar/data-directory'
 import { legacyBackupWarning, restoreAccessSettings } from '../restore/access-settings.ts'
@@ -10,7 +10,7 @@ import { RestoreDirectory } from '../restore/restore-directory.ts'
 import { pauseMessage } from '../restore/restore-plan.ts'
 import { type RestoreSource, resolveRestoreSource } from '../restore/restore-source.ts'
 import { type RestoredBackup, type RestoreRequest, streamBackup, withReadProgress } from '../restore/restore-stream.ts'
-import { fillDatabase, fillReplicaDirectories } from '../restore/restore-targets.ts'
+import { fillDatabase, fillReplicaDirectories, type RestoreTarget } from '../restore/restore-targets.ts'
 import { writeOutputAtomically } from '../terminal/atomic-output.ts'
 import {
   CommandLineError,
@@ -108,7 +108,7 @@ async function restoreToDirectory(
 ): Promise<void> {
   const dataDirectory = enterDataDirectory(await prepareDataDirectory(directory.path))
 
-  const messages = await fillReplicaDirectories(dataDirectory, replicas, async target => {
+  const produce = async (target: RestoreTarget) => {
     const restored = await streamBackup(request, dataDirectory, target, '')
 
     // Someone may have started a shop here during the download or a prompt.
@@ -116,13 +116,13 @@ async function restoreToDirectory(
 
     // The settings come before the logs, so that an interrupted restore leaves no shop that is open to anyone.
     return [...restored.messages, ...(await restoreLocalFiles(restored, dataDirectory)), ...explainPause(restored)]
-  })
+  }
 
   // A restored replica has no Raft state yet, so it can't vote. Recovery writes that state and syncs the replicas.
-  if ((await runRecovery(dataDirectory, replicas, { quiet: true })) !== exitCodes.ok) {
-    process.exitCode = exitCodes.failed
-    return
-  }
+  const messages = await fillReplicaDirectories(dataDirectory, replicas, produce, async stagingDirectory => {
+    if ((await runRecovery(stagingDirectory, replicas, { quiet: true })) === exitCodes.ok) return
+    throw new ClusterError('DATA_NOT_WRITABLE', 'nothing was restored; fix the problem above, and try again')
+  })
 
   printSummary(messages, formatShopCommand(dataDirectory, 'up'))
   if (request.source.stored !== null) {
@@ -136,10 +136,19 @@ async function restoreToDatabase(
   directory: RestoreDirectory,
   databaseUrl: string,
 ): Promise<void> {
-  const dataDirectory = directory.path
-  const restored = await fillDatabase(databaseUrl, target =>
-    streamBackup(request, dataDirectory, target, ' to the database'),
+  // The files come before the commit, because a filled database would block the next try.
+  const { messages, startCommand } = await fillDatabase(databaseUrl, async target =>
+    restoreFilesForDatabase(await streamBackup(request, directory.path, target, ' to the database'), directory),
   )
+
+  printSummary(messages, `${startCommand} --database URL`)
+}
+
+async function restoreFilesForDatabase(
+  restored: RestoredBackup,
+  directory: RestoreDirectory,
+): Promise<{ messages: string[]; startCommand: string }> {
+  const dataDirectory = directory.path
   const { messages, trailer, needsStoreFiles, ownerToken } = restored
   const { access, secrets } = trailer
   const hasLocalFiles = access?.isClosed || access?.tokens || secrets || needsStoreFiles || ownerToken
@@ -157,7 +166,7 @@ async function restoreToDatabase(
     startCommand = formatShopCommand(dataDirectory, 'up')
   }
 
-  printSummary([...messages, ...explainPause(restored)], `${startCommand} --database URL`)
+  return { messages: [...messages, ...explainPause(restored)], startCommand }
 }
 
 /** Restores the state that isn't in records, unless the data directory has its own. Returns messages to print. */

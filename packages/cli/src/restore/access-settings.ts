@@ -1,8 +1,7 @@
-import { existsSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import type { BackupAccessSettings } from '@bazaar/backup'
 import { resolveOrderAccess } from '@bazaar/cluster'
-import { tokenFilePath, writeFileAtomic } from '@bazaar/data-directory'
+import { pathExists, tokenFilePath, writeFileAtomic } from '@bazaar/data-directory'
 
 export const legacyBackupWarning =
   'this backup is from an older release and has no access settings; to require a token, start with --orders token'
@@ -23,7 +22,7 @@ export async function restoreAccessSettings(
   else if (access === undefined) messages.push(legacyBackupWarning)
 
   const tokenFile = tokenFilePath(dataDirectory)
-  if (access?.tokens !== undefined && !existsSync(tokenFile)) {
+  if (access?.tokens !== undefined && !pathExists(tokenFile)) {
     await writeFileAtomic(tokenFile, gunzipSync(Buffer.from(access.tokens, 'base64')))
     messages.push('tokens were restored as of the backup, including any removed since')
   }

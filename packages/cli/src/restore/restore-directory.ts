@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readdirSync, rmdirSync, rmSync, statSync } from 'node:fs'
+import { readdirSync, rmdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { localFilePath, localFiles } from '@bazaar/data-directory'
+import { localFilePath, localFiles, pathExists } from '@bazaar/data-directory'
 import { findInstalledUnit } from '../systemd/service-unit.ts'
 import { CommandLineError } from '../terminal/index.ts'
 
@@ -16,7 +16,7 @@ export class RestoreDirectory {
   constructor(path: string) {
     this.path = path
     this.#existingFiles = isDirectory(path) ? readdirSync(path) : null
-    for (let parent = path; !existsSync(parent); parent = dirname(parent)) this.#missingDirectories.push(parent)
+    for (let parent = path; !pathExists(parent); parent = dirname(parent)) this.#missingDirectories.push(parent)
   }
 
   get hasShop(): boolean {
@@ -79,5 +79,5 @@ export class RestoreDirectory {
 }
 
 function isDirectory(path: string): boolean {
-  return existsSync(path) && statSync(path).isDirectory()
+  return pathExists(path) && statSync(path).isDirectory()
 }

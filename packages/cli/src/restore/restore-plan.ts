@@ -1,7 +1,12 @@
-import { existsSync } from 'node:fs'
 import { type BackupTrailer, describeLostBodies, type LiveRecords } from '@bazaar/backup'
 import { type RecordChange, recordPaths } from '@bazaar/contract'
-import { localFilePath, readSavedLocation, readSecretKeys, unconfirmedLocation } from '@bazaar/data-directory'
+import {
+  localFilePath,
+  pathExists,
+  readSavedLocation,
+  readSecretKeys,
+  unconfirmedLocation,
+} from '@bazaar/data-directory'
 
 /** How a restored shop differs from its backup, and what its owner has to do about that. */
 export interface RestorePlan {
@@ -46,9 +51,9 @@ async function isOwnDirectory(records: LiveRecords, dataDirectory: string): Prom
     return keyIds.some(id => Object.hasOwn(keys, id))
   }
 
-  if ((['storeSecrets', 'webhooks'] as const).some(name => existsSync(localFilePath(dataDirectory, name)))) return true
+  if ((['storeSecrets', 'webhooks'] as const).some(name => pathExists(localFilePath(dataDirectory, name)))) return true
 
   // A shop that has no secrets, such as one that only makes nightly backups, is recognized by its saved location.
-  const savedLocation = await readSavedLocation(dataDirectory).catch(() => null)
+  const savedLocation = await readSavedLocation(dataDirectory)
   return savedLocation !== unconfirmedLocation && savedLocation === records.get(recordPaths.location)?.value
 }

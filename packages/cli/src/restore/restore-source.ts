@@ -78,7 +78,10 @@ async function findUnderPrefix(bucket: S3Config): Promise<RestoreSource> {
 
 /** A key may be limited to one folder, in which case the files beside that folder aren't meant. */
 async function hasFile(destination: BackupDestination, name: string): Promise<boolean> {
-  const files = await destination.list().catch(() => [])
+  const files = await destination.list().catch(error => {
+    if (error instanceof DestinationError && error.problem === 'no-permission') return []
+    throw error
+  })
   return files.some(file => file.name === name)
 }
 

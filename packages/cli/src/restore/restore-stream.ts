@@ -1,4 +1,4 @@
-import { createReadStream, existsSync } from 'node:fs'
+import { createReadStream } from 'node:fs'
 import {
   appendRecordChanges,
   BackupLog,
@@ -9,7 +9,7 @@ import {
   StagedStore,
   UnusableBackupError,
 } from '@bazaar/backup'
-import { localFilePath } from '@bazaar/data-directory'
+import { localFilePath, pathExists } from '@bazaar/data-directory'
 import { progress } from '../terminal/progress-bar.ts'
 import { archiveOrdersBefore } from './archive.ts'
 import { planRestore } from './restore-plan.ts'
@@ -59,7 +59,7 @@ export async function streamBackup(
   })
 
   const legacyStoreFile = `${source.file}.store`
-  const hasLegacyStore = !trailer.isSelfContained && source.file !== null && existsSync(legacyStoreFile)
+  const hasLegacyStore = !trailer.isSelfContained && source.file !== null && pathExists(legacyStoreFile)
   const storeMessages = hasLegacyStore ? await store.readLegacyFile(legacyStoreFile) : []
   const needsStoreFiles = hasLegacyStore || (trailer.access?.hasStore === true && !fullLog.records.hasStoreSettings)
 

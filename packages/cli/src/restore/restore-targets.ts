@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { BackupSink } from '@bazaar/backup'
 import { getProcessNames } from '@bazaar/cluster'
-import { bodiesDirectoryPath, encodeBodyLine, localFilePath, syncDirectory } from '@bazaar/data-directory'
+import { bodiesDirectoryPath, encodeBodyLine, localFilePath, pathExists, syncDirectory } from '@bazaar/data-directory'
 import { type ChunkWriter, writeOutputAtomically } from '../terminal/atomic-output.ts'
 import { CommandLineError } from '../terminal/index.ts'
 import { projectRoot } from '../terminal/project-root.ts'
@@ -15,13 +15,14 @@ import { projectRoot } from '../terminal/project-root.ts'
 export type RestoreTarget = Pick<BackupSink, 'writeBody' | 'writeLog'>
 
 /**
- * Gives every replica's directory the log that `produce` writes, and the first one the bodies, which recovery then
- * shares with the others. After an error, there is no replica.
+ * Gives every replica's directory the log that `produce` writes, and the first one the bodies. `finish` completes the
+ * replicas in the staging directory, and only then are they moved into place. After an error, there is no replica.
  */
 export async function fillReplicaDirectories<Result>(
   dataDirectory: string,
   replicas: number,
   produce: (target: RestoreTarget) => Promise<Result>,
+  finish?: (stagingDirectory: string) => Promise<void>,
 ): Promise<Result> {
   const stagingDirectory = localFilePath(dataDirectory, 'restoreStaging')
   const stagedBodies = join(stagingDirectory, 'bodies')
@@ -34,25 +35,37 @@ export async function fillReplicaDirectories<Result>(
   }
   const result = await writeOutputAtomically(stagedLog, writeLog => produce({ writeBody, writeLog }))
 
-  if (existsSync(stagedBodies)) await syncDirectory(stagedBodies)
+  if (pathExists(stagedBodies)) await syncDirectory(stagedBodies)
 
-  // Nothing here is asynchronous, so Ctrl-C can't leave only some of the replicas.
+  const names = getProcessNames('order', replicas)
+  for (const name of names) {
+    mkdirSync(join(stagingDirectory, name))
+    if (pathExists(stagedBodies)) renameSync(stagedBodies, bodiesDirectoryPath(stagingDirectory, name))
+    copyFileSync(stagedLog, join(stagingDirectory, name, 'log.jsonl'))
+  }
+
+  await finish?.(stagingDirectory)
+  await moveReplicas(names, stagingDirectory, dataDirectory)
+  return result
+}
+
+async function moveReplicas(names: readonly string[], stagingDirectory: string, dataDirectory: string): Promise<void> {
   const createdDirectories: string[] = []
   try {
-    for (const name of getProcessNames('order', replicas)) {
+    // Nothing in this loop is asynchronous, so Ctrl-C can't leave only some of the replicas.
+    for (const name of names) {
+      // A rename alone would replace the empty directory of a replica that is just starting.
       const directory = join(dataDirectory, name)
       mkdirSync(directory)
       createdDirectories.push(directory)
-
-      if (existsSync(stagedBodies)) renameSync(stagedBodies, bodiesDirectoryPath(dataDirectory, name))
-      copyFileSync(stagedLog, join(directory, 'log.jsonl'))
+      renameSync(join(stagingDirectory, name), directory)
     }
+
+    await syncDirectory(dataDirectory)
   } catch (error) {
     for (const directory of createdDirectories) rmSync(directory, { recursive: true, force: true })
     throw error
   }
-
-  return result
 }
 
 /** Stores what `produce` writes in an empty database, in one transaction. If `produce` throws, it stays empty. */
