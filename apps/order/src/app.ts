@@ -24,7 +24,7 @@ import { maxLogSubscribers } from './log/log-feed.ts'
 import type { BodyStore } from './records/body-store.ts'
 import type { Replica } from './replica.ts'
 
-type BodyCounts = Pick<BodyStore, 'missingCount'>
+type BodyCounts = Pick<BodyStore, 'missingCount' | 'readError'>
 
 const Commands = Type.Array(Command, { minItems: 1, maxItems: maxCommandsPerRequest })
 const validateCommands = createValidator(Commands, 'the command list')
@@ -86,7 +86,8 @@ function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica
   registerHealthRoute(app)
   app.get('/status', { schema: { querystring: StatusQuery } }, async (request): Promise<ReplicaStatus> => {
     const status = await getConfirmedStatus(request.query.confirm !== undefined)
-    return bodies.missingCount > 0 ? { ...status, missingBodies: bodies.missingCount } : status
+    const { missingCount, readError } = bodies
+    return missingCount > 0 ? { ...status, missingBodies: missingCount, readError } : status
   })
   app.get('/disk', (): DiskStatus => {
     const backup = statSync(lastBackupFile, { throwIfNoEntry: false })

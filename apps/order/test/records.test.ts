@@ -1,11 +1,16 @@
 import { randomBytes } from 'node:crypto'
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { BazaarError, bodyLostCause, maxRecordBodyBytes } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { openBodyDirectory } from '../src/records/body-directory.ts'
 import { unpaced } from '../src/records/body-pacer.ts'
 import { FileBodyStore } from '../src/records/file-body-store.ts'
 import { RecordReader } from '../src/records/record-reader.ts'
 import { maxPendingRecordWrites, RecordWriter } from '../src/records/record-writer.ts'
+import { shareBodies } from '../src/tools/share-bodies.ts'
 import { createTestShop } from './test-shop.ts'
 
 const garbage = Buffer.from('garbage')
@@ -156,6 +161,42 @@ t.test('a body counts as lost only if every replica has said that it has no copy
   t.same(reader.getUpdates(0).lostBodyIds, ['1-1'])
   await write('two')
   t.same([bodies.lostIds.size, bodies.missingCount], [0, 0])
+})
+
+t.test("a file that can't be read isn't missing, and recovery needs another copy of it", async t => {
+  const root = createTempDirectory()
+  const paths = [1, 2, 3].map(number => join(root, `order-${number}/bodies`))
+  for (const path of paths) mkdirSync(path, { recursive: true })
+  symlinkSync('1-1', join(root, 'order-1/bodies/1-1'))
+
+  const directory = await openBodyDirectory(join(root, 'order-1/bodies'))
+  const error = { reason: 'NO_QUORUM', message: "couldn't read order-1/bodies/1-1: ELOOP" }
+  t.equal(await directory.read('1-2'), null)
+  await t.rejects(directory.read('1-1'), error)
+  await t.rejects(shareBodies(paths), error)
+
+  writeFileSync(join(root, 'order-2/bodies/1-1'), 'intact')
+  await shareBodies(paths)
+  t.equal(readFileSync(join(root, 'order-3/bodies/1-1'), 'utf8'), 'intact')
+})
+
+t.test('a read error is reported until the body is read, found missing, or replaced', async t => {
+  const { local, second, third, bodies, write, read } = await setUp(t)
+  const findMissing = () => {
+    for (const { files } of [local, second, third]) files.clear()
+    return t.rejects(read())
+  }
+
+  await write('one')
+  for (const end of [read, findMissing, () => write('two')]) {
+    for (const disk of [local, second, third]) disk.beforeAccess = failWith('NO_QUORUM')
+    await t.rejects(read())
+    t.equal(bodies.readError, 'failed')
+
+    for (const disk of [local, second, third]) disk.beforeAccess = async () => {}
+    await end()
+    t.equal(bodies.readError, undefined)
+  }
 })
 
 t.test('a replaced body is erased for good, even after a failure, but one that awaits its entry is kept', async t => {

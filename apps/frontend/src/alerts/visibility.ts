@@ -15,6 +15,7 @@ const permissionByKind: Record<AlertKind, Caller['permissions'][number]> = {
   'open-ordering': 'owner',
   'clock-jumped': 'owner',
   'record-lost': 'owner',
+  'record-unreadable': 'owner',
   'disk-low': 'owner',
   'replica-down': 'owner',
   'webhook-stuck': 'owner',

@@ -1,12 +1,12 @@
 import { mkdir, readdir, readFile, rename, rm, statfs, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { BazaarError, bodyIdPattern } from '@bazaar/contract'
 import { syncDirectory } from '@bazaar/data-directory'
 
 /** A replica's own copies of bodies. The simulator has its own implementation. */
 export interface BodyDirectory {
   listIds(): Promise<string[]>
-  /** Returns null if the body is missing or damaged. @throws BazaarError `NO_QUORUM` if it can't be read for now */
+  /** Returns null if the body is missing. @throws BazaarError `NO_QUORUM` if it can't be read for now */
   read(id: string): Promise<Buffer | null>
   /** Resolves once the body is on disk. After a crash, it is either complete or absent. */
   write(id: string, bytes: Buffer): Promise<void>
@@ -26,7 +26,7 @@ export async function openBodyDirectory(path: string): Promise<BodyDirectory> {
 
   return {
     listIds: async () => (await listFiles()).filter(name => bodyIdPattern.test(name)),
-    read: id => readFile(join(path, id)).catch(returnNullIfGone),
+    read: id => readBodyFile(path, id),
     remove: id => rm(join(path, id), { force: true }),
 
     async write(id, bytes) {
@@ -56,12 +56,14 @@ export async function openBodyDirectory(path: string): Promise<BodyDirectory> {
   }
 }
 
-/** Wrong permissions or a lack of file descriptors say nothing about the file's content. */
-function returnNullIfGone({ code = '', message }: NodeJS.ErrnoException): null {
-  if (['EACCES', 'EPERM', 'EMFILE', 'ENFILE', 'ENOMEM', 'EAGAIN'].includes(code)) {
-    throw new BazaarError('NO_QUORUM', `couldn't read from the shop's disk: ${message}`)
-  }
-  return null
+/** Any error but a missing file says nothing about the content. Even EIO can end, as when a volume is reattached. */
+function readBodyFile(directory: string, id: string): Promise<Buffer | null> {
+  return readFile(join(directory, id)).catch(({ code }: NodeJS.ErrnoException) => {
+    if (code === 'ENOENT') return null
+
+    // The message appears in the replica's public status, so it leaves out where the data directory is.
+    throw new BazaarError('NO_QUORUM', `couldn't read ${basename(dirname(directory))}/bodies/${id}: ${code}`)
+  })
 }
 
 function returnEmptyIfMissing(error: NodeJS.ErrnoException): string[] {

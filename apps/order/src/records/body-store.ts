@@ -5,6 +5,9 @@ export interface BodyStore {
   /** How many live bodies this replica has no intact copy of. */
   readonly missingCount: number
 
+  /** Why one of those bodies couldn't be read from this replica's disk, until it is read, repaired or replaced. */
+  readonly readError?: string | undefined
+
   /** The live bodies that, when last read, every replica responded about, and none had an intact copy of. */
   readonly lostIds: ReadonlySet<string>
 

@@ -45,6 +45,8 @@ export class FileBodyStore implements BodyStore {
   readonly #unreferencedIds: Set<string>
   /** Live bodies that this disk has no intact copy of. */
   readonly #missingIds: Set<string>
+  /** For each missing body whose last read failed: the error's message. */
+  readonly #readErrors = new Map<string, string>()
   readonly lostIds = new Set<string>()
 
   private constructor(deps: FileBodyStoreDeps, storedIds: ReadonlySet<string>) {
@@ -62,8 +64,7 @@ export class FileBodyStore implements BodyStore {
         if (!isOnDisk) this.#missingIds.add(id)
       } else {
         // Even a missing body may have a damaged file, which must be erased too.
-        this.#missingIds.delete(id)
-        this.lostIds.delete(id)
+        this.#forgetProblems(id)
         this.#unreferencedIds.add(id)
       }
 
@@ -81,6 +82,10 @@ export class FileBodyStore implements BodyStore {
 
   get missingCount(): number {
     return this.#missingIds.size
+  }
+
+  get readError(): string | undefined {
+    return this.#readErrors.values().next().value
   }
 
   async store(id: string, bytes: Buffer): Promise<void> {
@@ -107,8 +112,7 @@ export class FileBodyStore implements BodyStore {
       throw new BazaarError('OVERLOADED', `couldn't write to the shop's disk: ${(error as Error).message}`)
     }
 
-    this.#missingIds.delete(id)
-    this.lostIds.delete(id)
+    this.#forgetProblems(id)
     if (!records.liveBodies.has(id)) this.#unreferencedIds.add(id)
     this.#changes.notify()
   }
@@ -120,10 +124,14 @@ export class FileBodyStore implements BodyStore {
   /** If this replica's copy is missing or damaged, gets the body from another replica and repairs the copy. */
   async read(body: BodyRef): Promise<Buffer | null> {
     const { id, hash } = body
-    const localCopy = await this.readLocalCopy(id).catch(rethrowUnexpected)
+    const localCopy = await this.readLocalCopy(id).catch(error => {
+      rethrowUnexpected(error)
+      if (this.#deps.records.liveBodies.has(id)) this.#readErrors.set(id, error.message)
+    })
+    if (localCopy !== undefined) this.#readErrors.delete(id)
+
     if (localCopy && hashBody(localCopy) === hash) {
-      this.#missingIds.delete(id)
-      this.lostIds.delete(id)
+      this.#forgetProblems(id)
       return localCopy
     }
 
@@ -148,6 +156,12 @@ export class FileBodyStore implements BodyStore {
 
   stop(): void {
     this.#stopping.abort()
+  }
+
+  #forgetProblems(id: string): void {
+    this.#missingIds.delete(id)
+    this.#readErrors.delete(id)
+    this.lostIds.delete(id)
   }
 
   /** Repeats `job` while there are `bodies` for it, and waits without a timer while there are none. */

@@ -3,6 +3,7 @@ import { appendFile, copyFile, link, readdir, rm, stat } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
 import { basename, dirname, join } from 'node:path'
 import {
+  BazaarError,
   createDataLossEvents,
   decodeLogLine,
   encodeLogEvent,
@@ -281,7 +282,10 @@ try {
   for await (const server of claimShopSockets(dataDirectory, names)) servers.push(server)
   console.log(await recoverShop(dataDirectory, names, acceptLossFlag !== undefined))
 } catch (error) {
-  const isExpected = error instanceof ConfigError || (error as NodeJS.ErrnoException).syscall !== undefined
+  const isExpected =
+    error instanceof ConfigError ||
+    error instanceof BazaarError ||
+    (error as NodeJS.ErrnoException).syscall !== undefined
   console.error(isExpected ? `bazaar: ${(error as Error).message}` : error)
   process.exitCode = 1
 } finally {

@@ -12,14 +12,23 @@ export async function shareBodies(paths: readonly string[]): Promise<void> {
     }),
   )
 
+  // A copy that can't be read matters only if no other replica has one.
+  const readErrors = new Map<string, unknown>()
+
   for (const source of replicas) {
     for (const id of source.ids) {
       const targets = replicas.filter(({ ids }) => !ids.has(id))
-      const bytes = targets.length > 0 ? await source.directory.read(id) : null
-      if (bytes === null) continue
+      if (targets.length === 0) continue
+
+      const bytes = await source.directory.read(id).catch(error => void readErrors.set(id, error))
+      if (!bytes) continue
 
       await Promise.all(targets.map(({ directory }) => directory.write(id, bytes)))
       for (const { ids } of targets) ids.add(id)
+      readErrors.delete(id)
     }
   }
+
+  const [error] = readErrors.values()
+  if (error !== undefined) throw error
 }

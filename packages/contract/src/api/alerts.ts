@@ -13,6 +13,7 @@ export const alertKinds = [
   'proxy-misconfigured',
   'open-ordering',
   'record-lost',
+  'record-unreadable',
   'disk-low',
   'replica-down',
   'clock-jumped',

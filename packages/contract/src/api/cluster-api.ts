@@ -53,6 +53,7 @@ const Replica = Type.Object(
     ),
     isOpening: optional(Type.Literal(true), 'Set while a new shop starts up.'),
     missingBodies: optional(Count, 'How many record bodies, such as images, the replica lacks.'),
+    readError: optional(Type.String(), "Why one of them can't be read from the disk."),
     diskFull: member(Type.Boolean(), "Whether the replica's disk is full."),
     confirmed: optional(Type.Boolean(), 'Only with PostgreSQL: whether the database confirms this leader.'),
     trouble: optional(Type.String(), 'Only with PostgreSQL: the current database error.'),

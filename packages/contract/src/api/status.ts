@@ -34,6 +34,8 @@ export interface ReplicaStatus {
   diskFull: boolean
   /** How many bodies of records, such as images, the replica has no intact copy of. Omitted if there are none. */
   missingBodies?: number
+  /** Why one of them can't be read from the disk. */
+  readError?: string
   /** Only with PostgreSQL: whether the database has just confirmed that this replica is the leader. */
   confirmed?: boolean
   /** Only with PostgreSQL: the current database error. */

@@ -62,6 +62,11 @@ const describers: Record<AlertKind, Describe> = {
     title: t('Damaged data on the server’s disk'),
     text: [subject, lossFixes[cause] ?? t('The shop goes on without it.')].filter(Boolean).join(' · '),
   }),
+  'record-unreadable': ({ detail }) => ({
+    icon: 'alert',
+    title: t('Data on the server’s disk can’t be read'),
+    text: [t('Check the disk and the file’s permissions.'), detail].filter(Boolean).join(' · '),
+  }),
   'proxy-misconfigured': describeProxyProblem,
   'checkout-rejected': ({ cause, detail }) => ({
     icon: 'register',

@@ -21,6 +21,7 @@ const alertTitles: Record<AlertKind, string> = {
   'open-ordering': 'Anyone can order without paying',
   'clock-jumped': 'Check the server’s clock',
   'record-lost': 'Data lost',
+  'record-unreadable': 'Check the server’s disk',
   'disk-low': 'Disk almost full',
   'replica-down': 'Replica down',
   'email-failed': 'Email not delivered',
