@@ -254,6 +254,14 @@ t.test("erasing points to the customer's other orders", async () => {
   await panel.getByText('1 × Night Trains LP removed and restocked').waitFor()
 })
 
+t.test("erasing says so if the customer's other orders can't be loaded", async () => {
+  const isSearch = (url: URL) => url.searchParams.has('search')
+  await page.route(isSearch, route => route.fulfill({ status: 400, json: { error: { reason: 'INVALID' } } }))
+  await openOrder(discounted, 'erase')
+  await dialog.getByText('Couldn’t check whether this customer has other orders').waitFor()
+  await page.unroute(isSearch)
+})
+
 t.test('the browser logged no errors', async t => {
   t.same(browserErrors, [])
 })

@@ -1,7 +1,7 @@
 import type { Sales } from '@bazaar/client'
 import { sumAmounts } from '@bazaar/contract/api/money'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet, catchApiError } from '../../shared/api.ts'
+import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { loadOrdersAwaitingRefund, loadOrdersToShip, ordersAwaitingRefund } from '../orders/order-cache.ts'
 import { missingProducts } from '../shipping/packing-claims.ts'
@@ -28,6 +28,9 @@ export function useAttentionItems(): AttentionItem[] {
   })
 }
 
+/** The pause after the lost disputes couldn't be loaded. */
+const disputeRetryIntervalMs = 5000
+
 function useLostDisputes(isEnabled: boolean): readonly LostDispute[] {
   const [disputes, setDisputes] = useState<readonly LostDispute[]>([])
   const openDisputes = alerts.value.filter(({ kind }) => kind === 'dispute').map(({ order }) => order)
@@ -35,7 +38,13 @@ function useLostDisputes(isEnabled: boolean): readonly LostDispute[] {
 
   // A report over several days is too costly to poll, so it's read again only when a dispute opens or closes.
   useEffect(() => {
-    if (isEnabled) void catchApiError(async () => setDisputes(await loadLostDisputes(date)))
+    if (!isEnabled) return
+
+    const stopRetrying = startPolling(disputeRetryIntervalMs, async () => {
+      setDisputes(await loadLostDisputes(date))
+      stopRetrying()
+    })
+    return stopRetrying
   }, [isEnabled, date, openDisputes.join()])
 
   return disputes

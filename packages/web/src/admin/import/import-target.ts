@@ -37,7 +37,9 @@ async function storeImage(url: string): Promise<StoredImageResult> {
 
 async function hasImage(id: string): Promise<boolean> {
   const response = await fetch(toRelativeUrl(`/images/${id}`), { method: 'HEAD', cache: 'no-store' }).catch(() => null)
-  return response?.ok === true
+  if (response?.ok || response?.status === 404) return response.ok
+
+  throw new ApiRequestError('UNREACHABLE', t('Can’t reach the server.'))
 }
 
 /** The server's messages are in English, so the common ones are translated here. */

@@ -1,8 +1,9 @@
 import type { Address, Buyer, BuyerChange, OrderWithBuyer } from '@bazaar/contract'
 import { hasItemsToShip, isPickup } from '@bazaar/contract/api/order-status'
 import { useEffect, useState } from 'preact/hooks'
-import { catchApiError, requestWithRetry } from '../../shared/api.ts'
+import { requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { useAction } from '../../shared/ui/hooks.ts'
 import { buildHref } from '../state/router.ts'
 import { getCountryName, listCountries } from '../ui/addresses.ts'
 import { Field, TextField } from '../ui/fields.tsx'
@@ -159,12 +160,13 @@ export function EraseDialog({ state }: { state: DialogState }) {
 /** A request to be forgotten covers all of a person's orders, but erasing covers only one. */
 function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
   const [numbers, setNumbers] = useState<readonly number[]>([])
+  const { run, error } = useAction()
   const email = order.buyer?.email?.toLowerCase()
 
   useEffect(() => {
     if (!email) return
 
-    void catchApiError(async () => {
+    void run(async () => {
       const query = { text: email, tab: 'all', period: 'any', channel: 'all', showsAbandoned: true } as const
       const { data } = await fetchOrderPage(query, newestCursor, maxPageSize)
       const others = data.filter(
@@ -174,6 +176,7 @@ function OtherOrdersNotice({ order }: { order: OrderWithBuyer }) {
     })
   }, [email])
 
+  if (error !== null) return <Notice isAlert title={t('Couldn’t check whether this customer has other orders')} />
   if (numbers.length === 0) return null
 
   return (

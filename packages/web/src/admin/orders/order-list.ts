@@ -69,7 +69,10 @@ export function subscribeToOrderList(): () => void {
   const stopPolling = startPolling(countsIntervalMs, async () => {
     if (!areCountsStale) return
     areCountsStale = false
-    orderCounts.value = (await apiGet<{ data: OrderCounts }>('/page/order-counts')).data
+    const error = await catchApiError(async () => {
+      orderCounts.value = (await apiGet<{ data: OrderCounts }>('/page/order-counts')).data
+    })
+    if (error !== null) areCountsStale = true
   })
 
   return () => {

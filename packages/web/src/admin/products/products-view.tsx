@@ -62,14 +62,14 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
   const activeSkus = products.value
   const hasStore = shopInfo.value?.hasStore === true
   const [isShowingArchived, setShowingArchived] = useState(false)
-  const unitsSold = useAsyncData(fetchUnitsSold, [])
+  const { data: unitsSold } = useAsyncData(fetchUnitsSold, [])
   const { run, error } = useAction()
+  const { error: archiveError } = useAsyncData(loadArchivedProducts, [activeSkus.size, isShowingArchived])
 
   useEffect(pollOnHandStock, [])
   useLayoutEffect(resetSaveStatuses, [])
   useEffect(() => void createMissingThumbnails(), [])
   useEffect(() => startPolling(listingPollIntervalMs, () => run(loadListings)), [activeSkus.size])
-  useEffect(() => void loadArchivedProducts(), [activeSkus.size, isShowingArchived])
 
   const matches = useProductSearch(isShowingArchived ? archivedProducts.value : activeSkus, query)
   const allGroups = groupByListing(activeSkus.values(), listingsBySku.value)
@@ -103,6 +103,7 @@ function ProductList({ query, onSearch, onReorder }: ProductListProps) {
           </Button>
         )}
       </div>
+      {isLoaded && archiveError && <Notice isAlert title={getErrorMessages(archiveError).join(' ')} />}
       {!isLoaded && error && (
         <Notice isAlert title={getErrorMessages(error).join(' ')}>
           <Button variant="link" onClick={() => run(loadListings)} label={t('Try again')} />

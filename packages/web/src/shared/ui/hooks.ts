@@ -1,22 +1,24 @@
 import { useEffect, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError } from '../api.ts'
 
-/** Returns the latest result of `load`, or null until there is one. Loads again whenever `deps` change. */
-export function useAsyncData<Data>(load: () => Promise<Data>, deps: readonly unknown[]): Data | null {
+/** `data` is the latest result of `load`, or null until there is one. Loads again whenever `deps` change. */
+export function useAsyncData<Data>(load: () => Promise<Data>, deps: readonly unknown[]) {
   const [data, setData] = useState<Data | null>(null)
+  const [error, setError] = useState<ApiRequestError | null>(null)
 
   useEffect(() => {
     let isLatest = true
-    void load().then(result => {
+    void catchApiError(async () => {
+      const result = await load()
       if (isLatest) setData(() => result)
-    })
+    }).then(failure => isLatest && setError(failure))
 
     return () => {
       isLatest = false
     }
   }, deps)
 
-  return data
+  return { data, error }
 }
 
 /** Runs a component's actions. `run` resolves to whether the action succeeded, and `error` holds the last failure. */

@@ -10,6 +10,7 @@ import { sendOrderUpdate } from '../../orders/order-updates.ts'
 import { hasBeenCharged } from '../../orders/refund-plan.ts'
 import { formatCurrency, formatDateTime } from '../../state/format.ts'
 import { Checkbox } from '../../ui/form.tsx'
+import { Notice } from '../../ui/layout.tsx'
 
 /** How many of the newest orders are searched for Register sales. */
 const maxSearchedOrders = 200
@@ -30,8 +31,9 @@ interface PracticeSalesProps {
 }
 
 export function PracticeSales({ since, selected, onChange }: PracticeSalesProps) {
-  const sales = useAsyncData(() => fetchRegisterSales(since), [since]) ?? []
-  if (sales.length === 0) return null
+  const { data: sales, error } = useAsyncData(() => fetchRegisterSales(since), [since])
+  if (error !== null) return <Notice isAlert title={t('Couldn’t check for practice sales in the Register')} />
+  if (!sales?.length) return null
 
   const toggle = (number: number) =>
     onChange(selected.includes(number) ? selected.filter(other => other !== number) : [...selected, number])
