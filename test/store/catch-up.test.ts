@@ -170,3 +170,35 @@ t.test('a confirmed order that a snapshot has as a cart is not refunded without 
   await tick()
   t.strictSame(await listAlerts(), [])
 })
+
+t.test('catching up lists sessions without expansions, and still tells a failed debit from a lost payment', async t => {
+  const { world, mock, checkOut, goBackTo } = await openShop()
+  const snapshot = world.shop.backUp()
+  const { page } = await checkOut('debit')
+  mock.pay(page, { delayed: true })
+  mock.finishDebit(page, false)
+
+  await goBackTo(snapshot)
+  mock.requests.length = 0
+  t.equal((await checkOut('next')).number, 1, 'no order numbers are skipped')
+
+  const lists = mock.requests.filter(({ method, path }) => method === 'GET' && path === '/v1/checkout/sessions')
+  t.strictSame(
+    lists.map(({ params }) => Object.keys(params).join()),
+    ['status,limit', 'status,limit'],
+  )
+})
+
+for (const state of ['off', 'asleep']) {
+  t.test(`after a weekend ${state}, a reservation has no alert before Stripe is asked`, async t => {
+    const { world, checkOut, restart, tick, listAlerts } = await openShop()
+    await checkOut('cart')
+    await tick()
+    await world.clock.advance(2 * dayMs)
+    if (state === 'off') restart()
+    t.strictSame(await listAlerts(), [])
+
+    await tick()
+    t.equal(world.shop.getStock('mug'), 3)
+  })
+}

@@ -1,5 +1,6 @@
 import { systemClock } from '@bazaar/contract'
 import t from 'tap'
+import { SessionCache } from '../../apps/frontend/src/store/checkout/session-cache.ts'
 import { StripeGateway } from '../../apps/frontend/src/store/stripe/gateway.ts'
 import { checkApiKey } from '../../apps/frontend/src/store/stripe/key-check.ts'
 import type { SessionRequest } from '../../apps/frontend/src/store/stripe/types.ts'
@@ -40,6 +41,20 @@ t.test("a 404 that isn't about the session doesn't make it missing", async t => 
 
   failOnce(stripe, refusal(404, 'Unrecognized request URL.'))
   await t.rejects(gateway.readPayment(id, true), { status: 404 })
+})
+
+t.test('a cached session has no personal data', async t => {
+  const { stripe, gateway } = connect()
+  const { id } = await gateway.createSession(request, 'key')
+  stripe.pay(id)
+
+  const cache = new SessionCache({ stripe: gateway } as never)
+  const read = () => cache.get({ payment: { sessionId: id, isTest: gateway.isTest } } as never)
+  const fresh = await read()
+  const cached = JSON.stringify(await read())
+
+  t.match(cached, id)
+  for (const value of [fresh?.billingName, fresh?.buyer.email]) t.ok(value && !cached.includes(value))
 })
 
 t.test('a session gets a new idempotency key if the first one is stuck', async t => {

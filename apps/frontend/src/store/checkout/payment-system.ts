@@ -139,7 +139,12 @@ export class PaymentSystem {
       throw error
     }
 
-    const orderAlerts = this.activeOrders.withSessions.flatMap(order => getOrderAlerts(order, this.#deps.now()))
+    // A server that was off or asleep has overdue reservations that it hasn't asked Stripe about yet.
+    const now = this.#deps.now()
+    const jobsCheckedAt = this.#deps.isJobRunner() ? this.#orderJobs.checkedAt : now
+    const checkedAt = this.catchUp.isDone ? jobsCheckedAt : 0
+
+    const orderAlerts = this.activeOrders.withSessions.flatMap(order => getOrderAlerts(order, now, checkedAt))
     return [...orderAlerts, ...this.catchUp.alerts]
   }
 

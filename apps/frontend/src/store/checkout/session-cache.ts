@@ -2,7 +2,7 @@ import { LRUCache } from 'lru-cache'
 import { type PaymentAccount, requireStripe } from '../payments/payment-account.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import type { StripeGateway } from '../stripe/gateway.ts'
-import type { CheckoutSession } from '../stripe/types.ts'
+import { blankPersonalFields, type CheckoutSession } from '../stripe/types.ts'
 
 /** How many sessions stay in memory. Each takes about 2 KB. */
 const maxCachedSessions = 2000
@@ -18,9 +18,9 @@ export class SessionCache {
     this.#account = account
   }
 
-  /** Leaves out the buyer, because an erasure wouldn't reach this cache. */
+  /** Leaves out personal data, because an erasure wouldn't reach this cache. */
   remember(session: CheckoutSession): void {
-    this.#sessions.set(session.id, { ...session, buyer: { name: null, email: null, phone: null, address: null } })
+    this.#sessions.set(session.id, { ...session, ...blankPersonalFields })
   }
 
   /** Reads the session from Stripe only if the order says that it has changed. Null if Stripe doesn't have it. */

@@ -168,7 +168,7 @@ export class CatchUp {
     const ids = new Set<string>()
     const orphans: CheckoutSession[] = []
 
-    for await (const session of stripe.listSessions('open', 0)) {
+    for await (const session of stripe.listUnexpandedSessions('open')) {
       ids.add(session.id)
       if (this.#deps.rebuilder.expectsOrder(session) && !(await this.#findOrAttachOrder(session))) orphans.push(session)
     }
@@ -207,15 +207,15 @@ export class CatchUp {
     let newestKnownAt = 0
     let foreignCount = 0
 
-    for await (const session of stripe.listSessions('complete', 0)) {
-      const { id, createdAt, status } = session
+    for await (const session of stripe.listUnexpandedSessions('complete')) {
+      const { id, createdAt } = session
       const isKnown = reportedIds.has(id) || (await orders.findByStripeId(id)) !== null
       const isOwn = isKnown || rebuilder.expectsOrder(session)
       if (isKnown) newestKnownAt ||= createdAt
 
       foreignCount = isOwn ? 0 : foreignCount + 1
       if (createdAt < newestKnownAt - overlapMs || (createdAt < auditStart && foreignCount >= maxForeignSessions)) break
-      if (isOwn && !isKnown && status !== 'failed') lost.push(session)
+      if (isOwn && !isKnown && !(await isFailedDebit(session, stripe))) lost.push(session)
     }
 
     return lost
@@ -226,6 +226,11 @@ export class CatchUp {
     const highest = sessions.reduce((number, session) => Math.max(number, getOrderNumber(session)), 0)
     if (highest > 0) await this.#deps.orders.skipPast(highest)
   }
+}
+
+/** Only a full read tells a failed debit from a pending one. */
+async function isFailedDebit({ id, status }: CheckoutSession, stripe: StripeGateway): Promise<boolean> {
+  return status === 'processing' && (await stripe.readPayment(id, false))?.session.status === 'failed'
 }
 
 /** A debit's outcome comes as an event, unless the shop was off for longer than Stripe keeps those. */

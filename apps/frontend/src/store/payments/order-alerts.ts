@@ -12,8 +12,11 @@ import {
 import { isRefundAttemptStale } from './refund-settlement.ts'
 import type { StoreOrder } from './settlement-types.ts'
 
-/** The alerts follow from the order itself, so each goes away with its cause. */
-export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
+/**
+ * The alerts follow from the order itself, so each goes away with its cause. The shop has asked Stripe about the
+ * reservations that were overdue at `checkedAt`.
+ */
+export function getOrderAlerts(order: StoreOrder, now: number, checkedAt = now): Alert[] {
   const { number, state, until, payment, updated, refunded = 0 } = order
   const { dispute, failedRefund, refundAttempt, mismatch } = payment
   const alerts: Alert[] = []
@@ -56,7 +59,7 @@ export function getOrderAlerts(order: StoreOrder, now: number): Alert[] {
     add('payment-mismatch', mismatch.since, { cause, message: `Order ${number}: ${mismatch.message}` })
   }
 
-  if (state === 'held' && until <= now) {
+  if (state === 'held' && until <= Math.min(now, checkedAt)) {
     const problem = `Order ${number} still reserves its items, because Stripe hasn't said whether it was paid.`
     const fix = "Look it up in Stripe's Dashboard. If no money is coming, cancel the order."
     add('payment-mismatch', until, { cause: 'reserved-too-long', message: `${problem} ${fix}` })

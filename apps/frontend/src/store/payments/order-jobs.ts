@@ -32,6 +32,8 @@ export class OrderJobs {
   readonly #deps: OrderJobsDeps
   /** The orders that were tried in their current version, by number. */
   #attempts = new Map<number, { index: number; count: number; triedAt: number }>()
+  /** When the last complete run began, in ms since 1970. */
+  checkedAt = 0
 
   constructor(deps: OrderJobsDeps) {
     this.#deps = deps
@@ -39,6 +41,7 @@ export class OrderJobs {
 
   /** `activeOrders` are all orders for which `isPaymentActive` holds. */
   async runOnce(activeOrders: readonly LoggedOrder[]): Promise<void> {
+    const startedAt = this.#deps.now()
     const activeNumbers = new Set(activeOrders.map(({ number }) => number))
     this.#attempts = new Map([...this.#attempts].filter(([number]) => activeNumbers.has(number)))
 
@@ -48,6 +51,7 @@ export class OrderJobs {
 
       await new BackgroundTask(`update order ${order.number}`, this.#deps).attempt(work)
     })
+    this.checkedAt = startedAt
   }
 
   #findWork(listed: LoggedOrder): (() => Promise<unknown>) | null {

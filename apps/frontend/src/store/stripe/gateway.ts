@@ -157,9 +157,20 @@ export class StripeGateway {
   }
 
   /** The account's sessions that were created from `since` through `until` (in ms since 1970), newest first. */
-  async *listSessions(status: 'open' | 'complete', since: number, until?: number): AsyncGenerator<CheckoutSession> {
-    const created = { gte: toUnixSeconds(since), ...(until !== undefined && { lte: toUnixSeconds(until) }) }
-    const filter = { status, created, expand: ['data.payment_intent.latest_charge'] }
+  listSessions(status: 'open' | 'complete', since: number, until?: number): AsyncGenerator<CheckoutSession> {
+    const created = toTimeRange(since, until)
+    return this.#listSessions({ status, created, expand: ['data.payment_intent.latest_charge'] })
+  }
+
+  /**
+   * All of the account's sessions, newest first, without the expansions that make Stripe's lists slow. They show no
+   * refunds or disputes, and a failed debit still looks like `processing`.
+   */
+  listUnexpandedSessions(status: 'open' | 'complete'): AsyncGenerator<CheckoutSession> {
+    return this.#listSessions({ status })
+  }
+
+  async *#listSessions(filter: Stripe.Checkout.SessionListParams): AsyncGenerator<CheckoutSession> {
     const pages = this.#listPages('Checkout Sessions: Read', false, page =>
       this.#sdk.checkout.sessions.list({ ...filter, ...page }),
     )
@@ -169,7 +180,7 @@ export class StripeGateway {
 
   /** The events about payments, refunds and disputes at or after `since`, newest first, one page at a time. */
   async *listEventPages(since: number): AsyncGenerator<PaymentEvent[]> {
-    const filter = { types: paymentEventTypes, created: { gte: toUnixSeconds(since) } }
+    const filter = { types: paymentEventTypes, created: toTimeRange(since) }
     const pages = this.#listPages('Events: Read', false, page => this.#sdk.events.list({ ...filter, ...page }))
 
     for await (const events of pages) yield events.map(toPaymentEvent)
@@ -298,6 +309,11 @@ function ignoreRejection(error: unknown): null {
 function ignoreMissing(error: unknown): null {
   if (error instanceof StripeError && error.status === 404 && error.stripeCode === 'resource_missing') return null
   throw error
+}
+
+/** The SDK leaves out the bounds that are undefined. */
+function toTimeRange(since: number, until?: number): Stripe.RangeQueryParam {
+  return { gte: toUnixSeconds(since) || undefined, lte: until === undefined ? undefined : toUnixSeconds(until) }
 }
 
 function toUnixSeconds(ms: number): number {

@@ -2,7 +2,7 @@ import { BazaarError, type Buyer, type OrderTerms } from '@bazaar/contract'
 
 // What the store needs to know about Stripe's objects. Amounts are in minor units, and times in ms since 1970.
 
-export interface CheckoutSession {
+export interface CheckoutSession extends PersonalFields {
   readonly id: string
   readonly isTest: boolean
   /** `processing`: a bank debit is pending. `failed`: the debit has failed. */
@@ -23,11 +23,22 @@ export interface CheckoutSession {
   readonly isDisputed: boolean
   /** Whether the buyer has to enter a shipping address. */
   readonly needsAddress: boolean
+}
+
+/** Everything in a session that describes a person. */
+interface PersonalFields {
   readonly buyer: Buyer
   /** `buyer.name` is the recipient's, who may be someone else. */
   readonly billingName?: string | undefined
   readonly billingCountry?: string | undefined
 }
+
+/** Its type makes it cover every personal field, including the optional ones. */
+export const blankPersonalFields = {
+  buyer: { name: null, email: null, phone: null, address: null },
+  billingName: undefined,
+  billingCountry: undefined,
+} satisfies Record<keyof PersonalFields, unknown>
 
 /** What the store writes on each session and its payment, to find or rebuild the order. */
 type SessionMetadata = Record<'order' | 'shop' | 'language' | 'delivery', string> &
