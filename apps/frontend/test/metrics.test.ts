@@ -1,4 +1,8 @@
+import { recordPaths } from '@bazaar/contract'
 import tap from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { BackupTracker } from '../src/cluster/backup-tracker.ts'
+import { registerMaintenanceMetrics } from '../src/cluster/metrics.ts'
 import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
 tap.test('metrics from all processes are merged, and an unresponsive process is reported as down', async t => {
@@ -51,4 +55,16 @@ tap.test('metrics from all processes are merged, and an unresponsive process is 
     processes.map(name => `bazaar_process_up{process="${name}"} ${/order-[23]|frontend/.test(name) ? 1 : 0}`),
   )
   t.same(first, second)
+})
+
+tap.test("the backup metric counts another server's backup", async t => {
+  const records = new Map()
+  const tracker = new BackupTracker({ records: records as never, dataDirectory: createTempDirectory() })
+  const gauges = new Map<string, () => unknown>()
+  registerMaintenanceMetrics({ gauge: (name, _help, read) => void gauges.set(name, read) }, tracker, null)
+  const read = gauges.get('bazaar_last_backup_timestamp_seconds')
+  t.strictSame(read?.(), [])
+
+  records.set(recordPaths.lastBackup, { value: '5000' })
+  t.equal(read?.(), 5)
 })

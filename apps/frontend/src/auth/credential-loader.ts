@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
-import { CoalescedCall } from '@bazaar/contract'
+import { CoalescedCall, systemClock } from '@bazaar/contract'
 import { localFilePath, readTokenChanges, readTokens } from '@bazaar/data-directory'
+import { BackgroundTask } from '../tasks/background-task.ts'
 import { getFilesVersion, watchFiles } from '../tasks/file-watch.ts'
 import type { AccessControl } from './access-control.ts'
 import { SessionStore, type StoredSession } from './session-store.ts'
@@ -20,11 +21,17 @@ export interface CredentialLoaderDeps {
 export async function watchCredentials(deps: CredentialLoaderDeps): Promise<void> {
   const { access, dataDirectory, warn } = deps
   const loader = new CredentialLoader(deps)
-  const reloader = new CoalescedCall(() => loader.loadIfChanged())
-  const reload = () => reloader.run()
+  const task = new BackgroundTask('reload the tokens, so the previous ones stay in effect', {
+    clock: systemClock,
+    warn,
+  })
+  const reloader = new CoalescedCall(async () => {
+    if (!(await task.attempt(() => loader.loadIfChanged()))) watch.retry()
+  })
+  const reload = (): Promise<void> => reloader.run()
 
   access.connectFiles({ reload, recordTokenUse: await createTokenUsageRecorder(dataDirectory, warn) })
-  watchFiles(loader.paths, reload)
+  const watch = watchFiles(loader.paths, reload)
   await reload()
 }
 
@@ -41,18 +48,13 @@ class CredentialLoader {
   }
 
   async loadIfChanged(): Promise<void> {
-    const { access, warn } = this.#deps
-    const { isLoaded } = access
+    const { isLoaded } = this.#deps.access
     const version = `${isLoaded} ${getFilesVersion(this.paths)}`
     if (version === this.#loadedVersion) return
 
-    try {
-      const sessions = await this.#load()
-      if (isLoaded) await this.#endOrphans(sessions)
-      this.#loadedVersion = version
-    } catch (error) {
-      warn(`can't reload the tokens, so the previous ones stay in effect: ${(error as Error).message}`)
-    }
+    const sessions = await this.#load()
+    if (isLoaded) await this.#endOrphans(sessions)
+    this.#loadedVersion = version
   }
 
   async #load(): Promise<StoredSession[]> {

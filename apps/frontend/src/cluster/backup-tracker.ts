@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises'
+import { statSync } from 'node:fs'
 import { type Alert, dayMs, recordPaths } from '@bazaar/contract'
 import { localFilePath, writeFileAtomic } from '@bazaar/data-directory'
 import type { RecordStore } from '../records/record-store.ts'
@@ -15,6 +15,7 @@ export interface BackupTrackerDeps {
 export class BackupTracker {
   readonly #deps: BackupTrackerDeps
   readonly #timesByReplica = new Map<string, number>()
+  #fileTime: number | undefined
 
   constructor(deps: BackupTrackerDeps) {
     this.#deps = deps
@@ -31,9 +32,8 @@ export class BackupTracker {
   }
 
   /** In ms since 1970, or null if there was no backup. */
-  async getLastBackupTime(now: number): Promise<number | null> {
-    const file = await stat(localFilePath(this.#deps.dataDirectory, 'lastBackup')).catch(() => null)
-    const times = [Math.floor(file?.mtimeMs ?? 0), this.#recordedTime, ...this.#timesByReplica.values()]
+  getLastBackupTime(now: number): number | null {
+    const times = [this.#readFileTime(), this.#recordedTime, ...this.#timesByReplica.values()]
 
     // A time far in the future comes from a wrong clock, and would hide missing backups until then.
     return Math.max(0, ...times.filter(time => time < now + dayMs)) || null
@@ -42,11 +42,23 @@ export class BackupTracker {
   /** Tells the other servers. A shop without records stays without them, so that it can still be rolled back. */
   async share(now: number): Promise<void> {
     const { records } = this.#deps
-    const time = await this.getLastBackupTime(now)
+    const time = this.getLastBackupTime(now)
     if (time === null || time === this.#recordedTime || records.isEmpty) return
 
     const ifVersion = records.get(recordPaths.lastBackup)?.version ?? 0
     await records.write([{ path: recordPaths.lastBackup, value: String(time), ifVersion }])
+  }
+
+  /** While the file can't be read, its last known time stands, so that the other alerts and metrics keep working. */
+  #readFileTime(): number {
+    try {
+      const file = statSync(localFilePath(this.#deps.dataDirectory, 'lastBackup'), { throwIfNoEntry: false })
+      this.#fileTime = Math.floor(file?.mtimeMs ?? 0)
+    } catch (error) {
+      if (this.#fileTime === undefined) throw error
+    }
+
+    return this.#fileTime
   }
 
   get #recordedTime(): number {

@@ -1,8 +1,7 @@
-import { statSync } from 'node:fs'
 import { rethrowUnexpected } from '@bazaar/contract'
-import { lastBackupFile } from '@bazaar/data-directory'
 import type { MetricsRegistry } from '@bazaar/service'
 import type { CertificateState } from '../http/certificate.ts'
+import type { BackupTracker } from './backup-tracker.ts'
 import type { ClusterMonitor } from './monitor.ts'
 
 /** How long to wait for a process's metrics before reporting it as down. Prometheus itself gives up after 10 s. */
@@ -92,11 +91,12 @@ function formatGauge(metric: string, help: string, values: readonly GaugeSample[
 /** Adds gauges for the last backup and the TLS certificate. Each is omitted if there's no backup or no certificate. */
 export function registerMaintenanceMetrics(
   registry: Pick<MetricsRegistry, 'gauge'>,
+  backupTracker: BackupTracker,
   certificate: CertificateState | null,
 ): void {
-  registry.gauge('bazaar_last_backup_timestamp_seconds', 'When bazaar backup last completed.', () => {
-    const stats = statSync(lastBackupFile, { throwIfNoEntry: false })
-    return stats === undefined ? [] : stats.mtimeMs / 1000
+  registry.gauge('bazaar_last_backup_timestamp_seconds', 'When the last backup on any server completed.', () => {
+    const time = backupTracker.getLastBackupTime(Date.now())
+    return time === null ? [] : time / 1000
   })
   if (certificate === null) return
 

@@ -79,7 +79,8 @@ class CertificateWatcher implements CertificateState {
     const hasFileChanged = versions.join() !== this.#fileVersions
     this.#fileVersions = versions.join()
 
-    const hasStateChanged = hasFileChanged && this.#reload()
+    // A failed read can succeed later although the files haven't changed.
+    const hasStateChanged = (hasFileChanged || this.#problem !== null) && this.#reload()
     if (!this.isSaved) await this.#save()
     if (hasStateChanged) this.#logState()
   }

@@ -8,14 +8,19 @@ const settleMs = 20
 /** How often the files are checked without an event. Network drives and the targets of symbolic links send none. */
 const recheckIntervalMs = 1000
 
+interface FileWatch {
+  /** Makes the next check call `onChange` even without a change. Call this when the files couldn't be read. */
+  retry(): void
+}
+
 /**
  * Calls `onChange` after any of the files is created, changed or deleted, until `signal` aborts. The files must share
  * a directory. The watch doesn't keep the process running.
  */
-export function watchFiles(paths: readonly string[], onChange: () => void, signal?: AbortSignal): void {
-  if (signal?.aborted) return
+export function watchFiles(paths: readonly string[], onChange: () => void, signal?: AbortSignal): FileWatch {
+  if (signal?.aborted) return { retry() {} }
 
-  let version = getFilesVersion(paths)
+  let version: string | null = getFilesVersion(paths)
   let isSettling = false
   let timer = setTimeout(check, getAlignedDelayMs(performance.now(), recheckIntervalMs)).unref()
 
@@ -40,6 +45,12 @@ export function watchFiles(paths: readonly string[], onChange: () => void, signa
     watcher?.close()
     clearTimeout(timer)
   })
+
+  return {
+    retry() {
+      version = null
+    },
+  }
 }
 
 /** Returns a string that changes whenever one of the files is created, replaced or deleted. */

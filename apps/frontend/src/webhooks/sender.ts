@@ -11,6 +11,7 @@ import {
 } from '@bazaar/contract'
 import { readLocalWebhooks, type StoredWebhook, updateLocalWebhooks, webhooksFilePath } from '@bazaar/data-directory'
 import type { OrderEventReader } from '../events/order-event-reader.ts'
+import { BackgroundTask } from '../tasks/background-task.ts'
 import { watchFiles } from '../tasks/file-watch.ts'
 import { getEventTimeMs, postWebhookEvent } from './delivery.ts'
 import { getProgress, isNewerProgress } from './merge.ts'
@@ -54,16 +55,14 @@ export class WebhookSender {
   async run(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return
 
-    const { dataDirectory, warn } = this.#deps
     const aborted = once(signal, 'abort')
-    const loader = new CoalescedCall(() => this.#loadWebhooks(signal))
-    const reload = () =>
-      loader
-        .run()
-        .catch(error => warn(`can't reload the webhooks, so the previous ones stay in effect: ${error.message}`))
+    const task = new BackgroundTask('reload the webhooks, so the previous ones stay in effect', this.#deps)
+    const loader = new CoalescedCall(async () => {
+      if (!(await task.attempt(() => this.#loadWebhooks(signal)))) watch.retry()
+    })
 
-    watchFiles([webhooksFilePath(dataDirectory)], reload, signal)
-    await reload()
+    const watch = watchFiles([webhooksFilePath(this.#deps.dataDirectory)], () => void loader.run(), signal)
+    await loader.run()
     await aborted
 
     // The next run starts from the file, so it must have the last delivery.

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readJsonFile, writeFileAtomic } from '@bazaar/data-directory'
@@ -42,7 +42,7 @@ export class LegacyStoreFiles {
   /** Returns null if there is no such directory. `currency` is the `--currency` option, which overrides the files. */
   static async read(dataDirectory: string, currency: string): Promise<LegacyStoreFiles | null> {
     const files = new LegacyStoreFiles(dataDirectory)
-    if (!existsSync(files.#directory)) return null
+    if (!statSync(files.#directory, { throwIfNoEntry: false })) return null
 
     await Promise.all([files.#readSettings(currency), files.#listImages()])
     return files
@@ -101,7 +101,7 @@ export class LegacyStoreFiles {
 
   async #listImages(): Promise<void> {
     const directory = join(this.#directory, 'pictures')
-    const names = existsSync(directory) ? await readdir(directory) : []
+    const names = statSync(directory, { throwIfNoEntry: false }) ? await readdir(directory) : []
     const images = await Promise.all(
       names
         .filter(name => imageFilePattern.test(name))
