@@ -6,9 +6,9 @@ const defaultTimeoutMs = 60_000
 const minPauseMs = 10
 const maxPauseMs = 100
 
-type PollResult<T> = T | false | null
+type PollResult<T> = T | false | null | undefined
 
-/** Polls until the result is neither false nor null, and returns it. On timeout, the error includes `description`. */
+/** Polls until the result isn't false, null or undefined, and returns it. A timeout's error has `description`. */
 export async function waitFor<T>(
   description: string,
   poll: () => PollResult<T> | Promise<PollResult<T>>,
@@ -19,7 +19,7 @@ export async function waitFor<T>(
   for (;;) {
     const result = poll()
     const value = await result
-    if (value !== false && value !== null) return value
+    if (value !== false && value !== null && value !== undefined) return value
 
     const waitedMs = performance.now() - startedAtMs
     if (waitedMs > timeoutMs) throw new Error(`timed out after ${timeoutMs} ms waiting for: ${description}`)
