@@ -30,6 +30,8 @@ export interface SimulationOptions {
   readonly slow?: boolean
   /** Replaces the faults that the seed would produce. */
   readonly plan?: readonly PlannedFault[]
+  /** Replaces parts of the profile that the seed would produce. */
+  readonly profile?: Partial<SimulationProfile>
   /** Traces every message between replicas. */
   readonly withMessages?: boolean
 }
@@ -96,12 +98,12 @@ class SimulationRun {
   readonly #frontends: readonly string[]
   readonly #isSlow: boolean
 
-  constructor({ seed, plan, bug = {}, slow = false, withMessages = false }: SimulationOptions) {
+  constructor({ seed, plan, profile: overrides, bug = {}, slow = false, withMessages = false }: SimulationOptions) {
     const random = new Random(seed)
     const skipsRecords = Object.keys(bug).length > 0 && bug.records === undefined
     this.#isSlow = slow || bug.slow === true
     const generate = this.#isSlow ? generateSlowProfile : generateProfile
-    const profile = { ...generate(random.fork('profile')), ...(skipsRecords && { recordClients: 0 }) }
+    const profile = { ...generate(random.fork('profile')), ...(skipsRecords && { recordClients: 0 }), ...overrides }
     const scheduler = new Scheduler()
     const trace = new Trace(() => scheduler.now, withMessages)
     this.#random = random

@@ -157,3 +157,17 @@ t.test('a new subscriber gets new lines even if the previous one left while a fl
   t.strictSame(sent, ['1\n'])
   feed.close()
 })
+
+t.test('a stalled replica sends what it has, and then ends its streams instead of sending heartbeats', async t => {
+  const log = { appliedIndex: 1, isStalled: false, getBatchEnd: () => 1, readLines: () => Buffer.from('line\n') }
+  const clock = new FakeClock()
+  const feed = new LogFeed(log, clock)
+  const sent: string[] = []
+  const methods = { write: (bytes: Buffer) => sent.push(String(bytes)), end: () => sent.push('end') }
+  feed.subscribe(Object.assign(new EventEmitter(), methods), 0)
+
+  await clock.advance(logHeartbeatMs)
+  log.isStalled = true
+  await clock.advance(3 * logHeartbeatMs)
+  t.strictSame(sent, ['line\n', '\n', 'end'])
+})

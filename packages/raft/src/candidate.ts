@@ -71,6 +71,8 @@ export class Candidate implements RoleHandler {
   }
 
   #requestVote(to: MemberId): void {
+    if (!this.#member.isWritable) return
+
     const { id: from, term, log } = this.#member
     const type = this.#isPreVote ? 'preVoteRequest' : 'voteRequest'
     const { lastIndex, lastTerm } = log

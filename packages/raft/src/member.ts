@@ -56,6 +56,7 @@ export class Member {
   #send: Message[] = []
   #reads: { id: number; index: number }[] = []
   #rejectedReads: number[] = []
+  isWritable = true
 
   constructor(options: RaftOptions) {
     const { id, members, hardState, lastIndex } = options

@@ -90,6 +90,12 @@ export class Raft {
         this.#member.markPersisted(event.index)
         this.#role.onPersisted?.()
         break
+      case 'disk':
+        this.#member.isWritable = event.isWritable
+        break
+      case 'stepDown':
+        if (this.#role instanceof Leader) this.#becomeFollower()
+        break
       case 'connected':
         this.#role.onConnected?.(event.member)
         break

@@ -8,6 +8,9 @@ export const maxLinesPerBatch = 400
 /** The maximum size of the log lines sent, written, or applied at a time. A longer line is handled on its own. */
 export const maxBytesPerBatch = 1 << 20
 
+/** How long a leader's disk may be full before it gives way to replicas that can write. */
+export const maxDiskFullLeaderMs = 2000
+
 /** Which replica is the leader, as far as this replica knows. */
 export interface Leadership {
   /** True while this replica believes that it is the leader. Another replica may already have taken over. */
@@ -77,6 +80,8 @@ export interface ReplicatedLog {
   readonly leadership: Leadership
   /** False while this replica cannot store more entries, for example because its disk is full. */
   readonly isWritable: boolean
+  /** True while this replica can't keep up with the leader, because it can't store what it receives. */
+  readonly isStalled?: boolean
   /** The index of the last entry that was passed to `onCommitted`. */
   readonly appliedIndex: number
   /** The highest commit index that this replica has heard of. It's beyond `appliedIndex` while catching up. */

@@ -11,6 +11,8 @@ interface LeaderState {
   readonly lastIndex: number
   /** True if the leader's lock is free, which means that its database session has ended. */
   readonly isDisconnected: boolean
+  /** True if the leader's disk is full, so that a replica that can write should take over. */
+  readonly isGivingWay: boolean
 }
 
 export async function readLeaderState(session: PostgresSession): Promise<LeaderState> {
@@ -18,7 +20,7 @@ export async function readLeaderState(session: PostgresSession): Promise<LeaderS
   const [row] = rows
   if (row === undefined) throw new Error('the table bazaar_leader is empty')
 
-  const [term, name, hostId, heartbeatCount, lastIndex, isLockFree] = row
+  const [term, name, hostId, heartbeatCount, lastIndex, isLockFree, isGivingWay] = row
   return {
     term: Number(term),
     name: String(name),
@@ -26,5 +28,6 @@ export async function readLeaderState(session: PostgresSession): Promise<LeaderS
     heartbeatCount: Number(heartbeatCount),
     lastIndex: Number(lastIndex),
     isDisconnected: isLockFree === true,
+    isGivingWay: isGivingWay === true,
   }
 }

@@ -6,6 +6,7 @@ import {
   type Leadership,
   type LogStatus,
   maxBytesPerBatch,
+  maxDiskFullLeaderMs,
   type ReplicatedLog,
   type StateMachine,
 } from '../log/replicated-log.ts'
@@ -109,7 +110,9 @@ export class PostgresLog implements ReplicatedLog {
   /** The leader's last sign of life. After `leaderLeaseMs` without a new one, this replica takes over. */
   #leaderActivity = { fingerprint: '', firstSeenAtMs: 0 }
 
-  #isLocalDiskFull = false
+  #localDiskFullSinceMs: number | null = null
+  /** Whether this session has asked the other replicas to take over. */
+  #isGivingWay = false
   /** Set while the database's disk is full. */
   #databaseDiskFull: { readonly message: string; readonly failedAtMs: number } | null = null
 
@@ -136,6 +139,10 @@ export class PostgresLog implements ReplicatedLog {
     this.#sessionManager.stop()
     await this.#sessionLoop
     if (!wasStopped) this.#options.cache.close()
+  }
+
+  get #isLocalDiskFull(): boolean {
+    return this.#localDiskFullSinceMs !== null
   }
 
   get isWritable(): boolean {
@@ -290,6 +297,7 @@ export class PostgresLog implements ReplicatedLog {
   }
 
   #onDisconnect(): void {
+    this.#isGivingWay = false
     this.#lastIndex = this.appliedIndex
     this.#setLeadership({ ...noLeader, term: this.leadership.term })
     this.#disconnects.notify()
@@ -340,12 +348,22 @@ export class PostgresLog implements ReplicatedLog {
     if (isHeartbeatDue) await this.readBarrier().catch(() => {})
 
     await this.#probeDiskSpace(session)
+    await this.#giveWayWhileDiskFull(session)
     const wasStockLagging = await views.updateStockTable(session, this.appliedIndex, true)
 
     const heartbeatDueAtMs = this.#leadershipConfirmedAtMs + leaderHeartbeatIntervalMs
     const dueInMs = Math.min(heartbeatDueAtMs, this.#lastPeerCheckAtMs + peerCheckIntervalMs) - clock.now()
     const pauseMs = Math.max(databasePollIntervalMs, wasStockLagging ? 0 : dueInMs + timerSlackMs)
     await this.#disconnects.waitUntil(() => !session.isOpen, this.#sessionManager.stopSignal, pauseMs)
+  }
+
+  /** The leader stays until another replica takes over, so that reads keep working if none of them can write. */
+  async #giveWayWhileDiskFull(session: PostgresSession): Promise<void> {
+    const shouldGiveWay = clock.now() - (this.#localDiskFullSinceMs ?? clock.now()) >= maxDiskFullLeaderMs
+    if (shouldGiveWay === this.#isGivingWay) return
+
+    const statement = shouldGiveWay ? statements.tryLeaderLock : statements.releaseLeaderLock
+    if (await session.queryValue(statement, [-this.leadership.term])) this.#isGivingWay = shouldGiveWay
   }
 
   async #pollAsFollower(session: PostgresSession): Promise<void> {
@@ -384,9 +402,14 @@ export class PostgresLog implements ReplicatedLog {
 
     const isLocal = leader.hostId === this.#options.hostId
     const hasNeverHadLeader = leader.hostId === ''
-    const canTakeOverNow = isDisconnected && (isLocal || hasNeverHadLeader)
-    const hasLeaseExpired = askedAtMs - this.#leaderActivity.firstSeenAtMs > leaderLeaseMs
-    if (canTakeOverNow || hasLeaseExpired) return this.#tryBecomeLeader(session, term)
+    const canTakeOverNow = leader.isGivingWay || (isDisconnected && (isLocal || hasNeverHadLeader))
+    const silenceMs = askedAtMs - this.#leaderActivity.firstSeenAtMs
+
+    // A replica with a full disk could only serve reads, so it lets all the others go first.
+    const shouldLead = this.#isLocalDiskFull
+      ? silenceMs > 2 * leaderLeaseMs
+      : canTakeOverNow || silenceMs > leaderLeaseMs
+    if (shouldLead) return this.#tryBecomeLeader(session, term)
 
     // Forget a full disk from this replica's time as leader, because a follower makes no write that would clear it.
     this.#databaseDiskFull = null
@@ -490,10 +513,10 @@ export class PostgresLog implements ReplicatedLog {
   #flushCache(): void {
     try {
       void this.#options.cache.flush()
-      this.#isLocalDiskFull = false
+      this.#localDiskFullSinceMs = null
     } catch (error) {
       if (!isDiskFull(error)) throw error
-      this.#isLocalDiskFull = true
+      this.#localDiskFullSinceMs ??= clock.now()
     }
   }
 }

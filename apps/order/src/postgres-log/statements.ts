@@ -94,11 +94,15 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
     text: 'UPDATE bazaar_leader SET beat = beat + 1 WHERE id = 1 AND term = $1',
   },
 
-  /** Reads the current leader, the last log index, and whether the leader's session is gone (its lock is free). */
+  /**
+   * Reads the current leader, the last log index, whether the leader's session is gone (its lock is free), and whether
+   * it asks to be replaced (it also holds the lock for its negated term).
+   */
   selectLeader: {
     name: 'look',
     text: `SELECT term, name, place, beat, (SELECT coalesce(max(index), 0) FROM bazaar_log),
-  pg_try_advisory_xact_lock_shared(${leaderLockKeys('term')})
+  pg_try_advisory_xact_lock_shared(${leaderLockKeys('term')}),
+  NOT pg_try_advisory_xact_lock_shared(${leaderLockKeys('-term')})
 FROM bazaar_leader WHERE id = 1`,
   },
 

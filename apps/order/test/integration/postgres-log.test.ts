@@ -7,9 +7,11 @@ import t from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
+import { LogFile } from '../../src/log/log-file.ts'
 import { minBulkFetchLines } from '../../src/postgres-log/log-cache.ts'
 import { openPostgresLog } from '../../src/postgres-log/open-postgres-log.ts'
 import { PostgresSession } from '../../src/postgres-log/session.ts'
+import { diskFullError } from '../faulty-file.ts'
 import { type Harness, type Member, runReplicatedLogSuite } from '../replicated-log-suite.ts'
 
 interface DatabaseMember extends Member {
@@ -71,6 +73,38 @@ t.test('PostgreSQL is a replicated log', { skip: postgresSkipReason }, async t =
     }
   })
 })
+
+t.test(
+  'a leader with a full disk serves reads until a replica that can write takes over',
+  { skip: postgresSkipReason },
+  async t => {
+    const server = await ReplicatedPostgresServer.create()
+    const logs = [(await startMember(server.url, createTempDirectory(), 1)).log]
+    t.teardown(async () => {
+      for (const log of logs) await log.stop()
+      server.destroy()
+    })
+    await waitFor('a leader', () => logs[0].leadership.isLeader)
+
+    const { flush } = LogFile.prototype
+    let fullCache: LogFile | undefined
+    t.capture(LogFile.prototype, 'flush', function () {
+      fullCache ??= this
+      if (this === fullCache) throw diskFullError()
+      return flush.call(this)
+    })
+
+    const payload = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: '' })
+    await logs[0].propose([payload])
+    const offers = `SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid::int = -${logs[0].leadership.term}`
+    await waitFor('the offer to give way', () => Number(server.sql(offers)) === 1)
+    await t.resolves(logs[0].readBarrier())
+
+    logs.push((await startMember(server.url, createTempDirectory(), 1)).log)
+    await waitFor('the takeover', () => logs[1].leadership.isLeader && !logs[0].leadership.isLeader)
+    await t.resolves(logs[1].propose([payload]))
+  },
+)
 
 t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
   const primary = await ReplicatedPostgresServer.create()

@@ -775,6 +775,27 @@ for (const code of ['ENOSPC', 'EDQUOT', 'EFBIG']) {
   )
 }
 
+t.test('a leader whose log cannot grow gives way, counts as stalled, and catches up once it can write', async t => {
+  let fullName = ''
+  const createDisk = (id: number) =>
+    createFaultyDisk(file =>
+      createFaultyFile(file, { append: appendUnlessFull(file, () => fullName === `order-${id}`) }),
+    )
+  const cluster = await startCluster(Object.fromEntries(members.map(id => [id, createDisk(id)])))
+  await cluster.propose([makePayload('a')])
+
+  const { log } = await cluster.waitForLeader()
+  fullName = log.leadership.leader as string
+  await cluster.propose([makePayload('b')])
+  await waitFor('the leader to give way', () => log.isStalled)
+  t.not((await cluster.waitForLeader()).log.leadership.leader, fullName)
+  await cluster.propose([makePayload('c')])
+
+  fullName = ''
+  await cluster.waitForIdenticalLogs()
+  await waitFor('the stall to end', () => !log.isStalled)
+})
+
 t.test('ticks are counted on demand, and the replica only wakes up when one is due', async t => {
   let nowMs = 1000.3
   let timer: { atMs: number; callback: () => void } | null = null

@@ -150,7 +150,7 @@ async function copyFromReplica(source: LogSource, log: BackupLog, writer: Backup
       await throttle.pauseIfDue()
     }
 
-    return null
+    return log.isComplete ? null : new Error(`no replica could send the log after entry ${log.lastIndex}`)
   } catch (error) {
     if (!(error instanceof InvalidLogLineError)) rethrowUnexpected(error)
     return error
