@@ -17,7 +17,8 @@ if (existsSync(resolvePath('../node_modules/aws-cdk'))) {
   const options = { context: { type: 'string', short: 'c', multiple: true }, profile: { type: 'string' } }
   const { context = [], profile } = parseArgs({ options, strict: false }).values
   const contextKeys = context.map(assignment => String(assignment).split('=')[0])
-  process.env.BAZAAR_CDK_LAUNCHER = JSON.stringify({ contextKeys, adviceFile })
+  const isDeploying = process.argv.some(arg => ['deploy', 'watch', 'import'].includes(arg))
+  process.env.BAZAAR_CDK_LAUNCHER = JSON.stringify({ contextKeys, isDeploying, adviceFile })
   if (typeof profile === 'string') process.env.AWS_PROFILE = profile
 
   await import('aws-cdk/bin/cdk')

@@ -1,11 +1,11 @@
 /** The CDK's context file. Our settings are saved in it too, so that `cdk deploy` and `cdk diff` use them. */
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const contextFile = fileURLToPath(new URL('../cdk.context.json', import.meta.url))
 
 export function readCdkContext(): Record<string, unknown> {
-  return existsSync(contextFile) ? (JSON.parse(readFileSync(contextFile, 'utf8')) as Record<string, unknown>) : {}
+  return statSync(contextFile, { throwIfNoEntry: false }) ? JSON.parse(readFileSync(contextFile, 'utf8')) : {}
 }
 
 /** Replaces the file with one that other users can't read, because it holds sign-in codes. The CDK keeps that mode. */

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import type * as ec2 from '@aws-sdk/client-ec2'
+import * as ec2 from '@aws-sdk/client-ec2'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { AwsClient, type DeployedInstance } from '../lib/deploy/aws-client.ts'
@@ -57,7 +57,7 @@ function mockAwsClient(responses: Record<string, object>): { aws: AwsClient; req
   }
 
   return {
-    aws: Object.assign(new AwsClient({ send } as unknown as ec2.EC2Client, 'us-east-1'), {
+    aws: Object.assign(new AwsClient(Object.assign(Object.create(ec2.EC2Client.prototype), { send }), 'us-east-1'), {
       getStackOutputs: async () => ({}),
     }),
     requests,
@@ -320,7 +320,12 @@ t.test('waiting for a snapshot ends when it completes, fails or times out', asyn
       return { Snapshots: [{ State, Progress, StateMessage: 'the key is gone' }] }
     }
 
-    return waitForSnapshot(new AwsClient({ send } as unknown as ec2.EC2Client, 'us-east-1'), 'snap-1', 1, limitMs)
+    return waitForSnapshot(
+      new AwsClient(Object.assign(Object.create(ec2.EC2Client.prototype), { send }), 'us-east-1'),
+      'snap-1',
+      1,
+      limitMs,
+    )
   }
 
   await wait(60_000, ['pending', '0%'], ['pending', '0%'], ['pending', '45%'], ['completed', '100%'])

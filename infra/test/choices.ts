@@ -4,7 +4,7 @@ import type { ContextKey } from '@bazaar/cli/deploy'
 export const everyChoice = {
   instanceType: 't3.small',
   domain: 'shop.example',
-  repository: 'git@example.com:shop/bazaar.git',
+  repository: 'git@localhost:shop/bazaar.git',
   repositoryKey: '/bazaar/key',
   registry: 'https://mirror.example/npm',
   database: '/bazaar/database',

@@ -63,6 +63,7 @@ t.test("backup sends the owner's token only over HTTPS, and says if the shop was
 
 t.test('restore deploys on an encrypted copy of a snapshot, but never over an instance', async t => {
   const account = new FakeAccount()
+  account.context = { dataVolume: 'vol-0000000a', zone: 'us-east-1f' }
   t.equal(await account.run('restore', snapshotId), 0)
   t.strictSame(account.changes, ['CreateVolume', 'cdk'])
   t.hasStrict(account.requests.CreateVolume, { SnapshotId: snapshotId, AvailabilityZone: zone, Encrypted: true })
@@ -205,7 +206,7 @@ t.test("destroy needs the stack's name, and deletes the orders only with --with-
   t.equal(await account.run('destroy'), 0)
   t.match(account.output, /orders will be kept/)
   t.strictSame([account.changes, account.context], [['cdk'], { dataVolume: volumeId, zone }])
-  t.strictSame(account.requests.DescribeVolumes, { Filters: [{ Name: 'tag:bazaar:stack', Values: ['Bazaar'] }] })
+  t.hasStrict(account.requests.DescribeVolumes, { Filters: [{ Name: 'tag:bazaar:stack', Values: ['Bazaar'] }] })
 
   account.answer = null
   t.equal(await account.run('destroy', '--yes', '--with-data'), 0)
@@ -270,4 +271,35 @@ t.test('bench uses the Elastic IP if EC2 reports no other address', async t => {
   account.responses.DescribeAddresses = { Addresses: [{ PublicIp: '192.0.2.8' }] }
   t.equal(await account.run('bench'), 0)
   t.match(account.requests.bazaar, /bench --url http:\/\/192.0.2.8$/)
+})
+
+t.test("nothing is deployed while the last deployment can't be read, but the stack can be destroyed", async t => {
+  const account = new FakeAccount()
+  account.addStack()
+  for (const StackStatus of ['UPDATE_IN_PROGRESS', 'UPDATE_ROLLBACK_IN_PROGRESS', 'UPDATE_ROLLBACK_FAILED']) {
+    account.responses.DescribeStacks = { Stacks: [{ StackStatus }] }
+    await assertRejected(t, account, ['update'], new RegExp(`can't read the last deployment .* ${StackStatus}`))
+    t.equal(await account.run('destroy', '--yes'), 0)
+  }
+
+  account.responses.DescribeStacks = new Error('the role does not exist')
+  await assertRejected(t, account, [], /the role does not exist/)
+
+  account.responses.DescribeStacks = { Stacks: [{ StackStatus: 'ROLLBACK_COMPLETE' }] }
+  t.equal(await account.run(), 0, 'a failed first deployment has no options to keep')
+})
+
+t.test('an empty first page hides neither a free instance type nor an instance', async t => {
+  const account = new FakeAccount()
+  const onSecondPage = (name: string, page: unknown) => {
+    account.responses[name] = () => (account.requests[name].NextToken ? page : { NextToken: '2' })
+  }
+
+  onSecondPage('DescribeInstanceTypes', { InstanceTypes: [{ InstanceType: 't3.nano' }] })
+  await account.run()
+  t.match(account.output, /t3\.nano/)
+
+  account.addStack()
+  onSecondPage('DescribeInstances', account.responses.DescribeInstances)
+  await assertRejected(t, account, ['restore', snapshotId], /i-1 still exists/)
 })

@@ -3,6 +3,7 @@ import * as ec2 from '@aws-sdk/client-ec2'
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm'
 import { dataDeviceName, type StackOutputs } from '../settings.ts'
 import { DeployError } from './error.ts'
+import { readAllPages } from './pages.ts'
 
 export type DeployedInstance = NonNullable<Awaited<ReturnType<AwsClient['findInstance']>>>
 export type DataVolumeInfo = Awaited<ReturnType<AwsClient['listDataVolumes']>>[number]
@@ -18,6 +19,9 @@ const maxWaitSeconds = 300
 /** How long a stack update may take, which is a little longer than the stack waits for its instance. */
 const maxUpdateSeconds = 3900
 const updatePollSeconds = 5
+
+/** The states of a stack that has never been deployed successfully, or is gone. */
+const undeployedPattern = /^(REVIEW_IN_PROGRESS|CREATE_FAILED|ROLLBACK_(COMPLETE|FAILED)|DELETE_COMPLETE)$/
 
 /** The tags that all resources of a stack have. `bazaar deploy` finds the resources by these tags. */
 const buildStackTags = (stack: string): ec2.Tag[] => ['Name', 'bazaar:stack'].map(Key => ({ Key, Value: stack }))
@@ -58,21 +62,34 @@ export class AwsClient {
   /** Returns the AWS account id, which it reads from the owner field of the default security group. */
   async getAccountId(): Promise<string | undefined> {
     const Filters = [{ Name: 'group-name', Values: ['default'] }]
-    const { SecurityGroups = [] } = await this.client.send(new ec2.DescribeSecurityGroupsCommand({ Filters }))
+    const SecurityGroups = await readAllPages(
+      ec2.paginateDescribeSecurityGroups(this, { Filters }),
+      page => page.SecurityGroups,
+    )
     return SecurityGroups[0]?.OwnerId
   }
 
-  /** Returns the outputs of the stack's last successful deployment, or none if the stack doesn't exist. */
+  /** Returns the outputs of the stack's last successful deployment, or none if there wasn't one. Never guesses. */
   async getStackOutputs(StackName: string): Promise<StackOutputs> {
     const request = new cloudFormation.DescribeStacksCommand({ StackName })
     const { Stacks } = await this.#createStackClient()
       .send(request)
       .catch((error: Error) => {
-        if (!error.message.includes('does not exist')) throw error
+        if (!/^Stack .*does not exist/.test(error.message)) throw error
         return { Stacks: [] }
       })
 
-    const outputs = Stacks?.[0]?.Outputs ?? []
+    const { StackStatus = 'DELETE_COMPLETE', Outputs: outputs = [] } = Stacks?.[0] ?? {}
+    if (undeployedPattern.test(StackStatus)) return {}
+
+    const isChanging = StackStatus.endsWith('IN_PROGRESS')
+    if (isChanging || outputs.length === 0) {
+      const advice = isChanging
+        ? 'wait until that has finished'
+        : 'repair it in the CloudFormation console, or destroy it'
+      throw new DeployError(`can't read the last deployment of ${StackName} while it is ${StackStatus}: ${advice}`)
+    }
+
     return Object.fromEntries(outputs.map(({ OutputKey, OutputValue }) => [OutputKey, OutputValue]))
   }
 
@@ -106,7 +123,7 @@ export class AwsClient {
       id === undefined ? buildStackFilter(stack) : { Name: 'instance-id', Values: [id] },
       notTerminatedFilter,
     ]
-    const { Reservations = [] } = await this.client.send(new ec2.DescribeInstancesCommand({ Filters }))
+    const Reservations = await readAllPages(ec2.paginateDescribeInstances(this, { Filters }), page => page.Reservations)
     const instance = Reservations.flatMap(({ Instances = [] }) => Instances)[0]
     if (instance === undefined) return null
 
@@ -135,14 +152,14 @@ export class AwsClient {
 
   async hasImage(id: string): Promise<boolean> {
     const Filters = [{ Name: 'image-id', Values: [id] }]
-    const { Images = [] } = await this.client.send(new ec2.DescribeImagesCommand({ Filters }))
+    const Images = await readAllPages(ec2.paginateDescribeImages(this, { Filters }), page => page.Images)
     return Images.length > 0
   }
 
   /** Lists the volumes of a stack or, if `ids` is given, the existing volumes with those ids. */
   async listDataVolumes(stack: string, ids?: string[]) {
     const Filters = [ids === undefined ? buildStackFilter(stack) : { Name: 'volume-id', Values: ids }]
-    const { Volumes = [] } = await this.client.send(new ec2.DescribeVolumesCommand({ Filters }))
+    const Volumes = await readAllPages(ec2.paginateDescribeVolumes(this, { Filters }), page => page.Volumes)
     return Volumes.map(volume => ({
       id: volume.VolumeId ?? '',
       state: volume.State ?? 'unknown',

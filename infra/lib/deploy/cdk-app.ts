@@ -17,7 +17,7 @@ import {
 } from '../sign-in.ts'
 import { describeSignInPlan } from '../sign-in-messages.ts'
 import type { AwsClient } from './aws-client.ts'
-import type { Choices } from './deployed-choices.ts'
+import { type Choices, describeOtherOrigin, fetchDeployedChoices } from './deployed-choices.ts'
 
 interface AppOptions {
   /** The account and region of the AWS credentials, if there are any. */
@@ -33,6 +33,8 @@ interface AppOptions {
 interface Launcher {
   /** The context keys on the command line. */
   contextKeys: string[]
+  /** Whether the command changes the stack, as `cdk deploy` does. */
+  isDeploying: boolean
   /** A file whose text is printed if the deployment fails. */
   adviceFile?: string
 }
@@ -49,11 +51,17 @@ export async function synthesizeApp({ account, region, isStandalone, launcher }:
   const app = new App()
   const readContext = (key: string): unknown => app.node.tryGetContext(key)
   const { stackName, environment } = parseStackLocation(readContext, { account, region })
-  const aws = environment && (await connectToAccount(environment))
-  const deployed = aws ? await fetchChoices(aws, stackName).catch((error: Error) => error) : {}
+  const connection = await connectToAccount(environment).catch((error: Error) => error)
+  const aws = connection instanceof Error ? null : connection
 
+  // A globally installed `cdk` doesn't say what it's doing, but it can't deploy without credentials.
+  const mayDeploy = launcher?.isDeploying ?? account !== undefined
+  const withoutAccess: Choices | Error = mayDeploy && connection instanceof Error ? connection : {}
+  const deployed = aws ? await fetchDeployedChoices(aws, stackName).catch((error: Error) => error) : withoutAccess
+
+  const checkout = readGitCheckout()
   const context = deployed instanceof Error ? readContext : keepChoices(readContext, deployed, launcher)
-  const requested = parseStackSettings(context, { account, region, ...readGitCheckout() })
+  const requested = parseStackSettings(context, { account, region, ...checkout })
   const resolved =
     deployed instanceof Error
       ? deployed
@@ -76,24 +84,47 @@ export async function synthesizeApp({ account, region, isStandalone, launcher }:
 
   if (plan.saved !== null && !isDeepStrictEqual(plan.saved, saved)) saveSignInCode(stackName, plan.saved)
   if (isStandalone) console.error(`\n${describeSignInPlan(plan, settings).join('\n')}\n`)
-  if (warning !== null) {
-    console.error(`${warning}\n`)
-    if (launcher?.adviceFile !== undefined) writeFileSync(launcher.adviceFile, warning)
+
+  const warnings = [warning]
+  if (isStandalone && mayDeploy && aws !== null) {
+    const isRemembered = !(deployed instanceof Error) && deployed.repository === settings.repository
+    if (isRemembered) warnings.push(describeOtherOrigin(deployed, checkout))
+    warnings.push(await describeFetchProblem(aws, settings))
+  }
+
+  const advice = warnings.filter(text => text !== null).join('\n\n')
+  if (advice !== '') {
+    console.error(`${advice}\n`)
+    if (launcher?.adviceFile !== undefined) writeFileSync(launcher.adviceFile, advice)
   }
 
   return directory
 }
 
-/** Returns null if this process has no credentials for the account. The AWS SDK is slow to load, so it loads late. */
-async function connectToAccount({ account, region }: { account: string; region: string }): Promise<AwsClient | null> {
+/** Throws unless this process can reach the account. The AWS SDK is slow to load, so it loads late. */
+async function connectToAccount(environment: StackSettings['environment']): Promise<AwsClient> {
+  const problem = "can't read the last deployment"
+  if (environment === null) throw new Error(`${problem}: the CDK found no working AWS credentials`)
+
   const { AwsClient } = await import('./aws-client.ts')
-  const aws = await AwsClient.forRegion(region)
-  return (await aws.getAccountId().catch(() => null)) === account ? aws : null
+  const aws = await AwsClient.forRegion(environment.region)
+  const found = await aws.getAccountId().catch((error: Error) => error)
+  if (found === environment.account) return aws
+
+  const mismatch = found === undefined ? `${aws.region} has no VPC` : `the credentials are for account ${found}`
+  const cause = found instanceof Error ? String(found) : mismatch
+  throw new Error(
+    `${problem} in account ${environment.account} (${cause}); if you pass --profile, set AWS_PROFILE instead`,
+  )
 }
 
-async function fetchChoices(aws: AwsClient, stackName: string): Promise<Choices> {
-  const { fetchDeployedChoices } = await import('./deployed-choices.ts')
-  return fetchDeployedChoices(aws, stackName)
+/** This is only a warning, because the instance may reach a repository that this computer can't. */
+async function describeFetchProblem(aws: AwsClient, settings: StackSettings): Promise<string | null> {
+  const { checkInstanceCanFetch } = await import('./preflight.ts')
+  return checkInstanceCanFetch({ aws, settings, instance: null }).then(
+    () => null,
+    (error: Error) => `warning: the deployment will probably fail: ${error.message}`,
+  )
 }
 
 /** A deployed choice fills in for a missing value, and overrides the context file, which may be out of date. */
@@ -135,6 +166,6 @@ async function resolveStack(
   if (requested.database !== null) throw new Error(problem)
 
   const risks =
-    "This deployment would forget the last one's options, and start an EMPTY shop if the instance was ever replaced"
+    "Deploying this template would forget the last one's options, and start an EMPTY shop if the instance was ever replaced"
   return { ...unseen, warning: `infra: ${problem}. ${risks}` }
 }

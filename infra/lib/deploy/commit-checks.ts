@@ -12,6 +12,7 @@ const fetchTimeoutMs = 120_000
 
 /** The log format version that is assumed for old releases, which do not report one. */
 const firstFormat = 1
+const formatFile = 'packages/client/src/log-entry.ts'
 
 export interface GitRepository {
   url: string
@@ -44,12 +45,13 @@ async function inspectCommit(repository: GitRepository, commit: string): Promise
       const gitError = ((error as { stderr?: string }).stderr || (error as Error).message).trim()
       const advice =
         repository.key === null
-          ? 'without a key. Is it pushed, and is the repository public? A private one needs --repository-key.'
+          ? 'without a key. Is it pushed, and is the repository public? A private one needs --repository-key. (cdk: -c repositoryKey=…)'
           : 'with the key. Is it pushed, and does the key have read access?'
       throw new DeployError(`can't fetch commit ${commit} from ${repository.url} ${advice} git: ${gitError}`)
     })
 
-    const source = await git('show', 'FETCH_HEAD:packages/client/src/log-entry.ts').catch(() => '')
+    const hasFormatFile = (await git('ls-tree', 'FETCH_HEAD', formatFile)) !== ''
+    const source = hasFormatFile ? await git('show', `FETCH_HEAD:${formatFile}`) : ''
     const storeSource = await git('ls-tree', 'FETCH_HEAD', 'apps/frontend/src/store')
 
     return {

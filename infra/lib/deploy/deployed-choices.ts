@@ -1,7 +1,9 @@
 import { type ContextKey, envSettings, httpPort } from '@bazaar/cli/deploy'
 import { toEnvVarName } from '@bazaar/contract'
 import { parse as parseYaml } from 'yaml'
+import type { GitCheckout } from '../git-checkout.ts'
 import type { AwsClient } from './aws-client.ts'
+import { DeployError } from './error.ts'
 
 /** Values of context keys. An empty value stands for the default. */
 export type Choices = Partial<Record<ContextKey, string>>
@@ -40,6 +42,17 @@ export async function fetchDeployedChoices(aws: AwsClient, stackName: string): P
   return Url === undefined ? {} : readChoices(await aws.getTemplate(stackName))
 }
 
+/** Returns a warning if the stack remembers another repository than the clone's `origin`, and null otherwise. */
+export function describeOtherOrigin({ repository }: Choices, checkout: GitCheckout): string | null {
+  const { repository: origin, privateRepository } = checkout
+  if (!repository || origin === null || [origin, privateRepository].includes(repository)) return null
+
+  return (
+    `warning: the instance fetches from ${repository}, as in the last deployment, but origin is ${origin}. ` +
+    "To use origin, pass --repository '' (cdk: -c repository=)"
+  )
+}
+
 /**
  * Reads the choices from a JSON or YAML template, which is the only record that stacks of all releases have. It leaves
  * the image and the data volume to `mergePreviousDeployment`, because they may no longer exist.
@@ -48,6 +61,8 @@ export function readChoices(template: string): Choices {
   const { InstanceType = '', KeyName = '', IamInstanceProfile, UserData } = findResource(template, 'Instance')
   const [, ...otherRules] = findResource(template, 'SecurityGroup').SecurityGroupIngress ?? []
   const script = UserData?.['Fn::Base64']['Fn::Join'][1].filter(part => typeof part === 'string').join('') ?? ''
+  if (InstanceType === '') throw new DeployError("can't read the last deployment: its template has no instance")
+
   const readVariable = (name: string) => new RegExp(`^(?:readonly|export) ${name}='(.*)'$`, 'm').exec(script)?.[1] ?? ''
 
   const choices: Choices = Object.fromEntries([

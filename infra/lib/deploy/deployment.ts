@@ -4,8 +4,9 @@ import { readCdkContext, writeCdkContext } from '../context-file.ts'
 import { readGitCheckout, resolveCommit } from '../git-checkout.ts'
 import { parseStackLocation, parseStackSettings, type StackSettings } from '../settings.ts'
 import { AwsClient, type DeployedInstance } from './aws-client.ts'
-import { type Choices, fetchDeployedChoices } from './deployed-choices.ts'
+import { type Choices, describeOtherOrigin, fetchDeployedChoices } from './deployed-choices.ts'
 import { DeployError } from './error.ts'
+import { checkCredentials } from './preflight.ts'
 
 export interface Deployment {
   aws: AwsClient
@@ -17,6 +18,9 @@ export interface Deployment {
 /** A placeholder commit id, so that commands that need no commit, like `status`, work outside a git checkout. */
 const placeholderCommit = '0'.repeat(40)
 
+/** These commands don't need the last deployment's options, so they also work on a stack that is stuck. */
+const nonDeployingCommands: readonly string[] = ['status', 'logs', 'backup', 'bench', 'destroy']
+
 export async function loadDeployment({ context: overrides, command, commandArgs }: DeployOptions): Promise<Deployment> {
   const revision = command === 'update' ? (commandArgs[0] ?? overrides.commit) : overrides.commit
   const commit = revision === undefined ? {} : { commit: resolveCommit(revision) ?? revision }
@@ -25,9 +29,18 @@ export async function loadDeployment({ context: overrides, command, commandArgs 
   const aws = await AwsClient.forRegion(requested.region)
   const { stackName } = parseContext(parseStackLocation, requested)
 
-  // The preflight checks explain what is wrong with credentials that don't work.
-  const hasAccess = (await aws.getAccountId().catch(() => null)) !== null
-  const deployed = hasAccess ? await fetchDeployedChoices(aws, stackName) : {}
+  const deploys = !nonDeployingCommands.includes(command)
+  const deployed = await fetchDeployedChoices(aws, stackName).catch(async (error: Error): Promise<Choices> => {
+    if (!deploys) return {}
+
+    // Credentials that don't work are the likeliest cause, and this explains what is wrong with them.
+    await checkCredentials(aws)
+    throw error
+  })
+
+  const originWarning =
+    deploys && overrides.repository === undefined ? describeOtherOrigin(deployed, readGitCheckout()) : null
+  if (originWarning !== null) console.error(originWarning)
 
   // A saved value is out of date if `cdk deploy` or another clone has changed it since.
   const refreshed = saved.map(([key, value]) => [key, deployed[key as ContextKey] ?? value])

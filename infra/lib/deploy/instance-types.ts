@@ -1,6 +1,7 @@
 import * as ec2 from '@aws-sdk/client-ec2'
 import type { AwsClient } from './aws-client.ts'
 import { DeployError } from './error.ts'
+import { readAllPages } from './pages.ts'
 
 /** Every region offers this type, and AWS's free plan allows it. */
 export const fallbackInstanceType = 't3.micro'
@@ -8,7 +9,10 @@ export const fallbackInstanceType = 't3.micro'
 export async function countZonesOffering(aws: AwsClient, instanceType: string): Promise<number> {
   const Filters = [{ Name: 'instance-type', Values: [instanceType] }]
   const request = { LocationType: 'availability-zone', Filters } as const
-  const { InstanceTypeOfferings = [] } = await aws.client.send(new ec2.DescribeInstanceTypeOfferingsCommand(request))
+  const InstanceTypeOfferings = await readAllPages(
+    ec2.paginateDescribeInstanceTypeOfferings(aws, request),
+    page => page.InstanceTypeOfferings,
+  )
   return InstanceTypeOfferings.length
 }
 
@@ -18,7 +22,10 @@ export async function findFreeAlternative(aws: AwsClient, instanceType: string):
     { Name: 'free-tier-eligible', Values: ['true'] },
     { Name: 'processor-info.supported-architecture', Values: ['x86_64'] },
   ]
-  const { InstanceTypes = [] } = await aws.client.send(new ec2.DescribeInstanceTypesCommand({ Filters }))
+  const InstanceTypes = await readAllPages(
+    ec2.paginateDescribeInstanceTypes(aws, { Filters }),
+    page => page.InstanceTypes,
+  )
   if (InstanceTypes.some(({ InstanceType }) => InstanceType === instanceType)) return null
 
   const getMemoryMiB = ({ MemoryInfo }: ec2.InstanceTypeInfo) => MemoryInfo?.SizeInMiB ?? 0

@@ -5,6 +5,7 @@ import type { AwsClient, DeployedInstance } from './aws-client.ts'
 import { checkCommit, checkLogFormat, checkOnlineStore, type GitRepository } from './commit-checks.ts'
 import { DeployError } from './error.ts'
 import { countZonesOffering, fallbackInstanceType } from './instance-types.ts'
+import { readAllPages } from './pages.ts'
 import { mergePreviousDeployment } from './previous-deployment.ts'
 
 export interface PreflightContext {
@@ -18,7 +19,7 @@ type Check = (context: PreflightContext) => Promise<string>
 
 export const accessChecks: Record<string, Check> = {
   credentials: ({ aws }) => checkCredentials(aws),
-  commit: async context => checkCommit(await loadRepository(context), context.settings.commit),
+  commit: checkInstanceCanFetch,
 }
 
 export const environmentChecks: Record<string, Check> = {
@@ -40,6 +41,10 @@ export const environmentChecks: Record<string, Check> = {
 
 export async function runPreflightChecks(checks: Record<string, Check>, context: PreflightContext) {
   for (const [name, check] of Object.entries(checks)) console.log(`  ${name}: ${await check(context)}`)
+}
+
+export async function checkInstanceCanFetch(context: PreflightContext): Promise<string> {
+  return checkCommit(await loadRepository(context), context.settings.commit)
 }
 
 async function loadRepository({
@@ -77,7 +82,7 @@ export function describeVolumeLoss(isVolumeLost: boolean, isTokenKept: boolean):
 
 async function checkVpc({ aws }: PreflightContext): Promise<string> {
   const Filters = [{ Name: 'is-default', Values: ['true'] }]
-  const { Vpcs = [] } = await aws.client.send(new ec2.DescribeVpcsCommand({ Filters }))
+  const Vpcs = await readAllPages(ec2.paginateDescribeVpcs(aws, { Filters }), page => page.Vpcs)
   if (Vpcs[0] !== undefined) return `${Vpcs[0].VpcId} in ${aws.region}`
 
   throw new DeployError(
@@ -151,7 +156,7 @@ async function checkPermission({ aws, settings, instance }: PreflightContext): P
 
 async function findNewestImage(aws: AwsClient): Promise<string> {
   const request = { Owners: [canonicalAccountId], Filters: [{ Name: 'name', Values: [ubuntuImagePattern] }] }
-  const { Images = [] } = await aws.client.send(new ec2.DescribeImagesCommand(request))
+  const Images = await readAllPages(ec2.paginateDescribeImages(aws, request), page => page.Images)
   const [newest] = Images.sort((a, b) => (b.CreationDate ?? '').localeCompare(a.CreationDate ?? ''))
   if (newest?.ImageId !== undefined) return newest.ImageId
   throw new DeployError(`${aws.region} has no image ${ubuntuImagePattern}: choose one with --ami`)
@@ -164,7 +169,7 @@ const credentialsHelp =
   'in a Learner Lab: start the lab, open AWS Details, and copy the "AWS CLI" text into ~/.aws/credentials; ' +
   'elsewhere: aws configure, aws login, or aws sso login'
 
-async function checkCredentials(aws: AwsClient): Promise<string> {
+export async function checkCredentials(aws: AwsClient): Promise<string> {
   const { accessKeyId, expiration, sessionToken } = await aws.client.config.credentials().catch(error => {
     throw new DeployError(`no credentials (${(error as Error).message}): ${credentialsHelp}`)
   })

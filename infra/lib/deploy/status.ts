@@ -22,7 +22,10 @@ export async function printDeploymentStatus(deployment: Deployment): Promise<num
   for (const status of [...replicas, ...catalogs]) console.log(`         ${formatProcessStatus(status)}`)
 
   const { stackName } = deployment.settings
-  printSignInLink('sign in  ', stackName, await deployment.aws.getStackOutputs(stackName))
+  await deployment.aws.getStackOutputs(stackName).then(
+    outputs => printSignInLink('sign in  ', stackName, outputs),
+    (error: Error) => console.log(`sign in  ${error.message}`),
+  )
 
   return readyResponse?.ok === true ? 0 : 1
 }
