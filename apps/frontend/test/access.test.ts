@@ -548,3 +548,12 @@ tap.test(
     })
   },
 )
+
+tap.test('only an open shop takes sample products back without the stock permission', async t => {
+  const canSell = policy => new AccessControl('owner', policy).canSell('Tux', { headers: {} })
+  const policies = [{}, { ordersRequireToken: true }, { hasOwnProducts: true }, { isClassroom: true }]
+  t.same(
+    policies.map(policy => canSell({ ordersRequireToken: false, ...policy })),
+    [true, false, false, false],
+  )
+})

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { SessionCache } from '../src/store/checkout/session-cache.ts'
 import { getPollIntervalMs } from '../src/store/payments/event-feed.ts'
 import { ReadAllowance } from '../src/store/payments/read-allowance.ts'
 import { toCheckoutSession, toDispute, toRefund } from '../src/store/stripe/convert.ts'
@@ -115,4 +116,16 @@ t.test('a payment, a refund or a dispute counts as finished only when Stripe say
   for (const [status, expected] of Object.entries(refunds)) t.equal(toRefund({ status } as never).status, expected)
   const disputes = { lost: 'lost', won: 'won', warning_closed: 'won', under_review: 'open' }
   for (const [status, expected] of Object.entries(disputes)) t.equal(toDispute({ status } as never).status, expected)
+})
+
+t.test('a session that Stripe lacks is asked for again only with another API key', async t => {
+  const account = { stripe: { isTest: true, readPayment: async () => null } }
+  const cache = new SessionCache(account)
+  const order = { payment: { sessionId: 'cs_1', isTest: true, status: 'open' } }
+  t.equal(await cache.get(order), null)
+
+  account.stripe.readPayment = async () => ({ session: { id: 'cs_1' } })
+  t.equal(await cache.get(order), null)
+  account.stripe = { ...account.stripe }
+  t.same(await cache.get(order), { id: 'cs_1' })
 })

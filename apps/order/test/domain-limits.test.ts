@@ -121,6 +121,7 @@ t.test('a rebuilt order needs stock and distinct products, but ignores purchase 
   t.equal(await run(rebuild({ ...tux(), name: 'Fox' })), 'PRODUCT_NOT_FOUND')
   t.equal(await run(rebuild(tux(2)), rebuild(tux(2))), 'ok ok')
   t.equal(ledger.orderCount, 1)
+  t.equal(ledger.units.held, 0, 'a paid order reserves nothing')
 })
 
 t.test('a purchase limit counts from the first order after it was set', async t => {

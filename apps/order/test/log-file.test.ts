@@ -6,6 +6,7 @@ import { mulberry32 } from '../../../packages/lab/test/random.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { type DiskFile, realDisk } from '../src/log/disk.ts'
 import { createLogEntry, LogFile, minCachedLines } from '../src/log/log-file.ts'
+import { LogSyncer } from '../src/log/log-syncer.ts'
 import { LogTailBuffer } from '../src/log/tail-buffer.ts'
 import { WriteAheadRing } from '../src/log/write-ahead-ring.ts'
 import { appendUnlessFull, createFaultyFile, diskFullError } from './faulty-file.ts'
@@ -579,4 +580,18 @@ t.test('only one sync runs at a time, and callers that arrive in the meantime sh
   t.equal(syncCount, 2)
   t.match(log, { syncedBytes: statSync(path).size, syncedIndex: 500 })
   log.close()
+})
+
+t.test('a sync covers neither what is written nor what is truncated while it runs', async t => {
+  let written = { bytes: 10, index: 1 }
+  const syncer = new LogSyncer({ syncInBackground: async () => {} }, () => written)
+  const first = syncer.syncInBackground()
+  written = { bytes: 30, index: 3 }
+  await first
+  t.same(syncer.syncedPosition, { bytes: 10, index: 1 })
+
+  const second = syncer.syncInBackground()
+  syncer.markTruncated({ bytes: 20, index: 2 })
+  await second
+  t.same(syncer.syncedPosition, { bytes: 20, index: 2 })
 })

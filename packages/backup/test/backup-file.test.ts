@@ -10,6 +10,7 @@ import { DirectoryDestination } from '../src/destinations/directory-destination.
 import { BackupWriter, readBackup } from '../src/format/backup-file.ts'
 import { appendRecordChanges, BackupLog, buildPostRestoreEntries } from '../src/format/backup-log.ts'
 import { copyBodies } from '../src/format/copy-bodies.ts'
+import { LiveRecords } from '../src/format/live-records.ts'
 import { encryptSecrets, restoreSecrets } from '../src/format/local-secrets.ts'
 import { readStoreFiles, StagedStore } from '../src/format/store-files.ts'
 import { writeBackup } from '../src/format/write-backup.ts'
@@ -190,4 +191,13 @@ t.test("an older release's store is synced when it is restored, and its secrets 
   writeFileSync(join(disk.root, 'store/secrets.json'), '{}')
   const names = await Array.fromAsync(readStoreFiles(disk.root), ({ name }) => name)
   t.same(names.sort(), ['pictures/0a', 'settings.json'])
+})
+
+t.test('a record that is deleted during a backup stays out of it, also if a snapshot reports that', async t => {
+  const records = new LiveRecords()
+  records.applyUpdates({ isSnapshot: true, records: [{ path: 'a' }, { path: 'b' }, { path: 'c' }], deletedPaths: [] })
+  records.applyUpdates({ isSnapshot: false, records: [], deletedPaths: ['a'] })
+  t.same(records.list(), [{ path: 'b' }, { path: 'c' }])
+  records.applyUpdates({ isSnapshot: true, records: [{ path: 'c' }], deletedPaths: [] })
+  t.same(records.list(), [{ path: 'c' }])
 })

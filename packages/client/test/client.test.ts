@@ -3,8 +3,10 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
 import tap, { type Test } from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { CallChannel } from '../src/call-channel.ts'
 import {
   BazaarError,
   CatalogClient,
@@ -267,3 +269,17 @@ async function getClosedUrl(): Promise<string> {
 
   return `http://127.0.0.1:${port}`
 }
+
+tap.test("a call that times out while the channel connects isn't sent later", async t => {
+  const connection = Promise.withResolvers()
+  const requester = { upgrade: () => connection.promise, createConnectionError: (_, reason) => new Error(reason) }
+  const channel = new CallChannel(requester, { path: '/calls', protocol: 'calls' })
+  await t.rejects(channel.call('late', 1))
+
+  const firstLine = Promise.withResolvers()
+  const pending = channel.call('wanted').catch(() => {})
+  connection.resolve(Object.assign(new PassThrough(), { write: firstLine.resolve }))
+  t.match(await firstLine.promise, /"wanted"/)
+  channel.close()
+  await pending
+})

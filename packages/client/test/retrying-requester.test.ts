@@ -140,3 +140,10 @@ tap.test("requests go below the URL's path, and a download that is cut short thr
     await t.rejects(requester.download('/file').then(text), { name: 'ConnectionError' })
   }
 })
+
+tap.test("an earlier rejection doesn't hide that a write which timed out may have happened", async t => {
+  const { requester, nextResponse } = await setUp(t, fail(429, 'TOO_MANY_REQUESTS'))
+  const outcome = requester.call('POST', '/tokens', '{}', { timeoutMs: 1500 }).catch(error => error)
+  await nextResponse()
+  t.match(await outcome, { name: 'ConnectionError', message: /no response/ })
+})
