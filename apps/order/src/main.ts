@@ -1,9 +1,8 @@
 import { randomInt } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@bazaar/contract'
-import { keepFormatFile, socketPath } from '@bazaar/data-directory'
+import { keepFormatFile, pathExists, socketPath } from '@bazaar/data-directory'
 import { createLogger, getRssMiB, runMain, startService, withSourceLines } from '@bazaar/service'
 import { buildOrderApp } from './app.ts'
 import { readOrderConfig } from './config.ts'
@@ -47,7 +46,7 @@ await runMain(async () => {
     keyLimits: { minEntries: 1_000_000, maxEntries: isSmallServer ? 2_000_000 : 10_000_000 },
     wallClock: Date.now,
     configuredTimeZone: process.env.BAZAAR_TIME_ZONE || undefined,
-    canUpgradeFormat: () => !existsSync(join(dataDirectory, keepFormatFile)),
+    canUpgradeFormat: () => !pathExists(join(dataDirectory, keepFormatFile)),
     seed: randomInt(2 ** 32),
     getRssMiB,
     onFatalError: storageOptions.onFatalError,

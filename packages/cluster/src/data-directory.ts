@@ -2,7 +2,6 @@ import {
   accessSync,
   closeSync,
   constants,
-  existsSync,
   fchownSync,
   mkdirSync,
   openSync,
@@ -15,6 +14,7 @@ import { jsonChecksum } from '@bazaar/contract'
 import {
   generateToken,
   localFilePath,
+  pathExists,
   readOrderAccess,
   readOrderAccessRequest,
   saveOrderAccessRequest,
@@ -53,7 +53,7 @@ export async function prepareDataDirectory(path: string): Promise<string> {
  * the directory with all its orders. Recursive `mkdirSync` isn't used because it hangs in places such as /proc.
  */
 async function createDirectory(path: string): Promise<void> {
-  if (existsSync(path)) return
+  if (pathExists(path)) return
 
   const parent = dirname(path)
   await createDirectory(parent)
@@ -66,13 +66,13 @@ async function createDirectory(path: string): Promise<void> {
  * confirmed orders, because replicas that lack those orders could then form a majority.
  */
 export function detectReplicaCount(dataDir: string): number | null {
-  if (existsSync(nodeFilePath(dataDir))) return readStoredReplicaCount(dataDir)
+  if (pathExists(nodeFilePath(dataDir))) return readStoredReplicaCount(dataDir)
 
   const storedCount = readStoredReplicaCount(dataDir)
   if (storedCount !== null) return storedCount
 
   const directories = listReplicaDirectories(dataDir)
-  const hasState = directories.some(name => existsSync(join(dataDir, name, 'state.json')))
+  const hasState = directories.some(name => pathExists(join(dataDir, name, 'state.json')))
   if (!hasState) return null
 
   // Old releases didn't store the count, so it comes from the name of the last directory, such as `order-5`. The count
@@ -90,13 +90,13 @@ export function readStoredReplicaCount(dataDir: string): number | null {
 /** The path of a replica's order log. If the log is in a database, this file is the replica's local copy. */
 export function replicaLogPath(dataDir: string, replica: string): string {
   const copyPath = join(dataDir, replica, 'copy.jsonl')
-  return existsSync(copyPath) ? copyPath : join(dataDir, replica, 'log.jsonl')
+  return pathExists(copyPath) ? copyPath : join(dataDir, replica, 'log.jsonl')
 }
 
 /** Throws `OTHER_STORAGE` if the orders are in files but the shop is starting with a database, or vice versa. */
 export function assertStorageMatches(dataDir: string, isInDatabase: boolean): void {
   const anyReplicaHas = (file: string) =>
-    listReplicaDirectories(dataDir).some(name => existsSync(join(dataDir, name, file)))
+    listReplicaDirectories(dataDir).some(name => pathExists(join(dataDir, name, file)))
 
   const throwMismatch = (location: string, target: string) => {
     const advice = `to move them into ${target}, run bazaar backup, then bazaar restore with a new data directory`
@@ -127,7 +127,7 @@ function readReplicaCount(path: string): number | null {
 /** Returns the token in the `admin-token` file. If there is none, stores `initialToken` or a random token. */
 export async function getOrCreateAdminToken(dataDir: string, initialToken?: string): Promise<string> {
   const path = join(dataDir, 'admin-token')
-  const storedToken = existsSync(path) ? readAdminToken(path) : ''
+  const storedToken = pathExists(path) ? readAdminToken(path) : ''
   return storedToken === '' ? rotateAdminToken(dataDir, initialToken) : storedToken
 }
 

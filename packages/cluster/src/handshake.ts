@@ -1,8 +1,8 @@
 import { hash, randomUUID } from 'node:crypto'
-import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs'
+import { createReadStream, readFileSync, statSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { createSerialQueue } from '@bazaar/contract'
-import { readOrderAccessRequest, saveOrderAccessRequest, writeFileAtomic } from '@bazaar/data-directory'
+import { pathExists, readOrderAccessRequest, saveOrderAccessRequest, writeFileAtomic } from '@bazaar/data-directory'
 import {
   getOrCreateAdminToken,
   listReplicaDirectories,
@@ -72,7 +72,7 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
   }
 
   async function claimDataDirectory(): Promise<void> {
-    if (existsSync(nodeFilePath(dataDir))) return
+    if (pathExists(nodeFilePath(dataDir))) return
 
     const logPath = findNonEmptyLog(dataDir)
     await writeNodeFile(logPath === undefined ? null : await hashLogTail(logPath))
@@ -108,7 +108,7 @@ export function createHandshake(dataDir: string, nodes: ClusterNodes, settings: 
 
 function getSharedOptions(dataDir: string, settings: ClusterSettings): Record<string, string> {
   const { machines, currency, orders, timeZone, restock, stock } = settings
-  const products = existsSync(seedProductsPath(dataDir)) ? 'FILE' : ''
+  const products = pathExists(seedProductsPath(dataDir)) ? 'FILE' : ''
   const values = { machines, currency, orders, 'time-zone': timeZone, restock, stock, products }
 
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, String(value ?? '') || '(none)']))
@@ -154,7 +154,7 @@ function describeLocalNode({ local, all }: ClusterNodes): string {
 
 function findNonEmptyLog(dataDir: string): string | undefined {
   const paths = listReplicaDirectories(dataDir).map(name => replicaLogPath(dataDir, name))
-  return paths.find(path => existsSync(path) && statSync(path).size > 0)
+  return paths.find(path => pathExists(path) && statSync(path).size > 0)
 }
 
 async function hashLogTail(path: string): Promise<string> {
@@ -163,5 +163,5 @@ async function hashLogTail(path: string): Promise<string> {
 }
 
 function readJsonOrEmpty(path: string) {
-  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {}
+  return pathExists(path) ? JSON.parse(readFileSync(path, 'utf8')) : {}
 }

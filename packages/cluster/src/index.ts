@@ -16,6 +16,7 @@ export {
 } from './data-directory.ts'
 export { ClusterError, type ClusterErrorReason } from './errors.ts'
 export type { ProcessState, SupervisorNotice } from './managed-process.ts'
+export { maxLogFileBytes } from './process-output.ts'
 export { bazaarCommand, formatShopCommand } from './shell.ts'
 export { readProcStat } from './startup-timeout.ts'
 export { fetchLogFormat, type ProcessStatus, type SupervisorStatus, sendProcessRequest } from './status.ts'

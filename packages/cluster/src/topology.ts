@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import {
@@ -9,6 +8,7 @@ import {
   shopSettings,
   toEnvVars,
 } from '@bazaar/contract'
+import { pathExists } from '@bazaar/data-directory'
 import { controlSocketName, seedProductsPath } from './data-directory.ts'
 
 /** A shop's settings: the flags of `bazaar up`, plus some settings that have no flag. */
@@ -94,7 +94,7 @@ function buildCatalogEnv(settings: ClusterSettings, dataDir: string): Record<str
 function buildFrontendEnv(settings: ClusterSettings, dataDir: string): Record<string, string> {
   const env: Record<string, string> = {
     ...toEnvVars(frontendSettings, settings),
-    BAZAAR_OWN_PRODUCTS: existsSync(seedProductsPath(dataDir)) ? '1' : '0',
+    BAZAAR_OWN_PRODUCTS: pathExists(seedProductsPath(dataDir)) ? '1' : '0',
     BAZAAR_CLASS: settings.isClassroom ? '1' : '0',
     ADMIN_TOKEN: settings.adminToken,
   }

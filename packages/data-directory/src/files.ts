@@ -106,6 +106,11 @@ export async function readJsonFile<Data>(path: string, fallback: Data): Promise<
   }
 }
 
+/** Like `readJsonFile`, for a file that is safe to replace if its content is damaged. A failed read still throws. */
+export function readReplaceableJsonFile<Data>(path: string, fallback: Data): Promise<Data> {
+  return readJsonFile(path, fallback).catch(error => (error.isDamaged ? fallback : Promise.reject(error)))
+}
+
 /** A lock file that stays for this long was left by a dead process, because an update takes only milliseconds. */
 const staleLockMs = 5000
 

@@ -1,7 +1,7 @@
 import { hash, randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { BazaarError, maxTokens, ownerTokenName, type TokenPermission, tokenNamePattern } from '@bazaar/contract'
-import { readJsonFile, updateJsonFile, writeFileAtomic } from './files.ts'
+import { readJsonFile, readReplaceableJsonFile, updateJsonFile, writeFileAtomic } from './files.ts'
 import { localFilePath } from './local-files.ts'
 
 /** The most changes that wait for the records: enough to replace every token while the shop is stopped. */
@@ -44,7 +44,7 @@ export function tokenUsageFilePath(dataDir: string): string {
 }
 
 export function readTokenUsage(dataDir: string): Promise<Record<string, string>> {
-  return readJsonFile(tokenUsageFilePath(dataDir), {}).catch(() => ({}))
+  return readReplaceableJsonFile(tokenUsageFilePath(dataDir), {})
 }
 
 export function hashToken(token: string): string {

@@ -30,7 +30,7 @@ export async function watchCredentials(deps: CredentialLoaderDeps): Promise<void
   })
   const reload = (): Promise<void> => reloader.run()
 
-  access.connectFiles({ reload, recordTokenUse: await createTokenUsageRecorder(dataDirectory, warn) })
+  access.connectFiles({ reload, recordTokenUse: createTokenUsageRecorder(dataDirectory, warn) })
   const watch = watchFiles(loader.paths, reload)
   await reload()
 }

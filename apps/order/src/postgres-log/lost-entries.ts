@@ -1,7 +1,7 @@
-import { appendFile, readFile } from 'node:fs/promises'
+import { appendFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createDataLossEvents, encodeLogEvent, type LogTail, nextOrderNumberAfterDataLoss } from '@bazaar/contract'
-import { syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
+import { readReplaceableJsonFile, syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
 import type { LogFile } from '../log/log-file.ts'
 import type { StateMachine } from '../log/replicated-log.ts'
 import { databaseHasEntry } from './log-cache.ts'
@@ -69,9 +69,7 @@ export class LostEntryTracker {
   /** The highest order number and event id ever issued, counting those that the database has lost. */
   async #readHighWaterMarks({ lastOrder, position }: LogTail): Promise<Omit<LogTail, 'format'>> {
     for (const directory of this.#replicaDirectories) {
-      const saved = await readFile(join(directory, highWaterMarksFileName), 'utf8')
-        .then(JSON.parse)
-        .catch(() => ({}))
+      const saved = await readReplaceableJsonFile<Partial<LogTail>>(join(directory, highWaterMarksFileName), {})
       lastOrder = Math.max(lastOrder, saved.lastOrder ?? 0)
       position = Math.max(position, saved.position ?? 0)
     }

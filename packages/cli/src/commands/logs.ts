@@ -1,8 +1,8 @@
-import { closeSync, existsSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connectCluster } from '@bazaar/cluster'
-import { localFilePath } from '@bazaar/data-directory'
+import { localFilePath, pathExists } from '@bazaar/data-directory'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { CommandLineError, dataOption, defineCommand, enterDataDirectory } from '../terminal/index.ts'
 
@@ -58,7 +58,7 @@ function printNewLines(tails: readonly (() => LogLine[])[]): void {
 
 /** Returns the requested log's name, or all names if none was requested. */
 function selectLogs(logDirectory: string, requestedName: string | undefined): string[] {
-  const files = existsSync(logDirectory) ? readdirSync(logDirectory).filter(file => file.endsWith(logExtension)) : []
+  const files = pathExists(logDirectory) ? readdirSync(logDirectory).filter(file => file.endsWith(logExtension)) : []
   const names = files.map(file => file.slice(0, -logExtension.length)).sort()
   if (names.length === 0) throw new CommandLineError(`no logs found in ${logDirectory}`)
 

@@ -13,7 +13,7 @@ import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
 import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMappings } from '../products/product-file.ts'
 import { checkBackupOption } from '../startup/backup-option.ts'
 import { isLoopback, printBannerWhenReady, printStartupBanner } from '../startup/banner.ts'
-import { startDetached } from '../startup/detach.ts'
+import { isDetached, rotateDetachedLog, startDetached } from '../startup/detach.ts'
 import { checkEnvironmentVariables } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
 import { reportStartupProgress } from '../startup/progress.ts'
@@ -160,14 +160,18 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
 
   const formatEvent = createEventFormatter()
   let hasStarted = false
+  const print = (output: string | Buffer) => {
+    if (isDetached && hasStarted) rotateDetachedLog(options.data)
+    if (process.stdout.writableLength < maxBufferedOutput) process.stdout.write(output)
+  }
   const onNotice = (notice: SupervisorNotice) => {
     // Crashes during startup aren't printed here, because the final error message includes them.
     if (signal.aborted || (!hasStarted && notice.type !== 'node')) return
 
     const line = formatEvent(notice, performance.now())
-    if (line !== null && canBufferOutput()) console.log(`${new Date().toISOString()} ${line}`)
+    if (line !== null) print(`${new Date().toISOString()} ${line}\n`)
   }
-  const onOutput = options.logs === 'stdout' ? forwardOutput : undefined
+  const onOutput = options.logs === 'stdout' ? print : undefined
 
   console.log(`starting ${describeProcesses(options)} on ${options.data}`)
   for (const note of productNotes) console.log(`  products: ${note}`)
@@ -203,14 +207,6 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
 
 function describeProcesses({ machine, replicas, catalogs }: ShopOptions): string {
   return machine === '' ? `${replicas} × order, ${catalogs} × catalog and the frontend` : `machine ${machine}`
-}
-
-function forwardOutput(chunk: Buffer): void {
-  if (canBufferOutput()) process.stdout.write(chunk)
-}
-
-function canBufferOutput(): boolean {
-  return process.stdout.writableLength < maxBufferedOutput
 }
 
 /** With blocking output, Ctrl-S would freeze the supervisor, and it couldn't restart crashed processes. */

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { hasStoreFiles } from '@bazaar/backup'
 import { newestFormat } from '@bazaar/client'
@@ -11,8 +11,10 @@ import {
   fetchLogFormat,
   formatShopCommand,
   type SupervisorStatus,
+  sendProcessRequest,
 } from '@bazaar/cluster'
-import { keepFormatFile } from '@bazaar/data-directory'
+import { BazaarError } from '@bazaar/contract'
+import { keepFormatFile, pathExists } from '@bazaar/data-directory'
 import { updateInstalledUnit } from '../systemd/service-unit.ts'
 import { runProgram } from '../terminal/child-process.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
@@ -28,6 +30,9 @@ const versionMarkers = {
   clustering: 'packages/cluster/src/machine-link.ts',
   store: 'apps/frontend/src/store',
 }
+
+/** `/ready` can take 3 seconds to report a problem. */
+const readyTimeoutMs = 5000
 
 export const upgradeCommand = defineCommand({
   meta: {
@@ -57,8 +62,8 @@ export const upgradeCommand = defineCommand({
     }
 
     activateNewBuild(status.data)
-    await performRollingRestart(cluster, status.machine).catch(error => {
-      const advice = `the shop is still open, but some processes run the old code; run ${bazaarCommand} upgrade again`
+    await performRollingRestart(cluster, status.machine).catch(async error => {
+      const advice = await describeFailedUpgrade(status.url)
       throw new ClusterError('WRONG_STATE', `${(error as Error).message}; ${advice}`)
     })
 
@@ -68,6 +73,14 @@ export const upgradeCommand = defineCommand({
     }
   },
 })
+
+export async function describeFailedUpgrade(url: string): Promise<string> {
+  const response = await sendProcessRequest(url, '/ready', { timeoutMs: readyTimeoutMs }).catch(() => null)
+  const reason = BazaarError.from(response?.body)?.message ?? "it doesn't respond"
+  const state =
+    response?.status === 200 ? 'the shop is still open, but' : `this server isn't taking orders (${reason}), and`
+  return `${state} some processes run the old code; run ${bazaarCommand} upgrade again`
+}
 
 function assertFormatSupported(logFormat: number, newestSupportedFormat: number, version: string): void {
   if (logFormat <= newestSupportedFormat) return
@@ -88,14 +101,14 @@ function activateNewBuild(dataDirectory: string): void {
   updateInstalledUnit(dataDirectory)
 
   const buildStamp = join(projectRoot, '.bazaar/building')
-  if (existsSync(buildStamp)) renameSync(buildStamp, join(projectRoot, '.bazaar/built'))
+  if (pathExists(buildStamp)) renameSync(buildStamp, join(projectRoot, '.bazaar/built'))
 }
 
 /** Checks out `version` and runs that version's own `upgrade` command. Returns the exit code. */
 async function switchToVersion(version: string, status: SupervisorStatus): Promise<number> {
   requireSourceCheckout('upgrade --to')
   const formatLock = join(status.data, keepFormatFile)
-  const wasLocked = existsSync(formatLock)
+  const wasLocked = pathExists(formatLock)
 
   try {
     // This file blocks log format upgrades, so that the target version can still read the log.

@@ -21,9 +21,16 @@ export function createImportTarget(shop: ShopConnection, options: { allowPrivate
   return {
     send: request => send(shop, request),
     storeImage: url => storeImage(shop, url, options),
-    hasImage: async id => (await shop.requester.send('HEAD', `/images/${id}`)).status === 200,
+    hasImage: id => hasImage(shop, id),
     maxConcurrentRequests: maxConcurrentCliRequests,
   }
+}
+
+async function hasImage({ requester }: ShopConnection, id: string): Promise<boolean> {
+  const { status } = await requester.send('HEAD', `/images/${id}`)
+  if (status === 200 || status === 404) return status === 200
+
+  throw new BazaarError('OVERLOADED', `can't check whether the shop has the image ${id}: it responded with ${status}`)
 }
 
 async function send<Data>({ requester }: ShopConnection, request: ImportRequest): Promise<ImportResponse<Data>> {

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises'
 import { ClusterError } from '@bazaar/cluster'
-import { localFilePath, readJsonFile, writeFileAtomic } from '@bazaar/data-directory'
+import { localFilePath, readReplaceableJsonFile, writeFileAtomic } from '@bazaar/data-directory'
 import {
   type ColumnOverrides,
   type ColumnRole,
@@ -43,7 +43,7 @@ function parseColumnOption(text: string): [heading: string, role: ColumnRole] {
 
 /** Loads the `--column` options that earlier commands saved in this data directory. */
 export function loadColumnMappings(dataDirectory: string): Promise<SavedColumnMappings> {
-  return readJsonFile(localFilePath(dataDirectory, 'columnMappings'), []).catch(() => [])
+  return readReplaceableJsonFile(localFilePath(dataDirectory, 'columnMappings'), [])
 }
 
 export async function saveColumnMappings(dataDirectory: string, overrides: ColumnOverrides): Promise<void> {

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, mkdirSync, openSync, readFileSync, statSync } from 'node:fs'
+import { closeSync, copyFileSync, mkdirSync, openSync, readFileSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { maxLogFileBytes } from '@bazaar/cluster'
 import { localFilePath } from '@bazaar/data-directory'
 import { printOwnerSignInLink } from '../sign-in/create-link.ts'
 import { enterDataDirectory, exitCodes } from '../terminal/index.ts'
@@ -16,6 +17,7 @@ delete process.env[detachedVariable]
 /** Matches the startup banner of `bazaar up`, whose last line starts with `stop:`. */
 const bannerPattern = /^[\s\S]*?^ {2}stop: .*\n/m
 const pollIntervalMs = 100
+const logFile = 'logs/up.log'
 
 /** These cancel the start. SIGHUP doesn't, because the shop should outlive a lost SSH connection. */
 const cancelSignals = ['SIGINT', 'SIGTERM'] as const
@@ -23,7 +25,8 @@ const cancelSignals = ['SIGINT', 'SIGTERM'] as const
 /** Reruns this command in the background, and prints its output until the shop is ready, and then a sign-in link. */
 export async function startDetached(dataDirectory: string): Promise<void> {
   mkdirSync(localFilePath(dataDirectory, 'processLogs'), { recursive: true })
-  const logPath = join(dataDirectory, 'logs/up.log')
+  rotateDetachedLog(dataDirectory)
+  const logPath = join(dataDirectory, logFile)
   const logFd = openSync(logPath, 'a', 0o600)
   const startOffset = statSync(logPath).size
 
@@ -44,6 +47,19 @@ export async function startDetached(dataDirectory: string): Promise<void> {
   // The background process must not create the link, because everything that it prints ends up in the log.
   if (outcome === 'started') await printOwnerSignInLink(dataDirectory, { includesProjector: false })
   else process.exitCode = child.exitCode || exitCodes.failed
+}
+
+/** Rotates a full log by copying and emptying it, because the background process can't reopen its standard output. */
+export function rotateDetachedLog(dataDirectory: string): void {
+  const logPath = join(dataDirectory, logFile)
+  try {
+    if (statSync(logPath).size < maxLogFileBytes) return
+
+    copyFileSync(logPath, `${logPath}.1`)
+    truncateSync(logPath)
+  } catch {
+    // A missing log or a full disk must not stop the shop. The next line of output tries again.
+  }
 }
 
 /** Copies the child's output to stdout until its banner ends or it exits. Ctrl-C stops the child. */

@@ -1,11 +1,13 @@
 /** Puts the shop behind the distribution's Caddy. Its site has a file of its own, so other sites stay untouched. */
+
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { ClusterError } from '@bazaar/cluster'
+import { pathExists } from '@bazaar/data-directory'
 import type { ConfigChanges } from './config-changes.ts'
 import { proxyAddress, proxyPorts } from './service-options.ts'
 import { buildCommandAsUser } from './service-user.ts'
@@ -37,7 +39,7 @@ export function isPrivateDomain(domain: string): boolean {
 
 /** Returns the domain on which Caddy serves the shop, or an empty string. */
 export function readSiteDomain(): string {
-  return existsSync(sitePath) ? (/^([\w.-]+) \{$/m.exec(readFileSync(sitePath, 'utf8'))?.[1] ?? '') : ''
+  return pathExists(sitePath) ? (/^([\w.-]+) \{$/m.exec(readFileSync(sitePath, 'utf8'))?.[1] ?? '') : ''
 }
 
 export function renderSite(domain: string, port: number): string {
@@ -74,7 +76,7 @@ export async function assertProxyPortsFree(shopPort: number | undefined): Promis
 /** Installs Caddy if it's missing, and checks that its service reads the usual Caddyfile. */
 export function ensureCaddyInstalled(): void {
   if (readUnitProperty('caddy', 'LoadState') === 'not-found') installWithApt()
-  if (existsSync(caddyfilePath) && readUnitProperty('caddy', 'ExecStart').includes(caddyfilePath)) return
+  if (pathExists(caddyfilePath) && readUnitProperty('caddy', 'ExecStart').includes(caddyfilePath)) return
 
   throw new ClusterError(
     'WRONG_STATE',

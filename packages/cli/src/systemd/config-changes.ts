@@ -1,5 +1,5 @@
-import { appendFileSync, existsSync, readFileSync, realpathSync, rmSync, truncateSync } from 'node:fs'
-import { writeFileAtomic } from '@bazaar/data-directory'
+import { appendFileSync, readFileSync, realpathSync, rmSync, truncateSync } from 'node:fs'
+import { pathExists, writeFileAtomic } from '@bazaar/data-directory'
 
 /** Changes configuration files, and can put them all back if a later step of an installation fails. */
 export class ConfigChanges {
@@ -11,8 +11,8 @@ export class ConfigChanges {
 
   /** Replaces a file. If it's a symbolic link, replaces its target. */
   async write(path: string, text: string, mode: number): Promise<void> {
-    const target = existsSync(path) ? realpathSync(path) : path
-    const oldText = existsSync(target) ? readFileSync(target, 'utf8') : null
+    const target = pathExists(path) ? realpathSync(path) : path
+    const oldText = pathExists(target) ? readFileSync(target, 'utf8') : null
     await writeFileAtomic(target, text, mode)
 
     if (oldText === null) this.#undoSteps.push(() => rmSync(target))

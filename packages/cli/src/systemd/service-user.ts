@@ -1,8 +1,10 @@
 /** Chooses the service's Unix user, and makes sure that it can reach the files that the shop needs. */
+
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { readdirSync, statSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { listReplicaDirectories } from '@bazaar/cluster'
+import { pathExists } from '@bazaar/data-directory'
 import { CommandLineError } from '../terminal/command.ts'
 import { cliEntryPoint, projectRoot } from '../terminal/project-root.ts'
 
@@ -49,7 +51,7 @@ export function prepareBackupDirectory(user: string, directory: string): void {
   assertNotTemporary('--backup-to', directory)
 
   // The root of a new disk has only lost+found.
-  const isUnused = !existsSync(directory) || readdirSync(directory).every(name => name === 'lost+found')
+  const isUnused = !pathExists(directory) || readdirSync(directory).every(name => name === 'lost+found')
   if (isUnused && !canAccess(user, 'write', directory)) createPrivateDirectory(user, directory)
   assertWritable(user, '--backup-to', directory)
 }
