@@ -248,3 +248,18 @@ t.test('a reader that is up to date waits for the next change', async t => {
     t.equal(await Promise.race([waiting, flushPromises()]), 'changed')
   }
 })
+
+t.test("a body whose write fails at the last step doesn't stay on the disk", async t => {
+  const files = new Set<string>()
+  const directory = {
+    listIds: async () => [],
+    getDiskSpace: async () => ({ freeBytes: 2 ** 30, totalBytes: 2 ** 30 }),
+    write: (id: string) => files.add(id) && Promise.reject(new Error('EIO')),
+    remove: async (id: string) => files.delete(id),
+  }
+  const { ledger, clock } = await createTestShop({})
+  const bodies = await FileBodyStore.open({ directory, records: ledger.records, peers: [], createPacer() {}, clock })
+
+  await t.rejects(bodies.storeLocalCopy('a', Buffer.from('Ada')), { reason: 'OVERLOADED' })
+  t.strictSame([...files], [])
+})
