@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { BazaarClient } from '@bazaar/client'
 import t from 'tap'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import { buy, getBuyerOrder, getRefundedCents } from '../support/store/buyer.ts'
@@ -74,6 +75,31 @@ t.test('two requests for the same total refund it once, and a full refund restoc
   t.match((await store.refund(number, { total: 34, cancel: true })).data, { state: 'cancelled', refunded: 34 })
   t.equal(getRefundedCents(stripe, page), 3400)
   t.equal(await store.getStock(name), 1)
+})
+
+t.test("a recorded refund isn't paid again, and a refund of shipping doesn't count toward a return", async t => {
+  const { name, page, number } = await buyOne()
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { refunded: 24 })
+  t.match((await store.refund(number, { total: 29, shipping: 5 })).data, { refunded: 29, payment: { refunded: 5 } })
+  t.equal(getRefundedCents(stripe, page), 500)
+
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { lines: [{ name, returned: 1 }] })
+  const isOwed = async () =>
+    (await store.requestOrThrow('GET', '/orders?owed=true')).some(order => order.number === number)
+  t.ok(await isOwed())
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { waived: 5 })
+  t.notOk(await isOwed())
+})
+
+t.test('an idempotency key refunds once, and is rejected for another refund', async t => {
+  const { page, number } = await buyOne()
+  const client = new BazaarClient(store.url, { token: store.adminToken })
+  t.teardown(() => client.close())
+
+  const refund = (total: number) => client.refundOrder(number, { total }, { key: 'refund-1' })
+  t.match([await refund(5), await refund(5)], [{ refunded: 5 }, { refunded: 5 }])
+  await t.rejects(refund(10), { reason: 'KEY_REUSED', message: /key refund-1 / })
+  t.equal(getRefundedCents(stripe, page), 500)
 })
 
 t.test('a refund that Stripe carries out despite a 500 is not sent a second time', async t => {

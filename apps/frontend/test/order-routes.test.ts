@@ -233,7 +233,8 @@ tap.test('a rejected request explains the problem and includes the details', asy
 
   const post = (body: unknown, key?: string) => owner.post('/orders', body, key)
   const patch = (body: unknown, number: number | string = 1) => owner.patch(`/orders/${number}`, body)
-  const emptyChangeMessage = 'body must have one of state, lines, hold, extras, refunded, packed, tracking, data'
+  const emptyChangeMessage =
+    'body must have one of state, lines, hold, extras, refunded, waived, packed, tracking, data'
   const cases: [answer: ReturnType<typeof post>, status: number, reason: string, more: object][] = [
     [post({ lines: [] }), 400, 'INVALID', {}],
     [post({ lines: Array(101).fill(line) }), 400, 'INVALID', { message: /lines .*100/ }],

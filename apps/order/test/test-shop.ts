@@ -9,7 +9,7 @@ import { MemoryLog } from './memory-log.ts'
 export const testPrice = 25.99
 
 /** A shop on a single-member log, with the given stock of each product. */
-export async function createTestShop(stock: Readonly<Record<string, number>>, format: 1 | 2 | 3 | 4 | 5 | 6 = 2) {
+export async function createTestShop(stock: Readonly<Record<string, number>>, format: 1 | 2 | 3 | 4 | 5 | 6 | 7 = 2) {
   const log = new MemoryLog()
   const reads = { fail: false }
   const clock = new FakeClock()

@@ -17,8 +17,8 @@ import {
   getOutstandingRefund,
   getRefundableAmount,
   getRefundableShipping,
-  getStripeRefunds,
   isCanceledByRefund,
+  isStillInShop,
   selectAllItems,
   suggestRefundAmount,
   toggleShipping,
@@ -85,10 +85,6 @@ t.test('a recorded return or a failed refund is suggested without selecting anyt
   t.equal(suggestRefundAmount(withReturns(createOrder(), oneRecord), nothing), 20.98)
   t.equal(suggestRefundAmount(createOrder({ failedRefund }), nothing), 10)
   t.equal(suggestRefundAmount(createOrder({ failedRefund }, { refunded: 10 }), nothing), 0)
-})
-
-t.test("a refund that staff paid in another way doesn't count as Stripe's", async t => {
-  t.equal(getStripeRefunds(createOrder({ refunded: 2, pendingRefunds: 1 }, { refunded: 12 })), 3)
 })
 
 t.test('a return is sent as a total, and only an unshipped order is canceled by its refund', async t => {
@@ -201,19 +197,18 @@ t.test('a partial refund records the return first, restocks as chosen, and adds 
   }
 })
 
-t.test("Stripe doesn't repay what staff paid, and only a refund that it accepted is recorded", async t => {
+t.test("a refund's total includes what staff paid, and its reason is saved only if Stripe accepts it", async t => {
   const before = createOrder({ refunded: 2 }, { refunded: 12 })
-  const accepted = createOrder({ refunded: 7 }, { refunded: 12 })
-  const request = [refundRoute, { total: 7, cancel: false }]
+  const accepted = createOrder({ refunded: 7, refundedOutside: 10 }, { refunded: 17 })
+  const request = [refundRoute, { total: 17, cancel: false, goodwill: 5 }]
   const input = { reason: 'Scratched' }
 
   hideToast()
   t.strictSame(await listWrites(before, input), [request])
   t.equal(currentToast.value, null)
 
-  t.strictSame(await listWrites(before, input, before, accepted, accepted, { ...accepted, refunded: 17 }), [
+  t.strictSame(await listWrites(before, input, before, accepted, accepted), [
     request,
-    [patchRoute, { refunded: 17 }],
     [patchRoute, { data: { refund: 'Scratched' } }],
   ])
   t.equal(currentToast.value?.message, '5.00 refunded.')
@@ -241,4 +236,20 @@ t.test('an order shows a due or failed refund, and a failed one can be recorded 
   const { requests } = mockApi({ data: order })
   await recordFailedRefundAsPaid(order)
   t.strictSame(requests, [[patchRoute, { refunded: 10 }]])
+})
+
+t.test('canceling restocks by default until an order is shipped or picked up', async t => {
+  const pickup = { delivery: { title: 'Studio', isPickup: true } }
+  const orders = [
+    createOrder({}, { packed: false }),
+    createOrder(pickup, { packed: true }),
+    createOrder(pickup, { packed: true, data: { pickedUpAt: '2026-12-20T10:00:00Z' } }),
+    createOrder({}, { packed: true }),
+  ]
+  t.same(orders.map(isStillInShop), [true, true, false, false])
+})
+
+t.test("what a failed refund still owes isn't offered again as shipping", async t => {
+  const shipping = getRefundableShipping(createOrder({}))
+  t.equal(getRefundableShipping(createOrder({ failedRefund: { total: shipping } })), 0)
 })

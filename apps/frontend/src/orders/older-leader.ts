@@ -14,13 +14,15 @@ import {
 
 type ListQuery = Extract<OrderQuery, { limit: number }>
 
+const newChangeFields = ['tracking', 'shipping', 'goodwill', 'waived'] as const
+
 export function isInvalidRequest(error: unknown): error is BazaarError {
   return error instanceof BazaarError && error.reason === 'INVALID'
 }
 
 export function isNewCommand(command: Command): boolean {
   if (listAmounts(command).some(amount => Math.abs(amount) > maxDecimalPrice)) return true
-  if (command.type === 'change') return command.change.tracking !== undefined
+  if (command.type === 'change') return newChangeFields.some(field => command.change[field] !== undefined)
   if (command.type === 'stock') return command.ifCorrections !== undefined
   return command.type === 'payment' || command.type === 'rebuild' || command.type === 'skip'
 }

@@ -63,6 +63,8 @@ export function toOrderDetails(
     total: calculateOrderTotal(order),
     refund: calculateReturnedValue(order),
     refunded,
+    refundPurposes: order.refundPurposes,
+    waived: order.waived,
     packed,
     shippedAt: shipped ? new Date(shipped).toISOString() : undefined,
     currency: currency || null,

@@ -12,6 +12,7 @@ const combinableFields = {
   hold: [],
   extras: [],
   refunded: [],
+  waived: [],
   packed: ['tracking'],
   tracking: [],
   data: [],
@@ -45,6 +46,9 @@ export function validateOrderChange(change: OrderChange): void {
     throw new BazaarError('INVALID', `${mainField} and ${conflictingField} must be sent in separate requests`)
   }
 
+  if (mainField !== 'refunded' && (change.shipping ?? change.goodwill) !== undefined) {
+    throw new BazaarError('INVALID', 'shipping and goodwill must come with refunded')
+  }
   if (change.packed === false && change.tracking) {
     throw new BazaarError('INVALID', 'tracking must be omitted if packed is false')
   }

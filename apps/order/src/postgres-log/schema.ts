@@ -147,6 +147,15 @@ const orderTotal = `coalesce(
     (${lineJson} ->> 'quantity')::bigint * (${lineJson} ->> 'price')::numeric
   ) + coalesce((SELECT sum(price) FROM json_to_recordset(${lineJson} -> 'extras') AS extra (price numeric)), 0)`
 
+const refunded = `coalesce((${lineJson} ->> 'refunded')::numeric, 0)`
+
+/** SQL for the part of an order's refunds that has this purpose, as `sumRefundsByPurpose` calculates it. */
+const refundedFor = (purpose: string): string => `(
+    SELECT coalesce(sum(greatest(0, least("to", ${refunded}) - "from")), 0)
+    FROM json_to_recordset(${lineJson} -> 'refundPurposes') AS part (purpose text, "from" numeric, "to" numeric)
+    WHERE purpose = '${purpose}'
+  )`
+
 const orderKey = `coalesce(${lineJson} ->> 'orderKey', ${lineJson} ->> 'key')`
 
 /**
@@ -163,7 +172,8 @@ SELECT number, coalesce(${stringField('state')}, 'placed') AS state,
     SELECT ${parseJson('noted.line')} -> 'data' FROM bazaar_log AS noted WHERE noted.index = (${parseJson('latest.line')} ->> 'dataAt')::bigint
   )) AS data,
   ${toTimestamp(`${rawField('at')}::bigint`)} AS updated_at, (${lineJson} ->> 'packed')::boolean AS packed, ${lineJson} -> 'extras' AS extras,
-  ${orderTotal} AS total, coalesce((${lineJson} ->> 'refunded')::numeric, 0) AS refunded
+  ${orderTotal} AS total, ${refunded} AS refunded, ${refundedFor('shipping')} AS refunded_shipping,
+  ${refundedFor('goodwill')} AS refunded_goodwill, coalesce((${lineJson} ->> 'waived')::numeric, 0) AS waived
 FROM ${latestOrderEntries}`,
   order_lines: `
 SELECT number, coalesce(place, 1) AS line, coalesce(item.name, entry.name) AS name,
@@ -184,7 +194,7 @@ WHERE item.quantity IS DISTINCT FROM 0`,
  * Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old
  * ones.
  */
-const viewVersion = 3
+const viewVersion = 4
 
 /**
  * The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text.

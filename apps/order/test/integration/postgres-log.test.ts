@@ -255,6 +255,14 @@ t.test('with a database that is managed or shared by others', { skip: postgresSk
         "titles inside an order don't change the product's title",
       )
       t.equal(server.sql("SELECT total, extras -> 0 ->> 'title', refunded FROM orders"), '13.9|Shipping|0')
+
+      const refundPurposes = [
+        { purpose: 'shipping', from: 1, to: 5.9 },
+        { purpose: 'goodwill', from: 5.9, to: 9 },
+      ]
+      const refund = { refunded: 7, refundPurposes, waived: 2, lines: [{ ...line, stock: 0 }] }
+      await log.propose([encodeLogEvent({ type: 'order', state: 'placed', key: 'r', extras, ...numbers, ...refund })])
+      t.equal(server.sql('SELECT refunded_shipping, refunded_goodwill, waived FROM orders'), '4.9|1.1|2')
       t.same([warnings, failures], [[], []])
     },
   )

@@ -34,6 +34,7 @@ const quickFiles = [
   'test/repo/languages.test.ts',
   'test/repo/limits.test.ts',
   'test/simulation/simulation.test.ts',
+  'test/store/refund-sequences.test.ts',
   'test/store/restore.test.ts',
   'test/store/short-simulation.test.ts',
 ]

@@ -42,6 +42,26 @@ export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice, examples:
 /** The total of an order's refunds. Its limit is the order's total, which can exceed any price. */
 export const RefundTotal = Type.Number({ minimum: 0 })
 
+const Amount = Type.Number({ minimum: 0 })
+
+/** What a request can say about the money that it adds to an order's refunds. The rest counts toward returns. */
+export const refundPurposeFields = {
+  shipping: optional(Amount, 'How much of this refund is for shipping and other fees, including their tax.'),
+  goodwill: optional(Amount, "How much of this refund is a goodwill payment, which doesn't count toward a return."),
+}
+
+/** A part of an order's cumulative refunds that isn't for returns. It counts as far as the refunds have reached it. */
+export const RefundPurpose = strictObject(
+  {
+    purpose: member(Type.Enum(['shipping', 'goodwill']), 'What this part is for.'),
+    from: member(Amount, 'The refunded total before this part.'),
+    to: member(Amount, 'The refunded total with this part.'),
+  },
+  { title: 'RefundPurpose' },
+)
+
+export type RefundPurpose = Static<typeof RefundPurpose>
+
 /** Whether the customer buys units from the shop or returns them (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
@@ -224,6 +244,8 @@ export const OrderChange = strictObject(
     restock: optional(Type.Boolean(), "False if returned units shouldn't go back into stock."),
     extras: optional(Extras, 'Replaces all adjustments, such as shipping, of an unpaid order.'),
     refunded: optional(RefundTotal, 'The total refunded so far, not an increment. It moves no money.'),
+    ...refundPurposeFields,
+    waived: optional(Amount, 'The total that is settled without a refund, as in an exchange. Lower it to undo that.'),
     packed: optional(Packed, 'Whether the order has shipped.'),
     tracking: optional(
       nullable(TrackingRequest),
@@ -255,7 +277,8 @@ type AllowedChange =
   | ChangeWith<'lines', 'extras' | 'restock'>
   | ChangeWith<'hold'>
   | ChangeWith<'extras'>
-  | ChangeWith<'refunded'>
+  | ChangeWith<'refunded', 'shipping' | 'goodwill'>
+  | ChangeWith<'waived'>
   | ChangeWith<'packed', 'tracking'>
   | ChangeWith<'tracking'>
   | ChangeWith<'data'>
@@ -317,6 +340,8 @@ export const OrderDetails = Type.Object(
     total: member(Type.Number({ minimum: 0, examples: [25.99] }), 'The sum of the line items and adjustments.'),
     refund: member(Type.Number({ minimum: 0 }), 'The value of the returned units.'),
     refunded: optional(Type.Number({ minimum: 0 }), 'The amount that was paid back.'),
+    refundPurposes: optional(Type.Array(RefundPurpose), "The parts of the refunds that aren't for returned items."),
+    waived: optional(Amount, 'The amount that was due, and was settled without a refund.'),
     packed: optional(Packed, 'Whether the order has shipped. Omitted if shipping is not tracked.'),
     shippedAt: Type.Optional(Type.String({ description: 'When the order was shipped, or became ready for pickup.' })),
     tracking: optional(TrackingDetails, "The shipment's carrier and tracking number."),

@@ -1,4 +1,4 @@
-import type { Extra, OrderDetails, OrderLine } from './api.ts'
+import type { Extra, OrderDetails, OrderLine, RefundPurpose } from './api.ts'
 import type { OrderPayment } from './order-payment.ts'
 
 /** What a store can say about the tax on its prices. */
@@ -40,10 +40,18 @@ export function calculateOrderTotal({ lines, extras = [] }: PricedOrder): number
 
 type PaymentAmounts = Pick<
   OrderPayment,
-  'isVoid' | 'amount' | 'decimals' | 'tax' | 'lineTotals' | 'pendingRefunds' | 'chargedBack'
+  | 'isVoid'
+  | 'amount'
+  | 'decimals'
+  | 'tax'
+  | 'lineTotals'
+  | 'refunded'
+  | 'refundedOutside'
+  | 'pendingRefunds'
+  | 'chargedBack'
 >
 
-interface RefundableOrder extends PricedOrder, Pick<OrderDetails, 'state' | 'refunded'> {
+interface RefundableOrder extends PricedOrder, Pick<OrderDetails, 'state' | 'refunded' | 'refundPurposes' | 'waived'> {
   payment?: PaymentAmounts | null
 }
 
@@ -60,17 +68,38 @@ export function calculateReturnedValue({ lines, payment }: Pick<RefundableOrder,
   return sumAmounts(shares)
 }
 
+/** The refunds that the customer has received or that are on their way. One that staff also recorded counts once. */
+export function sumIssuedRefunds({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
+  const { refunded: throughStripe = refunded, refundedOutside = 0, pendingRefunds = 0 } = payment ?? {}
+  return Math.max(refunded, sumAmounts([throughStripe, refundedOutside, pendingRefunds]))
+}
+
+/** How much of the order's refunds, up to this total, was for shipping, and how much was goodwill. */
+export function sumRefundsByPurpose(
+  { refundPurposes = [] }: Pick<RefundableOrder, 'refundPurposes'>,
+  total: number,
+): Record<RefundPurpose['purpose'], number> {
+  const sums = { shipping: 0, goodwill: 0 }
+  for (const { purpose, from, to } of refundPurposes) {
+    if (from < total) sums[purpose] = sumAmounts([sums[purpose], Math.min(to, total), -from])
+  }
+
+  return sums
+}
+
 /** The refund still owed for a paid order. To preview an unsaved return, pass its value as `pendingReturn`. */
 export function calculateRefundDue(order: RefundableOrder, pendingReturn = 0): number {
   const returnedValue =
     order.state === 'cancelled' ? Number.POSITIVE_INFINITY : calculateReturnedValue(order) + pendingReturn
   if (returnedValue === 0 || order.payment?.isVoid) return 0
 
-  // After a discount, the returned items may be worth more than the customer paid.
-  const { amount = calculateOrderTotal(order), pendingRefunds = 0, chargedBack = 0 } = order.payment ?? {}
-  const refundable = Math.min(returnedValue, amount)
-  const alreadyRefunded = order.refunded ?? 0
-  return Math.max(0, sumAmounts([refundable, -alreadyRefunded, -pendingRefunds, -chargedBack]))
+  const { amount = calculateOrderTotal(order), chargedBack = 0 } = order.payment ?? {}
+  const issued = sumIssuedRefunds(order)
+  const { shipping, goodwill } = sumRefundsByPurpose(order, issued)
+
+  // After a discount or other refunds, the returned items may be worth more than is left of the payment.
+  const deserved = Math.min(sumAmounts([Math.min(returnedValue, amount), shipping, goodwill]), amount)
+  return Math.max(0, sumAmounts([deserved, -issued, -chargedBack, -(order.waived ?? 0)]))
 }
 
 /** The tax in an order's refunds. A chargeback doesn't lower the tax. */
@@ -83,7 +112,7 @@ export function calculateRefundedTax({ refunded = 0, payment }: Pick<RefundableO
 }
 
 /**
- * How much of each adjustment an order's refunds and chargebacks have paid back. A refund is only an amount, so it
+ * How much of each adjustment an order's refunds and chargebacks have paid back. Money without a purpose
  * counts toward the returned items first (or all items, if none were returned), along with their share of any
  * discount. What exceeds them counts toward fees such as shipping.
  */
@@ -101,7 +130,9 @@ export function calculateReversedAdjustments(order: Omit<RefundableOrder, 'state
   // A discount can exceed the items' price, and then pays for part of the fees.
   const itemsTotal = Math.max(0, total - fees)
   const returnedValue = Math.min(toMinorUnits(calculateReturnedValue(order)) || itemsTotal, itemsTotal)
-  const feesPaidBack = Math.min(Math.max(0, paidBack - returnedValue), total - itemsTotal)
+  const { shipping, goodwill } = sumRefundsByPurpose(order, refunded)
+  const forItems = Math.min(returnedValue + toMinorUnits(goodwill), itemsTotal)
+  const feesPaidBack = Math.min(Math.max(toMinorUnits(shipping), paidBack - forItems), total - itemsTotal)
 
   const getShare = (extra: Extra): number => {
     if (isStripeTax(extra)) return calculateRefundedTax(order)

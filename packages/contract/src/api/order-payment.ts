@@ -4,6 +4,9 @@ import { member, optional } from '../util/schema.ts'
 /** The first log format whose order entries have the field `payment`. */
 export const paymentLogFormat = 6
 
+/** The first log format that stores what a refund was for, and what was settled in another way. */
+export const refundLogFormat = 7
+
 const strict = { additionalProperties: false }
 const Amount = Type.Number({ minimum: 0 })
 
@@ -70,6 +73,7 @@ export const OrderPayment = Type.Object(
       Type.Array(Amount, { description: 'What each order line cost in the end, after discounts and with tax.' }),
     ),
     refunded: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the refunds that have succeeded.' })),
+    refundedOutside: optional(Amount, 'What staff had paid back in another way when the shop last sent a refund.'),
     pendingRefunds: optional(Amount, 'The sum of the refunds that Stripe is still processing.'),
     chargedBack: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the lost disputes.' })),
     dispute: optional(

@@ -1,5 +1,5 @@
-import type { Extra, OrderLine, OrderState } from './api.ts'
-import { calculateOrderTotal, calculateRefundDue, sumAmounts } from './money.ts'
+import type { Extra, OrderDetails, OrderLine, OrderState } from './api.ts'
+import { calculateOrderTotal, calculateRefundDue, sumAmounts, sumIssuedRefunds } from './money.ts'
 import type { OrderPayment, PaymentDetails, Withdrawal } from './order-payment.ts'
 
 /** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
@@ -9,7 +9,7 @@ export const storeKeyPrefix = 'store '
  * What an order's status depends on. An order from the API fits. So does one from the log, but its `payment` must come
  * from `getOrderPayment`.
  */
-export interface StatusOrder {
+export interface StatusOrder extends Pick<OrderDetails, 'refundPurposes' | 'waived'> {
   readonly state: OrderState
   readonly lines: readonly OrderLine[]
   readonly extras?: readonly Extra[]
@@ -118,8 +118,8 @@ export function calculateUnrefundedAmount(order: StatusOrder): number {
 }
 
 /** What the buyer got back or is about to: refunds, pending refunds and lost disputes. */
-export function sumPaidBack({ refunded = 0, payment }: Pick<StatusOrder, 'refunded' | 'payment'>): number {
-  return sumAmounts([refunded, payment?.pendingRefunds ?? 0, payment?.chargedBack ?? 0])
+export function sumPaidBack(order: Pick<StatusOrder, 'refunded' | 'payment'>): number {
+  return sumAmounts([sumIssuedRefunds(order), order.payment?.chargedBack ?? 0])
 }
 
 function isBeingFullyRefunded(order: StatusOrder): boolean {

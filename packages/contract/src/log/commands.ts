@@ -14,6 +14,7 @@ import {
   type Product,
   Quantity,
   Reason,
+  RefundPurpose,
   Side,
   strictObject,
 } from '../api/api.ts'
@@ -68,6 +69,10 @@ const PaymentUpdate = strictObject({
   ),
   /** The order's new `refunded`. Unlike a client's, it may be lower than before. */
   refunded: Type.Optional(Type.Number({ minimum: 0 })),
+  /** Replaces the order's list. */
+  refundPurposes: Type.Optional(Type.Array(RefundPurpose)),
+  /** Identifies what a client asked for under its idempotency key. A retry must have the same value. */
+  request: Type.Optional(Type.String()),
 })
 
 export type PaymentUpdate = Static<typeof PaymentUpdate>

@@ -1,6 +1,6 @@
-import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState } from '../api/api.ts'
+import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState, RefundPurpose } from '../api/api.ts'
 import { calculateRefundDue } from '../api/money.ts'
-import { type OrderPayment, paymentLogFormat } from '../api/order-payment.ts'
+import { type OrderPayment, paymentLogFormat, refundLogFormat } from '../api/order-payment.ts'
 import type { Tracking } from '../api/shipping.ts'
 import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
 
@@ -115,6 +115,10 @@ export interface OrderLogEvent {
   /** Adjustments to the total, such as shipping or a discount. */
   extras?: readonly Extra[]
   refunded?: number
+  refundPurposes?: RefundPurpose[]
+  waived?: number
+  /** Identifies the client's refund request that caused this entry, to tell a retry from a reused key. */
+  request?: string
   /** Whether the order has shipped; omitted if the shop doesn't track shipping. */
   packed?: boolean
   /** When the order was shipped. Before format 6, only the `at` of the entry that shipped it tells. */
@@ -166,6 +170,7 @@ const formatGuards: Readonly<Record<number, Pick<FormatLogEvent, 'release' | 'ke
   5: { release: '1bbf48c9', key: null },
   /** Releases that read format 5 check the version themselves. */
   6: { key: null },
+  7: { key: null },
 }
 
 export function createFormatEvent(version: number, shop: { readonly zone: string }): FormatLogEvent {
@@ -187,6 +192,7 @@ export function getEventKey(event: LogEvent): string {
 export function getMinFormatVersion(event: LogEvent): number {
   switch (event.type) {
     case 'order':
+      if (hasRefundFields(event)) return refundLogFormat
       if (event.payment !== undefined) return paymentLogFormat
       if (hasShippingFields(event)) return shippingLogFormat
       if (needsFormat4(event)) return 4
@@ -223,6 +229,11 @@ function needsFormat3({ reference, customer, data, dataAt, paid, change }: Order
   const editsDataOrQuantity =
     change?.data !== undefined || change?.lines?.some(({ quantity }) => quantity !== undefined)
   return hasMetadata || paid !== undefined || editsDataOrQuantity === true
+}
+
+function hasRefundFields({ refundPurposes, waived, request, payment, change }: OrderLogEvent): boolean {
+  const changed = change?.shipping ?? change?.goodwill ?? change?.waived
+  return (refundPurposes ?? waived ?? request ?? payment?.refundedOutside ?? changed) !== undefined
 }
 
 function hasShippingFields({ shipped, tracking, change }: OrderLogEvent): boolean {
@@ -282,7 +293,7 @@ export interface OrderRecord {
 }
 
 /** An order, plus the log index (`index`) and the time (`updated`, in ms since 1970) of its latest change. */
-export interface LoggedOrder extends OrderRecord {
+export interface LoggedOrder extends OrderRecord, Pick<OrderLogEvent, 'refundPurposes' | 'waived'> {
   index: number
   updated: number
   /**
@@ -307,12 +318,14 @@ export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
   const { index } = entry
   if (entry.type !== 'order') return { ...record, index, updated: record.created, paid: record.created }
 
-  const { at, data, dataAt, payment, tracking } = entry
+  const { at, data, dataAt, payment, tracking, refundPurposes, waived } = entry
   const order: LoggedOrder = { ...record, index, updated: at, paid: getPaymentTime(entry), data, dataAt }
   const shipped = getShippingTime(entry)
   if (payment !== undefined) order.payment = payment
   if (shipped !== undefined) order.shipped = shipped
   if (tracking !== undefined) order.tracking = tracking
+  if (refundPurposes !== undefined) order.refundPurposes = refundPurposes
+  if (waived !== undefined) order.waived = waived
   return order
 }
 

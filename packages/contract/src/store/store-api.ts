@@ -1,5 +1,13 @@
 import Type, { type Static } from 'typebox'
-import { Extra, LineRequest, maxLines, OrderLine, RefundTotal, TrackingDetails } from '../api/api.ts'
+import {
+  Extra,
+  LineRequest,
+  maxLines,
+  OrderLine,
+  RefundTotal,
+  refundPurposeFields,
+  TrackingDetails,
+} from '../api/api.ts'
 import { Address, Buyer, OrderTerms } from '../api/buyer.ts'
 import { maxWithdrawnItemsLength } from '../api/limits.ts'
 import { member, nullable, optional, Timestamp } from '../util/schema.ts'
@@ -197,6 +205,7 @@ export type WithdrawalReceipt = Static<typeof WithdrawalReceipt>
 export const RefundBody = Type.Object(
   {
     total: member(RefundTotal, "What all of the order's refunds should add up to. Only the difference is refunded."),
+    ...refundPurposeFields,
     cancel: optional(Type.Boolean(), 'Whether to cancel the order too.'),
     release: Type.Optional(
       Type.Boolean({ description: 'Gives up on a refund that Stripe has not confirmed for 23 hours.' }),

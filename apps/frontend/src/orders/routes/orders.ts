@@ -254,7 +254,9 @@ function registerChangeOrderRoute(app: Service, deps: OrderRouteDeps): void {
       const change = request.body
       validateOrderChange(change)
       validateAdjustments(change.extras, getPriceDecimals())
-      validatePriceDecimals(change.refunded ?? 0, getPriceDecimals(), 'refunded')
+      for (const field of ['refunded', 'shipping', 'goodwill', 'waived'] as const) {
+        validatePriceDecimals(change[field] ?? 0, getPriceDecimals(), field)
+      }
 
       const returnsItems = change.state === 'cancelled' || change.lines?.some(({ returned }) => returned !== undefined)
       if (change.restock !== undefined && returnsItems !== true) {

@@ -1,4 +1,10 @@
-import { type OrderPayment, type PaymentUpdate, refundRetryWindowMs } from '@bazaar/contract'
+import {
+  type OrderPayment,
+  type PaymentUpdate,
+  refundRetryWindowMs,
+  sumAmounts,
+  sumIssuedRefunds,
+} from '@bazaar/contract'
 import type { PaymentSnapshot, Refund } from '../stripe/types.ts'
 import { fromMinorUnits, toMinorUnits } from './amounts.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
@@ -18,12 +24,13 @@ export function syncRefunds(
   const succeeded = sumByStatus(refunds, 'succeeded')
   const pending = sumByStatus(refunds, 'pending')
   const chargedBack = sumByStatus(disputes, 'lost')
+  const outside = toMinorUnits(order.payment.refundedOutside ?? 0, currency)
   const openDispute = disputes.find(({ status }) => status === 'open')
 
   const { refundAttempt } = order.payment
   const isAttemptAnswered = refunds.some(({ attemptId }) => attemptId === refundAttempt?.id)
   const failedRefund = findNewFailure(order.payment, refunds, currency, now) ?? order.payment.failedRefund
-  const returnedToBuyer = succeeded + pending + chargedBack
+  const returnedToBuyer = outside + succeeded + pending + chargedBack
   const isFailureResolved = returnedToBuyer >= Math.min(toMinorUnits(failedRefund?.total ?? 0, currency), session.total)
 
   const payment: OrderPayment = {
@@ -44,7 +51,7 @@ export function syncRefunds(
   }
 
   const refunded = getOrderRefunded(order, refunds, currency)
-  const isFullyReturned = session.total > 0 && succeeded + chargedBack >= session.total
+  const isFullyReturned = session.total > 0 && outside + succeeded + chargedBack >= session.total
   const shouldCancel = isFullyReturned && order.state === 'placed' && order.packed !== true
   const hasRisen = refunded > (order.refunded ?? 0)
 
@@ -67,13 +74,17 @@ function getOrderRefunded({ refunded = 0, payment }: StoreOrder, refunds: readon
   const countedFromStripe = payment.refunded === undefined ? everSent : toMinorUnits(payment.refunded, currency)
 
   const recorded = toMinorUnits(refunded, currency)
-  const recordedByStaff = recorded > countedFromStripe ? recorded : 0
-  return fromMinorUnits(Math.max(recordedByStaff, succeeded), currency)
+  const outside = toMinorUnits(payment.refundedOutside ?? 0, currency)
+  const recordedByStaff = recorded > outside + countedFromStripe ? recorded : 0
+
+  // Stripe's Dashboard doesn't know what was paid back elsewhere, so it can refund more than is left.
+  const combined = Math.min(outside + succeeded, toMinorUnits(payment.amount ?? 0, currency))
+  return fromMinorUnits(Math.max(recordedByStaff, succeeded, combined), currency)
 }
 
 /** Its `total` is what the refunds would have added up to if the last failed one had succeeded. */
 function findNewFailure(
-  { failedRefund, failedRefundCount = 0, refunded, pendingRefunds }: OrderPayment,
+  { failedRefund, failedRefundCount = 0, refunded, refundedOutside = 0, pendingRefunds }: OrderPayment,
   refunds: readonly Refund[],
   currency: string,
   now: number,
@@ -86,13 +97,15 @@ function findNewFailure(
   const earlier = refunds.slice(0, refunds.indexOf(failure))
   const totalWithFailure = sumByStatus(earlier, 'succeeded') + sumByStatus(earlier, 'pending') + failure.amount
   const countedTotal = sumMinorUnits([refunded, pendingRefunds], currency)
-  const intendedTotal = Math.max(totalWithFailure, countedTotal, toMinorUnits(failedRefund?.total ?? 0, currency))
+  const withOutside = Math.max(totalWithFailure, countedTotal) + toMinorUnits(refundedOutside, currency)
+  const intendedTotal = Math.max(withOutside, toMinorUnits(failedRefund?.total ?? 0, currency))
 
   return { total: fromMinorUnits(intendedTotal, currency), reason: failure.failureReason ?? 'unknown', since: now }
 }
 
 /** Starts or repeats a requested refund. The order's amounts must have just been synced with Stripe. */
-export function decideRefund({ payment }: StoreOrder, context: SettlementContext): SettlementAction {
+export function decideRefund(order: StoreOrder, context: SettlementContext): SettlementAction {
+  const { payment } = order
   const { refundAttempt, refundRequest, intentId } = payment
   const { currency, now } = context
 
@@ -106,7 +119,7 @@ export function decideRefund({ payment }: StoreOrder, context: SettlementContext
 
   const { total, by } = refundRequest
   const withoutRequest = { ...payment, refundRequest: undefined }
-  const amount = getRefundableAmount(payment, total, currency)
+  const amount = getRefundableAmount(order, total, currency)
   if (amount <= 0) return { type: 'update', update: { payment: withoutRequest }, by }
 
   if (payment.dispute !== undefined) {
@@ -114,9 +127,14 @@ export function decideRefund({ payment }: StoreOrder, context: SettlementContext
     return { type: 'update', update: { payment: { ...withoutRequest, failedRefund } }, by }
   }
 
+  // Whatever staff have recorded beyond Stripe's refunds was paid in another way, so this refund adds to it.
+  const { refunded = 0, pendingRefunds = 0 } = payment
+  const outside = sumAmounts([sumIssuedRefunds(order), -refunded, -pendingRefunds])
+  const updated = outside > 0 ? { ...withoutRequest, refundedOutside: outside } : withoutRequest
+
   // The attempt is logged before it is sent, so that a crash can't lose its idempotency key.
   const attempt = { id: context.newAttemptId, amount, since: now, by }
-  return { type: 'update', update: { payment: { ...withoutRequest, refundAttempt: attempt } }, by }
+  return { type: 'update', update: { payment: { ...updated, refundAttempt: attempt } }, by }
 }
 
 /** Closes the refund attempt after Stripe has rejected it. It isn't retried automatically. */
@@ -125,17 +143,17 @@ export function createRefundRejectedUpdate(
   reason: string,
   { currency, now }: SettlementContext,
 ): PaymentUpdate {
-  const amounts = [payment.refunded, payment.pendingRefunds, payment.refundAttempt?.amount]
+  const amounts = [payment.refunded, payment.refundedOutside, payment.pendingRefunds, payment.refundAttempt?.amount]
   const total = fromMinorUnits(sumMinorUnits(amounts, currency), currency)
 
   return { payment: { ...payment, refundAttempt: undefined, failedRefund: { total, reason, since: now } } }
 }
 
 /** What is left to refund so that the refunds add up to `total`. The buyer never gets more than they paid. */
-function getRefundableAmount(payment: OrderPayment, total: number, currency: string): number {
-  const { amount = 0, chargedBack = 0, refunded, pendingRefunds } = payment
+function getRefundableAmount(order: StoreOrder, total: number, currency: string): number {
+  const { amount = 0, chargedBack = 0 } = order.payment
   const limit = toMinorUnits(amount, currency) - toMinorUnits(chargedBack, currency)
-  const alreadySent = sumMinorUnits([refunded, pendingRefunds], currency)
+  const alreadySent = toMinorUnits(sumIssuedRefunds(order), currency)
 
   return fromMinorUnits(Math.min(toMinorUnits(total, currency), limit) - alreadySent, currency)
 }

@@ -1,4 +1,12 @@
-import { BazaarError, type PaymentUpdate, sleep, sumAmounts } from '@bazaar/contract'
+import {
+  addRefundPurposes,
+  BazaarError,
+  type PaymentUpdate,
+  type RefundParts,
+  sleep,
+  sumAmounts,
+  sumIssuedRefunds,
+} from '@bazaar/contract'
 import { BackgroundTask } from '../../tasks/background-task.ts'
 import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
 import type { PaymentBasics } from './basics.ts'
@@ -11,9 +19,9 @@ import type { Settler } from './settler.ts'
 const refundWaitMs = 20_000
 const refundPollMs = 200
 
-export interface RefundRequest {
+export interface RefundRequest extends RefundParts {
   readonly number: number
-  /** What the buyer should have been refunded in total, including refunds made in Stripe's Dashboard. */
+  /** What the buyer should have been refunded in total, including refunds made elsewhere. */
   readonly total: number
   /** Also cancels the order, and restocks its items unless they have been shipped. */
   readonly cancel: boolean
@@ -21,6 +29,8 @@ export interface RefundRequest {
   readonly release: boolean
   /** The name of the caller's token. */
   readonly by: string | undefined
+  /** The caller's idempotency key. */
+  readonly key?: string | undefined
 }
 
 export interface RefundsDeps extends PaymentBasics<'account' | 'orders' | 'isJobRunner' | 'now' | 'clock' | 'warn'> {
@@ -38,10 +48,10 @@ export class Refunds {
   /** Resolves with the order once Stripe has accepted the refund. Repeating a request is safe. */
   async request(request: RefundRequest): Promise<StoreOrder> {
     const { account, settler } = this.#deps
-    const { number, by } = request
+    const { number, by, key } = request
     requireStripe(account)
 
-    const order = await settler.update(number, current => this.#createRequestUpdate(current, request), by)
+    const order = await settler.update(number, current => this.#createRequestUpdate(current, request), by, key)
     if (order === null) throw createNotPaidError(number)
 
     const finished = await this.#waitUntilFinished(order)
@@ -56,7 +66,7 @@ export class Refunds {
 
   #createRequestUpdate(order: StoreOrder, request: RefundRequest): PaymentUpdate {
     const { payment, state, packed } = order
-    const { total, cancel, release, by } = request
+    const { total, shipping, goodwill, cancel, release, by, key } = request
     this.#validate(order, request)
 
     // A total that another request asked for just before isn't lowered.
@@ -72,6 +82,8 @@ export class Refunds {
         failedRefund: undefined,
       },
       change: cancel && state !== 'cancelled' ? { state: 'cancelled', restock: packed !== true } : undefined,
+      refundPurposes: addRefundPurposes(order, total, request),
+      request: key && [total, shipping, goodwill, cancel, release].join(' '),
     }
   }
 
@@ -103,9 +115,10 @@ export class Refunds {
   }
 
   /** What the buyer's bank has taken back can't be refunded too, so the refunds could never reach `total`. */
-  #assertNotChargedBack({ number, state, payment }: StoreOrder, total: number): void {
-    const { amount = 0, chargedBack = 0, refunded = 0, pendingRefunds = 0 } = payment
-    const limit = Math.max(sumAmounts([amount, -chargedBack]), sumAmounts([refunded, pendingRefunds]))
+  #assertNotChargedBack(order: StoreOrder, total: number): void {
+    const { number, state, payment } = order
+    const { amount = 0, chargedBack = 0 } = payment
+    const limit = Math.max(sumAmounts([amount, -chargedBack]), sumIssuedRefunds(order))
     if (chargedBack === 0 || total <= limit) return
 
     const reason = `the customer's bank returned ${chargedBack} after a lost dispute, so total must be at most ${limit}`

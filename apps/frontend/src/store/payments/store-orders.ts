@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto'
+import { hash, randomUUID } from 'node:crypto'
 import {
   BazaarError,
   type Command,
@@ -68,9 +68,19 @@ export class StoreOrders {
    *
    * @throws BazaarError `CHANGED` if the order has changed since it was read, or a rejection such as `OUT_OF_STOCK`
    */
-  async updatePayment({ number, index }: LoggedOrder, update: PaymentUpdate, by?: string): Promise<StoreOrder> {
-    const key = toScopedKey(by, `${storeKeyPrefix}payment ${randomUUID()}`)
-    const updated = await this.#submit({ type: 'payment', key, number, ifIndex: index, update })
+  async updatePayment(
+    { number, index }: LoggedOrder,
+    update: PaymentUpdate,
+    by?: string,
+    clientKey?: string,
+  ): Promise<StoreOrder> {
+    // With the prefix, a client's key could be too long.
+    const id = clientKey === undefined ? randomUUID() : hash('sha256', clientKey, 'base64url')
+    const key = toScopedKey(by, `${storeKeyPrefix}payment ${id}`)
+    const updated = await this.#submit({ type: 'payment', key, number, ifIndex: index, update }).catch(error => {
+      if (error.reason !== 'KEY_REUSED') throw error
+      throw new BazaarError('KEY_REUSED', `the idempotency key ${clientKey} was already used for a different request`)
+    })
     return withPayment(updated) as StoreOrder
   }
 

@@ -29,7 +29,7 @@ export function registerStoreApi(app: Service, core: Core, services: StoreServic
     scope.register(orderEmailRoutes, { queries, emails })
     scope.register(storeEmailRoutes, { emails })
     scope.register(buyerOrderRoutes, { buyers, orderNumbers, store, payments })
-    scope.register(paymentRoutes, { access, store, payments })
+    scope.register(paymentRoutes, { getPriceDecimals, access, store, payments })
   })
 
   // The listings need a catalog, which a standby server doesn't have.

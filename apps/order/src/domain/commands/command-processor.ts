@@ -287,7 +287,16 @@ export class CommandProcessor {
 
     // A log entry is a full snapshot of the order, so fields that this change does not set are copied from the old
     // order.
-    const { data, extras = [], refunded, packed, tracking, payment } = { ...order, ...transition }
+    const {
+      data,
+      extras = [],
+      refunded,
+      refundPurposes,
+      waived,
+      packed,
+      tracking,
+      payment,
+    } = { ...order, ...transition }
     const toPack = computeUnitsToShipDeltas(order, { ...transition, packed })
 
     const event: OrderLogEvent = {
@@ -305,6 +314,8 @@ export class CommandProcessor {
       customer,
       data,
       refunded,
+      refundPurposes,
+      waived,
       packed,
       tracking,
       toPack: toPack.some(units => units !== 0) ? toPack : undefined,
@@ -400,8 +411,8 @@ function assertInStock(updates: readonly StockUpdate[]): void {
  * quantity to 2, which it already is, and then client B sets it to 3. Without the key, a late retry by A would undo B's
  * change. A repeated change of state ("pay" twice) is not logged, because older releases would count a second sale.
  */
-function mustLogNoop({ state }: LoggedOrder, { lines, extras, packed, tracking, data }: OrderChange): boolean {
-  if (data !== undefined || tracking !== undefined) return true
+function mustLogNoop({ state }: LoggedOrder, { lines, extras, packed, tracking, data, waived }: OrderChange): boolean {
+  if (data !== undefined || tracking !== undefined || waived !== undefined) return true
   return state !== 'cancelled' && (lines !== undefined || extras !== undefined || packed !== undefined)
 }
 

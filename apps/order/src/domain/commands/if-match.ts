@@ -27,9 +27,9 @@ export function satisfiesIfMatch(ifMatch: string, order: LoggedOrder, ledger: Le
 
 /** Includes the hold, so that a client can't ship an order that went on hold after the client had read it. */
 function serializeContent(order: LoggedOrder): string {
-  const { state, until, lines, extras, refunded, packed, tracking, data } = order
+  const { state, until, lines, extras, refunded, waived, packed, tracking, data } = order
   const payment = getOrderPayment(order)
   const hold = [getHoldReason({ ...order, payment }), payment?.withdrawnAt, payment?.withdrawals]
 
-  return JSON.stringify([state, until, lines, extras, refunded, packed, tracking, data, hold])
+  return JSON.stringify([state, until, lines, extras, refunded, waived, packed, tracking, data, hold])
 }

@@ -1,7 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
+  addRefundPurposes,
   BazaarError,
   calculateOrderTotal,
+  calculateRefundDue,
   type Extra,
   getOrderPayment,
   type LineRequest,
@@ -15,8 +17,11 @@ import {
   type OrderLine,
   type OrderLogEvent,
   type OrderState,
+  type RefundParts,
+  sumAmounts,
   type Tracking,
   toLoggedTracking,
+  wasCharged,
   wasPaid,
 } from '@bazaar/contract'
 import { priceChangedError } from '../state/errors.ts'
@@ -36,6 +41,9 @@ export type OrderTransition = Pick<
   | 'data'
   | 'extras'
   | 'refunded'
+  | 'refundPurposes'
+  | 'waived'
+  | 'request'
   | 'packed'
   | 'tracking'
   | 'payment'
@@ -75,7 +83,8 @@ function dispatchChange(
   const { restock = true, lines = [] } = change
   if (change.state === 'cancelled') return cancel(order, restock)
   if (change.hold !== undefined) return reserve(order, now + change.hold * 1000)
-  if (change.refunded !== undefined) return refund(order, change.refunded)
+  if (change.refunded !== undefined) return refund(order, change.refunded, change)
+  if (change.waived !== undefined) return waive(order, change.waived)
   if (change.packed !== undefined) return setPacked(order, change.packed, change.tracking)
   if (change.tracking !== undefined) return setTracking(order, change.tracking)
 
@@ -250,7 +259,7 @@ export function validateOrderTotal(lines: readonly OrderLine[], adjustments: rea
 }
 
 /** Records the total refunded so far. Refund notices may arrive out of order, so a lower total is ignored. */
-function refund(order: LoggedOrder, refunded: number): OrderTransition | null {
+function refund(order: LoggedOrder, refunded: number, parts: RefundParts): OrderTransition | null {
   if (refunded <= (order.refunded ?? 0)) return null
 
   const isRefundable = getNextState(order, 'refund') !== null && wasPaid(order)
@@ -261,7 +270,20 @@ function refund(order: LoggedOrder, refunded: number): OrderTransition | null {
     throw new BazaarError('INVALID', `refunded must be at most the order total of ${total}, got ${refunded}`)
   }
 
-  return { ...noopTransition(order), refunded }
+  const refundPurposes = addRefundPurposes(order, refunded, parts)
+  return { ...noopTransition(order), refunded, ...(refundPurposes && { refundPurposes }) }
+}
+
+/** Sets the total that is settled without a refund. It can grow only by what is due. */
+function waive(order: LoggedOrder, waived: number): OrderTransition | null {
+  const { waived: previous = 0 } = order
+  if (waived === previous) return null
+  if (!wasCharged(order)) throw wrongStateError(order, 'settled: it was not paid')
+
+  const limit = sumAmounts([previous, calculateRefundDue(order)])
+  if (waived > limit) throw new BazaarError('INVALID', `waived must be at most the ${limit} that is due, got ${waived}`)
+
+  return { ...noopTransition(order), waived: waived || undefined }
 }
 
 function setPacked(order: LoggedOrder, packed: boolean, tracking: OrderChange['tracking']): OrderTransition | null {

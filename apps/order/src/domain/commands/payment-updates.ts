@@ -12,6 +12,7 @@ import {
   type OrderPayment,
   type PaymentUpdate,
   paymentLogFormat,
+  refundLogFormat,
   storeKeyPrefix,
   sumPaidBack,
   wasPaid,
@@ -59,6 +60,10 @@ export function applyPaymentUpdate(
     change.refunded = refunded
   }
 
+  // A refund doesn't wait for an upgrade only to have its request remembered.
+  if (update.request !== undefined && batch.canUseFormat(refundLogFormat)) transition.request = update.request
+  if (update.refundPurposes !== undefined) transition.refundPurposes = update.refundPurposes
+
   const dataChange = diffPaymentData(order, updated)
   if (Object.keys(dataChange).length > 0) {
     transition.data = applyDataChange(order.data, dataChange)
@@ -66,7 +71,8 @@ export function applyPaymentUpdate(
   }
 
   const isPaymentChanged = canStorePayment && !isSamePayment(payment, getOrderPayment(order))
-  return isPaymentChanged || Object.keys(change).length > 0 ? { transition, change } : null
+  const hasRefundDetails = (transition.request ?? transition.refundPurposes) !== undefined
+  return isPaymentChanged || hasRefundDetails || Object.keys(change).length > 0 ? { transition, change } : null
 }
 
 /** Notes what was already paid back when a buyer withdraws, so that an earlier refund doesn't hide the withdrawal. */

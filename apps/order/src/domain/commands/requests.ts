@@ -74,7 +74,7 @@ export function normalizeRequest(command: Command, resolveName: NameResolver): N
   if (command.type === 'change') {
     return { type: 'change', number: command.number, change: omitPrecondition(command.change) }
   }
-  if (command.type === 'payment') return { type: 'payment', number: command.number }
+  if (command.type === 'payment') return { type: 'payment', number: command.number, request: command.update.request }
   if ('timeZone' in command) return { type: command.type, timeZone: command.timeZone }
   if (!('name' in command)) return { type: command.type }
 
@@ -93,8 +93,10 @@ export function reconstructRequest(entry: Exclude<LogEntry, { type: 'noop' }>, r
   if (entry.type === 'order') {
     const { number, change } = entry
 
-    // Only the online store sends these commands, and it never reuses a key.
-    if (retry.type === 'payment' && change !== undefined) return { type: 'payment', number }
+    // Only the online store sends these commands, and only a client's refund request can reuse a key.
+    if (retry.type === 'payment' && change !== undefined) {
+      return { type: 'payment', number, request: entry.request ?? retry.update.request }
+    }
     if (retry.type === 'rebuild' && change === undefined) return { type: 'rebuild' }
 
     return change === undefined ? normalizeOrder(entry) : { type: 'change', number, change: fromLoggedChange(change) }

@@ -35,11 +35,11 @@ export class OrderFlags {
 
   /** `wasPaid` is only needed for a canceled order in log format 2, whose entry doesn't say whether it was paid. */
   apply(row: number, entry: OrderLogEvent, wasPaid: boolean): void {
-    const { state, lines, extras, packed, refunded, data, at } = entry
+    const { state, lines, extras, packed, refunded, refundPurposes, waived, data, at } = entry
     const key = entry.orderKey ?? entry.key
     const paid = entry.paid ?? (wasPaid ? at : 0)
     const payment = getOrderPayment({ key, state, data, payment: entry.payment })
-    const order = { key, state, lines, extras, packed, refunded, data, paid, payment }
+    const order = { key, state, lines, extras, packed, refunded, refundPurposes, waived, data, paid, payment }
 
     const isUnshipped = hasItemsToShip(order)
     const isOnHold = isUnshipped && getHoldReason(order) !== null

@@ -19,7 +19,7 @@ import { countUnreturnedUnits, isPaidThroughStripe } from './order-helpers.ts'
 import { listProblems } from './order-status.ts'
 import { formatDuration } from './order-timeline.ts'
 import { refundOrder, sendOrderUpdate, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
-import { getRefundableAmount } from './refund-plan.ts'
+import { getRefundableAmount, isStillInShop } from './refund-plan.ts'
 
 /** Ships an order with an optional tracking number, or corrects the tracking of one that has shipped. */
 export function TrackingDialog({ state }: { state: DialogState }) {
@@ -115,7 +115,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
   }
 
   const isPaid = order.state === 'placed'
-  const restock = !isPaid || (chosenRestock ?? order.packed !== true)
+  const restock = !isPaid || (chosenRestock ?? isStillInShop(order))
   const refundable = getRefundableAmount(order)
   const refundsNow = refundable > 0 && isPaidThroughStripe(order)
   const values = { amount: formatCurrency(refundable) }

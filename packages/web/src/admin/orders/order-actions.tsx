@@ -103,6 +103,7 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
             'link',
           )}
         {can.return && button(isUnshipped(order) ? t('Remove items') : t('Return items'), open('return'), 'link')}
+        {order.waived !== undefined && button(t('Mark as not settled'), update({ waived: 0 }), 'link')}
         {can.cancel && button(t('Cancel order'), open('cancel'), 'link')}
         {listCustomerLinks(order).length > 0 && button(t('Copy links'), open('links'), 'link')}
       </div>

@@ -1,5 +1,5 @@
 import type { OrderDetails, OrderLine } from '@bazaar/contract'
-import { sumLineItems } from '@bazaar/contract/api/money'
+import { sumLineItems, sumRefundsByPurpose } from '@bazaar/contract/api/money'
 import { isPickup } from '@bazaar/contract/api/order-status'
 import { isStoreAdjustment, translateAdjustmentTitle } from '../../shared/adjustments.ts'
 import { t } from '../../shared/i18n.ts'
@@ -57,12 +57,16 @@ function OrderTotals({ order }: { order: OrderDetails }) {
   const isTaxIncluded = !extras.some(({ title }) => title === 'Tax')
   const isPaid = hasBeenCharged(order) && type !== 'sell' && (payment?.amount ?? total) === total
 
+  const { shipping, goodwill } = sumRefundsByPurpose(order, refunded)
   const followingRows = [
     [t('Included tax'), isTaxIncluded ? payment?.tax : 0],
     [t('Charged by Stripe'), isPaid ? 0 : payment?.amount],
     [t('Refunded'), -refunded],
+    [t('Of that, for shipping'), -shipping],
+    [t('Of that, as goodwill'), -goodwill],
     [t('Refund pending'), -(payment?.pendingRefunds ?? 0)],
     [t('Lost dispute'), -(payment?.chargedBack ?? 0)],
+    [t('Settled without a refund'), order.waived],
   ] as const
 
   return (

@@ -18,12 +18,11 @@ import { openDialog } from './order-dialog.tsx'
 import { isOnlineOrder } from './order-helpers.ts'
 import { formatDay, formatOrderTime, formatTimeLeft } from './order-labels.tsx'
 import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
-import { refundViaStripe, resolveWithdrawal } from './order-updates.ts'
+import { refundViaStripe, resolveWithdrawal, waiveRefund } from './order-updates.ts'
 import {
   getDefaultSelection,
   getFailedRefundAmount,
   getOutstandingRefund,
-  getStripeRefunds,
   isUnshipped,
   suggestRefundAmount,
 } from './refund-plan.ts'
@@ -189,7 +188,9 @@ function describeFailedRefund({ order, variant, controls, emails }: ProblemProps
 
 function describeUnconfirmedRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
   const amount = order.payment?.unconfirmedRefund?.amount ?? 0
-  const release = () => refundViaStripe(order, { total: sumAmounts([getStripeRefunds(order), amount]), release: true })
+  const { refunded = 0, refundedOutside = 0, pendingRefunds = 0 } = order.payment ?? {}
+  const total = sumAmounts([refunded, refundedOutside, pendingRefunds, amount])
+  const release = () => refundViaStripe(order, { total, release: true })
 
   return {
     title: t('Stripe never confirmed a refund of {amount}', { amount: formatCurrency(amount) }),
@@ -235,14 +236,23 @@ function explainMismatch({ payment, data, extras, total, reference }: OrderWithB
   return t('Stripe charged {charged}, but the order comes to {total}.', { charged, total: formatCurrency(expected) })
 }
 
-function describeDueRefund({ order, variant }: ProblemProps): ProblemNotice {
+function describeDueRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
   const amount = getOutstandingRefund(order)
   const itemsText = isUnshipped(order) ? t('Items were removed from the order.') : t('They have returned items.')
 
   return {
     title: t('You owe the customer {amount}', { amount: formatCurrency(amount) }),
     text: order.state === 'cancelled' ? t('The order was paid and then canceled.') : itemsText,
-    actions: <RefundButton order={order} variant={variant} amount={amount} />,
+    actions: (
+      <>
+        <RefundButton order={order} variant={variant} amount={amount} />
+        <Button
+          disabled={controls.isBusy}
+          onClick={() => controls.run(() => waiveRefund(order))}
+          label={t('Mark as settled')}
+        />
+      </>
+    ),
   }
 }
 

@@ -152,7 +152,9 @@ function describeLines(
   return restock === false ? t('{items} returned', { items }) : t('{items} returned and restocked', { items })
 }
 
-function describeRefund({ refunded }: OrderChange, progress: Progress): string | null {
+function describeRefund({ refunded, waived }: OrderChange, progress: Progress): string | null {
+  if (waived === 0) return t('Marked as not settled')
+  if (waived !== undefined) return t('{amount} in total settled without a refund', { amount: formatCurrency(waived) })
   if (refunded === undefined || refunded === progress.refunded) return null
 
   const difference = sumAmounts([refunded, -progress.refunded])

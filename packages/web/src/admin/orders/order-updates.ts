@@ -1,5 +1,5 @@
-import type { OrderChange, OrderDetails, RefundBody } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import type { OrderChange, OrderDetails, RefundBody, RefundParts } from '@bazaar/contract'
+import { sumAmounts, sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { isPickup } from '@bazaar/contract/api/order-status'
 import type { Tracking } from '@bazaar/contract/api/shipping'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
@@ -10,7 +10,7 @@ import { showToast } from '../ui/toast-state.ts'
 import { cacheOrders, loadOrder } from './order-cache.ts'
 import { isPaidThroughStripe } from './order-helpers.ts'
 import { getOrderStatus, isRefundUnderway } from './order-status.ts'
-import { getIssuedRefunds, getStripeRefunds } from './refund-plan.ts'
+import { getOutstandingRefund } from './refund-plan.ts'
 
 /** Updates an order. If someone else has changed it since the user saw it, the server rejects this with `CHANGED`. */
 export const updateOrderIfUnchanged = async (order: OrderDetails, change: OrderChange): Promise<void> =>
@@ -61,20 +61,26 @@ export async function resolveWithdrawal({ number }: OrderDetails): Promise<void>
   showToast(t('Withdrawal marked as resolved. No money was refunded.'), { onUndo: () => setResolved(false) })
 }
 
-/** Refunds an amount through Stripe. For other orders, it only records that staff have paid the money back. */
-export async function refundOrder(order: OrderDetails, amount: number, { cancel = false } = {}): Promise<OrderDetails> {
-  const recordedTotal = sumAmounts([getIssuedRefunds(order), amount])
-  if (!isPaidThroughStripe(order)) return recordRefund(order, recordedTotal)
-
-  // What staff paid back in another way must stay out of Stripe's total, or Stripe would pay it again.
-  const stripeTotal = sumAmounts([getStripeRefunds(order), amount])
-  const refunded = await refundViaStripe(order, { total: stripeTotal, cancel })
-  const isAccepted = getStripeRefunds(refunded) >= stripeTotal
-  return isAccepted && recordedTotal > stripeTotal ? recordRefund(refunded, recordedTotal) : refunded
+/** Settles what the order is owed without paying it, as after an exchange, and offers Undo. */
+export async function waiveRefund(order: OrderDetails): Promise<void> {
+  const { waived = 0 } = order
+  const settled = await sendOrderUpdate(order, { waived: sumAmounts([waived, getOutstandingRefund(order)]) })
+  cacheOrders([settled])
+  showToast(t('Marked as settled. No money was refunded.'), {
+    onUndo: () => updateOrderIfUnchanged(settled, { waived }),
+  })
 }
 
-async function recordRefund(order: OrderDetails, total: number): Promise<OrderDetails> {
-  const updated = await sendOrderUpdate(order, { refunded: total })
+/** Refunds an amount through Stripe. For other orders, it only records that staff have paid the money back. */
+export async function refundOrder(
+  order: OrderDetails,
+  amount: number,
+  { cancel = false, ...parts }: RefundParts & { cancel?: boolean } = {},
+): Promise<OrderDetails> {
+  const total = sumAmounts([sumIssuedRefunds(order), amount])
+  if (isPaidThroughStripe(order)) return refundViaStripe(order, { total, cancel, ...parts })
+
+  const updated = await sendOrderUpdate(order, { refunded: total, ...parts })
   cacheOrders([updated])
   return updated
 }
@@ -89,7 +95,7 @@ export async function refundViaStripe({ number, version }: OrderDetails, body: R
   const after = await loadOrder(number)
 
   const isLogged = after.version !== version && (isRefundUnderway(after) || after.payment?.failedRefund !== undefined)
-  if (error === null || isLogged || getStripeRefunds(after) >= body.total) return after
+  if (error === null || isLogged || sumIssuedRefunds(after) >= body.total) return after
   if (error.reason !== 'WRONG_STATE') throw error
 
   throw new ApiRequestError('INVALID', explainRefusedRefund(after))

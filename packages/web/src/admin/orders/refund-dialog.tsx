@@ -78,7 +78,7 @@ export function RefundDialog({ state }: { state: DialogState }) {
   const action = {
     label: isPaidThroughStripe(order) ? t('Refund {amount}', values) : t('Record {amount} refund', values),
     isDisabled: amount === 0,
-    run: () => submitRefund(order, { quantities, restock, amount, reason: reason.trim() }),
+    run: () => submitRefund(order, { quantities, includesShipping, restock, amount, reason: reason.trim() }),
   }
 
   return (

@@ -1,5 +1,5 @@
 import type { OrderDetails } from '@bazaar/contract'
-import { sumAmounts } from '@bazaar/contract/api/money'
+import { sumAmounts, sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { ApiRequestError, catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
@@ -13,13 +13,14 @@ import { refundOrder, sendOrderUpdate, updateOrderIfUnchanged } from './order-up
 import {
   createReturnChange,
   getFailedRefundAmount,
-  getIssuedRefunds,
   getOutstandingRefund,
   getOwedAmount,
   getRefundableAmount,
   isCanceledByRefund,
   type Quantities,
+  type RefundSelection,
   selectAllItems,
+  splitRefund,
   withReturns,
 } from './refund-plan.ts'
 
@@ -56,8 +57,7 @@ export function describeRefundEffects(order: OrderDetails, quantities: Quantitie
   return sentences.filter(Boolean).join(' ')
 }
 
-interface RefundInput {
-  readonly quantities: Quantities
+interface RefundInput extends RefundSelection {
   readonly restock: boolean
   readonly amount: number
   readonly reason: string
@@ -66,7 +66,7 @@ interface RefundInput {
 /** The items come first. If the money then fails, the order shows what is owed, and nobody ships refunded items. */
 export async function submitRefund(
   order: OrderDetails,
-  { quantities, restock, amount, reason }: RefundInput,
+  { quantities, includesShipping, restock, amount, reason }: RefundInput,
 ): Promise<void> {
   const isCanceled = isCanceledByRefund(order, amount)
   const cancelsWithRefund = isCanceled && restock && isPaidThroughStripe(order)
@@ -79,11 +79,12 @@ export async function submitRefund(
   cacheOrders([prepared])
 
   // A change that someone else has already made succeeds whatever the version. They may have refunded it, too.
-  if (getIssuedRefunds(prepared) !== getIssuedRefunds(order)) throw new ApiRequestError('CHANGED', '')
+  if (sumIssuedRefunds(prepared) !== sumIssuedRefunds(order)) throw new ApiRequestError('CHANGED', '')
 
+  const parts = splitRefund(order, { quantities, includesShipping }, amount)
   let refunded = prepared
   const error = await catchApiError(async () => {
-    refunded = await refundOrder(prepared, amount, { cancel: cancelsWithRefund })
+    refunded = await refundOrder(prepared, amount, { cancel: cancelsWithRefund, ...parts })
   })
   if (error !== null && !hasItemStep) throw error
   if (error !== null) {
@@ -95,7 +96,7 @@ export async function submitRefund(
   }
 
   // The panel explains a refund that has failed or is unconfirmed.
-  if (getIssuedRefunds(refunded) <= getIssuedRefunds(order)) return
+  if (sumIssuedRefunds(refunded) <= sumIssuedRefunds(order)) return
 
   const values = { amount: formatCurrency(amount) }
   const reasonError = reason === '' ? null : await catchApiError(() => saveReason(refunded, reason))
@@ -110,4 +111,4 @@ const saveReason = (order: OrderDetails, reason: string): Promise<void> =>
   updateOrderIfUnchanged({ ...order, version: undefined }, { data: { refund: reason } })
 
 export const recordFailedRefundAsPaid = (order: OrderDetails): Promise<void> =>
-  updateOrderIfUnchanged(order, { refunded: sumAmounts([getIssuedRefunds(order), getFailedRefundAmount(order)]) })
+  updateOrderIfUnchanged(order, { refunded: sumAmounts([sumIssuedRefunds(order), getFailedRefundAmount(order)]) })

@@ -1,7 +1,13 @@
 /** Works out what a refund amounts to, and what it does to the order. */
-import type { OrderChange, OrderDetails } from '@bazaar/contract'
-import { calculateRefundDue, calculateReturnedValue, sumAmounts } from '@bazaar/contract/api/money'
-import { hasOpenWithdrawal, isPartlyWithdrawn } from '@bazaar/contract/api/order-status'
+import type { OrderChange, OrderDetails, RefundParts } from '@bazaar/contract'
+import {
+  calculateRefundDue,
+  calculateReturnedValue,
+  sumAmounts,
+  sumIssuedRefunds,
+  sumRefundsByPurpose,
+} from '@bazaar/contract/api/money'
+import { hasOpenWithdrawal, isPartlyWithdrawn, isPickedUp, isPickup } from '@bazaar/contract/api/order-status'
 
 /** The units that the seller has selected, by SKU. */
 export type Quantities = ReadonlyMap<string, number>
@@ -24,24 +30,16 @@ export function hasBeenCharged(order: OrderDetails): boolean {
   return wasPaid || order.payment?.amount !== undefined
 }
 
-/** The refunds that the customer has received or that are on their way. */
-export const getIssuedRefunds = ({ refunded = 0, payment }: OrderDetails): number =>
-  sumAmounts([refunded, payment?.pendingRefunds ?? 0])
-
-/** The part of the issued refunds that went through Stripe. Staff may have paid the rest in another way. */
-export const getStripeRefunds = ({ refunded = 0, payment }: OrderDetails): number =>
-  sumAmounts([payment?.refunded ?? refunded, payment?.pendingRefunds ?? 0])
-
 export function getRefundableAmount(order: OrderDetails): number {
   if (!hasBeenCharged(order) || order.type === 'sell' || order.payment?.isVoid) return 0
 
   const { amount = order.total, chargedBack = 0 } = order.payment ?? {}
-  return Math.max(0, sumAmounts([amount, -getIssuedRefunds(order), -chargedBack]))
+  return Math.max(0, sumAmounts([amount, -sumIssuedRefunds(order), -chargedBack]))
 }
 
 /** What a failed refund should have paid, less whatever the customer has received since. */
 export function getFailedRefundAmount(order: OrderDetails): number {
-  const missing = sumAmounts([order.payment?.failedRefund?.total ?? 0, -getIssuedRefunds(order)])
+  const missing = sumAmounts([order.payment?.failedRefund?.total ?? 0, -sumIssuedRefunds(order)])
   return Math.min(Math.max(0, missing), getRefundableAmount(order))
 }
 
@@ -68,7 +66,16 @@ function getItemsValue(order: OrderDetails, quantities: Quantities): number {
 /** What can be refunded beyond the items: shipping with its tax, and any other fees. */
 export function getRefundableShipping(order: OrderDetails): number {
   const itemsValue = getItemsValue(order, selectAllItems(order))
-  return Math.max(0, sumAmounts([getRefundableAmount(order), -getOwedAmount(order), -itemsValue]))
+  const { shipping, goodwill } = sumRefundsByPurpose(order, sumIssuedRefunds(order))
+  const left = sumAmounts([getRefundableAmount(order), -getOwedAmount(order)])
+  const leftAfterItems = sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)])
+  const unrefundedFees = sumAmounts([
+    order.payment?.amount ?? order.total,
+    -calculateReturnedValue(order),
+    -itemsValue,
+    -shipping,
+  ])
+  return Math.max(0, Math.min(left, leftAfterItems, unrefundedFees))
 }
 
 /** What the refund dialog holds. It tells the seller's own choices from those that were made for them. */
@@ -80,6 +87,10 @@ export interface RefundDraft extends RefundSelection {
 
 /** Items that are taken off such an order are removed rather than returned, since they never left. */
 export const isUnshipped = ({ packed }: OrderDetails): boolean => packed === false
+
+/** Canceling such an order restocks its items by default. */
+export const isStillInShop = (order: OrderDetails): boolean =>
+  order.packed !== true || (isPickup(order) && !isPickedUp(order))
 
 const isWholeOrderMeant = (order: OrderDetails): boolean =>
   order.state === 'cancelled' || (hasOpenWithdrawal(order) ? !isPartlyWithdrawn(order.payment) : isUnshipped(order))
@@ -118,6 +129,18 @@ export function suggestRefundAmount(order: OrderDetails, { quantities, includesS
   const shipping = includesShipping ? getRefundableShipping(order) : 0
   const amount = sumAmounts([getOwedAmount(order), getItemsValue(order, quantities), shipping])
   return Math.min(amount, getRefundableAmount(order))
+}
+
+/** A refund pays for the returned items first, and then for shipping if that's selected. The rest is goodwill. */
+export function splitRefund(order: OrderDetails, selection: RefundSelection, amount: number): RefundParts {
+  const rest = sumAmounts([amount, -getOwedAmount(order), -getItemsValue(order, selection.quantities)])
+  if (rest <= 0 || amount >= getRefundableAmount(order)) return {}
+
+  const shipping = selection.includesShipping ? Math.min(rest, getRefundableShipping(order)) : 0
+
+  // After a withdrawal, the money is for items that are still on their way back.
+  const goodwill = hasOpenWithdrawal(order) ? 0 : sumAmounts([rest, -shipping])
+  return { ...(shipping > 0 && { shipping }), ...(goodwill > 0 && { goodwill }) }
 }
 
 /** The change that records a return, or null if nothing is selected. It has totals, so a retry can't count twice. */
