@@ -121,3 +121,14 @@ t.test("an export restores a deleted listing with the shop's own images", async 
   t.notMatch(await runImport('export.csv', '--yes'), 'image failed')
   t.hasStrict(await getShirt(), { title, description, category, options, variants, images })
 })
+
+t.test('the import says that an archived SKU comes back with its old stock', async t => {
+  await shop.requestOrThrow('PUT', '/products/Vase', { price: 30, quantity: 3 })
+  await shop.requestOrThrow('DELETE', '/products/Vase')
+  writeFile('archived.csv', 'name,price,quantity\nVase,30,9\nJug,20,4\n')
+
+  const output = await runImport('archived.csv', '--yes')
+  t.match(output, /restored, keeping the old stock .*"Vase" 3\n/)
+  t.match(output, /^new[^"]*"Jug"$/m)
+  t.match(await shop.requestOrThrow('GET', '/products/Vase'), { quantity: 3 })
+})

@@ -20,7 +20,7 @@ import {
 import type { ShopConnection } from '../shop/shop-connection.ts'
 import { CommandLineError, exitCodes } from '../terminal/command.ts'
 import { promptUser } from '../terminal/prompt.ts'
-import { fetchAllListings, fetchAllProducts } from './catalog.ts'
+import { fetchAllListings, fetchAllProducts, fetchArchivedProducts } from './catalog.ts'
 import { createImportTarget } from './import-target.ts'
 import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMappings } from './product-file.ts'
 
@@ -101,6 +101,7 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
     removeOthers: flags.replace,
     replaceImages: flags['replace-images'],
     isPriceList: file.isPriceList,
+    archivedProducts: await fetchArchivedProducts(shop),
     fileListings: reuseImportedImages(file.listings, shopListings, shop.status.url),
     shopListings,
   })

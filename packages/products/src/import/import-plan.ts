@@ -23,6 +23,8 @@ export interface ImportOptions {
   removeOthers?: boolean
   /** True if the file has only SKUs and prices. Such an import updates existing products, but creates none. */
   isPriceList?: boolean
+  /** The archived products. Importing one restores it with the stock that it had. */
+  archivedProducts?: readonly ShopProduct[]
   /** The listings that `readProducts` found in the file. */
   fileListings?: readonly ImportedListing[]
   /** All of the shop's listings, including drafts. */
@@ -53,13 +55,15 @@ export function planImport(
   const matches = matchProducts(fileProducts, shopProducts, new Set(names.values()))
   const fileListings = renameVariants(options.fileListings ?? [], names, matches, isPriceList)
   const unchangedTitles = findUnchangedTitles(fileListings, shopListings)
+  const archivedByName = new Map(
+    options.archivedProducts?.map(product => [normalizeProductName(product.name), product]),
+  )
 
   for (const imported of fileProducts) {
     const existing = matches.get(imported)
     if (existing === undefined) {
       if (!isPriceList) plan.changes.push(imported)
-      const label = isPriceList ? 'not in the shop, and skipped because the file has only prices' : 'new'
-      notes.push([label, quoteValue(getDisplayTitle(imported))])
+      notes.push(describeUnmatched(imported, archivedByName.get(imported.name), isPriceList))
       continue
     }
 
@@ -90,6 +94,19 @@ export function planImport(
   const listingPlan = planListings(fileListings, shopListings, listingOptions, notes)
 
   return { ...plan, ...listingPlan, lines: formatImportNotes(notes) }
+}
+
+function describeUnmatched(
+  imported: ImportedProduct,
+  archived: ShopProduct | undefined,
+  isPriceList: boolean,
+): ImportNote {
+  const title = quoteValue(getDisplayTitle(imported))
+  if (isPriceList) return ['not in the shop, and skipped because the file has only prices', title]
+  if (archived === undefined) return ['new', title]
+
+  const label = 'restored, keeping the old stock (to change it, import again with --counted)'
+  return [label, `${title} ${archived.onShelf ?? archived.quantity}`]
 }
 
 /** Gives the variants the names that their products have in the shop, and drops those that a price list skips. */
