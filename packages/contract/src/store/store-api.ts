@@ -157,6 +157,7 @@ export const BuyerOrder = Type.Object(
     ),
     terms: member(OrderTerms, 'The shipping and tax terms at the time of checkout.'),
     shippedAt: member(nullable(Type.String()), 'When the order shipped, in ISO 8601.'),
+    isPickedUp: Type.Optional(Type.Boolean({ description: 'True once the buyer has picked up the order.' })),
     tracking: member(nullable(TrackingDetails), "The shipment's tracking details."),
     shippingAddress: Type.Union([Type.Object({ name: Buyer.properties.name, ...Address.properties }), Type.Null()], {
       description: "Null for pickup, and after the buyer's data was erased.",

@@ -31,6 +31,7 @@ export function BuyerOrderPage() {
   const { number, originalNumber, createdAt, state, withdrawals } = order
   const [heading, detail] = describeOrderStatus(order)
   const isActive = state === 'paid' || state === 'packed'
+  const showsProgress = isActive && order.needsShipping && !order.isPickedUp && !isWhollyWithdrawn(order)
 
   return (
     <div class="page">
@@ -44,7 +45,7 @@ export function BuyerOrderPage() {
       </div>
       <div class="columns">
         <div class="stack roomy">
-          {isActive && order.needsShipping && !isWhollyWithdrawn(order) && <OrderProgress order={order} />}
+          {showsProgress && <OrderProgress order={order} />}
           {detail && <p>{detail}</p>}
           {withdrawals.map(withdrawal => {
             const [time, statement] = describeWithdrawalReceipt(withdrawal, number)

@@ -24,6 +24,7 @@ export function describeOrderStatus(order: CheckoutOrder): [heading: string, det
   if (isWhollyWithdrawn(order)) return [t('We received your withdrawal')]
 
   if (state === 'packed' && needsShipping) {
+    if (order.isPickedUp) return [t('Your order was picked up')]
     if (delivery?.isPickup) return [t('Your order is ready for pickup'), t('Please bring your order number.')]
 
     // An order from an older release doesn't record its shipping method, but an address shows that it's shipped.
