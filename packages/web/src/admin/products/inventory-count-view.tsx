@@ -8,10 +8,9 @@ import { Input, useShowMore } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { formatInteger, formatPlainAmount, formatSignedInteger } from '../state/format.ts'
 import { hasPendingRequest, settledListeners } from '../state/outbox.ts'
-import { getProductPath, saveStockCount } from '../state/product-api.ts'
+import { getProductPath } from '../state/product-api.ts'
 import { buildHref, navigate } from '../state/router.ts'
 import { getProductTitle, pollOnHandStock, products } from '../state/shop-state.ts'
-import { findCountsSince, retryIfCorrected } from '../state/stock-corrections.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
@@ -21,6 +20,7 @@ import { isParseError, parseQuantityInput } from '../ui/number-input.ts'
 import { ProductTitle, productSearchProps, useProductSearch } from '../ui/product-search.tsx'
 import { DataTable, SummaryTable } from '../ui/tables.tsx'
 import { focusNextRow } from './inline-edit.tsx'
+import { ShortageNotices, saveCountDownToZero } from './stock-shortage.tsx'
 
 interface StockCount {
   text: string
@@ -32,6 +32,9 @@ interface StockCount {
 
 /** The counts that aren't saved yet, by product name. */
 const draftCounts = persistedSignal<ReadonlyMap<string, StockCount>>('counted', new Map(), safeLocalStorage)
+
+/** The units that open orders lack, by product name. They stay while the user visits those orders. */
+const shortages = persistedSignal<ReadonlyMap<string, number>>('shortages', new Map())
 
 // Remove a count from browser storage once the server has saved it, even if the page was reloaded in between.
 settledListeners.push(({ path, body }, response) => {
@@ -50,6 +53,9 @@ const setDraftCount = (name: string, count: StockCount | null): void => setMapEn
 /** The inventory count. It hides the expected quantity until a count is typed, so the user can't just copy it. */
 export function InventoryCountView() {
   useEffect(pollOnHandStock, [])
+  useEffect(() => {
+    shortages.value = new Map()
+  }, [])
   const [query, setQuery] = useState('')
   const [visibleProducts, showMoreButton] = useShowMore(useProductSearch(products.value, query))
   const [scannedName, setScannedName] = useState<string | null>(null)
@@ -69,7 +75,7 @@ export function InventoryCountView() {
       <PageHeader
         title={t('Count inventory')}
         subtitle={t(
-          'Count everything on hand, including items that are sold but not yet shipped. The shop keeps selling.',
+          'Include sold items that haven’t shipped, but not orders that are ready for pickup. The shop keeps selling.',
         )}
       >
         <ButtonLink
@@ -167,24 +173,26 @@ export function DiscrepanciesView() {
 
   const save = async () => {
     const failures: string[] = []
+    const found = new Map(shortages.peek())
     await requestConcurrently(validCounts, async ({ name, seen, since, difference }) => {
       if (difference === 0) return setDraftCount(name, null)
 
-      const error = await catchApiError(() =>
-        retryIfCorrected(async () => {
-          // If someone else has counted this product meanwhile, their correction must not be applied twice.
-          const { sum, total } = await findCountsSince(name, since)
-          await saveStockCount({ name, counted: seen + difference, seen: seen + sum, ifCorrections: total })
-        }),
-      )
+      const error = await catchApiError(async () => {
+        const shortage = await saveCountDownToZero(name, seen + difference, seen, since)
+        if (shortage > 0) found.set(name, shortage)
+      })
       if (error?.reason === 'PRODUCT_NOT_FOUND') setDraftCount(name, null)
       if (error !== null) failures.push(`${getProductTitle(name)}: ${getErrorMessages(error).join(' ')}`)
     })
 
     setProblems(failures)
-    if (failures.length === 0) navigate(buildHref('products'))
+    shortages.value = found
+    if (failures.length === 0 && found.size === 0) navigate(buildHref('products'))
   }
 
+  const hasShortages = shortages.value.size > 0
+  const hasSaved = hasShortages || problems.length > 0
+  const isFinished = hasShortages && validCounts.length === 0
   const countedSummary = t('{count} products counted', { count: validCounts.length })
   const discrepancySummary =
     discrepancies.length === 0 ? t('no differences.') : t('{count} differ.', { count: discrepancies.length })
@@ -192,17 +200,24 @@ export function DiscrepanciesView() {
   return (
     <>
       <PageHeader
-        title={`${countedSummary}, ${discrepancySummary}`}
-        subtitle={t('Nothing is saved yet. Products that you didn’t count keep their stock.')}
+        title={isFinished ? t('Counts saved') : `${countedSummary}, ${discrepancySummary}`}
+        subtitle={
+          hasSaved
+            ? !isFinished && t('Only the counts below still need to be saved.')
+            : t('Nothing is saved yet. Products that you didn’t count keep their stock.')
+        }
       >
-        <Button
-          variant="primary"
-          disabled={isBusy || hasPendingRequest('/products') || validCounts.length === 0}
-          onClick={() => run(save)}
-          label={t('Save {count} counts', { count: validCounts.length })}
-        />
+        {!isFinished && (
+          <Button
+            variant="primary"
+            disabled={isBusy || hasPendingRequest('/products') || validCounts.length === 0}
+            onClick={() => run(save)}
+            label={t('Save {count} counts', { count: validCounts.length })}
+          />
+        )}
         <ButtonLink href={buildHref('products', 'count')} label={t('Continue counting')} />
       </PageHeader>
+      {hasShortages && <ShortageNotices shortages={shortages.value} />}
       {problems.map(problem => (
         <Notice key={problem} isAlert title={t('Not saved.')}>
           {problem}

@@ -4,7 +4,7 @@
  * server rejects a save if yet another one arrives after that.
  */
 import type { Product, ProductChange } from '@bazaar/contract'
-import { apiGet, catchApiError, type PaginatedResponse } from '../../shared/api.ts'
+import { type ApiRequestError, apiGet, catchApiError, type PaginatedResponse } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { getProductPath } from './product-api.ts'
 
@@ -87,10 +87,13 @@ export const sumCorrectionsSince = async (name: string, snapshot: StockSnapshot)
   (await findCorrectionsSince(name, snapshot)).sum
 
 /** Runs `save`, which reads the history and then saves. Repeats it if another correction came between the two. */
-export async function retryIfCorrected(save: (isRetry: boolean) => Promise<unknown>): Promise<void> {
+export async function retryIfCorrected(
+  save: (isRetry: boolean) => Promise<unknown>,
+  retriedReasons: readonly ApiRequestError['reason'][] = ['CHANGED'],
+): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const error = await catchApiError(() => save(attempt > 1))
     if (error === null) return
-    if (error.reason !== 'CHANGED' || attempt === maxSaveAttempts) throw error
+    if (!retriedReasons.includes(error.reason) || attempt === maxSaveAttempts) throw error
   }
 }
