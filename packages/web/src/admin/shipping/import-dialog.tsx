@@ -12,6 +12,7 @@ import { Notice, SumRow } from '../ui/layout.tsx'
 import { OutdatedLabelsNotice } from './outdated-labels.tsx'
 import { getRecipient } from './ship-orders.ts'
 import { type Shipment, shipWithUndo } from './shipments.ts'
+import { usualCarrier } from './tracking-drafts.ts'
 import {
   planTrackingImport,
   readTrackingUpload,
@@ -49,6 +50,7 @@ export function ImportDialog({ onClose }: { onClose: () => void }) {
   // Closing first keeps the preview from listing each order as already shipped while the import runs.
   const confirm = () => {
     onClose()
+    if (needsCarrier && fallbackCarrier !== '') usualCarrier.value = fallbackCarrier
     void shipWithUndo(shipments)
   }
 

@@ -13,7 +13,7 @@ import { shippableOrders } from './ship-orders.ts'
 export const trackingDrafts = persistedSignal<ReadonlyMap<number, Tracking>>('tracking', new Map())
 
 /** The carrier that the user chose last. It's preselected for numbers that don't reveal their carrier. */
-const usualCarrier = persistedSignal('carrier', '', safeLocalStorage)
+export const usualCarrier = persistedSignal('carrier', '', safeLocalStorage)
 
 export function setTrackingNumber(orderNumber: number, number: string): void {
   const carrier = guessCarrier(number) ?? usualCarrier.peek()
