@@ -5,6 +5,7 @@ import { getShopName, Navigation, shipCount } from './frame/navigation.tsx'
 import { OutboxNotices } from './frame/outbox-notices.tsx'
 import { canOpen } from './frame/sections.ts'
 import { AcceptInvitationForm, SignInForm } from './frame/sign-in.tsx'
+import { useAttentionCount } from './home/use-attention-items.ts'
 import { SystemView } from './settings/system/system-view.tsx'
 import { formatInteger } from './state/format.ts'
 import { isRoutePending, route } from './state/router.ts'
@@ -15,6 +16,7 @@ import { views } from './views.tsx'
 
 export function App() {
   const { view } = route.value
+  const attentionCount = useAttentionCount()
   const countPrefix = shipCount.value > 0 ? `(${formatInteger(shipCount.value)}) ` : ''
   const title = `${countPrefix}${views[view].label} · ${getShopName()}`
 
@@ -25,7 +27,7 @@ export function App() {
 
   return (
     <div class="app">
-      <Navigation />
+      <Navigation attentionCount={attentionCount} />
       <div class="content">
         <Banners />
         <OutboxNotices />

@@ -1,10 +1,9 @@
-import { getHoldReason, isPickup } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { loadOrdersToShip, ordersToShip } from '../orders/order-cache.ts'
-import { alerts } from '../state/alerts.ts'
+import { loadOrdersToShip } from '../orders/order-cache.ts'
+import { parcelOrders } from '../shipping/ship-orders.ts'
 import { formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { baseUrl, isSampleShop, isSignedIn, shopInfo, userCan } from '../state/shop-state.ts'
@@ -17,18 +16,16 @@ import { shopHealth } from './shop-health.ts'
 /** How often the number of orders to ship is polled. Views that list orders update it sooner. */
 const shipCountPollIntervalMs = 60_000
 
-export const shipCount = computed(() => {
-  if (!userCan('orders')) return 0
-  return ordersToShip.value.filter(order => getHoldReason(order) === null && !isPickup(order)).length
-})
+export const shipCount = computed(() => (userCan('orders') ? parcelOrders.value.length : 0))
 
 export const getShopName = (): string => storeInfo.value?.name || 'Bazaar'
 
 /** The sidebar, which becomes a tab bar on phones. */
-export function Navigation() {
+export function Navigation({ attentionCount }: { attentionCount: number }) {
   const canShip = userCan('orders')
   useEffect(() => (canShip ? startPolling(shipCountPollIntervalMs, loadOrdersToShip) : undefined), [canShip])
 
+  const counts: Partial<Record<Section['id'], number>> = { home: attentionCount, ship: shipCount.value }
   const sections = visibleSections.value
   const currentId = currentSectionId.value
   const isMoreCurrent = currentId === 'more' || sections.some(({ id, isUnderMore }) => isUnderMore && id === currentId)
@@ -42,7 +39,12 @@ export function Navigation() {
         <Brand />
       </div>
       {sections.map(section => (
-        <SectionLink key={section.id} section={section} isCurrent={section.id === currentId} />
+        <SectionLink
+          key={section.id}
+          section={section}
+          count={counts[section.id] ?? 0}
+          isCurrent={section.id === currentId}
+        />
       ))}
       <a class="more" href={buildHref('more')} aria-current={isMoreCurrent ? 'page' : undefined}>
         <Icon name="more" />
@@ -97,10 +99,8 @@ function describeMode(): string {
   return labels[state]
 }
 
-function SectionLink({ section, isCurrent }: { section: Section; isCurrent: boolean }) {
+function SectionLink({ section, count, isCurrent }: { section: Section; count: number; isCurrent: boolean }) {
   const { id, href, label, isUnderMore } = section
-  const counts: Partial<Record<Section['id'], number>> = { home: alerts.value.length, ship: shipCount.value }
-  const count = counts[id] ?? 0
 
   return (
     <a href={href} class={isUnderMore ? 'wide' : undefined} aria-current={isCurrent ? 'page' : undefined}>

@@ -1,5 +1,4 @@
 import type { Sales } from '@bazaar/client'
-import { getHoldReason, isPickup } from '@bazaar/contract/api/order-status'
 import { callsTaxVat } from '@bazaar/contract/store/region'
 import { resolveTaxNote } from '@bazaar/contract/store/tax-note'
 import { apiGet } from '../../shared/api.ts'
@@ -7,6 +6,7 @@ import { dayMs } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { shipCount } from '../frame/navigation.tsx'
 import { ordersToShip } from '../orders/order-cache.ts'
+import { parcelOrders, pickupOrders, shippableOrders } from '../shipping/ship-orders.ts'
 import { formatCurrency, formatInteger, toShopDate } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { areProductsLoaded, products, shopInfo, today, userCan } from '../state/shop-state.ts'
@@ -83,10 +83,9 @@ function describeTax(): string | undefined {
 
 /** Counts parcels, as the badge on Ship does. Pickups and orders on hold are named in the hint. */
 function describeShipping(): Figure {
-  const ready = ordersToShip.value.filter(order => getHoldReason(order) === null)
-  const onHold = ordersToShip.value.length - ready.length
-  const pickups = ready.filter(isPickup).length
-  const oldestPaidAt = ready.find(order => !isPickup(order))?.paidAt
+  const onHold = ordersToShip.value.length - shippableOrders.value.length
+  const pickups = pickupOrders.value.length
+  const oldestPaidAt = parcelOrders.value[0]?.paidAt
 
   const hints = [
     oldestPaidAt && describeAge(oldestPaidAt),

@@ -1,11 +1,13 @@
 import type { Sales } from '@bazaar/client'
 import { sumAmounts } from '@bazaar/contract/api/money'
-import { useEffect, useState } from 'preact/hooks'
+import { computed, signal } from '@preact/signals'
+import { useEffect } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
 import { loadOrdersAwaitingRefund, loadOrdersToShip, ordersAwaitingRefund } from '../orders/order-cache.ts'
 import { missingProducts } from '../shipping/packing-claims.ts'
 import { alerts, refreshAlerts } from '../state/alerts.ts'
+import { route } from '../state/router.ts'
 import { today, userCan } from '../state/shop-state.ts'
 import { type AttentionItem, type LostDispute, listAttentionItems } from './attention-items.ts'
 import { usePolledData } from './use-polled-data.ts'
@@ -13,41 +15,63 @@ import { usePolledData } from './use-polled-data.ts'
 /** A lost dispute can't be resolved, so it leaves the list after this many days. */
 const lostDisputeDays = 3
 
-/** Gathers the server's alerts, and what only the orders and the sales report tell. */
-export function useAttentionItems(): AttentionItem[] {
-  const hasOrders = userCan('orders')
-  useEffect(() => void refreshAlerts(), [])
-  usePolledData(async () => hasOrders && Promise.all([loadOrdersAwaitingRefund(), loadOrdersToShip()]), [hasOrders])
-  const lostDisputes = useLostDisputes(hasOrders)
+/** How often the refunds that are due are polled for the badge. Home and Orders update them sooner. */
+const refundsDuePollIntervalMs = 60_000
 
+const lostDisputes = signal<readonly LostDispute[]>([])
+
+/** Gathers the server's alerts, and what only the orders and the sales report tell. */
+const attentionItems = computed(() => {
+  const hasOrders = userCan('orders')
   return listAttentionItems({
     alerts: alerts.value,
     owedOrders: hasOrders ? ordersAwaitingRefund.value : [],
     missingProducts: hasOrders ? missingProducts.value : [],
-    lostDisputes: hasOrders ? lostDisputes : [],
+    lostDisputes: hasOrders ? lostDisputes.value : [],
   })
+})
+const attentionCount = computed(() => attentionItems.value.length)
+
+/** Returns the number of rows for Home's badge, and keeps them loaded on every screen. */
+export function useAttentionCount(): number {
+  const hasOrders = userCan('orders')
+  useEffect(
+    () => (hasOrders ? startPolling(refundsDuePollIntervalMs, loadOrdersAwaitingRefund) : undefined),
+    [hasOrders],
+  )
+  useLostDisputes(hasOrders)
+
+  return attentionCount.value
 }
+
+/** Returns the rows, and refreshes them more often while they're shown. */
+export function useAttentionItems(): AttentionItem[] {
+  const hasOrders = userCan('orders')
+  useEffect(() => void refreshAlerts(), [])
+  usePolledData(async () => hasOrders && Promise.all([loadOrdersAwaitingRefund(), loadOrdersToShip()]), [hasOrders])
+
+  return attentionItems.value
+}
+
+const openDisputes = computed(() => alerts.value.flatMap(({ kind, order }) => (kind === 'dispute' ? order : [])).join())
 
 /** The pause after the lost disputes couldn't be loaded. */
 const disputeRetryIntervalMs = 5000
 
-function useLostDisputes(isEnabled: boolean): readonly LostDispute[] {
-  const [disputes, setDisputes] = useState<readonly LostDispute[]>([])
-  const openDisputes = alerts.value.filter(({ kind }) => kind === 'dispute').map(({ order }) => order)
+function useLostDisputes(isEnabled: boolean): void {
+  const isHome = route.value.view === 'home'
   const date = today.value
 
-  // A report over several days is too costly to poll, so it's read again only when a dispute opens or closes.
+  // A report over several days is too costly to poll, so it's read again only when Home or a dispute opens or closes.
   useEffect(() => {
     if (!isEnabled) return
 
     const stopRetrying = startPolling(disputeRetryIntervalMs, async () => {
-      setDisputes(await loadLostDisputes(date))
+      lostDisputes.value = await loadLostDisputes(date)
       stopRetrying()
     })
     return stopRetrying
-  }, [isEnabled, date, openDisputes.join()])
-
-  return disputes
+  }, [isEnabled, date, isHome, openDisputes.value])
 }
 
 async function loadLostDisputes(to: string): Promise<LostDispute[]> {

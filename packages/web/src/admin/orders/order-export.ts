@@ -40,6 +40,9 @@ const optionalColumns: readonly Column[] = [
   [t('Paid by'), ({ payerName }) => payerName],
 ]
 
+/** Like the total, the tax is before refunds. It comes last, because spreadsheets rely on the other columns' places. */
+const taxColumn: Column = [t('Tax'), ({ payment }) => payment?.tax]
+
 /** Downloads every order that matches the query, including those that the list hasn't loaded. */
 export async function exportOrders(query: OrderListFilter): Promise<void> {
   const ordersByNumber = new Map<number, OrderWithBuyer>()
@@ -51,7 +54,7 @@ export async function exportOrders(query: OrderListFilter): Promise<void> {
   }
 
   const orders = [...ordersByNumber.values()]
-  const usedColumns = [...columns, ...optionalColumns.filter(([, getValue]) => orders.some(getValue))]
+  const usedColumns = [...columns, ...optionalColumns.filter(([, getValue]) => orders.some(getValue)), taxColumn]
   const rows = orders.map(order => toRow(order, usedColumns))
   const headings = usedColumns.map(([heading]) => heading)
   downloadCsv(`orders-${today.peek()}.csv`, formatCsv([headings, ...rows], decimalSeparator))

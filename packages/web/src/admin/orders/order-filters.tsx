@@ -13,7 +13,7 @@ const maxSearchLength = 400
 
 const tabLabels: Record<OrderTab, string> = {
   all: t('All'),
-  unfulfilled: t('To ship'),
+  unfulfilled: t('Unfulfilled'),
   unpaid: t('Unpaid'),
   attention: t('Needs attention'),
   fulfilled: t('Shipped or sold'),

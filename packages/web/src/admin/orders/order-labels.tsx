@@ -1,7 +1,7 @@
 /** The small parts that the order list and the order panel share. */
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
-import { createTimeFormatter } from '@bazaar/contract/util/days'
+import { createTimeFormatter, getDisplayZone, getTimeZoneName } from '@bazaar/contract/util/days'
 import { computed } from '@preact/signals'
 import { serverNow } from '../../shared/clock.ts'
 import { dateLocale, t } from '../../shared/i18n.ts'
@@ -54,6 +54,18 @@ export function formatOrderTime(timestampMs: number): string {
 
   const day = date === today.value ? t('Today') : shortDay.value(timestampMs)
   return `${day}, ${formatTimeOfDay(timestampMs)}`
+}
+
+/** Like `formatOrderTime`, but names the time zone if the shop has switched to another one since. */
+export function formatEventTime(timestampMs: number): string {
+  if (!timestampMs) return ''
+
+  const time = formatOrderTime(timestampMs)
+  const timeZone = getDisplayZone(timestampMs, shopTimeZone.value)
+  if (timeZone === getTimeZoneName(shopTimeZone.value)) return time
+
+  const parts = new Intl.DateTimeFormat(dateLocale, { timeZone, timeZoneName: 'short' }).formatToParts(timestampMs)
+  return `${time} ${parts.find(({ type }) => type === 'timeZoneName')?.value ?? timeZone}`
 }
 
 export function formatTimeLeft(deadlineMs: number): string {

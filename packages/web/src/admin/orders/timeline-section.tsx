@@ -15,7 +15,7 @@ import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ActionError } from './order-dialog.tsx'
 import { isOnlineOrder } from './order-helpers.ts'
-import { formatOrderTime } from './order-labels.tsx'
+import { formatEventTime } from './order-labels.tsx'
 import { describeHistory } from './order-timeline.ts'
 
 /** Emails cause no order events, so an open panel asks for them this often. */
@@ -111,7 +111,7 @@ export function TimelineSection({ order, emails, history, error }: TimelineProps
                 {text}
                 {by && <span class="quiet"> · {by}</span>}
               </span>
-              <time>{formatOrderTime(at)}</time>
+              <time>{formatEventTime(at)}</time>
             </li>
           ))
           .reverse()}

@@ -7,7 +7,7 @@ import { formatCurrency } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { Card, SumRow } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
-import { type CachedSalesReport, getNetSales, sumPayments } from './sales-report.ts'
+import { type CachedSalesReport, getNetPayments, getNetSales, sumPayments } from './sales-report.ts'
 
 /** How many products are listed until the seller asks for all of them. */
 const topProductCount = 10
@@ -56,9 +56,12 @@ export function TopProducts({ report }: { report: CachedSalesReport }) {
 
 /** Shows how the items, adjustments and refunds add up to the net sales. */
 export function SalesSummary({ report }: { report: CachedSalesReport }) {
-  const { total, extras, otherExtras, refunded, chargedBack } = report
+  const { total, extras, otherExtras, refunded, chargedBack, tax } = report
+
+  // The adjustment is before refunds and lacks the tax that prices include, so it isn't the report's tax.
+  const getLabel = (title: string) => (title === 'Tax' ? t('Tax added at checkout') : translateAdjustmentTitle(title))
   const rows: [label: string, amount: number][] = [
-    ...extras.map(({ title, total }): [string, number] => [translateAdjustmentTitle(title), total]),
+    ...extras.map(({ title, total }): [string, number] => [getLabel(title), total]),
     [t('Other adjustments'), otherExtras],
     [t('Refunds'), -refunded],
     [t('Lost disputes'), -chargedBack],
@@ -69,13 +72,19 @@ export function SalesSummary({ report }: { report: CachedSalesReport }) {
       <div class="sums">
         <SumRow label={t('Items')} amount={formatCurrency(total)} />
         {rows.map(([label, amount]) => amount !== 0 && <SumRow label={label} amount={formatCurrency(amount)} />)}
+        {tax !== 0 && (
+          <>
+            <SumRow class="total" label={t('Net payments')} amount={formatCurrency(getNetPayments(report))} />
+            <SumRow label={t('Less tax')} amount={formatCurrency(-tax)} />
+          </>
+        )}
         <SumRow class="total" label={t('Net sales')} amount={formatCurrency(getNetSales(report))} />
       </div>
     </Card>
   )
 }
 
-/** Shows the net sales by payment method, such as for counting the cash. */
+/** Shows the net payments by payment method, such as for counting the cash. */
 export function PaymentMethods({ payments }: { payments: readonly Payment[] }) {
   const getLabel = ({ payment = '', isOnline }: Payment) =>
     paymentMethodLabels.get(payment) ?? (isOnline ? t('Online store') : t('Other'))

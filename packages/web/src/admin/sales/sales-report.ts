@@ -20,8 +20,9 @@ const reportsByPath = signal<ReadonlyMap<string, CachedSalesReport>>(new Map())
 const getReportPath = ([from, to]: ReportDateRange, extraQuery: string): string =>
   `/sales?from=${from}&to=${to}${extraQuery}`
 
-export const getNetSales = ({ charged, refunded, chargedBack }: CachedSalesReport): number =>
+export const getNetPayments = ({ charged, refunded, chargedBack }: CachedSalesReport): number =>
   sumAmounts([charged, -refunded, -chargedBack])
+export const getNetSales = (report: CachedSalesReport): number => sumAmounts([getNetPayments(report), -report.tax])
 export const getCachedSalesReport = (range: ReportDateRange, extraQuery = ''): CachedSalesReport | null =>
   reportsByPath.value.get(getReportPath(range, extraQuery)) ?? null
 

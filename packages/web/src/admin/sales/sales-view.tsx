@@ -113,7 +113,11 @@ function listFigures(report: CachedSalesReport): Figure[] {
     tax === 0 ? { label: t('Net sales'), amount: getNetSales(report) } : { label: t('Tax'), amount: tax }
 
   return [
-    { label: t('Sales'), value: formatCurrency(charged), hint: t('Including shipping') },
+    {
+      label: t('Sales'),
+      value: formatCurrency(charged),
+      hint: tax === 0 ? t('Including shipping') : t('Including shipping and tax'),
+    },
     { label: t('Refunds'), value: formatCurrency(refunded), hint: t('{count} orders', { count: refundedOrderCount }) },
     {
       label: thirdFigure.label,

@@ -1,0 +1,119 @@
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { browserErrors, launchBrowser, openPage } from '../support/browser.ts'
+import { buy } from '../support/store/buyer.ts'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
+import { waitFor } from '../support/wait.ts'
+
+// Follows a few orders across the screens, which must agree about their money, stock, and progress.
+t.setTimeout(300_000)
+
+const stripe = await startStripe(t)
+const shop = new TestShop(t, storeOptions(stripe, { TZ: 'UTC' }))
+await shop.up('--replicas', '1', '--products', 'none')
+await openStore(shop, { stripeTax: 'exclusive' })
+for (const name of ['Bowl', 'Mug']) await shop.requestOrThrow('PUT', `/products/${name}`, { price: 20, quantity: 8 })
+
+const buyTwo = (name: string, delivery: string, tax: number) =>
+  buy(shop, stripe, { lines: [{ name, quantity: 2 }], delivery }, { tax })
+
+await buyTwo('Bowl', 'To Germany', 300)
+await buyTwo('Bowl', 'To Germany', 500)
+const pickup = await buyTwo('Mug', 'Pickup', 400)
+await shop.refund(pickup.number, { total: 11 })
+
+const browser = await launchBrowser()
+const page = await openPage(t, browser, `${shop.url}/shop#token=${shop.adminToken}`, { timezoneId: 'Asia/Tokyo' })
+const goTo = (route: string) => page.evaluate(`location.hash = '${route}'`)
+const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click()
+const getAvailable = async (name: string) => (await shop.requestOrThrow('GET', `/products/${name}`)).quantity
+
+async function saveCounts(counts: Record<string, number>): Promise<void> {
+  await goTo('products/count')
+  await page.getByText('but not orders that are ready for pickup').waitFor()
+  for (const [name, units] of Object.entries(counts)) await page.getByLabel(`Count of ${name}`).fill(String(units))
+  await page.getByRole('link', { name: /^Finish/ }).click()
+  await page.getByRole('button', { name: /^Save/ }).click()
+  await page.getByRole('heading', { name: 'Counts saved' }).waitFor()
+}
+
+t.test('net sales leave out the tax, and the tax before refunds has its own name', async t => {
+  await goTo(`sales/${new Date().getUTCFullYear()}`)
+  const summary = await page.locator('.sums', { hasText: 'Net sales' }).textContent()
+  t.match(summary, 'Tax added at checkout€12.00')
+  t.match(summary, 'Net payments€130.80Less tax−€11.00Net sales€119.80')
+  t.match(await page.locator('.figures').textContent(), 'Tax€11.00')
+})
+
+t.test('"To ship" counts only parcels, and the Orders export ends with the tax', async t => {
+  await goTo('ship')
+  await page.getByRole('link', { name: 'To ship 2' }).waitFor()
+  await goTo('orders')
+  await page.getByRole('link', { name: 'Unfulfilled 3' }).waitFor()
+
+  const download = page.waitForEvent('download')
+  await clickButton('Export')
+  const csv = readFileSync(await (await download).path(), 'utf8')
+  t.strictSame(csv.match(/[^,]*(?=\r\n)/g)?.filter(Boolean), ['Tax', '4', '5', '3'])
+})
+
+t.test('a count below what is sold stops the sale and names the orders, also when it is repeated', async t => {
+  for (const counts of [
+    { Bowl: 2, Mug: 7 },
+    { Bowl: 1, Mug: 7 },
+  ]) {
+    await saveCounts(counts)
+    const notice = page.getByRole('alert').filter({ hasText: 'Affected orders' })
+    t.match(await notice.textContent(), `Bowl: ${4 - counts.Bowl} too few for open orders.`)
+    t.strictSame(await notice.getByRole('link').allTextContents(), ['#1', '#2'])
+    t.notMatch(await page.locator('main').textContent(), /Nothing is saved|Not saved/)
+    t.strictSame([await getAvailable('Bowl'), await getAvailable('Mug')], [0, 5])
+  }
+})
+
+t.test('the carrier chosen in a tracking import is suggested for the next order', async t => {
+  await goTo('ship/ready/import')
+  const buffer = Buffer.from('Order Number,Tracking Number\n1,7023210039414601\n')
+  await page.locator('input[type=file]').setInputFiles({ name: 'labels.csv', mimeType: 'text/csv', buffer })
+  await page.getByLabel('Carrier for rows').selectOption('Canada Post')
+  await clickButton('Mark 1 as shipped')
+  await page.getByText('1 order marked as shipped.').waitFor()
+
+  await page.getByLabel('Tracking number for order #2').fill('7023210039414602')
+  await clickButton('Ship order #2')
+  const tracking = await waitFor('the shipment', async () => (await shop.getOrder(2)).tracking ?? null)
+  t.equal(tracking.carrier, 'Canada Post')
+})
+
+t.test('the timeline names the zone of events from before a change of time zone', async t => {
+  await goTo(`orders/${pickup.number}`)
+  await clickButton('Use Asia/Tokyo')
+  await page.locator('.timeline li', { hasText: 'Checkout started' }).getByText(/ UTC$/).waitFor()
+
+  await shop.requestOrThrow('PATCH', `/orders/${pickup.number}`, { packed: true })
+  const ready = page.locator('.timeline li', { hasText: 'Ready for pickup' }).first()
+  t.match(await ready.locator('time').textContent(), /[AP]M$/)
+})
+
+t.test("the customer's page knows about the handover", async t => {
+  await shop.requestOrThrow('PATCH', `/orders/${pickup.number}`, { data: { pickedUpAt: new Date().toISOString() } })
+  const buyerPage = await page.context().newPage()
+  await buyerPage.goto(`${shop.url}/order?paid=${pickup.page}`)
+  await buyerPage.getByRole('heading', { name: 'Your order was picked up' }).waitFor()
+  t.notMatch(await buyerPage.locator('main').textContent(), /ready for pickup/i)
+  await buyerPage.close()
+})
+
+t.test("Home's badge counts the rows of Needs attention, even before Home is opened", async t => {
+  await shop.requestOrThrow('PATCH', '/orders/1', { state: 'cancelled' })
+  const rowCount = (await shop.requestOrThrow('GET', '/alerts')).length + 1
+  await goTo('products')
+  await page.reload()
+  await page.getByRole('link', { name: `Home ${rowCount}`, exact: true }).click()
+
+  const rows = page.getByRole('region', { name: 'Needs attention' }).locator('.tasks > *')
+  await rows.getByText('Canceled, but not refunded').waitFor()
+  t.equal(await rows.count(), rowCount)
+  t.strictSame(browserErrors, [])
+})
