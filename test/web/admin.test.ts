@@ -103,7 +103,7 @@ t.test('a cart is reserved and paid, and another browser sees the stock drop', a
     .filter({ hasText: '99' })
     .waitFor(isSoak ? { timeout: 1000 } : {})
 
-  await reservation.getByRole('button', { name: 'Mark €37.99 as paid' }).click()
+  await reservation.getByRole('button', { name: 'Paid in cash' }).click()
   await page.getByText(/^Order #\d+ is paid/).waitFor()
   await stockLabel(page, 'Tux').filter({ hasText: '99' }).waitFor()
   t.equal(await stockLabel(page, 'Tux').textContent(), '99')
@@ -137,11 +137,11 @@ t.test('the Register sells a product with a purchase limit, up to that limit in 
   await add.click()
   await add.click()
   await page.getByText('To take payment, reduce Dolphin to 1.').waitFor()
-  t.ok(await page.getByRole('button', { name: 'Card' }).isDisabled())
+  t.ok(await page.getByRole('button', { name: 'Card', exact: true }).isDisabled())
   t.ok(await page.getByRole('button', { name: 'Cash', exact: true }).isDisabled())
 
   await page.getByRole('button', { name: 'Decrease quantity of Dolphin' }).click()
-  await page.getByRole('button', { name: 'Card' }).click()
+  await page.getByRole('button', { name: 'Card', exact: true }).click()
   await stockLabel(page, 'Dolphin').filter({ hasText: '98' }).waitFor()
 })
 

@@ -82,10 +82,13 @@ t.test(
       )
       t.equal(held, `Saved: Order for 1 × Kite. This is order #${round}.`)
 
-      const paid = await runWithLostResponses(page, () =>
-        page.getByRole('button', { name: 'Mark €12.00 as paid' }).click(),
-      )
-      t.equal(paid, `Saved: Order #${round} paid. This is order #${round}.`)
+      const droppedBefore = proxy.droppedCount
+      proxy.dropMode = 'everything'
+      await page.getByRole('button', { name: 'Paid in cash' }).click()
+      await page.getByText('Not confirmed yet: 1 sale, €12.00.').waitFor()
+      await waitFor('a dropped response', () => proxy.droppedCount > droppedBefore)
+      proxy.dropMode = 'nothing'
+      await page.getByText(`Order #${round} is paid: €12.00`).waitFor()
 
       await page.getByRole('link', { name: 'Products', exact: true }).click()
       await page.getByRole('link', { name: 'Tux' }).click()

@@ -237,6 +237,7 @@ t.test('a phone order with a name and a note is reserved for days, and is ready 
   await getOrderRow('Meier').click()
   await getPanel(owner).getByText('7 days left').waitFor()
   await getPanel(owner).getByRole('button', { name: 'Mark as paid' }).click()
+  await owner.getByRole('button', { name: 'Bank transfer or other' }).click()
   await openView(owner, /^Ship/)
   await owner.getByRole('listitem').filter({ hasText: 'Meier' }).getByText('Ring twice').waitFor()
   await waitFor('the order count in the title', async () => (await owner.title()) === '(1) Ship · Bazaar')

@@ -1,12 +1,11 @@
 import './fixtures/browser-globals.ts'
+import type { OrderDetails } from '@bazaar/contract'
 import t from 'tap'
 import {
   addToCart,
   buyAsGuest,
   cancelReservation,
-  completeSale,
   createPayLaterOrder,
-  payReservation,
   reduceCartToAvailable,
   registerCart,
   registerError,
@@ -18,6 +17,7 @@ import {
 } from '../src/admin/register/cart.ts'
 import { describeObstacle, describeReduction, summarizeCart } from '../src/admin/register/cart-lines.ts'
 import { calculateChange, calculateCloseOut } from '../src/admin/register/cash.ts'
+import { adoptOutboxSale, completeSale, payReservation } from '../src/admin/register/sales.ts'
 import { getNetSales } from '../src/admin/sales/sales-report.ts'
 import { resumeOutbox, settledListeners } from '../src/admin/state/outbox.ts'
 import { getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
@@ -65,14 +65,13 @@ t.test('the change is the cash received less the total, and too little cash is n
   for (const text of ['0', 'abc', '-20', '4006381333931']) t.equal(calculateChange(16.5, text).isEnough, false, text)
 })
 
-t.test('a double click sells once at the shown prices, and what is scanned meanwhile stays in the cart', async t => {
+t.test('a double click sells once at the shown prices, and empties the cart at once', async t => {
   const { requests } = mockApi({ data: sale })
   const clicks = [completeSale('cash', 3.8), completeSale('cash', 3.8)]
-  addToCart('MUG')
+  t.strictSame(readCart(), {})
   await Promise.all(clicks)
 
   t.strictSame(requests, [['POST /orders', { data: { payment: 'cash' }, lines }]])
-  t.strictSame(readCart(), { MUG: 1 })
   t.hasStrict(registerMessage.value, { title: 'Order #7 is paid: €16.20', detail: 'Change due: €3.80' })
 })
 
@@ -87,11 +86,11 @@ t.test('a sale is retried under its own idempotency key, and the next sale gets 
   t.not(next, first)
 })
 
-t.test('a sale that a reload interrupted is resent under its key, and empties the cart', async t => {
+t.test('an order that a reload interrupted is resent under its key, and empties the cart', async t => {
   const request = { key: 'page-1', method: 'POST', path: '/orders', body: { lines }, sinceMs: Date.now() }
   safeSessionStorage.setItem(getStorageKey('outbox'), JSON.stringify([request]))
   const { requests, headers } = mockApi({ data: sale })
-  resumeOutbox()
+  resumeOutbox(adoptOutboxSale)
   await new Promise(resolve => settledListeners.push(resolve))
 
   t.strictSame(requests, [['POST /orders', { lines }]])
@@ -119,14 +118,14 @@ t.test('undoing a sale cancels it, records the refund, and puts its items back i
   t.match(registerMessage.value?.detail, 'refund €16.20 on your terminal')
 })
 
-t.test('a sale that is short on stock keeps its cart, which can be reduced to what is left', async t => {
+t.test('a reservation that is short on stock keeps its cart, which can be reduced to what is left', async t => {
   const short = [
     { name: 'MUG', stock: 1 },
     { name: '2027', stock: 0 },
   ]
   mockApi(createFailure('OUT_OF_STOCK', { short }))
   addToCart('2027')
-  await completeSale('cash')
+  await reserveCart()
   t.strictSame(readCart(), { MUG: 2, 2027: 1 })
   t.strictSame([short, short.slice(0, 1), short.slice(1)].map(describeReduction), [
     'Keep what’s in stock',
@@ -166,12 +165,12 @@ t.test('a guest buys one product at a time, only in an open shop, and none with 
 })
 
 t.test('a reservation lasts 15 minutes, and is listed until it is paid or canceled', async t => {
-  for (const [number, settle, state] of [
-    [8, payReservation, 'placed'],
-    [9, cancelReservation, 'cancelled'],
+  for (const [number, settle, change] of [
+    [8, (order: OrderDetails) => payReservation(order, 'cash'), { state: 'placed', data: { payment: 'cash' } }],
+    [9, cancelReservation, { state: 'cancelled' }],
   ] as const) {
     const held = { ...sale, number, state: 'held' }
-    const { requests } = mockApi({ data: held }, { data: held }, { data: { ...held, state, version: '"2"' } })
+    const { requests } = mockApi({ data: held }, { data: held }, { data: { ...held, ...change, version: '"2"' } })
     setCartQuantity('MUG', 2)
     await reserveCart()
     await renewReservation(registerReservations.value[0])
@@ -179,7 +178,7 @@ t.test('a reservation lasts 15 minutes, and is listed until it is paid or cancel
 
     t.strictSame(
       requests.map(([, body]) => body),
-      [{ hold: 900, lines }, { hold: 900 }, { state }],
+      [{ hold: 900, lines }, { hold: 900 }, change],
     )
     t.strictSame(registerReservations.value, [])
   }

@@ -6,6 +6,7 @@ import { OutboxNotices } from './frame/outbox-notices.tsx'
 import { canOpen } from './frame/sections.ts'
 import { AcceptInvitationForm, SignInForm } from './frame/sign-in.tsx'
 import { useAttentionCount } from './home/use-attention-items.ts'
+import { QueuedSalesBanner } from './register/queued-sales.tsx'
 import { SystemView } from './settings/system/system-view.tsx'
 import { formatInteger } from './state/format.ts'
 import { isRoutePending, route } from './state/router.ts'
@@ -30,7 +31,9 @@ export function App() {
       <Navigation attentionCount={attentionCount} />
       <div class="content">
         <Banners />
-        <OutboxNotices />
+        <OutboxNotices>
+          <QueuedSalesBanner />
+        </OutboxNotices>
         <main tabIndex={-1}>
           {isSignedOut.value && <SignInForm title={t('You’ve been signed out')} />}
           <CurrentView />

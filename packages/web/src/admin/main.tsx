@@ -5,6 +5,8 @@ import { installFocusRecovery } from '../shared/ui/focus.ts'
 import { App } from './app.tsx'
 import { watchDefaultView } from './frame/sections.ts'
 import { handleFileDrop } from './import/upload.ts'
+import { startSaleQueue } from './register/sale-queue.ts'
+import { adoptOutboxSale } from './register/sales.ts'
 import { resumeOutbox } from './state/outbox.ts'
 import { startRouter } from './state/router.ts'
 import { subscribeToShop } from './state/shop-state.ts'
@@ -27,6 +29,7 @@ installClickGuard()
 subscribeToShop()
 watchStoreInfo()
 watchDefaultView()
-resumeOutbox()
+resumeOutbox(adoptOutboxSale)
+startSaleQueue()
 
 render(<App />, document.body)

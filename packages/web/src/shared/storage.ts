@@ -21,6 +21,15 @@ function openStorage(area: 'localStorage' | 'sessionStorage'): KeyValueStorage {
   }
 }
 
+/** If the storage is full, this removes the item instead, so that a reload doesn't bring back an outdated value. */
+export function storeIfPossible(storage: KeyValueStorage, key: string, text: string): void {
+  try {
+    storage.setItem(key, text)
+  } catch {
+    storage.removeItem(key)
+  }
+}
+
 /** Storage keys include the shop's URL path, because `/north/` and `/south/` may be two shops on the same origin. */
 export const getStorageKey = (name: string): string => `bazaar-${name} ${new URL('.', document.baseURI).pathname}`
 
@@ -44,7 +53,7 @@ export function persistedSignal<Value>(name: string, initialValue: Value, storag
   let lastSaved = serialize(state.peek())
   state.subscribe(value => {
     const text = serialize(value)
-    if (text !== lastSaved) storage.setItem(key, text)
+    if (text !== lastSaved) storeIfPossible(storage, key, text)
     lastSaved = text
   })
 

@@ -1,16 +1,17 @@
 import { t } from '../../shared/i18n.ts'
+import type { Slots } from '../../shared/ui/components.tsx'
 import { dismissNotice, isNoticePending, type OutboxNotice, outboxNotices } from '../state/outbox.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
 
 /** The summary of pending requests names at most this many of them. */
 const maxListedRequests = 5
-const noActionNeeded = t('You don’t need to do anything. Nothing will be applied twice.')
+const keepTabOpen = t('Keep this tab open. Nothing will be applied twice.')
 
 type NoticeText = { title: string; detail: string }
 
 /** Tells the user about write requests that are still unanswered or were answered late. */
-export function OutboxNotices() {
+export function OutboxNotices({ children }: Slots<'children'>) {
   const visible = outboxNotices.value.filter(({ state }) => state !== 'sent')
   const pending = visible.filter(isNoticePending)
   const shouldSummarize = pending.length > 1
@@ -18,6 +19,7 @@ export function OutboxNotices() {
 
   return (
     <div class="outbox" role="status">
+      {children}
       {shouldSummarize && (
         <div class="alert row">
           <NoticeMessage {...summarizePending(pending)} />
@@ -47,7 +49,7 @@ function summarizePending(pending: readonly OutboxNotice[]): NoticeText {
 
   return {
     title: t('{count} changes are waiting to be saved.', { count: pending.length }),
-    detail: `${descriptions.join('; ')}. ${noActionNeeded}`,
+    detail: `${descriptions.join('; ')}. ${keepTabOpen}`,
   }
 }
 
@@ -65,7 +67,7 @@ function describeNotice({ state, request, orderNumber, error }: OutboxNotice): N
     case 'slow':
       return { title: t('Still saving…'), detail: '' }
     case 'doubt':
-      return { title: outcomeUnknown, detail: noActionNeeded }
+      return { title: outcomeUnknown, detail: keepTabOpen }
     case 'silent':
       return {
         title: outcomeUnknown,

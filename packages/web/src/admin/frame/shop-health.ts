@@ -21,7 +21,7 @@ function describeHealth(status: ClusterStatus | null): ShopHealth {
   if (status === null) return {}
   if (isConnected.value) return describeClusterHealth(status)
 
-  const advice = t('Check your connection. Changes you make in this tab are sent when it reconnects.')
+  const advice = t('Check your connection.')
   return { warning: t('Offline'), outage: { title: t('Can’t reach the server'), advice } }
 }
 

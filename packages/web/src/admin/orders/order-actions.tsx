@@ -14,7 +14,7 @@ import { buildHref } from '../state/router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { listCustomerLinks } from './links-dialog.tsx'
 import { type DialogName, openDialog } from './order-dialog.tsx'
-import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
+import { countUnreturnedUnits, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { explainingConflicts, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import { markAsPickedUp } from './pickups.ts'
@@ -72,6 +72,7 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
   )
   const update = (change: OrderChange) => () => controls.run(() => updateOrderIfUnchanged(order, change))
   const open = (name: DialogName) => () => openDialog(order, name)
+  const markPaid = isRegisterOrder(order) ? open('paid') : update({ state: 'placed' })
   const ship = isPickup(order) ? () => controls.run(() => shipOrder(order)) : open('tracking')
   const shipLabel = isPickup(order) ? t('Mark as ready for pickup') : t('Mark as shipped')
   const reserveLabel = order.state === 'held' ? t('Extend reservation') : t('Reserve again')
@@ -84,8 +85,7 @@ export function OrderActions({ order, controls }: { order: OrderDetails; control
     <>
       {order.packed && order.state === 'placed' && !isPickup(order) && <TrackingLine order={order} />}
       <div class="row wrap order-actions">
-        {can.markPaid &&
-          button(t('Mark as paid'), update({ state: 'placed' }), isOnlineOrder(order) ? undefined : nextStep)}
+        {can.markPaid && button(t('Mark as paid'), markPaid, isOnlineOrder(order) ? undefined : nextStep)}
         {can.reserve && button(reserveLabel, open('reserve'))}
         {can.ship && button(shipLabel, ship, nextStep)}
         {can.handOver && button(t('Mark as picked up'), () => controls.run(() => markAsPickedUp(order)), nextStep)}

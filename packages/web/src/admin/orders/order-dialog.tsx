@@ -19,6 +19,7 @@ export type DialogName =
   | 'repaid'
   | 'return'
   | 'cancel'
+  | 'paid'
   | 'reserve'
   | 'tracking'
   | 'address'

@@ -18,6 +18,7 @@ import { OrderLineItems } from './order-items.tsx'
 import { StatusBadge, TestBadge } from './order-labels.tsx'
 import { OrderNotices } from './order-notices.tsx'
 import { countRemovedUnits } from './order-timeline.ts'
+import { PaidDialog } from './paid-dialog.tsx'
 import { RefundDialog, RepaidDialog, ReturnDialog } from './refund-dialog.tsx'
 import { TimelineSection, useHistory, useOrderEmails } from './timeline-section.tsx'
 
@@ -26,6 +27,7 @@ const dialogs: Record<DialogName, ComponentType<{ state: DialogState }>> = {
   repaid: RepaidDialog,
   return: ReturnDialog,
   cancel: CancelDialog,
+  paid: PaidDialog,
   reserve: ReservationDialog,
   tracking: TrackingDialog,
   address: CustomerDialog,

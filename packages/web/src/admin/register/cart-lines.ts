@@ -3,6 +3,8 @@ import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../state/format.ts'
 import { getProductTitle, products } from '../state/shop-state.ts'
 import { registerCart } from './cart.ts'
+import { maxQueuedSales } from './sale-queue.ts'
+import { queuedSales } from './sale-storage.ts'
 
 export type CartLine = {
   name: string
@@ -24,6 +26,8 @@ export function summarizeCart(): { lines: CartLine[]; total: number; count: numb
 
 /** Says why the shop would reject the sale, so that nobody takes money for it. Null if it wouldn't. */
 export function describeObstacle(lines: readonly CartLine[]): string | null {
+  if (queuedSales.value.length >= maxQueuedSales) return t('Too many sales are unconfirmed. Reconnect to take payment.')
+
   for (const { name, units, available, perCustomer = available } of lines) {
     const maxUnits = Math.min(available, perCustomer)
     if (units <= maxUnits) continue

@@ -9,7 +9,6 @@ import { ErrorAlert } from '../ui/form.tsx'
 import { SumRow } from '../ui/layout.tsx'
 import {
   buyAsGuest,
-  completeSale,
   isRegisterBusy,
   reduceCartToAvailable,
   registerError,
@@ -21,6 +20,7 @@ import {
 import { type CartLine, describeObstacle, describeReduction, summarizeCart } from './cart-lines.ts'
 import { calculateChange } from './cash.ts'
 import { PayLaterDialog } from './pay-later-dialog.tsx'
+import { completeSale } from './sales.ts'
 
 export function CartPanel() {
   const { lines, total, count } = summarizeCart()

@@ -4,11 +4,12 @@ import { ApiRequestError, catchApiError, generateIdempotencyKey, requestConcurre
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
 import { cachedOrders, cacheOrders, loadOrder } from '../orders/order-cache.ts'
-import { sendOrderUpdate, updateOrderIfUnchanged } from '../orders/order-updates.ts'
-import { formatCurrency, formatDateTime, formatElapsedTime, formatInteger } from '../state/format.ts'
+import { updateOrderIfUnchanged } from '../orders/order-updates.ts'
+import { formatCurrency, formatDateTime, formatInteger } from '../state/format.ts'
 import { type FollowUp, hasPendingRequest, sendOrder, settledListeners } from '../state/outbox.ts'
 import { canPlaceOrders, getProductTitle, products, userCan } from '../state/shop-state.ts'
 import { discardDraft } from '../ui/form-drafts.ts'
+import { queuedSales } from './sale-storage.ts'
 
 export const registerReservationSeconds = 15 * 60
 export const payLaterDraftKey = 'telephone'
@@ -22,18 +23,31 @@ export const registerError = signal<ApiRequestError | null>(null)
 
 /** This tab's unpaid orders, newest first. An expired order stays listed until the user dismisses it. */
 export const registerReservations = computed(() =>
-  reservedOrderNumbers.value.filter(isUnsettled).flatMap(number => cachedOrders.value.get(number) ?? []),
+  reservedOrderNumbers.value
+    .filter(number => isUnsettled(number) && !queuedSales.value.some(sale => sale.orderNumber === number))
+    .flatMap(number => cachedOrders.value.get(number) ?? []),
 )
 
-type RegisterMessage = { title: string; detail: string; isProblem?: boolean; onUndo?: () => Promise<void> }
+type RegisterMessage = {
+  title: string
+  detail: string
+  isProblem?: boolean
+  onUndo?: () => Promise<void>
+  /** The queued sale that the message is about. */
+  saleKey?: string
+}
 
 export const registerMessage = signal<RegisterMessage | null>(null)
 export const isRegisterBusy = computed(() => hasPendingRequest('/orders'))
 
 /** Sets quantities in the cart. A quantity of 0 removes the product. */
-function updateCart(quantities: readonly (readonly [name: string, quantity: number])[]): void {
+export function updateCart(quantities: readonly (readonly [name: string, quantity: number])[]): void {
   const merged = new Map([...registerCart.value, ...quantities])
   registerCart.value = new Map([...merged].filter(([, quantity]) => quantity > 0))
+}
+
+export function removeFromCart(lines: BasketRequest['lines']): void {
+  updateCart(lines.map(({ name, quantity }) => [name, getCartQuantity(name) - quantity]))
 }
 
 export function setCartQuantity(name: string, quantity: number): void {
@@ -55,71 +69,29 @@ export function reduceCartToAvailable(): void {
   registerError.value = null
 }
 
-/** Places an order for the cart. The whole order fails if a product is short on stock or its price has changed. */
-async function placeOrder(
-  options?: Partial<BasketRequest>,
-  followUps: readonly FollowUp[] = [],
-): Promise<OrderDetails> {
-  const cartLines = Array.from(registerCart.value, ([name, quantity]) => ({
+/** The shop rejects the whole request if a product is short on stock or its price has changed. */
+export function buildCartRequest(): BasketRequest {
+  const lines = Array.from(registerCart.value, ([name, quantity]) => ({
     name,
     quantity,
     price: products.value.get(name)?.price,
   }))
 
-  // Guests can order only one product at a time. Their "Buy" button passes no `options`.
-  const lines = options === undefined ? cartLines.slice(0, 1) : cartLines
-  const limitedLine = lines.find(({ name }) => products.value.get(name)?.perCustomer !== undefined)
-  if (limitedLine !== undefined && options === undefined) {
-    const product = getProductTitle(limitedLine.name)
-    throw new ApiRequestError(
-      'INVALID',
-      t('{product} has a purchase limit, so only staff can sell it here.', { product }),
-    )
-  }
-
   // A purchase limit needs a customer ID. Walk-in customers have none, so each sale counts as a new customer.
-  const customer = limitedLine && generateIdempotencyKey('register')
-  const body = options === undefined ? lines[0] : { ...options, customer, lines }
+  return lines.some(hasPurchaseLimit) ? { customer: generateIdempotencyKey('register'), lines } : { lines }
+}
 
-  return sendOrder(t('Order for {products}', { products: formatLines(lines) }), body, followUps)
+const hasPurchaseLimit = ({ name }: { name: string }): boolean => products.value.get(name)?.perCustomer !== undefined
+const describeOrder = (lines: BasketRequest['lines']): string =>
+  t('Order for {products}', { products: formatLines(lines) })
+
+function placeOrder(options: Partial<BasketRequest>, followUps: readonly FollowUp[] = []): Promise<OrderDetails> {
+  const body = { ...options, ...buildCartRequest() }
+  return sendOrder(describeOrder(body.lines), body, followUps)
 }
 
 export const reserveCart = (): Promise<void> =>
   runRegisterAction(() => placeOrder({ hold: registerReservationSeconds }))
-
-/** Sells the cart in person. `change` is the money handed back to the customer. */
-export const completeSale = (payment: 'cash' | 'card', change = 0): Promise<void> =>
-  runRegisterAction(async () => {
-    const order = await placeOrder({ data: { payment } })
-    const total = formatCurrency(order.total)
-    const cashDetail = change > 0 ? t('Change due: {amount}', { amount: formatCurrency(change) }) : ''
-
-    registerMessage.value = {
-      title: t('Order #{number} is paid: {total}', { number: order.number, total }),
-      detail:
-        payment === 'card' ? t('If you haven’t yet, charge {total} on your card terminal.', { total }) : cashDetail,
-      onUndo: () => undoSale(order, payment),
-    }
-  })
-
-/** Cancels a sale and records its refund. Its items return to the cart, so that it can be corrected. */
-const undoSale = (order: OrderDetails, payment: 'cash' | 'card'): Promise<void> =>
-  runRegisterAction(async () => {
-    // If the second step fails, the order shows its refund as due.
-    const canceled = await sendOrderUpdate(order, { state: 'cancelled' })
-    if (order.total > 0) await sendOrderUpdate(canceled, { refunded: order.total })
-
-    updateCart(order.lines.map(({ name, quantity }) => [name, getCartQuantity(name) + quantity]))
-
-    const total = formatCurrency(order.total)
-    registerMessage.value = {
-      title: t('Order #{number} is canceled', { number: order.number }),
-      detail:
-        payment === 'card'
-          ? t('If you charged the card, refund {total} on your terminal.', { total })
-          : t('If you took the cash, hand back {total}.', { total }),
-    }
-  })
 
 /** Reserves the cart for a customer who pays later, as with a phone order. Once it's paid, it can be shipped. */
 export async function createPayLaterOrder(details: { name: string; note: string; days: number }): Promise<void> {
@@ -142,17 +114,22 @@ export async function createPayLaterOrder(details: { name: string; note: string;
 /** Pasted text may have tabs or other control characters, which the server would reject after the order is placed. */
 const toSingleLine = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cs}\p{Zl}\p{Zp}]+/gu, ' ').trim()
 
+/** Guests can order only one product at a time. */
 export const buyAsGuest = (): Promise<void> =>
-  runRegisterAction(async startedAtMs => {
-    const { number, total, lines } = await placeOrder()
-    const values = { products: formatLines(lines), total: formatCurrency(total), number }
-    showConfirmation(t('Order #{number}: {products}, {total}', values), startedAtMs)
-  })
+  runRegisterAction(async () => {
+    const [line] = buildCartRequest().lines
+    if (line === undefined) return
+    if (hasPurchaseLimit(line)) {
+      const product = getProductTitle(line.name)
+      throw new ApiRequestError(
+        'INVALID',
+        t('{product} has a purchase limit, so only staff can sell it here.', { product }),
+      )
+    }
 
-export const payReservation = (order: OrderDetails): Promise<void> =>
-  runRegisterAction(async startedAtMs => {
-    await updateOrderIfUnchanged(order, { state: 'placed' })
-    showConfirmation(t('Order #{number} is paid', { number: order.number }), startedAtMs)
+    const { number, total, lines } = await sendOrder(describeOrder([line]), line, [])
+    const values = { products: formatLines(lines), total: formatCurrency(total), number }
+    registerMessage.value = { title: t('Order #{number}: {products}, {total}', values), detail: '' }
   })
 
 export const cancelReservation = (order: OrderDetails): Promise<void> =>
@@ -188,7 +165,7 @@ settledListeners.push(({ method, path, body, followUps }, response) => {
 
     const { lines = [body as OrderRequest], hold } = body as Partial<BasketRequest>
     // Remove only the ordered units. Units that were added to the cart during the request stay.
-    updateCart(lines.map(({ name, quantity }) => [name, getCartQuantity(name) - quantity]))
+    removeFromCart(lines)
     if (hold === registerReservationSeconds && order.number) {
       reservedOrderNumbers.value = [order.number, ...reservedOrderNumbers.value.filter(isUnsettled)].slice(
         0,
@@ -203,21 +180,13 @@ settledListeners.push(({ method, path, body, followUps }, response) => {
 export const formatLines = (lines: readonly { name: string; quantity: number }[]): string =>
   lines.map(({ name, quantity }) => `${formatInteger(quantity)} × ${getProductTitle(name)}`).join(', ')
 
-function showConfirmation(title: string, startedAtMs: number): void {
-  const time = formatElapsedTime(performance.now() - startedAtMs)
-  registerMessage.value = {
-    title,
-    detail: t('Confirmed and saved to disk in {time}.', { time }),
-  }
-}
-
 /** Runs a button's action and shows the error if it fails. Does nothing while an order request is pending. */
-async function runRegisterAction(action: (startedAtMs: number) => Promise<unknown>): Promise<void> {
+export async function runRegisterAction(action: () => Promise<unknown>): Promise<void> {
   if (isRegisterBusy.value) return
 
   registerError.value = null
   registerMessage.value = null
-  registerError.value = await catchApiError(() => action(performance.now()))
+  registerError.value = await catchApiError(action)
 
   // `CHANGED` means that someone else has paid or canceled the reserved order.
   if (registerError.value?.reason === 'CHANGED') await loadReservations()

@@ -9,6 +9,7 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { SumRow } from '../ui/layout.tsx'
 import { calculateCloseOut, type MethodSummary } from './cash.ts'
+import { QueuedSalesTotals } from './queued-sales.tsx'
 
 /** Today's in-person payments, to compare with the cash drawer and the card terminal. */
 export function CloseOutDialog({ onClose }: { onClose: () => void }) {
@@ -18,6 +19,7 @@ export function CloseOutDialog({ onClose }: { onClose: () => void }) {
 
   return (
     <Dialog title={t('Today at the Register')} onClose={onClose}>
+      <QueuedSalesTotals />
       <ErrorAlert error={error} />
       {payments ? <Totals payments={payments} /> : !error && <p role="status">{t('Loading…')}</p>}
       <DialogActions onCancel={onClose} />

@@ -13,6 +13,7 @@ import {
   products,
   userCan,
 } from '../state/shop-state.ts'
+import { storeInfo } from '../state/store-info.ts'
 import { useBarcodeScanner } from '../ui/barcode-scanner.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
 import { SearchField } from '../ui/fields.tsx'
@@ -22,7 +23,9 @@ import { Thumbnail } from '../ui/thumbnail.tsx'
 import { addToCart, getCartQuantity, loadReservations, registerMessage } from './cart.ts'
 import { CartPanel } from './cart-panel.tsx'
 import { CloseOutDialog } from './close-out-dialog.tsx'
+import { UndecidedSales } from './queued-sales.tsx'
 import { Reservations } from './reservations.tsx'
+import { queuedSales } from './sale-storage.ts'
 
 /** A product with this many units or fewer is shown as low on stock. */
 const lowStockThreshold = 5
@@ -31,9 +34,11 @@ export function RegisterView() {
   const isStaff = userCan('orders')
   const [isClosingOut, setClosingOut] = useState(false)
 
+  // Another tab may be the one that records a reservation's payment.
+  const paidReservationCount = queuedSales.value.filter(sale => sale.orderNumber !== undefined).length
   useEffect(() => {
     if (isStaff) void loadReservations()
-  }, [isStaff])
+  }, [isStaff, paidReservationCount])
   useBarcodeScanner((name, code) => {
     if (name !== undefined) return addToCart(name)
     registerMessage.value = { title: t('No product has the code {code}.', { code }), detail: '', isProblem: true }
@@ -50,12 +55,18 @@ export function RegisterView() {
         {isStaff && <Button onClick={() => setClosingOut(true)} label={t('Close out')} />}
       </PageHeader>
       {isClosingOut && <CloseOutDialog onClose={() => setClosingOut(false)} />}
-      <small class="register-note">{legalNote}</small>
+      <small class="register-note">
+        {storeInfo.value?.stripeTax === 'exclusive' && (
+          <b>{t('Unlike your online store, the Register doesn’t add tax.')} </b>
+        )}
+        {legalNote}
+      </small>
       <div class="register">
         <ProductPicker />
         <div class="checkout">
           {canPlaceOrders.value ? (
             <>
+              {isStaff && <UndecidedSales />}
               <Reservations />
               <CartPanel />
             </>

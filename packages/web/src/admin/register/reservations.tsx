@@ -8,10 +8,10 @@ import {
   dismissReservation,
   formatLines,
   isRegisterBusy,
-  payReservation,
   registerReservations,
   renewReservation,
 } from './cart.ts'
+import { payReservation } from './sales.ts'
 
 export const Reservations = () => (
   <>
@@ -36,7 +36,7 @@ function ReservationCard({ order }: { order: OrderDetails }) {
         </b>
       </div>
       <p>
-        {formatLines(order.lines)}
+        {formatLines(order.lines)} · <b class="money">{formatCurrency(order.total)}</b>
         {isExpired && <small>{t('The items are back in stock.')}</small>}
       </p>
       {isExpired ? (
@@ -54,8 +54,14 @@ function ReservationCard({ order }: { order: OrderDetails }) {
           <Button
             variant="primary"
             disabled={isBusy}
-            onClick={() => payReservation(order)}
-            label={t('Mark {total} as paid', { total: formatCurrency(order.total) })}
+            onClick={() => payReservation(order, 'cash')}
+            label={t('Paid in cash')}
+          />
+          <Button
+            variant="primary"
+            disabled={isBusy}
+            onClick={() => payReservation(order, 'card')}
+            label={t('Paid by card')}
           />
           <Button disabled={isBusy} onClick={() => cancelReservation(order)} label={t('Release')} />
         </div>

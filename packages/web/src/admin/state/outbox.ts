@@ -6,13 +6,13 @@ import type { OrderDetails } from '@bazaar/contract'
 import { effect, signal } from '@preact/signals'
 import { ApiRequestError, delay, generateIdempotencyKey, isRetryableApiError, requestOnce } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { accessToken, getStorageKey, safeSessionStorage } from '../../shared/storage.ts'
+import { accessToken, getStorageKey, safeSessionStorage, storeIfPossible } from '../../shared/storage.ts'
 import { shopInfo } from './shop-state.ts'
 
 const storageKey = getStorageKey('outbox')
 
 /** After this long without a response, the user is told that the request is still pending. */
-const slowAfterMs = 1000
+export const slowAfterMs = 1000
 
 /** After this long without a response, the user is told that the shop isn't responding. */
 const unresponsiveAfterMs = 30_000
@@ -21,7 +21,7 @@ const unresponsiveAfterMs = 30_000
 const resendWindowMs = 10 * 60_000
 
 /** How long the server remembers an idempotency key. After that, the outcome can't be looked up. */
-const idempotencyKeyTtlMs = 24 * 60 * 60_000
+export const idempotencyKeyTtlMs = 24 * 60 * 60_000
 
 /** How long a request is retried while the server turns it away unprocessed, for example under overload. */
 const retryTimeoutMs = 12_000
@@ -131,13 +131,17 @@ const createRequest = (what: string, method: OutboxRequest['method'], path: stri
   isInDoubt: false,
 })
 
-/** Resends the requests that a reload interrupted, and starts saving pending requests to session storage. */
-export function resumeOutbox(): void {
-  const interrupted: OutboxRequest[] = JSON.parse(safeSessionStorage.getItem(storageKey) ?? '[]')
+/**
+ * Resends the requests that a reload interrupted, except those that `adopt` takes over, and starts saving pending
+ * requests to session storage.
+ */
+export function resumeOutbox(adopt: (request: OutboxRequest) => boolean): void {
+  const saved: OutboxRequest[] = JSON.parse(safeSessionStorage.getItem(storageKey) ?? '[]')
+  const interrupted = saved.filter(request => !adopt(request))
 
   effect(() => {
     const pending = outboxNotices.value.filter(isNoticePending).map(({ request }) => request)
-    safeSessionStorage.setItem(storageKey, JSON.stringify(pending))
+    storeIfPossible(safeSessionStorage, storageKey, JSON.stringify(pending))
   })
 
   // A failure is reported through the request's notice.
@@ -229,7 +233,7 @@ function resendOrLookUp<T>(request: OutboxRequest, ageMs: number): Promise<T | A
   return requestOnce<T>(method, path, { body, idempotencyKey: key, ifMatch, authToken: token })
 }
 
-const getCurrentUserName = (): string | null => shopInfo.value?.by ?? null
+export const getCurrentUserName = (): string | null => shopInfo.value?.by ?? null
 
 /**
  * Finds out whether the server applied a request by reusing its idempotency key: a `KEY_REUSED` error means it did.

@@ -1,0 +1,126 @@
+/** Sends completed sales to the shop. A sale leaves the queue only when it's recorded, or when staff discard it. */
+import type { BasketRequest, OrderDetails } from '@bazaar/contract'
+import { sumAmounts, sumLineItems } from '@bazaar/contract/api/money'
+import { ApiRequestError, generateIdempotencyKey, isRetryableApiError, requestOnce } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { accessToken } from '../../shared/storage.ts'
+import { getCurrentUserName, idempotencyKeyTtlMs } from '../state/outbox.ts'
+import { isSignedOut, shopInfo, userCan } from '../state/shop-state.ts'
+import { hasUnstoredSales, loadSales, type QueuedSale, removeSale, saveSale, updateSale } from './sale-storage.ts'
+
+export const maxQueuedSales = 500
+const resendIntervalMs = 2000
+
+/** Resending ends an hour before the shop may forget the key, which allows for slow requests and clock drift. */
+const maxResendAgeMs = idempotencyKeyTtlMs - 60 * 60_000
+
+export type NewSale = Omit<QueuedSale, 'key' | 'by' | 'soldAtMs'>
+
+/** Called when the shop records or rejects a sale that this tab sent. */
+export const saleListeners: ((sale: QueuedSale, outcome: OrderDetails | ApiRequestError) => void)[] = []
+
+/** The token that `shopInfo` describes. When someone else signs in, the token changes before the user's name does. */
+let identifiedToken: string | null = null
+shopInfo.subscribe(() => {
+  identifiedToken = accessToken.peek()
+})
+
+export function startSaleQueue(): void {
+  loadSales()
+  setInterval(sendQueuedSales, resendIntervalMs)
+  addEventListener('storage', loadSales)
+  addEventListener('online', sendQueuedSales)
+  addEventListener('beforeunload', event => {
+    if (hasUnstoredSales()) event.preventDefault()
+  })
+}
+
+/** Returns the sale's key. */
+export function queueSale(sale: NewSale): string {
+  const key = generateIdempotencyKey()
+  saveSale({ ...sale, key, by: getCurrentUserName(), soldAtMs: Date.now() })
+  return key
+}
+
+export const canRecordSales = (): boolean => userCan('orders') && !isSignedOut.value
+
+export const isTooOld = ({ soldAtMs, retriedAtMs = soldAtMs }: QueuedSale): boolean =>
+  Math.abs(Date.now() - retriedAtMs) > maxResendAgeMs
+
+/** Each user has their own keys, so the shop wouldn't recognize a sale that someone else sends again. */
+export const isFromOtherUser = ({ by }: QueuedSale): boolean => canRecordSales() && by !== getCurrentUserName()
+
+export const needsDecision = (sale: QueuedSale): boolean =>
+  sale.rejection !== undefined || isTooOld(sale) || isFromOtherUser(sale)
+
+let sending: Promise<void> | null = null
+
+/** Sends the sales in order, and stops at the first that gets no definite response. */
+export function sendQueuedSales(): Promise<void> {
+  sending ??= sendInOrder().finally(() => {
+    sending = null
+  })
+  return sending
+}
+
+async function sendInOrder(): Promise<void> {
+  while (true) {
+    const sale = loadSales().find(sale => !needsDecision(sale))
+    if (sale === undefined || !canRecordSales() || accessToken.value !== identifiedToken) return
+
+    const isSettled = await sendSale(sale)
+    if (!isSettled) return
+  }
+}
+
+async function sendSale(sale: QueuedSale): Promise<boolean> {
+  const { key: idempotencyKey, body, orderNumber, ifMatch } = sale
+  const [method, path] = orderNumber === undefined ? ['POST', '/orders'] : ['PATCH', `/orders/${orderNumber}`]
+  const result = await requestOnce<{ data?: OrderDetails } | null>(method, path, { body, idempotencyKey, ifMatch })
+  const outcome = result instanceof ApiRequestError ? result : result?.data
+
+  // A response without an order isn't from the shop, but from something like a Wi-Fi sign-in page.
+  if (!outcome) return false
+
+  if (outcome instanceof ApiRequestError) {
+    const { reason, message, details, status } = outcome
+    if (isRetryableApiError(outcome) || status === 401) return false
+
+    // The shop has recorded the sale already, as it was before its prices were adjusted.
+    if (reason === 'KEY_REUSED') {
+      removeSale(sale)
+      return true
+    }
+    updateSale(sale, { rejection: { reason, message, details, status } })
+  } else {
+    removeSale(sale)
+  }
+
+  for (const listener of saleListeners) listener(sale, outcome)
+  return true
+}
+
+/** Sends a sale again as the current user, who has seen why it wasn't recorded. */
+export function retrySale(sale: QueuedSale): Promise<void> {
+  updateSale(sale, {
+    body: adjustToNewPrices(sale),
+    by: getCurrentUserName(),
+    retriedAtMs: Date.now(),
+    ifMatch: undefined,
+    rejection: undefined,
+  })
+  return sendQueuedSales()
+}
+
+/** The shop sells only at its current prices, so an adjustment brings the total back to what the customer paid. */
+function adjustToNewPrices({ body, total, rejection, orderNumber }: QueuedSale): QueuedSale['body'] {
+  const newPrices = rejection?.details.prices
+  if (newPrices === undefined || orderNumber !== undefined) return body
+
+  const lines = (body as BasketRequest).lines.map(line => ({
+    ...line,
+    price: newPrices.find(({ name }) => name === line.name)?.price ?? line.price ?? 0,
+  }))
+  const amount = sumAmounts([total, -sumLineItems(lines, ({ quantity }) => quantity)])
+  return { ...body, lines, extras: amount === 0 ? [] : [{ title: t('Price difference'), price: amount }] }
+}

@@ -1,0 +1,117 @@
+/** Takes cash and card payments. They go through the sale queue, so the next customer never waits for the shop. */
+import type { BasketRequest, OrderDetails } from '@bazaar/contract'
+import { sumLineItems } from '@bazaar/contract/api/money'
+import { ApiRequestError } from '../../shared/api.ts'
+import { t } from '../../shared/i18n.ts'
+import { cacheOrders } from '../orders/order-cache.ts'
+import { sendOrderUpdate } from '../orders/order-updates.ts'
+import { formatCurrency } from '../state/format.ts'
+import type { OutboxRequest } from '../state/outbox.ts'
+import { getErrorMessages } from '../ui/error-messages.ts'
+import { showToast } from '../ui/toast-state.ts'
+import {
+  buildCartRequest,
+  formatLines,
+  getCartQuantity,
+  isRegisterBusy,
+  loadReservations,
+  registerCart,
+  registerError,
+  registerMessage,
+  registerReservations,
+  removeFromCart,
+  runRegisterAction,
+  updateCart,
+} from './cart.ts'
+import { type NewSale, queueSale, saleListeners, sendQueuedSales } from './sale-queue.ts'
+import { type PaymentMethod, saveSale } from './sale-storage.ts'
+
+/** Sells the cart in person. `change` is the money handed back to the customer. */
+export async function completeSale(payment: PaymentMethod, change = 0): Promise<void> {
+  if (isRegisterBusy.value || registerCart.value.size === 0) return
+
+  takePayment(toSale({ data: { payment }, ...buildCartRequest() }, payment), change)
+  registerCart.value = new Map()
+  await sendQueuedSales()
+}
+
+export async function payReservation(order: OrderDetails, payment: PaymentMethod): Promise<void> {
+  const { number: orderNumber, version: ifMatch, lines, total } = order
+  if (!registerReservations.value.some(({ number }) => number === orderNumber)) return
+
+  const body = { state: 'placed', data: { payment } } as const
+  takePayment({ items: formatLines(lines), total, payment, body, orderNumber, ifMatch })
+  await sendQueuedSales()
+}
+
+/** Earlier releases kept a pending sale in the outbox, and its items in the cart. Returns false for other requests. */
+export function adoptOutboxSale({ key, by, path, body, sinceMs }: OutboxRequest): boolean {
+  if (path !== '/orders') return false
+
+  const request = body as BasketRequest
+  const payment = request.data?.payment
+  if (payment !== 'cash' && payment !== 'card') return false
+
+  saveSale({ ...toSale(request, payment), key, by, soldAtMs: sinceMs })
+  removeFromCart(request.lines)
+  return true
+}
+
+function toSale(body: BasketRequest, payment: PaymentMethod): NewSale {
+  const lines = body.lines.map(({ price = 0, quantity }) => ({ price, quantity }))
+  return { items: formatLines(body.lines), total: sumLineItems(lines, ({ quantity }) => quantity), payment, body }
+}
+
+function takePayment(sale: NewSale, change = 0): void {
+  const saleKey = queueSale(sale)
+  const total = formatCurrency(sale.total)
+  const cashDetail = change > 0 ? t('Change due: {amount}', { amount: formatCurrency(change) }) : ''
+  const cardDetail = t('If you haven’t yet, charge {total} on your card terminal.', { total })
+
+  registerError.value = null
+  registerMessage.value = {
+    saleKey,
+    title: t('Last sale: {total}', { total }),
+    detail: sale.payment === 'card' ? cardDetail : cashDetail,
+  }
+}
+
+saleListeners.push((sale, outcome) => {
+  const message = registerMessage.value
+  const isShown = message?.saleKey === sale.key
+  const isReservation = sale.orderNumber !== undefined
+
+  if (outcome instanceof ApiRequestError) {
+    const detail = getErrorMessages(outcome).join(' ')
+    if (isShown) registerMessage.value = { ...message, title: t('The sale wasn’t recorded.'), detail, isProblem: true }
+    if (isReservation) void loadReservations()
+    return
+  }
+
+  if (isReservation) cacheOrders([outcome])
+
+  const title = t('Order #{number} is paid: {total}', { number: outcome.number, total: formatCurrency(outcome.total) })
+  if (!isShown) return showToast(title)
+
+  const detail = message.isProblem ? '' : message.detail
+  registerMessage.value = { title, detail, onUndo: () => undoSale(outcome, sale.payment) }
+})
+
+/** Cancels a sale and records its refund. Its items return to the cart, so that it can be corrected. */
+const undoSale = (order: OrderDetails, payment: PaymentMethod): Promise<void> =>
+  runRegisterAction(async () => {
+    // If the second step fails, the order shows its refund as due.
+    const canceled = await sendOrderUpdate(order, { state: 'cancelled' })
+    if (order.total > 0) await sendOrderUpdate(canceled, { refunded: order.total })
+
+    updateCart(order.lines.map(({ name, quantity }) => [name, getCartQuantity(name) + quantity]))
+
+    const total = formatCurrency(order.total)
+    registerMessage.value = {
+      title: t('Order #{number} is canceled', { number: order.number }),
+      detail:
+        payment === 'card'
+          ? t('If you charged the card, refund {total} on your terminal.', { total })
+          : t('If you took the cash, hand back {total}.', { total }),
+    }
+  })

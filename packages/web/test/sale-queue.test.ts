@@ -1,0 +1,154 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { addToCart, registerCart, registerMessage } from '../src/admin/register/cart.ts'
+import { describeObstacle, summarizeCart } from '../src/admin/register/cart-lines.ts'
+import { maxQueuedSales, needsDecision, retrySale, sendQueuedSales } from '../src/admin/register/sale-queue.ts'
+import { hasUnstoredSales, loadSales, queuedSales, removeSale, updateSale } from '../src/admin/register/sale-storage.ts'
+import { adoptOutboxSale, completeSale } from '../src/admin/register/sales.ts'
+import { resumeOutbox } from '../src/admin/state/outbox.ts'
+import { unauthorizedCount } from '../src/shared/api.ts'
+import { dayMs } from '../src/shared/clock.ts'
+import { accessToken, getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
+import { openAdmin } from './fixtures/admin.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+
+const body = { data: { payment: 'cash' }, lines: [{ name: 'MUG', quantity: 1, price: 8.1 }] }
+const recorded = { data: { number: 7, total: 8.1, lines: body.lines } }
+const listKeys = (headers: Record<string, string>[]) => headers.map(sent => sent['idempotency-key'])
+const setStorage = (get: () => unknown) =>
+  Object.defineProperty(globalThis, 'localStorage', { get, configurable: true })
+
+function signIn(by: string, token = `token-of-${by}`): void {
+  accessToken.value = token
+  openAdmin({ by })
+}
+
+async function sellMug(response: object = createFailure('UNAVAILABLE', {}, 503)) {
+  mockApi(response)
+  addToCart('MUG')
+  await completeSale('cash', 1.9)
+  return loadSales().slice(-1)[0]
+}
+
+t.beforeEach(() => {
+  const storage: Record<string, string> = Object.create({
+    getItem: (key: string) => storage[key] ?? null,
+    setItem: (key: string, text: string) => Reflect.set(storage, key, text),
+    removeItem: (key: string) => delete storage[key],
+  })
+  setStorage(() => storage)
+  loadSales()
+  unauthorizedCount.value = 0
+  signIn('anna')
+  registerCart.value = new Map()
+})
+
+t.test('unconfirmed sales leave the cart, and are sent in order without touching the next cart', async t => {
+  const sales = [await sellMug(), await sellMug()]
+  t.equal(registerMessage.value?.detail, 'Change due: €1.90')
+  t.equal(Object.keys(localStorage).length, 2)
+  t.notMatch(JSON.stringify(localStorage), 'token-of-anna')
+
+  addToCart('MUG')
+  const { headers } = mockApi(recorded, recorded)
+  await sendQueuedSales()
+  t.strictSame(
+    listKeys(headers),
+    sales.map(({ key }) => key),
+  )
+  t.equal(summarizeCart().total, 8.1)
+  t.strictSame(Object.keys(localStorage), [])
+})
+
+t.test('a sale keeps waiting after any response that leaves its outcome open', async t => {
+  for (const response of [new Response('<h1>Wi-Fi</h1>'), {}, createFailure('UNAUTHORIZED', {}, 401)])
+    await sellMug(response)
+  t.strictSame(loadSales().map(needsDecision), [false, false, false])
+})
+
+t.test('a rejected sale waits for staff without holding up the next one', async t => {
+  const { key } = await sellMug(createFailure('OUT_OF_STOCK'))
+  t.equal(registerMessage.value?.title, 'The sale wasn’t recorded.')
+  await sellMug(recorded)
+  t.strictSame(
+    loadSales().map(sale => [sale.key, needsDecision(sale)]),
+    [[key, true]],
+  )
+})
+
+t.test('after a price change, staff can record the amount that was paid', async t => {
+  const sale = await sellMug(createFailure('PRICE_CHANGED', { prices: [{ name: 'MUG', price: 10 }] }))
+  const { requests, headers } = mockApi(recorded)
+  await retrySale(sale)
+  t.hasStrict(requests[0][1], { lines: [{ price: 10 }], extras: [{ price: -1.9 }] })
+  t.strictSame(listKeys(headers), [sale.key])
+})
+
+t.test('a sale whose key may have expired is sent only when staff say so', async t => {
+  const sale = await sellMug()
+  updateSale(sale, { soldAtMs: Date.now() - dayMs })
+  const { headers } = mockApi(recorded)
+  await sendQueuedSales()
+  t.strictSame(headers, [])
+
+  await retrySale(sale)
+  t.strictSame(listKeys(headers), [sale.key])
+})
+
+t.test('a sale is resent only as the user who made it', async t => {
+  await sellMug()
+  const { headers } = mockApi(recorded)
+  accessToken.value = 'token-of-ben'
+  await sendQueuedSales()
+  signIn('ben')
+  await sendQueuedSales()
+  openAdmin({ may: [], ordersNeedToken: false })
+  await sendQueuedSales()
+  t.strictSame(headers, [])
+
+  signIn('anna', 'renewed')
+  await sendQueuedSales()
+  t.hasStrict(headers, [{ authorization: 'Bearer renewed' }])
+})
+
+t.test('a late rejection does not bring back a sale that another tab has settled', async t => {
+  const sale = await sellMug()
+  mockApi(createFailure('OUT_OF_STOCK'))
+  const sending = sendQueuedSales()
+  removeSale(sale)
+  await sending
+  t.strictSame(loadSales(), [])
+})
+
+t.test('with full or blocked storage, a sale is kept in memory and still recorded', async t => {
+  const fail = () => {
+    throw new Error('no storage')
+  }
+  for (const getStorage of [() => ({ setItem: fail }), fail]) {
+    setStorage(getStorage)
+    await sellMug()
+    t.ok(hasUnstoredSales())
+
+    const { requests } = mockApi(recorded)
+    await sendQueuedSales()
+    t.strictSame(requests, [['POST /orders', body]])
+    t.notOk(hasUnstoredSales())
+  }
+})
+
+t.test('a sale that an earlier release left in the outbox joins the queue under its key', async t => {
+  const request = { key: 'page-1', by: 'anna', method: 'POST', path: '/orders', body, sinceMs: Date.now() }
+  safeSessionStorage.setItem(getStorageKey('outbox'), JSON.stringify([request]))
+  addToCart('MUG')
+  const { headers } = mockApi(recorded)
+  resumeOutbox(adoptOutboxSale)
+  t.equal(registerCart.value.size, 0)
+
+  await sendQueuedSales()
+  t.strictSame(listKeys(headers), ['page-1'])
+})
+
+t.test('no payment is taken while the queue is full', async t => {
+  queuedSales.value = Array(maxQueuedSales).fill(await sellMug())
+  t.match(describeObstacle([]), 'Too many sales')
+})

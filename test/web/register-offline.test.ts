@@ -1,0 +1,118 @@
+import { startCluster } from '@bazaar/cluster'
+import type { OrderDetails } from '@bazaar/contract'
+import type { Page } from 'playwright-core'
+import t from 'tap'
+import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
+import '../support/build.ts'
+
+const browser = await launchBrowser()
+const cluster = await startCluster({ data: createTempDirectory(), isDemo: true, currency: 'EUR', restock: 0 })
+t.teardown(() => cluster.stop())
+const signInUrl = `${cluster.url}/#token=${cluster.adminToken}`
+const context = (await openPage(t, browser, cluster.url, { viewport: { width: 375, height: 740 } })).context()
+
+const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).last().click()
+const getUndecided = (page: Page) => page.getByRole('region', { name: 'Unconfirmed sale' })
+const listOrders = () => callApi<OrderDetails[]>('GET', `/orders?before=${Number.MAX_SAFE_INTEGER}`)
+
+t.test('of five offline sales in a closed tab, four are recorded once, and the sold-out one is shown', async t => {
+  const stall = await openRegister()
+  await context.setOffline(true)
+  for (const name of ['Kite', 'Tux', 'Whale', 'Kite', 'Chess']) {
+    await click(stall, `Add ${name}`)
+    await click(stall, 'Cash')
+  }
+  await stall.getByText('Not confirmed yet: 5 sales').waitFor()
+  await click(stall, 'Close out')
+  await stall.getByText('Unconfirmed sales on this device').waitFor()
+  await callApi('POST', '/orders', { name: 'Whale', quantity: 100 })
+  await stall.close()
+  await context.setOffline(false)
+
+  const [page, otherPage] = await Promise.all([openRegister(), openRegister()])
+  for (const tab of [page, otherPage]) {
+    await getUndecided(tab).getByText('Whale is sold out.').waitFor()
+    await tab.getByText('Not confirmed yet').waitFor({ state: 'hidden' })
+  }
+  const cashSales = (await listOrders()).filter(({ data }) => data?.payment === 'cash')
+  t.same(cashSales.map(({ lines }) => lines[0]?.name).sort(), ['Chess', 'Kite', 'Kite', 'Tux'])
+  t.same(await findAccessibilityViolations(page), [])
+
+  await callApi('POST', '/products/Whale/stock', { quantity: 1 })
+  await page.getByRole('button', { name: /^Record/ }).click()
+  await getUndecided(otherPage).waitFor({ state: 'hidden' })
+  await otherPage.getByText('Not confirmed yet').waitFor({ state: 'hidden' })
+  t.equal((await listOrders()).length, 6)
+  await Promise.all([page.close(), otherPage.close()])
+})
+
+t.test('a sale whose price changed meanwhile is recorded at the amount paid, or discarded', async t => {
+  const page = await openRegister()
+  await context.setOffline(true)
+  for (const method of ['Cash', 'Card']) {
+    await click(page, 'Add Kite')
+    await click(page, method)
+  }
+  await callApi('PUT', '/products/Kite', { price: 15 })
+  await context.setOffline(false)
+  await page.getByText('2 sales need your decision.').waitFor()
+  await click(page, 'Record €12.00')
+  await page.getByText('Order #7 is paid: €12.00').waitFor()
+
+  await click(page, 'Discard')
+  await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click()
+  await getUndecided(page).waitFor({ state: 'hidden' })
+  t.equal((await listOrders()).length, 7)
+  await page.close()
+})
+
+t.test('a reservation whose response is lost and a pay-later order both count once in Close out', async t => {
+  const stall = await openRegister()
+  await click(stall, 'Add Kite')
+  await click(stall, 'Reserve for 15 minutes')
+  await stall.getByText('Order #8 is reserved').waitFor()
+  await stall.route('**/orders/8', route =>
+    route
+      .fetch()
+      .then(() => route.abort())
+      .catch(() => {}),
+  )
+  const lostResponse = stall.waitForEvent('requestfailed', request => request.method() === 'PATCH')
+  await click(stall, 'Paid by card')
+  await lostResponse
+  await stall.close()
+
+  const page = await openRegister()
+  await page.getByText('Not confirmed yet').waitFor({ state: 'hidden' })
+  for (const name of ['Add Kite', 'Pay later', 'Create order']) await click(page, name)
+  await page.getByText('Order #9 is reserved until').waitFor()
+  await page.evaluate("location.hash = 'orders/9'")
+  await click(page, 'Mark as paid')
+  await click(page, 'Card')
+  await page.getByRole('dialog').waitFor({ state: 'hidden' })
+
+  await page.evaluate("location.hash = 'register'")
+  await click(page, 'Close out')
+  await page.getByRole('region', { name: 'Card' }).getByText('3 sales').waitFor()
+  t.equal(await page.getByRole('region', { name: 'Card' }).textContent(), 'Card€42.003 sales€42.00')
+  t.equal(await getUndecided(page).count(), 0)
+  t.same(browserErrors, [])
+})
+
+async function openRegister(): Promise<Page> {
+  const page = await context.newPage()
+  page.on('pageerror', error => browserErrors.push(error.message))
+  await page.goto(signInUrl)
+  await page.getByRole('link', { name: 'Register', exact: true }).click()
+  await page.getByRole('button', { name: 'Close out' }).waitFor()
+  await page.getByRole('button', { name: 'Add Kite' }).waitFor()
+  return page
+}
+
+async function callApi<Data>(method: string, path: string, body?: object): Promise<Data> {
+  const headers = { authorization: `Bearer ${cluster.adminToken}`, 'content-type': 'application/json' }
+  const response = await fetch(cluster.url + path, { method, headers, body: JSON.stringify(body) })
+  if (!response.ok) throw new Error(await response.text())
+  return ((await response.json()) as { data: Data }).data
+}
