@@ -213,6 +213,6 @@ t.test('closing out totals cash and card after refunds, without online or unmark
   })
 })
 
-t.test('net sales leave out refunds and chargebacks', async t => {
-  t.equal(getNetSales({ charged: 100.3, refunded: 20.1, chargedBack: 5 } as never), 75.2)
+t.test('net sales leave out refunds, chargebacks, and tax', async t => {
+  t.equal(getNetSales({ charged: 100.3, refunded: 20.1, chargedBack: 5, tax: 10 } as never), 65.2)
 })
