@@ -12,7 +12,7 @@ const failWith = (error: Error) => () => {
   throw error
 }
 
-/** The parts of the shop that a test can change. `previous` is the customer's earlier order, and `payment` its payment. */
+/** What a test can change. `previous` is the customer's earlier order, and `payment` its payment. */
 type Overrides = Partial<
   Record<'deps' | 'account' | 'stripe' | 'item' | 'product' | 'reserved' | 'previous' | 'payment', object>
 >

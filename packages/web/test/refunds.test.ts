@@ -28,7 +28,7 @@ import {
 import { currentToast, hideToast } from '../src/admin/ui/toast-state.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 
-/** Three records at 24.00 and shipping at 8.00, with a discount and tax. The records came to 62.95 and shipping to 8.38. */
+/** Three records at 24.00 and shipping at 8.00, which came to 62.95 and 8.38 with a discount and tax. */
 function createOrder(payment: object = {}, overrides: Partial<OrderDetails> = {}): OrderDetails {
   const time = '2027-03-16T10:00:00.000Z'
   return {
