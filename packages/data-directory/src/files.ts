@@ -97,9 +97,9 @@ export async function readJsonFile<Data>(path: string, fallback: Data): Promise<
   try {
     return JSON.parse(await readFile(path, 'utf8'))
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return fallback
+    const { code, message, syscall = 'read' } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'ENOTDIR') return fallback
 
-    const { message, syscall = 'read' } = error as NodeJS.ErrnoException
     const isDamaged = error instanceof SyntaxError
     const reason = isDamaged ? 'it is not valid JSON' : message
     throw Object.assign(new Error(`${path} cannot be read: ${reason}`), { syscall, isDamaged })
