@@ -168,7 +168,7 @@ t.test(
       await rows.nth(2).waitFor()
     }
 
-    await page.getByRole('link', { name: `To ship ${orderCount.toLocaleString('en')}` }).waitFor()
+    await page.getByRole('link', { name: `Unfulfilled ${orderCount.toLocaleString('en')}` }).waitFor()
     const keystrokeMs = await measureKeystrokeMs('k-217')
     if (isSoak) t.ok(keystrokeMs < 50, `${keystrokeMs.toFixed(1)} ms of CPU time per keystroke`)
 
