@@ -24,6 +24,20 @@ t.test('a scan is reduced to the number that is printed on the label', async t =
   t.equal(normalizeTrackingNumber('4201000112349400111899223197428490'), '9400111899223197428490')
 })
 
+t.test("FedEx's and DPD's barcodes give the printed number and the carrier", async t => {
+  for (const [barcode, number, carrier] of [
+    ['1001901781990001000300123456789012', '123456789012', 'FedEx'],
+    ['9622 0019 0 (000 000 0000) 0 00 1234 5678 9012', '123456789012', 'FedEx'],
+    [']C19611020123456789012343', '123456789012343', 'FedEx'],
+    ['%001011501234567890123101276', '01234567890123', 'DPD'],
+    ['%01012AB05123456789012101528', '05123456789012', 'DPD'],
+    ['001011501234567890123101276', '01234567890123', 'DPD'],
+    ['4201000112349400111800223197428490', '9400111800223197428490', 'USPS'],
+  ] as const) {
+    t.same([normalizeTrackingNumber(barcode), guessCarrier(barcode)], [number, carrier], barcode)
+  }
+})
+
 t.test('a link leads to the carrier, whatever its name is followed by', async t => {
   for (const { name } of carriers) t.equal(findCarrier(name)?.name, name)
   t.equal(findCarrier('dhl_paket')?.name, 'DHL')

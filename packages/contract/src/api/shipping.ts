@@ -17,6 +17,8 @@ export interface Carrier {
   readonly aliases?: readonly string[]
   /** Matches only numbers that no other common carrier issues. */
   readonly pattern?: RegExp
+  /** The barcodes on its labels that hold more than the tracking number, which is the first group. */
+  readonly barcodes?: readonly RegExp[]
   /** Whether the page only finds a parcel together with the country and postal code that it goes to. */
   readonly needsDestination?: true
 }
@@ -51,7 +53,12 @@ export const carriers: readonly Carrier[] = [
     urlPrefix: 'https://www.deutschepost.de/de/s/sendungsverfolgung.html?piececode=',
     pattern: postalPattern('DE'),
   },
-  { name: 'DPD', urlPrefix: 'https://tracking.dpd.de/status/en_US/parcel/' },
+  {
+    name: 'DPD',
+    urlPrefix: 'https://tracking.dpd.de/status/en_US/parcel/',
+    // DPD Parcel Label Specification 2.4.1: a tag that a relabel lacks, postal code, number, service, and country.
+    barcodes: [/^%[A-Z\d]{7}([A-Z\d]{4}\d{10})\d{6}$/, /^0[A-Z\d]{6}(\d{14})\d{6}$/],
+  },
   { name: 'DPD UK', urlPrefix: 'https://track.dpd.co.uk/search?reference=', aliases: ['DPD Local'] },
   { name: 'GLS', urlPrefix: 'https://gls-group.eu/EU/en/parcel-tracking?match=' },
   {
@@ -66,8 +73,16 @@ export const carriers: readonly Carrier[] = [
     urlPrefix: 'https://tools.usps.com/go/TrackConfirmAction?tLabels=',
     aliases: ['United States Postal Service', 'US Postal Service'],
     pattern: /^(?:9[1-5]\d{20}(?:\d{4})?|[A-Z]{2}\d{9}US)$/,
+    // These start with 420 and the ZIP code.
+    barcodes: [/^420\d{5}(?:\d{4})?(9[1-5]\d{20})$/, /^420\d{5}(9[1-5]\d{24})$/],
   },
-  { name: 'FedEx', urlPrefix: 'https://www.fedex.com/fedextrack/?trknbr=', aliases: ['Federal Express'] },
+  {
+    name: 'FedEx',
+    urlPrefix: 'https://www.fedex.com/fedextrack/?trknbr=',
+    aliases: ['Federal Express'],
+    // 34 digits that end in a field of 14 for the number, or Ground's older 22. See jkeen/tracking_number_data.
+    barcodes: [/^(?!420)\d{20}00(\d{12})$/, /^96\d{5}(\d{15})$/],
+  },
   {
     name: 'Royal Mail',
     urlPrefix: 'https://www.royalmail.com/track-your-item#/tracking-results/',
@@ -113,8 +128,11 @@ export const carriers: readonly Carrier[] = [
 
 /** The name of the carrier that issued a number. Null unless the format is unmistakable, since a wrong link is worse. */
 export function guessCarrier(number: string): string | null {
-  const normalized = normalizeTrackingNumber(number)
-  return carriers.find(({ pattern }) => pattern?.test(normalized))?.name ?? null
+  const code = compactCode(number)
+  return (
+    carriers.find(({ pattern, barcodes = [] }) => [pattern, ...barcodes].some(layout => layout?.test(code)))?.name ??
+    null
+  )
 }
 
 /**
@@ -147,14 +165,16 @@ export function findCarrier(name: string): Carrier | null {
 
 /** Cleans up a typed or scanned number. A scanner reads more from a label than the number that is printed on it. */
 export function normalizeTrackingNumber(input: string): string {
-  const compact = input
+  const code = compactCode(input)
+  const barcode = carriers.flatMap(({ barcodes = [] }) => barcodes).find(layout => layout.test(code))
+  return barcode?.exec(code)?.[1] ?? code
+}
+
+function compactCode(input: string): string {
+  return input
     .replace(/^\s*\][A-Za-z]\d/, '')
     .replaceAll(/[\s\p{Cc}\p{Cf}()]/gu, '')
     .toUpperCase()
-
-  // The barcode on a USPS label starts with 420 and the ZIP code.
-  const usps = /^420\d{5}(?:\d{4})?(9[1-5]\d{20})$|^420\d{5}(9[1-5]\d{24})$/.exec(compact)
-  return usps?.[1] ?? usps?.[2] ?? compact
 }
 
 export function isValidTrackingNumber(number: string): boolean {

@@ -170,8 +170,8 @@ function readValues(
   }
 }
 
-function chooseCarrier({ carrier, service }: RowValues, number: string): string {
-  if (carrier === '') return findCarrier(service)?.name ?? guessCarrier(number) ?? ''
+function chooseCarrier({ carrier, service, number: barcode }: RowValues, number: string): string {
+  if (carrier === '') return findCarrier(service)?.name ?? guessCarrier(barcode) ?? guessCarrier(number) ?? ''
 
   const characters = [...carrier.replaceAll(/[\s\p{Cc}\p{Cs}]+/gu, ' ')]
   return findCarrier(carrier)?.name ?? characters.slice(0, maxCarrierLength).join('')

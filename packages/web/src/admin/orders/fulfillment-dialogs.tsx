@@ -31,7 +31,7 @@ export function TrackingDialog({ state }: { state: DialogState }) {
   const number = normalizeTrackingNumber(typedNumber)
   const isValid = number === '' || isValidTrackingNumber(number)
   const isNumberNew = number !== order.tracking?.number
-  const carrier = typedCarrier ?? (isNumberNew ? guessCarrier(number) : null) ?? order.tracking?.carrier ?? ''
+  const carrier = typedCarrier ?? (isNumberNew ? guessCarrier(typedNumber) : null) ?? order.tracking?.carrier ?? ''
   const tracking = number === '' ? null : { carrier: carrier.trim(), number }
 
   const shipAction = {

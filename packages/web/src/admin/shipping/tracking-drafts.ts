@@ -15,8 +15,8 @@ export const trackingDrafts = persistedSignal<ReadonlyMap<number, Tracking>>('tr
 /** The carrier that the user chose last. It's preselected for numbers that don't reveal their carrier. */
 export const usualCarrier = persistedSignal('carrier', '', safeLocalStorage)
 
-export function setTrackingNumber(orderNumber: number, number: string): void {
-  const carrier = guessCarrier(number) ?? usualCarrier.peek()
+export function setTrackingNumber(orderNumber: number, number: string, barcode = number): void {
+  const carrier = guessCarrier(barcode) ?? usualCarrier.peek()
   setMapEntry(trackingDrafts, orderNumber, number.trim() === '' ? null : { carrier, number })
 }
 
@@ -47,6 +47,6 @@ export function acceptScannedLabel(orderNumber: number, code: string): string | 
     return t('That label belongs to order #{number}.', { number: String(otherOrder.number) })
   }
 
-  setTrackingNumber(orderNumber, number)
+  setTrackingNumber(orderNumber, number, code)
   return null
 }
