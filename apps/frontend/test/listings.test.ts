@@ -212,6 +212,28 @@ t.test('a search ignores case, accents, commas, and the kind of apostrophe', asy
   t.strictSame(find('mug bowl'), [])
 })
 
+t.test('a plural finds its singular', async t => {
+  const titles = {
+    mugs: 'Enamel Mug',
+    boxes: 'Box',
+    batteries: 'Battery',
+    scarves: 'Scarf',
+    chapeaux: 'Chapeau',
+    lapices: 'Lápiz',
+    tassen: 'Tasse',
+    lps: 'LP',
+  }
+  const { listings } = await createShop(t, { ...['Mugwort', ...Object.values(titles)] }).start()
+
+  for (const [search, title] of Object.entries(titles)) {
+    t.strictSame(
+      listings.browse({ search }).tiles.map(tile => tile.title),
+      [title],
+      search,
+    )
+  }
+})
+
 t.test('browsing follows the change feed', async t => {
   const { catalog, start } = createShop(t, { ...shirts, cap: 'Café Cap', pin: 'Pin' })
   const { listings } = await start()

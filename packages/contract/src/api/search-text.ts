@@ -30,6 +30,19 @@ const plainSpellings: Record<string, string> = {
 /** How these letters are written where they aren't available, as in email addresses. */
 const digraphs: Record<string, string> = { ä: 'ae', ö: 'oe', ü: 'ue', ø: 'oe', å: 'aa' }
 
+/** The regular plurals of the storefront's languages, with the singular's ending. */
+const pluralEndings: readonly [RegExp, string][] = [
+  [/s$/, ''],
+  [/([dhjlnorsxz])es$/, '$1'],
+  [/ies$/, 'y'],
+  [/ves$/, 'f'],
+  [/ives$/, 'ife'],
+  [/ces$/, 'z'],
+  [/ux$/, 'u'],
+  [/aux$/, 'al'],
+  [/en$/, 'e'],
+]
+
 const plainSpellingPattern = new RegExp(`[${Object.keys(plainSpellings).join('')}]`, 'g')
 const digraphPattern = new RegExp(`[${Object.keys(digraphs).join('')}]`, 'g')
 
@@ -47,6 +60,21 @@ export function splitSearch(search: string): string[] {
 export function createWordMatcher(word: string): (text: string) => boolean {
   const spellings = getSpellings(word)
   return text => spellings.some(spelling => text.includes(spelling))
+}
+
+/** Like `createWordMatcher`, but a plural also finds its singular: `mugs` finds `Mug`, though not `Mugwort`. */
+export function createProductMatcher(word: string): (text: string) => boolean {
+  const isIn = createWordMatcher(word)
+  const singulars = getSpellings(word)
+    .filter(spelling => /^[\p{L}-]{3,}$/u.test(spelling))
+    .flatMap(plural =>
+      pluralEndings.flatMap(([ending, singular]) => (ending.test(plural) ? plural.replace(ending, singular) : [])),
+    )
+    .filter(singular => singular.length > 1)
+  if (singulars.length === 0) return isIn
+
+  const pattern = new RegExp(`(?:^|\\P{L})(?:${singulars.join('|')})(?!\\p{L})`, 'u')
+  return text => isIn(text) || pattern.test(text)
 }
 
 function getSpellings(text: string): string[] {

@@ -1,5 +1,5 @@
 import type { ListingStock, StoreCategory } from '@bazaar/contract'
-import { createWordMatcher, splitSearch, toSearchText } from '@bazaar/contract/api/search-text'
+import { createProductMatcher, splitSearch, toSearchText } from '@bazaar/contract/api/search-text'
 import { getPriceRange, isOutOfStock } from '@bazaar/contract/store/price-range'
 import { LRUCache } from 'lru-cache'
 import type { CatalogMirror } from './catalog-mirror.ts'
@@ -93,7 +93,7 @@ export class PublicListings {
     const cached = this.#matches.get(key)
     if (cached !== undefined) return cached
 
-    const matchers = words.map(createWordMatcher)
+    const matchers = words.map(createProductMatcher)
     const matches = this.#soldOutLast
       .filter(({ category }) => categorySlug === '' || category?.slug === categorySlug)
       .filter(item => matchers.every(isIn => isIn(getSearchText(item))))

@@ -1,5 +1,5 @@
 import type { Product } from '@bazaar/contract'
-import { createWordMatcher, toSearchText } from '@bazaar/contract/api/search-text'
+import { createProductMatcher, toSearchText } from '@bazaar/contract/api/search-text'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { listCodeSpellings } from './barcodes.ts'
@@ -15,7 +15,7 @@ const normalizedTexts = new Map<string, string>()
 /** Returns a function that tests whether a text contains all the search words, in any order. */
 export function createSearchMatcher(query: string): (text: string) => boolean {
   const words = query.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
-  const matchers = words.map(word => listCodeSpellings(word).map(createWordMatcher))
+  const matchers = words.map(word => listCodeSpellings(word).map(createProductMatcher))
   return text => {
     const normalized = normalizedTexts.get(text) ?? toSearchText([text])
     normalizedTexts.set(text, normalized)
