@@ -132,3 +132,10 @@ t.test('the import says that an archived SKU comes back with its old stock', asy
   t.match(output, /^new[^"]*"Jug"$/m)
   t.match(await shop.requestOrThrow('GET', '/products/Vase'), { quantity: 3 })
 })
+
+t.test('the preview warns of SKUs without stock, and --stock gives them some', async t => {
+  writeFile('uncounted.csv', 'name,price\nBowl,9\n')
+  t.match(await runImport('uncounted.csv', '--dry-run'), '1 new SKU without stock in the file will be sold out')
+  await runImport('uncounted.csv', '--stock', '7', '--yes')
+  t.equal(await shop.getStock('Bowl'), 7)
+})

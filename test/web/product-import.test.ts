@@ -101,3 +101,15 @@ t.test('pasted rows are imported once their columns are chosen', async t => {
   t.match(await shop.requestOrThrow('GET', '/products/Tote%20Bag'), { price: 14, quantity: 8 })
   t.strictSame(browserErrors, [])
 })
+
+t.test('SKUs that the old shop never counted can get a starting quantity', async t => {
+  await chooseFile('Item Name,Variation Name,Price,Current Quantity Shop\nBowl,Regular,9,\nVase,Regular,9,0\n')
+  await page.getByText('1 new SKU has no stock in this file').waitFor()
+  await page.getByLabel('Starting quantity').fill('-1')
+  t.ok(await page.getByRole('button', { name: 'Import 2 products' }).isDisabled())
+
+  await page.getByLabel('Starting quantity').fill('7')
+  await clickButton('Import 2 products')
+  await waitForHeading('Import complete')
+  t.same([await shop.getStock('Bowl'), await shop.getStock('Vase')], [7, 0])
+})

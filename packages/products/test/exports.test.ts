@@ -198,7 +198,10 @@ t.test('an export can be imported again unchanged, and text stays text in a spre
   t.strictSame(notes, [])
 
   const { lines, ...plan } = planImport(products, shop, { counted: true, removeOthers: true })
-  t.strictSame([lines, plan], [[], { changes: [], counts: [], gone: [], listings: [], downloads: [] }])
+  t.strictSame(
+    [lines, plan],
+    [[], { changes: [], counts: [], gone: [], uncountedSkus: 0, listings: [], downloads: [] }],
+  )
   t.match(exportProductsCsv(shop.slice(3, 4)), /^\ufeffname,price,quantity\r\n'Mar 5,1000,1\r\n$/)
 })
 
@@ -240,6 +243,7 @@ t.test('an import applies changes, updates stock only if counted, and creates no
     { name: 'MUG-01', title: 'Mug', price: 14.9 },
   ]
   t.strictSame(planImport(file, shop, {}), {
+    uncountedSkus: 1,
     changes: [
       { name: 'TEA-07', price: 6, title: 'Green tea, 100 g' },
       { name: 'Mar 5', sku: 'BOOK' },
@@ -274,4 +278,19 @@ t.test('a variant without a title is not named after its option', async t => {
     { name: 'TS-S', price: 19 },
     { name: 'TS-M', price: 21 },
   ])
+})
+
+t.test("WooCommerce attributes that never vary stay out of a title, and don't change the name", async t => {
+  const attributes = [1, 2, 3].map(number => `Attribute ${number} name,Attribute ${number} value(s)`)
+  const readBasins = (sku: string) =>
+    read(`ID,Type,SKU,Name,Regular price,Parent,${attributes}
+1,variable,,Basin,,,Material,Stoneware,Warranty,3 years,Color,"Gray, Blue"
+2,variation,${sku},Basin,90,id:1,Material,Stoneware,Warranty,3 years,Color,Gray`)
+
+  const name = 'Basin - Stoneware, 3 years, Gray'
+  t.same((await readBasins('')).products, [{ name, title: 'Basin - Gray', price: 90 }])
+
+  const { products, listings } = await readBasins('B-G')
+  const { changes } = planImport(products, [{ name, price: 90, quantity: 1 }], { fileListings: listings })
+  t.same(changes, [{ name, title: 'Basin - Gray', sku: 'B-G' }], 'a SKU that is added later finds the product')
 })

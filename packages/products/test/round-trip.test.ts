@@ -146,7 +146,16 @@ t.test('importing an unchanged export plans no change and no download', async t 
   for (const target of exportTargets) {
     const property = fc.asyncProperty(shops, separators, async (shop, separator) => {
       const plan = await exportAndPlan(shop, target, shop, separator)
-      assert.deepEqual(plan, { notes: [], changes: [], counts: [], gone: [], listings: [], downloads: [], lines: [] })
+      assert.deepEqual(plan, {
+        notes: [],
+        changes: [],
+        counts: [],
+        gone: [],
+        uncountedSkus: 0,
+        listings: [],
+        downloads: [],
+        lines: [],
+      })
     })
 
     await t.resolves(fc.assert(property, { numRuns: 150 }), target)

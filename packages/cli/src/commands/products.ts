@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { dayMs, toLocalDate } from '@bazaar/contract'
+import { dayMs, maxQuantity, toLocalDate } from '@bazaar/contract'
 import {
   type ExportTarget,
   estimateDaysOfStock,
@@ -41,6 +41,10 @@ export const productsCommand = defineCommand({
     },
     counted: booleanOption(
       'treat the quantities in the file as a fresh stock count; by default, existing products keep their stock',
+    ),
+    stock: stringOption(
+      'N',
+      'the starting quantity of each new SKU that has none in the file; by default, they are sold out',
     ),
     column: columnOption,
     for: stringOption(
@@ -84,7 +88,8 @@ export const productsCommand = defineCommand({
 
     // The path must be absolute, because `withShopConnection` changes into the data directory.
     const inputPath = resolve(args.file)
-    await withShopConnection(args.data, shop => runProductImport(shop, inputPath, args))
+    const stock = args.stock === undefined ? undefined : parseIntegerOption('stock', args.stock, 0, maxQuantity)
+    await withShopConnection(args.data, shop => runProductImport(shop, inputPath, { ...args, stock }))
   },
 })
 

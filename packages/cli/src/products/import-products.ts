@@ -27,6 +27,7 @@ import { loadColumnMappings, parseColumnOptions, readProductFile, saveColumnMapp
 export interface ImportFlags {
   column: string[] | undefined
   counted: boolean
+  stock: number | undefined
   replace: boolean
   yes: boolean
   'dry-run': boolean
@@ -98,6 +99,7 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   const shopListings = file.listings.length === 0 ? [] : await fetchAllListings(shop)
   const plan = planImport(file.products, await fetchAllProducts(shop), {
     counted: flags.counted,
+    startingQuantity: flags.stock,
     removeOthers: flags.replace,
     replaceImages: flags['replace-images'],
     isPriceList: file.isPriceList,
@@ -109,6 +111,12 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
   for (const line of [...file.notes, ...plan.lines]) console.log(line)
   if (plan.listings.length > 0) console.log(`product pages: ${formatTruncatedList(plan.listings.map(describeListing))}`)
   if (plan.downloads.length > 0) console.log(`to download: ${describeDownloads(plan)}`)
+  if (plan.uncountedSkus > 0) {
+    const skus = `${formatCount(plan.uncountedSkus, 'new SKU')} without stock in the file`
+    if (flags.stock === undefined)
+      console.log(`warning: ${skus} will be sold out; set a starting quantity with --stock N`)
+    else console.log(`${skus} will start with ${flags.stock}`)
+  }
 
   for (const error of file.errors) console.error(`skipped ${error}`)
   if (file.errors.length > 0) process.exitCode = exitCodes.failed

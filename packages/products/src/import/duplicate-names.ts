@@ -5,7 +5,8 @@ import { toSingleLine } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import { type ImportNote, isValidProduct, quoteValue, type RawProduct } from '../model/validation.ts'
 import { getRowValues, isVariationRow } from '../table/groups.ts'
-import { defaultVariantPattern, type SelectedRow } from '../table/select-rows.ts'
+import { isDefaultVariant, type SelectedRow } from '../table/select-rows.ts'
+import type { ProductTable } from '../table/table.ts'
 import { qualifyName } from './product-names.ts'
 
 interface Entry {
@@ -17,7 +18,12 @@ interface Entry {
  * Other platforms let products share a title or a SKU. Renames such products in place, and returns notes on that. The
  * first row keeps the name. Drafts and invalid rows come last, so that they take no name from a product that is sold.
  */
-export function renameDuplicates(products: RawProduct[], rows: SelectedRow[], decimals: number): ImportNote[] {
+export function renameDuplicates(
+  table: ProductTable,
+  products: RawProduct[],
+  rows: SelectedRow[],
+  decimals: number,
+): ImportNote[] {
   const entries = rows
     .map((source, index) => {
       const product = products[index] as RawProduct
@@ -27,15 +33,20 @@ export function renameDuplicates(products: RawProduct[], rows: SelectedRow[], de
     .filter(({ product }) => typeof product.name === 'string' && getName(product) !== '')
     .sort((a, b) => a.rank - b.rank)
 
-  qualifyTitles(entries.filter(({ source }) => source.row.get('sku') === ''))
+  qualifyTitles(
+    table,
+    entries.filter(({ source }) => source.row.get('sku') === ''),
+  )
 
   const validEntries = entries.filter(({ rank }) => rank < 2)
   const byName = Map.groupBy(validEntries, ({ product }) => getName(product))
-  const notes = [...byName].flatMap(([name, namesakes]) => (namesakes.length > 1 ? qualifyShared(name, namesakes) : []))
+  const notes = [...byName].flatMap(([name, namesakes]) =>
+    namesakes.length > 1 ? qualifyShared(table, name, namesakes) : [],
+  )
 
   // An invalid row of an export is reported for its own error, and not as the first use of a valid row's name.
   for (const { product, source } of entries.filter(({ rank }) => rank === 2)) {
-    const isExported = getQualifiers(source, 0).length > 0
+    const isExported = getQualifiers(table, source, 0).length > 0
     if (isExported && byName.has(getName(product))) product.name = qualifyName(getName(product), product.location)
   }
 
@@ -44,15 +55,19 @@ export function renameDuplicates(products: RawProduct[], rows: SelectedRow[], de
 
 const getName = ({ name }: RawProduct): string => toSingleLine(String(name))
 
-/** Products without a SKU are named after their titles. Later ones with a title add their handle or WooCommerce ID. */
-function qualifyTitles(entries: readonly Entry[]): void {
+/** Products without a SKU are named after their titles. Later ones with a title add their handle or ID. */
+function qualifyTitles({ isFromWooCommerce }: ProductTable, entries: readonly Entry[]): void {
   const firstHandles = new Map<string, string>()
 
   for (const { product, source } of entries) {
-    const handle = handleToListingId(source.group.handle || source.group.head.get('id'))
+    const { group, row } = source
+    const handle = handleToListingId(group.handle || (isFromWooCommerce ? group.head : row).get('id'))
     if (handle === '') continue
 
     const title = getName(product)
+    if (group.handle === '' && !isFromWooCommerce)
+      source.sharedName = { shared: title, own: qualifyName(title, handle) }
+
     const firstHandle = firstHandles.get(title) ?? handle
     firstHandles.set(title, firstHandle)
     if (handle !== firstHandle || isRelativePath(title))
@@ -61,12 +76,12 @@ function qualifyTitles(entries: readonly Entry[]): void {
 }
 
 /** A row that nothing tells from an earlier one keeps the shared name, so that validation reports it. */
-function qualifyShared(shared: string, namesakes: readonly Entry[]): ImportNote[] {
+function qualifyShared(table: ProductTable, shared: string, namesakes: readonly Entry[]): ImportNote[] {
   const notes: ImportNote[] = []
   const taken = new Set<string>()
 
   for (const [index, { product, source }] of namesakes.entries()) {
-    const own = formatVariantTitle(shared, getQualifiers(source, index))
+    const own = formatVariantTitle(shared, getQualifiers(table, source, index))
     if (own === shared || taken.has(own)) continue
 
     taken.add(own)
@@ -80,12 +95,16 @@ function qualifyShared(shared: string, namesakes: readonly Entry[]): ImportNote[
   return notes
 }
 
-/** What identifies a row in Shopify or WooCommerce. A handmade list has nothing of the kind. */
-function getQualifiers({ row, group }: SelectedRow, index: number): string[] {
+/** What identifies a row in an export. In a handmade list, a repeated SKU is a mistake. */
+function getQualifiers(
+  { isFromWooCommerce, isFromSquare }: ProductTable,
+  { row, group }: SelectedRow,
+  index: number,
+): string[] {
   if (row.get('group') !== '') {
-    return [handleToListingId(group.handle), ...getRowValues(row).filter(value => !defaultVariantPattern.test(value))]
+    return [handleToListingId(group.handle), ...getRowValues(row).filter(value => !isDefaultVariant(value))]
   }
 
-  if (row.get('id') !== '') return [toSingleLine(row.get('id'))]
+  if (row.get('id') !== '' && (isFromWooCommerce || isFromSquare)) return [toSingleLine(row.get('id'))]
   return isVariationRow(row) ? [String(index + 1)] : []
 }

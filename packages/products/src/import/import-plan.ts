@@ -12,6 +12,8 @@ export interface ImportPlan extends ListingPlan {
   counts: { name: string; counted: number; seen: number }[]
   /** The names of the products to deactivate. */
   gone: string[]
+  /** How many new SKUs have no quantity in the file. They're sold out, unless there is a `startingQuantity`. */
+  uncountedSkus: number
   /** A summary of the plan for the owner, with a line for each kind of change. */
   lines: string[]
 }
@@ -19,6 +21,8 @@ export interface ImportPlan extends ListingPlan {
 export interface ImportOptions {
   /** Whether the quantities in the file replace the stock of existing products. */
   counted?: boolean
+  /** The stock of each new SKU that has no quantity in the file. */
+  startingQuantity?: number | undefined
   /** Whether to deactivate products that aren't in the file. */
   removeOthers?: boolean
   /** True if the file has only SKUs and prices. Such an import updates existing products, but creates none. */
@@ -42,8 +46,13 @@ export function planImport(
   options: ImportOptions,
 ): ImportPlan {
   const { counted = false, removeOthers = false, isPriceList = false } = options
-  const { shopListings = [], replaceImages = false } = options
-  const plan: Pick<ImportPlan, 'changes' | 'counts' | 'gone'> = { changes: [], counts: [], gone: [] }
+  const { shopListings = [], replaceImages = false, startingQuantity } = options
+  const plan: Pick<ImportPlan, 'changes' | 'counts' | 'gone' | 'uncountedSkus'> = {
+    changes: [],
+    counts: [],
+    gone: [],
+    uncountedSkus: 0,
+  }
   const notes: ImportNote[] = []
 
   const names = findShopNames(products, options.fileListings ?? [], shopProducts, shopListings)
@@ -52,7 +61,7 @@ export function planImport(
     return name === undefined ? product : { ...product, name, title: getDisplayTitle(product) }
   })
 
-  const matches = matchProducts(fileProducts, shopProducts, new Set(names.values()))
+  const matches = matchProducts(fileProducts, shopProducts, new Set(names.values()), options.fileListings ?? [])
   const fileListings = renameVariants(options.fileListings ?? [], names, matches, isPriceList)
   const unchangedTitles = findUnchangedTitles(fileListings, shopListings)
   const archivedByName = new Map(
@@ -62,7 +71,10 @@ export function planImport(
   for (const imported of fileProducts) {
     const existing = matches.get(imported)
     if (existing === undefined) {
-      if (!isPriceList) plan.changes.push(imported)
+      const isUncounted = !isPriceList && imported.quantity === undefined && !archivedByName.has(imported.name)
+      if (isUncounted) plan.uncountedSkus++
+      if (!isPriceList)
+        plan.changes.push(isUncounted && startingQuantity ? { ...imported, quantity: startingQuantity } : imported)
       notes.push(describeUnmatched(imported, archivedByName.get(imported.name), isPriceList))
       continue
     }
@@ -191,6 +203,7 @@ function matchProducts(
   fileProducts: readonly ImportedProduct[],
   shopProducts: readonly ShopProduct[],
   settled: ReadonlySet<string>,
+  fileListings: readonly ImportedListing[],
 ): Map<ImportedProduct, ShopProduct> {
   // The shop's names are normalized again, because an older release may have stored them in another form.
   const byName = new Map(shopProducts.map(existing => [normalizeProductName(existing.name), existing]))
@@ -203,12 +216,17 @@ function matchProducts(
     if (existing !== undefined) matches.set(imported, existing)
   }
 
+  const fullTitles = new Map(
+    fileListings.flatMap(({ variants }) => variants.map(({ name, fullTitle }) => [name, fullTitle])),
+  )
   const taken = new Set(matches.values())
   for (const imported of fileProducts) {
     if (matches.has(imported) || settled.has(imported.name)) continue
 
     const [existing, duplicate] =
-      imported.title === undefined ? (byTitle.get(imported.name) ?? []) : [byName.get(imported.title)]
+      imported.title === undefined
+        ? (byTitle.get(imported.name) ?? [])
+        : [byName.get(fullTitles.get(imported.name) ?? imported.title)]
     if (existing === undefined || duplicate !== undefined || taken.has(existing)) continue
     if (imported.title !== undefined && existing.sku !== undefined) continue
 

@@ -59,7 +59,7 @@ export function parseProductRows(
     currency: findCommonCurrency(rows),
   })
   const products = rows.map(row => parser.parse(row))
-  const nameNotes = renameDuplicates(products, rows, decimals)
+  const nameNotes = renameDuplicates(table, products, rows, decimals)
   return { rawProducts: flagTotalsRow(products), rows, notes: [...columnNotes, ...parser.notes, ...nameNotes], skipped }
 }
 
@@ -133,7 +133,7 @@ class RowParser {
   }
 
   #isSaleActive(row: ProductRow): boolean | CellError {
-    this.#assertSaleDatesKnown()
+    if (!this.#table.isFromSquare) this.#assertSaleDatesKnown()
     const { today } = this.#options
 
     // Google Merchant Center writes both dates into one cell, separated by a slash.
@@ -229,7 +229,8 @@ class RowParser {
 
   #inferMissingQuantity(row: ProductRow, name: string, isUnlimited: boolean): number | CellError | undefined {
     const { columns } = this.#table
-    const available = row.get('available')
+    // Square's "Stockable" says whether an item is counted, and not whether there is any.
+    const available = this.#table.isFromSquare ? '' : row.get('available')
     if (!isUnlimited && (soldOutPattern.test(available) || noPattern.test(available))) return 0
     if (columns.quantity.length === 0 && columns.available.length === 0) return undefined
 

@@ -39,7 +39,9 @@ export function findShopNames(
   for (const listing of fileListings) {
     const { handle, format } = listing
 
-    for (const { name, values } of listing.variants.filter(({ sharedName }) => sharedName === undefined)) {
+    for (const { name, values } of listing.variants.filter(
+      ({ sharedName }) => !sharedName || format === 'spreadsheet',
+    )) {
       const title = titles.get(name) ?? name
       const qualified = qualifyName(title, handle)
       if (name !== title && name !== qualified) continue
@@ -79,8 +81,8 @@ function findSharedNames(
 ): Map<string, string> {
   const owners = indexListingsBySku(shopListings)
   const variants = fileListings
-    .filter(({ format }) => format === 'shopify' || format === 'woocommerce')
     .flatMap(listing => listing.variants.map(variant => ({ ...variant, listing })))
+    .filter(({ sharedName, listing: { format } }) => sharedName || format === 'shopify' || format === 'woocommerce')
   const fileNames = new Set(variants.map(({ name }) => name))
 
   const shopVariants = shopListings.flatMap(({ id, title, variants }) =>

@@ -19,6 +19,7 @@ import {
   parseWholeNumber,
   toMultiline,
   toSingleLine,
+  yesPattern,
 } from '../model/cell-values.ts'
 import { fieldLabels, phrase } from '../model/phrase.ts'
 import type { ListingDetails } from '../model/types.ts'
@@ -39,6 +40,9 @@ const deliveryPatterns: Record<ListingDelivery, RegExp> = {
 const uncategorizedPattern =
   /^(?:uncategori[sz]ed|unkategorisiert|non classé|sin categor(?:ía|izar)|senza categoria|geen categorie|sem categoria)$/i
 
+/** Square adds its ID to a category whose name isn't unique. */
+const squareIdPattern = /\s*\([A-Z\d]{24}\)/gi
+
 /** Reads what a group's rows say about their listing as a whole. */
 export class DetailsReader {
   readonly #table: ProductTable
@@ -54,13 +58,15 @@ export class DetailsReader {
 
   /** The result has no member for a column that the file doesn't have. */
   read(group: RowGroup, variants: readonly SelectedRow[]): ListingDetails {
-    const { format } = this.#table
+    const { format, isFromSquare } = this.#table
     const hasStatus =
-      this.#has('draft') || ((format === 'shopify' || format === 'woocommerce') && this.#has('published'))
+      this.#has('draft') ||
+      (isFromSquare && group.head.get('visibility') !== '') ||
+      ((format === 'shopify' || format === 'woocommerce') && this.#has('published'))
     const details = {
       description: this.#readDescription(group),
       category: this.#readCategory(group),
-      isDraft: hasStatus ? variants.some(({ isDraft }) => isDraft) : undefined,
+      isDraft: variants.some(({ isDraft }) => isDraft) || (hasStatus ? false : undefined),
       delivery: this.#readDelivery(group, variants),
       position: this.#readPosition(group),
       ...mapListingTexts((name, { max }) => this.#readText(group, name, max)),
@@ -122,10 +128,14 @@ export class DetailsReader {
   #readCategory(group: RowGroup): string | null | undefined {
     if (!this.#has('category')) return undefined
 
-    const { format, columns, isFromWooCommerce } = this.#table
+    const { format, columns, headers, isFromWooCommerce, isFromSquare } = this.#table
     const row = this.#findRow(group, 'category')
     const text = row.getAll('category').find(text => text !== '') ?? ''
-    const paths = isFromWooCommerce ? columns.category.flatMap(row.getList) : [toSingleLine(text)]
+
+    // Square's older exports have a single "Category", in which a comma is just text.
+    const isList = isFromWooCommerce || (isFromSquare && /categories/i.test(headers[columns.category[0] ?? -1] ?? ''))
+    const items = isList ? columns.category.flatMap(row.getList) : [toSingleLine(text)]
+    const paths = isFromSquare ? items.map(item => item.replaceAll(squareIdPattern, '')) : items
     const names = paths.map(path => (format === 'bazaar' ? path : getCategoryName(path))).filter(name => name !== '')
 
     // WooCommerce lists a product under "Clothing" and under "Clothing > Hoodies". The second says more.
@@ -146,6 +156,12 @@ export class DetailsReader {
 
       return delivery
     }
+
+    // With neither of the two, an item was only sold in person, and the seller has yet to decide.
+    const isPickupOnly = (row: ProductRow) =>
+      isNoOrZero(row.get('shippingEnabled')) && yesPattern.test(row.get('pickupEnabled'))
+    if (group.rows.some(isPickupOnly)) return 'pickup'
+    if (yesPattern.test(group.head.get('shippingEnabled'))) return 'ship'
 
     if (this.#table.format !== 'woocommerce' && !this.#has('requiresShipping')) return undefined
 

@@ -1,8 +1,8 @@
 import { toHandleId } from '@bazaar/contract/store/handle-id'
 import { slugify } from '@bazaar/contract/store/listing-rules'
-import { normalizeHandle } from '../table/groups.ts'
+import { normalizeKeyword } from '../model/cell-values.ts'
 
-export const handleToListingId = (handle: string): string => toHandleId(normalizeHandle(handle))
+export const handleToListingId = (handle: string): string => toHandleId(normalizeKeyword(handle))
 
 /** Hands out listing IDs, each only once. */
 export class ListingIdAllocator {

@@ -2,13 +2,14 @@ import { maxNameLength } from '@bazaar/contract/api/limits'
 import { maxListingLabelLength, maxListingOptions } from '@bazaar/contract/store/listing-rules'
 import { toSingleLine } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
+import { normalizeHeader } from '../table/export-formats.ts'
 import { getOptionColumns, isVariationRow, type RowGroup, readOptionValue } from '../table/groups.ts'
-import { defaultVariantPattern } from '../table/select-rows.ts'
+import { isDefaultVariant } from '../table/select-rows.ts'
 import type { ProductRow, ProductTable } from '../table/table.ts'
 import type { ListingRemarks } from './remarks.ts'
 
 /** The value of a variant that the file gives none for, since a listing needs one for each of its options. */
-const missingValue = '–'
+export const missingValue = '–'
 
 export interface FileOption {
   name: string
@@ -74,11 +75,25 @@ export class OptionReader {
     return this.#combineExtraOptions(options, head).map(option => this.#shorten(option, head))
   }
 
+  /** Square's "Variation Name" only repeats the values of an item's options, if it has any. */
+  #chooseColumns(rows: readonly ProductRow[]): OptionColumn[] {
+    const { isFromSquare, columns } = this.#table
+    if (!isFromSquare || columns.variant.length === 0) return this.#columns
+
+    const isVariation = ({ heading }: OptionColumn) => normalizeHeader(heading) === 'variationname'
+    const hasOptions = rows.every(row => row.getAll('attribute').some(text => text !== ''))
+    if (hasOptions) return this.#columns.filter(column => !isVariation(column))
+
+    return this.#columns
+      .filter(({ value }) => !columns.attribute.includes(value))
+      .map(column => (isVariation(column) ? { ...column, heading: 'Option' } : column))
+  }
+
   /** Options are matched by name, because WooCommerce may put an attribute in another column in each row. */
   #collect({ head, rows: allRows }: RowGroup, rows: readonly ProductRow[]): FileOption[] {
     const isWooCommerce = this.#table.format === 'woocommerce'
     const findInGroup = (column: number) => allRows.find(row => row.getCell(column) !== '')?.getCell(column) ?? ''
-    const columns = this.#columns.map(column => ({
+    const columns = this.#chooseColumns(rows).map(column => ({
       ...column,
       defaultName: toSingleLine(findInGroup(column.name)) || column.heading,
     }))
@@ -135,7 +150,7 @@ export class OptionReader {
     const [value = ''] = values.values()
     if (this.#table.format === 'shopify') return name === 'Title' || /^default title$/i.test(value)
 
-    return this.#table.columns.variant.length > 0 && defaultVariantPattern.test(value)
+    return this.#table.columns.variant.length > 0 && isDefaultVariant(value)
   }
 
   #fillMissingValues({ name, values }: FileOption, rows: readonly ProductRow[]): void {

@@ -1,5 +1,5 @@
 import { maxNameLength } from '@bazaar/contract/api/limits'
-import { maxListingVariants, slugify } from '@bazaar/contract/store/listing-rules'
+import { formatVariantTitle, maxListingVariants, slugify } from '@bazaar/contract/store/listing-rules'
 import { parseWholeNumber, toSingleLine } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import type { ImportedListing, ImportedVariant } from '../model/types.ts'
@@ -11,7 +11,7 @@ import type { ProductRow, ProductTable } from '../table/table.ts'
 import { DetailsReader } from './details.ts'
 import { handleToListingId, ListingIdAllocator } from './ids.ts'
 import { readImageUrls } from './images.ts'
-import { type FileOption, OptionReader } from './options.ts'
+import { type FileOption, missingValue, OptionReader } from './options.ts'
 import { ListingRemarks } from './remarks.ts'
 
 /** A row whose product passed validation. */
@@ -25,8 +25,11 @@ export function readListings(
   rows: readonly ValidRow[],
   decimals: number,
 ): { listings: ImportedListing[]; notes: ImportNote[] } {
-  const hasListingColumns = [...listingColumns, 'variant' as const].some(field => table.columns[field].length > 0)
-  if (!hasListingColumns && table.format === 'spreadsheet') return { listings: [], notes: [] }
+  const hasListingColumns = [...listingColumns, 'variant' as const].some(
+    field => field !== 'id' && table.columns[field].length > 0,
+  )
+  const hasNamesakes = rows.some(({ product, sharedName }) => product.name === sharedName?.own)
+  if (!hasListingColumns && !hasNamesakes && table.format === 'spreadsheet') return { listings: [], notes: [] }
 
   const reader = new ListingReader(table, decimals)
   const listings = [...Map.groupBy(rows, ({ group }) => group)].flatMap(([group, rows]) => reader.read(group, rows))
@@ -66,11 +69,16 @@ class ListingReader {
     )
     const { imageUrls, variantImages } = readImageUrls(this.#table, group, this.remarks)
 
-    const toVariant = ({ row, product, sharedName }: ValidRow): ImportedVariant => {
+    const toVariant = ({ row, product, sharedName, title: fullTitle }: ValidRow): ImportedVariant => {
       const imageUrl = variantImages.get(row)
+      const values = getValues(options, row)
+      const shortTitle = row === group.head ? null : findShortTitle(row, title, values)
+      if (shortTitle !== null) product.title = shortTitle
+
       return {
         name: product.name,
-        values: getValues(options, row),
+        values,
+        ...(shortTitle !== null && { fullTitle: toSingleLine(fullTitle) }),
         ...(imageUrl !== undefined && { imageUrl }),
         ...(sharedName && { sharedName }),
       }
@@ -149,6 +157,17 @@ class ListingReader {
 
 function getValues(options: readonly FileOption[], row: ProductRow): string[] {
   return options.map(({ values }) => values.get(row) as string)
+}
+
+/** Returns a WooCommerce variation's title without the attributes that aren't options, or null if all of them are. */
+function findShortTitle(row: ProductRow, listingTitle: string, values: readonly string[]): string | null {
+  // A combined option has several attributes in one value.
+  const split = (texts: readonly string[]) =>
+    texts.flatMap(text => text.split(' / ')).filter(text => text !== '' && text !== missingValue)
+  if (!isVariationRow(row) || split(values).length >= split(row.getAll('attribute')).length) return null
+
+  const choices = values.filter(value => value !== missingValue).join(', ')
+  return formatVariantTitle(listingTitle, choices === '' ? [] : [choices])
 }
 
 /** Returns the words that all titles begin with: `Tour Shirt` for `Tour Shirt, small` and `Tour Shirt, large`. */

@@ -22,6 +22,11 @@ export function toSingleLine(text: string): string {
   return normalizeProductName(text.toWellFormed().replaceAll(/\p{Cc}+/gu, ' '))
 }
 
+/** Handles and keywords that people type or correct by hand may differ in case or in a final period. */
+export function normalizeKeyword(text: string): string {
+  return toSingleLine(text).normalize('NFKC').toLowerCase().replace(/\.$/, '')
+}
+
 /** Normalizes the line breaks of a text with several lines, and removes other control characters. */
 export function toMultiline(text: string): string {
   return text

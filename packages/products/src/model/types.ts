@@ -45,6 +45,8 @@ export interface ImportedVariant {
   /** One of the listing's `imageUrls`. */
   imageUrl?: string
   sharedName?: SharedName
+  /** The title with all of WooCommerce's attributes, if the product's has fewer. Without a SKU, this is its name. */
+  fullTitle?: string
 }
 
 /** A listing as a file describes it. */

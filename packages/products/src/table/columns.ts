@@ -69,6 +69,8 @@ export type ColumnIndexes = Record<ProductField, number[]>
 
 export interface HeaderMapping {
   format: FileFormat
+  /** Square's export has the format `spreadsheet`, with a few rules of its own. */
+  isFromSquare: boolean
   columns: ColumnIndexes
   /** The fields whose column the owner has chosen explicitly for this import. */
   overriddenFields: ReadonlySet<ProductField>
@@ -80,12 +82,14 @@ const multiColumnFields: readonly ProductField[] = [
   'variant',
   'attribute',
   'published',
+  'visibility',
   'images',
   'optionName',
   'optionOrder',
   'optionValue',
 ]
-const wooCommerceFields: readonly ListingColumn[] = ['id', 'parent', 'soldIndividually']
+const wooCommerceFields: readonly ListingColumn[] = ['parent', 'soldIndividually']
+const squareHeaders = new Set(['variationname', 'squareonlineitemvisibility', 'onlinesaleprice'])
 const currencyCodes = new Set(Intl.supportedValuesOf('currency'))
 
 /**
@@ -109,7 +113,9 @@ export function mapHeaders(
   // If the file has no column with regular prices, the sale prices are the products' prices.
   const { columns } = mapper
   if (columns.price.length === 0) columns.price = columns.salePrice.splice(0)
-  return { format: detectFileFormat(columns), columns, overriddenFields }
+
+  const isFromSquare = headers.some(header => squareHeaders.has(normalizeHeader(header)))
+  return { format: detectFileFormat(columns), isFromSquare, columns, overriddenFields }
 }
 
 function detectFileFormat(columns: ColumnIndexes): FileFormat {
@@ -190,6 +196,8 @@ class HeaderMapper {
 
     for (const field of listingColumns) {
       if (wooCommerceFields.includes(field) && format !== 'woocommerce') continue
+      // An ID only tells rows with the same title apart.
+      if (field === 'id' && format !== 'woocommerce' && !this.#isMapped('title')) continue
 
       const isMultiColumn = multiColumnFields.includes(field)
       if (!isMultiColumn && this.#isMapped(field)) continue

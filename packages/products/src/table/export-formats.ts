@@ -28,8 +28,8 @@ group      | price         | sku         | title | variant       | published    
 Handle     | Variant Price | Variant SKU | Title | Option# Value | Published                 | Status    | Variant Inventory Tracker | Variant Inventory Qty
 URL handle | Price         | SKU         | Title | Option# value | Published on online store | Status    | Inventory tracker         | Inventory quantity
 
-title     | variant        | sku | price | archived | available | quantity
-Item Name | Variation Name | SKU | Price | Archived | Stockable | Current Quantity…
+title     | variant        | sku | price | salePrice         | archived | available | quantity          | optionName    | attribute      | soldAtLocation
+Item Name | Variation Name | SKU | Price | Online Sale Price | Archived | Stockable | Current Quantity… | Option Name # | Option Value # | Enabled…
 
 currency      | title | sku | price | quantity | choices
 CURRENCY_CODE | TITLE | SKU | PRICE | QUANTITY | VARIATION # VALUES
@@ -81,6 +81,7 @@ export const headerAliases = {
   published: ['published active veroffentlicht publie publicado pubblicato gepubliceerd'],
   archived: [],
   enabled: [],
+  soldAtLocation: [],
   currency: ['currencycode currency wahrungscode wahrung'],
   perCustomer: [
     'percustomer',

@@ -1,4 +1,4 @@
-import { parseWholeNumber, toSingleLine } from '../model/cell-values.ts'
+import { normalizeKeyword, parseWholeNumber, toSingleLine } from '../model/cell-values.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 
 /** The rows that describe one listing. */
@@ -28,14 +28,21 @@ export function groupRows(table: ProductTable, rows: readonly ProductRow[]): Map
   // Without options, nothing would tell the rows of a listing apart, so each row stands for itself.
   const canGroup = table.format === 'shopify' || getOptionColumns(table).length > 0
   const groupsByKey = new Map<string, RowGroup>()
+  const groupsByVariant = new Map<string, RowGroup>()
   const groups = new Map<ProductRow, RowGroup>()
 
   for (const row of rows) {
     const handle = row.get('group') || row.get('listing')
     const key = canGroup ? getGroupKey(row, handle) : null
-    const group = (key !== null && groupsByKey.get(key)) || { handle, head: row, rows: [] }
+    const earlier = key === null ? undefined : groupsByKey.get(key)
+
+    // Only its ID shows that a row with the same title and options starts another product.
+    const variantKey = [key, ...getRowValues(row).map(normalizeKeyword)].join('\n')
+    const isNamesake = handle === '' && row.get('id') !== '' && groupsByVariant.get(variantKey) === earlier
+    const group = earlier && !isNamesake ? earlier : { handle, head: row, rows: [] }
 
     if (key !== null) groupsByKey.set(key, group)
+    groupsByVariant.set(variantKey, group)
     group.rows.push(row)
     groups.set(row, group)
   }
@@ -43,14 +50,9 @@ export function groupRows(table: ProductTable, rows: readonly ProductRow[]): Map
   return groups
 }
 
-/** Handles that people type or correct by hand may differ in case or in a final period. */
-export function normalizeHandle(handle: string): string {
-  return toSingleLine(handle).normalize('NFKC').toLowerCase().replace(/\.$/, '')
-}
-
 /** Rows without a handle belong together if they have options and the same title. Null: the row stands alone. */
 function getGroupKey(row: ProductRow, handle: string): string | null {
-  if (handle !== '') return `handle ${normalizeHandle(handle)}`
+  if (handle !== '') return `handle ${normalizeKeyword(handle)}`
 
   const title = getBaseTitle(row)
   return title !== '' && getRowValues(row).length > 0 ? `title ${title}` : null

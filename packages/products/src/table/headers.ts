@@ -30,9 +30,16 @@ export const listingHeaderAliases = {
     ),
   ],
   position: ['position sortorder reihenfolge posicion posizione positie posicao'],
-  draft: ['draft entwurf brouillon borrador bozza concept rascunho'],
+  draft: ['draft entwurf brouillon borrador bozza concept rascunho hidden'],
+  visibility: [
+    'squareonlineitemvisibility visibilityincatalog visibilityincatalogue sichtbarkeitimkatalog visibilidadenelcatalogo visibilitedanslecatalogue visibilitanelcatalogo zichtbaarheidincatalogus visibilidadenocatalogo',
+    'visibility sichtbarkeit visibilidad visibilite visibilita zichtbaarheid visibilidade visible sichtbar ispublished websitepublished status',
+  ],
+  sellable: ['sellable canbesold saleok availablefororder'],
   delivery: ['delivery lieferung livraison entrega consegna levering'],
   requiresShipping: ['variantrequiresshipping requiresshipping'],
+  shippingEnabled: ['shippingenabled'],
+  pickupEnabled: ['pickupenabled'],
   ...mapListingFields((_name, { column, otherColumns }) => {
     const header = column.replaceAll(' ', '')
     return [`${header} metabazaar${header} ${otherColumns}`]
@@ -46,7 +53,7 @@ export const listingHeaderAliases = {
       'size große grosse groesse taille talla tamano taglia misura maat tamanho ' +
       'color colour farbe couleur colore kleur cor material matiere materiale materiaal style stil estilo stile stijl format formato',
   ],
-  id: ['id'],
+  id: ['id token productid itemid'],
   parent: ['parent ubergeordnetesprodukt superior genitore hoofd ascendente pai'],
   soldIndividually: [
     'soldindividually? nureinzelnverkaufen? vendidoindividualmente? vendreindividuellement? vendutosingolarmente? wordtindividueelverkocht? venderindividualmente?',

@@ -58,7 +58,7 @@ export function mapTranslatedWooCommerce(
   const typeColumn = headers.slice(0, titleColumn).findIndex((_, column) => isMostly(column, wooCommerceTypePattern))
   if (typeColumn === -1) return false
 
-  const assign = (field: 'type' | 'id' | 'published', column: number) => {
+  const assign = (field: 'type' | 'id' | 'published' | 'visibility', column: number) => {
     const isFree = !Object.values(columns).flat().includes(column) && !overrides.has(headers[column] ?? '')
     if (column !== -1 && isFree && columns[field].length === 0) columns[field].push(column)
   }
@@ -66,5 +66,6 @@ export function mapTranslatedWooCommerce(
   assign('type', typeColumn)
   assign('id', headers.indexOf('ID'))
   if (isMostly(titleColumn + 1, /^'?-?[0-2]$/)) assign('published', titleColumn + 1)
+  if (isMostly(titleColumn + 3, /^(?:visible|catalog|search|hidden)$/)) assign('visibility', titleColumn + 3)
   return true
 }

@@ -25,7 +25,7 @@ const xlsSignature = '\xd0\xcf\x11\xe0'
 /** Patterns of garbled text (mojibake), which appears if a file in another encoding is decoded as windows-1252. */
 const mojibakePatterns = [
   // Cyrillic or Greek text that is wrongly read as windows-1252, such as `Êóêëà`.
-  /[\p{L}--\p{ASCII}]{3}/v,
+  /[^\P{L}\p{ASCII}]{3}/u,
   // Polish or Chinese text that is wrongly read as windows-1252, such as `¯ó³w` or `¾ß¿¯¼â`.
   /\p{L}[¡-¦¨¬¯±³¶¸¹¼-¿]+\p{L}|(?<!\p{L})[£¯]\p{L}/u,
   // Chinese or Japanese text that is wrongly read as windows-1252, such as `´àÀ¢°×` or `ƒKƒV`.

@@ -1,21 +1,18 @@
 import { maxNameLength, maxProducts } from '@bazaar/contract/api/limits'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
-import { parseAmount } from '../model/amount.ts'
-import { isNoOrZero, noPattern, toSingleLine, yesPattern } from '../model/cell-values.ts'
+import { normalizeKeyword, toSingleLine } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import type { SharedName } from '../model/types.ts'
 import { type ImportNote, quoteValue } from '../model/validation.ts'
-import { getRowValues, groupRows, isVariationRow, normalizeHandle, type RowGroup } from './groups.ts'
+import { getRowValues, groupRows, isVariationRow, type RowGroup } from './groups.ts'
+import { StatusReader } from './status.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 
-/** Matches the placeholder variant name that Shopify and Square give a product without variants. */
-export const defaultVariantPattern = /^(?:default title|regular)?$/i
+/** Whether this is the placeholder name that Shopify and Square give a product without variants. */
+export const isDefaultVariant = (text: string): boolean => /^(?:default title|regular)?$/.test(normalizeKeyword(text))
 
 /** Values in WooCommerce's "Type" column that mark a parent row. Customers can buy only the parent's child products. */
 const parentTypePattern = /^(?:variable|grouped)\b/i
-
-/** What other platforms write for a product that isn't for sale. */
-const unpublishedPattern = /^(?:draft|archived|inactive|unlisted|private|pending)$/i
 
 /** A table row that describes a product to import, with its full title. */
 export interface SelectedRow {
@@ -64,7 +61,7 @@ function collectRows({ rows }: ProductTable): { allRows: ProductRow[]; productRo
   const handles = new Set<string>()
 
   for (const row of rows) {
-    const handle = normalizeHandle(row.get('group'))
+    const handle = normalizeKeyword(row.get('group'))
     const isImageRow = handle !== '' && handles.has(handle) && row.get('variant') === ''
     handles.add(handle)
     allRows.push(row)
@@ -86,64 +83,6 @@ function collectRows({ rows }: ProductTable): { allRows: ProductRow[]; productRo
 function hasReliableEnabledColumn({ columns }: ProductTable, rows: readonly ProductRow[]): boolean {
   return (
     columns.enabled.length > 0 && rows.some(row => (row.get('enabled') !== '0') === Number(row.get('quantity')) > 0)
-  )
-}
-
-class StatusReader {
-  readonly #table: ProductTable
-  readonly #draftGroups = new Map<RowGroup, boolean>()
-
-  constructor(table: ProductTable) {
-    this.#table = table
-  }
-
-  read(row: ProductRow, group: RowGroup): 'active' | 'draft' | 'inactive' {
-    const { format } = this.#table
-    if (yesPattern.test(row.get('archived'))) return 'inactive'
-
-    const inherited = format === 'shopify' ? group.head.getAll('published') : []
-    const published = row.getAll('published').map((text, index) => text || inherited[index] || '')
-    const isUnpublishedRow = published.some(isUnpublished)
-
-    if (format === 'shopify' && isUnpublishedRow) {
-      const hasPublishedHead = !inherited.some(isUnpublished)
-      return hasPublishedHead || published.some(text => /^archived$/i.test(text)) ? 'inactive' : 'draft'
-    }
-
-    if (format === 'woocommerce') {
-      const hasDraftHead = isUnpublished(group.head.get('published'))
-      // A variation can be switched off by itself, with 0. Those of a draft have -1.
-      const isSwitchedOff = isVariationRow(row) && isUnpublishedRow && (!hasDraftHead || isNoOrZero(published[0] ?? ''))
-      if (isSwitchedOff) return 'inactive'
-      if (hasDraftHead) return 'draft'
-    }
-
-    if (isUnpublishedRow) return 'inactive'
-    return this.#isMarkedAsDraft(group) ? 'draft' : 'active'
-  }
-
-  #isMarkedAsDraft(group: RowGroup): boolean {
-    if (this.#table.columns.draft.length === 0) return false
-
-    // Any mark but "no" counts, because publishing a product by mistake is worse than hiding it.
-    const isMark = (text: string) => text !== '' && !isNoOrZero(text)
-    const isDraft = this.#draftGroups.get(group) ?? group.rows.some(row => isMark(row.get('draft')))
-    this.#draftGroups.set(group, isDraft)
-
-    return isDraft
-  }
-}
-
-/** Whether a product isn't for sale. WooCommerce writes 1 for a published product and other numbers for drafts. */
-function isUnpublished(text: string): boolean {
-  const number = parseAmount(text, '.')?.value
-  const isAccountingNegative = /^(?:\(\d+\)|\d+-)$/.test(text)
-
-  return (
-    noPattern.test(text) ||
-    unpublishedPattern.test(text) ||
-    isAccountingNegative ||
-    (number !== undefined && number !== 1)
   )
 }
 
@@ -178,9 +117,7 @@ function buildTitle(row: ProductRow, { head }: RowGroup, isAmbiguous: boolean): 
 
   // A product without a SKU is named after this title, so another format would duplicate it in the next import.
   const attributes = isVariationRow(row) ? row.getAll('attribute') : []
-  const values = [...row.getAll('variant'), ...attributes].filter(
-    text => !defaultVariantPattern.test(toSingleLine(text)),
-  )
+  const values = [...row.getAll('variant'), ...attributes].filter(text => !isDefaultVariant(text))
   const variant = values.join(', ')
   if (variant === '' || endsWithWords(toSingleLine(title), values.map(toSingleLine).join(', '))) return title
 

@@ -1,5 +1,10 @@
 import { parseAmount } from '../model/amount.ts'
-import { decodeWooCommerceCommas, decodeWooCommerceLines, splitWooCommerceList } from '../model/cell-values.ts'
+import {
+  decodeWooCommerceCommas,
+  decodeWooCommerceLines,
+  normalizeKeyword,
+  splitWooCommerceList,
+} from '../model/cell-values.ts'
 import { fieldLabels, phrase } from '../model/phrase.ts'
 import { formatTruncatedList, quoteValue } from '../model/validation.ts'
 import {
@@ -19,6 +24,17 @@ import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
 
 /** How many rows are searched for the header row. A table may have a title and a date above it. */
 const maxHeaderSearchRows = 100
+
+/** The fields that hold a word such as `yes` or `hidden`. */
+const keywordFields = new Set<ProductField | null>([
+  'archived',
+  'published',
+  'visibility',
+  'sellable',
+  'soldAtLocation',
+  'shippingEnabled',
+  'pickupEnabled',
+])
 
 export interface ProductTable extends HeaderMapping {
   /** The table's data rows, which are parsed lazily. */
@@ -209,6 +225,8 @@ function createRow(
   const readCell = (field: ProductField | null, column: number): string => {
     const cell = priceAt && /price$/i.test(field ?? '') ? priceAt(index, column) : cells[column]
     const text = readText(cell, field === 'manufacturer' || field === 'safety' ? '\n' : ' ')
+    if (keywordFields.has(field)) return normalizeKeyword(text)
+
     return isEscaped || field === 'attribute' ? decodeWooCommerceCommas(text) : text
   }
   const getAll = (field: ProductField) => columns[field].map(column => readCell(field, column))

@@ -15,11 +15,13 @@ import { Button, ButtonLink } from '../ui/button.tsx'
 import { Toggle } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { Figures, Notice, PageHeader } from '../ui/layout.tsx'
+import { isParseError } from '../ui/number-input.ts'
 import { fetchProductsAndListings, type ProductsAndListings } from './catalog.ts'
 import { ColumnMapping } from './column-mapping.tsx'
 import { buildPreviewRows, type PreviewRow } from './preview-rows.ts'
 import { PreviewTable } from './preview-table.tsx'
 import { runImport } from './run-import.ts'
+import { parseStartingQuantity, StartingQuantity } from './starting-quantity.tsx'
 import { parseUpload, rememberColumnRoles, type Upload } from './upload.ts'
 
 interface Choices {
@@ -76,7 +78,12 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
   })
 
   const file = useMemo(() => parseUpload(upload), [upload])
-  const { plan, rows } = useMemo(() => planUpload(file, catalog, choices), [file, catalog, choices])
+  const [quantityText, setQuantityText] = useState('')
+  const quantity = parseStartingQuantity(quantityText)
+  const { plan, rows } = useMemo(
+    () => planUpload(file, catalog, choices, isParseError(quantity) ? 0 : quantity),
+    [file, catalog, choices, quantity],
+  )
 
   const counts = choices.shouldImportStock ? plan.counts : []
   const changedNames = new Set(
@@ -104,7 +111,7 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
         {productCount > 0 && (
           <Button
             variant="primary"
-            disabled={isBusy}
+            disabled={isBusy || (plan.uncountedSkus > 0 && isParseError(quantity))}
             onClick={() => run(confirm)}
             label={t('Import {count} products', { count: productCount })}
           />
@@ -113,6 +120,9 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
       <div class="stack">
         <ErrorAlert error={error} />
         <FileProblems file={file} />
+        {plan.uncountedSkus > 0 && (
+          <StartingQuantity count={plan.uncountedSkus} text={quantityText} onChange={setQuantityText} />
+        )}
         {rows.length > 0 && <PlanFigures plan={plan} rows={rows} />}
         <ImportChoices file={file} plan={plan} catalog={catalog} choices={choices} onChange={setChoices} />
         {file.columns.length > 0 && (
@@ -129,12 +139,13 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
   )
 }
 
-function planUpload(file: ProductFile, catalog: ProductsAndListings, choices: Choices) {
+function planUpload(file: ProductFile, catalog: ProductsAndListings, choices: Choices, startingQuantity: number) {
   const replacesSamples = choices.shouldRemoveSamples && hasOnlySampleProducts.peek()
   const shopProducts = replacesSamples ? [] : catalog.products
 
   const plan = planImport(file.products, shopProducts, {
     counted: !file.isThirdPartyExport,
+    startingQuantity,
     isPriceList: file.isPriceList,
     replaceImages: choices.shouldReplaceImages,
     fileListings: reuseImportedImages(file.listings, catalog.listings, baseUrl),

@@ -1,0 +1,80 @@
+import { parseAmount } from '../model/amount.ts'
+import { isNoOrZero, noPattern, yesPattern } from '../model/cell-values.ts'
+import { isVariationRow, type RowGroup } from './groups.ts'
+import type { ProductRow, ProductTable } from './table.ts'
+
+/** What other platforms write for a product that isn't for sale. */
+const unpublishedPattern = /^(?:draft|archived|inactive|unlisted|private|pending)$/i
+
+/** What Square, WooCommerce, and PrestaShop write for a product that their store doesn't show. */
+const hiddenPattern = /^(?:hidden|unavailable|none|nowhere|not visible)\b/i
+
+/** Reads whether the old shop sold a row, and whether it showed it. */
+export class StatusReader {
+  readonly #table: ProductTable
+  readonly #groupStatuses = new Map<RowGroup, 'active' | 'draft'>()
+
+  constructor(table: ProductTable) {
+    this.#table = table
+  }
+
+  read(row: ProductRow, group: RowGroup): 'active' | 'draft' | 'inactive' {
+    const { format } = this.#table
+    if (yesPattern.test(row.get('archived'))) return 'inactive'
+
+    const inherited = format === 'shopify' ? group.head.getAll('published') : []
+    const published = row.getAll('published').map((text, index) => text || inherited[index] || '')
+    const isUnpublishedRow = published.some(isUnpublished)
+
+    if (format === 'shopify' && isUnpublishedRow) {
+      const hasPublishedHead = !inherited.some(isUnpublished)
+      return hasPublishedHead || published.some(text => /^archived$/i.test(text)) ? 'inactive' : 'draft'
+    }
+
+    if (format === 'woocommerce') {
+      const hasDraftHead = isUnpublished(group.head.get('published'))
+      // A variation can be switched off by itself, with 0. Those of a draft have -1.
+      const isSwitchedOff = isVariationRow(row) && isUnpublishedRow && (!hasDraftHead || isNoOrZero(published[0] ?? ''))
+      if (isSwitchedOff) return 'inactive'
+      if (hasDraftHead) return 'draft'
+    }
+
+    if (isUnpublishedRow) return 'inactive'
+
+    const status = this.#groupStatuses.get(group) ?? this.#readGroup(group)
+    this.#groupStatuses.set(group, status)
+    return status === 'active' && isUnsellable(row) ? 'inactive' : status
+  }
+
+  #readGroup({ head, rows }: RowGroup): 'active' | 'draft' {
+    // Any mark but "no" counts, because publishing a product by mistake is worse than hiding it.
+    const isMarked = rows.some(row => row.get('draft') !== '' && !isNoOrZero(row.get('draft')))
+    const wasHidden = this.#table.format === 'woocommerce' ? isHidden(head) : rows.some(isHidden)
+
+    return isMarked || wasHidden || rows.every(isUnsellable) ? 'draft' : 'active'
+  }
+}
+
+/** Whether a product isn't for sale. WooCommerce writes 1 for a published product and other numbers for drafts. */
+function isUnpublished(text: string): boolean {
+  const number = parseAmount(text, '.')?.value
+  const isAccountingNegative = /^(?:\(\d+\)|\d+-)$/.test(text)
+
+  return (
+    noPattern.test(text) ||
+    unpublishedPattern.test(text) ||
+    isAccountingNegative ||
+    (number !== undefined && number !== 1)
+  )
+}
+
+function isHidden(row: ProductRow): boolean {
+  return row
+    .getAll('visibility')
+    .some(text => hiddenPattern.test(text) || unpublishedPattern.test(text) || isNoOrZero(text))
+}
+
+function isUnsellable(row: ProductRow): boolean {
+  const locations = row.getAll('soldAtLocation')
+  return isNoOrZero(row.get('sellable')) || (locations.length > 0 && locations.every(isNoOrZero))
+}
