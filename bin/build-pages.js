@@ -10,7 +10,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { brotliCompress, brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
-import { createTranslator, languages } from './translate.js'
+import { adminBrowsers, assertSupportedStyle, publicBrowsers } from './browsers.js'
+import { adminLanguages, createTranslator, languages } from './translate.js'
 
 const sourceDirectory = join(import.meta.dirname, '../packages/web/src')
 const etagLength = 22
@@ -19,17 +20,18 @@ const draftBrotliOptions = { params: { [constants.BROTLI_PARAM_QUALITY]: constan
 /** RapiDoc, which the frontend serves at `/docs`. */
 export const apiViewerPath = createRequire(join(import.meta.dirname, '../apps/frontend/')).resolve('rapidoc')
 
-// Customers' and students' phones can be older than the browsers that staff use.
-const olderBrowsers = ['chrome103', 'firefox102', 'safari16']
-const recentBrowsers = ['chrome123', 'firefox120', 'safari17.5']
-
 /** The Preact apps. `name` is the prefix of the output files, which the frontend looks up in `http/pages.ts`. */
 const apps = [
-  { name: 'page', entryPoints: ['admin/main.tsx', 'admin/admin.css'], target: recentBrowsers, languages },
+  {
+    name: 'page',
+    entryPoints: ['admin/main.tsx', 'admin/admin.css'],
+    browsers: adminBrowsers,
+    languages: adminLanguages,
+  },
   {
     name: 'class',
     entryPoints: ['classroom/main.tsx', 'classroom/classroom.css'],
-    target: olderBrowsers,
+    browsers: publicBrowsers,
     languages: ['en'],
   },
 ]
@@ -58,11 +60,11 @@ export async function buildPages(distDirectory, { runBuild = build, isDraft = fa
   return metafiles
 }
 
-function describeApp(output, { name, entryPoints, target }, { language, plugin, sentence }) {
-  return describeBrowserBuild(entryPoints, target, [plugin], (script, style) => {
+function describeApp(output, { name, entryPoints, browsers, languages }, { language, plugin, sentence }) {
+  return describeBrowserBuild(entryPoints, browsers, [plugin], (script, style) => {
     const template = readFileSync(join(sourceDirectory, 'index.html'), 'utf8')
       .replace('lang="en"', `lang="${language}" data-languages="${languages.join(' ')}"`)
-      .replace(/(?<=<noscript>).*(?=<)/, sentence)
+      .replace(/(?<=<noscript>|<p [^>]*>).*(?=<)/g, sentence)
 
     writePage(output, `${name}.${language}`, inlineAssets(template, script, style), [
       "default-src 'none'",
@@ -82,7 +84,7 @@ function describeApp(output, { name, entryPoints, target }, { language, plugin, 
 function describeStorefront(output, { language, plugin }) {
   const name = `storefront.${language}`
   const entryPoints = ['storefront/main.tsx', 'storefront/storefront.css']
-  const browserBuild = describeBrowserBuild(entryPoints, olderBrowsers, [plugin], (script, style) => {
+  const browserBuild = describeBrowserBuild(entryPoints, publicBrowsers, [plugin], (script, style) => {
     const version = hash('sha256', script, 'base64url').slice(0, etagLength)
     output.writeCompressed(`${name}.js`, script)
     output.writeJson(name, { version, style })
@@ -110,7 +112,7 @@ function describeStorefront(output, { language, plugin }) {
 
 /** The API docs have a looser policy, because RapiDoc loads as a separate script and uses `style` attributes. */
 function describeApiDocs(output) {
-  return describeBrowserBuild(['api-docs/main.ts', 'api-docs/api-docs.css'], olderBrowsers, [], (script, style) => {
+  return describeBrowserBuild(['api-docs/main.ts', 'api-docs/api-docs.css'], publicBrowsers, [], (script, style) => {
     const template = readFileSync(join(sourceDirectory, 'api-docs/index.html'), 'utf8')
 
     writePage(output, 'api-docs.en', inlineAssets(template, script, style), [
@@ -128,9 +130,10 @@ function describeApiDocs(output) {
 }
 
 /** Returns the options of a build that passes its script and its styles to `write`. */
-function describeBrowserBuild(entryPoints, target, plugins, write) {
+function describeBrowserBuild(entryPoints, browsers, plugins, write) {
   const writeOutputs = ({ outputFiles }) => {
     const getOutput = extension => outputFiles.find(({ path }) => path.endsWith(extension)).text.trim()
+    assertSupportedStyle(getOutput('.css'), browsers)
     write(getOutput('.js'), getOutput('.css'))
   }
 
@@ -141,7 +144,11 @@ function describeBrowserBuild(entryPoints, target, plugins, write) {
     write: false,
     minify: true,
     format: 'esm',
-    target,
+    target: Object.entries({ ...browsers, ios: browsers.safari }).map(([name, version]) => name + version),
+    // Otherwise, esbuild would leave such a pattern to throw in the browser.
+    logOverride: { 'unsupported-regexp': 'error' },
+    // Safari has had these since 11.1. esbuild counts only the latest version of Unicode as support.
+    supported: { 'regexp-unicode-property-escapes': true },
     plugins: [...plugins, afterBuild(writeOutputs)],
   }
 }

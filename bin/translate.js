@@ -13,6 +13,11 @@ const translatableFilePattern = /packages[\\/](web|products)[\\/]src[\\/].*\.tsx
 
 export const languages = readdirSync(languagesDirectory)
 
+/** A language without catalogs for the admin covers only the storefront. */
+export const adminLanguages = languages.filter(language =>
+  readdirSync(join(languagesDirectory, language)).some(file => file.startsWith('admin')),
+)
+
 /** Matches a `t(` or `phrase(` call, its string literal, and the closing parenthesis if it has no more arguments. */
 const callPattern = /(?<!function |\.)\b(t|phrase)\((?:\s*(?:'([^'\\\n]*)'|"([^"\\\n]*)")(,?\s*\))?)?/g
 

@@ -12,6 +12,6 @@ t.test('the pages and the emails come in the same languages', async t => {
 })
 
 t.test("a buyer's language is the first that they ask for, or else English", async t => {
-  const requests = ['de', ' DE-at, en', 'fr, de', 'den', 'constructor', '', null]
-  t.strictSame(requests.map(chooseLanguage), ['de', 'de', 'en', 'en', 'en', 'en', 'en'])
+  const requests = ['de', ' DE-at, en', 'fr-CA, de', 'es-419', 'it, de', 'den', 'constructor', '', null]
+  t.strictSame(requests.map(chooseLanguage), ['de', 'de', 'fr', 'es', 'en', 'en', 'en', 'en', 'en'])
 })

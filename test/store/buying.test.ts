@@ -170,6 +170,25 @@ t.test('a customer buys using only the keyboard, sees that the order has shipped
   await waitForHeading(page, 'Your cart is empty')
 })
 
+t.test('French and Spanish cover the purchase, Stripe Checkout, and the email', async t => {
+  for (const [language, orderLabel, thanks, withdrawalLabel] of [
+    ['fr', 'Commande avec obligation de paiement', 'Merci', 'Renoncer au contrat ici'],
+    ['es', 'Pedido con obligación de pago', 'Gracias', 'Desistir del contrato aquí'],
+  ] as const) {
+    const page = await open(t, '/cart?add=TICKET', { viewport: { width: 320, height: 568 }, locale: language })
+    t.ok(
+      await getButton(page, orderLabel).evaluate(button => button.scrollWidth <= button.clientWidth),
+      'the label fits',
+    )
+    t.equal((await checkOut(page, orderLabel)).locale, language)
+
+    await getButton(page, 'Pay').click()
+    await waitForHeading(page, thanks)
+    const email = await waitFor('the email', () => mailServer.emails.find(({ text }) => text.includes(thanks)))
+    t.match(email.html, withdrawalLabel)
+  }
+})
+
 t.test('when two customers want the last unit, one pays and the other continues without being charged', async t => {
   const [first, second] = await Promise.all([openCart(t, 'PO-01'), openCart(t, 'PO-01', 'LP-01')])
   await stopPolling(second)

@@ -20,6 +20,7 @@ const checkTypes = (name: string, ...projects: string[]): StaticCheck => ({
 const linters: readonly StaticCheck[] = [
   { name: 'lint and format', command: 'biome', args: ['check', '--error-on-warnings', '.'] },
   { name: 'dead code', command: 'knip', args: [] },
+  { name: 'browser support', command: process.execPath, args: ['bin/check-browsers.js'] },
 ]
 
 /** The types of `infra` need the AWS tools, so they belong to the slow tier. */

@@ -1,4 +1,4 @@
-/** The languages of the storefront, the admin, and the customers' emails, with what the pages and the emails share. */
+/** The languages of the storefront and the customers' emails, with what the pages and the emails share. */
 export const languages = {
   en: {
     stripeLocale: 'en',
@@ -19,6 +19,26 @@ export const languages = {
       'small-business-de': 'Gemäß § 19 UStG wird keine Umsatzsteuer berechnet.',
     },
     taxNotesWithoutVat: { included: 'Alle Preise inkl. Steuern.', 'not-charged': 'Es werden keine Steuern berechnet.' },
+  },
+  es: {
+    stripeLocale: 'es',
+    taxNotes: {
+      included: 'Los precios incluyen IVA.',
+      excluded: 'Los precios no incluyen impuestos.',
+      'not-charged': 'No se aplica IVA.',
+      'small-business-de': 'No se aplica IVA, según el régimen alemán de pequeñas empresas (§ 19 UStG).',
+    },
+    taxNotesWithoutVat: { included: 'Los precios incluyen impuestos.', 'not-charged': 'No se aplican impuestos.' },
+  },
+  fr: {
+    stripeLocale: 'fr',
+    taxNotes: {
+      included: 'Prix TTC.',
+      excluded: 'Prix hors taxes.',
+      'not-charged': 'TVA non applicable.',
+      'small-business-de': 'TVA non applicable, selon le régime allemand des petites entreprises (§ 19 UStG).',
+    },
+    taxNotesWithoutVat: { included: 'Les prix incluent les taxes.', 'not-charged': 'Aucune taxe n’est facturée.' },
   },
 } as const
 

@@ -1,7 +1,8 @@
+import './polyfills.ts'
+import '../shared/script-errors.ts'
 import { render } from 'preact'
-import { ApiRequestError } from '../shared/api.ts'
 import { installClickGuard } from '../shared/ui/click-guard.ts'
-import { installFocusRecovery } from '../shared/ui/focus.ts'
+import { installFocusRecovery, keepFocusInView } from '../shared/ui/focus.ts'
 import { App } from './app.tsx'
 import { watchDefaultView } from './frame/sections.ts'
 import { handleFileDrop } from './import/upload.ts'
@@ -14,17 +15,13 @@ import { watchStoreInfo } from './state/store-info.ts'
 import { restoreSavedLanguage } from './ui/language-select.tsx'
 import { handleKeyboardShortcut } from './ui/split-view.tsx'
 
-// Keep failed API requests out of the browser console. The admin shows its own notice when the shop is unreachable.
-addEventListener('unhandledrejection', event => {
-  if (event.reason instanceof ApiRequestError) event.preventDefault()
-})
-
 addEventListener('keydown', handleKeyboardShortcut)
 for (const eventType of ['dragover', 'dragleave', 'drop'] as const) addEventListener(eventType, handleFileDrop)
 
 restoreSavedLanguage()
 startRouter()
 installFocusRecovery()
+keepFocusInView()
 installClickGuard()
 subscribeToShop()
 watchStoreInfo()

@@ -1,3 +1,4 @@
+import '../shared/script-errors.ts'
 import { render } from 'preact'
 import { joinClassroom, subscribeToClassroom, verifyStudentOrders } from './classroom-state.ts'
 import { ProjectorView, signInProjector } from './projector-view.tsx'

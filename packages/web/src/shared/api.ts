@@ -67,6 +67,13 @@ export async function catchApiError(action: () => Promise<unknown>): Promise<Api
 
 export const delay = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
+/** Safari 15 lacks `AbortSignal.timeout`. */
+export function abortAfter(ms: number): AbortSignal {
+  const controller = new AbortController()
+  setTimeout(() => controller.abort(), ms)
+  return controller.signal
+}
+
 export const apiGet = <T>(path: string): Promise<T> => requestWithRetry('GET', path)
 
 /** One page of a paginated list. `next` is the cursor for the following page, or null on the last page. */
@@ -157,50 +164,54 @@ export async function requestOnce<T>(
   const { body, authToken = accessToken.value, timeoutMs = requestTimeoutMs } = options
   const headers = buildHeaders(options, authToken)
 
+  const request = fetch(toRelativeUrl(path), {
+    method,
+    headers,
+    signal: abortAfter(timeoutMs),
+    body: encodeBody(body),
+    // From the page's origin, the shop can tell whether a proxy has replaced the `Host` header.
+    referrerPolicy: 'origin',
+  })
+
   expectServerActivity()
-  try {
-    const response = await fetch(toRelativeUrl(path), {
-      method,
-      headers,
-      signal: AbortSignal.timeout(timeoutMs),
-      body: encodeBody(body),
-      // From the page's origin, the shop can tell whether a proxy has replaced the `Host` header.
-      referrerPolicy: 'origin',
-    })
+  const response = await request.catch(() => null)
+  if (response === null) return createUnreachableError()
 
-    const isJson = response.headers.get('content-type')?.includes('json')
-    if (response.status === 413 && !isJson) {
-      trackServerActivity()
-      return new ApiRequestError('PROXY_BODY_LIMIT', response.statusText, {}, response.status)
-    }
-
-    const responseBody = await response.json()
+  const isJson = response.headers.get('content-type')?.includes('json')
+  if (response.status === 413 && !isJson) {
     trackServerActivity()
-    if (response.ok) return responseBody as T
-
-    const error: Partial<ErrorBody['error']> = responseBody.error ?? {}
-    const { reason = 'UNREACHABLE', message, ...details } = error
-
-    if (response.status === 401 && authToken === accessToken.value) {
-      sessionRevokedAt.value = details.ended ?? null
-      unauthorizedCount.value++
-    }
-
-    // The token is no longer valid. Retry the read without it, so the user still sees the public data.
-    if (response.status === 401 && authToken !== null && method === 'GET') {
-      return requestOnce<T>(method, path, { authToken: null })
-    }
-
-    return new ApiRequestError(
-      reason,
-      message ?? `the server responded with ${response.status}`,
-      details,
-      response.status,
-    )
-  } catch {
-    return new ApiRequestError('UNREACHABLE', t('Can’t reach the server.'))
+    return new ApiRequestError('PROXY_BODY_LIMIT', response.statusText, {}, response.status)
   }
+
+  const responseBody = await response.json().catch(() => null)
+  if (responseBody === null) return createUnreachableError()
+
+  trackServerActivity()
+  if (response.ok) return responseBody as T
+
+  const error: Partial<ErrorBody['error']> = responseBody.error ?? {}
+  const { reason = 'UNREACHABLE', message, ...details } = error
+
+  if (response.status === 401 && authToken === accessToken.value) {
+    sessionRevokedAt.value = details.ended ?? null
+    unauthorizedCount.value++
+  }
+
+  // The token is no longer valid. Retry the read without it, so the user still sees the public data.
+  if (response.status === 401 && authToken !== null && method === 'GET') {
+    return requestOnce<T>(method, path, { authToken: null })
+  }
+
+  return new ApiRequestError(
+    reason,
+    message ?? `the server responded with ${response.status}`,
+    details,
+    response.status,
+  )
 }
+
+export const createUnreachableError = (): ApiRequestError =>
+  new ApiRequestError('UNREACHABLE', t('Can’t reach the server.'))
 
 /** Makes a path relative to this page, because a proxy may serve the shop under a prefix such as `/shop/`. */
 export const toRelativeUrl = (path: string): string => `.${path}`

@@ -1,10 +1,36 @@
+import { signal } from '@preact/signals'
 import { type EventSourceMessage, EventSourceParserStream } from 'eventsource-parser/stream'
-import { delay, getAuthHeaders, toRelativeUrl, trackServerActivity } from './api.ts'
+import {
+  ApiRequestError,
+  createUnreachableError,
+  delay,
+  getAuthHeaders,
+  toRelativeUrl,
+  trackServerActivity,
+} from './api.ts'
 
 /** A stream that stays silent for this long is considered dead. The frontend sends a heartbeat every 10 seconds. */
 const idleTimeoutMs = 25_000
 const initialBackoffMs = 100
 const maxBackoffMs = 2000
+
+/** How long the streams stay closed for a print dialog that never reports back. */
+const maxPrintPauseMs = 10_000
+
+const isPrinting = signal(false)
+
+/** WebKit opens its print dialog only after all requests have ended, so the streams are closed meanwhile. */
+export function printPage(): void {
+  const resume = () => {
+    clearTimeout(timer)
+    isPrinting.value = false
+  }
+  const timer = setTimeout(resume, maxPrintPauseMs)
+  addEventListener('afterprint', resume, { once: true })
+
+  isPrinting.value = true
+  print()
+}
 
 interface EventStreamHandlers {
   /** Called on every connect to load the current state, because events only report later changes. */
@@ -24,13 +50,15 @@ export function subscribeToEvents(path: string, handlers: EventStreamHandlers): 
   const restart = () => {
     subscription.abort()
     subscription = new AbortController()
-    if (!document.hidden) void streamEvents(path, handlers, subscription.signal)
+    if (!document.hidden && !isPrinting.peek()) void streamEvents(path, handlers, subscription.signal)
   }
 
   document.addEventListener('visibilitychange', restart)
-  restart()
+  // This also makes the first connection.
+  const unsubscribe = isPrinting.subscribe(restart)
 
   return () => {
+    unsubscribe()
     document.removeEventListener('visibilitychange', restart)
     subscription.abort()
   }
@@ -54,12 +82,14 @@ async function streamEvents(path: string, handlers: EventStreamHandlers, stopSig
       await handlers.onOpen()
       backoffMs = initialBackoffMs
 
-      for (let result = await reader.read(); !result.done; result = await reader.read()) {
+      const read = () => reader.read().catch(throwUnreachable)
+      for (let result = await read(); !result.done; result = await read()) {
         onActivity()
         handlers.onEvent(result.value)
       }
-    } catch {
-      // Every error is handled the same way: reconnect, and let `onOpen` load the current state.
+    } catch (error) {
+      // After any error, the stream reconnects, and `onOpen` loads the current state.
+      if (!(error instanceof ApiRequestError)) reportError(error)
     }
 
     clearTimeout(idleTimer)
@@ -69,13 +99,17 @@ async function streamEvents(path: string, handlers: EventStreamHandlers, stopSig
   }
 }
 
-async function connect(path: string, signal: AbortSignal, onComment: () => void) {
-  let response = await fetch(toRelativeUrl(path), { headers: getAuthHeaders(), signal })
-  // If the token is no longer valid, connect without it. The next API request tells the user that they're signed out.
-  if (response.status === 401) response = await fetch(toRelativeUrl(path), { signal })
+function throwUnreachable(): never {
+  throw createUnreachableError()
+}
 
-  const { ok, status, body } = response
-  if (!ok || body === null) throw new Error(`the event stream failed with status ${status}`)
+async function connect(path: string, signal: AbortSignal, onComment: () => void) {
+  let response = await fetch(toRelativeUrl(path), { headers: getAuthHeaders(), signal }).catch(throwUnreachable)
+  // If the token is no longer valid, connect without it. The next API request tells the user that they're signed out.
+  if (response.status === 401) response = await fetch(toRelativeUrl(path), { signal }).catch(throwUnreachable)
+
+  const { ok, body } = response
+  if (!ok || body === null) throwUnreachable()
 
   const text = body.pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array<ArrayBuffer>>)
   return text.pipeThrough(new EventSourceParserStream({ onComment })).getReader()

@@ -1,5 +1,6 @@
 /** The browser's entry point. It hydrates the page that the server rendered. */
 
+import '../shared/script-errors.ts'
 import type { StorefrontPageData } from '@bazaar/contract'
 import { effect } from '@preact/signals'
 import { hydrate } from 'preact'

@@ -51,9 +51,12 @@ function PageContent({ data: { content }, checkoutPage, onAddToCart }: Storefron
 }
 
 const ScriptNotice = () => (
-  <noscript>
-    <p class="page narrow notice">{t('Please turn on JavaScript to use this page.')}</p>
-  </noscript>
+  <>
+    <noscript>
+      <p class="page narrow notice">{t('Please turn on JavaScript to use this page.')}</p>
+    </noscript>
+    <p class="script-error delayed">{t('This page isn’t working properly. Reload it, or update your browser.')}</p>
+  </>
 )
 
 const ErrorPage = ({ content, text }: { content: StorefrontContent; text: string }) => (

@@ -34,6 +34,9 @@ export const thumbnailEncoding: ImageEncoding = {
 /** An image that comes out too large is scaled by this factor until it fits. That happens with PNG. */
 const shrinkFactor = 0.8
 
+/** The largest canvas on iOS. */
+const maxCanvasPixels = 4096 * 4096
+
 /** Decodes an image, turned as its EXIF data says. Close the result, because it takes four bytes for each pixel. */
 export async function decodeImage(file: Blob): Promise<ImageBitmap> {
   if (file.size === 0) throw new ApiRequestError('INVALID', t('This file is empty.'))
@@ -50,10 +53,8 @@ export async function decodeImage(file: Blob): Promise<ImageBitmap> {
 export async function encodeImage(image: ImageBitmap, encoding: ImageEncoding): Promise<Blob> {
   const { maxSidePx, maxBytes, opaqueType, quality } = encoding
   const { width, height } = fitDimensions(image, maxSidePx)
-  const canvas = new OffscreenCanvas(width, height)
+  const canvas = scaleImage(image, width, height)
   const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D
-  context.imageSmoothingQuality = 'high'
-  context.drawImage(image, 0, 0, width, height)
 
   const isOpaque = !hasTransparency(context.getImageData(0, 0, width, height))
   let blob = await canvas.convertToBlob({ type: isOpaque ? opaqueType : 'image/webp', quality })
@@ -63,6 +64,19 @@ export async function encodeImage(image: ImageBitmap, encoding: ImageEncoding): 
 
   if (blob.size <= maxBytes) return blob
   return encodeImage(image, { ...encoding, maxSidePx: Math.max(width, height) * shrinkFactor })
+}
+
+/** Scales by at most half at a time. Firefox and WebKit skip pixels in a larger step, which turns fabric into moiré. */
+export function scaleImage(image: ImageBitmap | HTMLImageElement, width: number, height: number): OffscreenCanvas {
+  const isLargeStep = image.width > 2 * width && image.height > 2 * height
+  const canDouble = 4 * width * height <= maxCanvasPixels
+  const source = isLargeStep && canDouble ? scaleImage(image, 2 * width, 2 * height) : image
+
+  // At exactly half, the default smoothing averages all pixels. WebKit's "high" quality doesn't.
+  const canvas = new OffscreenCanvas(width, height)
+  const context = canvas.getContext('2d') as OffscreenCanvasRenderingContext2D
+  context.drawImage(source, 0, 0, width, height)
+  return canvas
 }
 
 function hasTransparency({ data }: ImageData): boolean {

@@ -1,7 +1,9 @@
 /** The screens that a packer prints: packing slips and the pick list. */
+
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { describeObstacle } from '@bazaar/products'
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks'
+import { printPage } from '../../shared/event-stream.ts'
 import { t } from '../../shared/i18n.ts'
 import type { Slots } from '../../shared/ui/components.tsx'
 import { useAction } from '../../shared/ui/hooks.ts'
@@ -180,7 +182,7 @@ function PrintPage({ title, isEmpty, backHref, load, notices, children }: PrintP
   useEffect(() => {
     if (!isPrintRequested) return
     setPrintRequested(false)
-    if (!isEmpty) print()
+    if (!isEmpty) printPage()
   }, [isPrintRequested])
 
   return (

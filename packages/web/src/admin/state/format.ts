@@ -99,18 +99,3 @@ export function formatElapsedTime(ms: number): string {
   if (ms < 100) return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
   return `${(ms / 1000).toFixed(ms < 10_000 ? 2 : 1)} s`
 }
-
-export function downloadCsv(fileName: string, csv: string): void {
-  const url = URL.createObjectURL(new Blob([csv], { type: 'text/csv' }))
-  Object.assign(document.createElement('a'), { href: url, download: fileName }).click()
-  URL.revokeObjectURL(url)
-}
-
-/** A launch time in the past no longer matters, so its field is empty. */
-export function toLaunchTimeInput(opens: string | null): string {
-  const opensAt = new Date(opens ?? 0)
-  if (opensAt.getTime() <= Date.now()) return ''
-
-  const localTime = new Date(opensAt.getTime() - opensAt.getTimezoneOffset() * 60_000)
-  return localTime.toISOString().slice(0, 16)
-}

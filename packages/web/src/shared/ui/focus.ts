@@ -36,3 +36,17 @@ export function installFocusRecovery(): void {
     attributeFilter: ['disabled'],
   })
 }
+
+/** Browsers don't scroll to a focused control that is behind a sticky bar, because they count it as visible. */
+export function keepFocusInView(): void {
+  const reveal = () => {
+    const control = document.querySelector(':focus-visible:not([tabindex="-1"])')
+    if (control === null) return
+
+    const { left, width, top, bottom } = control.getBoundingClientRect()
+    const isCoveredAt = (y: number) => !control.parentElement?.contains(document.elementFromPoint(left + width / 2, y))
+    if (isCoveredAt(top + 1) || isCoveredAt(bottom - 1)) control.scrollIntoView({ block: 'center' })
+  }
+
+  addEventListener('keydown', ({ key }) => key === 'Tab' && requestAnimationFrame(reveal))
+}

@@ -1,5 +1,5 @@
 import type { StockPoll, StorefrontInfo } from '@bazaar/contract'
-import { catchApiError, requestWithRetry, toRelativeUrl } from '../../shared/api.ts'
+import { abortAfter, catchApiError, requestWithRetry, toRelativeUrl } from '../../shared/api.ts'
 import { storefrontInfo, storeState, storeTime } from './store-info.ts'
 
 /** How often stock is polled in an open store, and in one that takes no orders. */
@@ -72,7 +72,7 @@ export function watchStock(query: URLSearchParams, onChange: (poll: StockPoll) =
     const headers: Record<string, string> = etag === null ? {} : { 'if-none-match': etag }
     const request = fetch(toRelativeUrl(`/store/stock?${query}`), {
       headers,
-      signal: AbortSignal.timeout(pollTimeoutMs),
+      signal: abortAfter(pollTimeoutMs),
     })
     const response = await request.catch(() => null)
     if (response === null) return

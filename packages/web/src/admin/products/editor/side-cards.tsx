@@ -2,11 +2,13 @@ import type { ListingTextName } from '@bazaar/contract/store/listing-rules'
 import { maxListingLabelLength } from '@bazaar/contract/store/listing-rules'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
-import { formatPlainAmount, toLaunchTimeInput } from '../../state/format.ts'
+import { formatPlainAmount } from '../../state/format.ts'
 import { listingCategories } from '../../state/listing-state.ts'
 import { baseUrl, externalUrl } from '../../state/shop-state.ts'
 import { Button } from '../../ui/button.tsx'
 import { Field, MoneyInput, TextField } from '../../ui/fields.tsx'
+import { toLaunchTimeInput } from '../../ui/launch-time.ts'
+import { LaunchTimeField } from '../../ui/launch-time-field.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { isParseError, parsePriceInput } from '../../ui/number-input.ts'
 import { showToast } from '../../ui/toast-state.ts'
@@ -41,7 +43,7 @@ export function PublishingCard({ form, errors, edit, link }: EditorProps & { lin
           <option value="draft">{t('Draft')}</option>
         </select>
       </Field>
-      <LaunchTimeField form={form} errors={errors} edit={edit} />
+      <LaunchTime form={form} errors={errors} edit={edit} />
       <Field label={t('Category')}>
         <select
           value={isNewCategory ? newCategory : form.category}
@@ -70,15 +72,13 @@ export function PublishingCard({ form, errors, edit, link }: EditorProps & { lin
   )
 }
 
-function LaunchTimeField({ form, errors, edit }: EditorProps) {
+function LaunchTime({ form, errors, edit }: EditorProps) {
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
   const onValueChange = (text: string) =>
     createSetter(edit)({ opensText: text || undefined, opens: new Date(text).toJSON() })
 
   return (
-    <TextField
-      type="datetime-local"
-      label={t('Launch time')}
+    <LaunchTimeField
       hint={t('Optional. Until then, customers see this product with a countdown. Time zone: {timeZone}.', {
         timeZone,
       })}

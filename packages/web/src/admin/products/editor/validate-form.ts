@@ -6,6 +6,7 @@ import { formatCurrency, formatInteger, getShopDecimals } from '../../state/form
 import { findKnownSku } from '../../state/listing-state.ts'
 import { getCommittedUnits, getProductTitle, products } from '../../state/shop-state.ts'
 import { listCodeSpellings } from '../../ui/barcodes.ts'
+import { checkLaunchTime } from '../../ui/launch-time.ts'
 import { isParseError, parsePriceInput, parseQuantityInput } from '../../ui/number-input.ts'
 import { findProductByCode } from '../../ui/product-codes.ts'
 import { getVariantStock, type ProductErrors } from './editor-state.ts'
@@ -72,10 +73,6 @@ function checkOption({ options }: ProductForm, index: number): Problem {
   if (name === '') return hasValues ? t('Name this option, such as Size or Color.') : undefined
   if (!hasValues) return t('Add a value, or remove this option.')
   return names.indexOf(name) < index ? t('Another option has this name.') : undefined
-}
-
-function checkLaunchTime(text: string): Problem {
-  return Date.parse(text) > Date.now() ? undefined : t('Choose a time in the future, or leave this empty.')
 }
 
 function checkPrice(text: string): Problem {

@@ -1,8 +1,6 @@
 import { ApiRequestError, getAuthHeaders, toRelativeUrl } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
-
-/** Some browsers read a download's URL only after they've asked where to save it. */
-const objectUrlLifetimeMs = 60_000
+import { downloadBlob } from '../../ui/download.ts'
 
 /** Only Chromium-based browsers have this, and only over HTTPS or on localhost. */
 type SaveFilePicker = { showSaveFilePicker?: (options: { suggestedName: string }) => Promise<FileSystemFileHandle> }
@@ -26,7 +24,7 @@ export async function downloadBackup(): Promise<boolean> {
 
   try {
     const response = await requestBackup()
-    if (file === undefined) saveBlob(await response.blob(), fileName)
+    if (file === undefined) downloadBlob(fileName, await response.blob())
     else await response.body?.pipeTo(await file.createWritable())
   } catch (error) {
     if (error instanceof ApiRequestError) throw error
@@ -42,10 +40,4 @@ async function requestBackup(): Promise<Response> {
 
   const { error } = await response.json()
   throw new ApiRequestError(error.reason, error.message, {}, response.status)
-}
-
-function saveBlob(blob: Blob, fileName: string): void {
-  const url = URL.createObjectURL(blob)
-  Object.assign(document.createElement('a'), { href: url, download: fileName }).click()
-  setTimeout(() => URL.revokeObjectURL(url), objectUrlLifetimeMs)
 }

@@ -10,8 +10,8 @@ import type { SectionProps } from './store-settings.ts'
 type TextSettingProps = SectionProps &
   Slots<'hint'> &
   Pick<InputProps, 'maxLength' | 'inputMode' | 'placeholder'> & {
-    name: 'name' | 'contactEmail' | 'publicEmail' | 'opens' | 'maxItemsPerProduct' | 'paymentMethods' | 'taxText'
-    type?: 'email' | 'datetime-local'
+    name: 'name' | 'contactEmail' | 'publicEmail' | 'maxItemsPerProduct' | 'paymentMethods' | 'taxText'
+    type?: 'email'
   }
 
 /** A text field for one of the store's settings. The Save bar saves it. */

@@ -1,8 +1,10 @@
 /** Converts between the store's settings and the text in their form fields. */
+
 import type { ShippingMethod, StoreChange } from '@bazaar/contract'
 import { findNewDuplicateTitle } from '@bazaar/contract/api/shipping-rules'
 import { t } from '../../../shared/i18n.ts'
-import { formatPlainAmount, toLaunchTimeInput } from '../../state/format.ts'
+import { formatPlainAmount } from '../../state/format.ts'
+import { checkLaunchTime, toLaunchTimeInput } from '../../ui/launch-time.ts'
 import { isParseError, parsePriceInput } from '../../ui/number-input.ts'
 import type { OwnerSettings } from './store-settings.ts'
 
@@ -163,8 +165,9 @@ const parsers: { [Name in SettingName]: Parser<FormValues[Name]> } = {
   isOpen: Boolean,
   opens(text, reportError) {
     if (text === '') return null
-    if (Date.parse(text) > Date.now()) return new Date(text).toISOString()
-    return reportError(t('Choose a time in the future, or leave this empty.'))
+
+    const problem = checkLaunchTime(text)
+    return problem === undefined ? new Date(text).toISOString() : reportError(problem)
   },
   currency: String,
   payMinutes: Number,

@@ -1,5 +1,6 @@
 import { ApiRequestError } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
+import { scaleImage } from '../../images/resize.ts'
 
 export type StoreImageKind = 'logo' | 'header' | 'guarantee'
 
@@ -44,8 +45,7 @@ export async function resizeStoreImage(file: File, kind: StoreImageKind): Promis
 
   const left = (canvas.width - toPixels(width)) / 2
   const top = (canvas.height - toPixels(height)) / 2
-  context.imageSmoothingQuality = 'high'
-  context.drawImage(image, left, top, toPixels(width), toPixels(height))
+  context.drawImage(scaleImage(image, toPixels(width), toPixels(height)), Math.round(left), Math.round(top))
 
   return canvas.convertToBlob(jpegQuality ? { type: 'image/jpeg', quality: jpegQuality } : { type: 'image/png' })
 }

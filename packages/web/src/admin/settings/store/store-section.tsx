@@ -1,6 +1,7 @@
 import { dateLocale, language, t } from '../../../shared/i18n.ts'
 import { buildHref } from '../../state/router.ts'
 import { Field, TextField, Toggle } from '../../ui/fields.tsx'
+import { LaunchTimeField } from '../../ui/launch-time-field.tsx'
 import { Badge, Card } from '../../ui/layout.tsx'
 import { SelectField, type SelectOption, TextSetting } from '../form/controls.tsx'
 import { fieldErrors, getFormValues, setDraft } from '../form/drafts.ts'
@@ -96,10 +97,10 @@ function AvailabilityCard({ store }: SectionProps) {
           onChange={isOpen => setDraft('isOpen', isOpen)}
         />
       )}
-      <TextSetting
-        store={store}
-        name="opens"
-        type="datetime-local"
+      <LaunchTimeField
+        value={getFormValues(store).opens}
+        error={fieldErrors.value.opens}
+        onValueChange={text => setDraft('opens', text)}
         hint={t('Optional. Until then, customers see your products and a countdown. Time zone: {timeZone}.', {
           timeZone,
         })}

@@ -1,0 +1,39 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { createApiChecker } from '../../bin/browser-apis.js'
+import { adminBrowsers, assertSupportedStyle, publicBrowsers } from '../../bin/browsers.js'
+
+const samples = {
+  'AbortSignal.timeout': 'AbortSignal.timeout(1)',
+  'Map.groupBy': 'Map.groupBy([], String)',
+  'URL.canParse': 'URL.canParse("")',
+  'Array.toSorted': '([1] as readonly number[]).toSorted()',
+  'Set.union': 'new Set().union(new Set())',
+  'Iterator.map': 'new Map().keys().map(String)',
+  'Promise.withResolvers': 'Promise.withResolvers()',
+  'HTMLElement.showPopover': 'document.querySelector("p")?.showPopover()',
+  'URLSearchParams.size': 'const { size } = new URLSearchParams()',
+  OffscreenCanvas: 'new OffscreenCanvas(1, 1)',
+  requestIdleCallback: 'requestIdleCallback(() => [].at(0))',
+}
+const sampleFile = join(t.testdir({ 'sample.ts': Object.values(samples).join(';\n') }), 'sample.ts')
+const findNewerApis = createApiChecker([sampleFile])
+
+t.test('the check finds globals, static members, and methods', async t => {
+  t.same(
+    findNewerApis(sampleFile, publicBrowsers).map(({ name }) => name),
+    Object.keys(samples),
+  )
+})
+
+t.test('the build rejects CSS that Safari would drop', async t => {
+  for (const style of ['a{--ink:light-dark(red,tan)}', 'a{text-decoration:underline 1px}']) {
+    t.throws(() => assertSupportedStyle(style, adminBrowsers), /doesn't work in Safari 16.4/)
+  }
+})
+
+t.test('the README names the same versions', async t => {
+  const readme = readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8')
+  t.match(readme, `Safari ${publicBrowsers.safari} or later, and the admin ${adminBrowsers.safari}`)
+})
