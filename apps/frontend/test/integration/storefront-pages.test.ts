@@ -212,6 +212,6 @@ t.test('a page follows the state of the store', async t => {
 
 t.test('the script is smaller than 35 KB', async t => {
   const bundles = loadStorefrontBundles()
-  t.same([...bundles.keys()], ['de', 'en'])
+  t.same([...bundles.keys()], ['de', 'en', 'es', 'fr'])
   for (const [language, { script }] of bundles) t.ok(script.bodies.gzip.length < 35_000, language)
 })
