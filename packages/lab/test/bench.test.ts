@@ -85,6 +85,10 @@ const example: BenchmarkResult = {
     buildRun(0, 'off', 0.62, null),
     buildRun(0.8, 'off', 0.75, 1.52),
   ],
+  savings: [
+    { p: 0, value: 0.5, ci95: 0.02 },
+    { p: 0.8, value: 0.176, ci95: 0.2 },
+  ],
   warmUp: { iterations: 40_000, orders: 20_056, errors: 0, errorMessages: [] },
   verified: { orders: 21_656, mismatches: 0, unread: 0, examples: [] },
   stock: { expected: 23_998_400, actual: 23_998_400, wrong: 0 },
@@ -100,7 +104,10 @@ const example: BenchmarkResult = {
 t.test('options are parsed, and each error names the option, the rule, and the value', async t => {
   const directory = t.testdir({ 'kept.json': 'kept' })
   const options = parseBenchOptions({ ...baseArgs, cache: 'both', plot: `${directory}/a.svg` })
-  t.match(options, { probabilities: [0, 0.8], clients: 2, runLength: { iterations: 200 }, cacheModes: ['on', 'off'] })
+  t.match(options, { probabilities: [0, 0.8], clients: 2, runLength: { seconds: 5 }, cacheModes: ['on', 'off'] })
+  for (const args of [{ url: 'http://x' }, { rate: '10' }, { replacement: true }]) {
+    t.strictSame(parseBenchOptions(args).runLength, { iterations: 200, seconds: Infinity })
+  }
   t.match(parseBenchOptions({ ...baseArgs, seconds: '2.5', rate: '100' }), {
     runLength: { seconds: 2.5 },
     ratePerSecond: 100,
@@ -318,10 +325,11 @@ t.test('reports show the inputs exactly, and how far a run fell short of its tar
     buildRun(0.2, 'off', 4, 1),
     buildRun(0.2, 'off', 8, 1),
   ]
-  const twice = renderEvaluationMarkdown({ ...evaluation, benchmark: { ...example, runs } })
+  const savings = [0.71, 0.73].map(value => ({ p: 0.2, value, ci95: 0.01 }))
+  const twice = renderEvaluationMarkdown({ ...evaluation, benchmark: { ...example, runs, savings } })
   t.match(
     twice,
-    '| 0.2 | 1.20 ± 0.010 | 4.20 ± 0.010 | 71% |\n| 0.2 | 2.20 ± 0.010 | 8.20 ± 0.010 | 73% |',
+    '| 0.2 | 1.20 ± 0.010 | 4.20 ± 0.010 | 71% ± 1% |\n| 0.2 | 2.20 ± 0.010 | 8.20 ± 0.010 | 73% ± 1% |',
     'the same p twice',
   )
 

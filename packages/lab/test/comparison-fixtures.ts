@@ -15,7 +15,16 @@ export function buildMainWorkloadRun(p: number, [bazaar, usual, usualOnTwo]: Per
     cacheHitRatio,
   })
 
-  return { p, bazaar: buildStats(bazaar, 0.83), usual: buildStats(usual, 0), usualOnTwo: buildStats(usualOnTwo, 0) }
+  const buildSpeedup = (meanMs: number) => ({ value: meanMs / bazaar, ci95: (meanMs / bazaar) * 0.04 })
+  const speedups = { usual: buildSpeedup(usual), usualOnTwo: buildSpeedup(usualOnTwo) }
+
+  return {
+    p,
+    speedups,
+    bazaar: buildStats(bazaar, 0.83),
+    usual: buildStats(usual, 0),
+    usualOnTwo: buildStats(usualOnTwo, 0),
+  }
 }
 
 function buildLoad(connections: number, products: number, [bazaar, usual, usualOnTwo]: PerServer, onPostgres: number) {

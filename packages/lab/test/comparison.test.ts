@@ -4,7 +4,6 @@ import fastify from 'fastify'
 import t, { type Test } from 'tap'
 import { buildComparisonReport } from '../src/bench/comparison/comparison-report.ts'
 import { type MainWorkloadResult, runMainWorkload } from '../src/bench/comparison/main-workload.ts'
-import { estimateMeanFromSlices } from '../src/workload/statistics.ts'
 import { buildMainWorkloadRun, exampleComparison } from './comparison-fixtures.ts'
 
 const buildReport = (changes: Partial<MainWorkloadResult>) =>
@@ -19,7 +18,7 @@ t.test("the report shows Bazaar's speedup at each p and for each throughput work
 
   t.match(json, {
     mainWorkload: {
-      runs: [{ p: 0 }, { p: 0.8, speedups: { usual: { value: 1.5 }, usualOnTwo: { value: 2, ci95: 0.0849 } } }],
+      runs: [{ p: 0 }, { p: 0.8, speedups: { usual: { value: 1.5 }, usualOnTwo: { value: 2, ci95: 0.08 } } }],
       goal: { speedup: 1.5, met: true },
     },
     loads: [{}, { times: { bazaar: 9.5, bazaarOnTwo: 19, onPostgres: 8 } }],
@@ -36,6 +35,11 @@ t.test("a slower Bazaar is reported, but doesn't fail the benchmark", async t =>
   t.match(json, { mainWorkload: { goal: { met: false } }, passed: true })
 })
 
+t.test('a speedup within its interval is reported as no clear difference', async t => {
+  const { text } = buildReport({ runs: [buildMainWorkloadRun(0.2, [1, 1.03, 1.2])] })
+  t.match(text, / 1\.03 ± 0\.04 \(no clear difference\) .* 1\.20 ± 0\.05\n/)
+})
+
 t.test('a lost or duplicated order on either side fails the benchmark', async t => {
   const doubled = { acknowledged: 700, counted: 701 }
   t.match(buildComparisonReport({ ...exampleComparison, orders: doubled }), {
@@ -45,19 +49,6 @@ t.test('a lost or duplicated order on either side fails the benchmark', async t 
   t.strictSame(buildComparisonReport({ ...exampleComparison, referenceOrders: doubled }).failures, [
     "the PostgreSQL service didn't store each order exactly once",
   ])
-})
-
-t.test('the confidence interval comes from the differences between time slices', async t => {
-  const repeat = (count: number, totalMs: number) => Array.from({ length: 10 }, () => ({ count, totalMs }))
-  t.strictSame(estimateMeanFromSlices([...repeat(100, 200), ...repeat(50, 100)]), { mean: 2, ci95: 0 })
-
-  // With equal counts, this is Student's interval for the slices' means, which are ten times 1 and ten times 3.
-  const uneven = estimateMeanFromSlices([...repeat(100, 100), ...repeat(100, 300)])
-  t.strictSame([uneven.mean, uneven.ci95?.toFixed(4)], [2, (2.093 / Math.sqrt(19)).toFixed(4)])
-
-  t.equal(estimateMeanFromSlices([...repeat(300, 300), ...repeat(100, 300)]).mean, 1.5, 'every call counts equally')
-  t.strictSame(estimateMeanFromSlices(repeat(100, 200)), { mean: 2, ci95: null }, 'too few slices')
-  t.strictSame(estimateMeanFromSlices([]), { mean: null, ci95: null })
 })
 
 const products = ['Tux', 'Whale', 'Fox']

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
@@ -15,12 +16,8 @@ import {
 import { cpuTickMs, readCpuTimeMs } from '../src/bench/system-info.ts'
 import { createCheckoutClient, type Shopper } from '../src/workload/checkout-client.ts'
 import { withCleanup } from '../src/workload/cleanup.ts'
-import {
-  createClosedLoopPacer,
-  createOpenLoopPacer,
-  type ExperimentOptions,
-  runExperiment,
-} from '../src/workload/experiment.ts'
+import { Experiment, type ExperimentOptions } from '../src/workload/experiment.ts'
+import { createClosedLoopPacer, createOpenLoopPacer, type RunLength } from '../src/workload/pacing.ts'
 import { createSeededRandom } from '../src/workload/seeded-random.ts'
 import { LatencyRecorder, summarizeLatencies } from '../src/workload/statistics.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../src/workload/verification.ts'
@@ -82,10 +79,14 @@ t.test('a seed determines the numbers, and its streams differ', async t => {
 })
 
 /** Runs an experiment and adds the acknowledged orders to its result. */
-async function runAndCollect(shoppers: readonly Shopper[], options: Omit<ExperimentOptions, 'orders'>) {
+async function runAndCollect(
+  shoppers: readonly Shopper[],
+  options: Omit<ExperimentOptions, 'orders' | 'nextKey'> & { runLength: RunLength },
+) {
   const acknowledged: Order[] = []
-  const result = await runExperiment(shoppers, { ...options, orders: acknowledged })
-  return { ...result, acknowledged }
+  const experiment = new Experiment(shoppers, { ...options, orders: acknowledged, nextKey: randomUUID })
+  await experiment.run(options.runLength)
+  return { ...experiment.getResult(), acknowledged }
 }
 
 const forIterations = (iterations: number) => ({ iterations, seconds: Number.POSITIVE_INFINITY })

@@ -21,7 +21,7 @@ export function formatCount(count: number): string {
 }
 
 export function formatPercent(ratio: number | null): string {
-  return ratio === null ? '–' : `${(ratio * 100).toFixed(0)}%`
+  return ratio === null ? '–' : `${Math.round(ratio * 100)}%`
 }
 
 export function pluralize(count: number, noun: string): string {

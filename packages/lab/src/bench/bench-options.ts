@@ -46,11 +46,11 @@ export const benchArguments = {
   clients: stringOption('N', `number of concurrent clients (${benchDefaults.clients})`),
   iterations: stringOption(
     'N',
-    `lookups per client for each probability, or total lookups with --replacement (${benchDefaults.iterations})`,
+    `lookups per client for each probability, instead of --seconds, or total lookups with --replacement (${benchDefaults.iterations} with --url, --rate, or --replacement)`,
   ),
   seconds: stringOption(
     'N',
-    `seconds to measure each probability, instead of --iterations; with --limits, --checkout, --against, and --evaluation, seconds to measure each workload (${benchDefaults.seconds})`,
+    `seconds to measure each probability; with --limits, --checkout, --against, and --evaluation, seconds to measure each workload (${benchDefaults.seconds})`,
   ),
   rate: stringOption('N', 'start N lookups per second, without waiting for earlier responses'),
   cache: stringOption('on|off|both', `whether the frontend cache is enabled (${benchDefaults.cache})`),
@@ -94,7 +94,12 @@ export function parseBenchOptions(args: BenchArguments) {
 
   const parseInteger = (name: 'iterations' | 'clients' | 'seed' | 'preload', min: number, max: number): number =>
     parseIntegerOption(name, args[name] ?? String(benchDefaults[name]), min, max)
-  const seconds = args.seconds === undefined ? null : parseNumberOption('seconds', args.seconds, 0.1, maxSeconds)
+
+  // A test shop gets through the default number of iterations too quickly for a steady result.
+  const countsIterations = args.replacement || [args.iterations, args.url, args.rate].some(value => value !== undefined)
+  const defaultSeconds = countsIterations ? null : benchDefaults.seconds
+  const seconds =
+    args.seconds === undefined ? defaultSeconds : parseNumberOption('seconds', args.seconds, 0.1, maxSeconds)
   const iterations = seconds === null ? parseInteger('iterations', 1, maxIterations) : maxIterations
   const cacheModes = parseCacheModes(args)
 

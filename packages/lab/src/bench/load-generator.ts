@@ -7,8 +7,10 @@ import { socketPath } from '@bazaar/data-directory'
 import { createCheckoutClient } from '../workload/checkout-client.ts'
 import type { CleanupStack } from '../workload/cleanup.ts'
 import { HttpConnection, type HttpRequest } from '../workload/http-connection.ts'
-import { LatencyRecorder, type Slice } from '../workload/statistics.ts'
+import type { RunLength } from '../workload/pacing.ts'
+import { LatencyRecorder, minSlicesForCi95 } from '../workload/statistics.ts'
 import { startTestCluster, type TestClusterOptions } from '../workload/test-cluster.ts'
+import { runInSlices } from '../workload/time-slices.ts'
 import { readCpuTimeMs } from './system-info.ts'
 
 export type LoadStats = ReturnType<LoadGenerator['getStats']>
@@ -19,7 +21,6 @@ export class LoadGenerator {
   readonly #pids: readonly number[]
   readonly #recorder = new LatencyRecorder()
   #totals = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
-  #slices: Slice[] = []
 
   /** `pids` are the server's processes, whose CPU time is measured too. */
   constructor(workers: readonly (() => unknown)[], pids: readonly number[] = []) {
@@ -27,30 +28,21 @@ export class LoadGenerator {
     this.#pids = pids
   }
 
-  /** One entry for each call of `runFor` since the last reset. */
-  get slices(): readonly Slice[] {
-    return this.#slices
-  }
-
   async runFor(durationMs: number): Promise<void> {
     const cpuBeforeMs = readCpuTimeMs(...this.#pids)
     const clientCpuBefore = process.cpuUsage()
     const sliceStartedAt = performance.now()
-    const slice = { count: 0, totalMs: 0 }
+    this.#recorder.startSlice()
 
     const runWorker = async (work: () => unknown): Promise<void> => {
       for (let startedAt = performance.now(); startedAt < sliceStartedAt + durationMs; startedAt = performance.now()) {
         await work()
-        const latencyMs = performance.now() - startedAt
-        this.#recorder.record(latencyMs)
-        slice.count += 1
-        slice.totalMs += latencyMs
+        this.#recorder.record(performance.now() - startedAt)
       }
     }
 
     await Promise.all(this.#workers.map(runWorker))
 
-    this.#slices.push(slice)
     this.#totals.elapsedMs += performance.now() - sliceStartedAt
     const { user, system } = process.cpuUsage(clientCpuBefore)
     this.#totals.clientCpuMs += (user + system) / 1000
@@ -59,7 +51,6 @@ export class LoadGenerator {
 
   reset(): void {
     this.#recorder.reset()
-    this.#slices = []
     this.#totals = { elapsedMs: 0, cpuMs: 0, clientCpuMs: 0 }
   }
 
@@ -76,9 +67,6 @@ export class LoadGenerator {
   }
 }
 
-/** The workloads being compared run in alternating time slices. By default, each gets at least this many slices. */
-const defaultMinRounds = 10
-
 /** A workload's longest time slice. It's short so that the other workloads' idle connections don't time out. */
 const maxSliceMs = 1000
 
@@ -88,11 +76,6 @@ const maxWarmUpMs = 2000
 /** Runs several workloads in short, alternating time slices, so that a temporary slowdown affects them all equally. */
 export class InterleavedRunner {
   readonly #statsByGenerator = new Map<LoadGenerator, LoadStats>()
-  readonly #minRounds: number
-
-  constructor(minRounds = defaultMinRounds) {
-    this.#minRounds = minRounds
-  }
 
   /** Adds a workload to the comparison. Returns an object that `measure` later fills with the workload's results. */
   add(generator: LoadGenerator): LoadStats {
@@ -105,22 +88,21 @@ export class InterleavedRunner {
   async measure(seconds: number, recorders: readonly { reset(): void }[] = []): Promise<void> {
     const generators = [...this.#statsByGenerator.keys()]
 
-    const runRounds = async (label: string, rounds: number, sliceMs: number): Promise<void> => {
+    const groups = generators.map(generator => [
+      { run: (slice: RunLength) => generator.runFor(slice.seconds * 1000).then(() => progress.increment()) },
+    ])
+
+    const runRounds = (label: string, rounds: number, totalMs: number): Promise<void> => {
       progress.startStage(label, rounds * generators.length)
-      for (let round = 0; round < rounds; round += 1) {
-        for (const generator of generators) {
-          await generator.runFor(sliceMs)
-          progress.increment()
-        }
-      }
+      return runInSlices(groups, { iterations: Infinity, seconds: totalMs / 1000 }, rounds)
     }
 
     const durationMs = seconds * 1000
     await runRounds('warming up', 1, Math.min(maxWarmUpMs, durationMs))
     for (const resettable of [...generators, ...recorders]) resettable.reset()
 
-    const rounds = Math.max(this.#minRounds, Math.ceil(durationMs / maxSliceMs))
-    await runRounds('measuring', rounds, durationMs / rounds)
+    const rounds = Math.max(minSlicesForCi95, Math.ceil(durationMs / maxSliceMs))
+    await runRounds('measuring', rounds, durationMs)
     for (const [generator, stats] of this.#statsByGenerator) Object.assign(stats, generator.getStats())
   }
 }

@@ -30,8 +30,8 @@ export function formatCpuContentionWarning(contention: number | null): string[] 
 }
 
 /**
- * Starts monitoring the CPU load from other programs and virtual machines, which excludes this process, `daemons`, and
- * their children. Returns a function that reports their share of the CPU time so far (0 to 1), or null if it's unknown.
+ * Starts monitoring the CPU load from other programs, which excludes this process, `daemons`, and their children.
+ * Returns a function that reports their share of the CPU time so far (0 to 1), or null if it's unknown.
  */
 export function monitorCpuContention(daemons: readonly number[] = []): () => number | null {
   const before = readSystemCpuTimes(daemons)
@@ -46,23 +46,31 @@ export function monitorCpuContention(daemons: readonly number[] = []): () => num
 /** Reads the whole system's CPU time since boot, in ms, and how much of it other programs used. */
 function readSystemCpuTimes(daemons: readonly number[]): { total: number; others: number } | null {
   try {
-    // The times in the first line of proc_stat(5): user, nice, system, idle, iowait, irq, softirq, steal.
-    const times = readFileSync('/proc/stat', 'latin1').split(/\s+/, 9).slice(1)
-    const total = sumTicksAsMs(times)
-    const idle = sumTicksAsMs(times.slice(3, 5))
     const benchmarkMs = [process.pid, ...daemons].reduce((sum, pid) => sum + readProcessTreeCpuTimeMs(pid), 0)
-    return { total, others: total - idle - benchmarkMs }
+    const { total, busy } = parseSystemCpuTimes(readFileSync('/proc/stat', 'latin1'))
+    return { total, others: busy - benchmarkMs }
   } catch {
     // This system has no /proc, or a process has just exited.
     return null
   }
 }
 
+/**
+ * Parses the first line of proc_stat(5) into ms. Time that the hypervisor stole doesn't count as busy: it slows the
+ * alternating slices alike, while a program on this machine competes with some workloads more than with others.
+ */
+export function parseSystemCpuTimes(stat: string): { total: number; busy: number } {
+  const [, user, nice, system, idle, ioWait, irq, softIrq, stolen] = stat.split(/\s+/, 9)
+  const busy = sumTicksAsMs([user, nice, system, irq, softIrq])
+
+  return { total: busy + sumTicksAsMs([idle, ioWait, stolen]), busy }
+}
+
 /** The length of a tick, the unit of CPU times in /proc. It is 10 ms regardless of the kernel's timer frequency. */
 export const cpuTickMs = 10
 
-const sumTicksAsMs = (times: readonly string[]): number =>
-  times.reduce((sum, ticks) => sum + Number(ticks) * cpuTickMs, 0)
+const sumTicksAsMs = (times: readonly (string | undefined)[]): number =>
+  times.reduce((sum, ticks) => sum + Number(ticks ?? 0) * cpuTickMs, 0)
 
 /** Whether the system reports other processes' CPU time and shared memory in /proc. macOS doesn't. */
 export const hasProc = (): boolean => existsSync('/proc/self/stat')

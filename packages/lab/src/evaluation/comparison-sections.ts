@@ -4,7 +4,6 @@ import { buildThroughputTable } from '../bench/comparison/comparison-report.ts'
 import type { MainWorkloadResult } from '../bench/comparison/main-workload.ts'
 import { describeVerification, formatSpeedup, serverNames } from '../bench/comparison/main-workload-report.ts'
 import { formatCpuContentionWarning } from '../bench/system-info.ts'
-import { minSlicesForCi95 } from '../workload/statistics.ts'
 
 /** Returns the evaluation's paragraphs about `bazaar bench --against postgres`. */
 export function renderComparisonSections(result: ComparisonResult | null): string[] {
@@ -57,8 +56,7 @@ function renderMethod({ mainWorkload, seconds }: ComparisonResult): string {
       "its defaults, except for a larger `max_wal_size`. It's reached over TCP on the loopback interface, while " +
       "Bazaar's processes talk to each other over Unix sockets.",
     `All servers get the same requests, products, and random seed (${mainWorkload.seed}). After a warm-up, each ` +
-      `workload runs for ${seconds} s, in time slices that alternate between the servers. The confidence intervals ` +
-      `come from the variation between at least ${minSlicesForCi95} slices.`,
+      `workload runs for ${seconds} s, in time slices that alternate between the servers.`,
     describeVerification(mainWorkload),
   ]
 

@@ -10,8 +10,7 @@ import { runGrowthBenchmark, runLargeShopBenchmark } from '../bench/growth/growt
 import { parseChaosOptions } from '../chaos/chaos-options.ts'
 import { runChaos } from '../chaos/run-chaos.ts'
 
-// The evaluation scales with `--seconds`: each second adds this many iterations per client and leader kills.
-const iterationsPerSecond = 200
+// The evaluation scales with `--seconds`: each second adds this many leader kills.
 const leaderKillsPerSecond = 20
 
 const defaultPreloadedOrders = 1_000_000
@@ -22,25 +21,23 @@ export type EvaluationResult = Awaited<ReturnType<typeof runAllBenchmarks>>
 
 export async function runAllBenchmarks(file: string, options: BenchOptions) {
   const { seed, preload, seconds } = options
-  const iterations = Math.ceil(iterationsPerSecond * seconds)
   const leaderKills = Math.ceil(leaderKillsPerSecond * seconds)
-  const withIterations = (iterations: number) => ({
-    ...options,
-    preload: 0,
-    runLength: { iterations, seconds: Infinity },
-  })
+  const emptyShop = { ...options, preload: 0 }
 
   return {
     command: formatCommand(file, options),
     date: new Date().toISOString().slice(0, 10),
-    benchmark: await runBenchmark({ ...withIterations(iterations), cacheModes: ['on', 'off'] }),
+    benchmark: await runBenchmark({ ...emptyShop, cacheModes: ['on', 'off'] }),
     comparison: findPostgresBinDirectory() === null ? null : await runComparison(options),
     limits: await runLimitsBenchmark(options),
     growth: await runGrowthBenchmark({ ...options, preload: preload || defaultPreloadedOrders }),
     /** The results for a shop with ten million orders, or null if the user passed `--preload`. */
     large: preload === 0 ? await runLargeShopBenchmark(largeShopOrders) : null,
     failover: await runChaos(parseChaosOptions({ failover: String(leaderKills), seed: String(seed) })),
-    replacement: await runCacheReplacement(withIterations(replacementLookups)),
+    replacement: await runCacheReplacement({
+      ...emptyShop,
+      runLength: { iterations: replacementLookups, seconds: Infinity },
+    }),
   }
 }
 

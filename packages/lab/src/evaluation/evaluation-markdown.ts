@@ -9,7 +9,12 @@ import {
 } from '@bazaar/cli/terminal'
 import { type LimitsResult, median } from '../bench/baseline/limits.ts'
 import type { BenchmarkResult, BenchmarkRun } from '../bench/experiment/benchmark.ts'
-import { formatUnreliableRunNotes, isUnreliableRun, originalReportMs } from '../bench/experiment/benchmark-report.ts'
+import {
+  formatSaving,
+  formatUnreliableRunNotes,
+  isUnreliableRun,
+  originalReportMs,
+} from '../bench/experiment/benchmark-report.ts'
 import { buildCacheReplacementReport } from '../bench/experiment/cache-replacement.ts'
 import { buildGrowthTable } from '../bench/growth/growth-report.ts'
 import { formatCpuContentionWarning, formatSystemInfo } from '../bench/system-info.ts'
@@ -27,7 +32,7 @@ export function renderEvaluationMarkdown(evaluation: EvaluationResult): string {
     '# Performance evaluation',
     ...renderIntroduction(evaluation),
     '## How does the time change with p?',
-    ...renderLatency(evaluation.benchmark),
+    ...renderLatency(evaluation.benchmark, evaluation.limits.seconds),
     '## What does the cache save?',
     ...renderCache(evaluation),
     '## Do clients notice a crash?',
@@ -54,20 +59,27 @@ function renderIntroduction({ benchmark, date }: EvaluationResult): string[] {
   ]
 }
 
-function renderLatency(benchmark: BenchmarkResult): string[] {
-  const { runs, products, verified } = benchmark
+function renderLatency(benchmark: BenchmarkResult, seconds: number): string[] {
+  const { runs, savings, products, verified } = benchmark
   const cachedRuns = runs.filter(({ cache }) => cache === 'on')
   const uncachedRuns = runs.filter(({ cache }) => cache === 'off')
-  const rows = cachedRuns.map((run, index) => buildLatencyRow(run, uncachedRuns[index]))
-  const { clients = 0, iterations = 0 } = runs[0] ?? {}
+  const rows = savings.map((saving, index) => [
+    String(saving.p),
+    formatTime(cachedRuns[index]),
+    formatTime(uncachedRuns[index]),
+    formatSaving(saving, runs),
+  ])
+  const { clients = 0 } = runs[0] ?? {}
   const unreadNote = verified.unread === 0 ? '' : ` Another **${formatCount(verified.unread)} couldn't be read**.`
 
   return [
     `In this benchmark, ${clients} clients each look up one of ${products} products at random, order it with ` +
       'probability p, and start over. One lookup plus its order, if there is one, is an *iteration*. An order waits ' +
       'until two replicas have it on disk, so a higher p adds that wait to more iterations.',
-    `Each time is the average of ${formatCount(iterations)} iterations after a warm-up, in milliseconds, with its ` +
-      `95% confidence interval. \`./bin/bazaar bench --cache both --iterations ${iterations / clients}\` repeats this.`,
+    `\`./bin/bazaar bench --cache both\` starts two shops and warms them up. Each setting then runs for ${seconds} s, in ` +
+      'slices of a few dozen iterations per client that alternate over every p and both shops. The times are ' +
+      'averages in milliseconds. The 95% confidence intervals come from the variation between batches of slices. ' +
+      'For savings and speedups, they hold for all five rows together.',
     formatMarkdownTable(['p', 'With the cache', 'Without the cache', 'Time saved'], rows),
     ...formatUnreliableRunNotes(benchmark),
     ...formatCpuContentionWarning(benchmark.disturbance),
@@ -80,14 +92,8 @@ function renderLatency(benchmark: BenchmarkResult): string[] {
   ]
 }
 
-function buildLatencyRow(cached: BenchmarkRun, uncached: BenchmarkRun | undefined): string[] {
-  const getTime = (run?: BenchmarkRun) =>
-    run === undefined || isUnreliableRun(run) ? { mean: null, ci95: null } : run.lookupAndOrder
-  const [withCache, withoutCache] = [getTime(cached), getTime(uncached)]
-  const savedShare = withCache.mean && withoutCache.mean && 1 - withCache.mean / withoutCache.mean
-
-  return [String(cached.p), formatMean(withCache), formatMean(withoutCache), formatPercent(savedShare)]
-}
+const formatTime = (run: BenchmarkRun | undefined): string =>
+  run === undefined || isUnreliableRun(run) ? '–' : formatMean(run.lookupAndOrder)
 
 function renderCache({ benchmark, replacement }: EvaluationResult): string[] {
   const cachedRuns = benchmark.runs.filter(({ cache }) => cache === 'on')
@@ -185,10 +191,10 @@ function renderInstructions({ command }: EvaluationResult): string[] {
     'This command runs all the benchmarks and writes this page. With the default options, allow about 20 minutes and ' +
       '4 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.',
     `\`\`\`sh\n${command}\n\`\`\``,
-    "- The confidence intervals don't cover differences between runs or machines, which can be larger. That includes " +
-      'the times in the first table, which are measured one after another.\n' +
+    "- A machine's speed drifts, so times can differ between runs by more than their intervals. Savings and speedups " +
+      'are steadier, because they compare slices that ran back to back.\n' +
       '- Across a network, every request and every replication step would take an extra round trip.\n' +
       '- Each client waits for a response before it sends its next request. To measure latency at a fixed request ' +
-      'rate instead, use the `--rate` option of `bench`.',
+      'rate instead, use the `--rate` option of `bench`. It runs each setting in one piece, so that a backlog can build up.',
   ]
 }

@@ -1,30 +1,25 @@
-import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { formatErrorForTerminal, isInterrupted, progress } from '@bazaar/cli/terminal'
 import type { Order } from '@bazaar/contract'
 import { orderOneUnit, type Shopper } from './checkout-client.ts'
+import { createClosedLoopPacer, createOpenLoopPacer, type Pacer, type RunLength } from './pacing.ts'
 import { createSeededRandom, type SeededRandom } from './seeded-random.ts'
-import { LatencyRecorder } from './statistics.ts'
+import { LatencyRecorder, type Slice } from './statistics.ts'
 
 export interface ExperimentOptions {
   /** The probability that a lookup is followed by an order. */
   p: number
-  /** The run ends when each client has made this many iterations, or after this many seconds. */
-  runLength: RunLength
   /** How many iterations start per second. If null, each client starts the next one as soon as it's done. */
   ratePerSecond: number | null
   seed: number
+  /** Returns the idempotency key for the next order. */
+  nextKey: () => string
   products: readonly string[]
   /** The orders that the shop confirms are added to this list. */
   orders: Order[]
   /** If no iteration succeeds for this many ms, the run ends. */
   stallTimeoutMs: number
 }
-
-export type RunLength = { iterations: number; seconds: number }
-
-/** Waits until the next iteration may start. Returns the time to measure latency from, or null if the run is over. */
-type Pacer = () => Promise<number | null> | number | null
 
 const maxErrorMessages = 5
 
@@ -38,84 +33,120 @@ const errorBackoffMs = 50
  * The seed alone decides which products are picked. Each client has its own random sequence, unless `ratePerSecond` is
  * set. In that case, iterations go to whichever client is free, so the clients share one sequence.
  */
-export async function runExperiment(shoppers: readonly Shopper[], options: ExperimentOptions) {
-  const { ratePerSecond, runLength, seed } = options
-  const run = new ExperimentRun(options)
-  const startedAt = performance.now()
+export class Experiment {
+  readonly #lookup = new LatencyRecorder()
+  readonly #order = new LatencyRecorder()
+  readonly #lookupAndOrder = new LatencyRecorder()
+  /** `refused` counts orders rejected as out of stock. `soldOut` counts orders skipped as the lookup showed none. */
+  readonly #counts = {
+    iterations: 0,
+    lateStarts: 0,
+    missedStarts: 0,
+    refused: 0,
+    soldOut: 0,
+    errors: 0,
+    givenUp: false,
+  }
+  readonly #cache = { hits: 0, misses: 0 }
+  readonly #errorMessages: string[] = []
+  readonly #options: ExperimentOptions
+  readonly #clients: { shopper: Shopper; random: SeededRandom }[]
+  #elapsedMs = 0
+  #lastSuccessAt = 0
+  #pausedAt = 0
 
-  const openLoop =
-    ratePerSecond === null ? null : createOpenLoopPacer(runLength, startedAt, ratePerSecond, shoppers.length)
-  const sharedRandom = openLoop && createSeededRandom(seed)
-  const clients = shoppers.map((shopper, index) => {
-    const pace = openLoop?.next ?? createClosedLoopPacer(runLength, startedAt)
-    const random = sharedRandom ?? createSeededRandom(seed, index)
-    return run.runClient(shopper, pace, random)
-  })
-  await Promise.all(clients)
-  if (isInterrupted()) throw new Error('interrupted')
+  constructor(shoppers: readonly Shopper[], options: ExperimentOptions) {
+    const sharedRandom = options.ratePerSecond === null ? null : createSeededRandom(options.seed)
+    this.#options = options
+    this.#clients = shoppers.map((shopper, index) => ({
+      shopper,
+      random: sharedRandom ?? createSeededRandom(options.seed, index),
+    }))
+  }
 
-  const endedAt = performance.now()
-  const elapsedMs = Math.max(endedAt - startedAt, openLoop?.plannedMs ?? 0)
-  const { lookup, order, lookupAndOrder, counts, cache } = run
-  const perSecond = ((lookup.count + order.count + counts.refused) * 1000) / elapsedMs
+  /** The latencies of whole iterations, with one entry for each call of `run`. */
+  get slices(): readonly Slice[] {
+    return this.#lookupAndOrder.slices
+  }
 
-  // At a fixed request rate, a hanging shop leaves scheduled iterations unsent. Each counts as having waited from its
-  // scheduled time to the end of the run. Otherwise the hang would not show in the latencies.
-  if (openLoop !== null && !counts.givenUp) {
-    for (const scheduledAt of openLoop.missedStarts()) {
-      lookup.record(endedAt - scheduledAt)
-      lookupAndOrder.record(endedAt - scheduledAt)
-      counts.missedStarts += 1
+  /** Runs one time slice. The next one continues the clients' random sequences. */
+  async run(length: RunLength): Promise<void> {
+    const { ratePerSecond } = this.#options
+    const startedAt = performance.now()
+    this.#lastSuccessAt += startedAt - this.#pausedAt
+    for (const recorder of [this.#lookup, this.#order, this.#lookupAndOrder]) recorder.startSlice()
+
+    if (ratePerSecond === null) await this.#runClosedLoop(length, startedAt)
+    else await this.#runOpenLoop(length, startedAt, ratePerSecond)
+
+    if (isInterrupted()) throw new Error('interrupted')
+    this.#pausedAt = performance.now()
+  }
+
+  getResult() {
+    const { hits, misses } = this.#cache
+    const responses = this.#lookup.count - this.#counts.missedStarts + this.#order.count + this.#counts.refused
+
+    return {
+      elapsedMs: this.#elapsedMs,
+      perSecond: (responses * 1000) / this.#elapsedMs,
+      lookup: this.#lookup.summary(),
+      order: this.#order.summary(),
+      /** The latency of a whole iteration: the lookup, plus the order if there was one. */
+      lookupAndOrder: this.#lookupAndOrder.summary(),
+      /** The share of lookups served from the frontend cache, or null if the responses don't say. */
+      cacheHitRatio: hits + misses === 0 ? null : hits / (hits + misses),
+      ...this.#counts,
+      errorMessages: this.#errorMessages,
     }
   }
 
-  return {
-    elapsedMs,
-    perSecond,
-    lateStarts: openLoop?.lateStarts() ?? 0,
-    lookup: lookup.summary(),
-    order: order.summary(),
-    /** The latency of a whole iteration: the lookup, plus the order if there was one. */
-    lookupAndOrder: lookupAndOrder.summary(),
-    /** The share of lookups served from the frontend cache, or null if the responses don't say. */
-    cacheHitRatio: cache.hits + cache.misses === 0 ? null : cache.hits / (cache.hits + cache.misses),
-    ...counts,
-    errorMessages: run.errorMessages,
-  }
-}
+  async #runClosedLoop(length: RunLength, startedAt: number): Promise<void> {
+    const clients = this.#clients.map(async ({ shopper, random }) => {
+      await this.#runClient(shopper, createClosedLoopPacer(length, startedAt), random)
 
-class ExperimentRun {
-  readonly lookup = new LatencyRecorder()
-  readonly order = new LatencyRecorder()
-  readonly lookupAndOrder = new LatencyRecorder()
-  /** `refused` counts orders rejected as out of stock. `soldOut` counts orders skipped as the lookup showed none. */
-  readonly counts = { iterations: 0, missedStarts: 0, refused: 0, soldOut: 0, errors: 0, givenUp: false }
-  readonly cache = { hits: 0, misses: 0 }
-  readonly errorMessages: string[] = []
-  readonly #options: ExperimentOptions
-  #lastSuccessAt = performance.now()
-
-  constructor(options: ExperimentOptions) {
-    this.#options = options
+      // The clients' average time counts, so that waiting for the last one in each slice doesn't lower the throughput.
+      this.#elapsedMs += (performance.now() - startedAt) / this.#clients.length
+    })
+    await Promise.all(clients)
   }
 
-  async runClient(shopper: Shopper, pace: Pacer, random: SeededRandom): Promise<void> {
+  async #runOpenLoop(length: RunLength, startedAt: number, ratePerSecond: number): Promise<void> {
+    const pacer = createOpenLoopPacer(length, startedAt, ratePerSecond, this.#clients.length)
+    await Promise.all(this.#clients.map(({ shopper, random }) => this.#runClient(shopper, pacer.next, random)))
+
+    const endedAt = performance.now()
+    this.#elapsedMs += Math.max(endedAt - startedAt, pacer.plannedMs)
+    this.#counts.lateStarts += pacer.lateStarts()
+    if (this.#counts.givenUp || isInterrupted()) return
+
+    // A hanging shop leaves scheduled iterations unsent. Each counts as having waited from its scheduled time to the
+    // end of the run. Otherwise the hang would not show in the latencies.
+    for (const scheduledAt of pacer.missedStarts()) {
+      this.#lookup.record(endedAt - scheduledAt)
+      this.#lookupAndOrder.record(endedAt - scheduledAt)
+      this.#counts.missedStarts += 1
+    }
+  }
+
+  async #runClient(shopper: Shopper, pace: Pacer, random: SeededRandom): Promise<void> {
     for (;;) {
+      const startedAt = await pace()
+      if (startedAt === null || this.#counts.givenUp || isInterrupted()) return
+
       // Both random numbers are drawn up front, so that errors and timing can't change the sequence for a given seed.
       const name = random.pick(this.#options.products)
       const wantsToOrder = random.next() < this.#options.p
-      const startedAt = await pace()
-      if (startedAt === null || this.counts.givenUp || isInterrupted()) return
 
       try {
         await this.#runIteration(shopper, startedAt, name, wantsToOrder)
         this.#lastSuccessAt = performance.now()
       } catch (error) {
         this.#recordError(error)
-        if (!this.counts.givenUp) await sleep(errorBackoffMs)
+        if (!this.#counts.givenUp) await sleep(errorBackoffMs)
       }
 
-      this.counts.iterations += 1
+      this.#counts.iterations += 1
       progress.increment()
     }
   }
@@ -123,85 +154,32 @@ class ExperimentRun {
   async #runIteration(shopper: Shopper, startedAt: number, name: string, wantsToOrder: boolean): Promise<void> {
     const { product, hit } = await shopper.lookUp(name)
     const lookedUpAt = performance.now()
-    this.lookup.record(lookedUpAt - startedAt)
-    if (hit !== null) this.cache[hit ? 'hits' : 'misses'] += 1
+    if (product.name !== name) throw new Error(`looked up ${name}, but got ${product.name}`)
+    this.#lookup.record(lookedUpAt - startedAt)
+    if (hit !== null) this.#cache[hit ? 'hits' : 'misses'] += 1
 
-    if (wantsToOrder && product.quantity === 0) this.counts.soldOut += 1
-    if (!wantsToOrder || product.quantity === 0) return this.lookupAndOrder.record(lookedUpAt - startedAt)
+    if (wantsToOrder && product.quantity === 0) this.#counts.soldOut += 1
+    if (!wantsToOrder || product.quantity === 0) return this.#lookupAndOrder.record(lookedUpAt - startedAt)
 
-    const order = await orderOneUnit(shopper, name, randomUUID())
+    const order = await orderOneUnit(shopper, name, this.#options.nextKey())
     if (order === null) {
-      this.counts.refused += 1
+      this.#counts.refused += 1
       return
     }
 
     const orderedAt = performance.now()
-    this.order.record(orderedAt - lookedUpAt)
-    this.lookupAndOrder.record(orderedAt - startedAt)
+    this.#order.record(orderedAt - lookedUpAt)
+    this.#lookupAndOrder.record(orderedAt - startedAt)
     this.#options.orders.push(order)
   }
 
   #recordError(error: unknown): void {
     const { stallTimeoutMs } = this.#options
-    this.counts.errors += 1
-    if (this.errorMessages.length < maxErrorMessages) this.errorMessages.push(formatErrorForTerminal(error))
-    if (this.counts.givenUp || performance.now() - this.#lastSuccessAt < stallTimeoutMs) return
+    this.#counts.errors += 1
+    if (this.#errorMessages.length < maxErrorMessages) this.#errorMessages.push(formatErrorForTerminal(error))
+    if (this.#counts.givenUp || performance.now() - this.#lastSuccessAt < stallTimeoutMs) return
 
-    this.counts.givenUp = true
-    this.errorMessages.push(`no successful response for ${stallTimeoutMs / 1000} s, so the run was aborted`)
-  }
-}
-
-/** Closed-loop pacing for one client: its next iteration starts as soon as the previous one is done. */
-export function createClosedLoopPacer({ iterations, seconds }: RunLength, startedAt: number): Pacer {
-  const endsAt = startedAt + seconds * 1000
-  let remaining = iterations
-
-  return () => {
-    if (remaining <= 0 || performance.now() >= endsAt) return null
-    remaining -= 1
-    return performance.now()
-  }
-}
-
-/** A timer may fire up to this many ms late. That delay is not the shop's fault, so it is left out of the latency. */
-export const maxTimerDelayMs = 2
-
-/**
- * Open-loop pacing: iterations start at a fixed rate, on any free client. If all clients are busy, an iteration starts
- * late, but its latency counts from its scheduled start. This avoids "coordinated omission" (Gil Tene, wrk2).
- */
-export function createOpenLoopPacer(
-  { iterations, seconds }: RunLength,
-  startedAt: number,
-  ratePerSecond: number,
-  clients: number,
-) {
-  const plannedCount = Math.min(iterations * clients, Math.max(1, Math.floor(seconds * ratePerSecond)))
-  const getScheduledTime = (iteration: number) => startedAt + (iteration * 1000) / ratePerSecond
-  let startedCount = 0
-  let lateCount = 0
-
-  return {
-    /** How long the run lasts, in ms, if the shop is fast enough for the planned rate. */
-    plannedMs: Math.min(seconds * 1000, (plannedCount * 1000) / ratePerSecond),
-    /** How many iterations started later than planned, because every client was busy. */
-    lateStarts: () => lateCount,
-    *missedStarts() {
-      for (let iteration = startedCount; iteration < plannedCount; iteration += 1) yield getScheduledTime(iteration)
-    },
-    async next(): Promise<number | null> {
-      // The run ends on time, even if the shop cannot keep up.
-      if (startedCount >= plannedCount || performance.now() >= startedAt + seconds * 1000) return null
-
-      const scheduledAt = getScheduledTime(startedCount++)
-      const waitMs = scheduledAt - performance.now()
-      if (startedCount > 1 && -waitMs > maxTimerDelayMs) lateCount += 1
-      if (waitMs <= 0) return scheduledAt
-
-      await sleep(waitMs)
-      const now = performance.now()
-      return now - scheduledAt <= maxTimerDelayMs ? now : scheduledAt
-    },
+    this.#counts.givenUp = true
+    this.#errorMessages.push(`no successful response for ${stallTimeoutMs / 1000} s, so the run was aborted`)
   }
 }

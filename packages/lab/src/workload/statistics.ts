@@ -25,27 +25,40 @@ const maxLatencyNs = 3_600_000_000_000
 /** Collects any number of latencies in a fixed-size histogram. Its statistics are accurate to 0.1%. */
 export class LatencyRecorder {
   readonly #histogram = createHistogram({ figures: 3, highest: maxLatencyNs })
+  readonly slices: Slice[] = []
 
   get count(): number {
     return this.#histogram.count
   }
 
+  /** Starts a time slice. With more than one, the confidence interval comes from the differences between them. */
+  startSlice(): void {
+    this.slices.push({ count: 0, totalMs: 0 })
+  }
+
   record(milliseconds: number): void {
     this.#histogram.record(Math.min(maxLatencyNs, Math.max(1, Math.round(milliseconds * nsPerMs))))
+
+    const slice = this.slices.at(-1)
+    if (slice === undefined) return
+    slice.count += 1
+    slice.totalMs += milliseconds
   }
 
   reset(): void {
     this.#histogram.reset()
+    this.slices.length = 0
   }
 
   summary(): LatencySummary {
     const { count, mean, stddev, max } = this.#histogram
     if (count === 0) return { count, mean: null, ci95: null, p50: null, p99: null, max: null }
 
+    const ci95 = this.slices.length > 1 ? estimateMean(this.slices).ci95 : (z95 * stddev) / Math.sqrt(count) / nsPerMs
     return {
       count,
       mean: mean / nsPerMs,
-      ci95: count < minSamplesForCi95 ? null : (z95 * stddev) / Math.sqrt(count) / nsPerMs,
+      ci95: count < minSamplesForCi95 ? null : ci95,
       p50: this.#histogram.percentile(50) / nsPerMs,
       p99: this.#histogram.percentile(99) / nsPerMs,
       max: max / nsPerMs,
@@ -59,27 +72,63 @@ export interface Slice {
   totalMs: number
 }
 
-/** `estimateMeanFromSlices` needs at least this many slices. */
-export const minSlicesForCi95 = 20
+/** A measured value and half the width of its 95% confidence interval. Either is null if there is too little data. */
+export interface Estimate {
+  value: number | null
+  ci95: number | null
+}
 
-/** Student's t for a two-sided 95% interval from 20 samples. With more, the interval is up to 7% too wide. */
-const t95 = 2.093
+export const minSlicesForCi95 = 10
+
+/** Neighboring slices share the machine's slow spells, so they are merged into at most this many batches. */
+const maxBatches = 20
+
+// These approximate Student's t for two-sided 95% and 99% intervals, to within 0.1% from 9 degrees of freedom.
+const t95 = (degreesOfFreedom: number): number => z95 + 2.37 / degreesOfFreedom + 3.1 / degreesOfFreedom ** 2
+const t99 = (degreesOfFreedom: number): number => 2.576 + 4.9 / degreesOfFreedom + 10.4 / degreesOfFreedom ** 2
+
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
+
+/** Returns the mean latency of all calls, and each slice's contribution to the relative error of that mean. */
+function analyzeSlices(slices: readonly Slice[]): { mean: number; errors: number[] } {
+  const totalMs = sum(slices.map(slice => slice.totalMs))
+  const mean = totalMs / sum(slices.map(slice => slice.count))
+
+  return { mean, errors: slices.map(slice => (slice.totalMs - mean * slice.count) / totalMs) }
+}
+
+/** The method of batch means. An interval from single calls would be too narrow, because one pause delays many. */
+function estimateFromErrors(value: number, errors: readonly number[], getT: typeof t95): Estimate {
+  if (!Number.isFinite(value)) return { value: null, ci95: null }
+  if (errors.length < minSlicesForCi95) return { value, ci95: null }
+
+  const batchCount = Math.min(maxBatches, errors.length)
+  const batches = Map.groupBy(errors, (_, index) => Math.floor((index * batchCount) / errors.length))
+  const standardError = Math.hypot(...[...batches.values()].map(sum)) * Math.sqrt(batchCount / (batchCount - 1))
+
+  return { value, ci95: value * getT(batchCount - 1) * standardError }
+}
+
+export function estimateMean(slices: readonly Slice[]): Estimate {
+  const { mean, errors } = analyzeSlices(slices)
+  return estimateFromErrors(mean, errors, t95)
+}
 
 /**
- * Returns the mean latency of all calls, with a confidence interval based on how much the slices differ (the method of
- * batch means). An interval based on single calls would be too narrow, because one pause delays many calls at once.
+ * Divides the mean latencies of two workloads that took turns. A slowdown that hit both cancels out. The 95% hold for
+ * a table of five ratios together (Bonferroni). Otherwise, one table in four would show a difference that isn't there.
  */
-export function estimateMeanFromSlices(slices: readonly Slice[]): Pick<LatencySummary, 'mean' | 'ci95'> {
-  const sum = (getValue: (slice: Slice) => number): number => slices.reduce((sum, slice) => sum + getValue(slice), 0)
-  const callCount = sum(({ count }) => count)
-  if (callCount === 0) return { mean: null, ci95: null }
+export function estimateRatio(dividend: readonly Slice[], divisor: readonly Slice[]): Estimate {
+  const [top, bottom] = [analyzeSlices(dividend), analyzeSlices(divisor)]
+  const errors = top.errors.map((error, index) => error - (bottom.errors[index] ?? 0))
 
-  const mean = sum(({ totalMs }) => totalMs) / callCount
-  if (slices.length < minSlicesForCi95) return { mean, ci95: null }
+  return estimateFromErrors(top.mean / bottom.mean, errors, t99)
+}
 
-  // The mean is a ratio of two sums, so this is the standard error of a ratio estimator.
-  const variance = sum(({ count, totalMs }) => (totalMs - mean * count) ** 2) / (slices.length - 1)
-  return { mean, ci95: (t95 * Math.sqrt(variance * slices.length)) / callCount }
+/** Returns a remark to print after an estimate whose interval is unknown or includes `neutralValue`. */
+export function formatUnclearNote({ value, ci95 }: Estimate, neutralValue: number): string {
+  const isClear = value !== null && ci95 !== null && Math.abs(value - neutralValue) > ci95
+  return isClear ? '' : ' (no clear difference)'
 }
 
 /** Computes the mean, percentiles and maximum of a list of times. Nulls are skipped. */

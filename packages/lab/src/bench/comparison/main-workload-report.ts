@@ -1,4 +1,5 @@
 import { formatCount, formatMean, formatMs, formatPercent, pluralize, type Table } from '@bazaar/cli/terminal'
+import { formatUnclearNote } from '../../workload/statistics.ts'
 import type { MainWorkloadResult, MainWorkloadRun } from './main-workload.ts'
 
 type Reference = 'usual' | 'usualOnTwo'
@@ -10,18 +11,9 @@ export const serverNames = { bazaar: 'Bazaar', usual: 'PostgreSQL', usualOnTwo: 
 
 const servers = ['bazaar', 'usual', 'usualOnTwo'] as const
 
-/** Divides the reference service's mean latency by Bazaar's. The two relative errors add in quadrature. */
-function computeSpeedup(run: MainWorkloadRun, reference: Reference): { value: number; ci95: number } {
-  const [ours, theirs] = [run.bazaar.lookupAndOrder, run[reference].lookupAndOrder]
-  const value = (theirs.mean ?? Number.NaN) / (ours.mean ?? Number.NaN)
-  const relativeErrors = [ours, theirs].map(({ mean, ci95 }) => (ci95 ?? Number.NaN) / (mean ?? Number.NaN))
-
-  return { value, ci95: value * Math.hypot(...relativeErrors) }
-}
-
 export function formatSpeedup(run: MainWorkloadRun, reference: Reference): string {
-  const { value, ci95 } = computeSpeedup(run, reference)
-  return `${value.toFixed(2)} ± ${ci95.toFixed(2)}`
+  const speedup = run.speedups[reference]
+  return `${speedup.value?.toFixed(2) ?? '–'} ± ${speedup.ci95?.toFixed(2) ?? '–'}${formatUnclearNote(speedup, 1)}`
 }
 
 /** The mean latency of an iteration on each server, and Bazaar's speedups. */
@@ -69,11 +61,6 @@ export function describeVerification(result: MainWorkloadResult): string {
 }
 
 export function buildMainWorkloadJson(result: MainWorkloadResult): object {
-  const runs = result.runs.map(run => ({
-    ...run,
-    speedups: { usual: computeSpeedup(run, 'usual'), usualOnTwo: computeSpeedup(run, 'usualOnTwo') },
-  }))
-  const met = runs.every(({ speedups }) => speedups.usualOnTwo.value >= speedupGoal)
-
-  return { ...result, runs, goal: { speedup: speedupGoal, met } }
+  const met = result.runs.every(({ speedups }) => (speedups.usualOnTwo.value ?? 0) >= speedupGoal)
+  return { ...result, goal: { speedup: speedupGoal, met } }
 }

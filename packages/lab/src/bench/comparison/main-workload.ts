@@ -1,11 +1,13 @@
+import { progress } from '@bazaar/cli/terminal'
 import type { Order } from '@bazaar/contract'
-import { type CheckoutClient, createCheckoutClient, orderOneUnit } from '../../workload/checkout-client.ts'
+import { type CheckoutClient, createCheckoutClient } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
-import { createSeededRandom } from '../../workload/seeded-random.ts'
-import { estimateMeanFromSlices, LatencyRecorder, minSlicesForCi95 } from '../../workload/statistics.ts'
+import { Experiment } from '../../workload/experiment.ts'
+import { estimateRatio, minSlicesForCi95 } from '../../workload/statistics.ts'
+import { countSlices, runInSlices } from '../../workload/time-slices.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../../workload/verification.ts'
 import { benchDefaults } from '../bench-options.ts'
-import { InterleavedRunner, LoadGenerator, type ServerUnderTest } from '../load-generator.ts'
+import type { ServerUnderTest } from '../load-generator.ts'
 
 export type MainWorkloadResult = Awaited<ReturnType<typeof runMainWorkload>>
 export type MainWorkloadRun = MainWorkloadResult['runs'][number]
@@ -21,6 +23,7 @@ interface MainWorkloadOptions {
 }
 
 const probabilities = benchDefaults.p.split(',').map(Number)
+const maxWarmUpSeconds = 10
 
 /**
  * Runs the workload of a plain `bazaar bench` on each server, in alternating time slices: five clients look up a random
@@ -31,17 +34,23 @@ export async function runMainWorkload(servers: ComparedServers, options: MainWor
   const usual = await connectClients(servers.usual, options, cleanup)
   const usualOnTwo = await connectClients(servers.usualOnTwo, options, cleanup)
 
+  const warmUps = [bazaar, usual, usualOnTwo].map(server => server.createLoad(0.5))
+  const warmUpSeconds = Math.min(maxWarmUpSeconds, 2 * options.seconds)
+  progress.startTimedStage('warming up', warmUps.length * warmUpSeconds)
+  await runInSlices([warmUps], { iterations: Infinity, seconds: warmUpSeconds }, minSlicesForCi95)
+
   const loads = probabilities.map(p => ({
     p,
     bazaar: bazaar.createLoad(p),
     usual: usual.createLoad(p),
     usualOnTwo: usualOnTwo.createLoad(p),
   }))
-  const allLoads = loads.flatMap(load => [load.bazaar, load.usual, load.usualOnTwo])
+  const groups = loads.map(load => [load.bazaar, load.usual, load.usualOnTwo])
 
-  const runner = new InterleavedRunner(minSlicesForCi95)
-  for (const { generator } of allLoads) runner.add(generator)
-  await runner.measure(options.seconds, allLoads)
+  const length = { iterations: Infinity, seconds: options.seconds }
+  const iterationMs = Math.max(...warmUps.map(warmUp => getStats(warmUp).lookupAndOrder.mean ?? 0))
+  progress.startTimedStage('measuring', groups.flat().length * options.seconds)
+  await runInSlices(groups, length, countSlices(length, iterationMs))
 
   return {
     clients: benchDefaults.clients,
@@ -49,12 +58,25 @@ export async function runMainWorkload(servers: ComparedServers, options: MainWor
     seed: options.seed,
     runs: loads.map(load => ({
       p: load.p,
-      bazaar: load.bazaar.getStats(),
-      usual: load.usual.getStats(),
-      usualOnTwo: load.usualOnTwo.getStats(),
+      bazaar: getStats(load.bazaar),
+      usual: getStats(load.usual),
+      usualOnTwo: getStats(load.usualOnTwo),
+      /** The reference service's mean latency divided by Bazaar's. */
+      speedups: {
+        usual: estimateRatio(load.usual.slices, load.bazaar.slices),
+        usualOnTwo: estimateRatio(load.usualOnTwo.slices, load.bazaar.slices),
+      },
     })),
     verified: { bazaar: await bazaar.verify(), usual: await usual.verify(), usualOnTwo: await usualOnTwo.verify() },
   }
+}
+
+function getStats(experiment: Experiment) {
+  const { lookupAndOrder, lookup, order, cacheHitRatio, errorMessages, refused, soldOut } = experiment.getResult()
+  if (errorMessages.length > 0) throw new Error(errorMessages[0])
+  if (refused + soldOut > 0) throw new Error('a product sold out during the benchmark. Rerun with fewer --seconds')
+
+  return { lookupAndOrder, lookup, order, cacheHitRatio: cacheHitRatio ?? 0 }
 }
 
 async function connectClients(
@@ -69,51 +91,9 @@ async function connectClients(
   const initialProducts = await firstClient.products()
   const orders: Order[] = []
 
-  const createLoad = (p: number) => {
-    const lookupLatency = new LatencyRecorder()
-    const orderLatency = new LatencyRecorder()
-    let cacheHits = 0
-
-    const runIteration = async (client: CheckoutClient, name: string, wantsToOrder: boolean): Promise<void> => {
-      const startedAt = performance.now()
-      const { product, hit } = await client.lookUp(name)
-      const lookedUpAt = performance.now()
-      if (product.name !== name) throw new Error(`looked up ${name}, but got ${product.name}`)
-      lookupLatency.record(lookedUpAt - startedAt)
-      if (hit) cacheHits += 1
-      if (!wantsToOrder) return
-
-      const order = await orderOneUnit(client, name, nextKey())
-      if (order === null) throw new Error(`${name} sold out during the benchmark. Rerun with fewer --seconds`)
-      orderLatency.record(performance.now() - lookedUpAt)
-      orders.push(order)
-    }
-
-    // A client's choices depend only on the seed and its index, so every server gets the same sequence of requests.
-    const workers = clients.map((client, index) => {
-      const random = createSeededRandom(seed, index)
-      return () => runIteration(client, random.pick(products), random.next() < p)
-    })
-    const generator = new LoadGenerator(workers)
-
-    return {
-      generator,
-      reset(): void {
-        lookupLatency.reset()
-        orderLatency.reset()
-        cacheHits = 0
-      },
-      getStats() {
-        const { count, p50, p99, max } = generator.getStats()
-        return {
-          lookupAndOrder: { count, ...estimateMeanFromSlices(generator.slices), p50, p99, max },
-          lookup: lookupLatency.summary(),
-          order: orderLatency.summary(),
-          cacheHitRatio: cacheHits / lookupLatency.count,
-        }
-      },
-    }
-  }
+  // A client's choices depend only on the seed and its index, so every server gets the same sequence of requests.
+  const createLoad = (p: number) =>
+    new Experiment(clients, { p, seed, products, orders, nextKey, ratePerSecond: null, stallTimeoutMs: 0 })
 
   const verify = async () => ({
     ...(await verifyOrders(clients, orders)),

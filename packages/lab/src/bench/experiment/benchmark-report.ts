@@ -7,7 +7,8 @@ import {
   pluralize,
   roundDeep,
 } from '@bazaar/cli/terminal'
-import { maxTimerDelayMs } from '../../workload/experiment.ts'
+import { maxTimerDelayMs } from '../../workload/pacing.ts'
+import { formatUnclearNote } from '../../workload/statistics.ts'
 import { createLabReport, formatLatencyTable, type LabReport } from '../report.ts'
 import { formatSystemInfo } from '../system-info.ts'
 import type { BenchmarkResult, BenchmarkRun } from './benchmark.ts'
@@ -40,6 +41,7 @@ export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
     sections: [
       formatHeader(result),
       formatLookupAndOrderSection(runs),
+      ...(result.savings.length === 0 ? [] : [formatSavingsSection(result)]),
       ...(notes.length === 0 ? [] : [notes.join('\n')]),
       `Lookups only (ms)\n\n${formatRequestTable(runs, 'lookup')}`,
       `Orders only (ms)\n\n${formatRequestTable(runs, 'order')}`,
@@ -66,6 +68,18 @@ function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
     'original: the 2023 report, measured against a server on AWS under unknown conditions, so not comparable\n' +
     '± 95%: applies to this run only; another run may differ by more'
   )
+}
+
+function formatSavingsSection(result: BenchmarkResult): string {
+  const rows = result.savings.map(saving => [String(saving.p), formatSaving(saving, result.runs)])
+  return `Time saved by the cache, with 95% confidence for five rows together\n\n${formatTextTable(['p', alignLeft('saved')], rows)}`
+}
+
+export function formatSaving(saving: BenchmarkResult['savings'][number], runs: readonly BenchmarkRun[]): string {
+  if (runs.some(run => run.p === saving.p && isUnreliableRun(run))) return '–'
+
+  const interval = saving.ci95 === null ? '' : ` ± ${formatPercent(saving.ci95)}`
+  return `${formatPercent(saving.value)}${interval}${formatUnclearNote(saving, 0)}`
 }
 
 function formatRequestTable(runs: readonly BenchmarkRun[], request: 'lookup' | 'order'): string {
@@ -153,8 +167,13 @@ function formatStockCheck({ actual, expected, wrong }: NonNullable<BenchmarkResu
 
 /** Measurements are rounded in the JSON report, but inputs such as the order probability `p` stay exact. */
 function buildJson(result: BenchmarkResult): object {
-  const { runs, network, machine, disturbance, ...rest } = result
-  return { ...rest, runs: runs.map(buildRunJson), ...roundDeep({ networkMs: network, machine, disturbance }) }
+  const { runs, savings, network, machine, disturbance, ...rest } = result
+  return {
+    ...rest,
+    runs: runs.map(buildRunJson),
+    savings: savings.map(({ p, ...estimate }) => ({ p, ...roundDeep(estimate) })),
+    ...roundDeep({ networkMs: network, machine, disturbance }),
+  }
 }
 
 function buildRunJson(run: BenchmarkRun): object {

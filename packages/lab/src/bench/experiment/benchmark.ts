@@ -1,15 +1,19 @@
+import { randomUUID } from 'node:crypto'
 import { formatErrorForTerminal, progress } from '@bazaar/cli/terminal'
 import { isLocalMachineAddress } from '@bazaar/client'
 import { ConnectionError } from '@bazaar/contract'
 import { type CleanupStack, withCleanup } from '../../workload/cleanup.ts'
-import { type ExperimentOptions, runExperiment } from '../../workload/experiment.ts'
+import { Experiment, type ExperimentOptions } from '../../workload/experiment.ts'
+import { type Estimate, estimateRatio, minSlicesForCi95 } from '../../workload/statistics.ts'
+import { countSlices, runInSlices } from '../../workload/time-slices.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../../workload/verification.ts'
 import type { BenchOptions, CacheMode } from '../bench-options.ts'
 import { getSystemInfo, monitorCpuContention } from '../system-info.ts'
 import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './benchmark-target.ts'
 
 export type BenchmarkResult = Awaited<ReturnType<typeof runBenchmark>>
-export type BenchmarkRun = Awaited<ReturnType<typeof runExperiment>> & { p: number; cache: CacheMode; clients: number }
+export type BenchmarkRun = ReturnType<Experiment['getResult']> & { p: number; cache: CacheMode; clients: number }
+type Session = Awaited<ReturnType<typeof startSession>>
 
 /** Total warm-up iterations for a new test shop. Until V8 has compiled the code, requests take twice as long. */
 const testShopWarmUpIterations = 20_000
@@ -21,26 +25,23 @@ const maxWarmUpSeconds = 10
 /** A run is aborted after this long without a successful response. 30 s is enough to survive a shop restart. */
 const stallTimeoutsMs = { warmUp: 1_000, run: 30_000 }
 
-/**
- * Runs the benchmark for each order probability, then verifies the orders and the stock. With `--cache both`, it
- * alternates between two shops, so that a temporary slowdown of the machine affects both.
- */
+/** Runs the benchmark for each order probability and cache setting, then verifies the orders and the stock. */
 export function runBenchmark(options: BenchOptions, openTarget = openBenchmarkTarget) {
-  const { url, seed, ratePerSecond, preload, probabilities, cacheModes } = options
+  const { url, seed, ratePerSecond, preload, cacheModes, clients } = options
   return withCleanup(async cleanup => {
-    const sessions = []
+    const sessions: Session[] = []
     for (const cache of cacheModes) {
       const target = await openTarget(cache, options, cleanup)
       sessions.push(await startSession(target, options, cleanup))
     }
 
+    const { iterationMs, ...warmUp } = await warmUpShops(sessions, options)
+
     // CPU contention can't be measured with a local --url, because that shop would count as another program.
     const isLocalUrl = url !== null && isLocalMachineAddress(new URL(url).hostname)
     const getContention = isLocalUrl ? null : monitorCpuContention()
-    const runs: BenchmarkRun[] = []
-    for (const p of probabilities) {
-      for (const { measure } of sessions) runs.push(await measure(p))
-    }
+    const groups = await measure(sessions, options, iterationMs)
+    const runs = groups.flat().map(({ p, cache, experiment }) => ({ p, cache, clients, ...experiment.getResult() }))
 
     const disturbance = getContention?.() ?? null
     const checks = []
@@ -50,8 +51,12 @@ export function runBenchmark(options: BenchOptions, openTarget = openBenchmarkTa
     return {
       url,
       runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
+      /** With `--cache both`, the share of the time that the cache saved at each p. */
+      savings: groups.flatMap(([on, off]) =>
+        on && off ? { p: on.p, ...estimateSaving(on.experiment, off.experiment) } : [],
+      ),
       /** The counters of the warm-up phase, whose latencies are not reported. */
-      warmUp: sumFields(sessions.map(({ warmUp }) => warmUp)),
+      warmUp,
       verified: sumFields(checks.map(({ verified }) => verified)),
       /** The actual and expected stock. Null with --url, because other customers may have ordered too. */
       stock: url === null ? sumFields(checks.map(({ stock }) => stock)) : null,
@@ -66,10 +71,65 @@ export function runBenchmark(options: BenchOptions, openTarget = openBenchmarkTa
   })
 }
 
-/** Warms a shop up. The session's `measure` then benchmarks the shop, and `check` verifies its orders and stock. */
+/** The shops take turns here too, so that neither cools down while it waits for the other. */
+async function warmUpShops(sessions: readonly Session[], { url, probabilities, clients }: BenchOptions) {
+  const p = probabilities.some(p => p > 0) ? 0.5 : 0
+  const experiments = sessions.map(session =>
+    session.createExperiment({ p, ratePerSecond: null, stallTimeoutMs: stallTimeoutsMs.warmUp }),
+  )
+
+  const iterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedWarmUpIterations
+  progress.startStage('warming up', iterations * clients * sessions.length)
+  await runInSlices([experiments], { iterations, seconds: maxWarmUpSeconds }, minSlicesForCi95)
+
+  const results = experiments.map(experiment => experiment.getResult())
+  const aborted = results.find(({ givenUp }) => givenUp)
+  if (aborted) throw new ConnectionError(`the shop failed while warming up: ${aborted.errorMessages[0]}`)
+
+  const counts = results.map(({ iterations, order, errors, errorMessages }) => ({
+    iterations,
+    orders: order.count,
+    errors,
+    errorMessages,
+  }))
+  return { ...sumFields(counts), iterationMs: Math.max(...results.map(result => result.lookupAndOrder.mean ?? 0)) }
+}
+
+/** Measures every shop at every order probability. Returns one group for each probability. */
+async function measure(
+  sessions: readonly Session[],
+  { probabilities, runLength, ratePerSecond, clients }: BenchOptions,
+  iterationMs: number,
+) {
+  const groups = probabilities.map(p =>
+    sessions.map(({ cache, createExperiment }) => ({
+      p,
+      cache,
+      experiment: createExperiment({ p, ratePerSecond, stallTimeoutMs: stallTimeoutsMs.run }),
+    })),
+  )
+
+  const runCount = groups.flat().length
+  if (Number.isFinite(runLength.seconds)) progress.startTimedStage('measuring', runCount * runLength.seconds)
+  else progress.startStage('measuring', runCount * runLength.iterations * clients)
+
+  // At a fixed rate, a run stays in one piece, because each pause would let an overloaded shop clear its backlog.
+  const sliceCount = ratePerSecond === null ? countSlices(runLength, iterationMs) : 1
+  const experiments = groups.map(group => group.map(({ experiment }) => experiment))
+  await runInSlices(experiments, runLength, sliceCount)
+
+  return groups
+}
+
+function estimateSaving(cached: Experiment, uncached: Experiment): Estimate {
+  const { value, ci95 } = estimateRatio(cached.slices, uncached.slices)
+  return { value: value === null ? null : 1 - value, ci95 }
+}
+
+/** Prepares a shop. After the experiments, the session's `check` verifies the shop's orders and stock. */
 async function startSession(target: BenchmarkTarget, options: BenchOptions, cleanup: CleanupStack) {
-  const { cache, shopper, shoppers, initialProducts, orders } = target
-  const { url, probabilities, clients, runLength, seed } = options
+  const { shopper, shoppers, initialProducts, orders } = target
+  const { url, probabilities, seed } = options
   const placesOrders = probabilities.some(p => p > 0)
   const restoreStock = url !== null && placesOrders ? await addTemporaryStock(target, cleanup) : async () => {}
   if (restoreStock === null) {
@@ -79,27 +139,9 @@ async function startSession(target: BenchmarkTarget, options: BenchOptions, clea
     )
   }
 
-  const runStage = (label: string, settings: Omit<ExperimentOptions, 'seed' | 'products' | 'orders'>) => {
-    const isTimed = settings.runLength === runLength && Number.isFinite(runLength.seconds)
-    if (isTimed) progress.startTimedStage(label, runLength.seconds)
-    else progress.startStage(label, settings.runLength.iterations * clients)
-
-    return runExperiment(shoppers, { ...settings, seed, products: initialProducts.map(({ name }) => name), orders })
-  }
-
-  const warmUpIterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedWarmUpIterations
-  const { order, givenUp, errors, errorMessages, iterations } = await runStage('warming up', {
-    p: placesOrders ? 0.5 : 0,
-    runLength: { iterations: warmUpIterations, seconds: maxWarmUpSeconds },
-    ratePerSecond: null,
-    stallTimeoutMs: stallTimeoutsMs.warmUp,
-  })
-  if (givenUp) throw new ConnectionError(`the shop failed while warming up: ${errorMessages[0]}`)
-
-  const measure = async (p: number) => {
-    const label = url === null ? `p = ${p}, cache ${cache}` : `p = ${p}`
-    return { p, cache, clients, ...(await runStage(label, { ...options, p, stallTimeoutMs: stallTimeoutsMs.run })) }
-  }
+  const products = initialProducts.map(({ name }) => name)
+  const createExperiment = (settings: Pick<ExperimentOptions, 'p' | 'ratePerSecond' | 'stallTimeoutMs'>) =>
+    new Experiment(shoppers, { ...settings, seed, products, orders, nextKey: randomUUID })
 
   const check = async () => {
     const restoreError = await restoreStock().then(() => null, formatErrorForTerminal)
@@ -116,7 +158,7 @@ async function startSession(target: BenchmarkTarget, options: BenchOptions, clea
     return { verified, stock }
   }
 
-  return { ...target, warmUp: { iterations, orders: order.count, errors, errorMessages }, measure, check }
+  return { ...target, createExperiment, check }
 }
 
 /** Merges objects field by field: numbers are added, lists are concatenated, and null in any object wins. */
