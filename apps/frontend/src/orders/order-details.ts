@@ -57,7 +57,6 @@ export function toOrderDetails(
     expiresAt: formatExpiresAt(until),
     paidAt: paid === undefined ? undefined : formatPaidAt(paid),
     updatedAt: formatUpdatedAt(updated),
-    ...privateFields,
     lines: [...lines],
     extras: extras && [...extras],
     total: calculateOrderTotal(order),
@@ -68,6 +67,8 @@ export function toOrderDetails(
     packed,
     shippedAt: shipped ? new Date(shipped).toISOString() : undefined,
     currency: currency || null,
+    // This comes last, because V8 adds the members after a spread one by one, which is slow.
+    ...privateFields,
   }
 }
 

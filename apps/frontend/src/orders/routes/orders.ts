@@ -93,9 +93,8 @@ function registerPlaceOrderRoute(app: Service, deps: OrderRouteDeps): void {
 
       const { number } = placed
       // Older clients expect the order number as `order_number` or `transaction_number`.
-      return {
-        data: { ...toOrderDetails(placed, false, getCurrency()), order_number: number, transaction_number: number },
-      }
+      const aliases = { order_number: number, transaction_number: number }
+      return { data: Object.assign(toOrderDetails(placed, false, getCurrency()), aliases) }
     },
   )
 }
