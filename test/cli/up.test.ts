@@ -362,8 +362,7 @@ async function testSuggestions(t: Test, up: UpProcess): Promise<void> {
   t.match(JSON.parse((await execFileAsync('sh', ['-c', curlCommand])).stdout), { data: { quantity: 1 } })
 
   const apiReference = readFileSync(join(root, 'docs/developers/api.md'), 'utf8')
-  const [commonRequests = ''] = apiReference.split('## Other routes')
-  const routes = [...commonRequests.matchAll(/`(GET|PUT|POST|PATCH|DELETE) (\/[\w:/?=&]*)`(?: `(.*?)`)?/g)]
+  const routes = [...apiReference.matchAll(/`(GET|PUT|POST|PATCH|DELETE) (\/[\w:/?=&]*)`(?: `(.*?)`)?/g)]
   t.ok(routes.length >= 9, 'the API reference lists its requests')
 
   const headers = getOwnerHeaders('data')
@@ -373,13 +372,6 @@ async function testSuggestions(t: Test, up: UpProcess): Promise<void> {
     t.equal(response.status, 200, title)
     await response.body?.cancel()
   }
-
-  const { paths } = (await (await fetch(`${url}/openapi.json`)).json()) as { paths: Record<string, object> }
-  const undocumentedRoutes = Object.entries(paths)
-    .filter(([path]) => !path.startsWith('/stocks'))
-    .flatMap(([path, operations]) => Object.keys(operations).map(method => `${method.toUpperCase()} ${path}`))
-    .filter(route => !apiReference.includes(`\`${route.replaceAll(/\{(\w+)\}/g, ':$1')}\``))
-  t.strictSame(undocumentedRoutes, [], 'the API reference has every route of the OpenAPI document')
 
   await runBazaar('kill', 'leader')
   await waitFor("up reports the leader's death", () => up.lines.some(line => line.includes('SIGKILL')))

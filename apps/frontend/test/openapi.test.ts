@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { httpStatusByReason } from '@bazaar/contract'
 import tap from 'tap'
 import { apiRoutes, assertResponseMatchesSpec, openApiDocument } from './fixtures/openapi-validator.ts'
+import { renderRouteReference, routeReferenceUrl } from './fixtures/route-reference.ts'
 
 const operations = new Map(
   Object.entries(openApiDocument.paths).flatMap(([path, methods]) =>
@@ -31,13 +32,8 @@ tap.test('every route is an operation, unless it is marked as a page or as inter
   )
 })
 
-tap.test('every route in the API reference is an operation', async t => {
-  const reference = readFileSync(new URL('../../../docs/developers/api.md', import.meta.url), 'utf8')
-  const routes = reference.match(/(?<=`)(GET|PUT|POST|PATCH|DELETE) \/[\w/:.-]+/g)
-  t.same(
-    routes.filter(route => !operations.has(route)),
-    [],
-  )
+tap.test('the route reference is up to date', async t => {
+  t.equal(readFileSync(routeReferenceUrl, 'utf8'), renderRouteReference(), 'if not, run npm run update-routes')
 })
 
 tap.test('every member and parameter has a description', async t => {

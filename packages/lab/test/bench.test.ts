@@ -619,6 +619,7 @@ const evaluation: EvaluationResult = {
       ...probabilities.map(p => buildRun(p, 'on', 0.42, 1.5)),
       ...probabilities.map(p => buildRun(p, 'off', 0.75, 1.5)),
     ],
+    savings: probabilities.map(p => ({ p, value: 0.33 / (0.75 + 1.5 * p), ci95: 0.02 })),
   },
   comparison: exampleComparison,
   limits,

@@ -17,11 +17,13 @@ import { createSampleStore } from './sample-store.ts'
 import '../build.ts'
 
 const pageOptions = { viewport: { width: 1440, height: 880 }, locale: 'en-US', reducedMotion: 'reduce' } as const
+const guideViewport = { width: 1280, height: 720 }
 
 const browser = await startChromium()
 if (browser === null) throw new Error('the screenshots need chromium on the PATH')
 
 try {
+  await withBenchmarkShop(target => captureSetup(target, browser))
   await withBenchmarkShop(target => captureStore(target, browser), { currency: 'USD' })
   await withBenchmarkShop(target => captureFailover(target, browser), { products: null, isDemo: true })
   await withPracticeClass(projectorUrl => captureClassroom(projectorUrl, browser))
@@ -41,6 +43,36 @@ async function captureStore(target: BenchmarkShop, browser: Browser): Promise<vo
   await page.getByText('Nora Feldman').first().click()
   await page.getByText('418 Alder Street').first().waitFor()
   await saveScreenshot(page, 'admin-orders')
+
+  await captureSellerScreens(page)
+  await page.close()
+}
+
+async function captureSellerScreens(page: Page): Promise<void> {
+  const open = (name: string) => page.getByRole('navigation').getByRole('link', { name }).first().click()
+  await page.setViewportSize(guideViewport)
+
+  await open('Products')
+  await page.getByRole('link', { name: 'Night Trains LP' }).click()
+  await page.getByRole('button', { name: 'Duplicate' }).waitFor()
+  await saveScreenshot(page, 'admin-product')
+
+  await open('Ship')
+  await page.getByText('Grace Kim').first().waitFor()
+  await saveScreenshot(page, 'admin-ship')
+
+  await open('Register')
+  for (const name of ['Night Trains LP', 'Canvas Tote Bag']) await page.getByRole('button', { name }).first().click()
+  await page.getByLabel('Cash received').fill('50')
+  await saveScreenshot(page, 'admin-register')
+}
+
+async function captureSetup({ url, ownerToken }: BenchmarkShop, browser: Browser): Promise<void> {
+  const page = await browser.newPage({ ...pageOptions, viewport: guideViewport })
+  await page.goto(`${url}/shop#token=${ownerToken}`)
+  await page.getByText('Start setup').click()
+  await page.getByText('Place a test order').first().waitFor()
+  await saveScreenshot(page, 'admin-setup')
 
   await page.close()
 }
@@ -89,6 +121,7 @@ async function captureClassroom(projectorUrl: URL, browser: Browser): Promise<vo
 /** The docs ship in the npm package, so the image is reduced to 256 colors. */
 async function saveScreenshot(page: Page, name: string): Promise<void> {
   await page.mouse.move(0, 0)
+  await page.waitForFunction('[...document.images].every(image => image.complete || !image.checkVisibility())')
   const png = execFileSync('pngquant', ['--strip', '--speed', '1', '-'], { input: await page.screenshot() })
 
   writeFileSync(join(repoRoot, 'docs/images', `${name}.png`), png)

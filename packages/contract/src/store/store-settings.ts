@@ -96,7 +96,7 @@ const publicSettings = {
   taxText: member(singleLineText(200), 'Your own sentence, for the `custom` tax note.'),
   payMinutes: member(
     Type.Number({ exclusiveMinimum: 0, maximum: 60 }),
-    'How long items stay reserved while a customer pays.',
+    'How long items stay reserved while a customer pays. The default is 15.',
   ),
   promotionCodes: Type.Boolean({
     expected: 'true or false',
@@ -110,7 +110,7 @@ const publicSettings = {
   ),
   maxItemsPerProduct: member(
     Type.Integer({ minimum: 1, maximum: 100_000 }),
-    'The most units of one product in a cart, and in all unpaid carts from one network.',
+    'The most units of one product in a cart, and in all unpaid carts from one network. The default is 10.',
   ),
 }
 

@@ -102,8 +102,11 @@ In this benchmark, 5 clients each look up one of 12 products at random, order it
 
 | p | With the cache | Without the cache | Time saved |
 | ---: | ---: | ---: | ---: |
-| 0 | 0.420 ± 0.010 | 0.750 ± 0.010 | 50% ± 2% |
-| 0.8 | 0.720 ± 0.010 | 1.05 ± 0.010 | 18% ± 20% (no clear difference) |
+| 0 | 0.420 ± 0.010 | 0.750 ± 0.010 | 44% ± 2% |
+| 0.2 | 0.720 ± 0.010 | 1.05 ± 0.010 | 31% ± 2% |
+| 0.4 | 1.02 ± 0.010 | 1.35 ± 0.010 | 24% ± 2% |
+| 0.6 | 1.32 ± 0.010 | 1.65 ± 0.010 | 20% ± 2% |
+| 0.8 | 1.62 ± 0.010 | 1.95 ± 0.010 | 17% ± 2% |
 
 ![Average latency of lookups and orders at each p, with and without the cache](pictures/latency.svg)
 
