@@ -83,6 +83,11 @@ t.test("drift doesn't change a real saving", async t => {
   )
 })
 
+t.test('a run that is too short for an interval says so', async t => {
+  const { text } = buildBenchmarkReport(await measureWithDrift(t, { on: 0.1, off: 0.5 }, { iterations: '3' }))
+  t.match(text, /\d% \(too few slices for an interval\)/)
+})
+
 t.test("time that the hypervisor stole isn't blamed on other programs", async t => {
   t.strictSame(parseSystemCpuTimes('cpu  40 1 12 25 3 1 4 14 0 0\ncpu0 1 2 3'), { total: 1000, busy: 580 })
 })

@@ -127,8 +127,8 @@ export function estimateRatio(dividend: readonly Slice[], divisor: readonly Slic
 
 /** Returns a remark to print after an estimate whose interval is unknown or includes `neutralValue`. */
 export function formatUnclearNote({ value, ci95 }: Estimate, neutralValue: number): string {
-  const isClear = value !== null && ci95 !== null && Math.abs(value - neutralValue) > ci95
-  return isClear ? '' : ' (no clear difference)'
+  if (value === null || ci95 === null) return ' (too few slices for an interval)'
+  return Math.abs(value - neutralValue) > ci95 ? '' : ' (no clear difference)'
 }
 
 /** Computes the mean, percentiles and maximum of a list of times. Nulls are skipped. */
