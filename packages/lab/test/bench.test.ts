@@ -104,7 +104,7 @@ const example: BenchmarkResult = {
 t.test('options are parsed, and each error names the option, the rule, and the value', async t => {
   const directory = t.testdir({ 'kept.json': 'kept' })
   const options = parseBenchOptions({ ...baseArgs, cache: 'both', plot: `${directory}/a.svg` })
-  t.match(options, { probabilities: [0, 0.8], clients: 2, runLength: { seconds: 5 }, cacheModes: ['on', 'off'] })
+  t.match(options, { probabilities: [0, 0.8], clients: 2, runLength: { seconds: 10 }, cacheModes: ['on', 'off'] })
   for (const args of [{ url: 'http://x' }, { rate: '10' }, { replacement: true }]) {
     t.strictSame(parseBenchOptions(args).runLength, { iterations: 200, seconds: Infinity })
   }

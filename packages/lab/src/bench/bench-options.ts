@@ -50,7 +50,7 @@ export const benchArguments = {
   ),
   seconds: stringOption(
     'N',
-    `seconds to measure each probability; with --limits, --checkout, --against, and --evaluation, seconds to measure each workload (${benchDefaults.seconds})`,
+    `seconds to measure each probability; with --limits, --checkout, --against, and --evaluation, seconds to measure each workload (${benchDefaults.seconds}, or ${2 * benchDefaults.seconds} with --cache both)`,
   ),
   rate: stringOption('N', 'start N lookups per second, without waiting for earlier responses'),
   cache: stringOption('on|off|both', `whether the frontend cache is enabled (${benchDefaults.cache})`),
@@ -95,13 +95,14 @@ export function parseBenchOptions(args: BenchArguments) {
   const parseInteger = (name: 'iterations' | 'clients' | 'seed' | 'preload', min: number, max: number): number =>
     parseIntegerOption(name, args[name] ?? String(benchDefaults[name]), min, max)
 
-  // A test shop gets through the default number of iterations too quickly for a steady result.
+  // A test shop gets through the default number of iterations too quickly for a steady result, so it's timed instead.
+  // A saving has the noise of two measurements, so with two shops, each is measured for twice as long.
+  const cacheModes = parseCacheModes(args)
   const countsIterations = args.replacement || [args.iterations, args.url, args.rate].some(value => value !== undefined)
-  const defaultSeconds = countsIterations ? null : benchDefaults.seconds
+  const defaultSeconds = countsIterations ? null : benchDefaults.seconds * cacheModes.length
   const seconds =
     args.seconds === undefined ? defaultSeconds : parseNumberOption('seconds', args.seconds, 0.1, maxSeconds)
   const iterations = seconds === null ? parseInteger('iterations', 1, maxIterations) : maxIterations
-  const cacheModes = parseCacheModes(args)
 
   return {
     /** The URL of the shop to measure, or null to start a test shop. */

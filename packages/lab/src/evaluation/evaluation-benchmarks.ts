@@ -27,7 +27,11 @@ export async function runAllBenchmarks(file: string, options: BenchOptions) {
   return {
     command: formatCommand(file, options),
     date: new Date().toISOString().slice(0, 10),
-    benchmark: await runBenchmark({ ...emptyShop, cacheModes: ['on', 'off'] }),
+    benchmark: await runBenchmark({
+      ...emptyShop,
+      runLength: { iterations: Infinity, seconds: 2 * seconds },
+      cacheModes: ['on', 'off'],
+    }),
     comparison: findPostgresBinDirectory() === null ? null : await runComparison(options),
     limits: await runLimitsBenchmark(options),
     growth: await runGrowthBenchmark({ ...options, preload: preload || defaultPreloadedOrders }),

@@ -32,7 +32,7 @@ export function renderEvaluationMarkdown(evaluation: EvaluationResult): string {
     '# Performance evaluation',
     ...renderIntroduction(evaluation),
     '## How does the time change with p?',
-    ...renderLatency(evaluation.benchmark, evaluation.limits.seconds),
+    ...renderLatency(evaluation.benchmark, 2 * evaluation.limits.seconds),
     '## What does the cache save?',
     ...renderCache(evaluation),
     '## Do clients notice a crash?',
@@ -77,7 +77,7 @@ function renderLatency(benchmark: BenchmarkResult, seconds: number): string[] {
       'probability p, and start over. One lookup plus its order, if there is one, is an *iteration*. An order waits ' +
       'until two replicas have it on disk, so a higher p adds that wait to more iterations.',
     `\`./bin/bazaar bench --cache both\` starts two shops and warms them up. Each setting then runs for ${seconds} s, in ` +
-      'slices of a few dozen iterations per client that alternate over every p and both shops. The times are ' +
+      'slices of a fraction of a second that alternate over every p and both shops. The times are ' +
       'averages in milliseconds. The 95% confidence intervals come from the variation between batches of slices. ' +
       'For savings and speedups, they hold for all five rows together.',
     formatMarkdownTable(['p', 'With the cache', 'Without the cache', 'Time saved'], rows),
@@ -188,7 +188,7 @@ function renderLargeShop({ stored, restartMs, memory, disturbance }: NonNullable
 
 function renderInstructions({ command }: EvaluationResult): string[] {
   return [
-    'This command runs all the benchmarks and writes this page. With the default options, allow about 20 minutes and ' +
+    'This command runs all the benchmarks and writes this page. With the default options, allow about 25 minutes and ' +
       '4 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.',
     `\`\`\`sh\n${command}\n\`\`\``,
     "- A machine's speed drifts, so times can differ between runs by more than their intervals. Savings and speedups " +

@@ -103,8 +103,9 @@ function estimateFromErrors(value: number, errors: readonly number[], getT: type
   if (errors.length < minSlicesForCi95) return { value, ci95: null }
 
   const batchCount = Math.min(maxBatches, errors.length)
-  const batches = Map.groupBy(errors, (_, index) => Math.floor((index * batchCount) / errors.length))
-  const standardError = Math.hypot(...[...batches.values()].map(sum)) * Math.sqrt(batchCount / (batchCount - 1))
+  const getStart = (batch: number): number => Math.round((batch * errors.length) / batchCount)
+  const batches = Array.from({ length: batchCount }, (_, batch) => errors.slice(getStart(batch), getStart(batch + 1)))
+  const standardError = Math.hypot(...batches.map(sum)) * Math.sqrt(batchCount / (batchCount - 1))
 
   return { value, ci95: value * getT(batchCount - 1) * standardError }
 }

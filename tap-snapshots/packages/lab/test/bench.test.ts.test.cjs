@@ -98,7 +98,7 @@ All figures come from [one run](#repeat-the-measurements) on 2026-11-23, in whic
 
 In this benchmark, 5 clients each look up one of 12 products at random, order it with probability p, and start over. One lookup plus its order, if there is one, is an *iteration*. An order waits until two replicas have it on disk, so a higher p adds that wait to more iterations.
 
-\`./bin/bazaar bench --cache both\` starts two shops and warms them up. Each setting then runs for 5 s, in slices of a few dozen iterations per client that alternate over every p and both shops. The times are averages in milliseconds. The 95% confidence intervals come from the variation between batches of slices. For savings and speedups, they hold for all five rows together.
+\`./bin/bazaar bench --cache both\` starts two shops and warms them up. Each setting then runs for 10 s, in slices of a fraction of a second that alternate over every p and both shops. The times are averages in milliseconds. The 95% confidence intervals come from the variation between batches of slices. For savings and speedups, they hold for all five rows together.
 
 | p | With the cache | Without the cache | Time saved |
 | ---: | ---: | ---: | ---: |
@@ -199,7 +199,7 @@ In an idle shop with 10,000,000 orders, a replica restarts in 12.0 s and uses 22
 
 ## Repeat the measurements
 
-This command runs all the benchmarks and writes this page. With the default options, allow about 20 minutes and 4 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.
+This command runs all the benchmarks and writes this page. With the default options, allow about 25 minutes and 4 GB of free disk space. It fails on a wrong result, such as a lost order, but not on a slow one.
 
 \`\`\`sh
 ./bin/bazaar bench --evaluation docs/internals/evaluation.md
