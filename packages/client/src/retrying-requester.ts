@@ -145,12 +145,21 @@ export class RetryingRequester extends PublicRequester {
 
       send({ ...options, headers, timeoutMs: maxTimeoutMs, signal: attempt.signal }, spare).then(
         result => openAttempts.delete(attempt) && resolve(result),
-        error => openAttempts.delete(attempt) && handleFailure(error),
+        error => {
+          const isNewest = [...openAttempts].at(-1) === attempt
+          if (openAttempts.delete(attempt)) handleFailure(error, isNewest)
+        },
       )
     }
 
-    const handleFailure = (error: RequestError) => {
-      if (!canRepeat(operation, options, error)) return reject(error)
+    const handleFailure = (error: RequestError, isNewest: boolean) => {
+      if (!canRepeat(operation, options, error)) {
+        // The shop doesn't remember a rejection, so a write's newer attempt may still succeed, and has the last word.
+        if (isNewest || operation.startsWith('GET ')) reject(error)
+        else clearTimeout(nextAttempt)
+        return
+      }
+
       // An error response is more useful than a timeout, unless it hides that an unrepeatable write may have happened.
       if (getStatus(error) !== undefined && options.repeat !== 'never') lastErrorResponse = error
 
