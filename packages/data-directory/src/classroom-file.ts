@@ -20,6 +20,9 @@ export function openClassroomFile(dataDir: string): ClassroomFile {
     customers: 0,
   })
   file.read()
+
+  // The file also marks the directory as a lesson's, so it can't wait for the first customer.
+  if (!isClassroomShop(dataDir)) file.write()
   return file
 }
 
