@@ -27,6 +27,7 @@ const quickFiles = [
   'apps/frontend/test/integration/web-routes.test.ts',
   'test/api/client-methods.test.ts',
   'test/cluster/orders.test.ts',
+  'test/repo/dependencies.test.ts',
   'test/repo/docs-figures.test.ts',
   'test/repo/docs-links.test.ts',
   'test/repo/docs-numbers.test.ts',

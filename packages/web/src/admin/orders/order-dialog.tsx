@@ -15,17 +15,7 @@ import { explainingConflicts } from './order-updates.ts'
 
 /** The last segment of a dialog's URL, as in `#orders/7/refund`. */
 export type DialogName =
-  | 'refund'
-  | 'repaid'
-  | 'return'
-  | 'cancel'
-  | 'paid'
-  | 'reserve'
-  | 'tracking'
-  | 'address'
-  | 'resend'
-  | 'links'
-  | 'erase'
+  'refund' | 'repaid' | 'return' | 'cancel' | 'paid' | 'reserve' | 'tracking' | 'address' | 'resend' | 'links' | 'erase'
 
 export const openDialog = ({ number }: { number: number }, name: DialogName): void =>
   replaceRoute(buildHref('orders', number, name))

@@ -1,0 +1,32 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { repoRoot } from '../support/exec.ts'
+
+const read = path => readFileSync(join(repoRoot, path), 'utf8')
+
+function listDependencies({ dependencies, devDependencies, optionalDependencies, peerDependencies }) {
+  return { ...dependencies, ...devDependencies, ...optionalDependencies, ...peerDependencies }
+}
+
+const rootDependencies = listDependencies(JSON.parse(read('package.json')))
+
+t.test("no package manager looks for our packages in a registry, where the scope isn't ours", async t => {
+  const manifests = globSync(['package.json', 'infra/package.json', '{apps,examples,packages,tools}/*/package.json'], {
+    cwd: repoRoot,
+  })
+  const ranges = manifests.flatMap(path =>
+    Object.entries(listDependencies(JSON.parse(read(path))))
+      .filter(([name]) => name.startsWith('@bazaar/'))
+      .map(([, range]) => range),
+  )
+
+  t.strictSame([...new Set(ranges)], ['workspace:*'])
+})
+
+t.test("package-lock.json has the root's dependencies, and Dependabot leaves those alone", async t => {
+  t.strictSame(listDependencies(JSON.parse(read('package-lock.json')).packages['']), rootDependencies)
+
+  const ignored = [...read('.github/dependabot.yml').matchAll(/dependency-name: "?([^"\n]+)/g)].map(([, name]) => name)
+  t.strictSame(ignored, Object.keys(rootDependencies))
+})
