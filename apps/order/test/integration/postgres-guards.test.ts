@@ -1,3 +1,4 @@
+import { newestFormat } from '@bazaar/client/log-entry'
 import { encodeLogLine } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
@@ -7,7 +8,7 @@ import { bodyStatements, PostgresBodyStore } from '../../src/postgres-log/postgr
 import { RecordSession } from '../../src/postgres-log/record-session.ts'
 import { createSchemaSql } from '../../src/postgres-log/schema.ts'
 import { PostgresSession } from '../../src/postgres-log/session.ts'
-import { buildFormatGuardStatement, statements } from '../../src/postgres-log/statements.ts'
+import { buildFormatGuardStatement, formatApplicationName, statements } from '../../src/postgres-log/statements.ts'
 
 // The guards back each other up, so a whole shop still works if one is missing. Each test here reaches only one.
 
@@ -108,6 +109,26 @@ t.test('a connection that a pooler has reused is rejected', { skip }, async t =>
   const mark = await session.queryValue({ name: 'mark', text: 'SHOW bazaar.mark' })
   sql(`ALTER DATABASE ${database} SET bazaar.mark = '${mark}'`)
   await t.rejects(connect(), /pool/)
+})
+
+t.test('a replica is found even if its connection starts under another name', { skip }, async t => {
+  const { session, url } = await setUp(t)
+  t.equal(await session.queryValue(statements.selectSupportedFormat), 0, 'no replica supports no format')
+
+  // The server sees the same startup message as behind Supabase's session pooler.
+  const replica = await PostgresSession.open(`${url}?application_name=Supavisor`, formatApplicationName('order-1'))
+  t.teardown(() => replica.end(new Error('the test has ended')))
+  t.equal(await session.queryValue(statements.selectSupportedFormat), newestFormat)
+})
+
+t.test("an older release with a pooler's prefix holds back a new format, and can't lead it", { skip }, async t => {
+  const { session, connect } = await setUp(t)
+  await connect(formatApplicationName('order-1'))
+  const olderRelease = await connect('Supavisor - bazaar order-2 reads format 3')
+  t.equal(await session.queryValue(statements.selectSupportedFormat), 3)
+
+  await session.query(buildFormatGuardStatement(4))
+  await t.rejects(claim(olderRelease, 1, 2), /the log has format 4/)
 })
 
 t.test("a damaged body isn't served, and only the current leader can erase one", { skip }, async t => {
