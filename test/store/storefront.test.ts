@@ -306,4 +306,18 @@ t.test('a missing or unused translation fails the build', async t => {
   t.throws(finish, /no page uses these translations/)
 })
 
+t.test("every email address on a page is exempt from Cloudflare's rewriting", async t => {
+  const address = 'band@example.org'
+  await setStore({ publicEmail: address, pages: [{ title: 'Legal notice', text: `Email: ${address}` }] })
+  const page = await open(t)
+  const legalNoticeUrl = await getLink(page, 'Legal notice').evaluate((link: HTMLAnchorElement) => link.href)
+  const exemptParts = /<head>.*?<\/head>|<script.*?<\/script>|<!--email_off-->.*?<!--\/email_off-->/gs
+
+  for (const url of ['/', '/cart', '/p/pin-1', '/p/missing', legalNoticeUrl]) {
+    const html = await (await fetch(new URL(url, cluster.url), { headers: { accept: 'text/html' } })).text()
+    t.match(html, `mailto:${address}`, url)
+    t.notMatch(html.replaceAll(exemptParts, ''), address, url)
+  }
+})
+
 t.test('the browsers logged no errors', async t => t.same(browserErrors, []))

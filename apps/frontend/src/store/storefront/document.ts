@@ -33,7 +33,8 @@ export function renderStorefrontDocument(
     `<script type="module" src="assets/${bundle.scriptName}"></script>`,
     '</head>',
     '<body>',
-    `<div id="app">${body}</div>`,
+    // Cloudflare hides email addresses outside these comments, and the policy blocks its script that restores them.
+    `<!--email_off--><div id="app">${body}</div><!--/email_off-->`,
     `<script type="application/json" id="page-data">${toEmbeddedJson(data)}</script>`,
     '</body>',
     '</html>',
