@@ -1,7 +1,6 @@
 import { type Alert, emailKinds } from '@bazaar/contract'
 import t from 'tap'
 import { toMailOptions } from '../src/store/email/delivery/envelope.ts'
-import { classifySmtpError } from '../src/store/email/delivery/smtp-errors.ts'
 import {
   digestIntervalMs,
   findDueAlerts,
@@ -132,31 +131,6 @@ t.test("an email has the store's readable accent and header image, and links to 
 t.test("the tracking link has the destination if the carrier needs it, like the order page's", async t => {
   const shipped = { ...order, tracking: { carrier: 'PostNL', code: '3SABCD1234567' } }
   t.match(render({ kind: 'shipped', order: shipped }).text, '3SABCD1234567-DE-10115')
-})
-
-t.test("a mail server's reply tells a bad email from a bad account", async t => {
-  const cases = [
-    ['RCPT TO', '550 no such user', 'recipient-rejected'],
-    ['RCPT TO', '550 <daily.limit@example.org> unknown', 'recipient-rejected'],
-    ['RCPT TO', '552 5.2.2 The mailbox is over its daily quota', 'recipient-rejected'],
-    ['RCPT TO', '450 4.7.1 Greylisted', 'deferred'],
-    ['RCPT TO', '421 4.3.2 Shutting down', 'unreachable'],
-    ['RCPT TO', '554 5.7.1 Relay access denied', 'login-failed'],
-    ['RCPT TO', '553 5.7.1 Sender address rejected: not owned by user', 'sender-rejected'],
-    ['RCPT TO', '550 Daily sending quota exceeded', 'limit-reached'],
-    ['DATA', '550 5.4.5 Daily user sending limit exceeded', 'limit-reached'],
-    ['DATA', '554 5.7.1 Rejected as spam', 'message-rejected'],
-    ['MAIL FROM', '530 5.7.0 Authentication required', 'login-failed'],
-    ['MAIL FROM', '550 No', 'sender-rejected'],
-  ] as const
-
-  for (const [command, response, reason] of cases) {
-    const responseCode = Number.parseInt(response, 10)
-    const error = { code: command === 'DATA' ? 'EMESSAGE' : 'EENVELOPE', command, response, responseCode }
-    t.strictSame(classifySmtpError(error), { reason, code: responseCode }, response)
-  }
-
-  t.match(classifySmtpError({ code: 'ESOCKET', command: 'CONN' }), { reason: 'unreachable' })
 })
 
 t.test('a new kind of alert is due at once, more of one kind wait, and none is repeated', async t => {

@@ -2,6 +2,7 @@ import { systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
 import { BuyerSender, type BuyerSenderDeps } from '../src/store/email/delivery/buyer-sender.ts'
+import { listFailureAlerts } from '../src/store/email/delivery/email-alerts.ts'
 import { Mailer, retryBackoff } from '../src/store/email/delivery/mailer.ts'
 import { verifyMailAccount } from '../src/store/email/delivery/smtp.ts'
 import { quoteSmtpError } from '../src/store/email/delivery/smtp-errors.ts'
@@ -54,7 +55,9 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
     return orders.flatMap(({ emails }) => emails.map(({ status }) => status)).join(' ')
   }
 
-  return { server, records, mailer, runRounds }
+  const listAlerts = () => listFailureAlerts(outbox, { getMany: async () => new Map() }, now())
+
+  return { server, records, mailer, runRounds, listAlerts }
 }
 
 t.test('a daily limit keeps the emails queued, and only one probes after each pause', async t => {
@@ -95,6 +98,29 @@ t.test('an email that breaks the connection or is deferred holds up no other', a
   server.beforeAcknowledging = ({ to }) => (to === '1@example.org' ? Promise.reject(new Error('crash')) : undefined)
 
   t.equal(await runRounds(3), 'queued queued sent sent sent sent')
+})
+
+t.test('an email that is refused after its text is retried', async t => {
+  const { server, runRounds } = await setUp(t, 2)
+  server.refusals = { message: '554 Transaction failed' }
+  t.equal(await runRounds(2), 'queued queued')
+
+  server.refusals = {}
+  t.equal(await runRounds(1), 'sent sent')
+})
+
+t.test("only a rejected recipient is blamed on the customer's address", async t => {
+  const cases = [
+    [{ RCPT: '550 5.1.1 No such user' }, /Check the customer's email address and resend it\.$/],
+    [{ message: '554 5.7.1 Rejected as spam' }, /Check Settings > Email and resend it\.$/],
+  ] as const
+
+  for (const [refusals, message] of cases) {
+    const { server, runRounds, listAlerts } = await setUp(t, 1)
+    server.refusals = refusals
+    t.equal(await runRounds(1), 'failed')
+    t.match(await listAlerts(), [{ message }])
+  }
 })
 
 t.test('a server that keeps deferring everything is reported, until it takes an email', async t => {

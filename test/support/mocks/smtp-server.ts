@@ -12,6 +12,9 @@ export interface ReceivedEmail extends Pick<Email, 'headers' | 'replyTo' | 'atta
   readonly messageId: string
 }
 
+/** The points at which a server can refuse an email. `message` is the end of the text that follows `DATA`. */
+export type SmtpStage = 'AUTH' | 'MAIL' | 'RCPT' | 'DATA' | 'message'
+
 export async function startMockSmtpServer(): Promise<MockSmtpServer> {
   const server = new MockSmtpServer()
   await server.start()
@@ -30,6 +33,8 @@ export class MockSmtpServer {
   password: string | null = null
   /** Returns the reply that rejects a recipient, such as `550 5.1.1 No such user`, or null to accept them. */
   rejectRecipient: (address: string) => string | null = () => null
+  /** Replies that replace the usual ones, for every email. */
+  refusals: Partial<Record<SmtpStage, string>> = {}
   /** The server has taken the email, but only acknowledges it once this resolves. */
   beforeAcknowledging: (email: ReceivedEmail) => Promise<unknown> | undefined = () => undefined
   readonly #sockets = new Set<Socket>()
@@ -66,12 +71,14 @@ export class MockSmtpServer {
 
     for await (const line of createInterface({ input: socket, crlfDelay: Number.POSITIVE_INFINITY })) {
       if (messageLines === null) {
-        reply(this.#respond(line, session))
-        if (line === 'DATA') messageLines = []
+        const refusal = this.refusals[line.split(' ')[0] as SmtpStage]
+        reply(refusal ?? this.#respond(line, session))
+        if (line === 'DATA' && refusal === undefined) messageLines = []
       } else if (line === '.') {
-        await this.#receive(session.to, messageLines.join('\r\n'))
+        const refusal = this.refusals.message
+        if (refusal === undefined) await this.#receive(session.to, messageLines.join('\r\n'))
         messageLines = null
-        reply('250 queued')
+        reply(refusal ?? '250 queued')
       } else {
         messageLines.push(line.replace(/^\./, ''))
       }

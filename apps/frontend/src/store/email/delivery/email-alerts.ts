@@ -70,6 +70,8 @@ function toFailureAlert(number: number, email: OutboxEmail): Alert {
   const failure = email.failure as EmailFailure
   const detail = describeFailure(failure)
   const name = emailNames[email.kind as EmailKind]
+  const isAddressWrong = failure.reason === 'recipient-rejected' || failure.reason === 'no-address'
+  const fix = isAddressWrong ? "Check the customer's email address" : 'Check Settings > Email'
 
   return {
     kind: 'email-failed',
@@ -78,6 +80,6 @@ function toFailureAlert(number: number, email: OutboxEmail): Alert {
     cause: failure.reason,
     subject: email.kind,
     detail,
-    message: `The ${name} for order ${number} wasn't delivered. ${detail} Check the customer's email address and resend it.`,
+    message: `The ${name} for order ${number} wasn't delivered. ${detail} ${fix} and resend it.`,
   }
 }

@@ -15,18 +15,26 @@ const loginReplyCodes = [530, 534, 535, 538]
 
 // Providers use 550 for a daily limit and for a wrong sender too, so only the text tells these from a bad recipient.
 const recipientPattern = /\b[45]\.(1\.[1-36]|2\.[123])\b/
-const limitPattern =
-  /\b5\.4\.5\b|\b(daily|hourly|sending|rate|submission)\b.{0,30}(limit|quota)|ratelimit|too many (messages|e?mails)/i
+const limitPatterns = [
+  /\b5\.4\.5\b|ratelimit|too many (messages|e?mails)|sender throttled|sending rate exceeded/i,
+  /\b(daily|hourly|sending|rate|submission)\b.{0,30}(limit|quota)/i,
+]
 const loginPattern =
   /auth\w* (is )?required|not authenticated|relay(ing)? (access )?(denied|not permitted)|unable to relay/i
-const senderPattern = /sender (address )?(is )?(rejected|not|denied|verify)|SendAsDenied|not verified|from address/i
+const senderPatterns = [
+  /\b5\.1\.[78]\b|sender (address )?(is )?(rejected|not|denied|verify)|SendAsDenied|not verified|from address/i,
+  /sending (is |has been )?(paused|suspended|disabled)|OutboundSpam|client host/i,
+]
+const tryLaterPattern = /\blater\b|try again in\b|temporarily|temporary (\w+ )?(failure|error|problem)/i
+const sizePattern = /\b5\.3\.4\b|too (big|large|long)|(message|file) size/i
+const contentPattern = /\b(spam|unsolicited|content|virus|malware)\b/i
 
 const descriptions: Record<EmailFailureReason, string> = {
   'recipient-rejected': "The mail server rejected the recipient's address",
   'message-rejected': 'The mail server rejected the email',
   'no-address': 'The order has no email address',
   expired: "The email couldn't be sent for a week",
-  deferred: 'The mail server asked to try again later',
+  deferred: 'The mail server is refusing emails for now',
   'login-failed': "The mail server didn't accept the user name or password",
   'sender-rejected': "The mail server doesn't let this account send from its address",
   'limit-reached': 'The email account has reached its sending limit',
@@ -61,10 +69,12 @@ export function quoteSmtpError(error: unknown): string {
 }
 
 function findReason({ code, command, responseCode, response = '' }: SmtpError): EmailFailureReason {
-  const reply = response.replaceAll(/\S+@\S+/g, '')
+  // Words in an address or a help link say nothing about the cause.
+  const reply = response.replaceAll(/\S+@\S+|https?:\S+/g, '')
   const isAboutRecipient = recipientPattern.test(reply)
+  const isAboutAccount = (...patterns: RegExp[]) => !isAboutRecipient && patterns.some(pattern => pattern.test(reply))
 
-  if (!isAboutRecipient && limitPattern.test(reply)) return 'limit-reached'
+  if (isAboutAccount(...limitPatterns)) return 'limit-reached'
   if (code === 'EAUTH' || loginReplyCodes.includes(responseCode ?? 0)) return 'login-failed'
   if ((code !== 'EENVELOPE' && code !== 'EMESSAGE') || responseCode === serviceClosingCode) return 'unreachable'
 
@@ -72,7 +82,11 @@ function findReason({ code, command, responseCode, response = '' }: SmtpError): 
   if (responseCode === undefined) return code === 'EENVELOPE' ? 'recipient-rejected' : 'message-rejected'
   if (responseCode < 500) return command === 'MAIL FROM' ? 'unreachable' : 'deferred'
 
-  if (!isAboutRecipient && loginPattern.test(reply)) return 'login-failed'
-  if (command === 'MAIL FROM' || (!isAboutRecipient && senderPattern.test(reply))) return 'sender-rejected'
-  return command === 'RCPT TO' ? 'recipient-rejected' : 'message-rejected'
+  if (isAboutAccount(loginPattern)) return 'login-failed'
+  if (command === 'MAIL FROM' || isAboutAccount(...senderPatterns)) return 'sender-rejected'
+  if (tryLaterPattern.test(reply)) return 'deferred'
+  if (command === 'RCPT TO') return 'recipient-rejected'
+
+  // The server has accepted the address by now. Any other refusal may be the account's, which the seller can fix.
+  return sizePattern.test(reply) || contentPattern.test(reply) ? 'message-rejected' : 'deferred'
 }

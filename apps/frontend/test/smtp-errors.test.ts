@@ -1,0 +1,87 @@
+import type { EmailFailureReason } from '@bazaar/contract'
+import t from 'tap'
+import { type SmtpStage, startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
+import { createSmtpTransport } from '../src/store/email/delivery/smtp.ts'
+import { classifySmtpError } from '../src/store/email/delivery/smtp-errors.ts'
+
+type Case = readonly [reply: string, reason: EmailFailureReason]
+
+/** Trouble with the seller's account, which providers report at any stage after the login. */
+const accountCases: readonly Case[] = [
+  ['550 5.2.251 Sender throttled due to continuous mailbox full errors.', 'limit-reached'],
+  ['550 5.2.252 Sender throttled due to continuous send as denied errors.', 'limit-reached'],
+  ['550 5.4.5 Daily user sending limit exceeded', 'limit-reached'],
+  ['550 Daily sending quota exceeded', 'limit-reached'],
+  ['454 Throttling failure: Maximum sending rate exceeded.', 'limit-reached'],
+  ['554 Message rejected: Sending paused for this account.', 'sender-rejected'],
+  ['554 Message rejected: Email address is not verified.', 'sender-rejected'],
+  ['550 5.1.8 Access denied, bad outbound sender', 'sender-rejected'],
+  ['553 5.7.1 Sender address rejected: not owned by user', 'sender-rejected'],
+  ['554 5.2.0 STOREDRV.Submission.Exception:OutboundSpamException', 'sender-rejected'],
+  ['554 5.7.1 Service unavailable; Client host [192.0.2.1] blocked using zen.spamhaus.org', 'sender-rejected'],
+  ['530 5.7.0 Authentication required', 'login-failed'],
+  ['554 5.7.1 Relay access denied', 'login-failed'],
+  ['421 4.3.2 Shutting down', 'unreachable'],
+]
+
+const dataCases: readonly Case[] = [
+  ...accountCases,
+  ['451 4.3.0 Error: queue file write error', 'deferred'],
+  ['554 Transaction failed', 'deferred'],
+  ['554 5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException', 'deferred'],
+  ['552 5.2.2 Mailbox size limit exceeded', 'deferred'],
+  ['550 5.1.1 User unknown', 'deferred'],
+  ['550 5.7.1 Refused, see https://example.org/spam', 'deferred'],
+  ['554 5.7.1 Spam filter unavailable, try again later', 'deferred'],
+  ['554 5.7.1 Rejected as spam', 'message-rejected'],
+  ['550 5.7.1 Message content rejected', 'message-rejected'],
+  ['552 5.3.4 Error: message file too big', 'message-rejected'],
+  ['552 Message size exceeds fixed maximum message size', 'message-rejected'],
+]
+
+const casesByStage: Record<SmtpStage, readonly Case[]> = {
+  AUTH: [
+    ['535 5.7.8 Username and Password not accepted', 'login-failed'],
+    ['535 5.7.139 Authentication unsuccessful, basic authentication is disabled', 'login-failed'],
+  ],
+  MAIL: [...accountCases, ['550 No', 'sender-rejected'], ['451 4.3.0 Temporary lookup failure', 'unreachable']],
+  RCPT: [
+    ...accountCases,
+    ['550 no such user', 'recipient-rejected'],
+    ['550 <daily.limit@example.org> unknown', 'recipient-rejected'],
+    ['550 5.1.1 <later@example.org>: Recipient address rejected: User unknown', 'recipient-rejected'],
+    ['550 5.1.1 No such user. Check the address and try again.', 'recipient-rejected'],
+    ['550 5.1.10 RESOLVER.ADR.RecipientNotFound; Recipient not found by SMTP address lookup', 'recipient-rejected'],
+    ['552 5.2.2 The mailbox is over its daily quota', 'recipient-rejected'],
+    ['450 4.7.1 Greylisted', 'deferred'],
+    ['550 5.2.1 The user is receiving mail too quickly. Please resend your message at a later time.', 'deferred'],
+    ['550 Mailbox temporarily unavailable', 'deferred'],
+  ],
+  DATA: dataCases,
+  message: dataCases,
+}
+
+for (const [stage, cases] of Object.entries(casesByStage)) {
+  t.test(`a refusal at ${stage} tells a bad email from a bad account`, async t => {
+    const server = await startMockSmtpServer()
+    const transport = createSmtpTransport({ ...server.account, user: 'band', password: 'secret' })
+    t.teardown(() => {
+      transport.close()
+      server.stop()
+    })
+
+    for (const [reply, reason] of cases) {
+      server.refusals = { [stage]: reply }
+      const sending = transport.sendMail({ from: server.account.from, to: 'buyer@example.org', text: 'Thanks' })
+      const failure = await sending.then(() => null, classifySmtpError)
+      t.equal(failure?.reason, reason, reply)
+
+      // Nodemailer may report a 421 as a closed connection, without the code.
+      if (!reply.startsWith('421')) t.equal(failure?.code, Number.parseInt(reply, 10))
+    }
+  })
+}
+
+t.test('a broken connection makes the server unreachable', async t => {
+  t.match(classifySmtpError({ code: 'ESOCKET', command: 'CONN' }), { reason: 'unreachable' })
+})
