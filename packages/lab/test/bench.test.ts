@@ -79,6 +79,8 @@ const buildRun = (p: number, cache: 'on' | 'off', lookup: number, order: number 
 
 const example: BenchmarkResult = {
   url: null,
+  incomplete: null,
+  leftExtraStock: false,
   runs: [
     buildRun(0, 'on', 0.31, null),
     buildRun(0.8, 'on', 0.42, 1.5),
@@ -250,6 +252,32 @@ t.test('a warm-up error fails the benchmark, and a shop that never responds is n
 
 t.test('the benchmark report matches its snapshot', async t => t.matchSnapshot(benchmarkText(example)))
 
+t.test('the "original" column appears only when it has a value', async t => {
+  const formatRuns = (...ps: number[]) => benchmarkText({ ...example, runs: ps.map(p => buildRun(p, 'on', 1, 1)) })
+  t.notMatch(formatRuns(0.5), 'original')
+  t.match(formatRuns(0.2, 0.5), / original\n.*\n.* 57\.47\n.* –\noriginal: the 2023 report/)
+})
+
+t.test('the runs on a silent shop give up together, however short their slices are', async t => {
+  let now = 0
+  t.intercept(performance, 'now', { value: () => now })
+  const target = await new FakeShop().createTarget('deployed')
+  let lookups = 0
+  let timeouts = 0
+  const lookUp: Shopper['lookUp'] = async name => {
+    now += 1
+    if (++lookups <= 250) return target.shopper.lookUp(name)
+    now += 15_000
+    timeouts += 1
+    throw new Error('no response')
+  }
+
+  const options = parseBenchOptions({ url: 'http://x', p: '0,0,0,0,0', clients: '1', seconds: '5' })
+  const result = await runBenchmark(options, async () => ({ ...target, shoppers: [{ ...target.shopper, lookUp }] }))
+  t.strictSame([timeouts, result.incomplete], [2, 'aborted'])
+  t.notMatch(benchmarkText(result), 'NaN')
+})
+
 t.test('the report mentions preloaded orders, CPU contention, and errors', async t => {
   const failed = {
     ...buildRun(0.8, 'on', 0.6, 1.5),
@@ -352,11 +380,8 @@ t.test('reports show the inputs exactly, and how far a run fell short of its tar
   t.match(benchmarkText({ ...example, runs, ratePerSecond: 0.3 }), /at 0\.3 per second \(open loop\)/)
 
   const unread = { orders: 1_133, mismatches: 0, unread: 2_000, examples: [] }
-  t.match(
-    benchmarkText({ ...example, verified: unread }),
-    /1,133 orders read back \(.*\), 0 differ, 2,000 could not be read/,
-  )
-  t.notOk(benchmarkPassed({ ...example, verified: unread }))
+  t.match(benchmarkText({ ...example, verified: unread }), /1,133 orders read back, 0 differ, 2,000 could not be read/)
+  t.strictSame(buildBenchmarkReport({ ...example, verified: unread }).failures, ["2,000 orders couldn't be read"])
 })
 
 t.test('the JSON report has its public members', async t => {

@@ -57,6 +57,7 @@ export class FakeShop {
     const shoppers = Array.from({ length: clients }, () => this.shopper())
     const shopper = shoppers[0] as Shopper
     return {
+      url: 'http://shop.test',
       cache,
       shopper,
       shoppers,

@@ -6,7 +6,8 @@ import { text } from 'node:stream/consumers'
 import { formatErrorForTerminal, formatMs, progress } from '@bazaar/cli/terminal'
 import type { Order, Product } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { measureNetworkLatency } from '../src/bench/experiment/benchmark-target.ts'
+import { parseBenchOptions } from '../src/bench/bench-options.ts'
+import { measureNetworkLatency, openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
 import {
   createServerUnderTest,
   fetchResponseBody,
@@ -14,11 +15,13 @@ import {
   LoadGenerator,
 } from '../src/bench/load-generator.ts'
 import { cpuTickMs, readCpuTimeMs } from '../src/bench/system-info.ts'
-import { createCheckoutClient, type Shopper } from '../src/workload/checkout-client.ts'
+import { createCheckoutClient, createClientOn, type Shopper } from '../src/workload/checkout-client.ts'
 import { withCleanup } from '../src/workload/cleanup.ts'
 import { Experiment, type ExperimentOptions } from '../src/workload/experiment.ts'
 import { createClosedLoopPacer, createOpenLoopPacer, type RunLength } from '../src/workload/pacing.ts'
+import { RemoteConnection } from '../src/workload/remote-connection.ts'
 import { createSeededRandom } from '../src/workload/seeded-random.ts'
+import { StallDetector } from '../src/workload/stall-detector.ts'
 import { LatencyRecorder, summarizeLatencies } from '../src/workload/statistics.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../src/workload/verification.ts'
 import { mockDns, openConnection, send } from './connections.ts'
@@ -81,10 +84,14 @@ t.test('a seed determines the numbers, and its streams differ', async t => {
 /** Runs an experiment and adds the acknowledged orders to its result. */
 async function runAndCollect(
   shoppers: readonly Shopper[],
-  options: Omit<ExperimentOptions, 'orders' | 'nextKey'> & { runLength: RunLength },
+  options: Omit<ExperimentOptions, 'orders' | 'nextKey' | 'stallDetector'> & {
+    runLength: RunLength
+    stallTimeoutMs: number
+  },
 ) {
   const acknowledged: Order[] = []
-  const experiment = new Experiment(shoppers, { ...options, orders: acknowledged, nextKey: randomUUID })
+  const stallDetector = new StallDetector(options.stallTimeoutMs)
+  const experiment = new Experiment(shoppers, { ...options, stallDetector, orders: acknowledged, nextKey: randomUUID })
   await experiment.run(options.runLength)
   return { ...experiment.getResult(), acknowledged }
 }
@@ -274,6 +281,24 @@ t.test('verification gives up when the shop stops responding', async t => {
   const steps = t.capture(progress, 'increment')
   const { orders, mismatches, unread } = await verifyOrders([shop.shopper()], acknowledged)
   t.strictSame([orders, mismatches, unread, steps().length], [0, 0, 40, 20])
+})
+
+t.test('verification gives up after one read that times out', async t => {
+  const shop = new FakeShop()
+  const { acknowledged } = await runAndCollect([shop.shopper()], { ...options, p: 1 })
+  let now = 0
+  t.intercept(performance, 'now', { value: () => now })
+  const findOrder = async () => {
+    now += 15_000
+    throw new Error('no response')
+  }
+
+  t.match(await verifyOrders([{ ...shop.shopper(), findOrder }], acknowledged), { mismatches: 0, unread: 40 })
+  t.equal(now, 15_000)
+})
+
+t.test('an open loop stops waiting for a distant start once the run is stopped', async t => {
+  t.equal(await createOpenLoopPacer(forIterations(1), performance.now() + 10_000, 1, 1, () => true).next(), null)
 })
 
 t.test('a closed loop ends by count or by time', async t => {
@@ -502,6 +527,37 @@ t.test("another web server's page is an error", async t => {
   const shopper = createCheckoutClient(await serve(t, (_, response) => response.end('<!doctype html>')))
   t.teardown(shopper.close)
   await t.rejects(shopper.products(), { message: 'GET /products returned 200 with "<!doctype html>"' })
+})
+
+t.test('an existing shop may have 15,000 products, and a proxy that closes each connection', async t => {
+  const products = Array.from({ length: 15_000 }, (_, index) => ({ name: `SKU-${index}`, title: 'x'.repeat(80) }))
+  const url = await serve(t, (request, response) => {
+    const data = request.url === '/products' ? products : products[0]
+    response.writeHead(200, { connection: 'close', 'cache-status': 'bazaar; hit' }).end(JSON.stringify({ data }))
+  })
+
+  await withCleanup(async cleanup => {
+    const { initialProducts, shopper } = await openBenchmarkTarget('deployed', parseBenchOptions({ url }), cleanup)
+    t.equal(initialProducts.length, 15_000)
+    for (const name of ['a', 'b', 'c']) t.strictSame(await shopper.lookUp(name), { product: products[0], hit: true })
+  })
+})
+
+t.test("a remote connection reports a proxy's rejection or silence, and never retries", async t => {
+  const paths: unknown[] = []
+  const url = await serve(t, (request, response) => {
+    paths.push(request.url)
+    if (request.url === '/orders/1') response.writeHead(429, { 'retry-after': '7' }).end('slow down')
+    if (request.url === '/orders/2') request.socket.destroy()
+    if (request.url === '/orders/3') response.writeHead(200).write('{')
+  })
+  const shopper = createClientOn(new RemoteConnection(url, 1000))
+  t.teardown(shopper.close)
+
+  await t.rejects(shopper.findOrder(1), { name: 'ConnectionError', status: 429, retryAfterMs: 7000 })
+  await t.rejects(shopper.findOrder(2), { name: 'ConnectionError', message: 'GET /orders/2: other side closed' })
+  await t.rejects(shopper.findOrder(3), { name: 'ConnectionError', message: 'GET /orders/3: no response within 1 s' })
+  t.strictSame(paths, ['/orders/1', '/orders/2', '/orders/3'])
 })
 
 t.test('a load runs on every connection until its time is up, and stops at a failure', async t => {

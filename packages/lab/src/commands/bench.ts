@@ -1,4 +1,4 @@
-import { defineCommand, exitCodes } from '@bazaar/cli/terminal'
+import { defineCommand, exitCodes, progress } from '@bazaar/cli/terminal'
 import { runLimitsBenchmark } from '../bench/baseline/limits.ts'
 import { buildLimitsReport } from '../bench/baseline/limits-report.ts'
 import { type BenchArguments, type BenchOptions, benchArguments, parseBenchOptions } from '../bench/bench-options.ts'
@@ -7,6 +7,7 @@ import { runComparison } from '../bench/comparison/comparison.ts'
 import { buildComparisonReport } from '../bench/comparison/comparison-report.ts'
 import { runBenchmark } from '../bench/experiment/benchmark.ts'
 import { buildBenchmarkReport, formatBenchmarkCsv } from '../bench/experiment/benchmark-report.ts'
+import { openBenchmarkTarget } from '../bench/experiment/benchmark-target.ts'
 import { buildCacheReplacementReport, runCacheReplacement } from '../bench/experiment/cache-replacement.ts'
 import { runGrowthBenchmark } from '../bench/growth/growth.ts'
 import { type LabReport, loadPlotRenderer, writeLabReport } from '../bench/report.ts'
@@ -45,6 +46,10 @@ async function runSelectedBenchmark(args: BenchArguments, options: BenchOptions)
     return buildLimitsReport(limits, growth)
   }
 
-  const result = await runBenchmark(options)
+  // A CSV file or a plot couldn't say that it's incomplete, so Ctrl-C writes neither.
+  const result = await runBenchmark(options, openBenchmarkTarget, partial => {
+    progress.clear()
+    return writeLabReport(buildBenchmarkReport(partial), options)
+  })
   return { ...buildBenchmarkReport(result), csv: formatBenchmarkCsv(result), plot: buildBenchmarkPlot(result) }
 }

@@ -2,27 +2,32 @@ import type { ClusterStatus } from '@bazaar/client'
 import {
   BazaarError,
   type Command,
+  ConnectionError,
   type Order,
   type OrderDetails,
   type OrderRequest,
   type Product,
   toAsciiJson,
 } from '@bazaar/contract'
-import { HttpConnection, type HttpRequest } from './http-connection.ts'
+import { type Connection, HttpConnection, type HttpRequest } from './http-connection.ts'
 
 export type CheckoutCommand = Command & { type: 'buy' | 'sell' | 'order' | 'change' }
 
-export type CheckoutClient = ReturnType<typeof createCheckoutClient>
+export type CheckoutClient = ReturnType<typeof createClientOn>
 
 /** The part of the API client that benchmarks use. None of these methods needs the admin token. */
 export type Shopper = Pick<CheckoutClient, 'products' | 'lookUp' | 'order' | 'findOrder' | 'cacheSize'>
 
+/** Creates an API client with its own connection to a server that the caller has started. */
+export function createCheckoutClient(url: string, token?: string, timeoutMs?: number): CheckoutClient {
+  return createClientOn(new HttpConnection(url, timeoutMs), token)
+}
+
 /**
- * Creates an API client with its own connection. It never retries, so each measured time covers exactly one request. It
- * throws `BazaarError` for an error response and `ConnectionError` if there is no response.
+ * Creates an API client that never retries, so each measured time covers exactly one request. It throws `BazaarError`
+ * for the shop's error responses, and `ConnectionError` if there is no response or another server's.
  */
-export function createCheckoutClient(url: string, token?: string, timeoutMs?: number) {
-  const connection = new HttpConnection(url, timeoutMs)
+export function createClientOn(connection: Connection, token?: string) {
   const send = async <Data>(
     method: HttpRequest['method'],
     path: string,
@@ -84,8 +89,8 @@ export async function orderOneUnit(shopper: Shopper, name: string, key: string):
 const formatOrder = ({ type, quantity, name }: Pick<Order, 'type' | 'quantity' | 'name'>): string =>
   `${type} ${quantity} ${name}`
 
-async function fetchData<Data>(connection: HttpConnection, request: HttpRequest) {
-  const { status, body: text, cacheStatus } = await connection.send(request)
+async function fetchData<Data>(connection: Connection, request: HttpRequest) {
+  const { status, body: text, cacheStatus, retryAfterMs } = await connection.send(request)
   let body: { data?: Data } | null = null
   try {
     body = JSON.parse(text)
@@ -96,5 +101,6 @@ async function fetchData<Data>(connection: HttpConnection, request: HttpRequest)
   if (status === 200 && body?.data !== undefined) return { data: body.data, cacheStatus }
 
   const message = `${request.method} ${request.path} returned ${status} with ${JSON.stringify(text.slice(0, 100))}`
-  throw BazaarError.from(body) ?? new Error(message)
+  const error = BazaarError.from(body) ?? Object.assign(new ConnectionError(message), { status })
+  throw Object.assign(error, { retryAfterMs })
 }

@@ -4,6 +4,7 @@ import type { Order } from '@bazaar/contract'
 import { orderOneUnit, type Shopper } from './checkout-client.ts'
 import { createClosedLoopPacer, createOpenLoopPacer, type Pacer, type RunLength } from './pacing.ts'
 import { createSeededRandom, type SeededRandom } from './seeded-random.ts'
+import type { StallDetector } from './stall-detector.ts'
 import { LatencyRecorder, type Slice } from './statistics.ts'
 
 export interface ExperimentOptions {
@@ -17,8 +18,8 @@ export interface ExperimentOptions {
   products: readonly string[]
   /** The orders that the shop confirms are added to this list. */
   orders: Order[]
-  /** If no iteration succeeds for this many ms, the run ends. */
-  stallTimeoutMs: number
+  /** Ends the run if no iteration succeeds for too long. */
+  stallDetector: StallDetector
 }
 
 const maxErrorMessages = 5
@@ -52,8 +53,6 @@ export class Experiment {
   readonly #options: ExperimentOptions
   readonly #clients: { shopper: Shopper; random: SeededRandom }[]
   #elapsedMs = 0
-  #lastSuccessAt = 0
-  #pausedAt = 0
 
   constructor(shoppers: readonly Shopper[], options: ExperimentOptions) {
     const sharedRandom = options.ratePerSecond === null ? null : createSeededRandom(options.seed)
@@ -71,16 +70,18 @@ export class Experiment {
 
   /** Runs one time slice. The next one continues the clients' random sequences. */
   async run(length: RunLength): Promise<void> {
-    const { ratePerSecond } = this.#options
+    const { ratePerSecond, stallDetector } = this.#options
+    if (stallDetector.hasStalled) return
+
     const startedAt = performance.now()
-    this.#lastSuccessAt += startedAt - this.#pausedAt
+    stallDetector.resume()
     for (const recorder of [this.#lookup, this.#order, this.#lookupAndOrder]) recorder.startSlice()
 
     if (ratePerSecond === null) await this.#runClosedLoop(length, startedAt)
     else await this.#runOpenLoop(length, startedAt, ratePerSecond)
 
     if (isInterrupted()) throw new Error('interrupted')
-    this.#pausedAt = performance.now()
+    stallDetector.pause()
   }
 
   getResult() {
@@ -89,7 +90,7 @@ export class Experiment {
 
     return {
       elapsedMs: this.#elapsedMs,
-      perSecond: (responses * 1000) / this.#elapsedMs,
+      perSecond: responses === 0 ? 0 : (responses * 1000) / this.#elapsedMs,
       lookup: this.#lookup.summary(),
       order: this.#order.summary(),
       /** The latency of a whole iteration: the lookup, plus the order if there was one. */
@@ -100,6 +101,8 @@ export class Experiment {
       errorMessages: this.#errorMessages,
     }
   }
+
+  readonly #isStopped = (): boolean => this.#options.stallDetector.hasStalled || isInterrupted()
 
   async #runClosedLoop(length: RunLength, startedAt: number): Promise<void> {
     const clients = this.#clients.map(async ({ shopper, random }) => {
@@ -112,13 +115,13 @@ export class Experiment {
   }
 
   async #runOpenLoop(length: RunLength, startedAt: number, ratePerSecond: number): Promise<void> {
-    const pacer = createOpenLoopPacer(length, startedAt, ratePerSecond, this.#clients.length)
+    const pacer = createOpenLoopPacer(length, startedAt, ratePerSecond, this.#clients.length, this.#isStopped)
     await Promise.all(this.#clients.map(({ shopper, random }) => this.#runClient(shopper, pacer.next, random)))
 
     const endedAt = performance.now()
-    this.#elapsedMs += Math.max(endedAt - startedAt, pacer.plannedMs)
+    this.#elapsedMs += Math.max(endedAt - startedAt, this.#isStopped() ? 0 : pacer.plannedMs)
     this.#counts.lateStarts += pacer.lateStarts()
-    if (this.#counts.givenUp || isInterrupted()) return
+    if (this.#isStopped()) return
 
     // A hanging shop leaves scheduled iterations unsent. Each counts as having waited from its scheduled time to the
     // end of the run. Otherwise the hang would not show in the latencies.
@@ -132,7 +135,7 @@ export class Experiment {
   async #runClient(shopper: Shopper, pace: Pacer, random: SeededRandom): Promise<void> {
     for (;;) {
       const startedAt = await pace()
-      if (startedAt === null || this.#counts.givenUp || isInterrupted()) return
+      if (startedAt === null || this.#isStopped()) return
 
       // Both random numbers are drawn up front, so that errors and timing can't change the sequence for a given seed.
       const name = random.pick(this.#options.products)
@@ -140,8 +143,10 @@ export class Experiment {
 
       try {
         await this.#runIteration(shopper, startedAt, name, wantsToOrder)
-        this.#lastSuccessAt = performance.now()
+        this.#options.stallDetector.recordSuccess()
       } catch (error) {
+        // Ctrl-C may have stopped the shop too.
+        if (isInterrupted()) return
         this.#recordError(error)
         if (!this.#counts.givenUp) await sleep(errorBackoffMs)
       }
@@ -174,12 +179,13 @@ export class Experiment {
   }
 
   #recordError(error: unknown): void {
-    const { stallTimeoutMs } = this.#options
+    const { stallDetector } = this.#options
     this.#counts.errors += 1
     if (this.#errorMessages.length < maxErrorMessages) this.#errorMessages.push(formatErrorForTerminal(error))
-    if (this.#counts.givenUp || performance.now() - this.#lastSuccessAt < stallTimeoutMs) return
+    stallDetector.recordFailure()
+    if (this.#counts.givenUp || !stallDetector.hasStalled) return
 
     this.#counts.givenUp = true
-    this.#errorMessages.push(`no successful response for ${stallTimeoutMs / 1000} s, so the run was aborted`)
+    this.#errorMessages.push(`no successful response for ${stallDetector.timeoutMs / 1000} s, so the run was aborted`)
   }
 }

@@ -21,6 +21,9 @@ export function createClosedLoopPacer({ iterations, seconds }: RunLength, starte
 /** A timer may fire up to this many ms late. That delay is not the shop's fault, so it is left out of the latency. */
 export const maxTimerDelayMs = 2
 
+/** How often a client that waits for its next start checks whether the run has been stopped. */
+const stopCheckIntervalMs = 500
+
 /**
  * Open-loop pacing: iterations start at a fixed rate, on any free client. If all clients are busy, an iteration starts
  * late, but its latency counts from its scheduled start. This avoids "coordinated omission" (Gil Tene, wrk2).
@@ -30,6 +33,7 @@ export function createOpenLoopPacer(
   startedAt: number,
   ratePerSecond: number,
   clients: number,
+  isStopped = (): boolean => false,
 ) {
   const plannedCount = Math.min(iterations * clients, Math.max(1, Math.floor(seconds * ratePerSecond)))
   const getScheduledTime = (iteration: number) => startedAt + (iteration * 1000) / ratePerSecond
@@ -49,11 +53,17 @@ export function createOpenLoopPacer(
       if (startedCount >= plannedCount || performance.now() >= startedAt + seconds * 1000) return null
 
       const scheduledAt = getScheduledTime(startedCount++)
-      const waitMs = scheduledAt - performance.now()
+      let waitMs = scheduledAt - performance.now()
       if (startedCount > 1 && -waitMs > maxTimerDelayMs) lateCount += 1
       if (waitMs <= 0) return scheduledAt
 
-      await sleep(waitMs)
+      while (waitMs > 2 * stopCheckIntervalMs) {
+        await sleep(stopCheckIntervalMs)
+        if (isStopped()) return null
+        waitMs = scheduledAt - performance.now()
+      }
+
+      await sleep(Math.max(0, waitMs))
       const now = performance.now()
       return now - scheduledAt <= maxTimerDelayMs ? now : scheduledAt
     },

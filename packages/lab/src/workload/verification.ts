@@ -1,14 +1,16 @@
 import { formatErrorForTerminal, isInterrupted, pluralize, progress } from '@bazaar/cli/terminal'
 import type { Order, Product } from '@bazaar/contract'
 import { nullOnReason, type Shopper } from './checkout-client.ts'
+import { StallDetector } from './stall-detector.ts'
 
 /** An order to verify. For a cart, only the order number is compared, because its items can change until payment. */
 type VerifiableOrder = Pick<Order, 'number'> & Partial<Order>
 
 const maxExamples = 5
 
-/** The verification gives up after this many failed reads. */
+/** The verification gives up after this many failed reads, or at one that follows this long without a success. */
 const maxFailedReads = 20
+const stallTimeoutMs = 10_000
 
 /** Reads each acknowledged order back from the shop and compares the two. The `shoppers` read in parallel. */
 export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: readonly VerifiableOrder[]) {
@@ -26,17 +28,21 @@ export async function verifyOrders(shoppers: readonly Shopper[], acknowledged: r
 
   // All readers share this iterator, so each order is read only once.
   const pendingOrders = acknowledged.values()
+  const stallDetector = new StallDetector(stallTimeoutMs)
+  stallDetector.resume()
 
   const readBack = async (shopper: Shopper): Promise<void> => {
     for (const order of pendingOrders) {
-      if (counts.unread >= maxFailedReads || isInterrupted()) return
+      if (counts.unread >= maxFailedReads || stallDetector.hasStalled || isInterrupted()) return
 
       try {
         const actual = formatOrder(await shopper.findOrder(order.number).catch(nullOnReason('ORDER_NOT_FOUND')))
         counts.orders += 1
+        stallDetector.recordSuccess()
         if (actual !== formatOrder(order))
           reportProblem('mismatches', order, `acknowledged ${formatOrder(order)}, read ${actual}`)
       } catch (error) {
+        stallDetector.recordFailure()
         reportProblem('unread', order, formatErrorForTerminal(error))
       }
 

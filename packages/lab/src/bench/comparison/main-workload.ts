@@ -3,6 +3,7 @@ import type { Order } from '@bazaar/contract'
 import { type CheckoutClient, createCheckoutClient } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { Experiment } from '../../workload/experiment.ts'
+import { StallDetector } from '../../workload/stall-detector.ts'
 import { estimateRatio, minSlicesForCi95 } from '../../workload/statistics.ts'
 import { countSlices, runInSlices } from '../../workload/time-slices.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../../workload/verification.ts'
@@ -93,7 +94,15 @@ async function connectClients(
 
   // A client's choices depend only on the seed and its index, so every server gets the same sequence of requests.
   const createLoad = (p: number) =>
-    new Experiment(clients, { p, seed, products, orders, nextKey, ratePerSecond: null, stallTimeoutMs: 0 })
+    new Experiment(clients, {
+      p,
+      seed,
+      products,
+      orders,
+      nextKey,
+      ratePerSecond: null,
+      stallDetector: new StallDetector(0),
+    })
 
   const verify = async () => ({
     ...(await verifyOrders(clients, orders)),

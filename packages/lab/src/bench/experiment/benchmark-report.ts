@@ -40,6 +40,7 @@ export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
   return createLabReport({
     sections: [
       formatHeader(result),
+      ...(result.incomplete === null ? [] : [`INCOMPLETE: the figures until the run was ${result.incomplete}`]),
       formatLookupAndOrderSection(runs),
       ...(result.savings.length === 0 ? [] : [formatSavingsSection(result)]),
       ...(notes.length === 0 ? [] : [notes.join('\n')]),
@@ -55,17 +56,20 @@ export function buildBenchmarkReport(result: BenchmarkResult): LabReport {
 }
 
 function formatLookupAndOrderSection(runs: readonly BenchmarkRun[]): string {
+  const hasOriginal = runs.some(({ p }) => p in originalReportMs)
+  const originalNote =
+    'original: the 2023 report, measured against a server on AWS under unknown conditions, so not comparable\n'
   const rows = runs.map(({ p, cache, lookupAndOrder }) => [
     String(p),
     cache,
     lookupAndOrder,
-    originalReportMs[p]?.toFixed(2) ?? '–',
+    ...(hasOriginal ? [originalReportMs[p]?.toFixed(2) ?? '–'] : []),
   ])
 
   return (
     `Average time of a lookup and, with probability p, an order (ms)\n\n` +
-    `${formatLatencyTable(['p', alignLeft('cache')], rows, ['original'])}\n` +
-    'original: the 2023 report, measured against a server on AWS under unknown conditions, so not comparable\n' +
+    `${formatLatencyTable(['p', alignLeft('cache')], rows, hasOriginal ? ['original'] : [])}\n` +
+    (hasOriginal ? originalNote : '') +
     '± 95%: applies to this run only; another run may differ by more'
   )
 }
@@ -87,7 +91,7 @@ function formatRequestTable(runs: readonly BenchmarkRun[], request: 'lookup' | '
   return formatLatencyTable(['p', alignLeft('cache')], rows)
 }
 
-function collectFailures({ runs, warmUp, verified, stock }: BenchmarkResult): string[] {
+function collectFailures({ runs, warmUp, verified, stock, incomplete, leftExtraStock }: BenchmarkResult): string[] {
   const phases = [warmUp, ...runs]
   const errorCount = phases.reduce((sum, phase) => sum + phase.errors, 0)
   const errorMessages = new Set(phases.flatMap(phase => phase.errorMessages))
@@ -95,7 +99,10 @@ function collectFailures({ runs, warmUp, verified, stock }: BenchmarkResult): st
   const failures: string[] = []
   if (errorCount > 0) failures.push(`${pluralize(errorCount, 'request')} failed`)
   for (const message of errorMessages) failures.push(`error: ${message}`)
-  if (verified.mismatches + verified.unread > 0) failures.push("an order doesn't match its acknowledgment")
+  if (verified.mismatches > 0) failures.push("an order doesn't match its acknowledgment")
+  if (incomplete === 'interrupted') failures.push('the run was interrupted')
+  else if (verified.unread > 0) failures.push(`${pluralize(verified.unread, 'order')} couldn't be read`)
+  if (leftExtraStock) failures.push("the stock couldn't be restored")
   if (stock !== null && stock.wrong !== 0) failures.push("the stock doesn't match the orders")
 
   return failures
@@ -145,10 +152,12 @@ function formatHeader(result: BenchmarkResult): string {
   )
 }
 
-function formatVerification({ verified, warmUp, stock }: BenchmarkResult): string {
+function formatVerification({ verified, warmUp, stock, incomplete }: BenchmarkResult): string {
   const { orders, mismatches, unread, examples } = verified
-  const warmUpNote = warmUp.orders === 0 ? '' : ` (${formatCount(warmUp.orders)} from the warm-up)`
-  const unreadNote = unread === 0 ? '' : `, ${formatCount(unread)} could not be read`
+  const warmUpNote =
+    warmUp.orders === 0 || orders < warmUp.orders ? '' : ` (${formatCount(warmUp.orders)} from the warm-up)`
+  const unreadLabel = incomplete === 'interrupted' ? 'not checked' : 'could not be read'
+  const unreadNote = unread === 0 ? '' : `, ${formatCount(unread)} ${unreadLabel}`
   const lines = [
     `verified: ${pluralize(orders, 'order')} read back${warmUpNote}, ${formatCount(mismatches)} differ${unreadNote}`,
     ...examples.map(example => `  ${example}`),

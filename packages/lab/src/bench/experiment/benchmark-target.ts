@@ -1,14 +1,13 @@
-import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { progress } from '@bazaar/cli/terminal'
-import { BazaarError, ConnectionError, maxQuantity, type Order, type Product, shopSettings } from '@bazaar/contract'
-import { createCheckoutClient, type Shopper } from '../../workload/checkout-client.ts'
+import { ConnectionError, type Order, type Product, shopSettings } from '@bazaar/contract'
+import { createCheckoutClient, createClientOn, type Shopper } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { getConnectionTarget } from '../../workload/http-connection.ts'
+import { RemoteConnection } from '../../workload/remote-connection.ts'
 import { type LatencySummary, summarizeLatencies } from '../../workload/statistics.ts'
 import { startTestCluster } from '../../workload/test-cluster.ts'
-import { computeExpectedStock } from '../../workload/verification.ts'
 import type { BenchOptions, CacheMode } from '../bench-options.ts'
 
 /** A shop under test: its connected clients, its products at the start, and the orders placed since. */
@@ -29,7 +28,9 @@ export async function openBenchmarkTarget(
   const cacheSize = cache === 'off' ? 0 : cacheEntries
   const url = options.url ?? (await startTestCluster({ cache: cacheSize, preload }, cleanup)).url
 
-  const shoppers = Array.from({ length: clients }, () => createCheckoutClient(url))
+  const shoppers = Array.from({ length: clients }, () =>
+    options.url === null ? createCheckoutClient(url) : createClientOn(new RemoteConnection(url)),
+  )
   for (const { close } of shoppers) cleanup.add(close)
   const shopper = shoppers[0] as Shopper
 
@@ -44,42 +45,13 @@ export async function openBenchmarkTarget(
 
   const orders: Order[] = []
   return {
+    url,
     cache,
     shopper,
     shoppers: shoppers as Shopper[],
     initialProducts,
     orders,
     network: await measureNetworkLatency(url),
-  }
-}
-
-/**
- * Adds stock to a running shop, so that the benchmark can't sell it out. Returns a function that restores the original
- * stock, or null if restocking requires a token, which the benchmark doesn't have.
- */
-export async function addTemporaryStock({ shopper, initialProducts, orders }: BenchmarkTarget, cleanup: CleanupStack) {
-  const adjustStock = async (name: string, units: number): Promise<void> => {
-    const request = { name, quantity: Math.abs(units), type: units > 0 ? 'sell' : 'buy' } as const
-    if (units !== 0) orders.push(await shopper.order(request, randomUUID()))
-  }
-
-  const restoreStock = async (): Promise<void> => {
-    const currentStock = computeExpectedStock(initialProducts, orders)
-    for (const { name, quantity } of initialProducts) await adjustStock(name, quantity - (currentStock.get(name) ?? 0))
-  }
-
-  // On Ctrl-C, pending orders must finish first. Otherwise they would change the stock after it has been restored.
-  cleanup.shouldWaitForWork = true
-  cleanup.add(() =>
-    restoreStock().catch(error => console.error(`bazaar: couldn't restore the stock: ${error.message}`)),
-  )
-
-  try {
-    for (const { name } of initialProducts) await adjustStock(name, maxQuantity)
-    return restoreStock
-  } catch (error) {
-    if (error instanceof BazaarError && ['UNAUTHORIZED', 'FORBIDDEN'].includes(error.reason)) return null
-    throw error
   }
 }
 

@@ -1,17 +1,19 @@
 import { randomUUID } from 'node:crypto'
-import { formatErrorForTerminal, progress } from '@bazaar/cli/terminal'
+import { isInterrupted, progress } from '@bazaar/cli/terminal'
 import { isLocalMachineAddress } from '@bazaar/client'
 import { ConnectionError } from '@bazaar/contract'
 import { type CleanupStack, withCleanup } from '../../workload/cleanup.ts'
 import { Experiment, type ExperimentOptions } from '../../workload/experiment.ts'
+import { StallDetector } from '../../workload/stall-detector.ts'
 import { type Estimate, estimateRatio, minSlicesForCi95 } from '../../workload/statistics.ts'
 import { countSlices, runInSlices } from '../../workload/time-slices.ts'
 import { compareStock, computeExpectedStock, verifyOrders } from '../../workload/verification.ts'
 import type { BenchOptions, CacheMode } from '../bench-options.ts'
 import { getSystemInfo, monitorCpuContention } from '../system-info.ts'
-import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './benchmark-target.ts'
+import { type BenchmarkTarget, openBenchmarkTarget } from './benchmark-target.ts'
+import { TemporaryStock } from './temporary-stock.ts'
 
-export type BenchmarkResult = Awaited<ReturnType<typeof runBenchmark>>
+export type BenchmarkResult = Awaited<ReturnType<typeof measureAndVerify>>
 export type BenchmarkRun = ReturnType<Experiment['getResult']> & { p: number; cache: CacheMode; clients: number }
 type Session = Awaited<ReturnType<typeof startSession>>
 
@@ -22,60 +24,86 @@ const testShopWarmUpIterations = 20_000
 const deployedWarmUpIterations = 200
 const maxWarmUpSeconds = 10
 
-/** A run is aborted after this long without a successful response. 30 s is enough to survive a shop restart. */
+/** The benchmark is aborted after this long without a successful response. 30 s is enough to survive a shop restart. */
 const stallTimeoutsMs = { warmUp: 1_000, run: 30_000 }
 
-/** Runs the benchmark for each order probability and cache setting, then verifies the orders and the stock. */
-export function runBenchmark(options: BenchOptions, openTarget = openBenchmarkTarget) {
-  const { url, seed, ratePerSecond, preload, cacheModes, clients } = options
+/**
+ * Runs the benchmark for each order probability and cache setting, then verifies the orders and the stock. After
+ * Ctrl-C, it passes the figures so far to `reportInterrupted`, if there are any, and rejects.
+ */
+export function runBenchmark(
+  options: BenchOptions,
+  openTarget = openBenchmarkTarget,
+  reportInterrupted?: (result: BenchmarkResult) => Promise<unknown>,
+): Promise<BenchmarkResult> {
   return withCleanup(async cleanup => {
     const sessions: Session[] = []
-    for (const cache of cacheModes) {
+    for (const cache of options.cacheModes) {
       const target = await openTarget(cache, options, cleanup)
       sessions.push(await startSession(target, options, cleanup))
     }
 
-    const { iterationMs, ...warmUp } = await warmUpShops(sessions, options)
+    cleanup.shouldWaitForWork = true
+    const result = await measureAndVerify(sessions, options)
+    if (result.incomplete !== 'interrupted') return result
 
-    // CPU contention can't be measured with a local --url, because that shop would count as another program.
-    const isLocalUrl = url !== null && isLocalMachineAddress(new URL(url).hostname)
-    const getContention = isLocalUrl ? null : monitorCpuContention()
-    const groups = await measure(sessions, options, iterationMs)
-    const runs = groups.flat().map(({ p, cache, experiment }) => ({ p, cache, clients, ...experiment.getResult() }))
-
-    const disturbance = getContention?.() ?? null
-    const checks = []
-    for (const { check } of sessions) checks.push(await check())
-    const { network, initialProducts } = sessions[0] as BenchmarkTarget
-
-    return {
-      url,
-      runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
-      /** With `--cache both`, the share of the time that the cache saved at each p. */
-      savings: groups.flatMap(([on, off]) =>
-        on && off ? { p: on.p, ...estimateSaving(on.experiment, off.experiment) } : [],
-      ),
-      /** The counters of the warm-up phase, whose latencies are not reported. */
-      warmUp,
-      verified: sumFields(checks.map(({ verified }) => verified)),
-      /** The actual and expected stock. Null with --url, because other customers may have ordered too. */
-      stock: url === null ? sumFields(checks.map(({ stock }) => stock)) : null,
-      network,
-      machine: getSystemInfo(),
-      disturbance,
-      seed,
-      ratePerSecond,
-      preload,
-      products: initialProducts.length,
-    }
+    await reportInterrupted?.(result)
+    throw new Error('interrupted')
   })
+}
+
+async function measureAndVerify(sessions: readonly Session[], options: BenchOptions) {
+  const { url, seed, ratePerSecond, preload, cacheModes, clients } = options
+  const { iterationMs, ...warmUp } = await warmUpShops(sessions, options)
+
+  // CPU contention can't be measured with a local --url, because that shop would count as another program.
+  const isLocalUrl = url !== null && isLocalMachineAddress(new URL(url).hostname)
+  const getContention = isLocalUrl ? null : monitorCpuContention()
+  const groups = await measure(sessions, options, iterationMs)
+  const runs = groups.flat().map(({ p, cache, experiment }) => ({ p, cache, clients, ...experiment.getResult() }))
+
+  const disturbance = getContention?.() ?? null
+  const checks = []
+  for (const { check } of sessions) checks.push(await check())
+  const stockChecks = checks.flatMap(({ stock }) => stock ?? [])
+  const { network, initialProducts } = sessions[0] as BenchmarkTarget
+
+  return {
+    url,
+    incomplete: getIncompleteReason(runs),
+    runs: cacheModes.flatMap(mode => runs.filter(({ cache }) => cache === mode)),
+    /** With `--cache both`, the share of the time that the cache saved at each p. */
+    savings: groups.flatMap(([on, off]) =>
+      on && off ? { p: on.p, ...estimateSaving(on.experiment, off.experiment) } : [],
+    ),
+    /** The counters of the warm-up phase, whose latencies are not reported. */
+    warmUp,
+    verified: sumFields(checks.map(({ verified }) => verified)),
+    /** The actual and expected stock. Null after Ctrl-C, and with --url, because other customers may have ordered. */
+    stock: stockChecks.length === sessions.length ? sumFields(stockChecks) : null,
+    /** True if the benchmark couldn't undo its changes to the stock of an existing shop (--url). */
+    leftExtraStock: checks.some(({ leftExtraStock }) => leftExtraStock),
+    network,
+    machine: getSystemInfo(),
+    disturbance,
+    seed,
+    ratePerSecond,
+    preload,
+    products: initialProducts.length,
+  }
+}
+
+/** Why the benchmark ended early, or null if it didn't. */
+function getIncompleteReason(runs: readonly BenchmarkRun[]): 'interrupted' | 'aborted' | null {
+  if (isInterrupted()) return 'interrupted'
+  return runs.some(({ givenUp }) => givenUp) ? 'aborted' : null
 }
 
 /** The shops take turns here too, so that neither cools down while it waits for the other. */
 async function warmUpShops(sessions: readonly Session[], { url, probabilities, clients }: BenchOptions) {
   const p = probabilities.some(p => p > 0) ? 0.5 : 0
   const experiments = sessions.map(session =>
-    session.createExperiment({ p, ratePerSecond: null, stallTimeoutMs: stallTimeoutsMs.warmUp }),
+    session.createExperiment({ p, ratePerSecond: null, stallDetector: new StallDetector(stallTimeoutsMs.warmUp) }),
   )
 
   const iterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedWarmUpIterations
@@ -102,10 +130,10 @@ async function measure(
   iterationMs: number,
 ) {
   const groups = probabilities.map(p =>
-    sessions.map(({ cache, createExperiment }) => ({
+    sessions.map(({ cache, createExperiment, stallDetector }) => ({
       p,
       cache,
-      experiment: createExperiment({ p, ratePerSecond, stallTimeoutMs: stallTimeoutsMs.run }),
+      experiment: createExperiment({ p, ratePerSecond, stallDetector }),
     })),
   )
 
@@ -116,7 +144,9 @@ async function measure(
   // At a fixed rate, a run stays in one piece, because each pause would let an overloaded shop clear its backlog.
   const sliceCount = ratePerSecond === null ? countSlices(runLength, iterationMs) : 1
   const experiments = groups.map(group => group.map(({ experiment }) => experiment))
-  await runInSlices(experiments, runLength, sliceCount)
+  await runInSlices(experiments, runLength, sliceCount).catch(error => {
+    if (!isInterrupted()) throw error
+  })
 
   return groups
 }
@@ -128,37 +158,38 @@ function estimateSaving(cached: Experiment, uncached: Experiment): Estimate {
 
 /** Prepares a shop. After the experiments, the session's `check` verifies the shop's orders and stock. */
 async function startSession(target: BenchmarkTarget, options: BenchOptions, cleanup: CleanupStack) {
-  const { shopper, shoppers, initialProducts, orders } = target
   const { url, probabilities, seed } = options
   const placesOrders = probabilities.some(p => p > 0)
-  const restoreStock = url !== null && placesOrders ? await addTemporaryStock(target, cleanup) : async () => {}
-  if (restoreStock === null) {
+  const temporaryStock = url !== null && placesOrders ? new TemporaryStock(target) : null
+  if (temporaryStock !== null && !(await temporaryStock.add(cleanup))) {
     throw new ConnectionError(
       `can't benchmark ${url}: it doesn't accept returns, so the benchmark would buy its products for real. ` +
         'Use --p 0 to measure only lookups',
     )
   }
 
+  const { shoppers, initialProducts, orders } = temporaryStock?.target ?? target
   const products = initialProducts.map(({ name }) => name)
-  const createExperiment = (settings: Pick<ExperimentOptions, 'p' | 'ratePerSecond' | 'stallTimeoutMs'>) =>
+  const createExperiment = (settings: Pick<ExperimentOptions, 'p' | 'ratePerSecond' | 'stallDetector'>) =>
     new Experiment(shoppers, { ...settings, seed, products, orders, nextKey: randomUUID })
 
   const check = async () => {
-    const restoreError = await restoreStock().then(() => null, formatErrorForTerminal)
-    const verified = await verifyOrders(shoppers, orders)
-    if (restoreError !== null) {
-      verified.mismatches += 1
-      verified.examples.push(`couldn't restore the stock: ${restoreError}`)
-    }
+    const outcome = (await temporaryStock?.restore()) ?? 'restored'
 
-    // A failed request for the final stock is ignored, so that the report still shows the measurements.
-    const finalProducts = await shopper.products().catch(() => null)
-    const { expected, actual, wrong } = compareStock(computeExpectedStock(initialProducts, orders), finalProducts ?? [])
-    const stock = finalProducts === null ? { expected, actual: null, wrong: null } : { expected, actual, wrong }
-    return { verified, stock }
+    // A shop that just ran out of retries gets no more requests, so all its orders count as unread.
+    const verified = await verifyOrders(outcome === 'unreachable' ? [] : shoppers, orders)
+    const stock = url === null && !isInterrupted() ? await checkStock(target) : null
+    return { verified, stock, leftExtraStock: outcome !== 'restored' }
   }
 
-  return { ...target, createExperiment, check }
+  return { ...target, createExperiment, check, stallDetector: new StallDetector(stallTimeoutsMs.run) }
+}
+
+async function checkStock({ shopper, initialProducts, orders }: BenchmarkTarget) {
+  // A failed request for the final stock doesn't throw, so that the report still shows the measurements.
+  const finalProducts = await shopper.products().catch(() => null)
+  const { expected, actual, wrong } = compareStock(computeExpectedStock(initialProducts, orders), finalProducts ?? [])
+  return finalProducts === null ? { expected, actual: null, wrong: null } : { expected, actual, wrong }
 }
 
 /** Merges objects field by field: numbers are added, lists are concatenated, and null in any object wins. */

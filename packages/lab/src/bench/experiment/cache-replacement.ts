@@ -14,7 +14,8 @@ import { withCleanup } from '../../workload/cleanup.ts'
 import { createSeededRandom } from '../../workload/seeded-random.ts'
 import type { BenchOptions } from '../bench-options.ts'
 import { createLabReport, type LabReport } from '../report.ts'
-import { addTemporaryStock, type BenchmarkTarget, openBenchmarkTarget } from './benchmark-target.ts'
+import { type BenchmarkTarget, openBenchmarkTarget } from './benchmark-target.ts'
+import { TemporaryStock } from './temporary-stock.ts'
 
 /** One step of the trace. The JSON report fixes the member names. */
 export interface CacheReplacementStep {
@@ -38,9 +39,15 @@ const orderProbability = 0.125
 export function runCacheReplacement(options: BenchOptions): Promise<CacheReplacementResult> {
   return withCleanup(async cleanup => {
     const target = await openBenchmarkTarget('on', options, cleanup, cacheEntries)
+    const { runLength, seed } = options
+    if (options.url === null) return traceCacheReplacement(target, runLength.iterations, orderProbability, seed)
+
     // In an existing shop (--url), test orders are placed only if the stock can be restored afterward.
-    const canOrder = options.url === null || (await addTemporaryStock(target, cleanup)) !== null
-    return traceCacheReplacement(target, options.runLength.iterations, canOrder ? orderProbability : 0, options.seed)
+    const stock = new TemporaryStock(target)
+    const p = (await stock.add(cleanup)) ? orderProbability : 0
+    const trace = await traceCacheReplacement(stock.target, runLength.iterations, p, seed)
+    if ((await stock.restore()) !== 'restored') throw new ConnectionError("the stock couldn't be restored")
+    return trace
   })
 }
 
@@ -58,6 +65,7 @@ export async function traceCacheReplacement(
   progress.startStage('tracing the cache', lookupCount)
 
   for (const name of products) {
+    if (isInterrupted()) break
     await shopper.lookUp(name)
     touchModel(name)
   }
