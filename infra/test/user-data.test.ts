@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   truncateSync,
@@ -18,6 +19,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
+import { inflateSync } from 'node:zlib'
 import { SSMClient } from '@aws-sdk/client-ssm'
 import t from 'tap'
 import { createTempDirectory } from '../../test/support/temp-directory.ts'
@@ -312,22 +314,66 @@ t.test('a failed first deployment unmounts its volume, but a later one keeps the
   t.equal(releaseVolume(), '')
 })
 
-t.test('the current and the previous build are kept, and older ones are deleted', async t => {
+/** Returns the directory of the pnpm that `bazaar install` has downloaded. */
+function findPnpm(): string {
+  const { packageManager } = JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8'))
+  const args = ['--yes', '--prefer-offline', '--package', packageManager.split('+')[0], '--call', 'command -v pnpm']
+  return join(realpathSync(execFileSync('npx', args, { cwd: tempDir, encoding: 'utf8' }).trim()), '../..')
+}
+
+t.test('the current and the previous build keep their tools and packages, and all others are deleted', async t => {
   const home = createTempDirectory()
-  const builds = { now: 'node-2', oldest: 'node-1', before: 'node-2' }
-  for (const [index, [name, node]] of Object.entries(builds).entries()) {
-    const build = join(home, 'builds', name)
-    for (const path of [build, join(home, node)]) mkdirSync(path, { recursive: true })
-    symlinkSync(join(home, node), join(build, '.node'))
+  const pnpm = findPnpm()
+  const variables = [
+    `install_dir=${home}/opt build_dir=${home}/opt/builds/now builds_to_keep=2 prune_timeout=120`,
+    `node=${process.execPath}`,
+    `export npm_config_store_dir=${home}/store npm_config_cache_dir=${home}/cache npm_config_update_notifier=false`,
+    // As on ext4, which can't clone files.
+    'export npm_config_package_import_method=hardlink',
+  ].join('\n')
+
+  // The current build is the oldest directory, as after a rollback.
+  for (const [index, name] of ['now', 'oldest', 'before'].entries()) {
+    const [build, node] = [join(home, 'opt/builds', name), join(home, `opt/node-${index}`)]
+    const source = join(home, 'sources', name, 'package')
+    for (const path of [build, node, source]) mkdirSync(path, { recursive: true })
+    writeFileSync(join(source, 'package.json'), JSON.stringify({ name: 'thing', version: `${index}.0.0` }))
+    writeFileSync(join(source, 'code'), `code of ${name}\n`)
+    execFileSync('tar', ['-czf', join(build, `${name}.tgz`), '-C', join(source, '..'), 'package'])
+    writeFileSync(join(build, 'package.json'), JSON.stringify({ dependencies: { thing: `file:${name}.tgz` } }))
+    symlinkSync(node, join(build, '.node'))
+    symlinkSync(pnpm, join(build, '.pnpm'))
+
+    const installed = runBash(variables, `cd ${build}`, '"$node" .pnpm/bin/pnpm.cjs install --offline')
+    t.equal(installed.status, 0, installed.stdout)
     utimesSync(build, index + 1, index + 1)
   }
 
-  t.equal(
-    runBash(`install_dir=${home} build_dir=${home}/builds/now builds_to_keep=2`, loadFunctions('tidy'), 'tidy').status,
-    0,
-  )
-  t.same(readdirSync(join(home, 'builds')).sort(), ['before', 'now'])
-  t.same(readdirSync(home).sort(), ['builds', 'node-2'], 'unused tools are deleted too')
+  const listCode = (directory: string) => runBash(`grep -rh '^code of' ${home}/${directory} | sort`).stdout
+  const tidy = (...overrides: string[]) => runBash(variables, ...overrides, `cd ${home}`, loadFunctions('tidy'), 'tidy')
+  t.match(listCode('store'), 'code of oldest')
+  t.equal(tidy().status, 0)
+
+  t.same(readdirSync(join(home, 'opt/builds')).sort(), ['before', 'now'])
+  t.same(readdirSync(join(home, 'opt')).sort(), ['builds', 'node-0', 'node-2'])
+  t.equal(listCode('store'), 'code of before\ncode of now\n')
+  t.equal(listCode('opt/builds'), 'code of before\ncode of now\n')
+
+  t.match(tidy('node=false'), { status: 0, stdout: "couldn't prune packages" }, 'a failure causes no rollback')
+})
+
+t.test('each compressed program names the file that it comes from', async t => {
+  const programs = [
+    ...renderPythonPrograms()
+      .join('\n')
+      .matchAll(/^(.*)\n.*b64decode\("(.*)"\)/gm),
+  ]
+  t.equal(programs.length, 3)
+
+  for (const [, comment = '', packed = ''] of programs) {
+    const source = readFileSync(join(repositoryRoot, comment.replace('# Source: ', '')), 'utf8')
+    t.equal(inflateSync(Buffer.from(packed, 'base64')).toString(), minifyPython(source), comment)
+  }
 })
 
 t.test('a failure is reported with its step and the end of the log', async t => {
