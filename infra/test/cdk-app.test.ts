@@ -44,6 +44,23 @@ t.test("cdk deploy stops and names the cause whenever it can't read the last dep
   t.equal((await synthesize({ hasCredentials: false, isDeploying: false })).errors, '')
 })
 
+t.test("a first deployment goes ahead with a warning if the instance type can't be checked", async t => {
+  for (const name of ['DescribeInstanceTypes', 'DescribeInstanceTypeOfferings']) {
+    const account = createAccount()
+    account.responses[name] = new Error('not authorized')
+    t.equal((await synthesize()).errors, '', name)
+    t.match(account.output, /warning: can't check .* t2\.micro .*not authorized.* -c instanceType=t3\.micro/)
+  }
+
+  const account = createAccount()
+  account.responses.DescribeInstanceTypes = new Error('not authorized')
+  t.equal(await account.run(), 0, account.output)
+  t.match(account.output, /free tier: can't check .*not authorized/)
+
+  account.responses.DescribeInstanceTypeOfferings = { InstanceTypeOfferings: [] }
+  t.match((await synthesize()).errors, /does not offer t2\.micro/, 'the other check still counts')
+})
+
 t.test("cdk deploy warns if the instance can't fetch the commit", async t => {
   const account = createAccount()
   account.responses.checkCommit = new Error("can't fetch commit")

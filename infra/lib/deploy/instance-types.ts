@@ -34,14 +34,23 @@ export async function findFreeAlternative(aws: AwsClient, instanceType: string):
 
 /**
  * Checks the type of a new instance for `cdk deploy`, and throws a `DeployError` if the region lacks it. A type outside
- * the free tier only returns a warning, because EC2 doesn't tell whether the account is on the free plan.
+ * the free tier only returns a warning, because EC2 doesn't tell whether the account is on the free plan. So does a
+ * failed lookup, because a deployment doesn't need these permissions.
  */
 export async function checkInstanceTypeForCdk(aws: AwsClient, instanceType: string): Promise<string | null> {
-  const alternative = await findFreeAlternative(aws, instanceType)
-  const advice = `keep your other options, and run: npx cdk deploy -c instanceType=${alternative ?? fallbackInstanceType}`
-  if ((await countZonesOffering(aws, instanceType)) === 0) {
-    throw new DeployError(`${aws.region} does not offer ${instanceType}; ${advice}`)
+  const alternative = await findFreeAlternative(aws, instanceType).catch((error: Error) => error)
+  const zoneCount = await countZonesOffering(aws, instanceType).catch((error: Error) => error)
+  const suggestion = typeof alternative === 'string' ? alternative : fallbackInstanceType
+  const advice = `keep your other options, and run: npx cdk deploy -c instanceType=${suggestion}`
+  if (zoneCount === 0) throw new DeployError(`${aws.region} does not offer ${instanceType}; ${advice}`)
+
+  if (typeof alternative === 'string') {
+    return `AWS's free plan can't launch a ${instanceType}. If your account is on that plan, ${advice}`
   }
 
-  return alternative && `AWS's free plan can't launch a ${instanceType}. If your account is on that plan, ${advice}`
+  const failure = [alternative, zoneCount].find(result => result instanceof Error)
+  if (failure === undefined) return null
+
+  const warning = `warning: can't check whether you can launch a ${instanceType} (${failure})`
+  return suggestion === instanceType ? warning : `${warning}. If EC2 rejects it, ${advice}`
 }
