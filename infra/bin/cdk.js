@@ -13,12 +13,18 @@ if (existsSync(resolvePath('../node_modules/aws-cdk'))) {
   const hasOutputsFile = process.argv.some(arg => /^(-O|--outputs-?file)/i.test(arg))
   const adviceFile = process.argv[2] === 'deploy' && !hasOutputsFile ? printNextStepOnExit() : undefined
 
-  // The CDK tells the app neither the profile nor which context values come from the command line.
-  const options = { context: { type: 'string', short: 'c', multiple: true }, profile: { type: 'string' } }
-  const { context = [], profile } = parseArgs({ options, strict: false }).values
+  // The CDK tells the app neither how it connects to AWS nor which context values come from the command line.
+  const options = {
+    context: { type: 'string', short: 'c', multiple: true },
+    profile: { type: 'string' },
+    proxy: { type: 'string' },
+    'ca-bundle-path': { type: 'string' },
+  }
+  const { context = [], profile, proxy, 'ca-bundle-path': caBundlePath } = parseArgs({ options, strict: false }).values
+  const connection = { profile, proxy, caBundlePath }
   const contextKeys = context.map(assignment => String(assignment).split('=')[0])
   const isDeploying = process.argv.some(arg => ['deploy', 'watch', 'import'].includes(arg))
-  process.env.BAZAAR_CDK_LAUNCHER = JSON.stringify({ contextKeys, isDeploying, adviceFile })
+  process.env.BAZAAR_CDK_LAUNCHER = JSON.stringify({ contextKeys, isDeploying, adviceFile, connection })
   if (typeof profile === 'string') process.env.AWS_PROFILE = profile
 
   await import('aws-cdk/bin/cdk')
