@@ -73,6 +73,8 @@ export class MockAws {
       npm_config_registry: this.#registry,
       // Validation takes three quarters of the synthesis time, and template.test.ts covers it.
       CDK_VALIDATION: 'false',
+      // The CDK would send these requests to the internet instead of the mock.
+      ...{ CDK_NOTICES: 'false', CDK_DISABLE_CLI_TELEMETRY: 'true', CDK_DISABLE_VERSION_CHECK: 'true' },
       AWS_ENDPOINT_URL: this.url,
       AWS_REGION: region,
       ...{ AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test', AWS_EC2_METADATA_DISABLED: 'true' },
