@@ -262,6 +262,21 @@ t.test("erasing says so if the customer's other orders can't be loaded", async (
   await page.unroute(isSearch)
 })
 
+t.test("trouble with the seller's mail account isn't blamed on an address", async t => {
+  t.teardown(() => {
+    smtp.refusals = {}
+  })
+
+  smtp.refusals = { message: '554 5.7.1 Rejected as spam' }
+  await openOrder(await buyProduct('Noor Haddad'))
+  t.notMatch(await panel.getByText('Your email provider didn’t send it').textContent(), 'address')
+
+  smtp.refusals = { message: '554 Message rejected: Sending paused for this account.' }
+  await buyProduct('Tomas Novak')
+  await page.evaluate("location.hash = 'home'")
+  t.match(await page.getByText('They’ll be sent once that’s fixed').textContent(), 'blocked your account')
+})
+
 t.test('the browser logged no errors', async t => {
   t.same(browserErrors, [])
 })

@@ -37,6 +37,11 @@ const dataCases: readonly Case[] = [
   ['550 5.7.1 Message content rejected', 'message-rejected'],
   ['552 5.3.4 Error: message file too big', 'message-rejected'],
   ['552 Message size exceeds fixed maximum message size', 'message-rejected'],
+  ['552 5.2.3 Exceeds the administrative limit', 'message-rejected'],
+  ['552 Message exceeds the maximum size', 'message-rejected'],
+  ['554 Message length is more than 10485760 bytes', 'message-rejected'],
+  ['554 5.7.1 Rejected by SpamAssassin', 'message-rejected'],
+  ['554 5.7.1 Blocked using zen.spamhaus.org', 'deferred'],
 ]
 
 const casesByStage: Record<SmtpStage, readonly Case[]> = {
@@ -56,6 +61,13 @@ const casesByStage: Record<SmtpStage, readonly Case[]> = {
     ['450 4.7.1 Greylisted', 'deferred'],
     ['550 5.2.1 The user is receiving mail too quickly. Please resend your message at a later time.', 'deferred'],
     ['550 Mailbox temporarily unavailable', 'deferred'],
+    ['550 5.7.1 Busy, try again after 60 seconds', 'deferred'],
+    ['550 5.7.1 Busy, retry in 10 minutes', 'deferred'],
+    ['550 5.7.1 Try again tomorrow', 'deferred'],
+    ['550-5.7.1 Busy, please try again\r\n550 5.7.1 in an hour', 'deferred'],
+    ['550 5.1.1 No such user. Try again after checking the address.', 'recipient-rejected'],
+    ['550 No such user here [10.5.1.8]', 'recipient-rejected'],
+    ['550 Daily sending quota exceeded for [10.5.1.1]', 'limit-reached'],
   ],
   DATA: dataCases,
   message: dataCases,

@@ -264,7 +264,7 @@ function describeFailedEmail({ order, variant, emails }: ProblemProps): ProblemN
     title: t('An email to the customer wasn’t delivered'),
     text: isAddressWrong
       ? t('The email address is missing or doesn’t work. Correct it and resend.')
-      : t('Your email provider didn’t send it. Check the address and your email settings, and resend.'),
+      : t('Your email provider didn’t send it. Check your email settings and resend.'),
     actions: (
       <>
         <Button variant={variant} onClick={() => openDialog(order, 'resend')} label={t('Fix and resend')} />

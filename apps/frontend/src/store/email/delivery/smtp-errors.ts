@@ -25,9 +25,12 @@ const senderPatterns = [
   /\b5\.1\.[78]\b|sender (address )?(is )?(rejected|not|denied|verify)|SendAsDenied|not verified|from address/i,
   /sending (is |has been )?(paused|suspended|disabled)|OutboundSpam|client host/i,
 ]
-const tryLaterPattern = /\blater\b|try again in\b|temporarily|temporary (\w+ )?(failure|error|problem)/i
-const sizePattern = /\b5\.3\.4\b|too (big|large|long)|(message|file) size/i
-const contentPattern = /\b(spam|unsolicited|content|virus|malware)\b/i
+const tryLaterPatterns = [
+  /\b(later|tomorrow|temporarily)\b|temporary (\w+ )?(failure|error|problem)/i,
+  /(try again|retry) (in\b|after (\d|an? |some ))/i,
+]
+const sizePattern = /\b5\.(2\.3|3\.4)\b|too (big|large|long)|(message|file|maximum) (size|length)/i
+const contentPattern = /\b(spam|spamassassin|unsolicited|content|virus|malware)\b/i
 
 const descriptions: Record<EmailFailureReason, string> = {
   'recipient-rejected': "The mail server rejected the recipient's address",
@@ -69,8 +72,7 @@ export function quoteSmtpError(error: unknown): string {
 }
 
 function findReason({ code, command, responseCode, response = '' }: SmtpError): EmailFailureReason {
-  // Words in an address or a help link say nothing about the cause.
-  const reply = response.replaceAll(/\S+@\S+|https?:\S+/g, '')
+  const reply = cleanReply(response)
   const isAboutRecipient = recipientPattern.test(reply)
   const isAboutAccount = (...patterns: RegExp[]) => !isAboutRecipient && patterns.some(pattern => pattern.test(reply))
 
@@ -84,9 +86,14 @@ function findReason({ code, command, responseCode, response = '' }: SmtpError): 
 
   if (isAboutAccount(loginPattern)) return 'login-failed'
   if (command === 'MAIL FROM' || isAboutAccount(...senderPatterns)) return 'sender-rejected'
-  if (tryLaterPattern.test(reply)) return 'deferred'
+  if (tryLaterPatterns.some(pattern => pattern.test(reply))) return 'deferred'
   if (command === 'RCPT TO') return 'recipient-rejected'
 
   // The server has accepted the address by now. Any other refusal may be the account's, which the seller can fix.
   return sizePattern.test(reply) || contentPattern.test(reply) ? 'message-rejected' : 'deferred'
+}
+
+/** Joins a reply's lines, and removes links and email and IP addresses, which say nothing about the cause. */
+function cleanReply(response: string): string {
+  return response.replaceAll(/\s*\n\d{3}[ -](\d\.\d+\.\d+ )?/g, ' ').replaceAll(/\S+@\S+|https?:\S+|\d+(\.\d+){3}/g, '')
 }
