@@ -2,7 +2,7 @@ import { systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
 import { BuyerSender, type BuyerSenderDeps } from '../src/store/email/delivery/buyer-sender.ts'
-import { listFailureAlerts } from '../src/store/email/delivery/email-alerts.ts'
+import { getProblemAlerts, listFailureAlerts } from '../src/store/email/delivery/email-alerts.ts'
 import { Mailer, retryBackoff } from '../src/store/email/delivery/mailer.ts'
 import { verifyMailAccount } from '../src/store/email/delivery/smtp.ts'
 import { quoteSmtpError } from '../src/store/email/delivery/smtp-errors.ts'
@@ -135,6 +135,14 @@ t.test('a server that keeps deferring everything is reported, until it takes an 
   server.rejectRecipient = () => null
   t.equal(await runRounds(1), 'sent sent')
   t.strictSame(mailer.problems.get(), {})
+})
+
+t.test("one email that keeps being deferred isn't reported as if none went out", async t => {
+  const { server, mailer, runRounds } = await setUp(t, 3)
+  server.rejectRecipient = address => (address === '1@example.org' ? '451 4.3.0 Try again later' : null)
+
+  t.equal(await runRounds(9), 'queued sent sent')
+  t.match(getProblemAlerts(mailer.problems.get()), [{ message: /^Some emails are delayed\./ }])
 })
 
 t.test("the shop greets a mail server with the sender's domain", async t => {

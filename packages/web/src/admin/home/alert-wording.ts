@@ -216,8 +216,9 @@ function describeFailedEmail(alert: Alert, buyer: string | undefined): AlertWord
     }
   }
   if (alert.order === undefined) {
+    const title = alert.cause === 'deferred' ? t('Some emails are delayed') : t('Emails aren’t going out')
     const text = `${reason ?? ''} ${t('They’ll be sent once that’s fixed.')}`
-    return { icon: 'mail', title: t('Emails aren’t going out'), text, action: toSettings(t('Fix email'), 'email') }
+    return { icon: 'mail', title, text, action: toSettings(t('Fix email'), 'email') }
   }
 
   return {

@@ -27,7 +27,9 @@ export function getProblemAlerts({ account, contact }: EmailProblems): Alert[] {
 
   if (account !== undefined) {
     const detail = describeFailure(account)
-    const message = `Emails aren't going out. ${detail} They stay queued until that is fixed; check Settings > Email.`
+    // The mail server may be deferring only one email, and taking the others.
+    const summary = account.reason === 'deferred' ? 'Some emails are delayed.' : "Emails aren't going out."
+    const message = `${summary} ${detail} They stay queued until that is fixed; check Settings > Email.`
     alerts.push({ kind, since: new Date(account.since).toISOString(), cause: account.reason, detail, message })
   } else if (contact !== undefined) {
     const detail = describeFailure(contact)
