@@ -103,9 +103,11 @@ t.test('every request goes through the proxy, including those that sign in', asy
     (await callAws(...args)).map(({ isProxied }) => isProxied)
 
   t.same(await listProxied({ HTTP_PROXY: stubUrl }), [true, true, true])
+  t.same(await listProxied({ npm_config_proxy: stubUrl }), [true, true, true], "npm's proxy, which npx passes on")
   t.same(await listProxied({}, { proxy: stubUrl }), [true, true, true])
   t.same(await listProxied({}, {}, { proxy: stubUrl }), [true, true, true])
   t.same(await listProxied({ HTTP_PROXY: stubUrl, NO_PROXY: '127.0.0.1' }), [false, false, false])
+  t.same(await listProxied({ npm_config_proxy: stubUrl, NO_PROXY: '127.0.0.1' }), [false, false, false])
   for (const profile of ['role', 'sso']) {
     t.same(await listProxied({ HTTP_PROXY: stubUrl, AWS_PROFILE: profile }), [true, true, true, true], profile)
   }
@@ -126,7 +128,7 @@ t.test("the CDK's CA bundle is trusted", { skip: opensslSkipReason }, async t =>
 
 t.test("a profile with MFA gets a command that signs in and keeps the profile's region", async t => {
   const message =
-    'the profile mfa needs an MFA code; sign in with this command, and try again without --profile:\n' +
+    'the profile mfa needs an MFA code; sign in with AWS CLI v2, and try again without --profile:\n' +
     '  export AWS_PROFILE=mfa && eval "$(aws configure export-credentials --profile mfa --format env)"'
   setUp({ AWS_PROFILE: 'mfa' })
   t.equal(await checkCredentials(await AwsClient.forRegion(undefined)).catch(error => error.message), message)

@@ -53,7 +53,10 @@ function readSettingsFile(path: string): ConnectionOptions {
   }
 }
 
-/** Without `proxy`, the agent follows HTTPS_PROXY, NO_PROXY and the like. The CDK ignores a missing CA bundle too. */
+/**
+ * Without `proxy`, the agent follows HTTPS_PROXY, NO_PROXY and npm's proxy settings. Keep proxy-agent at the CDK's
+ * version, because later ones ignore npm's. The CDK ignores a missing CA bundle too.
+ */
 async function createAgent({ proxy, caBundlePath }: ConnectionOptions, profile: string): Promise<ProxyAgent> {
   const { env } = process
   const profileBundle = (await parseKnownFiles({}))[profile]?.ca_bundle
@@ -69,7 +72,7 @@ async function createAgent({ proxy, caBundlePath }: ConnectionOptions, profile: 
 async function rejectMfaPrompt(profile: string): Promise<never> {
   const name = /^[\w.@-]+$/.test(profile) ? profile : `'${profile.replaceAll("'", `'\\''`)}'`
   throw new DeployError(
-    `the profile ${name} needs an MFA code; sign in with this command, and try again without --profile:\n` +
+    `the profile ${name} needs an MFA code; sign in with AWS CLI v2, and try again without --profile:\n` +
       `  export AWS_PROFILE=${name} && eval "$(aws configure export-credentials --profile ${name} --format env)"`,
   )
 }
