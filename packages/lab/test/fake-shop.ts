@@ -74,7 +74,11 @@ export class FakeShop {
     const product = this.stock.get(name)
     if (product === undefined) throw new BazaarError('PRODUCT_NOT_FOUND', `no product ${name}`)
     if (type === 'sell' && !this.#acceptsReturns) throw new BazaarError('UNAUTHORIZED', 'this needs a token')
-    if (type === 'buy' && product.quantity < quantity) throw new BazaarError('OUT_OF_STOCK', `${name}: none left`)
+    if (type === 'buy' && product.quantity < quantity) {
+      throw new BazaarError('OUT_OF_STOCK', `${name}: none left`, undefined, {
+        short: [{ name, stock: product.quantity }],
+      })
+    }
 
     product.quantity += type === 'buy' ? -quantity : quantity
     const order = { number: this.orders.length + 1, name, type, quantity, price: product.price }

@@ -90,13 +90,27 @@ Check each product's stock, and remove the extra units in the admin, or with the
 })
 
 t.test("a rejected adjustment doesn't keep the other products from being restored", async t => {
-  const { shop, stock, getOutput } = await setUp(t)
+  const { shop, stock, faults, getOutput } = await setUp(t)
   await stock.add(cleanup)
-  await shop.shopper().order({ ...buyTux, quantity: 1_001 }, 'another customer')
+  faults.push(rejectWith(proxyError(403)))
 
   t.equal(await stock.restore(), 'rejected')
   t.strictSame([...shop.stock.values()].slice(1), defaultProducts.slice(1))
-  t.match(getOutput(), [/: Tux: none left\n {2}Tux: 1,000,000 extra, .*\nCheck/])
+  t.match(getOutput(), [/: status 403\n {2}Tux: 1,000,000 extra, .*\nCheck/])
+})
+
+t.test('if customers buy more than the real stock, the rest is removed, and the shortage is reported', async t => {
+  const { shop, stock, getOutput } = await setUp(t)
+  await stock.add(cleanup)
+  await shop.shopper().order({ ...buyTux, quantity: 1_002 }, 'a customer')
+  await shop.shopper().order({ name: 'Whale', quantity: 5 }, 'another customer')
+
+  t.equal(await stock.restore(), 'restored')
+  t.strictSame(
+    [...shop.stock.values()].map(({ quantity }) => quantity),
+    [0, 995, 1_000],
+  )
+  t.strictSame(getOutput(), ['bazaar: Tux is oversold by 2, because customers ordered some of the extra stock'])
 })
 
 t.test('stock that was added without a response is removed too', async t => {

@@ -43,6 +43,11 @@ export class StockLedger {
     return this.#surplus.get(name) ?? 0
   }
 
+  /** Drops a surplus that is no longer in the shop's stock. */
+  writeOff(name: string): void {
+    this.#surplus.delete(name)
+  }
+
   /** The lowest and highest surplus that a product can have, depending on its unanswered orders. */
   getSurplusRange(name: string): { min: number; max: number } {
     const range = { min: this.getSurplus(name), max: this.getSurplus(name) }

@@ -58,7 +58,7 @@ export class TemporaryStock {
     let lastError: unknown
     for (const [key, request] of this.#listRestoringOrders()) {
       try {
-        await this.#place(request, key)
+        await this.#place(request, key).catch(error => this.#removeRemainingStock(request, error))
         progress.increment()
       } catch (error) {
         lastError = error
@@ -78,6 +78,20 @@ export class TemporaryStock {
       const surplus = this.#ledger.getSurplus(name)
       if (surplus !== 0) yield [randomUUID(), { name, quantity: Math.abs(surplus), type: surplus > 0 ? 'buy' : 'sell' }]
     }
+  }
+
+  /** If customers have ordered some of the extra stock, only the rest can be removed. Rethrows any other error. */
+  async #removeRemainingStock({ name, quantity }: OrderRequest, error: unknown): Promise<void> {
+    const remaining = error instanceof BazaarError ? error.details.short?.[0]?.stock : undefined
+    if (!remaining) throw error
+
+    await this.#place({ name, quantity: remaining, type: 'buy' }, randomUUID())
+    this.#ledger.writeOff(name)
+    progress.clear()
+    console.error(
+      `bazaar: ${formatErrorForTerminal(name)} is oversold by ${formatCount(quantity - remaining)}, ` +
+        'because customers ordered some of the extra stock',
+    )
   }
 
   /** Places an order that isn't measured, and retries it with the same key. */
