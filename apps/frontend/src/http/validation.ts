@@ -1,4 +1,4 @@
-import { BazaarError, getMaxPrice, isDateOrTimestamp, member, Name } from '@bazaar/contract'
+import { BazaarError, getMaxPrice, isDateOrTimestamp, member, Name, normalizeTimestamp } from '@bazaar/contract'
 import { exampleLaunchTime, parseLaunchTime } from '@bazaar/contract/store/launch-time'
 import Type from 'typebox'
 
@@ -40,7 +40,7 @@ export function validatePriceDecimals(price: number, decimals: number, field: st
 
 /** Returns the `opens` of a store or a listing in UTC. */
 export function requireLaunchTime(text: string): string {
-  const time = parseLaunchTime(text)
+  const time = parseLaunchTime(restorePlusSign(text))
   if (time !== null) return time
 
   throw new BazaarError('INVALID', `opens must be a time such as ${exampleLaunchTime}, got ${quoteExcerpt(text)}`)
@@ -60,10 +60,14 @@ export function quoteExcerpt(text: string): string {
 }
 
 function parseDateParam(name: string, value: string): string {
-  // An unescaped `+` in a URL becomes a space, so turn `18:00 01:00` back into `18:00+01:00`.
-  const repaired = value.replace(/ (?=\d\d:?\d\d$)/, '+')
-  if (isDateOrTimestamp(repaired)) return repaired
+  const normalized = isDateOrTimestamp(value) ? value : normalizeTimestamp(restorePlusSign(value))
+  if (normalized !== null) return normalized
 
   const rule = 'a date such as 2026-12-20, or a time with its offset such as 2026-12-20T18:00+01:00'
   throw new BazaarError('INVALID', `${name} must be ${rule}, got ${quoteExcerpt(value)}`)
+}
+
+/** An unescaped `+` in a URL becomes a space, so this turns `18:00 01:00` back into `18:00+01:00`. */
+function restorePlusSign(timestamp: string): string {
+  return timestamp.replace(/(:[\d.]+) (?=\d\d:?\d\d)/, '$1+')
 }

@@ -4,6 +4,9 @@ export const dayMs = 24 * hourMs
 const datePattern = /^\d{4}-\d\d-\d\d$/
 const timestampPattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/
 
+/** RFC 3339, and its common variants: no seconds, no colon in the offset, or a zone's name at the end. */
+const rfc3339Pattern = /^(.{10})[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)(?:\[[^\]]+\])?$/
+
 const dateFormats = new Map<string, Intl.DateTimeFormat>()
 let systemTimeZone: string | undefined
 
@@ -122,6 +125,18 @@ export function isDateOrTimestamp(text: string): boolean {
   // `Date.parse` rolls February 30 over into March, so the date must survive a round trip.
   const isRealDate = !Number.isNaN(ms) && new Date(ms).toISOString().startsWith(date)
   return isRealDate && !Number.isNaN(Date.parse(text))
+}
+
+/** Rewrites an RFC 3339 timestamp in the form that `Date.parse` and every release can read. Null if it's invalid. */
+export function normalizeTimestamp(text: string): string | null {
+  const match = rfc3339Pattern.exec(text.toUpperCase())
+  if (match === null) return null
+
+  const [, date, time, seconds = '', offset = ''] = match
+  // JavaScript has no leap seconds, and nothing finer than milliseconds.
+  const roundedSeconds = seconds.startsWith(':60') ? ':59.999' : seconds.slice(0, ':00.000'.length)
+  const timestamp = `${date}T${time}${roundedSeconds}${offset.replace(/(\d\d)(\d\d)/, '$1:$2')}`
+  return isDateOrTimestamp(timestamp) ? timestamp : null
 }
 
 /** Converts `from` and `to` (dates or timestamps) to a range [start, end) in ms. A `to` date includes the whole day. */
