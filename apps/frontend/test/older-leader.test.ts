@@ -1,5 +1,5 @@
 import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
-import { BazaarError, type Command, type OrderQuery, systemClock } from '@bazaar/contract'
+import { BazaarError, type Command, OrderFilters, type OrderQuery, systemClock } from '@bazaar/contract'
 import t from 'tap'
 import { CommandSender } from '../src/orders/command-sender.ts'
 import { submitStockChange } from '../src/orders/older-leader.ts'
@@ -15,7 +15,7 @@ const storedOrders = [
 function createDeps() {
   const validate = (request: unknown) => {
     const [unknownMember] =
-      /ifCorrections|tracking|abandoned|refunded|orderCounts|2000000/.exec(JSON.stringify(request)) ?? []
+      /ifCorrections|tracking|abandoned|refunded|orderCounts|future|2000000/.exec(JSON.stringify(request)) ?? []
     if (unknownMember !== undefined) throw new BazaarError('INVALID', `unknown member ${unknownMember}`)
   }
 
@@ -70,6 +70,16 @@ t.test('the order list keeps its filters, and the counts wait for the upgrade', 
   t.strictSame(await list({ abandoned: false }), [2, 3])
   t.strictSame(await list({ refunded: true }), [2])
   await t.rejects(queries.execute({ orderCounts: true }), { reason: 'UPGRADING' })
+})
+
+t.test('a filter that is added later waits for the upgrade', async t => {
+  const { properties } = OrderFilters
+  t.intercept(OrderFilters, 'properties', { value: { ...properties, future: properties.owed } })
+  const queries = new OrderQueries(createDeps())
+
+  for (const filters of [{ future: true }, { future: false, abandoned: false }]) {
+    await t.rejects(queries.execute({ limit: 10, ...filters }), { reason: 'UPGRADING' })
+  }
 })
 
 t.test('a stock correction reaches an older leader without its precondition', async t => {

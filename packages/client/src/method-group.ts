@@ -8,8 +8,5 @@ export abstract class MethodGroup {
 
 /** A route's query parameters. An optional one may also be `undefined`, which leaves it out. */
 export type Query<Parameters> = {
-  [Name in keyof Parameters]: QueryValue<Parameters[Name]> | (undefined extends Parameters[Name] ? undefined : never)
+  [Name in keyof Parameters]: Parameters[Name] | (undefined extends Parameters[Name] ? undefined : never)
 }
-
-/** A flag that a URL spells as text is a boolean in the client. */
-type QueryValue<Value> = Value extends 'true' ? true : Value extends 'false' ? false : Value

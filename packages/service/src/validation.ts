@@ -122,6 +122,7 @@ function describeRule(rule: SchemaRule, value?: unknown): string {
   if (rule.type === 'array') return `an array of ${rule.minItems ?? 0}..${rule.maxItems ?? ''} items`
   if (rule.pattern !== undefined) return `text matching ${rule.pattern}`
   if (rule.type === 'string') return 'text'
+  if (rule.type === 'boolean') return 'true or false'
   if (rule.type === 'object') return 'an object'
 
   return String(rule.type)

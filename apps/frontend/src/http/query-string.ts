@@ -8,13 +8,16 @@ interface QuerySchema {
   additionalProperties?: boolean
 }
 
-const wholeNumberPattern = /^(0|[1-9][0-9]{0,15})$/
-const falsePattern = /^(false|0)$/i
+const numberPattern = /^-?(0|[1-9][0-9]{0,15})(\.[0-9]+)?$/
+
+/** A flag without a value, as in `?offSale`, is true. */
+const truePattern = /^(|true|t|yes|y|on|1)$/i
+const falsePattern = /^(false|f|no|n|off|0)$/i
 
 /** Matches Unicode bidirectional control characters, which can make text display misleadingly. */
 const bidiControlPattern = /[\u202a-\u202e\u2066-\u2069]/g
 
-/** Parses a query's integers and flags, and rejects unknown parameters, so a typo like `?limt=5` isn't ignored. */
+/** Parses a query's numbers and flags, and rejects unknown parameters, so a typo like `?limt=5` isn't ignored. */
 export const queryParser = fastifyPlugin(async (app: Service) => {
   app.addHook('onRoute', route => {
     const { properties = {}, additionalProperties = false } = (route.schema?.querystring ?? {}) as QuerySchema
@@ -25,12 +28,14 @@ export const queryParser = fastifyPlugin(async (app: Service) => {
 
       const query = request.query as Record<string, unknown>
       for (const name of Object.keys(query)) {
-        const schema = properties[name]
+        const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
         if (schema === undefined && isStrict) {
           return done(new BazaarError('INVALID', `querystring.${name.slice(0, 80)} is not a known field`))
         }
 
-        query[name] = parseValue(query[name], schema?.type)
+        const value = query[name] as string | string[]
+        const parse = (text: string) => parseValue(text, schema?.type)
+        query[name] = Array.isArray(value) ? value.map(parse) : parse(value)
       }
 
       done()
@@ -40,9 +45,10 @@ export const queryParser = fastifyPlugin(async (app: Service) => {
   })
 })
 
-function parseValue(value: unknown, type: string | undefined): unknown {
-  if (type === 'integer' && wholeNumberPattern.test(String(value))) return Number(value)
-  // A flag without a value, as in `?offSale`, is true.
-  if (type === 'boolean' && typeof value === 'string') return !falsePattern.test(value)
-  return typeof value === 'string' ? value.replace(bidiControlPattern, '') : value
+/** Text that doesn't fit the type stays text, so that the route's schema rejects it and says what it expects. */
+function parseValue(text: string, type: string | undefined): string | number | boolean {
+  if ((type === 'integer' || type === 'number') && numberPattern.test(text)) return Number(text)
+  if (type === 'boolean' && truePattern.test(text)) return true
+  if (type === 'boolean' && falsePattern.test(text)) return false
+  return text.replace(bidiControlPattern, '')
 }

@@ -1,15 +1,14 @@
 import Type, { type Static } from 'typebox'
 import { Count, member, nullable, optional } from '../util/schema.ts'
-import { Code, maxOrdersPerPage, Name, OrderDetails, OrderState } from './api.ts'
+import { maxOrdersPerPage, OrderDetails } from './api.ts'
 import { maxSearchLength, OrderWithBuyer } from './buyer.ts'
+import { OrderFilters } from './order-filters.ts'
 import { Payment, ProductSales, salesTotalsProperties } from './product-history.ts'
 
 export const defaultOrdersPerPage = 100
 
 const cursorParam = (minimum: number, description: string) =>
   Type.Optional(Type.Integer({ minimum, maximum: Number.MAX_SAFE_INTEGER, description }))
-
-const dateParam = (description: string) => Type.Optional(Type.String({ description }))
 
 export const OrdersQuery = Type.Object(
   {
@@ -29,37 +28,7 @@ export const OrdersQuery = Type.Object(
           "Only orders that match all of these words, newest first. Searches the customer's name, email address, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` matches only the order number.",
       }),
     ),
-    state: optional(OrderState, 'Only orders in this state.'),
-    reference: optional(Code, 'Only orders with this order number of your own.'),
-    customer: optional(Code, 'Only orders with this customer ID.'),
-    alike: Type.Optional(
-      Type.Boolean({
-        description:
-          'Matches `reference` and `customer` loosely, ignoring case and accents. `8812` also finds the reference `WEB-8812`.',
-      }),
-    ),
-    product: optional(Name, 'Only orders with this product.'),
-    from: dateParam('Only orders since this date or time: 2026-12-20 or 2026-12-20T18:00+01:00.'),
-    to: dateParam('Only orders through the end of this date, or until this time.'),
-    packed: Type.Optional(
-      Type.Literal('false', {
-        description: 'Only paid orders with `"packed": false`, oldest first. Orders without `packed` are left out.',
-      }),
-    ),
-    owed: Type.Optional(
-      Type.Literal('true', {
-        description: "Only paid orders with a cancellation or return that hasn't been refunded.",
-      }),
-    ),
-    refunded: Type.Optional(Type.Literal('true', { description: 'Only orders with a refund.' })),
-    abandoned: Type.Optional(
-      Type.Union([Type.Literal('true'), Type.Literal('false')], {
-        description: "`false` leaves out the online store's carts that were never paid, and `true` lists only those.",
-      }),
-    ),
-    awaitingPickup: Type.Optional(
-      Type.Literal('true', { description: 'Only pickup orders that are ready and have no `data.pickedUpAt` yet.' }),
-    ),
+    ...OrderFilters.properties,
     key: Type.Optional(
       Type.String({
         description:

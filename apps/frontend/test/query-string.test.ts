@@ -1,0 +1,112 @@
+import Fastify from 'fastify'
+import t from 'tap'
+import Type from 'typebox'
+import { queryParser } from '../src/http/query-string.ts'
+import { requireLaunchTime } from '../src/http/validation.ts'
+import { OrderQueries } from '../src/orders/queries.ts'
+import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
+
+const { get, post, patch } = await setUpFrontend(t, {}, 4)
+const read = async (path: string) => (await get(path, ownerHeaders)).json()
+const listNumbers = async (query: string) =>
+  (await read(`/orders?${query}`)).data?.map(({ number }: { number: number }) => number)
+
+// Both orders are placed at midnight UTC on January 1, 2026. The first is refunded, and the second waits to be packed.
+await post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], reference: 'WEB-8812' }, ownerHeaders)
+await patch('/orders/1', { refunded: 5 }, ownerHeaders)
+await post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], packed: false }, ownerHeaders)
+
+t.test('every flag takes the same words', async t => {
+  for (const on of ['', '=', '=true', '=True', '=1', '=yes', '=on', '=Y', '=t']) {
+    t.strictSame(await listNumbers(`refunded${on}`), [1], `refunded${on}`)
+    t.strictSame(await listNumbers(`abandoned${on}`), [], `abandoned${on}`)
+    t.strictSame(await listNumbers(`owed${on}&awaitingPickup${on}`), [], `owed${on}`)
+    t.strictSame(await listNumbers(`reference=8812&alike${on}`), [1], `alike${on}`)
+    t.equal((await get(`/products?offSale${on}`)).statusCode, 401, `offSale${on}`)
+  }
+
+  for (const off of ['=false', '=False', '=0', '=no', '=off', '=N', '=f']) {
+    t.strictSame(await listNumbers(`packed${off}`), [2], `packed${off}`)
+    t.strictSame(await listNumbers(`abandoned${off}`), [1, 2], `abandoned${off}`)
+    t.strictSame(await listNumbers(`reference=8812&alike${off}`), [], `alike${off}`)
+    t.equal((await get(`/products?offSale${off}`)).statusCode, 200, `offSale${off}`)
+  }
+})
+
+t.test('the leader gets only values that older releases know', async t => {
+  const { args } = t.capture(OrderQueries.prototype, 'execute', OrderQueries.prototype.execute)
+  await read('/orders?alike=no&packed=0&owed&abandoned=no&from=2026-01-01 01:00:00.123456+0100')
+
+  const query = { limit: 100, packed: false, owed: true, abandoned: false, from: '2026-01-01T01:00:00.123+01:00' }
+  const listQueries = args()
+    .flat()
+    .filter(sent => 'limit' in sent)
+  t.strictSame(JSON.parse(JSON.stringify(listQueries)), [query])
+})
+
+t.test('the error for a wrong parameter says what to send', async t => {
+  const messages = {
+    '/products?offSale=maybe': 'offSale must be true or false, got "maybe"',
+    '/products?offSale=1&offSale=0': 'offSale must be true or false, got [true,false]',
+    '/orders?refunded=false': 'refunded must be true or left out, got false',
+    '/orders?packed': 'packed must be false or left out, got true',
+    '/orders?limit=1.5': 'limit must be a whole number 1..1000, got 1.5',
+    '/products?constructor=1': 'querystring.constructor is not a known field',
+    '/products?__proto__=1': 'querystring.__proto__ is not a known field',
+    '/health?toString': 'querystring.toString is not a known field',
+  }
+
+  for (const [path, message] of Object.entries(messages)) {
+    t.has(await read(path), { error: { code: 400, message } }, path)
+  }
+})
+
+t.test('a parameter can be a decimal, and repeated text is cleaned like single text', async t => {
+  const server = Fastify()
+  t.teardown(() => server.close())
+  await server.register(queryParser)
+  const querystring = Type.Object({ total: Type.Number(), name: Type.Optional(Type.Array(Type.String())) })
+  server.get('/', { schema: { querystring }, validatorCompiler: () => () => true }, async ({ query }) => query)
+  const parse = async (query: string) => (await server.inject(`/?${query}`)).json()
+
+  for (const total of [25.99, -0.5, 3]) t.strictSame(await parse(`total=${total}`), { total })
+  for (const total of ['', '0x10', '1,5', 'Infinity']) t.strictSame(await parse(`total=${total}`), { total })
+  t.strictSame(await parse('name=a%E2%80%AE&name=b'), { name: ['a', 'b'] })
+})
+
+t.test('times are read as standard libraries write them, with the plus sign escaped or not', async t => {
+  // Each is in the first second after the orders. The result is in the form that older leaders read.
+  const times = [
+    ['Python isoformat', '2026-01-01T01:00:00.123456+01:00', '2026-01-01T01:00:00.123+01:00'],
+    ['Python str', '2026-01-01 01:00:00.123456+01:00', '2026-01-01T01:00:00.123+01:00'],
+    ['Go RFC3339Nano', '2026-01-01T00:00:00.123456789Z', '2026-01-01T00:00:00.123Z'],
+    ['Java ZonedDateTime', '2026-01-01T01:00:00.120+01:00[Europe/Paris]', '2026-01-01T01:00:00.120+01:00'],
+    ['Ruby iso8601', '2025-12-31T19:00:00.5-05:00', '2025-12-31T19:00:00.5-05:00'],
+    ['PHP DATE_ISO8601', '2026-01-01T05:30:01+0530', '2026-01-01T05:30:01+05:30'],
+    ['C# round trip', '2026-01-01T01:00:00.9999999+01:00', '2026-01-01T01:00:00.999+01:00'],
+    ['Rust to_rfc3339', '2026-01-01T00:00:00.123456789+00:00', '2026-01-01T00:00:00.123+00:00'],
+    ['lowercase', '2026-01-01t00:00:01z', '2026-01-01T00:00:01Z'],
+  ] as const
+
+  for (const [source, time, normalized] of times) {
+    for (const value of [time, encodeURIComponent(time)]) {
+      t.strictSame([await listNumbers(`to=${value}`), await listNumbers(`from=${value}`)], [[1, 2], []], source)
+      t.has(await read(`/sales?from=2025-12-31&to=${value}`), { to: normalized, total: 51.98 }, source)
+    }
+
+    for (const text of [time, time.replace('+', ' ')]) {
+      t.equal(requireLaunchTime(text), new Date(normalized).toISOString(), `${source} as a launch time`)
+    }
+  }
+
+  t.has(await read('/sales?from=2016-12-31T23:59:60Z'), { from: '2016-12-31T23:59:59.999Z' }, 'a leap second')
+  t.equal(requireLaunchTime('2026/12/24 18:00Z'), '2026-12-24T18:00:00.000Z')
+})
+
+t.test("a time that has no offset, or doesn't exist, is rejected", async t => {
+  const times = ['2026-01-01 01:00', '2026-01-01T01:00:00.123456', '2026-02-30 01:00Z', '2026-01-01T01:00+2500']
+
+  for (const time of times) {
+    t.match(await read(`/orders?from=${time}`), { error: { code: 400, message: /^from must be a date such as/ } }, time)
+  }
+})

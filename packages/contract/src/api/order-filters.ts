@@ -1,0 +1,35 @@
+import Type, { type Static } from 'typebox'
+import { optional } from '../util/schema.ts'
+import { Code, Name, OrderState } from './api.ts'
+
+/** A flag whose opposite has no meaning. */
+function oneWayFlag<Value extends boolean>(value: Value, description: string) {
+  return Type.Optional(Type.Literal(value, { description, expected: `${value} or left out` }))
+}
+
+/** The filters of the order list. `GET /orders` and the query that it sends to the leader both take them from here. */
+export const OrderFilters = Type.Object({
+  state: optional(OrderState, 'Only orders in this state.'),
+  reference: optional(Code, 'Only orders with this order number of your own.'),
+  customer: optional(Code, 'Only orders with this customer ID.'),
+  alike: optional(
+    Type.Boolean(),
+    'Matches `reference` and `customer` loosely, ignoring case and accents. `8812` also finds the reference `WEB-8812`.',
+  ),
+  product: optional(Name, 'Only orders with this product.'),
+  from: optional(Type.String(), 'Only orders since this date or time: 2026-12-20 or 2026-12-20T18:00+01:00.'),
+  to: optional(Type.String(), 'Only orders through the end of this date, or until this time.'),
+  packed: oneWayFlag(
+    false,
+    'Only paid orders with `"packed": false`, oldest first. Orders without `packed` are left out.',
+  ),
+  owed: oneWayFlag(true, "Only paid orders with a cancellation or return that hasn't been refunded."),
+  refunded: oneWayFlag(true, 'Only orders with a refund.'),
+  abandoned: optional(
+    Type.Boolean(),
+    "`false` leaves out the online store's carts that were never paid, and `true` lists only those.",
+  ),
+  awaitingPickup: oneWayFlag(true, 'Only pickup orders that are ready and have no `data.pickedUpAt` yet.'),
+})
+
+export type OrderFilters = Static<typeof OrderFilters>
