@@ -64,10 +64,21 @@ tap.test('a removal wins in every order of late and repeated changes', async t =
   t.strictSame(revivals, [])
 })
 
+tap.test('changes that wait together build on each other', async t => {
+  const records = applyAll([add(first)])
+  t.strictSame(mergeTokens([first], [remove(first), add(second)], records).tokens, [second])
+  t.equal(mergeTokens([first], [add(first)], records).updates.size, 0, 'a repeated change writes nothing')
+})
+
+tap.test('a removal also rules out the token that another server added under that name', async t => {
+  t.strictSame(getValidTokens([add(second), remove(first), add(second), add(first)]), [])
+})
+
 tap.test('a tombstone has a bounded size', async t => {
   const tokens = Array.from({ length: 3 * maxRemovedIds }, (_, index) => createToken(`digest-${index}`))
   const records = applyAll(tokens.flatMap(token => [add(token), remove(token)]))
-  t.equal(records.get('checkout')?.removedIds.length, maxRemovedIds)
+  const newest = tokens.slice(-maxRemovedIds).map(({ digest }) => digest)
+  t.strictSame(records.get('checkout')?.removedIds, newest)
 })
 
 const link: Invitation = { digest: 'code', of: 'token', name: 'anna', until: 100 }
@@ -118,4 +129,18 @@ tap.test('a locked record is neither overwritten nor deleted', async t => {
   const records = new Map([path, getSignInPath(otherLink)].map(lockedPath => [lockedPath, null]))
   const { sessions, updates } = mergeSessions({ sessions: [session], invitations: [] }, records, 2)
   t.strictSame([sessions, updates.size], [[session], 0])
+})
+
+tap.test('a session remembers which server began it, and the records do not', async t => {
+  const remote: StoredSession = { ...session, isShared: true, isFromOtherServer: true }
+  t.notOk(merge([session], [], [session]).sessions[0]?.isFromOtherServer)
+  t.strictSame(merge([remote], [], [session]).sessions, [remote])
+  t.strictSame(merge([{ ...remote, endedAt: 1 }], [], [session]).updates.get(path), { ...session, endedAt: 1 })
+})
+
+tap.test('beyond a thousand sessions, the oldest goes, wherever it began', async t => {
+  const create = (since: number) => ({ ...session, id: String(since), linkDigest: String(since), since })
+  const local = Array.from({ length: 1000 }, (_, index) => create(index + 1))
+  const { sessions } = merge(local, [], [create(0)])
+  t.strictSame([sessions.length, sessions[0]?.id], [1000, '1'])
 })

@@ -401,6 +401,56 @@ tap.test('a sign-in link works once, and its session ends with its token', async
   t.match((await post('/invitations', { name: 'anna' }, ownerHeaders)).json(), { error: { reason: 'TOKEN_NOT_FOUND' } })
 })
 
+tap.test("staff can't end another session, and no link grants more or lasts longer than was asked", async t => {
+  const { app, get, post } = await setUpShopWithTokens(t, {})
+  const invite = async (body: object) => (await post('/invitations', body, ownerHeaders)).json()
+  const signIn = async (body: object) => {
+    const { token } = (await post('/sessions', { code: (await invite(body)).data.code })).json().data
+    return { authorization: `Bearer ${token}` }
+  }
+
+  t.match(await invite({ may: ['read'] }), { error: { reason: 'INVALID' } })
+  const { until } = (await invite({ validFor: 600 })).data
+  t.equal(Math.ceil((Date.parse(until) - Date.now()) / 60_000), 10)
+
+  await signIn({})
+  const anna = await signIn({ name: 'anna', may: ['orders'] })
+  const listSessions = async () => (await get('/sessions', ownerHeaders)).json().data
+  const [{ id }] = await listSessions()
+  const signOut = async (headers: object) =>
+    (await app.inject({ method: 'DELETE', url: `/sessions/${id}`, headers })).statusCode
+
+  t.strictSame([await signOut(anna), await signOut(ownerHeaders), await signOut(ownerHeaders)], [403, 200, 400])
+  t.strictSame(
+    (await listSessions()).map(({ name }) => name),
+    ['anna'],
+  )
+})
+
+tap.test("only the internal socket hands out the owner's links, and a routine one stays on this server", async t => {
+  const { post, internalApp, cluster } = await setUpShopWithTokens(t, {})
+  const payload = { validFor: 600, isRoutine: true, includesProjector: true }
+  t.equal((await post('/owner-links', payload)).statusCode, 404)
+
+  for (const isRoutine of [true, false]) {
+    const response = await internalApp.inject({
+      method: 'POST',
+      url: '/owner-links',
+      payload: { ...payload, isRoutine },
+    })
+    t.strictSame(Object.keys(response.json().data), ['code'], 'only a classroom has a projector')
+  }
+
+  const { invitations } = JSON.parse(readFileSync(join(cluster.dataDirectory, 'sessions.json'), 'utf8'))
+  t.strictSame(
+    invitations.map(({ isLocal, until }) => [isLocal, Math.ceil((until - Date.now()) / 60_000)]),
+    [
+      [true, 10],
+      [undefined, 10],
+    ],
+  )
+})
+
 tap.test("a deployment's sign-in link works once", async t => {
   const signInDigest = { digest: hashToken('deployed'), expiresAt: Date.now() + 86_400_000 }
   const { app, get, post } = await setUpShopWithTokens(t, {}, { signInDigest })

@@ -1,4 +1,4 @@
-import { systemClock } from '@bazaar/contract'
+import { recordPaths, systemClock } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
 import { BuyerSender, type BuyerSenderDeps } from '../src/store/email/delivery/buyer-sender.ts'
@@ -168,4 +168,45 @@ t.test("an email isn't sent again because the outbox couldn't be written", async
   records.write = write
   t.equal(await runRounds(1), 'sent')
   t.equal(server.emails.length, 1)
+})
+
+t.test("a new account is used at once, and the old one's late failure isn't held against it", async t => {
+  const [old, current] = [await startMockSmtpServer(), await startMockSmtpServer()]
+  const records = new FakeRecords()
+  const account = { mailAccount: old.account, settings: defaultSettings }
+  const mailer = new Mailer({ account, records, clock: { ...systemClock, now: () => 0 }, now: () => 0, warn: () => {} })
+  t.teardown(() => {
+    mailer.close()
+    old.stop()
+    current.stop()
+  })
+
+  const content = { subject: 'Confirmed', text: 'Thanks', html: '', images: [] }
+  const send = () => mailer.send({ id: 'a', to: { name: '', address: 'ann@example.org' }, content })
+  old.refusals = { MAIL: '550 No' }
+  t.equal(await mailer.resumeIfFixed(), false)
+  await send()
+  t.strictSame([await mailer.resumeIfFixed(), mailer.capacity], [false, 0])
+
+  await records.write([{ path: recordPaths.storeSecrets, value: 'new' }])
+  t.strictSame([await mailer.resumeIfFixed(), mailer.capacity], [true, 3])
+
+  const late = send()
+  account.mailAccount = current.account
+  t.strictSame([await late, mailer.capacity], [{ reason: 'deferred' }, 3])
+  t.strictSame([await send(), current.emails.length], [null, 1])
+
+  account.mailAccount = null
+  t.strictSame(await send(), { reason: 'deferred' }, "without an account, an email doesn't count as sent")
+})
+
+t.test('an account with a wrong password is rejected, and the error leaves the password out', async t => {
+  const server = await startMockSmtpServer()
+  t.teardown(() => server.stop())
+  server.password = 'right'
+
+  await verifyMailAccount({ ...server.account, user: 'band', password: 'right' })
+  const error = await verifyMailAccount({ ...server.account, user: 'band', password: 'hunter2' }).catch(error => error)
+  t.equal(error?.reason, 'INVALID')
+  t.notMatch(error.message, 'hunter2')
 })

@@ -1,68 +1,231 @@
-import { addToken, hashToken, removeToken, rotateToken } from '@bazaar/data-directory'
+import assert from 'node:assert/strict'
+import { sampleProducts } from '@bazaar/contract'
+import {
+  addToken,
+  hashToken,
+  localFilePath,
+  readTokenUsage,
+  removeToken,
+  rotateToken,
+  tokenUsageFilePath,
+  writeFileAtomic,
+} from '@bazaar/data-directory'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl, type SharedAccess } from '../src/auth/access-control.ts'
 import { watchCredentials } from '../src/auth/credential-loader.ts'
-import { pruneSessions, SessionStore, type StoredSession } from '../src/auth/session-store.ts'
+import { SessionStore } from '../src/auth/session-store.ts'
+import { createTokenUsageRecorder } from '../src/auth/token-usage.ts'
 
 const dayMs = 24 * 60 * 60 * 1000
 
-/** Signs in with a link for a new token, on a clock that stands still. */
-async function signIn(t: Test) {
-  const time = { now: Date.now() }
-  t.intercept(Date, 'now', { value: () => time.now })
+const sessionLimit = 3
+const seed = Number(process.env.SEED ?? 1)
 
+/** Starts a server with a staff token, on a clock that stands still. */
+async function startServer(time: { now: number }) {
   const dataDirectory = createTempDirectory()
   const token = await addToken(dataDirectory, 'packing', ['orders'])
-  const store = new SessionStore(dataDirectory)
-  const invite = () => store.createInvitation({ of: hashToken(token), name: 'packing', until: time.now + dayMs })
-  const code = await invite()
-  const session = await store.redeemInvitation(code, 'key')
-
   const access = new AccessControl('owner')
   await watchCredentials({ access, dataDirectory, ownerToken: 'owner', warn: () => {} })
-  const isValid = (secret: string) => access.isAuthenticated({ headers: { authorization: `Bearer ${secret}` } })
-  return { time, dataDirectory, token, store, invite, code, session, access, isValid }
+
+  const store = new SessionStore(dataDirectory, sessionLimit)
+  const invite = (token: string, days = 1) =>
+    store.createInvitation({ of: hashToken(token), name: null, until: time.now + days * dayMs })
+  const getPermissions = (secret: string) =>
+    access
+      .getCaller({ headers: { authorization: `Bearer ${secret}` } })
+      .permissions.toSorted()
+      .join(' ')
+
+  return { dataDirectory, token, access, store, invite, getPermissions }
 }
 
-t.test("a session doesn't outlive the grace period of its rotated token", async t => {
-  const { time, dataDirectory, token, session, access, isValid } = await signIn(t)
-  const renewed = await rotateToken(dataDirectory, 'packing', 60)
-  await access.reload()
+function stopClock(t: Test) {
+  const time = { now: Date.now() }
+  t.intercept(Date, 'now', { value: () => time.now })
+  return time
+}
 
-  time.now += 60_000
-  t.strictSame([token, session, renewed].map(isValid), [true, true, true])
-  time.now++
-  t.strictSame([token, session, renewed].map(isValid), [false, false, true])
+/** Each `pick` counts back from the newest link or session. */
+const operations = fc.oneof(
+  {
+    weight: 4,
+    arbitrary: fc.record({ type: fc.constant('invite'), isOwner: fc.boolean(), days: fc.constantFrom(1, 2) }),
+  },
+  { weight: 6, arbitrary: fc.record({ type: fc.constant('signIn'), pick: fc.nat(2), key: fc.constantFrom('a', 'b') }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('signOut'), pick: fc.nat(2) }) },
+  { weight: 1, arbitrary: fc.record({ type: fc.constant('rotate'), graceDays: fc.constantFrom(0, 1, 1) }) },
+  { weight: 2, arbitrary: fc.record({ type: fc.constant('wait'), days: fc.constantFrom(1, 1, 1, 29) }) },
+)
+
+type ModelLink = { code: string; token: string; until: number; isUsed?: boolean }
+type ModelSession = { secret: string; link: ModelLink; key: string; endedAt?: number }
+
+t.test(`links, sessions, and tokens follow their model (SEED=${seed})`, async t => {
+  const time = stopClock(t)
+  const reached = new Set<string>()
+
+  const property = fc.asyncProperty(fc.array(operations, { minLength: 60, maxLength: 60 }), async steps => {
+    const { dataDirectory, token: firstToken, access, store, invite, getPermissions } = await startServer(time)
+    const staffTokens = [firstToken]
+    const links: ModelLink[] = []
+    const secrets = new Set<string>()
+    let sessions: ModelSession[] = []
+    let graceEnd = 0
+
+    const getGrant = (token: string) => {
+      if (token === 'owner') return 'orders owner read stock'
+      const isValid = token === staffTokens[0] || (token === staffTokens[1] && time.now <= graceEnd)
+      return isValid ? 'orders read' : ''
+    }
+
+    const signIn = async (link: ModelLink, key: string) => {
+      const outcome = await store.redeemInvitation(link.code, key).catch(({ reason }) => reason)
+      const earlier = sessions.find(session => session.link === link && session.key === key)
+      if (earlier !== undefined && earlier.endedAt === undefined) {
+        reached.add('a retry')
+        return assert.equal(outcome, earlier.secret)
+      }
+
+      if (link.isUsed || time.now >= link.until) {
+        if (earlier !== undefined) reached.add('a retry after the end')
+        if (link.isUsed && earlier === undefined) reached.add('a used link')
+        if (!link.isUsed && time.now === link.until) reached.add('a link that just expired')
+        return assert.equal(outcome, 'UNAUTHORIZED')
+      }
+
+      link.isUsed = true
+      secrets.add(outcome)
+      sessions.push({ secret: outcome, link, key })
+      if (sessions.length <= sessionLimit) return
+
+      const oldestEnded = sessions.findIndex(({ endedAt }) => endedAt !== undefined)
+      reached.add(oldestEnded > 0 ? 'evicting an ended session first' : 'evicting the oldest session')
+      sessions.splice(Math.max(0, oldestEnded), 1)
+    }
+
+    for (const step of steps) {
+      if (step.type === 'invite') {
+        const token = step.isOwner ? 'owner' : staffTokens[0]
+        links.unshift({ code: await invite(token, step.days), token, until: time.now + step.days * dayMs })
+      } else if (step.type === 'signIn' && step.pick < links.length) {
+        await signIn(links[step.pick], step.key)
+      } else if (step.type === 'signOut' && step.pick < sessions.length) {
+        const session = sessions[sessions.length - 1 - step.pick]
+        const count = await store.revoke(({ digest }) => digest === hashToken(session.secret))
+        assert.equal(count, session.endedAt === undefined ? 1 : 0)
+        session.endedAt ??= time.now
+      } else if (step.type === 'rotate') {
+        staffTokens.unshift(await rotateToken(dataDirectory, 'packing', step.graceDays * 86_400))
+        graceEnd = step.graceDays > 0 ? time.now + step.graceDays * dayMs : 0
+      } else if (step.type === 'wait') {
+        time.now += step.days * dayMs
+        const ages = sessions.map(({ endedAt = time.now }) => time.now - endedAt)
+        if (ages.includes(30 * dayMs)) reached.add('the end of the retention')
+        if (time.now === graceEnd) reached.add('the end of a grace period')
+        sessions = sessions.filter((_, index) => ages[index] < 30 * dayMs)
+
+        // Access ends with the grace period, but the file only follows at its next change.
+        for (const { secret, link } of sessions) if (!getGrant(link.token)) assert.equal(getPermissions(secret), '')
+        await store.update(() => {})
+      }
+
+      await access.reload()
+      for (const session of sessions) if (!getGrant(session.link.token)) session.endedAt ??= time.now
+
+      assert.deepEqual(
+        (await store.read()).sessions.map(({ digest, endedAt }) => [digest, endedAt]),
+        sessions.map(({ secret, endedAt }) => [hashToken(secret), endedAt]),
+      )
+      for (const token of staffTokens) assert.equal(getPermissions(token), getGrant(token))
+      for (const { code } of links) assert.equal(getPermissions(code), '')
+      for (const secret of secrets) {
+        const active = sessions.find(session => session.secret === secret && session.endedAt === undefined)
+        assert.equal(getPermissions(secret), active ? getGrant(active.link.token) : '')
+      }
+    }
+  })
+
+  await fc.assert(property, { seed, numRuns: 3, endOnFailure: true })
+  t.equal(reached.size, 8, `the runs reach every limit: ${[...reached].join(', ')}`)
 })
 
-t.test("signing out ends only that session, and retrying its link doesn't bring it back", async t => {
-  const { store, invite, code, session, access, isValid } = await signIn(t)
-  const other = await store.redeemInvitation(await invite(), 'key')
-  t.equal(await store.redeemInvitation(code, 'key'), session)
-  await t.rejects(store.redeemInvitation(code, 'another key'), { reason: 'UNAUTHORIZED' })
+t.test('every change but a routine link is marked for the other servers', async t => {
+  const { store, invite } = await startServer(stopClock(t))
+  const link = { of: 'token', name: null, until: Date.now() + 1, isLocal: true } as const
+  const code = await store.createInvitation(link, { isRoutine: true })
+  const takeMark = () =>
+    store.update(file => {
+      const { hasChanged = false } = file
+      delete file.hasChanged
+      return hasChanged
+    })
 
-  const signOut = () => store.revoke(({ digest }) => digest === hashToken(session))
-  await store.update(file => delete file.hasChanged)
-  t.strictSame([await signOut(), await signOut()], [1, 0])
-  t.ok((await store.read()).hasChanged, 'the other servers will be told')
-  await access.reload()
-  t.strictSame([session, other].map(isValid), [false, true])
-  await t.rejects(store.redeemInvitation(code, 'key'), { reason: 'UNAUTHORIZED' })
+  const marks = [await takeMark()]
+  const signOut = () => store.revoke(() => true)
+  for (const change of [() => invite('owner'), () => store.redeemInvitation(code, 'key'), signOut, signOut]) {
+    await change()
+    marks.push(await takeMark())
+  }
+
+  t.strictSame(marks, [false, true, true, true, false])
+  t.notOk('isLocal' in (await store.read()).sessions[0], 'the session of a local link is shared')
 })
 
-t.test('a link stops working when it expires', async t => {
-  const { time, store, invite } = await signIn(t)
-  const code = await invite()
-  time.now += dayMs
-  await t.rejects(store.redeemInvitation(code, 'key'), { reason: 'UNAUTHORIZED' })
+t.test("a deployment's link takes only its own code, and stays used after the next one", async t => {
+  const { store } = await startServer(stopClock(t))
+  const redeem = (code: string, key: string, linkCode = code, until = Date.now() + 1) =>
+    store.redeemInvitation(code, key, undefined, { digest: hashToken(linkCode), of: 'token', name: null, until })
+
+  await t.rejects(redeem('wrong', 'a', 'first'), { reason: 'UNAUTHORIZED' })
+  await t.rejects(redeem('first', 'a', 'first', Date.now()), { reason: 'UNAUTHORIZED' })
+  t.not(await redeem('first', 'a'), await redeem('second', 'a'))
+  await t.rejects(redeem('first', 'b'), { reason: 'UNAUTHORIZED' })
+})
+
+t.test("the owner's token follows its file, and an empty file lets nobody in", async t => {
+  const dataDirectory = createTempDirectory()
+  const access = new AccessControl(undefined)
+  await watchCredentials({ access, dataDirectory, ownerToken: undefined, warn: () => {} })
+
+  for (const token of ['first', 'the second', '']) {
+    await writeFileAtomic(localFilePath(dataDirectory, 'ownerToken'), `${token}\n`)
+    await access.reload()
+    const isValid = (secret: string) => access.isAuthenticated({ headers: { authorization: `bearer ${secret}` } })
+    t.strictSame(['first', 'the second', ''].filter(isValid), token ? [token] : [])
+  }
+})
+
+t.test('in a classroom, a pass buys one unit at a time, and sells none', async t => {
+  const access = new AccessControl('owner', { isClassroom: true })
+  access.findParticipant = pass => (pass === 'pass' ? 7 : null)
+  const request = { headers: { authorization: 'Bearer pass' } } as never
+
+  t.strictSame(access.getCaller(request), { permissions: [], participant: 7 })
+  t.strictSame([access.canBuy(1, request), access.canBuy(2, request)], [true, false])
+  t.notOk(access.canSell(sampleProducts[0].name, request))
+})
+
+t.test("a token's last use is saved beside the earlier ones", async t => {
+  const dataDirectory = createTempDirectory()
+  await writeFileAtomic(tokenUsageFilePath(dataDirectory), '{"old":"2020-01-01","packing":"2020-01-01"}')
+  createTokenUsageRecorder(dataDirectory, t.fail)('packing')
+
+  await waitFor('the new date', async () => (await readTokenUsage(dataDirectory)).packing > '2020-01-01')
+  t.equal((await readTokenUsage(dataDirectory)).old, '2020-01-01')
 })
 
 t.test("until the records are loaded, orders need a token, and an unknown token's sessions aren't ended", async t => {
-  const { time, dataDirectory, store, access } = await signIn(t)
+  const time = stopClock(t)
+  const { dataDirectory, token, store, invite, access } = await startServer(time)
+  await store.redeemInvitation(await invite(token), 'key')
   const shared = { isLoaded: false, ordersRequireToken: false, merge: (credentials: unknown) => credentials }
   access.connectRecords(shared as SharedAccess)
-  await store.update(({ sessions }) => sessions.push({ ...createSession('remote'), isFromOtherServer: true }))
+  const remote = { id: 'a', digest: 'a', of: 'unknown', name: null, since: 0, isFromOtherServer: true } as const
+  await store.update(({ sessions }) => sessions.push(remote))
   await removeToken(dataDirectory, 'packing')
   const reloadEndTimes = async () => {
     await access.reload()
@@ -86,19 +249,3 @@ t.test('an online store, or a setting from another server, makes orders need a t
   clustered.connectRecords({ isLoaded: true, ordersRequireToken: true } as SharedAccess)
   t.equal(clustered.ordersRequireToken, true)
 })
-
-t.test('ended sessions are kept for 30 days, and are the first to go when there are too many', async t => {
-  const prune = (sessions: StoredSession[]) => {
-    const file = { sessions, invitations: [] }
-    pruneSessions(file, 30 * dayMs)
-    return file.sessions.map(({ id }) => id)
-  }
-  const ids = Array.from({ length: 1001 }, (_, index) => String(index))
-
-  t.strictSame(prune([createSession('old', 0), createSession('recent', 1)]), ['recent'])
-  t.equal(prune([...ids.map(id => createSession(id)), createSession('ended', 1)]).join(), ids.slice(1).join())
-})
-
-function createSession(id: string, endedAt?: number): StoredSession {
-  return { id, digest: id, of: 'unknown', name: null, since: 0, endedAt }
-}

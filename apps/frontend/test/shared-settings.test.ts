@@ -1,12 +1,16 @@
-import { Notifier, recordPaths, systemClock } from '@bazaar/contract'
+import { maxTokens, Notifier, recordPaths, systemClock } from '@bazaar/contract'
 import {
   addToken,
+  clearTokenChanges,
   hashToken,
   readLocalWebhooks,
+  readOrderAccessRequest,
   readTokenChanges,
+  readTokens,
   removeToken,
   rotateToken,
   type StoredWebhook,
+  saveOrderAccessRequest,
   updateLocalWebhooks,
 } from '@bazaar/data-directory'
 import t from 'tap'
@@ -15,7 +19,10 @@ import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
 import { AccessSync } from '../src/auth/access-sync.ts'
 import { watchCredentials } from '../src/auth/credential-loader.ts'
+import { OrderAccessSync } from '../src/auth/order-access-sync.ts'
 import { SessionStore } from '../src/auth/session-store.ts'
+import { SessionSync } from '../src/auth/session-sync.ts'
+import { TokenSync } from '../src/auth/token-sync.ts'
 import type { SharedState } from '../src/records/shared-state.ts'
 import { WebhookSync } from '../src/webhooks/sync.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
@@ -50,7 +57,14 @@ async function startServer(records: FakeRecords, policy?: AccessPolicy) {
   await new AccessSync(deps).load()
 
   const isValid = (secret: string) => access.isValidTokenHash(hashToken(secret))
-  return { access, dataDirectory, isValid, sessions: new SessionStore(dataDirectory), webhooks: new WebhookSync(deps) }
+  return {
+    shared,
+    access,
+    dataDirectory,
+    isValid,
+    sessions: new SessionStore(dataDirectory),
+    webhooks: new WebhookSync(deps),
+  }
 }
 
 async function startServers(firstPolicy?: AccessPolicy) {
@@ -118,6 +132,112 @@ t.test("one server's token requirement reaches the other, and then the record de
   t.equal(second.access.ordersRequireToken, true)
   await records.write([{ path: recordPaths.orderAccess, value: 'open' }])
   t.equal(first.access.ordersRequireToken, false)
+})
+
+t.test('a session that ends elsewhere stops working here before its file is updated', async t => {
+  const { first, second } = await startServers()
+  const link = { digest: hashToken('code'), of: hashToken('owner'), name: null, until: Date.now() + 3_600_000 }
+  const session = await first.sessions.redeemInvitation('code', 'key', undefined, link)
+  await first.access.publish()
+  await second.access.refresh()
+  t.ok(second.isValid(session))
+  t.ok(first.shared.records.get(recordPaths.usedSignInLinks + link.digest), 'a restore leaves its link used')
+
+  const [{ path }] = first.shared.records.list(recordPaths.sessions)
+  await first.shared.records.write([{ path, value: 'ended' }])
+  t.notOk(second.isValid(session))
+})
+
+t.test('a single server, or a routine link, never causes the first record', async t => {
+  const link = { of: hashToken('owner'), name: null, until: Date.now() + 3_600_000 }
+  const { records, first } = await startServers()
+  await first.sessions.createInvitation(link, { isRoutine: true })
+  await first.access.publish()
+  t.ok(records.isEmpty)
+
+  const { shared, dataDirectory, sessions } = await startServer(new FakeRecords())
+  await sessions.createInvitation(link)
+  await addToken(dataDirectory, 'packing', ['orders'])
+  await saveOrderAccessRequest(dataDirectory, { access: 'token', reason: 'changed' })
+  await new SessionSync(shared, dataDirectory).push()
+  await new TokenSync(shared, dataDirectory).push()
+  await new OrderAccessSync(shared.records, dataDirectory, 'token').push()
+  t.ok(shared.records.isEmpty)
+  t.strictSame(await readTokenChanges(dataDirectory), [])
+})
+
+t.test("tokens from before the records are shared only by a single server or a database's leader", async t => {
+  const dataDirectory = createTempDirectory()
+  await addToken(dataDirectory, 'packing', ['orders'])
+  await clearTokenChanges(dataDirectory, await readTokenChanges(dataDirectory))
+
+  for (const [location, isLeaderLocal, isShared] of [
+    ['directory 1', false, true],
+    ['database 1', true, true],
+    ['database 1', false, false],
+    ['cluster', true, false],
+  ] as const) {
+    const records = Object.assign(new FakeRecords(), { location, isMultiServer: location !== 'directory 1' })
+    await records.write([{ path: recordPaths.location, value: location }])
+    const sync = new TokenSync({ records, jobs: { isLeaderLocal } } as never, dataDirectory)
+    await sync.push()
+    t.equal(records.list(recordPaths.tokens).length, Number(isShared), location)
+
+    const tombstone = { path: `${recordPaths.tokens}packing`, value: '{"removedIds":[]}' }
+    await records.write([tombstone])
+    await sync.push()
+    t.equal(records.get(tombstone.path)?.value, tombstone.value, 'a stale file brings no token back')
+  }
+})
+
+t.test('only the oldest tombstones beyond the limit are deleted, and never a token', async t => {
+  const { records, first, second } = await startServers()
+  await addToken(first.dataDirectory, 'packing', ['orders'])
+  await first.access.publish()
+  await second.access.refresh()
+  t.match(await readTokens(second.dataDirectory), [{ name: 'packing' }])
+
+  for (let index = 0; index <= maxTokens; index++) {
+    await records.write([{ path: `${recordPaths.tokens}old-${index}`, value: '{"removedIds":[]}' }])
+  }
+
+  const writes = t.capture(records, 'write')
+  await new TokenSync(first.shared, first.dataDirectory).push()
+  t.strictSame(writes.args(), [[[{ path: `${recordPaths.tokens}old-0`, ifVersion: 2 }]]])
+})
+
+t.test('--orders overrides the record, unless it was only inherited from another node', async t => {
+  for (const [recorded, access, reason, requiresToken, saved] of [
+    ['open', 'token', 'changed', true, 'token'],
+    ['token', 'open', 'repeated', false, 'open'],
+    ['open', 'token', 'inherited', false, 'open'],
+    [undefined, 'token', 'inherited', true, 'token'],
+    [undefined, 'open', 'changed', false, 'open'],
+    [undefined, 'token', 'repeated', true, undefined],
+  ] as const) {
+    const records = Object.assign(new FakeRecords(), { location: 'cluster', isMultiServer: true })
+    if (recorded) await records.write([{ path: recordPaths.orderAccess, value: recorded }])
+    const dataDirectory = createTempDirectory()
+    await saveOrderAccessRequest(dataDirectory, { access, reason })
+
+    const sync = new OrderAccessSync(records as never, dataDirectory, 'open')
+    await sync.pull()
+    const before = sync.requiresToken
+    await sync.push()
+    t.strictSame(
+      [before, records.get(recordPaths.orderAccess)?.value, await readOrderAccessRequest(dataDirectory)],
+      [requiresToken, saved, null],
+      `${reason} ${access} over ${recorded}`,
+    )
+  }
+})
+
+t.test('a closed shop on a database says so at once, because a new server has nobody to ask', async t => {
+  for (const setting of ['open', 'token'] as const) {
+    const records = Object.assign(new FakeRecords(), { location: 'database 1', isMultiServer: true })
+    await new OrderAccessSync(records as never, createTempDirectory(), setting).push()
+    t.equal(records.isEmpty, setting === 'open')
+  }
 })
 
 t.test('a webhook and its removal reach the other server, and its host stays out of the log', async t => {

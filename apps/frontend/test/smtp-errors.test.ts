@@ -1,8 +1,9 @@
 import type { EmailFailureReason } from '@bazaar/contract'
 import t from 'tap'
 import { type SmtpStage, startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
+import { toMailOptions } from '../src/store/email/delivery/envelope.ts'
 import { createSmtpTransport } from '../src/store/email/delivery/smtp.ts'
-import { classifySmtpError } from '../src/store/email/delivery/smtp-errors.ts'
+import { classifySmtpError, isAccountFailure, isPermanentFailure } from '../src/store/email/delivery/smtp-errors.ts'
 
 type Case = readonly [reply: string, reason: EmailFailureReason]
 
@@ -96,4 +97,50 @@ for (const [stage, cases] of Object.entries(casesByStage)) {
 
 t.test('a broken connection makes the server unreachable', async t => {
   t.match(classifySmtpError({ code: 'ESOCKET', command: 'CONN' }), { reason: 'unreachable' })
+})
+
+t.test("an account's failure pauses the queue, and only an email's own failure is final", async t => {
+  const account = ['login-failed', 'sender-rejected', 'limit-reached', 'unreachable']
+  const final = ['recipient-rejected', 'message-rejected']
+  const failures = [...account, ...final, 'deferred'].map(reason => ({ reason: reason as EmailFailureReason }))
+  const listReasons = (matches: typeof isAccountFailure) => failures.filter(matches).map(({ reason }) => reason)
+
+  t.strictSame([listReasons(isAccountFailure), listReasons(isPermanentFailure)], [account, final])
+  t.strictSame(
+    ['EENVELOPE', 'EMESSAGE'].map(code => classifySmtpError({ code }).reason),
+    final,
+  )
+})
+
+// A transport connects only to send, so this contacts nobody.
+t.test('mail to another computer needs TLS, with or without a login', async t => {
+  const getOptions = (account: object) =>
+    createSmtpTransport({ host: 'mail.invalid', from: 'band@example.org', ...account }).options
+
+  t.hasStrict(getOptions({}), { port: 587, secure: false, requireTLS: true, auth: undefined, tls: undefined })
+  t.hasStrict(getOptions({ port: 25, user: 'a', password: 'b' }), { requireTLS: true, auth: { user: 'a', pass: 'b' } })
+  t.hasStrict(getOptions({ port: 465 }), { secure: true })
+  t.hasStrict(getOptions({ host: 'localhost' }), { requireTLS: false })
+  t.hasStrict(getOptions({}), { disableFileAccess: true, disableUrlAccess: true })
+  t.hasStrict(getOptions({}), { maxRequeues: 0, socketTimeout: 600_000 }, 'the transport never sends an email twice')
+  t.hasStrict(getOptions({}), { pool: true, maxConnections: 3, connectionTimeout: 15_000, greetingTimeout: 15_000 })
+})
+
+t.test('replies go to the contact address, and only attempts of one email share a Message-ID', async t => {
+  const content = { subject: 'Confirmed', text: 'Thanks', html: '', images: [] }
+  const getOptions = (id: string, contactEmail: string | null = null) =>
+    toMailOptions(
+      { id, to: { name: 'Ann', address: 'ann@example.org' }, content },
+      { host: '', from: 'band@example.org' },
+      { name: 'Band', contactEmail },
+    )
+
+  t.hasStrict(getOptions('a', 'help@example.org'), {
+    from: { address: 'band@example.org' },
+    replyTo: { address: 'help@example.org' },
+    headers: { 'Auto-Submitted': 'auto-generated' },
+    messageId: getOptions('a').messageId,
+  })
+  t.hasStrict(getOptions('a').replyTo, { address: 'band@example.org' })
+  t.not(getOptions('a').messageId, getOptions('b').messageId)
 })

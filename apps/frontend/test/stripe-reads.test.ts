@@ -5,7 +5,7 @@ import { getPollIntervalMs } from '../src/store/payments/event-feed.ts'
 import { ReadAllowance } from '../src/store/payments/read-allowance.ts'
 import { toCheckoutSession, toDispute, toRefund } from '../src/store/stripe/convert.ts'
 import { StripeRateLimiter } from '../src/store/stripe/rate-limiter.ts'
-import { StripeError } from '../src/store/stripe/types.ts'
+import { blankPersonalFields, StripeError } from '../src/store/stripe/types.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
 const minuteMs = 60_000
@@ -128,4 +128,26 @@ t.test('a session that Stripe lacks is asked for again only with another API key
   t.equal(await cache.get(order), null)
   account.stripe = { ...account.stripe }
   t.same(await cache.get(order), { id: 'cs_1' })
+})
+
+t.test('a cached session has no personal data, and is read again only while it can still change', async t => {
+  let readCount = 0
+  let status = 'open'
+  const personal = Object.fromEntries(Object.keys(blankPersonalFields).map(name => [name, 'personal']))
+  const readPayment = async () => {
+    readCount++
+    return { session: { id: 'cs_1', status, ...personal } }
+  }
+  const cache = new SessionCache({ stripe: { isTest: true, readPayment } })
+  const get = (status: string, isTest = true) => cache.get({ payment: { sessionId: 'cs_1', isTest, status } })
+
+  t.equal(await get('open', false), null, "a test key isn't asked for a live session")
+  for (const [index, next] of ['open', 'processing', 'paid'].entries()) {
+    status = next
+    await get(status)
+    t.strictSame([await get(status), readCount], [{ id: 'cs_1', status, ...blankPersonalFields }, index + 1])
+  }
+
+  await get('open')
+  t.equal(readCount, 3)
 })
