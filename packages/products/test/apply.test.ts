@@ -119,3 +119,35 @@ t.test('the host with the most images is named first', async t => {
   const urls = ['https://a.example/1', 'https://user:secret@b.example/1', 'https://b.example/2', 'photo.jpg']
   t.strictSame(listImageHosts(urls), ['b.example', 'a.example'])
 })
+
+t.test('a launch time is saved before its SKUs, and counts and removals come last and report rejections', async t => {
+  const { target, requests } = createTarget(({ method }) =>
+    method === 'DELETE' ? { error: { code: 409, message: 'still ordered' } } : undefined,
+  )
+  const plan = {
+    changes: [{ name: 'soon', price: 1 }],
+    counts: [{ name: 'a/b', counted: 4, seen: 7 }],
+    gone: ['c?'],
+    listings: [planListing('now'), { ...planListing('soon'), opens: '2030-01-01T00:00:00.000Z' }],
+  }
+
+  t.strictSame((await applyImport(plan, target, options)).rejections, ['still ordered'])
+  t.equal(requests.length, 5)
+  t.hasStrict(requests, [
+    { path: '/listings', body: { listings: [{ id: 'soon' }] } },
+    { path: '/products', body: plan.changes },
+    { path: '/listings', body: { listings: [{ id: 'now' }] } },
+    { method: 'POST', path: '/products/a%2Fb/stock', body: { counted: 4, seen: 7 } },
+    { method: 'DELETE', path: '/products/c%3F' },
+  ])
+})
+
+t.test('a listing keeps its images until their replacements arrive, and a rejected one downloads none', async t => {
+  const plan = { ...emptyPlan, listings: [planListing('a', 'front')] }
+  const shopListings = [{ id: 'a', images: [{ id: 'old' }], variants: [] }] as never
+  const { target, requests, downloads } = createTarget(() => ({ error: { code: 409, message: 'full' } }))
+
+  await applyImport(plan, target, { ...options, shopListings })
+  t.hasStrict(requests[0].body, { listings: [{ id: 'a', images: undefined }] })
+  t.strictSame(downloads, [])
+})

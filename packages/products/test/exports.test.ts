@@ -236,7 +236,7 @@ t.test('only text that a spreadsheet would evaluate or convert gets an apostroph
   t.equal(old.products[0]?.name, 'Marbles', 'as released programs wrote it')
 })
 
-t.test('an import applies changes, updates stock only if counted, and creates no duplicates', async t => {
+t.test('an import lists each kind of change for the owner', async t => {
   const file = [
     { name: 'TEA-07', title: 'Green tea, 100 g', price: 6, quantity: 39 },
     { name: 'BOOK', title: 'Mar 5', price: 1000, quantity: 5 },
@@ -262,13 +262,6 @@ t.test('an import applies changes, updates stock only if counted, and creates no
       `not in the file, but still for sale: ${JSON.stringify(shop[1]?.title)}, "'=1+1", "Old tea"`,
     ],
   })
-
-  const { counts, gone } = planImport(file, shop, { counted: true, removeOthers: true })
-  t.strictSame(counts, [
-    { name: 'TEA-07', counted: 39, seen: 40 },
-    { name: 'Mar 5', counted: 5, seen: 1 },
-  ])
-  t.strictSame(gone, ['1984', "'=1+1", 'Old tea'])
 })
 
 t.test('a variant without a title is not named after its option', async t => {

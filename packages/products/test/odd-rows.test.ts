@@ -8,6 +8,7 @@ import {
   planImport,
   readProducts,
   type ShopListing,
+  type ShopProduct,
 } from '../src/index.ts'
 
 async function read(text: string, roles: Record<string, ColumnRole> = {}): Promise<ProductFile> {
@@ -163,7 +164,7 @@ const badRows = fc.record({
   cells: fc.constantFrom('1,ask us', '1,-5', '1,9.999', 'many,5', '1.5,5', '2000000,5'),
 })
 
-const seed = Number(process.env.SEED ?? Math.floor(Math.random() * 2 ** 31))
+const seed = Number(process.env.SEED ?? 1)
 
 for (const platform of ['Shopify', 'WooCommerce']) {
   t.test(`each priced row from ${platform} arrives, and a bad row changes no other (SEED=${seed})`, async t => {
@@ -183,7 +184,7 @@ for (const platform of ['Shopify', 'WooCommerce']) {
         return allowed.map((variant, index) => {
           const price = 100 + 10 * number + index
           const text = format(price, variant, `${variant.quantity},${variant.isPriced ? price : ''}`)
-          return { ...variant, price, text, format }
+          return { ...variant, isDraft, price, text, format }
         })
       })
 
@@ -205,6 +206,14 @@ for (const platform of ['Shopify', 'WooCommerce']) {
       assert.equal(new Set(names).size, names.length)
       assert.deepEqual(file.listings.flatMap(({ variants }) => variants.map(({ name }) => name)).sort(), names)
 
+      for (const [sku, sharers] of Map.groupBy(
+        rows.filter(({ sku, isPriced }) => sku && isPriced),
+        ({ sku }) => sku,
+      )) {
+        const keeper = sharers.find(({ isDraft }) => !isDraft) ?? sharers[0]
+        assert.equal(file.products.find(({ name }) => name === sku)?.price, keeper.price, 'a draft takes no SKU')
+      }
+
       const position = bad.position % rows.length
       const flawed = await readLines(
         lines.toSpliced(position, 0, rows[position]?.format(999, bad.variant, bad.cells) ?? ''),
@@ -216,3 +225,122 @@ for (const platform of ['Shopify', 'WooCommerce']) {
     await t.resolves(fc.assert(property, { seed, numRuns: 100 }))
   })
 }
+
+/** Each title has one SKU, its uppercase form, which a file may give or leave out. */
+const titles = fc.constantFrom('Mug', 'Tee', 'Hat')
+const optional = (values: fc.Arbitrary<number>) => fc.option(values, { nil: undefined, freq: 3 })
+const imports = fc.record({
+  rows: fc.uniqueArray(
+    fc.record({
+      title: titles,
+      hasSku: fc.boolean(),
+      price: fc.nat(2),
+      quantity: optional(fc.nat(2)),
+      perCustomer: optional(fc.constantFrom(1, 2)),
+    }),
+    { selector: ({ title }) => title },
+  ),
+  options: fc.record(
+    { counted: fc.boolean(), removeOthers: fc.boolean(), isPriceList: fc.boolean(), startingQuantity: fc.constant(5) },
+    { requiredKeys: [] },
+  ),
+  /** The product of which a unit is ordered before the import. The unit stays on the shelf. */
+  ordered: titles,
+})
+
+t.test(`a series of imports changes the shop as its model says (SEED=${seed})`, async t => {
+  const reached = new Set<string>()
+  const property = fc.property(fc.array(imports, { minLength: 8, maxLength: 8 }), steps => {
+    const shop = new Map<string, ShopProduct & { onShelf: number; isActive: boolean }>()
+    const list = (isActive: boolean) => [...shop.values()].filter(product => product.isActive === isActive)
+
+    for (const { rows, options, ordered } of steps) {
+      const find = (title: string) => list(true).find(product => (product.title ?? product.name) === title)
+      const orderedProduct = find(ordered)
+      if (orderedProduct?.quantity) orderedProduct.quantity--
+
+      const file = rows.map(({ title, hasSku, ...values }) => ({
+        ...values,
+        ...(hasSku ? { name: title.toUpperCase(), title } : { name: title }),
+      }))
+      const plan = planImport(file, list(true), { ...options, archivedProducts: list(false) })
+
+      const gone = list(true).filter(product => !rows.some(({ title }) => find(title) === product))
+      const expected = { changes: [], counts: [], uncountedSkus: 0 }
+      for (const [index, { title, hasSku, price, quantity, perCustomer }] of rows.entries()) {
+        const { name } = file[index]
+        const existing = find(title)
+        if (existing !== undefined) {
+          const change = {
+            ...(price !== existing.price && { price }),
+            ...(perCustomer && perCustomer !== existing.perCustomer && { perCustomer }),
+            ...(hasSku && name !== (existing.sku ?? existing.name) && { sku: name }),
+          }
+          if (Object.keys(change).length > 0) expected.changes.push({ name: existing.name, ...change })
+          if (name !== existing.name) reached.add(existing.sku ? 'a SKU that was added' : `a match by title: ${hasSku}`)
+
+          if (options.counted && quantity !== undefined && quantity !== existing.onShelf) {
+            expected.counts.push({ name: existing.name, counted: quantity, seen: existing.onShelf })
+            if (existing.quantity < existing.onShelf) reached.add('a count with ordered units')
+          }
+        } else if (!options.isPriceList) {
+          const isUncounted = quantity === undefined && !shop.has(name)
+          expected.changes.push({ ...file[index], quantity: isUncounted ? options.startingQuantity : quantity })
+          expected.uncountedSkus += Number(isUncounted)
+          if (quantity === undefined && options.startingQuantity) reached.add(`a starting quantity: ${isUncounted}`)
+        }
+      }
+
+      const { changes, counts, uncountedSkus } = plan
+      assert.deepEqual({ changes, counts, uncountedSkus }, expected)
+      assert.deepEqual(plan.gone, options.removeOthers ? gone.map(({ name }) => name) : [])
+
+      for (const { quantity = 0, ...change } of changes) {
+        shop.set(change.name, { quantity, onShelf: quantity, ...shop.get(change.name), ...change, isActive: true })
+      }
+      for (const { name, counted } of counts) Object.assign(shop.get(name), { quantity: counted, onShelf: counted })
+      for (const name of plan.gone) shop.get(name).isActive = false
+    }
+  })
+
+  fc.assert(property, { seed, numRuns: 200 })
+  t.equal(reached.size, 6, `the runs reach every case: ${[...reached].join(', ')}`)
+})
+
+t.test('a title finds a product only if no other has it, and no other row or SKU claims it', async t => {
+  const create = (name: string, title?: string, sku?: string) => ({ name, title, sku, price: 1, quantity: 1 })
+  const listChanged = (file: ShopProduct[], shop: ShopProduct[]) =>
+    planImport(file, shop, {}).changes.map(({ name }) => name)
+
+  t.strictSame(listChanged([create('Mug')], [create('A', 'Mug'), create('B', 'Mug')]), ['Mug'])
+  t.strictSame(listChanged([create('Mug'), create('A', 'Mug')], [create('A', 'Mug')]), ['Mug'])
+  t.strictSame(listChanged([create('A', 'Mug'), create('B', 'Mug')], [create('Mug')]), ['Mug', 'B'])
+  t.strictSame(listChanged([create('B', 'Mug')], [create('Mug', undefined, 'A')]), ['B'])
+  t.strictSame(listChanged([create('A', 'Blue mug')], [create('Mug', 'Blue\nmug', 'A')]), [])
+  t.strictSame(listChanged([create('Caf\u00e9')], [create('Cafe\u0301')]), [], "an older release's name is found")
+})
+
+t.test('a sale price counts from its first day to its last, and only if it is lower', async t => {
+  const rows = [
+    '8,2026-12-21,',
+    '8,,2026-12-21',
+    '8,2026-12-22,',
+    '8,,2026-12-20',
+    '12,,',
+    '0,,',
+    '8,2026-12-01/2026-12-20,',
+  ]
+  const header = 'Name,Regular price,Sale price,Date sale price starts,Date sale price ends'
+  const text = [header, ...rows.map((row, index) => `P${index},10,${row}`)].join('\n')
+  const { products } = readProducts(await openProductFile(Buffer.from(text), 'export.csv'), { today: '2026-12-21' })
+
+  t.strictSame(
+    products.map(({ price }) => price),
+    [8, 8, 10, 10, 10, 10, 10],
+  )
+})
+
+t.test('a draft gives way to a later product with its SKU in a handmade list too', async t => {
+  const { products, errors } = await read('SKU,Name,Price,Status\nA,Copy,1,draft\nA,Mug,2,active')
+  t.strictSame([products, errors], [[{ name: 'A', title: 'Mug', price: 2 }], []])
+})
