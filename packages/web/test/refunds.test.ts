@@ -2,7 +2,9 @@ import './fixtures/browser-globals.ts'
 import type { OrderDetails } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/api/money'
 import t from 'tap'
+import { cachedOrders, cacheFetchedOrders, cacheOrders } from '../src/admin/orders/order-cache.ts'
 import { canRefund, getOrderStatus } from '../src/admin/orders/order-status.ts'
+import { waiveRefund } from '../src/admin/orders/order-updates.ts'
 import {
   describeRefundEffects,
   explainNoRefund,
@@ -20,11 +22,14 @@ import {
   isCanceledByRefund,
   isStillInShop,
   selectAllItems,
+  splitRefund,
   suggestRefundAmount,
   toggleShipping,
   typeAmount,
   withReturns,
 } from '../src/admin/orders/refund-plan.ts'
+import { canShip } from '../src/admin/shipping/ship-orders.ts'
+import { shipWithUndo } from '../src/admin/shipping/shipments.ts'
 import { currentToast, hideToast } from '../src/admin/ui/toast-state.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 
@@ -252,4 +257,68 @@ t.test('canceling restocks by default until an order is shipped or picked up', a
 t.test("what a failed refund still owes isn't offered again as shipping", async t => {
   const shipping = getRefundableShipping(createOrder({}))
   t.equal(getRefundableShipping(createOrder({ failedRefund: { total: shipping } })), 0)
+})
+
+t.test('a refund pays for items first, then for chosen shipping, and the rest is goodwill', async t => {
+  const split = (amount: number, includesShipping: boolean, order = createOrder()) =>
+    splitRefund(order, { quantities: oneRecord, includesShipping }, amount)
+
+  t.strictSame(
+    [split(20, true), split(25, true), split(30, true), split(30, false), split(71.33, true)],
+    [{}, { shipping: 4.02 }, { shipping: 8.38, goodwill: 0.64 }, { goodwill: 9.02 }, {}],
+  )
+  t.strictSame(split(45, false, withReturns(createOrder(), oneRecord)), { goodwill: 3.03 })
+})
+
+t.test('what was charged can be refunded, even if it came too late or differs from the total', async t => {
+  const orders = [
+    createOrder({ amount: 50 }, { state: 'expired', paidAt: null }),
+    createOrder({}, { state: 'cancelled', payment: undefined }),
+    createOrder({}, { type: 'sell' }),
+    createOrder({ chargedBack: 71.33 }, { refunded: 10 }),
+  ]
+  t.strictSame(orders.map(getRefundableAmount), [50, 71.33, 0, 0])
+  t.equal(getOutstandingRefund(createOrder({}, { state: 'cancelled', paidAt: null, payment: undefined })), 0)
+})
+
+t.test('waiving a refund adds to what was waived before, and can be undone', async t => {
+  const order = { ...withReturns(createOrder(), oneRecord), waived: 5 }
+  const { requests } = mockApi({ data: order }, { data: order })
+  await waiveRefund(order)
+  await currentToast.value?.onUndo?.()
+  t.strictSame(requests, [
+    [patchRoute, { waived: 20.98 }],
+    [patchRoute, { waived: 5 }],
+  ])
+})
+
+t.test("a late response doesn't bring back an order's older version, or its erased buyer", async t => {
+  const buyer = { name: 'Ann' }
+  const create = (version: number, fields: object = {}) =>
+    createOrder({}, { number: 2, version: `"${version}"`, ...fields })
+
+  cacheFetchedOrders([create(9, { buyer })])
+  cacheOrders([create(10), create(9)])
+  t.hasStrict(cachedOrders.value.get(2), { version: '"10"', buyer })
+
+  cacheFetchedOrders([create(10, { isErased: true }), create(10, { buyer })])
+  t.hasStrict(cachedOrders.value.get(2), { isErased: true, buyer: undefined })
+})
+
+t.test('an order that is disputed, unpaid, or shipped is not shipped, and Undo reverts only what was done', async t => {
+  const open = createOrder({}, { number: 3, packed: false })
+  const shipped = createOrder({}, { number: 4 })
+  const held = [createOrder({ dispute: {} }, { packed: false }), { ...open, state: 'held' as const }, shipped]
+  t.strictSame([open, ...held].map(canShip), [true, false, false, false])
+
+  const tracking = { carrier: 'dhl', number: '1' } as never
+  const { requests } = mockApi(...[open, shipped, open, shipped].map(data => ({ data })))
+  await shipWithUndo([open, shipped].map(order => ({ order, tracking })))
+  await currentToast.value?.onUndo?.()
+  t.strictSame(requests, [
+    ['PATCH /orders/3', { packed: true, tracking }],
+    ['PATCH /orders/4', { tracking }],
+    ['PATCH /orders/3', { packed: false }],
+    ['PATCH /orders/4', { tracking: null }],
+  ])
 })

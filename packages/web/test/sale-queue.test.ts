@@ -152,3 +152,44 @@ t.test('no payment is taken while the queue is full', async t => {
   queuedSales.value = Array(maxQueuedSales).fill(await sellMug())
   t.match(describeObstacle([]), 'Too many sales')
 })
+
+t.test('resending ends an hour before the key expires, even if the clock was set back', async t => {
+  const sale = await sellMug()
+  const isHeld = (hours: number) => needsDecision({ ...sale, soldAtMs: Date.now() - hours * 3_600_000 })
+  t.strictSame([22.9, 23.1, -23.1].map(isHeld), [false, true, true])
+})
+
+t.test('the oldest sale goes first, and a sale that the shop already has leaves the queue', async t => {
+  const [first, second] = [await sellMug(), await sellMug()]
+  updateSale(second, { soldAtMs: first.soldAtMs - 1 })
+
+  const { headers } = mockApi(createFailure('KEY_REUSED'), recorded)
+  await Promise.all([sendQueuedSales(), sendQueuedSales()])
+  t.strictSame([listKeys(headers), loadSales()], [[second.key, first.key], []])
+})
+
+t.test("a reservation is paid in the version that was seen, until staff take over another user's sale", async t => {
+  const sale = await sellMug()
+  updateSale(sale, { orderNumber: 7, ifMatch: '"1"', body: { state: 'placed' } })
+  const { requests, headers } = mockApi(createFailure('CHANGED', { prices: [] }), recorded)
+  await sendQueuedSales()
+
+  signIn('ben')
+  await retrySale(loadSales()[0])
+  t.strictSame(requests, Array(2).fill(['PATCH /orders/7', { state: 'placed' }]))
+  t.strictSame(
+    headers.map(sent => sent['if-match']),
+    ['"1"', undefined],
+  )
+})
+
+t.test('a price difference covers every unit, and only the products whose price changed', async t => {
+  registerCart.value = new Map([
+    ['2027', 1],
+    ['MUG', 2],
+  ])
+  const sale = await sellMug(createFailure('PRICE_CHANGED', { prices: [{ name: 'MUG', price: 8 }] }))
+  const { requests } = mockApi(recorded)
+  await retrySale(sale)
+  t.hasStrict(requests[0][1], { lines: [{ price: 20 }, { price: 8 }], extras: [{ price: 0.3 }] })
+})

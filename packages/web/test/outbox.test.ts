@@ -1,0 +1,98 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { hasPendingRequest, outboxNotices, resumeOutbox, sendMutation } from '../src/admin/state/outbox.ts'
+import { accessToken, getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
+import { openAdmin } from './fixtures/admin.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+
+const minuteMs = 60_000
+const stockPath = '/products/MUG/stock'
+const addStock = (path = stockPath) => sendMutation('1 Mug added', 'POST', path, { quantity: 1 })
+const unavailable = () => createFailure('UNAVAILABLE', {}, 503)
+
+let now = 0
+
+t.beforeEach(t => {
+  t.intercept(Date, 'now', { value: () => now })
+  outboxNotices.value = []
+  accessToken.value = 'token-of-anna'
+  openAdmin({ by: 'anna' })
+})
+
+t.test('a write is saved while it is pending, and keeps its key and version in every attempt', async t => {
+  const readSaved = () => JSON.parse(safeSessionStorage.getItem(getStorageKey('outbox')) ?? '')
+  resumeOutbox(() => false)
+  const { headers } = mockApi(unavailable(), {})
+
+  const sending = sendMutation('Order #7 paid', 'PATCH', '/orders/7', { state: 'placed' }, '"1"')
+  const [{ key }] = readSaved()
+  t.strictSame(['/orders', '/orders/7', '/order', '/products'].map(hasPendingRequest), [true, true, false, false])
+  await sending
+
+  t.hasStrict(headers, Array(2).fill({ 'idempotency-key': key, 'if-match': '"1"' }))
+  t.strictSame([readSaved(), hasPendingRequest('/orders')], [[], false])
+  t.hasStrict(outboxNotices.value, [{ state: 'done' }])
+})
+
+t.test('a write is given up only if no attempt can have been applied', async t => {
+  mockApi(createFailure('FORBIDDEN', {}, 403), {})
+  await t.rejects(addStock(), { reason: 'FORBIDDEN' })
+
+  const turnedAway = () => createFailure('TOO_MANY_REQUESTS', {}, 429)
+  for (const [first, outcome] of [
+    [turnedAway(), 'TOO_MANY_REQUESTS'],
+    [unavailable(), 'done'],
+  ] as const) {
+    mockApi(first, turnedAway(), { outcome: 'done' })
+    const sending = addStock()
+    now += 13_000
+    t.equal(
+      await sending.then(
+        ({ outcome }) => outcome,
+        ({ reason }) => reason,
+      ),
+      outcome,
+    )
+  }
+})
+
+t.test("a write in doubt outlasts a sign-out, and never takes another user's token", async t => {
+  for (const [by, token] of [
+    ['ben', 'token-of-anna'],
+    ['anna', 'new'],
+  ]) {
+    accessToken.value = 'token-of-anna'
+    openAdmin({ by: 'anna' })
+    const { headers } = mockApi(unavailable(), createFailure('UNAUTHORIZED', {}, 401), {})
+    const sending = addStock()
+    accessToken.value = 'new'
+    openAdmin({ by })
+    await sending
+    t.equal(headers[2].authorization, `Bearer ${token}`)
+  }
+})
+
+t.test('after ten minutes a write is only looked up, and only while the server can tell', async t => {
+  const sendLate = async (path: string, minutes: number, ...responses: object[]) => {
+    const { requests, headers } = mockApi(unavailable(), ...responses)
+    const sending = addStock(path)
+    now += minutes * minuteMs
+    const outcome = await sending.catch(({ reason }) => reason)
+    const key = headers[0]['idempotency-key']
+    if (headers.length > 1) t.equal(headers[1]['idempotency-key'], key)
+    return [outcome, ...requests.slice(1).map(request => JSON.stringify(request).replaceAll(key, 'KEY'))]
+  }
+
+  t.strictSame(await sendLate(stockPath, 10, {}), [{}, '["POST /products/MUG/stock",{"quantity":1}]'])
+  t.strictSame(await sendLate(stockPath, 11, createFailure('PRODUCT_NOT_FOUND')), [
+    'NOT_THERE',
+    '["POST /products/KEY/stock",{"quantity":1}]',
+  ])
+  t.strictSame(await sendLate('/orders', 24 * 60, createFailure('KEY_REUSED'), { data: [{ number: 7 }] }), [
+    { data: { number: 7 } },
+    '["POST /orders",{"name":"KEY","quantity":1}]',
+    '["GET /orders?key=KEY"]',
+  ])
+  t.strictSame(await sendLate('/orders', 24 * 60 + 1), ['TOO_LATE'])
+  for (const path of ['/products', '/orders/7/address']) t.strictSame(await sendLate(path, 11), ['TOO_LATE'])
+})
