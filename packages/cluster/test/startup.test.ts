@@ -1,5 +1,244 @@
+import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { jsonChecksum } from '@bazaar/contract'
+import { clearOrderAccessRequest, readOrderAccessRequest } from '@bazaar/data-directory'
 import t from 'tap'
-import { createStartupTimeout } from '../src/startup-timeout.ts'
+import { SyncTracker } from '../../../test/support/sync-tracker.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import {
+  assertStorageMatches,
+  detectReplicaCount,
+  getOrCreateAdminToken,
+  prepareDataDirectory,
+  resolveOrderAccess,
+} from '../src/data-directory.ts'
+import { assertDataDirectoryMatchesNode, createHandshake } from '../src/handshake.ts'
+import { type ClusterNodes, resolveClusterNodes } from '../src/nodes.ts'
+import { calculateReadyTimeoutMs, createStartupTimeout } from '../src/startup-timeout.ts'
+import { buildTopology, type ClusterSettings, defaultClusterSettings } from '../src/topology.ts'
+import { getRecoveryAdvice, waitUntilReady } from '../src/wait-until-ready.ts'
+import { withFakeSystem } from './fake-system.ts'
+
+function createDataDirectory(files: Record<string, string>): string {
+  const dataDir = createTempDirectory()
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(dataDir, name)), { recursive: true })
+    writeFileSync(join(dataDir, name), text)
+  }
+
+  return dataDir
+}
+
+async function setUpNode(
+  machine: string,
+  files: Record<string, string> = {},
+  overrides: Partial<ClusterSettings> = {},
+) {
+  const dataDir = createDataDirectory({ key: 'k'.repeat(32), ...files })
+  const machines = ['a=127.0.0.1:1', 'b=127.0.0.1:2', 'c=127.0.0.1:3']
+  const clusterKey = join(dataDir, 'key')
+  const settings = { ...defaultClusterSettings, machines, machine, clusterKey, adminToken: 'secret', ...overrides }
+  const nodes = resolveClusterNodes(settings) as ClusterNodes
+  const handshake = createHandshake(dataDir, nodes, settings)
+  await handshake.claimDataDirectory()
+
+  return { dataDir, nodes, ...handshake, message: await handshake.createMessage() }
+}
+
+t.test('a new data directory and its parents are synced, and only their owner can read them', async t => {
+  const disk = new SyncTracker()
+  const dataDir = await prepareDataDirectory(join(disk.root, 'shops/one'))
+  t.same(disk.findRisks(), [])
+  t.equal(statSync(dataDir).mode & 0o777, 0o700)
+  await t.rejects(prepareDataDirectory(join(createDataDirectory({ file: '' }), 'file')), /not a directory/)
+})
+
+t.test('a shop keeps its number of replicas, even if some of their files are lost', async t => {
+  const state = (replicas: number, checked = replicas) =>
+    JSON.stringify({ replicas, replicasCrc: jsonChecksum(checked) })
+  for (const [files, count] of [
+    [{ 'order-1/log.jsonl': '' }, null],
+    [{ 'order-1/state.json': '{', 'order-2/state.json': state(5) }, 5],
+    [{ 'order-1/state.json': state(7, 3), 'order-3/log.jsonl': '', 'order-9.sock': '' }, 3],
+    [{ 'order-1/state.json': '{}', 'order-4/state.json': '{}' }, 5],
+    [{ 'machine.json': '{}', 'order-1/state.json': '{}' }, null],
+    [{ 'machine.json': '{}', 'order-1/state.json': state(3) }, 3],
+  ] as const) {
+    t.equal(detectReplicaCount(createDataDirectory(files)), count, Object.keys(files).join())
+  }
+})
+
+t.test('orders in files are never opened with a database, or the other way around', async t => {
+  for (const isInDatabase of [false, true]) {
+    const file = isInDatabase ? 'copy.jsonl' : 'log.jsonl'
+    const dataDir = createDataDirectory({ 'order-1/other': '', [`order-2/${file}`]: '' })
+    t.doesNotThrow(() => assertStorageMatches(dataDir, isInDatabase))
+    t.throws(() => assertStorageMatches(dataDir, !isInDatabase), { reason: 'OTHER_STORAGE' })
+  }
+})
+
+t.test('a closed shop stays closed, and a change counts as one until it has reached the records', async t => {
+  const dataDir = createTempDirectory()
+  const resolve = async (requested: 'open' | 'token' | null) => [
+    await resolveOrderAccess(dataDir, requested),
+    (await readOrderAccessRequest(dataDir))?.reason,
+  ]
+  t.same(await resolve(null), ['open', undefined])
+  t.same(await resolve('token'), ['token', 'changed'])
+  t.same(await resolve('token'), ['token', 'changed'])
+
+  await clearOrderAccessRequest(dataDir, { access: 'token', reason: 'changed' })
+  t.same(await resolve(null), ['token', undefined])
+  t.same(await resolve('token'), ['token', 'repeated'])
+  t.same(await resolve('open'), ['open', 'changed'])
+})
+
+t.test('the admin token is created once, and an unusable one is reported with its path', async t => {
+  const dataDir = createTempDirectory()
+  const path = join(dataDir, 'admin-token')
+  const token = await getOrCreateAdminToken(dataDir)
+  t.equal(await getOrCreateAdminToken(dataDir), token)
+  t.strictSame([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], [`${token}\n`, 0o600])
+
+  for (const corruptToken of ['\0'.repeat(33), 'two\nlines\n']) {
+    writeFileSync(path, corruptToken)
+    await t.rejects(getOrCreateAdminToken(dataDir), {
+      reason: 'TOKEN_UNUSABLE',
+      message: RegExp(`${path} must contain only visible ASCII`),
+    })
+  }
+
+  rmSync(path)
+  mkdirSync(path)
+  await t.rejects(getOrCreateAdminToken(dataDir), {
+    reason: 'TOKEN_UNUSABLE',
+    message: RegExp(`${path} cannot be read: EISDIR`),
+  })
+})
+
+t.test('the admin token is never read or written through a symlink', async t => {
+  const dataDir = createTempDirectory()
+  const path = join(dataDir, 'admin-token')
+  const targetPath = join(dataDir, 'secret')
+  writeFileSync(targetPath, 'secret')
+  symlinkSync(targetPath, `${path}.new`)
+
+  const token = await getOrCreateAdminToken(dataDir)
+  t.strictSame([readFileSync(targetPath, 'utf8'), await getOrCreateAdminToken(dataDir)], ['secret', token])
+  rmSync(path)
+  symlinkSync(targetPath, path)
+  await t.rejects(getOrCreateAdminToken(dataDir), {
+    reason: 'TOKEN_UNUSABLE',
+    message: RegExp(`${path} is a symbolic link`),
+  })
+})
+
+t.test('the topology names every process and gives each its environment', async t => {
+  const settings = {
+    ...defaultClusterSettings,
+    replicas: 5,
+    catalogs: 2,
+    products: [],
+    restock: 5000,
+    adminToken: 'secret',
+  }
+  const specs = buildTopology(settings, '/data')
+  t.strictSame(
+    specs.map(({ name }) => name),
+    ['order-1', 'order-2', 'order-3', 'order-4', 'order-5', 'catalog-1', 'catalog-2', 'frontend-1'],
+  )
+  t.match(specs[0], { entry: /apps\/order\/dist\/bundle\.js$/, env: { BAZAAR_DATA: '/data', BAZAAR_REPLICAS: '5' } })
+  t.match(specs[5]?.env, {
+    BAZAAR_PRODUCTS: '/data/listed-products.json',
+    BAZAAR_STOCK: '100',
+    BAZAAR_RESTOCK_MS: '5000',
+  })
+  t.match(specs[7]?.env, { BAZAAR_PORT: '8080', BAZAAR_CACHE: '10000', BAZAAR_CATALOGS: '2', ADMIN_TOKEN: 'secret' })
+  t.notOk(
+    specs.slice(0, 7).some(({ env }) => 'ADMIN_TOKEN' in env),
+    'only the frontend knows the token',
+  )
+})
+
+t.test("a node joins one shop for good, and its data directory can't be another node's", async t => {
+  const first = await setUpNode('a', { 'order-1/log.jsonl': 'orders' })
+  const second = await setUpNode('b', { 'order-1/log.jsonl': 'other orders' })
+  const empty = await setUpNode('c')
+  t.match(await first.findMismatch(second.message), /another shop's orders/)
+  t.equal(await first.findMismatch(empty.message), null)
+  t.equal(await empty.findMismatch(first.message), null)
+  await empty.claimDataDirectory()
+  t.match(await empty.findMismatch(second.message), /another shop's orders/)
+
+  t.doesNotThrow(() => assertDataDirectoryMatchesNode(first.dataDir, first.nodes))
+  for (const nodes of [second.nodes, null]) {
+    t.throws(() => assertDataDirectoryMatchesNode(first.dataDir, nodes), { reason: 'WRONG_MACHINES' })
+  }
+})
+
+t.test('nodes need the same settings and admin token, and a closed one closes the others', async t => {
+  const node = await setUpNode('a')
+  const meet = async (overrides: Partial<ClusterSettings>) =>
+    node.findMismatch((await setUpNode('b', {}, overrides)).message)
+  t.equal(await meet({}), null)
+  t.match(await meet({ currency: 'CHF' }), /has --currency CHF/)
+  t.match(await meet({ adminToken: 'other' }), /different admin token/)
+  t.equal(await readOrderAccessRequest(node.dataDir), null)
+
+  t.equal(await meet({ orders: 'token' }), null)
+  t.same(await readOrderAccessRequest(node.dataDir), { access: 'token', reason: 'inherited' })
+  t.notSame(node.nodes.deriveSecret('owner'), node.nodes.deriveSecret('link'))
+  await t.rejects(setUpNode('a', { key: 'k'.repeat(31) }), /at least 32 characters/)
+})
+
+t.test('a startup fails on a crash loop or a timeout, but a node waits on standby', async t => {
+  const start = async (process: object, { isMultiNode = false, state = 'ready' } = {}) => {
+    let outcome: string | null = 'waiting'
+    await withFakeSystem(async ({ clock }) => {
+      const frontend = { name: 'frontend-1', pid: null, state: 'up', crashCount: 0, exitReason: '', lastError: '' }
+      const shop = {
+        dataDir: createTempDirectory(),
+        processes: [{ ...frontend, ...process }],
+        getStatus: async () => ({ processes: [] }),
+        getReadiness: async () => ({ state, message: state === 'ready' ? null : 'no leader' }),
+        isMultiNode,
+      }
+      void waitUntilReady(shop as never)
+        .catch(error => error.message)
+        .then(result => {
+          outcome = result
+        })
+      await clock.advance(31_000)
+    })
+    return outcome
+  }
+
+  t.equal(await start({ crashCount: 2 }), null)
+  t.match(await start({ crashCount: 3, lastError: 'EIO' }), /keeps crashing.*last output: EIO/)
+  t.match(await start({ crashCount: 1, exitReason: 'ended with status 2' }), /keeps crashing/)
+  t.match(await start({ state: 'starting' }), /^not ready after 30 s: frontend-1 starting$/)
+  t.match(await start({}, { state: 'not ready' }), /^not ready after 30 s: no leader/)
+  t.equal(await start({}, { state: 'not ready', isMultiNode: true }), 'no leader')
+})
+
+t.test('recovery is advised only if most replicas of an existing shop have lost their vote', async t => {
+  const advise = (lastIndex: number, ...roles: string[]) => {
+    const processes = roles.map((role, index) => ({ name: `order-${index + 1}`, role, lastIndex: index * lastIndex }))
+    return getRecoveryAdvice({ data: '/data', processes } as never)
+  }
+  t.match(advise(5, 'learner', 'learner', 'follower'), /recover/)
+  t.equal(advise(5, 'learner', 'follower', 'follower'), null)
+  t.equal(advise(0, 'learner', 'learner', 'learner'), null)
+})
+
+t.test('a larger order log extends the startup timeout', async t => {
+  const dataDir = createTempDirectory()
+  t.equal(calculateReadyTimeoutMs(dataDir, ['order-1', 'order-2']), 30_000)
+  mkdirSync(join(dataDir, 'order-2'))
+  writeFileSync(join(dataDir, 'order-2', 'log.jsonl'), '')
+  truncateSync(join(dataDir, 'order-2', 'log.jsonl'), 1400 * 2 ** 20)
+  t.equal(calculateReadyTimeoutMs(dataDir, ['order-1', 'order-2', 'catalog-1']), 310_000)
+})
 
 const replica = { pid: 1, state: 'starting' } as const
 const frontend = { pid: 2, state: 'up' } as const

@@ -1,21 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  closeSync,
-  existsSync,
-  linkSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { findHighestTermLeader } from '@bazaar/client'
@@ -24,16 +9,12 @@ import { socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { type ClusterControl, createLocalControl } from '../../src/control.ts'
-import { connectCluster } from '../../src/control-client.ts'
-import { startControlServer } from '../../src/control-server.ts'
-import { getOrCreateAdminToken } from '../../src/data-directory.ts'
-import { minStableUptimeMs, restartDelayMs, type SupervisorNotice } from '../../src/managed-process.ts'
+import { createLocalControl } from '../../src/control.ts'
+import type { SupervisorNotice } from '../../src/managed-process.ts'
 import { maxLogFileBytes, ProcessOutput } from '../../src/process-output.ts'
-import { calculateReadyTimeoutMs } from '../../src/startup-timeout.ts'
-import { probeHealth, sendProcessRequest } from '../../src/status.ts'
+import { probeHealth } from '../../src/status.ts'
 import { Supervisor } from '../../src/supervisor.ts'
-import { buildTopology, defaultClusterSettings, type ProcessSpec } from '../../src/topology.ts'
+import type { ProcessSpec } from '../../src/topology.ts'
 
 const stub = fileURLToPath(new URL('stub.mjs', import.meta.url))
 
@@ -62,77 +43,6 @@ function isAlive(pid: number): boolean {
     return false
   }
 }
-
-t.test('the topology names every process and gives each its environment', async t => {
-  const settings = {
-    ...defaultClusterSettings,
-    replicas: 5,
-    catalogs: 2,
-    products: [],
-    restock: 5000,
-    adminToken: 'secret',
-  }
-  const specs = buildTopology(settings, '/data')
-  t.strictSame(
-    specs.map(({ name }) => name),
-    ['order-1', 'order-2', 'order-3', 'order-4', 'order-5', 'catalog-1', 'catalog-2', 'frontend-1'],
-  )
-  t.match(specs[0], { entry: /apps\/order\/dist\/bundle\.js$/, env: { BAZAAR_DATA: '/data', BAZAAR_REPLICAS: '5' } })
-  t.match(specs[5]?.env, {
-    BAZAAR_PRODUCTS: '/data/listed-products.json',
-    BAZAAR_STOCK: '100',
-    BAZAAR_RESTOCK_MS: '5000',
-  })
-  t.match(specs[7]?.env, { BAZAAR_PORT: '8080', BAZAAR_CACHE: '10000', BAZAAR_CATALOGS: '2', ADMIN_TOKEN: 'secret' })
-  t.notOk(
-    specs.slice(0, 7).some(({ env }) => 'ADMIN_TOKEN' in env),
-    'only the frontend knows the token',
-  )
-})
-
-t.test('the admin token is created once, and an unusable one is reported with its path', async t => {
-  const dataDir = createTempDirectory()
-  const path = join(dataDir, 'admin-token')
-  const token = await getOrCreateAdminToken(dataDir)
-  t.equal(await getOrCreateAdminToken(dataDir), token)
-  t.strictSame([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], [`${token}\n`, 0o600])
-
-  for (const corruptToken of ['\0'.repeat(33), 'two\nlines\n']) {
-    writeFileSync(path, corruptToken)
-    await t.rejects(getOrCreateAdminToken(dataDir), {
-      reason: 'TOKEN_UNUSABLE',
-      message: RegExp(`${path} must contain only visible ASCII`),
-    })
-  }
-
-  rmSync(path)
-  mkdirSync(path)
-  await t.rejects(getOrCreateAdminToken(dataDir), {
-    reason: 'TOKEN_UNUSABLE',
-    message: RegExp(`${path} cannot be read: EISDIR`),
-  })
-})
-
-t.test('the admin token is never read or written through a symlink', async t => {
-  const dataDir = createTempDirectory()
-  const path = join(dataDir, 'admin-token')
-  const targetPath = join(dataDir, 'secret')
-  writeFileSync(targetPath, 'secret')
-  symlinkSync(targetPath, `${path}.new`)
-
-  const token = await getOrCreateAdminToken(dataDir)
-  t.strictSame([readFileSync(targetPath, 'utf8'), await getOrCreateAdminToken(dataDir)], ['secret', token])
-  rmSync(path)
-  symlinkSync(targetPath, path)
-  await t.rejects(getOrCreateAdminToken(dataDir), {
-    reason: 'TOKEN_UNUSABLE',
-    message: RegExp(`${path} is a symbolic link`),
-  })
-})
-
-t.test('the restart delay grows up to a limit', async t => {
-  t.strictSame([0, 1, 2, 3, 6, 7, 50].map(restartDelayMs), [0, 100, 200, 400, 3200, 5000, 5000])
-})
 
 t.test('a killed process restarts at once, unless it is kept down', async t => {
   const dataDir = createTempDirectory()
@@ -306,38 +216,6 @@ t.test('a supervisor that runs out of file descriptors restarts a process once s
   t.equal(output, 'was killed by SIGKILL\ndid not start\nup\n')
 })
 
-t.test('stop cancels a pending restart', async t => {
-  const dataDir = createTempDirectory()
-  const { supervisor, notices } = createSupervisor(t, dataDir, [createSpec(dataDir, 'catalog-1', { STUB: 'crash' })])
-  supervisor.start()
-  await eventually(t, 'it waits for a while', () => notices.length === 4)
-  await supervisor.stop()
-  t.equal(await pollUntil(() => supervisor.find('catalog-1').state !== 'down', 800), null)
-})
-
-t.test('a process that was stable for a while restarts at once, despite earlier crashes', async t => {
-  const dataDir = createTempDirectory()
-  const { supervisor, notices } = createSupervisor(t, dataDir, [createSpec(dataDir, 'order-1')])
-  supervisor.start()
-  const order = supervisor.find('order-1')
-
-  const crash = async (times: number) => {
-    await eventually(t, `it runs after ${times - 1} deaths`, () => order.pid !== null)
-    process.kill(order.pid as number, 'SIGKILL')
-    await eventually(t, `it dies ${times} times`, () => order.crashCount === times)
-  }
-
-  await crash(1)
-  await crash(2)
-  await eventually(t, 'it is up again', () => order.state === 'up')
-  const upAt = performance.now()
-  await eventually(t, 'for a while', () => performance.now() - upAt >= minStableUptimeMs)
-  await crash(3)
-
-  const delaysMs = notices.flatMap(notice => (notice.type === 'died' ? notice.restartInMs : []))
-  t.strictSame(delaysMs, [0, 100, 0])
-})
-
 t.test('stop ends processes that are paused or ignore SIGTERM', async t => {
   const dataDir = createTempDirectory()
   const specs = [createSpec(dataDir, 'order-1', { STUB: 'stubborn' }), createSpec(dataDir, 'frontend-1')]
@@ -354,42 +232,6 @@ t.test('stop ends processes that are paused or ignore SIGTERM', async t => {
     'received SIGTERM',
     'the paused process shut down gracefully',
   )
-})
-
-t.test('forceStop kills all processes and cancels pending restarts', async t => {
-  const dataDir = createTempDirectory()
-  const specs = [
-    createSpec(dataDir, 'order-1', { STUB: 'stubborn' }),
-    createSpec(dataDir, 'catalog-1', { STUB: 'crash' }),
-  ]
-  const { supervisor, notices } = createSupervisor(t, dataDir, specs)
-  supervisor.start()
-
-  const order = supervisor.find('order-1')
-  await eventually(t, 'one is up, one waits', () => order.state === 'up' && notices.length > 3)
-  await eventually(t, 'for its restart', () => supervisor.find('catalog-1').state === 'down')
-  supervisor.forceStop()
-  await eventually(t, 'all are gone', () => order.state === 'down')
-  t.equal(await pollUntil(() => supervisor.processes.some(({ state }) => state !== 'down'), 800), null)
-})
-
-t.test('a process that is killed or started during shutdown stays down', async t => {
-  const dataDir = createTempDirectory()
-  const { supervisor, notices } = createSupervisor(t, dataDir, [
-    createSpec(dataDir, 'order-1', { STUB: 'stubborn' }),
-    createSpec(dataDir, 'order-2'),
-  ])
-  supervisor.start()
-  await eventually(t, 'all are up', () => supervisor.processes.every(({ state }) => state === 'up'))
-
-  const stopped = supervisor.stop()
-  await eventually(t, 'one has stopped', () => supervisor.find('order-2').state === 'down')
-  t.throws(() => supervisor.find('order-2').start(), { reason: 'WRONG_STATE', message: /the shop is shutting down$/ })
-
-  await supervisor.find('order-1').kill(false)
-  await stopped
-  t.ok(supervisor.processes.every(({ state }) => state === 'down'))
-  t.strictSame(notices, [], 'no crash is reported')
 })
 
 t.test("waiting for a start or a leader fails on shutdown and doesn't keep the supervisor alive", async t => {
@@ -413,23 +255,6 @@ t.test("waiting for a start or a leader fails on shutdown and doesn't keep the s
   await supervisor.stop()
   await Promise.all([rejectedStart, rejectedKill])
   await eventually(t, 'no timer is left', () => countTimers() === timersBefore)
-})
-
-t.test('the frontend stops before the other processes', async t => {
-  const dataDir = createTempDirectory()
-  const specs = [createSpec(dataDir, 'order-1'), createSpec(dataDir, 'frontend-1', { STUB: 'stubborn' })]
-  const { supervisor } = createSupervisor(t, dataDir, specs)
-  supervisor.start()
-  await eventually(t, 'all are up', () => supervisor.processes.every(({ state }) => state === 'up'))
-
-  const stopped = supervisor.stop()
-  t.equal(
-    await pollUntil(() => supervisor.find('order-1').state === 'down', 300),
-    null,
-    'the replica stays up while the frontend drains',
-  )
-  await supervisor.find('frontend-1').kill(false)
-  await stopped
 })
 
 t.test('nothing outlives a supervisor that was killed, not even a paused process', async t => {
@@ -460,65 +285,6 @@ t.test('nothing outlives a supervisor that was killed, not even a paused process
   await eventually(t, 'all are gone', () => !pids.some(isAlive))
 })
 
-t.test('a full log file is rotated, and the last error is tracked', async t => {
-  const path = join(createTempDirectory(), 'order-1.log')
-  const earlier = new ProcessOutput(path)
-  earlier.write(Buffer.alloc(maxLogFileBytes - 1, 'a'))
-  earlier.close()
-
-  const log = new ProcessOutput(path)
-  log.write(Buffer.from('b\n\n'))
-  t.equal(readFileSync(path, 'utf8'), 'b\n\n')
-  t.equal(log.lastError, 'b')
-
-  log.write(
-    Buffer.from('node:internal/loader:1\n\nError: no module x\n    at y (z)\n  code: 1\n}\n\nNode.js v24.0.0\n'),
-  )
-  log.write(Buffer.from('\nNode.js v24.0.0\n'))
-  t.equal(log.lastError, 'Error: no module x')
-
-  const writeJsonLine = (line: object) => log.write(Buffer.from(`${JSON.stringify(line)}\n`))
-  writeJsonLine({ level: 60, name: 'order-1', msg: 'cannot continue: Error: fdatasync: EIO\n    at a (b)' })
-  writeJsonLine({ level: 30, name: 'order-1', msg: 'nothing wrong' })
-  t.equal(log.lastError, 'cannot continue: Error: fdatasync: EIO', 'a service logs JSON')
-
-  writeJsonLine({ level: 40, msg: 'a warning' })
-  t.equal(log.lastError, 'a warning')
-  log.write(Buffer.from(`Error: first\nUncaught Error: ${'x'.repeat(600)}\nand so on\n`))
-  t.equal(log.lastError, `Uncaught Error: ${'x'.repeat(484)}`, 'the last error, shortened')
-
-  writeJsonLine({
-    level: 60,
-    err: { type: 'RangeError', message: 'too far', stack: 'RangeError: too far' },
-    msg: 'too far',
-  })
-  t.equal(log.lastError, 'RangeError: too far')
-  for (const chunk of ['{"level":60,"msg":"in two', ' pieces"}\n{"level":30,"msg":"x"}\n']) {
-    log.write(Buffer.from(chunk))
-  }
-
-  t.equal(log.lastError, 'in two pieces')
-  for (const chunk of [`{"level":60,"msg":"${'x'.repeat(65_536)}`, '"}\n']) log.write(Buffer.from(chunk))
-  t.equal(log.lastError, '"}', "an overlong line isn't buffered")
-
-  log.clearLastError()
-  writeJsonLine({ level: 30, msg: 'listening' })
-  t.equal(log.lastError, '', "the previous process's error is cleared")
-
-  log.write(Buffer.from('{"level":60,"msg":"cut o'))
-  log.clearLastError()
-  log.write(Buffer.from('Error: of the next\n'))
-  t.equal(log.lastError, 'Error: of the next', 'its partial line is cleared, too')
-  t.equal(readFileSync(`${path}.1`).length, maxLogFileBytes - 1)
-  t.equal(statSync(path).mode & 0o777, 0o600)
-
-  log.close()
-  const next = openSync(`${path}.next`, 'a')
-  log.write(Buffer.from('too late'))
-  closeSync(next)
-  t.equal(readFileSync(`${path}.next`, 'utf8'), '', "late output isn't written to a reused descriptor")
-})
-
 t.test('a full disk only drops log lines', { skip: !existsSync('/dev/full') }, async t => {
   const log = new ProcessOutput('/dev/full')
   log.write(Buffer.from('Error: no room\n'))
@@ -537,98 +303,4 @@ t.test('a deleted log file is recreated at the next rotation', async t => {
   log.write(Buffer.from('b\n'))
   t.equal(readFileSync(path, 'utf8'), 'b\n')
   t.equal(readdirSync('/proc/self/fd').length, filesBefore, 'the full one is closed')
-})
-
-t.test('the control socket forwards actions and reports errors', async t => {
-  const dataDir = createTempDirectory()
-  const calls: unknown[] = []
-  const control: ClusterControl = {
-    status: async () => ({ url: 'http://x', data: dataDir, leader: null, pid: 7, processes: [] }),
-    kill: async (name, options) => {
-      calls.push(['kill', name, options])
-      return name
-    },
-    pause: async name => {
-      calls.push(['pause', name])
-      return name
-    },
-    resume: async name => createSupervisor(t, dataDir, [createSpec(dataDir, 'order-1')]).supervisor.find(name).name,
-    start: async () => {
-      throw new Error('boom')
-    },
-  }
-
-  const client = connectCluster(dataDir)
-  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /no shop is running in/ })
-  const server = await startControlServer(dataDir)
-  t.equal(statSync(socketPath(dataDir, 'supervisor')).mode & 0o777, 0o600)
-  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /still starting/ })
-
-  server.serve(control)
-
-  t.strictSame(await client.status(), { url: 'http://x', data: dataDir, leader: null, pid: 7, processes: [] })
-  t.equal(await client.kill('leader', { keepDown: true }), 'leader')
-  await client.kill('order-1')
-  await client.pause('a/b ?')
-  t.strictSame(calls, [
-    ['kill', 'leader', { keepDown: true }],
-    ['kill', 'order-1', { keepDown: false }],
-    ['pause', 'a/b ?'],
-  ])
-  await t.rejects(client.resume('order-9'), { reason: 'UNKNOWN_PROCESS', message: /choose one of leader, order-1/ })
-
-  const unexpectedError = await client.start('order-1').catch((error: Error) => error)
-  t.match(unexpectedError, { name: 'Error', message: /responded to POST \/processes\/order-1\/start with 500: boom$/ })
-  const path = socketPath(dataDir, 'supervisor')
-  const malformed = await sendProcessRequest(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
-  t.match(malformed, { status: 404, body: { error: { code: 404, reason: 'UNKNOWN_PROCESS', message: /named "%":/ } } })
-
-  for (const [method, route] of [
-    ['GET', '/processes/order-1/kill'],
-    ['POST', '/processes/order-1/status'],
-    ['POST', '/status'],
-    ['GET', '//'],
-  ] as const) {
-    const notFound = {
-      status: 404,
-      body: { error: { code: 404, reason: 'ROUTE_NOT_FOUND', message: `no route for ${route}` } },
-    }
-    t.match(await sendProcessRequest(path, route, { method, timeoutMs: 1000 }), notFound, `${method} ${route}`)
-  }
-
-  t.equal(calls.length, 3, 'unknown routes have no effect')
-
-  await t.rejects(startControlServer(dataDir), { reason: 'ALREADY_RUNNING', message: /a shop is already running in/ })
-  t.ok(await client.status(), 'the first is still there')
-  const partialRequest = connect(path)
-  partialRequest.write('GET /sta')
-  await once(partialRequest, 'ready')
-  await client.status()
-  await server.close()
-  await once(partialRequest, 'close')
-
-  const hangUpServer = createServer(connection => connection.destroy()).listen(`${path}.old`)
-  await once(hangUpServer, 'listening')
-  linkSync(`${path}.old`, path)
-  await t.rejects(client.status(), { name: 'ConnectionError' }, 'a listener that hangs up still counts as running')
-
-  hangUpServer.close()
-  await once(hangUpServer, 'close')
-  await t.rejects(
-    client.status(),
-    { reason: 'NOT_RUNNING', message: /no shop is running in/ },
-    'the socket file is stale',
-  )
-
-  await (await startControlServer(dataDir)).close()
-  t.notOk(existsSync(path), 'the stale socket file is replaced')
-})
-
-t.test('a larger order log extends the startup timeout', async t => {
-  const dataDir = createTempDirectory()
-  t.equal(calculateReadyTimeoutMs(dataDir, ['order-1', 'order-2']), 30_000)
-  mkdirSync(join(dataDir, 'order-2'))
-  writeFileSync(join(dataDir, 'order-2', 'log.jsonl'), '')
-  truncateSync(join(dataDir, 'order-2', 'log.jsonl'), 1400 * 2 ** 20)
-  t.equal(calculateReadyTimeoutMs(dataDir, ['order-1', 'order-2', 'catalog-1']), 310_000)
 })

@@ -1,0 +1,348 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { closeSync, existsSync, linkSync, openSync, readFileSync, statSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
+import { join } from 'node:path'
+import { socketPath } from '@bazaar/data-directory'
+import * as fc from 'fast-check'
+import t from 'tap'
+import { getModelRuns } from '../../../test/support/model-runs.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { flushPromises } from '../../contract/test/fake-clock.ts'
+import { type ClusterControl, createLocalControl, startTimeoutMs } from '../src/control.ts'
+import { connectCluster } from '../src/control-client.ts'
+import { startControlServer } from '../src/control-server.ts'
+import { throwUnknownProcess } from '../src/errors.ts'
+import {
+  ManagedProcess,
+  minStableUptimeMs,
+  type SupervisorNotice,
+  shutdownGracePeriodMs,
+} from '../src/managed-process.ts'
+import { maxLogFileBytes, ProcessOutput } from '../src/process-output.ts'
+import { sendProcessRequest } from '../src/status.ts'
+import { Supervisor } from '../src/supervisor.ts'
+import { type FakeSystem, withFakeSystem } from './fake-system.ts'
+import { ProcessModel } from './process-model.ts'
+
+const createSpec = (name: string) => ({ name, entry: 'main.js', env: { BAZAAR_NAME: name } })
+
+function createSupervisor(names: string[], isHealthy = async () => true) {
+  const dataDir = createTempDirectory()
+  const notices: SupervisorNotice[] = []
+  const supervisor = new Supervisor(names.map(createSpec), {
+    dataDir,
+    isHealthy,
+    onNotice: notice => notices.push(notice),
+  })
+  return { dataDir, supervisor, notices, control: createLocalControl('http://127.0.0.1', dataDir, supervisor) }
+}
+
+/** A step is a command, something that the process does, or a pause in milliseconds. */
+type Step = 'start' | 'kill' | 'hold' | 'pause' | 'resume' | 'restart' | 'stop' | 'force' | 'respond' | 'exit' | number
+
+async function checkRestarts(steps: readonly Step[], { clock, children, events }: FakeSystem): Promise<void> {
+  const model = new ProcessModel()
+  const probes: ((isHealthy: boolean) => void)[] = []
+  const managed = new ManagedProcess(createSpec('order-1'), {
+    dataDir: '/data',
+    runner: ['node'],
+    env: {},
+    log: { clearLastError() {}, writeExit: (_: string, reason: string) => events.push(`logged: ${reason}`) } as never,
+    isHealthy: () => new Promise(resolve => probes.push(resolve)),
+    onNotice(notice) {
+      if (notice.type === 'up') events.push(`up ${notice.pid}`)
+      if (notice.type === 'died') events.push(`${notice.exitReason}, restart in ${notice.restartInMs}`)
+    },
+  })
+
+  // This also answers the probes of earlier processes, as a late response would.
+  const respond = () => {
+    if (model.state === 'starting') for (const resolve of probes.splice(0)) resolve(true)
+  }
+
+  const actions: Record<Exclude<Step, number>, [real: () => unknown, modeled: () => void]> = {
+    start: [() => managed.start(), () => model.start()],
+    kill: [() => managed.kill(false), () => model.kill(false)],
+    hold: [() => managed.kill(true), () => model.kill(true)],
+    pause: [() => managed.pause(), () => model.pause()],
+    resume: [() => managed.resume(), () => model.resume()],
+    restart: [() => managed.restart(), () => model.restart()],
+    stop: [() => managed.stop(), () => model.stop(false)],
+    force: [() => managed.forceStop(), () => model.stop(true)],
+    respond: [respond, () => model.respond()],
+    exit: [() => children[(model.pid ?? 0) - 1]?.exit(3), () => model.exit('ended with status 3')],
+  }
+
+  for (const step of steps) {
+    if (typeof step === 'number') {
+      await clock.advance(step)
+      model.wait(step)
+    } else {
+      const [real, modeled] = actions[step]
+      new Promise(resolve => resolve(real())).catch(error => events.push(error.reason ?? error.message))
+      await flushPromises()
+      modeled()
+    }
+
+    const describe = ({ state, pid, crashCount, shouldStayDown }: ManagedProcess | ProcessModel) => ({
+      state,
+      pid,
+      crashCount,
+      shouldStayDown,
+    })
+    assert.deepEqual(events.splice(0), model.events.splice(0))
+    assert.deepEqual(describe(managed), describe(model))
+  }
+}
+
+t.test('a process is restarted and reported as the model says, whatever happens to it', async t => {
+  const step = fc.oneof(
+    fc.constantFrom<Step>('start', 'kill', 'hold', 'pause', 'resume', 'restart'),
+    fc.constantFrom<Step>('start', 'respond', 'exit', 'exit'),
+    fc.constantFrom<Step>('respond', 'exit', 1, 99, minStableUptimeMs - 1, minStableUptimeMs, shutdownGracePeriodMs),
+  )
+  const life = fc.array(step, { maxLength: 60, size: 'max' })
+  const afterStop = fc.array(step, { maxLength: 5 })
+  const property = fc.asyncProperty(life, fc.constantFrom<Step>('stop', 'force'), afterStop, (before, stop, after) =>
+    withFakeSystem(system => checkRestarts(['start', ...before, stop, ...after, shutdownGracePeriodMs], system)),
+  )
+
+  const crashLoop = Array.from({ length: 9 }, (): Step[] => ['exit', 5000]).flat()
+  await t.resolves(fc.assert(property, { ...getModelRuns(200), examples: [[crashLoop, 'stop', []]] }))
+})
+
+t.test('the frontend stops before the other processes, and a forced stop waits for none', async t => {
+  await withFakeSystem(async ({ children, events }) => {
+    const { supervisor } = createSupervisor(['order-1', 'catalog-1', 'frontend-1'])
+    supervisor.start()
+    const stopping = supervisor.stop().then(() => events.push('stopped'))
+    await flushPromises()
+    t.same(events.splice(0), ['spawn 1', 'spawn 2', 'spawn 3', 'SIGTERM 3', 'SIGCONT 3'])
+    t.ok(supervisor.isStopping)
+
+    children[2]?.exit(0)
+    await flushPromises()
+    t.same(events.splice(0), ['SIGTERM 1', 'SIGCONT 1', 'SIGTERM 2', 'SIGCONT 2'])
+    supervisor.forceStop()
+    await stopping
+    t.same(events, ['SIGKILL 1', 'SIGKILL 2', 'stopped'])
+  })
+})
+
+t.test("a process has its own group and a pipe from the supervisor, but not the supervisor's settings", async t => {
+  const inherited = { TZ: 'UTC', BAZAAR_STRIPE_URL: 'http://127.0.0.1:1' }
+  t.intercept(process, 'env', { value: { ...inherited, BAZAAR_CACHE: '1', ADMIN_TOKEN: 'secret', NODE_OPTIONS: '-i' } })
+  await withFakeSystem(async ({ children }) => {
+    const { supervisor, dataDir } = createSupervisor(['order-1'])
+    supervisor.start()
+    t.same(children[0]?.options, {
+      cwd: dataDir,
+      env: { ...inherited, BAZAAR_NAME: 'order-1', BAZAAR_SUPERVISED: '1' },
+      stdio: ['pipe', 'pipe', 'pipe'],
+      detached: true,
+    })
+    t.equal(statSync(join(dataDir, 'logs')).mode & 0o777, 0o700)
+  })
+})
+
+t.test("a crash is reported with the process's own last error, and a failed spawn is retried", async t => {
+  await withFakeSystem(async system => {
+    const { clock, children } = system
+    const { supervisor, notices, dataDir } = createSupervisor(['order-1'], async () => false)
+    const order = supervisor.find('order-1')
+    supervisor.start()
+    children[0]?.stderr.emit('data', Buffer.from('Error: first\n'))
+    children[0]?.exit(1)
+    t.equal(order.lastError, 'Error: first', 'the error is kept until the new process prints one')
+
+    children[1]?.exit(1)
+    await clock.advance(100)
+    children[2]?.stdout.emit('data', Buffer.from('Error: harmless\n'))
+    t.equal(order.lastError, 'Error: harmless')
+    system.spawnError = Object.assign(new Error('ENOMEM'), { errno: -12 })
+    await order.kill(false)
+    system.spawnError = undefined
+    await clock.advance(100)
+
+    t.equal(order.state, 'starting')
+    t.match(notices, [
+      { lastError: /^Error: first$/, log: join(dataDir, 'logs/order-1.log') },
+      { lastError: /^$/ },
+      { lastError: /^$/, exitReason: 'was killed by SIGKILL' },
+      { lastError: /^cannot start .*ENOMEM$/, exitReason: 'did not start', restartInMs: 100 },
+    ])
+    t.match(readFileSync(join(dataDir, 'logs/order-1.log'), 'utf8'), /Error: first\n.*"msg":"ended with status 1"/)
+  })
+})
+
+t.test('a start succeeds once the process responds, and fails if it is held down or takes too long', async t => {
+  await withFakeSystem(async ({ clock, children }) => {
+    let isHealthy = false
+    const { control, supervisor } = createSupervisor(['order-1'], async () => isHealthy)
+    const finish = async (action: Promise<string>, meanwhile: () => unknown) => {
+      const outcome = action.catch(error => error.message)
+      await meanwhile()
+      await clock.advance(startTimeoutMs + 1000)
+      return outcome
+    }
+
+    const hold = () => control.kill('order-1', { keepDown: true })
+    t.match(await finish(control.start('order-1'), hold), /was stopped before it responded/)
+    t.match(await finish(control.start('order-1'), () => {}), /is starting 10000 ms after its start/)
+    isHealthy = true
+    t.equal(await finish(control.restart('order-1'), () => children[1]?.exit(0)), 'order-1')
+    t.equal(supervisor.find('order-1').pid, 3)
+
+    await control.pause('order-1')
+    t.match(await finish(control.kill('leader'), () => {}), /no leader was elected/)
+    await control.resume('order-1')
+    await control.kill('order-1')
+    t.equal(supervisor.find('order-1').pid, 4)
+    t.match(await finish(control.kill('order-2'), () => {}), /no process is named "order-2"/)
+  })
+})
+
+t.test('a full log file is rotated, and the last error is tracked', async t => {
+  const path = join(createTempDirectory(), 'order-1.log')
+  const earlier = new ProcessOutput(path)
+  earlier.write(Buffer.alloc(maxLogFileBytes - 1, 'a'))
+  earlier.close()
+
+  const log = new ProcessOutput(path)
+  log.write(Buffer.from('b\n\n'))
+  t.equal(readFileSync(path, 'utf8'), 'b\n\n')
+  t.equal(log.lastError, 'b')
+
+  log.write(
+    Buffer.from('node:internal/loader:1\n\nError: no module x\n    at y (z)\n  code: 1\n}\n\nNode.js v24.0.0\n'),
+  )
+  log.write(Buffer.from('\nNode.js v24.0.0\n'))
+  t.equal(log.lastError, 'Error: no module x')
+
+  const writeJsonLine = (line: object) => log.write(Buffer.from(`${JSON.stringify(line)}\n`))
+  writeJsonLine({ level: 60, name: 'order-1', msg: 'cannot continue: Error: fdatasync: EIO\n    at a (b)' })
+  writeJsonLine({ level: 30, name: 'order-1', msg: 'nothing wrong' })
+  t.equal(log.lastError, 'cannot continue: Error: fdatasync: EIO', 'a service logs JSON')
+
+  writeJsonLine({ level: 40, msg: 'a warning' })
+  t.equal(log.lastError, 'a warning')
+  log.write(Buffer.from(`Error: first\nUncaught Error: ${'x'.repeat(600)}\nand so on\n`))
+  t.equal(log.lastError, `Uncaught Error: ${'x'.repeat(484)}`, 'the last error, shortened')
+
+  writeJsonLine({
+    level: 60,
+    err: { type: 'RangeError', message: 'too far', stack: 'RangeError: too far' },
+    msg: 'too far',
+  })
+  t.equal(log.lastError, 'RangeError: too far')
+  for (const chunk of ['{"level":60,"msg":"in two', ' pieces"}\n{"level":30,"msg":"x"}\n']) {
+    log.write(Buffer.from(chunk))
+  }
+
+  t.equal(log.lastError, 'in two pieces')
+  for (const chunk of [`{"level":60,"msg":"${'x'.repeat(65_536)}`, '"}\n']) log.write(Buffer.from(chunk))
+  t.equal(log.lastError, '"}', "an overlong line isn't buffered")
+
+  log.clearLastError()
+  writeJsonLine({ level: 30, msg: 'listening' })
+  t.equal(log.lastError, '', "the previous process's error is cleared")
+
+  log.write(Buffer.from('{"level":60,"msg":"cut o'))
+  log.clearLastError()
+  log.write(Buffer.from('Error: of the next\n'))
+  t.equal(log.lastError, 'Error: of the next', 'its partial line is cleared, too')
+  t.equal(readFileSync(`${path}.1`).length, maxLogFileBytes - 1)
+  t.equal(statSync(path).mode & 0o777, 0o600)
+
+  log.close()
+  const next = openSync(`${path}.next`, 'a')
+  log.write(Buffer.from('too late'))
+  closeSync(next)
+  t.equal(readFileSync(`${path}.next`, 'utf8'), '', "late output isn't written to a reused descriptor")
+})
+
+t.test('the control socket forwards actions and reports errors', async t => {
+  const dataDir = createTempDirectory()
+  const calls: unknown[] = []
+  const control: ClusterControl = {
+    status: async () => ({ url: 'http://x', data: dataDir, leader: null, pid: 7, processes: [] }),
+    kill: async (name, options) => {
+      calls.push(['kill', name, options])
+      return name
+    },
+    pause: async name => {
+      calls.push(['pause', name])
+      return name
+    },
+    resume: async name => throwUnknownProcess(name, ['order-1']),
+    start: async () => {
+      throw new Error('boom')
+    },
+  }
+
+  const client = connectCluster(dataDir)
+  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /no shop is running in/ })
+  const server = await startControlServer(dataDir)
+  t.equal(statSync(socketPath(dataDir, 'supervisor')).mode & 0o777, 0o600)
+  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /still starting/ })
+
+  server.serve(control)
+
+  t.strictSame(await client.status(), { url: 'http://x', data: dataDir, leader: null, pid: 7, processes: [] })
+  t.equal(await client.kill('leader', { keepDown: true }), 'leader')
+  await client.kill('order-1')
+  await client.pause('a/b ?')
+  t.strictSame(calls, [
+    ['kill', 'leader', { keepDown: true }],
+    ['kill', 'order-1', { keepDown: false }],
+    ['pause', 'a/b ?'],
+  ])
+  await t.rejects(client.resume('order-9'), { reason: 'UNKNOWN_PROCESS', message: /choose one of leader, order-1/ })
+
+  const unexpectedError = await client.start('order-1').catch((error: Error) => error)
+  t.match(unexpectedError, { name: 'Error', message: /responded to POST \/processes\/order-1\/start with 500: boom$/ })
+  const path = socketPath(dataDir, 'supervisor')
+  const malformed = await sendProcessRequest(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
+  t.match(malformed, { status: 404, body: { error: { code: 404, reason: 'UNKNOWN_PROCESS', message: /named "%":/ } } })
+
+  for (const [method, route] of [
+    ['GET', '/processes/order-1/kill'],
+    ['POST', '/processes/order-1/status'],
+    ['POST', '/status'],
+    ['GET', '//'],
+  ] as const) {
+    const notFound = {
+      status: 404,
+      body: { error: { code: 404, reason: 'ROUTE_NOT_FOUND', message: `no route for ${route}` } },
+    }
+    t.match(await sendProcessRequest(path, route, { method, timeoutMs: 1000 }), notFound, `${method} ${route}`)
+  }
+
+  t.equal(calls.length, 3, 'unknown routes have no effect')
+
+  await t.rejects(startControlServer(dataDir), { reason: 'ALREADY_RUNNING', message: /a shop is already running in/ })
+  t.ok(await client.status(), 'the first is still there')
+  const partialRequest = connect(path)
+  partialRequest.write('GET /sta')
+  await once(partialRequest, 'ready')
+  await client.status()
+  await server.close()
+  await once(partialRequest, 'close')
+
+  const hangUpServer = createServer(connection => connection.destroy()).listen(`${path}.old`)
+  await once(hangUpServer, 'listening')
+  linkSync(`${path}.old`, path)
+  await t.rejects(client.status(), { name: 'ConnectionError' }, 'a listener that hangs up still counts as running')
+
+  hangUpServer.close()
+  await once(hangUpServer, 'close')
+  await t.rejects(
+    client.status(),
+    { reason: 'NOT_RUNNING', message: /no shop is running in/ },
+    'the socket file is stale',
+  )
+
+  await (await startControlServer(dataDir)).close()
+  t.notOk(existsSync(path), 'the stale socket file is replaced')
+})
