@@ -1,7 +1,10 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import fs, { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { encodeLogEvent, encodeLogLine } from '@bazaar/contract'
 import type { Message } from '@bazaar/raft'
+import { unknownVote } from '@bazaar/raft'
 import t, { type Test } from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { SyncTracker } from '../../../test/support/sync-tracker.ts'
@@ -10,8 +13,10 @@ import { createLogEntry, LogFile, maxRingWriteBytes } from '../src/log/log-file.
 import { LostEntryTracker } from '../src/postgres-log/lost-entries.ts'
 import { PendingRequests } from '../src/raft-log/pending-requests.ts'
 import { RaftLog } from '../src/raft-log/raft-log.ts'
-import { openReplicaFiles } from '../src/raft-log/recovery.ts'
+import { openReplicaFiles, recoverReplica, StateFile } from '../src/raft-log/recovery.ts'
 import { openBodyDirectory } from '../src/records/body-directory.ts'
+import { diskFullError } from './faulty-file.ts'
+import { MemoryFile } from './memory-file.ts'
 
 const stateMachine = { apply() {}, reset() {} }
 const makeEntry = (index: number, key: string) =>
@@ -142,6 +147,126 @@ t.test(
     await t.rejects(openReplica(disk, { replicaCount: 5 }), /a shop with 3 replicas/)
   },
 )
+
+/** Recovers a replica from memory. `steps` lists the saves of its state, the rename of its log, and any reset. */
+async function recoverFromMemory(state: object | null, logText: string | null, ringText = '') {
+  const withChecksum = (fields: object) => ({
+    ...fields,
+    crc: crc32(JSON.stringify(fields)).toString(16).padStart(8, '0'),
+  })
+  const stored = state && withChecksum({ term: 2, vote: 1, voting: true, syncedBytes: 0, commitIndex: 0, ...state })
+  const files = new Map([['ring', new MemoryFile(Buffer.from(ringText.padEnd(512, '\n')))]])
+  if (logText !== null) files.set('log', new MemoryFile(Buffer.from(logText)))
+  const steps: string[] = []
+  const warnings: string[] = []
+
+  const { logFile, stateFile } = await recoverReplica({
+    disk: {
+      ...realDisk,
+      exists: async path => files.has(path),
+      open: async path => files.get(path) ?? new MemoryFile(),
+      async rename(path) {
+        files.delete(path)
+        steps.push('rename')
+      },
+    },
+    logPath: 'log',
+    ringPath: 'ring',
+    ringSizeBytes: 512,
+    stateAdapter: { read: async () => stored as never, write: async () => void steps.push('save') },
+    replicaCount: 3,
+    stateMachine: { apply() {}, reset: () => void steps.push('reset') },
+    getTimestamp: () => 'now',
+    warn: message => warnings.push(message),
+  })
+
+  const ring = files.get('ring')?.read(0, 512).toString().trim()
+  return {
+    lastIndex: logFile.lastIndex,
+    state: stateFile.state,
+    steps: steps.join(' '),
+    warnings: warnings.join(),
+    ring,
+  }
+}
+
+t.test('a damaged log is set aside in an order that survives a crash, and its term is never forgotten', async t => {
+  const damaged = `${encodeLogLine(1, 2, null)}damaged\n`
+  const lost = { voting: false, syncedBytes: 0, commitIndex: 0 }
+  const unknown = { ...lost, term: 2, vote: unknownVote }
+
+  for (const [state, text, steps, expected] of [
+    [{ syncedBytes: damaged.length, commitIndex: 2 }, damaged, 'reset rename save', { ...lost, term: 2, vote: 1 }],
+    [{ term: 1 }, damaged, 'reset save rename', unknown],
+    [{ vote: unknownVote }, damaged, 'reset save rename', unknown],
+    [null, damaged, 'reset save rename save', unknown],
+    [null, 'damaged\n', 'reset save rename save', { ...unknown, term: 1 }],
+  ] as const) {
+    const recovered = await recoverFromMemory(state, text, 'stale')
+    t.has(recovered, { lastIndex: 0, steps, state: expected, ring: '' }, JSON.stringify(state))
+    t.match(recovered.warnings, /set aside as log.corrupt-now/)
+  }
+})
+
+t.test('a replica warns of each kind of loss, and of nothing else', async t => {
+  const line = encodeLogLine(1, 2, null)
+  for (const [state, text, warning, voting] of [
+    [null, null, /^$/, false],
+    [{}, '', /^$/, true],
+    [{}, `${line}torn`, /^$/, true],
+    [{ voting: false }, line, /^$/, false],
+    [{ term: 0, voting: false }, '', /^$/, false],
+    [null, line, /^state.json is missing[^,]*$/, false],
+    [{ term: 1 }, line, /^state.json is older[^,]*$/, false],
+    [{}, null, /^log.jsonl is missing[^,]*$/, false],
+    [{ voting: false }, '', /^the log was lost before/, false],
+  ] as const) {
+    const recovered = await recoverFromMemory(state, text)
+    t.match(recovered.warnings, warning)
+    t.equal(recovered.state.voting, voting)
+  }
+})
+
+t.test("a replica doesn't start with an unreadable state, or an uncommitted format that is too new", async t => {
+  const adapter = { read: () => Promise.reject(new Error('EIO')), write: async () => {} }
+  await t.rejects(StateFile.open(adapter, 3), /EIO/)
+  await t.rejects(recoverFromMemory({}, encodeLogLine(1, 2, '"type":"format","version":99')), /99/)
+
+  const damagedCount = { ...adapter, read: async () => ({ replicas: 7, replicasCrc: 'wrong' }) as never }
+  await t.resolves(StateFile.open(damagedCount, 3), 'a damaged replica count is no reason')
+})
+
+t.test('a file finishes short writes, undoes a failed append, and can write its tail again', async t => {
+  const path = join(new SyncTracker().root, 'log.jsonl')
+  const file = await realDisk.open(path)
+  const { writeSync } = fs
+  let freeBytes = 8
+  const writeOneByte = (descriptor: number, bytes: Buffer, start: number, _length: number, position: number) => {
+    if (freeBytes-- <= 0) throw diskFullError()
+    return writeSync(descriptor, bytes, start, 1, position)
+  }
+
+  Object.assign(fs, { writeSync: writeOneByte })
+  syncBuiltinESMExports()
+  let error: unknown
+  try {
+    file.append(Buffer.from('first'))
+    file.append(Buffer.from('second'))
+  } catch (thrown) {
+    error = thrown
+  }
+  Object.assign(fs, { writeSync })
+  syncBuiltinESMExports()
+
+  t.match(error, { code: 'ENOSPC' })
+  t.same([readFileSync(path, 'utf8'), file.size, file.read(3, 10).toString()], ['first', 5, 'st'])
+
+  writeFileSync(path, 'fi')
+  file.read = () => Buffer.from('rst')
+  file.rewrite(2)
+  t.equal(readFileSync(path, 'utf8'), 'first')
+  file.close()
+})
 
 t.test('a vote is synced before it is sent', async t => {
   const disk = new SyncTracker()

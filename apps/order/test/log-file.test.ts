@@ -1,15 +1,20 @@
 import { appendFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { encodeLogEvent } from '@bazaar/contract'
+import { encodeLogEvent, encodeLogLine } from '@bazaar/contract'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { mulberry32 } from '../../../packages/lab/test/random.ts'
+import { getModelRuns } from '../../../test/support/model-runs.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { type DiskFile, realDisk } from '../src/log/disk.ts'
 import { createLogEntry, LogFile, minCachedLines } from '../src/log/log-file.ts'
 import { LogSyncer } from '../src/log/log-syncer.ts'
+import { maxBytesPerBatch, maxLinesPerBatch } from '../src/log/replicated-log.ts'
 import { LogTailBuffer } from '../src/log/tail-buffer.ts'
 import { WriteAheadRing } from '../src/log/write-ahead-ring.ts'
 import { appendUnlessFull, createFaultyFile, diskFullError } from './faulty-file.ts'
+import { checkLogFile, logSteps } from './log-file-model.ts'
+import { MemoryFile } from './memory-file.ts'
 
 const directory = createTempDirectory()
 let fileCount = 0
@@ -31,6 +36,10 @@ async function openLog(path = join(directory, `${++fileCount}.jsonl`), syncedByt
   await log.recover(syncedBytes, line => lines.push(line.text))
   return { log, lines, path }
 }
+
+t.test('the log matches an array of lines, and no crash or power failure loses a flushed one', async t => {
+  await t.resolves(fc.assert(fc.asyncProperty(logSteps, checkLogFile), getModelRuns(60)))
+})
 
 t.test('flushed entries survive a restart and can be read from memory and from the file', async t => {
   const { log, path } = await openLog()
@@ -205,81 +214,6 @@ t.test('a line that gets corrupted while the process is running is not served', 
   log.close()
 })
 
-t.test('an overwritten tail is gone from memory and file', async t => {
-  const { log, path } = await openLog()
-  log.append(makeEntries(1, 10, 1))
-  await log.flush()
-  log.append(makeEntries(11, 12, 1))
-  await log.truncate(6)
-  t.equal(log.lastIndex, 5)
-
-  log.append(makeEntries(6, 8, 3))
-  t.equal(await log.flush(), 8)
-  t.equal(readFileSync(path, 'latin1'), [...makeEntries(1, 5, 1), ...makeEntries(6, 8, 3)].map(toLine).join(''))
-  t.same(log.termRuns, [
-    { from: 1, term: 1 },
-    { from: 6, term: 3 },
-  ])
-
-  await log.truncate(1)
-  t.same([log.lastIndex, log.termRuns, statSync(path).size], [0, [], 0])
-  log.append([makeEntry(1, 4)])
-  t.equal(readText(log, 1, 1), toLine(makeEntry(1, 4)))
-  log.close()
-})
-
-t.test(
-  'the log matches a plain array of lines after any sequence of appends, flushes, truncations, and reads',
-  async t => {
-    const path = createLogPath()
-    const realFile = await realDisk.open(path)
-    let isFull = false
-    const log = new LogFile(createFaultyFile(realFile, { append: appendUnlessFull(realFile, () => isFull) }))
-    const random = mulberry32(1)
-    const randomBelow = (limit: number) => Math.floor(random() * limit)
-    let lines: string[] = []
-    let term = 1
-
-    for (let step = 0; step < 600; step++) {
-      const operation = randomBelow(10)
-      if (operation < 5) {
-        const added = makeEntries(
-          lines.length + 1,
-          lines.length + 1 + randomBelow(randomBelow(4) === 0 ? 900 : 20),
-          term,
-        )
-        log.append(added)
-        lines.push(...added.map(toLine))
-      } else if (operation < 7) {
-        isFull = randomBelow(4) === 0
-        const hasUnwrittenLines = realFile.size < log.getOffset(log.lastIndex + 1)
-        if (isFull && hasUnwrittenLines) t.throws(() => log.flush(), { code: 'ENOSPC' })
-        else t.equal(await log.flush(), lines.length)
-
-        isFull = false
-      } else if (operation === 7 && randomBelow(4) === 0) {
-        // Usually truncate near the end, as after an election, but sometimes before the part that is in memory.
-        const keptCount =
-          randomBelow(3) === 0 ? randomBelow(lines.length + 1) : Math.max(0, lines.length - randomBelow(30))
-        await log.truncate(keptCount + 1)
-        lines = lines.slice(0, keptCount)
-        term++
-      } else if (lines.length > 0) {
-        const from =
-          1 + (randomBelow(2) === 0 ? randomBelow(lines.length) : Math.max(0, lines.length - 1 - randomBelow(3000)))
-        const to = Math.min(lines.length, from + randomBelow(500))
-        if (readText(log, from, to) !== lines.slice(from - 1, to).join(''))
-          t.fail(`step ${step}: ${from} to ${to} differ`)
-      }
-    }
-
-    await log.flush()
-    t.ok(lines.length > 3000, `${lines.length} lines`)
-    t.equal(readFileSync(path, 'latin1'), lines.join(''))
-    log.close()
-  },
-)
-
 t.test('the tail buffer matches a plain buffer after any sequence of appends, discards, and truncations', async t => {
   const random = mulberry32(2)
   const randomBelow = (limit: number) => Math.floor(random() * limit)
@@ -321,27 +255,6 @@ t.test('the tail buffer matches a plain buffer after any sequence of appends, di
   t.pass('50 rounds of 200 steps')
 })
 
-t.test('a full disk loses nothing: the flush fails, the entries stay readable, the next flush writes them', async t => {
-  const path = join(directory, 'full.jsonl')
-  const realFile = await realDisk.open(path)
-  let isFull = false
-  const file = createFaultyFile(realFile, { append: appendUnlessFull(realFile, () => isFull) })
-  const log = new LogFile(file)
-  log.append(makeEntries(1, 3))
-  await log.flush()
-  isFull = true
-  log.append(makeEntries(4, 6))
-  t.throws(() => log.flush(), { code: 'ENOSPC' })
-  t.equal(readText(log, 2, 5), makeEntries(2, 5).map(toLine).join(''))
-
-  await log.truncate(6)
-  isFull = false
-  t.equal(await log.flush(), 5)
-
-  log.close()
-  t.equal((await openLog(path)).log.lastIndex, 5)
-})
-
 /** Opens a log with a ring so small that a few dozen lines wrap around it. */
 async function openLogWithRing(
   path: string,
@@ -362,37 +275,6 @@ const loseTail = (path: string, { syncedBytes }: LogFile) => truncateSync(path, 
 const createLogPath = () => join(directory, `${++fileCount}.jsonl`)
 const toLines = (...batches: ReturnType<typeof makeEntries>[]) => batches.flat().map(toLine)
 
-t.test('lines lost in a power failure are restored from the ring, however often it has wrapped around', async t => {
-  const path = createLogPath()
-  let { log } = await openLogWithRing(path)
-  t.equal(statSync(`${path}.ring`).size, 4096)
-
-  let nextIndex = 1
-  for (let round = 0; round < 200; round++) {
-    for (let batch = 0; batch < 1 + (round % 7); batch++) {
-      const lastIndex = nextIndex + (round % 4)
-      log.append(makeEntries(nextIndex, lastIndex))
-      t.equal(await log.flush(), lastIndex)
-
-      nextIndex = lastIndex + 1
-      if (log.isCheckpointDue) await log.checkpoint()
-    }
-
-    if (round % 10 > 0) continue
-
-    const { syncedBytes } = log
-    log.close()
-    loseTail(path, log)
-    const reopened = await openLogWithRing(path, syncedBytes)
-    t.same(reopened.lines, toLines(makeEntries(1, nextIndex - 1)), `round ${round}`)
-    t.equal(readFileSync(path, 'latin1'), reopened.lines.join(''), 'the file is complete again')
-    t.equal(reopened.log.syncedBytes, statSync(path).size)
-    log = reopened.log
-  }
-
-  log.close()
-})
-
 t.test('a flush is durable as a whole, even if only its first or last batch is small enough for the ring', async t => {
   const noops = Array.from({ length: 400 }, (_, offset) => createLogEntry(offset + 1, 1, null))
   for (const [first, count] of [
@@ -412,20 +294,6 @@ t.test('a flush is durable as a whole, even if only its first or last batch is s
     t.same(reopened.lines, toLines(all))
     reopened.log.close()
   }
-})
-
-t.test('a checkpoint syncs the log file, but does not count entries truncated in the meantime', async t => {
-  const path = createLogPath()
-  const { log } = await openLogWithRing(path)
-  log.append(makeEntries(1, 5))
-  await log.flush()
-  t.match(log, { syncedBytes: 0, syncedIndex: 0 })
-
-  const checkpoint = log.checkpoint()
-  await log.truncate(4)
-  await checkpoint
-  t.match(log, { syncedBytes: log.getOffset(4), syncedIndex: 3 })
-  log.close()
 })
 
 t.test('a truncated tail is not restored from the ring after new lines of the same length', async t => {
@@ -594,4 +462,93 @@ t.test('a sync covers neither what is written nor what is truncated while it run
   syncer.markTruncated({ bytes: 20, index: 2 })
   await second
   t.same(syncer.syncedPosition, { bytes: 20, index: 2 })
+})
+
+t.test('recovery stops at a valid line that skips an index or goes back a term', async t => {
+  const valid = encodeLogLine(1, 2, null)
+  for (const stray of [encodeLogLine(3, 2, null), encodeLogLine(1, 2, null), encodeLogLine(2, 1, null)]) {
+    const file = new MemoryFile(Buffer.from(valid + stray))
+    await new LogFile(file).recover(0, () => {})
+    t.equal(file.size, valid.length)
+    t.throws(() => new LogFile(new MemoryFile()).appendLines(Buffer.from(valid + stray), () => {}), /after index 1/)
+  }
+
+  t.throws(() => new LogFile(new MemoryFile()).append([makeEntry(2)]), /no gaps/)
+})
+
+t.test('a torn tail is cut off only if the synced length is from the last term of the log', async t => {
+  const recover = (term: number) =>
+    new LogFile(new MemoryFile(Buffer.from(`${encodeLogLine(1, 2, null)}{"ind`))).recover(0, () => {}, term)
+  await t.resolves(recover(2))
+  await t.rejects(recover(1), /synced length is unknown/)
+})
+
+t.test('recovery writes the unsynced tail again before it syncs, in case an earlier sync failed', async t => {
+  const line = encodeLogLine(1, 1, null)
+  for (const syncedBytes of [null, line.length]) {
+    const calls: string[] = []
+    const file = createFaultyFile(new MemoryFile(Buffer.from(line + encodeLogLine(2, 1, null))), {
+      rewrite: offset => void calls.push(`rewrite ${offset}`),
+      syncInBackground: async () => void calls.push('sync'),
+    })
+    await new LogFile(file).recover(syncedBytes, () => {})
+    t.same(calls, [`rewrite ${syncedBytes ?? 0}`, 'sync'])
+  }
+})
+
+t.test('a failed sync never passes for a full disk, which would be retried', async t => {
+  const fail = () => {
+    throw diskFullError()
+  }
+  const failLater = async () => fail()
+
+  for (const sync of [fail, failLater]) {
+    for (const action of [
+      (log: LogFile) => log.flush(),
+      (log: LogFile) => log.checkpoint(),
+      (log: LogFile) => log.truncate(1),
+      (log: LogFile) => log.recover(0, () => {}),
+    ]) {
+      const file = new MemoryFile(Buffer.from('{"ind'))
+      const log = new LogFile(createFaultyFile(file, { sync, syncInBackground: failLater }))
+      log.append([makeEntry(1)])
+      await t.rejects(async () => action(log), { message: /^fdatasync of the log failed/, code: undefined })
+      t.equal(log.syncedBytes, 0)
+    }
+  }
+})
+
+t.test('a checkpoint is due once the ring is more than half full, unless one is running', async t => {
+  const { log } = await openLogWithRing(createLogPath(), 0, undefined, 4 * toLine(makeEntry(1)).length)
+  for (const index of [1, 2, 3]) {
+    log.append([makeEntry(index)])
+    await log.flush()
+    t.same([log.isCheckpointDue, log.syncedBytes], [index === 3, 0])
+  }
+
+  const checkpoint = log.checkpoint()
+  t.equal(log.isCheckpointDue, false)
+  await checkpoint
+  log.close()
+})
+
+t.test('offsets and batches are right in a long log, also after a truncation at the edge of a block', async t => {
+  const log = new LogFile(new MemoryFile())
+  const appendUpTo = (last: number, size: number) => {
+    const bytes = Buffer.alloc(size)
+    while (log.lastIndex < last) log.append([{ index: log.lastIndex + 1, term: 1, bytes, start: 0, end: size }])
+  }
+
+  appendUpTo(65_540, 2)
+  t.same([65_536, 65_537, 65_540].map(log.getOffset, log), [131_070, 131_072, 131_078])
+  t.equal(log.getBatchEnd(2, 65_540), maxLinesPerBatch + 1)
+  await log.truncate(65_538)
+  t.equal(log.getOffset(65_537), 131_072)
+
+  await log.truncate(65_536)
+  appendUpTo(65_539, maxBytesPerBatch / 2)
+  appendUpTo(65_541, maxBytesPerBatch + 1)
+  t.equal(log.getOffset(65_537), 131_070 + maxBytesPerBatch / 2)
+  t.equal(log.getBatchEnd(65_536, 65_539), 65_537)
+  t.equal(log.getBatchEnd(65_540, 65_541), 65_540, 'one line always fits')
 })

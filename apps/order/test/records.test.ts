@@ -1,12 +1,17 @@
+import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { BazaarError, bodyLostCause, maxRecordBodyBytes } from '@bazaar/contract'
+import { BazaarError, bodyLostCause, bodySaltBytes, maxRecordBodyBytes, sleep } from '@bazaar/contract'
+import { hashBody } from '@bazaar/data-directory'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
+import { getModelRuns } from '../../../test/support/model-runs.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { openBodyDirectory } from '../src/records/body-directory.ts'
 import { unpaced } from '../src/records/body-pacer.ts'
+import { BodyPeers } from '../src/records/body-peers.ts'
 import { FileBodyStore } from '../src/records/file-body-store.ts'
 import { RecordReader } from '../src/records/record-reader.ts'
 import { maxPendingRecordWrites, RecordWriter } from '../src/records/record-writer.ts'
@@ -21,9 +26,10 @@ class MemoryBodies {
   readonly files = new Map<string, Buffer>()
   freeBytes = 2 ** 30
   beforeAccess = async () => {}
+  beforeWrite = (_bytes: Buffer) => this.beforeAccess()
 
   read = (id: string) => this.beforeAccess().then(() => this.files.get(id) ?? null)
-  write = (id: string, bytes: Buffer) => this.beforeAccess().then(() => void this.files.set(id, bytes))
+  write = (id: string, bytes: Buffer) => this.beforeWrite(bytes).then(() => void this.files.set(id, bytes))
   remove = (id: string) => this.beforeAccess().then(() => void this.files.delete(id))
   listIds = async () => [...this.files.keys()]
   getDiskSpace = async () => ({ freeBytes: this.freeBytes, totalBytes: 1000 * 2 ** 20 })
@@ -58,20 +64,74 @@ async function setUp(t: Test) {
   return { ...shop, records, local, second, third, bodies, openBodies, writer, reader, write, read }
 }
 
-for (const slow of ['local', 'second'] as const) {
-  t.test(`with a replica down, a record is committed only once the ${slow} copy is stored`, async t => {
-    const shop = await setUp(t)
-    shop.third.beforeAccess = failWith('NO_QUORUM')
-    const resume = shop[slow].pause()
-    const writes = [shop.write('one'), shop.writer.write('later', [{ path: 'note', value: 'x' }])]
-    await shop.clock.advance(100)
-    t.equal(shop.records.changedAtIndex, 0, 'a later write waits too')
+/** How long a replica takes to store a body, and whether it then fails. Erasing starts after 250 ms. */
+const copyPlan = fc.record({ delayMs: fc.constantFrom(0, 100, 400, 900), fails: fc.constantFrom(false, false, true) })
 
-    resume()
-    await Promise.all(writes)
-    t.equal(await shop.read(), 'one')
+const writePlan = fc.record({
+  pauseMs: fc.constantFrom(0, 0, 100, 300),
+  key: fc.constantFrom(...'abcdefghijkl'),
+  path: fc.constantFrom('logo', 'note'),
+  kind: fc.constantFrom('body', 'body', 'body', 'value', 'deletion'),
+  mustBeNew: fc.constantFrom(false, false, false, true),
+  copies: fc.tuple(copyPlan, copyPlan, copyPlan),
+})
+
+t.test('concurrent writes act as if made one by one, and leave exactly the live bodies on disk', async t => {
+  const property = fc.asyncProperty(fc.array(writePlan, { minLength: 5, maxLength: 10 }), async plans => {
+    const shop = await setUp(t)
+    const { clock, writer, reader, records, local } = shop
+    const holdersByText = new Map(plans.map((_, number) => [`${number}`, new Set<number>()]))
+    await writer.write('first', [{ path: 'other', value: '' }])
+    shop.bodies.start()
+
+    for (const [replica, disk] of [local, shop.second, shop.third].entries()) {
+      disk.beforeWrite = async bytes => {
+        const text = bytes.subarray(bodySaltBytes).toString()
+        const { delayMs, fails } = plans[Number(text)].copies[replica]
+        await sleep(clock, delayMs)
+        if (fails) throw new BazaarError('OVERLOADED', 'failed')
+        holdersByText.get(text)?.add(replica)
+      }
+    }
+
+    const outcomes: Promise<{ version?: number; reason?: string; holders?: number[] }>[] = []
+    for (const [number, { pauseMs, key, path, kind, mustBeNew }] of plans.entries()) {
+      if (pauseMs > 0) await clock.advance(pauseMs)
+      const content = { body: { body: Buffer.from(`${number}`) }, value: { value: `${number}` }, deletion: {} }[kind]
+      const writing = writer.write(key, [{ path, ...content, ifVersion: mustBeNew ? 0 : undefined }])
+      const addHolders = (version: number) => ({ version, holders: [...(holdersByText.get(`${number}`) ?? [])] })
+      outcomes.push(writing.then(addHolders, ({ reason }) => ({ reason })))
+    }
+    await clock.advance(2000)
+
+    const textByPath = new Map<string, string>()
+    const versionByKey = new Map<string, number>()
+    for (const [number, { key, path, kind, mustBeNew, copies }] of plans.entries()) {
+      const { version = 0, reason, holders = [] } = await outcomes[number]
+      const lacksCopies = copies[0].fails || (copies[1].fails && copies[2].fails)
+      if (kind === 'body' && lacksCopies) {
+        assert.equal(reason, 'OVERLOADED')
+      } else if (versionByKey.has(key)) {
+        assert.equal(version, versionByKey.get(key))
+      } else if (mustBeNew && textByPath.has(path)) {
+        assert.equal(reason, 'CHANGED')
+      } else {
+        assert(version > Math.max(0, ...versionByKey.values()), `write ${number} follows the earlier ones`)
+        assert(kind !== 'body' || (holders.includes(0) && holders.length >= 2), 'the leader and a peer have the body')
+        versionByKey.set(key, version)
+        if (kind === 'deletion') textByPath.delete(path)
+        else textByPath.set(path, `${number}`)
+      }
+    }
+
+    assert.deepEqual([...local.files.keys()].sort(), [...records.liveBodies.keys()].sort())
+    for (const path of ['logo', 'note']) {
+      assert.equal(records.get(path)?.value ?? (await reader.readBody(path))?.bytes.toString(), textByPath.get(path))
+    }
   })
-}
+
+  await t.resolves(fc.assert(property, getModelRuns(60)))
+})
 
 t.test('a write that no majority has stored fails with the cause, and its body is erased', async t => {
   const { local, second, third, bodies, clock, write, read } = await setUp(t)
@@ -108,6 +168,81 @@ t.test('writes are limited in type, size, and number', async t => {
   const writes = Array.from({ length: maxPendingRecordWrites }, () => write('one'))
   await t.rejects(write('two'), { reason: 'OVERLOADED' })
   await Promise.all(writes)
+  await t.resolves(write('three'), 'finished writes no longer count')
+})
+
+t.test('a follower stores no body, and names the leader', async t => {
+  const { log, local, write } = await setUp(t)
+  await write('one')
+  log.stepDown()
+  await t.rejects(write('two'), { reason: 'NOT_LEADER', leader: 'order-2' })
+  t.same(await local.listIds(), ['1-1'])
+})
+
+t.test("equal bodies have different hashes, so that the log doesn't reveal an erased one", async t => {
+  const { records, write } = await setUp(t)
+  await write('one')
+  const first = records.get('logo')?.body
+  await write('one')
+  t.not(records.get('logo')?.body?.hash, first?.hash)
+  t.equal(first?.size, 3)
+})
+
+t.test("a rejected write's body is erased even if the log refuses entries for a while", async t => {
+  const { local, bodies, sequencer, clock, write } = await setUp(t)
+  await write('one')
+  bodies.start()
+  const { execute } = sequencer
+  sequencer.execute = failWith('OVERLOADED')
+  await t.rejects(write('two'))
+  await clock.advance(1000)
+
+  sequencer.execute = execute
+  await clock.advance(1000)
+  t.same(await local.listIds(), ['1-1'])
+})
+
+t.test('a failed write keeps a live body, and a full disk fetches no missing one', async t => {
+  const { local, second, bodies, clock, write } = await setUp(t)
+  await write('one')
+  local.beforeWrite = failWith('OVERLOADED')
+  await t.rejects(bodies.storeLocalCopy('1-1', garbage))
+  t.same(await local.listIds(), ['1-1'])
+
+  local.files.clear()
+  await bodies.read({ id: '1-1', size: 3, hash: hashBody(second.files.get('1-1') as Buffer) })
+  t.equal(bodies.missingCount, 1, 'the repair failed')
+
+  local.beforeWrite = async () => {}
+  local.freeBytes = 0
+  const reads = t.capture(bodies, 'read', async () => null)
+  bodies.start()
+  await clock.advance(1000)
+  t.equal(reads.calls.length, 0)
+})
+
+t.test('a replica fetches a body that never reached it, once the entry arrives', async t => {
+  const { local, second, openBodies, clock, write } = await setUp(t)
+  const follower = await openBodies()
+  await write('one')
+  local.files.clear()
+  t.equal(follower.missingCount, 1)
+
+  follower.start()
+  await clock.advance(500)
+  t.same([local.files, follower.missingCount], [second.files, 0])
+})
+
+t.test('with five replicas, a body needs two peers', async t => {
+  const replicate = (workingCount: number) => {
+    const peers = [0, 1, 2, 3].map(number => ({
+      putBody: number < workingCount ? async () => {} : failWith('NO_QUORUM'),
+      getBody: async () => null,
+    }))
+    return new BodyPeers(peers, () => unpaced).replicate('1-1', garbage)
+  }
+  await t.resolves(replicate(2))
+  await t.rejects(replicate(1), { reason: 'NO_QUORUM' })
 })
 
 t.test('a replica that hangs is sent only 32 bodies', async t => {
@@ -117,6 +252,9 @@ t.test('a replica that hangs is sent only 32 bodies', async t => {
   resume()
   await flushPromises()
   t.equal(third.files.size, 32)
+
+  await write('two')
+  t.equal(third.files.size, 33, 'until it responds')
 })
 
 t.test('large bodies leave a tenth of the disk to orders, and small ones half of that', async t => {
