@@ -1,8 +1,9 @@
-import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
+import { gunzipSync } from 'node:zlib'
 import { BazaarError, encodeLogEvent, encodeLogLine, type RecordChange, recordPaths } from '@bazaar/contract'
-import { hashBody, minBackupTokenLength } from '@bazaar/data-directory'
+import { addToken, hashBody, minBackupTokenLength, readTokens } from '@bazaar/data-directory'
 import t from 'tap'
 import { SyncTracker } from '../../../test/support/sync-tracker.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
@@ -11,7 +12,12 @@ import { BackupWriter, readBackup } from '../src/format/backup-file.ts'
 import { appendRecordChanges, BackupLog, buildPostRestoreEntries } from '../src/format/backup-log.ts'
 import { copyBodies } from '../src/format/copy-bodies.ts'
 import { LiveRecords } from '../src/format/live-records.ts'
-import { encryptSecrets, restoreSecrets } from '../src/format/local-secrets.ts'
+import {
+  decryptLocalSecrets,
+  encryptSecrets,
+  readBackupOwnerToken,
+  restoreSecrets,
+} from '../src/format/local-secrets.ts'
 import { readStoreFiles, StagedStore } from '../src/format/store-files.ts'
 import { writeBackup } from '../src/format/write-backup.ts'
 
@@ -201,3 +207,141 @@ t.test('a record that is deleted during a backup stays out of it, also if a snap
   records.applyUpdates({ isSnapshot: true, records: [{ path: 'c' }], deletedPaths: [] })
   t.same(records.list(), [{ path: 'c' }])
 })
+
+async function backUp(dataDirectory: string, replicas: object[], options = {}) {
+  const chunks: unknown[] = []
+  const byName = new Map(replicas.map((replica, index) => [`order-${index + 1}`, replica as never]))
+  const summary = await writeBackup(dataDirectory, byName, async bytes => void chunks.push(bytes), options)
+  return { ...summary, ...(await restore(chunks.join(''))) }
+}
+
+t.test('another replica sends the rest of a damaged log, and a backup fails if none can', async t => {
+  const lines = createLog([logo]).lines.toString()
+  const withLog = (text: string) => ({
+    ...createReplica([logo]),
+    log: async (afterIndex: number) => [
+      Buffer.from(
+        text
+          .split(/(?<=\n)/)
+          .slice(afterIndex)
+          .join(''),
+      ),
+    ],
+  })
+  const damaged = withLog(lines.replace('logo', 'lego'))
+
+  const { parts } = await backUp(createTempDirectory(), [damaged, withLog(lines), damaged])
+  t.equal(parts.at(-1), lines)
+  await t.rejects(backUp(createTempDirectory(), [damaged]), /line 2 is corrupt/)
+  await t.rejects(backUp(createTempDirectory(), [withLog(orderLine)]), /no replica could send the log after entry 1/)
+})
+
+t.test('a backup names the bodies that it lacks, and its guard can stop it', async t => {
+  const { trailer, warnings } = await backUp(createTempDirectory(), [createReplica([logo], null, ['1-1'])])
+  t.same(trailer.lostImages, [logo.path])
+  t.match(warnings, [/damaged records left out of the backup: 1/])
+
+  const seen: string[] = []
+  const guard = {
+    observe: ({ type }: { type: string }) => seen.push(type),
+    assertSameShop({ hasStore }: { hasStore: boolean }) {
+      throw new Error(`${seen} ${hasStore}`)
+    },
+  }
+  const store = createReplica([{ path: recordPaths.storeSettings, value: '{}' }])
+  await t.rejects(backUp(createTempDirectory(), [store], { guard }), { message: 'buy,records true' })
+})
+
+t.test('what is only in local files is backed up, unless the records have replaced it', async t => {
+  const ownerToken = 'x'.repeat(minBackupTokenLength)
+  const local = { id: 'a', url: 'https://example.com/a' }
+  const directory = t.testdir({
+    'admin-token': ownerToken,
+    'orders-setting': 'token',
+    'hooks.json': JSON.stringify([local, { id: 'b', url: 'https://example.com/b', isShared: true }]),
+    store: { 'settings.json': '{}', 'secrets.json': '{"key":"secret"}' },
+  })
+  await addToken(directory, 'till', [])
+
+  const inFiles = await backUp(directory, [createReplica([])])
+  const { access, secrets } = inFiles.trailer
+  t.same([inFiles.parts.at(-1), inFiles.warnings], ['settings.json: {}', []])
+  t.has(access, { isClosed: true, hasStore: true })
+  t.same(JSON.parse(`${gunzipSync(Buffer.from(access?.tokens ?? '', 'base64'))}`).tokens, await readTokens(directory))
+  t.same(await decryptLocalSecrets(secrets, ownerToken), { webhooks: [local], store: { key: 'secret' } })
+
+  const imported = createReplica([
+    { path: recordPaths.storeSettings, value: '{}' },
+    { path: recordPaths.orderAccess, value: 'open' },
+  ])
+  const { trailer } = await backUp(directory, [imported])
+  t.has(trailer, { entries: 2, access: { isClosed: false } })
+  t.same(await decryptLocalSecrets(trailer.secrets, ownerToken), { webhooks: [local], store: null })
+
+  rmSync(join(directory, 'admin-token'))
+  symlinkSync('orders-setting', join(directory, 'admin-token'))
+  t.equal(await readBackupOwnerToken(directory), '', 'a link is not followed')
+  t.match((await backUp(directory, [imported])).warnings, [/has no Stripe API key/])
+})
+
+t.test('a body that is replaced during a backup is followed to its successor, and none is copied twice', async t => {
+  const kept = { path: 'kept', body: { ...logo.body, id: '1-2' }, version: 2 }
+  const listings = [
+    { index: 2, records: [{ ...logo, version: 1 }, kept] },
+    { index: 3, records: [{ ...logo, body: { ...logo.body, id: '1-3' }, version: 3 }] },
+  ]
+  const records = {
+    getUpdates: async (after: number) => ({
+      ...listings[after === 0 ? 0 : 1],
+      isSnapshot: after === 0,
+      deletedPaths: [],
+    }),
+    readSaltedBody: async ({ id }: { id: string }) => (id === '1-1' ? null : image),
+  }
+
+  const ids: string[] = []
+  const { index, lostPaths } = await copyBodies([{ records } as never], 2, { writeBody: async id => void ids.push(id) })
+  t.same([ids, index, lostPaths], [['1-2', '1-3'], 3, []])
+})
+
+t.test('large store files and many record changes are split without loss', async t => {
+  const { log } = createLog(Array.from({ length: 201 }, (_, number) => ({ path: `note-${number}`, value: '' })))
+  t.same([log.records.list().length, log.lastIndex], [201, 4])
+
+  const chunks: unknown[] = []
+  const writer = new BackupWriter(async bytes => void chunks.push(bytes))
+  const content = '0123456789'.repeat(20_000)
+  await writer.writeLines(orderLine)
+  await writer.writeStoreFile('pictures/0a', Buffer.from(content), { index: 1, term: 1 })
+  await writer.writeTrailer(createLog([]).log, {})
+  const { parts } = await restore(chunks.join(''))
+  t.ok(parts.slice(1).join('').replaceAll('pictures/0a: ', '') === content)
+})
+
+t.test('a later entry about an earlier order neither counts as an order nor lowers the last number', async t => {
+  const { log } = createLog([])
+  for (const number of [8, 8, 7]) {
+    const event = encodeLogEvent({ type: 'buy', number, name: 'Tux', quantity: 1, price: 5, at: number, key: 'a' })
+    log.consume(Buffer.from(encodeLogLine(log.lastIndex + 1, 3, event)))
+  }
+  t.has(log, { orders: 2, lastOrderNumber: 8, lastOrderAt: 8, lastTerm: 3 })
+
+  log.consume(buildPostRestoreEntries(log, {}, 20).lines)
+  const { positionOffset } = log
+  log.consume(buildPostRestoreEntries(log, {}, 30).lines)
+  t.has(log, { orders: 2, lastOrderNumber: 29, lastTerm: 3 })
+  t.ok(log.positionOffset > positionOffset, 'a second restore moves the event stream on again')
+})
+
+t.test(
+  "a store that is upgraded during a backup fails it, and a destination's read error is no empty list",
+  async t => {
+    const directory = t.testdir({ store: { 'settings.json': '{}' } })
+    const deleteStore = () => rmSync(join(directory, 'store'), { recursive: true })
+    await t.rejects(Array.fromAsync(readStoreFiles(directory), deleteStore), { reason: 'UPGRADING' })
+
+    symlinkSync('loop', join(directory, 'loop'))
+    for (const path of [directory, join(directory, 'loop')])
+      await t.rejects(new DirectoryDestination(path).list(), /ELOOP/)
+  },
+)

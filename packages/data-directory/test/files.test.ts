@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { maxTokens, ownerTokenName } from '@bazaar/contract'
 import t from 'tap'
@@ -9,22 +9,32 @@ import {
   clearOrderAccessRequest,
   clearTokenChanges,
   decrypt,
+  decryptWithToken,
   encrypt,
+  encryptWithToken,
   generateEncryptionKey,
   getTokenByName,
   getTokenId,
+  hashBody,
   hashToken,
   hashWebhookUrl,
+  pathExists,
   readJsonFile,
   readLocalWebhooks,
   readOrderAccess,
   readOrderAccessRequest,
+  readReplaceableJsonFile,
+  readSavedLocation,
+  readSecretKeys,
   readTokenChanges,
   readTokens,
   removeToken,
+  replaceTokens,
   rotateToken,
   saveLocation,
   saveOrderAccessRequest,
+  unconfirmedLocation,
+  updateJsonFile,
   updateLocalWebhooks,
   writeFileAtomic,
   writeSecretKeys,
@@ -140,4 +150,83 @@ t.test('a secret decrypts only if it is intact, with its own key and context', a
   t.equal(decrypt(key, encrypted, 'b'), null)
   t.equal(decrypt(generateEncryptionKey(), encrypted, 'a'), null)
   t.equal(decrypt(key, encrypted.subarray(0, -1), 'a'), null)
+})
+
+t.test('a failed read never counts as a missing file, and only a replaceable file may be damaged', async t => {
+  const directory = t.testdir({ 'location.json': '{', 'secret-keys.json': '{', 'tokens.json': '{', unreadable: {} })
+  t.equal(await readReplaceableJsonFile(join(directory, 'tokens.json'), 'fallback'), 'fallback')
+  t.equal(await readSavedLocation(directory), unconfirmedLocation)
+  await t.rejects(readSecretKeys(directory), /not valid JSON/)
+  await t.rejects(addToken(directory, 'till', []), /not valid JSON/)
+
+  const unreadable = join(directory, 'unreadable')
+  t.equal(await readSavedLocation(unreadable), null)
+  for (const name of ['location.json', 'orders-setting']) symlinkSync(name, join(unreadable, name))
+  await t.rejects(readSavedLocation(unreadable), /ELOOP/)
+  await t.rejects(readReplaceableJsonFile(unreadable, null), /EISDIR/)
+  t.throws(() => readOrderAccess(unreadable), { code: 'ELOOP' })
+  t.equal(pathExists(join(directory, 'tokens.json/below')), false)
+})
+
+t.test('a lock is broken only after it has stayed the same for 5 s, and a failed edit saves nothing', async t => {
+  const directory = t.testdir({ 'file.tmp': '' })
+  const path = join(directory, 'file')
+  const read = async () => ({})
+  let nowMs = 0
+  let editedAtMs = 0
+
+  // Time passes whenever the lock is checked. Another process takes the lock over after 3 s.
+  const { now } = performance
+  performance.now = () => {
+    nowMs += 500
+    if (nowMs === 3000) utimesSync(`${path}.tmp`, 1, 1)
+    return nowMs
+  }
+  await updateJsonFile(path, read, () => {
+    editedAtMs = nowMs
+  }).finally(() => Object.assign(performance, { now }))
+  t.ok(editedAtMs > 8000 && editedAtMs < 10_000, `${editedAtMs} ms`)
+
+  const failMidway = (data: object) => {
+    Object.assign(data, { half: true })
+    throw new Error('invalid')
+  }
+  await t.rejects(updateJsonFile(path, read, failMidway), /invalid/)
+  t.same([readdirSync(directory), readFileSync(path, 'utf8')], [['file'], '{}\n'])
+  await t.rejects(
+    updateJsonFile(join(directory, 'missing/file'), read, () => {}),
+    { code: 'ENOENT' },
+  )
+})
+
+t.test('a token is stored as a hash with its permissions, and a merge is no change of its own', async t => {
+  const directory = createTempDirectory()
+  const token = await addToken(directory, 'ada', ['orders', 'orders'] as never, true)
+  const [stored] = await readTokens(directory)
+  t.same(stored, { name: 'ada', may: ['orders'], digest: hashToken(token), since: stored?.since, isPerson: true })
+  t.match(token, /^[\w-]{32}$/)
+
+  await replaceTokens(directory, (tokens, changes) => [{ ...tokens[0], name: `after ${changes[0]?.type}` } as never])
+  t.same(
+    (await readTokens(directory)).map(({ name }) => name),
+    ['after add'],
+  )
+  const changes = await readTokenChanges(directory)
+  t.equal(changes.length, 1)
+
+  await clearTokenChanges(directory, changes)
+  t.same(await readTokenChanges(directory), [])
+})
+
+t.test('hashes keep their stored format, and each encryption with a token has its own salt', async t => {
+  t.equal(hashBody(Buffer.from('abc')), 'ungWv48Bz-pBQUDeXa4iIw')
+  t.equal(hashToken('abc'), 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad')
+
+  const encryptSecret = () => encryptWithToken('token', Buffer.from('secret'), 'a')
+  const [first, second] = await Promise.all([encryptSecret(), encryptSecret()])
+  t.notSame(first.subarray(0, 16), second.subarray(0, 16))
+  t.equal(await decryptWithToken('token', first, 'b'), null)
+
+  const stored = Buffer.from('9VqCoZ1NsbvhGXE11Phh5V6QPCc4vUh+dS0KUrb3xkEVxzhyg3eomiNrjJ2C2tYNiT8=', 'base64')
+  t.equal(String(await decryptWithToken('token', stored, 'a')), 'secret')
 })
