@@ -7,6 +7,7 @@ import { readReplaceableJsonFile } from '@bazaar/data-directory'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { describeFailedUpgrade } from '../src/commands/upgrade.ts'
+import { runProductImport } from '../src/products/import-products.ts'
 import { createImportTarget } from '../src/products/import-target.ts'
 import { rotateDetachedLog } from '../src/startup/detach.ts'
 
@@ -57,4 +58,50 @@ t.test('an import takes only a 404 for a missing image', async t => {
     createImportTarget({ requester: { send: async () => ({ status }) } }, {}).hasImage('a')
   t.same([await hasImage(200), await hasImage(404)], [true, false])
   await t.rejects(hasImage(503), /responded with 503/)
+})
+
+t.test('an import changes only what its flags allow, and fails if a row is skipped', async t => {
+  t.capture(console, 'log')
+  t.capture(console, 'error')
+  t.intercept(process, 'stdin', { value: { isTTY: false } })
+
+  const dataDirectory = createTempDirectory()
+  const pages = {
+    '/page/shop': { data: { currency: 'EUR' } },
+    '/products?limit=1000': { data: [{ name: 'Mug', price: 5, quantity: 1 }], next: 'Mug' },
+    '/products?limit=1000&after=Mug': { data: [{ name: 'Hat', price: 5, quantity: 1 }], next: null },
+  }
+
+  const importRows = async (rows: string, flags: object) => {
+    const writes: string[] = []
+    const requester = {
+      get: async (path: string) => pages[path] ?? { data: [], next: null },
+      async call(method: string, path: string, body = '') {
+        writes.push(`${method} ${path} ${body}`.trim())
+        return { body: { data: [] } }
+      },
+    }
+
+    const path = `${dataDirectory}/products.csv`
+    writeFileSync(path, `Name,Price,Quantity\n${rows}`)
+    await runProductImport(
+      { requester, dataDirectory, status: { url: 'http://127.0.0.1', processes: [] } },
+      path,
+      flags,
+    )
+    return writes
+  }
+
+  const priceChange = 'PUT /products [{"name":"Mug","price":6}]'
+  await t.rejects(importRows('Mug,6,3', {}), /rerun with --yes/)
+  t.strictSame(await importRows('Mug,6,3', { yes: true, 'dry-run': true }), [])
+  t.strictSame(await importRows('Mug,6,3', { yes: true }), [priceChange])
+  t.strictSame(await importRows('Mug,5,3', { yes: true, counted: true }), [
+    'POST /products/Mug/stock {"counted":3,"seen":1}',
+  ])
+  t.strictSame(await importRows('Mug,5,3', { yes: true, replace: true }), ['DELETE /products/Hat'])
+  await t.rejects(importRows('Mug,6,3\nHat,x,1', { yes: true, replace: true }), /--replace would deactivate/)
+
+  t.strictSame([await importRows('Mug,6,3\nHat,x,1', { yes: true }), process.exitCode], [[priceChange], 1])
+  process.exitCode = 0
 })

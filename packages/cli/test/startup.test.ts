@@ -1,7 +1,7 @@
 import { mkdirSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { type ProcessStatus, replicaLogPath } from '@bazaar/cluster'
-import { ownerTokenName } from '@bazaar/contract'
+import { ownerTokenName, shopSettings } from '@bazaar/contract'
 import { readTokens } from '@bazaar/data-directory'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
@@ -11,7 +11,13 @@ import { buildSignInLink, type ShopLocation } from '../src/sign-in/link-text.ts'
 import { checkBackupOption } from '../src/startup/backup-option.ts'
 import { checkEnvironmentVariables } from '../src/startup/environment.ts'
 import { describeWait } from '../src/startup/progress.ts'
-import { booleanOption, formatErrorForTerminal, parseArguments, runCommand } from '../src/terminal/command.ts'
+import {
+  booleanOption,
+  formatErrorForTerminal,
+  parseArguments,
+  parseSettingOptions,
+  runCommand,
+} from '../src/terminal/command.ts'
 import {
   dataOption,
   parseChoiceOption,
@@ -133,6 +139,34 @@ t.test('numbers, lists, and durations must be within their limits', async t => {
     [0, 500, 1500, 120_000],
   )
   t.throws(() => parseChoiceOption('n', 'ord', ['orders']), /must be one of orders/)
+})
+
+t.test("the shop's settings are normalized, and a wrong value names its option", async t => {
+  const parse = (name: string, input: string) => parseSettingOptions(shopSettings, { [name]: input })[name]
+  const cases: [name: string, valid: string, parsed: unknown, invalid: string[]][] = [
+    ['replicas', '5', 5, ['0', '2', '1.5', 'off', '101']],
+    ['port', '65535', 65_535, ['65536', '-1', ' ']],
+    ['stock', 'off', 0, ['', '-1']],
+    ['orders', 'token', 'token', ['', 'tok']],
+    ['currency', 'eur', 'EUR', ['EURO']],
+    ['restock', '24h', 86_400_000, ['25h', '0s', '10']],
+    ['products', 'list.csv', resolve('list.csv'), ['']],
+    ['cors', 'HTTPS://A.example:443/, *', ['https://a.example', '*'], ['https://a.example/x', 'a.example', '*,x']],
+    ['trustProxy', '10.0.0.0/32, ::1/128', ['10.0.0.0/32', '::1/128'], ['0.0.0.0/0', '10.0.0.0/33', '::1/1/1']],
+    ['machines', 'a=[fd00::1]:7000', ['a=[fd00::1]:7000'], ['a=b', 'a=b:0', 'b:7000']],
+  ]
+
+  for (const [name, valid, parsed, invalid] of cases) {
+    const isAccepted = (input: string) => !/^--[a-z-]+ must /.test(String(attempt(() => parse(name, input))))
+    t.strictSame([parse(name, valid), invalid.filter(isAccepted)], [parsed, []], name)
+  }
+
+  for (const name of ['database', 'publicUrl']) {
+    t.match(
+      attempt(() => parse(name, 'https://u:hunter2@a.example')),
+      /^--(?!.*hunter2)/,
+    )
+  }
 })
 
 t.test('options conflict only if both are set', async t => {

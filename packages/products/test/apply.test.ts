@@ -132,7 +132,7 @@ t.test('a launch time is saved before its SKUs, and counts and removals come las
   }
 
   t.strictSame((await applyImport(plan, target, options)).rejections, ['still ordered'])
-  t.equal(requests.length, 5)
+  t.equal(JSON.stringify(requests).match(/"id":/g)?.length, 2, 'each listing is saved once')
   t.hasStrict(requests, [
     { path: '/listings', body: { listings: [{ id: 'soon' }] } },
     { path: '/products', body: plan.changes },
@@ -150,4 +150,17 @@ t.test('a listing keeps its images until their replacements arrive, and a reject
   await applyImport(plan, target, { ...options, shopListings })
   t.hasStrict(requests[0].body, { listings: [{ id: 'a', images: undefined }] })
   t.strictSame(downloads, [])
+})
+
+t.test('a batch is sent again while the shop upgrades, and each rejection names its own product', async t => {
+  t.intercept(globalThis, 'setTimeout', { value: (callback: () => void) => setImmediate(callback) })
+  const responses = [503, 400].map(code => ({ data: [{}, { error: { code, message: `error ${code}` } }] }))
+  const { target, requests } = createTarget(() => responses.shift())
+  const changes = Array.from({ length: 301 }, (_, index) => ({ name: `p${index}`, price: 1 }))
+
+  t.strictSame((await applyImport({ ...emptyPlan, changes }, target, options)).rejections, ['"p1": error 400'])
+  t.strictSame(
+    requests.map(({ body }) => (body as unknown[]).length),
+    [300, 300, 1],
+  )
 })
