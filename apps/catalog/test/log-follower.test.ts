@@ -217,11 +217,13 @@ t.test('after all replicas were down, the follower resumes where it left off', a
   const applied = catalog.products.appliedIndex
   t.ok(catalog.isReady, 'the catalog still serves what it has')
   cluster.buy('Tux')
+  for (const replica of cluster.replicas) replica.requestedAfterIndexes.length = 0
   await Promise.all(cluster.replicas.map(replica => replica.start()))
   await waitFor('all applied', isCaughtUp)
 
+  // The follower may read from another replica before it finds the leader, and then asks the leader for later lines.
   const requestedIndexes = cluster.replicas.flatMap(replica => replica.requestedAfterIndexes)
-  t.equal(requestedIndexes.at(-1), applied - 1, 'starting with the last applied line')
+  t.equal(Math.min(...requestedIndexes), applied - 1, 'starting with the last applied line')
 })
 
 t.test('the follower backs off from replicas that end every stream immediately', async t => {

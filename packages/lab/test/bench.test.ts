@@ -9,7 +9,7 @@ import { buildLimitsReport } from '../src/bench/baseline/limits-report.ts'
 import { type BenchArguments, parseBenchOptions } from '../src/bench/bench-options.ts'
 import { type BenchmarkResult, runBenchmark } from '../src/bench/experiment/benchmark.ts'
 import { buildBenchmarkReport, formatBenchmarkCsv } from '../src/bench/experiment/benchmark-report.ts'
-import type { BenchmarkTarget, openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
+import type { openBenchmarkTarget } from '../src/bench/experiment/benchmark-target.ts'
 import {
   buildCacheReplacementReport,
   type CacheReplacementStep,
@@ -237,16 +237,25 @@ t.test('errors, mismatched orders, and wrong stock fail the benchmark', async t 
   )
 })
 
-t.test('a warm-up error fails the benchmark, and a shop that never responds is not measured', async t => {
+/** Benchmarks a shop whose first requests fail. */
+function benchmarkFailingShop(remainingFailures: number): Promise<BenchmarkResult> {
   const options = parseBenchOptions({ ...baseArgs, p: '0,0', iterations: '5', url: 'http://x' })
-  const failing = (failures: number) => (cache: BenchmarkTarget['cache']) =>
-    Object.assign(new FakeShop(), { remainingFailures: failures }).createTarget(cache, 2)
-  const result = await runBenchmark(options, failing(2))
+  return runBenchmark(options, cache => Object.assign(new FakeShop(), { remainingFailures }).createTarget(cache, 2))
+}
+
+t.test('a warm-up error fails the benchmark', async t => {
+  // The warm-up also has a time limit, which a busy computer would reach first.
+  let microseconds = 0
+  t.intercept(performance, 'now', { value: () => ++microseconds / 1000 })
+
+  const result = await benchmarkFailingShop(2)
   t.match(result, { warmUp: { iterations: 400, errors: 2 }, runs: [{ errors: 0 }, { errors: 0 }] })
   t.notOk(benchmarkPassed(result))
   t.match(benchmarkText(result), /\n2 requests failed\nerror: connection reset\nFAILED$/)
+})
 
-  const unresponsive = runBenchmark(options, failing(Number.POSITIVE_INFINITY))
+t.test('a shop that never responds is not measured', async t => {
+  const unresponsive = benchmarkFailingShop(Number.POSITIVE_INFINITY)
   await t.rejects(unresponsive, { message: 'the shop failed while warming up: connection reset' })
 })
 
