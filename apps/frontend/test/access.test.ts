@@ -214,6 +214,21 @@ tap.test('the permissions table covers every route', async t => {
   )
 })
 
+tap.test('the server has every route of the route map', async t => {
+  const { app } = await setUpShopWithTokens(t, {})
+  const routeMap = readFileSync(join(import.meta.dirname, '../../../packages/contract/src/routes/route-map.ts'), 'utf8')
+
+  // Only a classroom has the routes under `/class`.
+  const mappedRoutes = routeMap.match(/(?<=^ {2}')[A-Z]+ \/(?!class\/)[^']*/gm) ?? []
+  const servedRoutes = listRoutes(app)
+
+  t.ok(mappedRoutes.includes('GET /page/shop'))
+  t.same(
+    mappedRoutes.filter(route => !servedRoutes.includes(route)),
+    [],
+  )
+})
+
 /** Returns who can use a route from the docs, such as `GET /orders/:number`, once ordering requires a token. */
 function findCallers(route: string): string | undefined {
   const pattern = new RegExp(`^${route.replace('?', '\\?').replaceAll(/:\w+/g, '[^/]+')}$`)

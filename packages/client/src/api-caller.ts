@@ -1,4 +1,14 @@
-import { BazaarError, type ErrorReason } from '@bazaar/contract'
+import {
+  type ApiPath,
+  BazaarError,
+  type ErrorReason,
+  type HttpMethod,
+  type RouteBody,
+  type RouteData,
+  type RouteQuery,
+  type RouteResponse,
+} from '@bazaar/contract'
+import type { Query } from './query.ts'
 import { type CallOptions, mergeRequestOptions } from './request-options.ts'
 import type { AttemptOptions, BytesResponse, JSONResponse, Requester } from './requester.ts'
 
@@ -8,17 +18,24 @@ export const slowTimeoutMs = 45_000
 /** The default timeout of a route that goes through all of a shop's data. */
 export const wholeShopTimeoutMs = 600_000
 
-interface RouteRequest extends Pick<AttemptOptions, 'expectedType' | 'isExpectedBody'> {
-  query?: object
+interface RouteRequest<Parameters = unknown, Body = unknown>
+  extends Pick<AttemptOptions, 'expectedType' | 'isExpectedBody'> {
+  query?: Parameters
   /** Bytes are sent as they are, and anything else as JSON. */
-  body?: object
+  body?: Body
   /** Leave this out for a write that ignores the idempotency key, because a repeat could undo a newer change. */
   repeat?: AttemptOptions['repeat']
   /** Raises the client's timeout for a slow route. A call's own `timeoutMs` still wins. */
   minTimeoutMs?: number
 }
 
-type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+type RequestFor<Method extends HttpMethod, Path extends string> = NoInfer<
+  RouteRequest<Query<RouteQuery<Method, Path>>, RouteBody<Method, Path>>
+>
+
+interface ResponseFor<Method extends HttpMethod, Path extends string> extends JSONResponse {
+  body: RouteResponse<Method, Path>
+}
 
 /** Turns a method's arguments into a request, and the response into its result. */
 export class ApiCaller {
@@ -36,27 +53,44 @@ export class ApiCaller {
   }
 
   /** Returns the `data` member of the response body. */
-  async data<Data>(method: Method, path: string, options?: CallOptions, request?: RouteRequest): Promise<Data> {
-    const response = await this.call(method, path, options, request)
-    return (response.body as { data: Data }).data
+  async data<Method extends HttpMethod, Path extends string>(
+    method: Method,
+    path: ApiPath<Method, Path>,
+    options?: CallOptions,
+    request?: RequestFor<Method, Path>,
+  ): Promise<RouteData<Method, Path>> {
+    const response = await this.call<Method, Path>(method, path, options, request)
+    return (response.body as { data: RouteData<Method, Path> }).data
   }
 
   /** Returns the whole response body. */
-  async get<Body>(path: string, options?: CallOptions, request?: RouteRequest): Promise<Body> {
-    const response = await this.call('GET', path, options, request)
-    return response.body as Body
+  async get<Path extends string>(
+    path: ApiPath<'GET', Path>,
+    options?: CallOptions,
+    request?: RequestFor<'GET', Path>,
+  ): Promise<RouteResponse<'GET', Path>> {
+    const response = await this.call<'GET', Path>('GET', path, options, request)
+    return response.body
   }
 
-  bytes(path: string, options: CallOptions | undefined, request: RouteRequest): Promise<BytesResponse> {
+  bytes<Path extends string>(
+    path: ApiPath<'GET', Path>,
+    options: CallOptions | undefined,
+    request: RouteRequest,
+  ): Promise<BytesResponse> {
     return this.#requester.bytes('GET', path, undefined, this.#toAttemptOptions(options, request))
   }
 
-  download(path: string, options: CallOptions | undefined, request: RouteRequest): Promise<AsyncIterable<Uint8Array>> {
+  download<Path extends string>(
+    path: ApiPath<'GET', Path>,
+    options: CallOptions | undefined,
+    request: RouteRequest,
+  ): Promise<AsyncIterable<Uint8Array>> {
     return this.#requester.download(path, this.#toAttemptOptions(options, request))
   }
 
   /** Whether a single attempt gets a 200. */
-  async probe(path: string, options?: CallOptions): Promise<boolean> {
+  async probe<Path extends string>(path: ApiPath<'GET', Path>, options?: CallOptions): Promise<boolean> {
     try {
       const response = await this.#requester.send('GET', path, undefined, mergeRequestOptions(options))
       return response.status === 200
@@ -65,10 +99,20 @@ export class ApiCaller {
     }
   }
 
-  call(method: Method, path: string, options?: CallOptions, request: RouteRequest = {}): Promise<JSONResponse> {
-    const { query, body } = request
+  call<Method extends HttpMethod, Path extends string>(
+    method: Method,
+    path: ApiPath<Method, Path>,
+    options?: CallOptions,
+    request: RequestFor<Method, Path> = {},
+  ): Promise<ResponseFor<Method, Path>> {
+    const { query, body } = request as RouteRequest<object>
     const payload = body === undefined || body instanceof Uint8Array ? body : JSON.stringify(body)
-    return this.#requester.call(method, addQuery(path, query), payload, this.#toAttemptOptions(options, request))
+    return this.#requester.call(
+      method,
+      addQuery(path, query),
+      payload,
+      this.#toAttemptOptions(options, request),
+    ) as Promise<ResponseFor<Method, Path>>
   }
 
   #toAttemptOptions(callOptions: CallOptions | undefined, request: RouteRequest): AttemptOptions {

@@ -24,11 +24,11 @@ const productPageSize = 1000
 export abstract class DeprecatedMethods extends MethodGroup {
   /** @deprecated Use `getProduct`. */
   async product(name: string, options?: CallOptions): Promise<{ product: Product | null; hit: boolean }> {
-    const path = `/products/${encodeURIComponent(name)}`
+    const path = `/products/${encodeURIComponent(name)}` as const
     const response = await this.apiCaller.call('GET', path, options).catch(returnNullOn('PRODUCT_NOT_FOUND'))
     if (response === null) return { product: null, hit: false }
 
-    const { data } = response.body as { data: Product }
+    const { data } = response.body
     return { product: data, hit: String(response.headers['cache-status']).includes('hit') }
   }
 

@@ -1,6 +1,7 @@
 import type { EventsQuery, OrderChangeEvent, OrderDetails, OrderEventList, Product } from '@bazaar/contract'
-import { MethodGroup, type Query } from './method-group.ts'
+import { MethodGroup } from './method-group.ts'
 import { type PagedList, paginate } from './paged-list.ts'
+import type { Query } from './query.ts'
 import { type CallOptions, type EventsOptions, mergeRequestOptions } from './request-options.ts'
 import { streamShopEvents } from './retrying-requester.ts'
 

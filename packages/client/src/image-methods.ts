@@ -1,4 +1,4 @@
-import type { ListingImage, StoreResponse } from '@bazaar/contract'
+import type { ApiPath, ListingImage, StoreResponse } from '@bazaar/contract'
 import { type ApiCaller, slowTimeoutMs } from './api-caller.ts'
 import { MethodGroup } from './method-group.ts'
 import type { CallOptions } from './request-options.ts'
@@ -51,7 +51,7 @@ export abstract class ImageMethods extends MethodGroup {
 
   /** `PUT /products/:name/picture`: sets a SKU's image. */
   async putProductImage(name: string, bytes: Uint8Array, options?: CallOptions): Promise<void> {
-    const path = `/products/${encodeURIComponent(name)}/picture`
+    const path = `/products/${encodeURIComponent(name)}/picture` as const
     await this.apiCaller.call('PUT', path, options, { body: bytes, minTimeoutMs: slowTimeoutMs })
   }
 
@@ -81,7 +81,11 @@ export abstract class ImageMethods extends MethodGroup {
   }
 }
 
-async function downloadImage(apiCaller: ApiCaller, path: string, options?: CallOptions): Promise<ImageFile> {
+async function downloadImage<Path extends string>(
+  apiCaller: ApiCaller,
+  path: ApiPath<'GET', Path>,
+  options?: CallOptions,
+): Promise<ImageFile> {
   const { bytes, headers } = await apiCaller.bytes(path, options, { ...repeatableTransfer, expectedType: 'image/' })
   return { bytes, contentType: String(headers['content-type']) }
 }

@@ -8,8 +8,9 @@ import type {
   ProductText,
 } from '@bazaar/contract'
 import { returnNullOn } from './api-caller.ts'
-import { MethodGroup, type Query } from './method-group.ts'
+import { MethodGroup } from './method-group.ts'
 import { type PagedList, paginate } from './paged-list.ts'
+import type { Query } from './query.ts'
 import type { CallOptions } from './request-options.ts'
 
 /** Listings, which group SKUs into the online store's product pages. */
@@ -23,7 +24,7 @@ export abstract class ListingMethods extends MethodGroup {
 
   /** `GET /listings/:id`: returns null if there is no such listing. A former id gives the listing that took over. */
   getListing(id: string, options?: CallOptions): Promise<Listing | null> {
-    const request = this.apiCaller.data<Listing>('GET', `/listings/${encodeURIComponent(id)}`, options)
+    const request = this.apiCaller.data('GET', `/listings/${encodeURIComponent(id)}`, options)
     return request.catch(returnNullOn('PRODUCT_NOT_FOUND'))
   }
 

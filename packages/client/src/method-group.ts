@@ -5,8 +5,3 @@ export abstract class MethodGroup {
   /** @internal */
   declare protected apiCaller: ApiCaller
 }
-
-/** A route's query parameters. An optional one may also be `undefined`, which leaves it out. */
-export type Query<Parameters> = {
-  [Name in keyof Parameters]: Parameters[Name] | (undefined extends Parameters[Name] ? undefined : never)
-}

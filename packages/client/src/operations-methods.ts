@@ -72,7 +72,7 @@ export abstract class OperationsMethods extends MethodGroup {
 
   /** `GET /cluster`: the status of every process. */
   getCluster(options?: CallOptions): Promise<ClusterStatus> {
-    return this.apiCaller.data('GET', '/cluster', options)
+    return this.apiCaller.data('GET', '/cluster', options) as Promise<ClusterStatus>
   }
 
   /** `GET /metrics`: the metrics in Prometheus's text format. */

@@ -15,8 +15,9 @@ import {
   type OrderWithBuyer,
 } from '@bazaar/contract'
 import { returnNullOn } from './api-caller.ts'
-import { MethodGroup, type Query } from './method-group.ts'
+import { MethodGroup } from './method-group.ts'
 import { type PagedList, paginate } from './paged-list.ts'
+import type { Query } from './query.ts'
 import { type CallOptions, mergeRequestOptions } from './request-options.ts'
 
 /** The filters of `GET /orders`. Without `after` and `before`, the list begins with the first order. */
@@ -44,7 +45,7 @@ export abstract class OrderMethods extends MethodGroup {
 
   /** `GET /orders/:number`: returns null if there is no such order. */
   findOrder(number: number, options?: CallOptions): Promise<OrderWithBuyer | null> {
-    const request = this.apiCaller.data<OrderWithBuyer>('GET', `/orders/${number}`, options)
+    const request = this.apiCaller.data('GET', `/orders/${number}`, options)
     return request.catch(returnNullOn('ORDER_NOT_FOUND'))
   }
 
@@ -73,7 +74,7 @@ export abstract class OrderMethods extends MethodGroup {
 
   changeOrder(number: number, change: OrderChange, token?: string | CallOptions, options?: CallOptions) {
     const request = { body: change, repeat: 'concurrent' } as const
-    return this.apiCaller.data<OrderDetails>('PATCH', `/orders/${number}`, mergeRequestOptions(token, options), request)
+    return this.apiCaller.data('PATCH', `/orders/${number}`, mergeRequestOptions(token, options), request)
   }
 
   /** With `withOrder`, the result also has the order. */

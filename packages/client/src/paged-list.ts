@@ -3,14 +3,14 @@ export type PagedList<Page extends { data: unknown[] }> = Promise<Page> & AsyncI
 
 /** Later pages are requested only as the loop reaches them. By default, a short or empty page doesn't end the list. */
 export function paginate<Page extends { data: unknown[]; next?: unknown }>(
-  fetchPage: (cursor?: Page['next']) => Promise<Page>,
+  fetchPage: (cursor?: NonNullable<Page['next']>) => Promise<Page>,
   isLastPage = ({ next }: Page) => next === null || next === undefined,
 ): PagedList<Page> {
   const firstPage = fetchPage()
 
   return Object.assign(firstPage, {
     async *[Symbol.asyncIterator]() {
-      for (let page: Page = await firstPage; ; page = await fetchPage(page.next)) {
+      for (let page: Page = await firstPage; ; page = await fetchPage(page.next as NonNullable<Page['next']>)) {
         yield* page.data
         if (isLastPage(page)) return
       }

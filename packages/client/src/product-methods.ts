@@ -12,8 +12,9 @@ import type {
   StockRequest,
 } from '@bazaar/contract'
 import { returnNullOn, slowTimeoutMs } from './api-caller.ts'
-import { MethodGroup, type Query } from './method-group.ts'
+import { MethodGroup } from './method-group.ts'
 import { type PagedList, paginate } from './paged-list.ts'
+import type { Query } from './query.ts'
 import { type CallOptions, mergeRequestOptions } from './request-options.ts'
 
 export type Sales = SalesReport
@@ -32,7 +33,7 @@ export abstract class ProductMethods extends MethodGroup {
 
   /** `GET /products/:name`: returns null if there is no such product. */
   getProduct(name: string, options?: CallOptions): Promise<Product | null> {
-    const request = this.apiCaller.data<Product>('GET', `/products/${encodeURIComponent(name)}`, options)
+    const request = this.apiCaller.data('GET', `/products/${encodeURIComponent(name)}`, options)
     return request.catch(returnNullOn('PRODUCT_NOT_FOUND'))
   }
 
@@ -47,9 +48,9 @@ export abstract class ProductMethods extends MethodGroup {
   ): Promise<Product>
 
   putProduct(name: string, product: number | ProductRequest, token?: string | CallOptions, options?: CallOptions) {
-    const path = `/products/${encodeURIComponent(name)}`
+    const path = `/products/${encodeURIComponent(name)}` as const
     const body = typeof product === 'number' ? { price: product } : product
-    return this.apiCaller.data<Product>('PUT', path, mergeRequestOptions(token, options), {
+    return this.apiCaller.data('PUT', path, mergeRequestOptions(token, options), {
       body,
       repeat: 'concurrent',
     })
@@ -66,7 +67,7 @@ export abstract class ProductMethods extends MethodGroup {
 
   /** `POST /products/:name/stock`: adds units, removes them (a negative `quantity`), or records a stock count. */
   adjustStock(name: string, change: StockRequest, options?: CallOptions): Promise<Product> {
-    const path = `/products/${encodeURIComponent(name)}/stock`
+    const path = `/products/${encodeURIComponent(name)}/stock` as const
     return this.apiCaller.data('POST', path, options, { body: change, repeat: 'concurrent' })
   }
 
@@ -81,7 +82,7 @@ export abstract class ProductMethods extends MethodGroup {
     query: Query<ProductHistoryQuery> = {},
     options?: CallOptions,
   ): PagedList<ProductHistory> {
-    const path = `/products/${encodeURIComponent(name)}/history`
+    const path = `/products/${encodeURIComponent(name)}/history` as const
     return paginate<ProductHistory>((before = query.before) =>
       this.apiCaller.get(path, options, { query: { ...query, before } }),
     )

@@ -21,7 +21,8 @@ import type {
   WithdrawalRequest,
 } from '@bazaar/contract'
 import { slowTimeoutMs, wholeShopTimeoutMs } from './api-caller.ts'
-import { MethodGroup, type Query } from './method-group.ts'
+import { MethodGroup } from './method-group.ts'
+import type { Query } from './query.ts'
 import type { CallOptions } from './request-options.ts'
 
 /** The online store: its settings, payments and emails. */
@@ -57,13 +58,13 @@ export abstract class StoreMethods extends MethodGroup {
 
   /** `GET /checkout/:page`: the order as its customer sees it. `page` comes from `beginCheckout`. */
   getCheckout(page: string, options?: CallOptions): Promise<BuyerOrder> {
-    const path = `/checkout/${encodeURIComponent(page)}`
+    const path = `/checkout/${encodeURIComponent(page)}` as const
     return this.apiCaller.data('GET', path, options, { repeat: 'after-failure', minTimeoutMs: slowTimeoutMs })
   }
 
   /** `POST /orders/:number/refund`: refunds through Stripe. `total` includes the order's earlier refunds. */
   refundOrder(number: number, refund: RefundBody, options?: CallOptions): Promise<OrderDetails> {
-    const path = `/orders/${number}/refund`
+    const path = `/orders/${number}/refund` as const
     return this.apiCaller.data('POST', path, options, {
       body: refund,
       repeat: 'after-failure',

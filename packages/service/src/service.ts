@@ -27,6 +27,8 @@ const keepAliveTimeoutMs = 60_000
 /** The router's length limit for a path parameter. It is high so that the route's schema rejects long names instead. */
 export const maxRouteParamLength = 16 * 1024
 
+export type TypeProvider = TypeBoxTypeProvider
+
 /** A Fastify server that infers the types of bodies and parameters from its routes' TypeBox schemas. */
 export type Service = FastifyInstance<Server, IncomingMessage, ServerResponse, FastifyBaseLogger, TypeBoxTypeProvider>
 

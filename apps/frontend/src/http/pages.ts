@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { BazaarError } from '@bazaar/contract'
-import type { Service } from '@bazaar/service'
+import { BazaarError, type PagePath } from '@bazaar/contract'
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import type { PublicApp } from './public-app.ts'
 import { publicRoute } from './route-options.ts'
 
 const pageMaxAgeSeconds = 60
@@ -25,7 +25,7 @@ export interface BuiltPage {
 }
 
 /** Serves a built page in the visitor's language. */
-export async function pageRoutes(app: Service, { name, urls }: { name: PageName; urls: string[] }): Promise<void> {
+export async function pageRoutes(app: PublicApp, { name, urls }: { name: PageName; urls: PagePath[] }): Promise<void> {
   const handler = createPageHandler(name)
   for (const url of urls) app.get(url, publicRoute, handler)
 }

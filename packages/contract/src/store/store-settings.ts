@@ -191,10 +191,12 @@ export const StoreResponse = Type.Object(
   {
     ...publicSettings,
     currency: member(Type.String(), "An ISO 4217 code, or empty if it isn't set yet."),
-    state: Type.String({
-      description: "`none`, `closed`, `soon`, `open`, or `down` (the store can't accept payments).",
-      examples: ['open'],
-    }),
+    state: Type.Unsafe<'none' | 'closed' | 'soon' | 'open' | 'down'>(
+      Type.String({
+        description: "`none`, `closed`, `soon`, `open`, or `down` (the store can't accept payments).",
+        examples: ['open'],
+      }),
+    ),
     now: member(Type.Integer(), "The server's time, in Unix milliseconds."),
     isTaxChosen: Type.Boolean({ description: 'False until `hasVAT` is set, or Stripe Tax is turned on.' }),
     isTest: member(Type.Boolean(), 'Whether payments are in test mode.'),

@@ -1,8 +1,17 @@
+import type { ApiPath, RouteBody, RouteData } from '@bazaar/contract'
+
 export interface ImportRequest {
   method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   path: string
   body?: unknown
   ifMatch?: string
+}
+
+/** A request that the compiler checks against the route map. */
+interface RouteRequest<Method extends ImportRequest['method'], Path extends string> extends ImportRequest {
+  method: Method
+  path: ApiPath<Method, Path>
+  body?: NoInfer<RouteBody<Method, Path>>
 }
 
 export type ImportResponse<Data> = { data: Data } | { error: { code: number; message: string } }
@@ -12,7 +21,9 @@ export type StoredImageResult = { id: string } | { problem: string }
 /** The shop that an import is applied to. The CLI and the admin each reach it in their own way. */
 export interface ImportTarget {
   /** Sends a request so that it takes effect at most once. Resolves to any 4xx error, and throws on an outage. */
-  send<Data>(request: ImportRequest): Promise<ImportResponse<Data>>
+  send<Method extends ImportRequest['method'], Path extends string>(
+    request: RouteRequest<Method, Path>,
+  ): Promise<ImportResponse<RouteData<Method, Path>>>
   /** Downloads an image into the shop. Resolves to the reason if this image can't be had, and throws on an outage. */
   storeImage(url: string): Promise<StoredImageResult>
   hasImage(id: string): Promise<boolean>

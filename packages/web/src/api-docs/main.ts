@@ -1,5 +1,7 @@
 /** Configures RapiDoc, the API viewer at `/docs`. This script runs before RapiDoc itself loads. */
 
+import type { RouteResponse } from '@bazaar/contract'
+
 interface OpenApiDocument {
   /** The operations by path and HTTP method. */
   paths: Record<string, Record<string, object>>
@@ -64,7 +66,7 @@ async function signInWithAdminToken(): Promise<void> {
   viewer.setAttribute('api-key-value', authorization)
 
   const response = await fetch('page/shop', { headers: { authorization } })
-  const { data: caller } = (await response.json()) as { data: { by?: string; may: string[] } }
+  const { data: caller } = (await response.json()) as RouteResponse<'GET', '/page/shop'>
   if (caller.may.length === 0) return
 
   signInStatus.value = `You are signed in as ${caller.by ?? 'owner'}.`

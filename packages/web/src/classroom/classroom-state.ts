@@ -1,6 +1,6 @@
-import type { ClassroomState, Product } from '@bazaar/contract'
+import type { ApiPath, ClassroomState, Product, RouteData } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { catchApiError, generateIdempotencyKey, requestWithRetry } from '../shared/api.ts'
+import { catchApiError, generateIdempotencyKey, type RequestBody, requestWithRetry } from '../shared/api.ts'
 import { subscribeToEvents } from '../shared/event-stream.ts'
 import { accessToken, safeLocalStorage, setMapEntry } from '../shared/storage.ts'
 
@@ -94,7 +94,7 @@ addEventListener('storage', ({ key }) => {
 /** Joins the classroom demo and gets this phone's customer number. Forgets any orders from an earlier class. */
 export async function joinClassroom(): Promise<void> {
   accessToken.value = studentState.value.pass
-  const { customer, pass, isNew } = await postUntilAnswered<StudentState & { isNew: boolean }>('/class/customers', {})
+  const { customer, pass, isNew } = await postUntilAnswered('/class/customers', {})
   updateStudentState(state => ({ ...(isNew ? initialState : state), customer, pass }))
   accessToken.value = pass
 
@@ -108,7 +108,7 @@ export async function buyOne(name: string, key = generateIdempotencyKey()): Prom
 
   const clearPending = ({ pending }: StudentState) => ({ pending: pending?.key === key ? null : pending })
   const error = await catchApiError(async () => {
-    const order = await postUntilAnswered<Purchase>('/class/orders', { name }, key)
+    const order = await postUntilAnswered('/class/orders', { name }, key)
     updateStudentState(state => ({ ...clearPending(state), orders: [order, ...state.orders] }))
   })
 
@@ -146,7 +146,7 @@ async function findLostOrders(orders: readonly Purchase[]): Promise<Set<number>>
   for (let offset = 0; offset < orders.length; offset += checkBatchSize) {
     const batch = orders.slice(offset, offset + checkBatchSize)
     const receipts = batch.map(({ number, key, receipt }) => ({ number, key, receipt }))
-    const response = await postUntilAnswered<{ lost: number[] }>('/class/checks', { orders: receipts })
+    const response = await postUntilAnswered('/class/checks', { orders: receipts })
     for (const number of response.lost) lost.add(number)
   }
 
@@ -154,11 +154,15 @@ async function findLostOrders(orders: readonly Purchase[]): Promise<Set<number>>
 }
 
 /** Retries a POST until the server accepts or rejects it. A rejection throws an `ApiRequestError`. */
-async function postUntilAnswered<T>(
-  path: string,
-  body: unknown,
+async function postUntilAnswered<Path extends string>(
+  path: ApiPath<'POST', Path>,
+  body: RequestBody<'POST', Path>,
   idempotencyKey = generateIdempotencyKey(),
-): Promise<T> {
-  const { data } = await requestWithRetry<{ data: T }>('POST', path, { body, idempotencyKey, retryTimeoutMs: Infinity })
+): Promise<RouteData<'POST', Path>> {
+  const { data } = (await requestWithRetry<'POST', Path>('POST', path, {
+    body,
+    idempotencyKey,
+    retryTimeoutMs: Infinity,
+  })) as { data: RouteData<'POST', Path> }
   return data
 }

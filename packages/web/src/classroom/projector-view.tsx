@@ -146,7 +146,7 @@ function TeacherControls({ state, onDismiss }: { state: ClassroomState; onDismis
           {onDismiss && <PlainButton onClick={onDismiss} label="Continue" />}
           <PlainButton
             disabled={leader === null}
-            onClick={() => void requestOnce('POST', '/class/kills', { body: { name: leader } })}
+            onClick={() => void requestOnce('POST', '/class/kills', { body: { name: leader as string } })}
           >
             Kill {leader !== null && `${getReplicaLetter(leader)}, `}the leader
           </PlainButton>
@@ -171,7 +171,7 @@ export async function signInProjector(): Promise<void> {
   let token = safeLocalStorage.getItem(storageKey)
   if (code !== undefined) {
     history.replaceState(null, '', location.pathname)
-    const request = requestWithRetry<{ data: { pass: string } }>('POST', '/class/wall', {
+    const request = requestWithRetry('POST', '/class/wall', {
       body: { code },
       idempotencyKey: generateIdempotencyKey(),
       authToken: null,

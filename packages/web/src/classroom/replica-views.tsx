@@ -72,7 +72,7 @@ const electionSteps = signal<readonly ElectionStep[]>([])
 
 /** Loads how the replicas voted in the last election. A shop that stores its orders in a database has no votes. */
 export async function loadLastElection(state: ClassroomState): Promise<void> {
-  const result = await requestOnce<{ data: Record<string, VoteRecord[]> }>('GET', '/page/votes')
+  const result = await requestOnce('GET', '/page/votes')
   electionSteps.value = result instanceof ApiRequestError ? [] : buildElectionSteps(result.data, state)
 }
 

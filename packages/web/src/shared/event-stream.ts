@@ -9,6 +9,8 @@ import {
   trackServerActivity,
 } from './api.ts'
 
+type EventsPath = '/events' | '/events?orders' | `/events?after=${number}`
+
 /** A stream that stays silent for this long is considered dead. The frontend sends a heartbeat every 10 seconds. */
 const idleTimeoutMs = 25_000
 const initialBackoffMs = 100
@@ -44,7 +46,7 @@ interface EventStreamHandlers {
  * A hidden tab disconnects, because browsers allow only six connections per host.
  * This doesn't use the browser's `EventSource`, which can't send a token.
  */
-export function subscribeToEvents(path: string, handlers: EventStreamHandlers): () => void {
+export function subscribeToEvents(path: EventsPath, handlers: EventStreamHandlers): () => void {
   let subscription = new AbortController()
 
   const restart = () => {
@@ -64,7 +66,7 @@ export function subscribeToEvents(path: string, handlers: EventStreamHandlers): 
   }
 }
 
-async function streamEvents(path: string, handlers: EventStreamHandlers, stopSignal: AbortSignal): Promise<void> {
+async function streamEvents(path: EventsPath, handlers: EventStreamHandlers, stopSignal: AbortSignal): Promise<void> {
   for (let backoffMs = initialBackoffMs; !stopSignal.aborted; backoffMs = Math.min(maxBackoffMs, backoffMs * 2)) {
     const connection = new AbortController()
     const close = () => connection.abort()
@@ -103,7 +105,7 @@ function throwUnreachable(): never {
   throw createUnreachableError()
 }
 
-async function connect(path: string, signal: AbortSignal, onComment: () => void) {
+async function connect(path: EventsPath, signal: AbortSignal, onComment: () => void) {
   let response = await fetch(toRelativeUrl(path), { headers: getAuthHeaders(), signal }).catch(throwUnreachable)
   // If the token is no longer valid, connect without it. The next API request tells the user that they're signed out.
   if (response.status === 401) response = await fetch(toRelativeUrl(path), { signal }).catch(throwUnreachable)

@@ -1,5 +1,5 @@
-import type { Service } from '@bazaar/service'
 import type { Core } from '../../core/core.ts'
+import type { PublicApp } from '../../http/public-app.ts'
 import { brandImageRoutes } from './brand-images.ts'
 import { buyerOrderRoutes, checkoutRoutes } from './checkout.ts'
 import type { StoreServices } from './deps.ts'
@@ -12,7 +12,7 @@ import { settingsRoutes } from './store.ts'
 import { productListRoutes, productTextRoutes, stockPollRoutes } from './store-products.ts'
 
 /** Adds the store's API. This is the one place where its requests wait for a server that has just started. */
-export function registerStoreApi(app: Service, core: Core, services: StoreServices): void {
+export function registerStoreApi(app: PublicApp, core: Core, services: StoreServices): void {
   const { access, buyers, cache, getPriceDecimals, orderNumbers, proxyWatch, publicUrl, queries, shared } = core
   const { brandImages, descriptions, editor, emails, health, images, listings, payments, pictures, store } = services
 
@@ -42,15 +42,15 @@ export function registerStoreApi(app: Service, core: Core, services: StoreServic
 
 /** Adds routes whose handlers run only once these parts are loaded. A request gets a 503 if that takes too long. */
 function registerAfter(
-  app: Service,
+  app: PublicApp,
   parts: readonly { waitUntilLoaded(): Promise<void> }[],
-  register: (scope: Service) => void,
+  register: (scope: PublicApp) => void,
 ): void {
   void app.register(async scope => {
     scope.addHook('preHandler', async () => {
       for (const part of parts) await part.waitUntilLoaded()
     })
 
-    register(scope as Service)
+    register(scope)
   })
 }

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@bazaar/client'
+import type { Cluster } from '@bazaar/contract'
 import { computed } from '@preact/signals'
 import { isServerUnresponsive } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -17,7 +17,7 @@ export const shopHealth = computed<ShopHealth>(() => {
   return isServerUnresponsive.value && health.outage === undefined ? { warning: t('Waiting for the server…') } : health
 })
 
-function describeHealth(status: ClusterStatus | null): ShopHealth {
+function describeHealth(status: Cluster | null): ShopHealth {
   if (status === null) return {}
   if (isConnected.value) return describeClusterHealth(status)
 
@@ -25,7 +25,7 @@ function describeHealth(status: ClusterStatus | null): ShopHealth {
   return { warning: t('Offline'), outage: { title: t('Can’t reach the server'), advice } }
 }
 
-function describeClusterHealth({ leader, replicas, catalogs }: ClusterStatus): ShopHealth {
+function describeClusterHealth({ leader, replicas, catalogs }: Cluster): ShopHealth {
   const liveReplicas = replicas.filter(replica => replica.role !== 'down')
   const downCount = replicas.length - liveReplicas.length
   const leavesNoMajority = (failedCount: number) => failedCount * 2 >= replicas.length

@@ -1,4 +1,3 @@
-import type { Buyer } from '@bazaar/contract'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { apiGet, catchApiError, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -89,7 +88,7 @@ function useBuyerNames(orderNumbers: readonly number[]): ReadonlyMap<number, str
 
   const loadName = (number: number) =>
     catchApiError(async () => {
-      const { data } = await apiGet<{ data: { buyer?: Buyer } }>(`/orders/${number}`)
+      const { data } = await apiGet(`/orders/${number}`)
       setNames(known => new Map(known).set(number, data.buyer?.name ?? undefined))
     })
 

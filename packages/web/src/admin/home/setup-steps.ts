@@ -1,8 +1,7 @@
-import type { BackupStatus, OrderDetails } from '@bazaar/contract'
+import type { StoreResponse } from '@bazaar/contract'
 import { formatTaxNote } from '@bazaar/contract/store/tax-note'
 import { apiGet } from '../../shared/api.ts'
 import { language, t } from '../../shared/i18n.ts'
-import type { StoreSettingsResponse } from '../../shared/store-types.ts'
 import { formatDateTime } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { products, remainingSampleProducts } from '../state/shop-state.ts'
@@ -26,14 +25,11 @@ export interface SetupProgress {
   lastBackupAt: string | null
 }
 
-export const isLive = ({ state, isTest }: StoreSettingsResponse): boolean => state !== 'none' && !isTest
+export const isLive = ({ state, isTest }: StoreResponse): boolean => state !== 'none' && !isTest
 
 export async function loadSetupProgress(isTestMode: boolean): Promise<SetupProgress> {
-  const path = `/orders?abandoned=false&limit=${recentOrdersLimit}&before=${Number.MAX_SAFE_INTEGER}`
-  const [backups, orders] = await Promise.all([
-    apiGet<{ data: BackupStatus }>('/backups'),
-    isTestMode ? apiGet<{ data: OrderDetails[] }>(path) : { data: [] },
-  ])
+  const path = `/orders?abandoned=false&limit=${recentOrdersLimit}&before=${Number.MAX_SAFE_INTEGER}` as const
+  const [backups, orders] = await Promise.all([apiGet('/backups'), isTestMode ? apiGet(path) : { data: [] }])
 
   const hasTestOrder = orders.data.some(({ payment }) => payment?.status === 'paid')
   const backupTimes = backups.data.destinations.flatMap(({ lastSuccessAt }) => lastSuccessAt ?? [])
@@ -41,11 +37,11 @@ export async function loadSetupProgress(isTestMode: boolean): Promise<SetupProgr
 }
 
 /** Each step checks itself off, so the list is the same in every browser. */
-export function listSetupSteps(store: StoreSettingsResponse, progress: SetupProgress): SetupStep[] {
+export function listSetupSteps(store: StoreResponse, progress: SetupProgress): SetupStep[] {
   return [...listContentSteps(store), ...listLaunchSteps(store, progress)]
 }
 
-function listContentSteps(store: StoreSettingsResponse): SetupStep[] {
+function listContentSteps(store: StoreResponse): SetupStep[] {
   const { name, currency, delivery, isTaxChosen, pages, mail } = store
   const productCount = products.value.size - remainingSampleProducts.value.length
   const policies = pages.filter(({ text }) => text.trim() !== '')
@@ -106,7 +102,7 @@ function listContentSteps(store: StoreSettingsResponse): SetupStep[] {
   ]
 }
 
-function listLaunchSteps(store: StoreSettingsResponse, { hasTestOrder, lastBackupAt }: SetupProgress): SetupStep[] {
+function listLaunchSteps(store: StoreResponse, { hasTestOrder, lastBackupAt }: SetupProgress): SetupStep[] {
   const isConnected = store.state !== 'none'
   const isTested = hasTestOrder || isLive(store)
   const isReadyToTest = store.state === 'open' && !isTested

@@ -23,7 +23,7 @@ const unknown = '–'
 export function TodayFigures() {
   const date = today.value
   const hasOrders = userCan('orders')
-  const sales = usePolledData(() => apiGet<Sales>(`/sales?from=${date}&to=${date}&payments`), [date])
+  const sales = usePolledData(() => apiGet(`/sales?from=${date}&to=${date}&payments`), [date])
 
   // Staff who only manage stock get only that figure.
   const isStockOnly = userCan('stock') && !hasOrders

@@ -1,4 +1,3 @@
-import type { Sales } from '@bazaar/client'
 import { sumAmounts } from '@bazaar/contract/api/money'
 import { computed, signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
@@ -76,10 +75,10 @@ function useLostDisputes(isEnabled: boolean): void {
 
 async function loadLostDisputes(to: string): Promise<LostDispute[]> {
   const from = new Date(Date.parse(to) - lostDisputeDays * dayMs).toISOString().slice(0, 10)
-  const path = `/sales?from=${from}&to=${to}`
-  if (!(await apiGet<Sales>(path)).chargedBack) return []
+  const path = `/sales?from=${from}&to=${to}` as const
+  if (!(await apiGet(path)).chargedBack) return []
 
-  const { payments = [] } = await apiGet<Sales>(`${path}&payments`)
+  const { payments = [] } = await apiGet(`${path}&payments`)
   const chargebacks = payments.filter(({ kind }) => kind === 'chargeback' || kind === 'reversed chargeback')
 
   return [...Map.groupBy(chargebacks, ({ order }) => order)]

@@ -1,4 +1,3 @@
-import type { Listing } from '@bazaar/contract'
 import { maxListingImages } from '@bazaar/contract/store/listing-rules'
 import { ApiRequestError, apiGet, requestWithRetry } from '../../shared/api.ts'
 
@@ -11,7 +10,7 @@ export type ImageAddition = { readonly id: string; readonly sku?: string | undef
 /** Appends images to a listing as it is now, and returns the IDs that didn't fit. Repeating it changes nothing. */
 export async function addImagesToListing(listingId: string, additions: readonly ImageAddition[]): Promise<string[]> {
   for (let attempt = 1; ; attempt++) {
-    const { data: listing } = await apiGet<{ data: Listing }>(`/listings/${listingId}`)
+    const { data: listing } = await apiGet(`/listings/${listingId}`)
     const allIds = [...new Set([...listing.images, ...additions].map(({ id }) => id))]
     const images = allIds.slice(0, maxListingImages)
 

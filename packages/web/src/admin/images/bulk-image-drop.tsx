@@ -1,4 +1,3 @@
-import type { Listing } from '@bazaar/contract'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { apiGetAll } from '../../shared/api.ts'
@@ -41,9 +40,7 @@ function BulkImageDialog({ files, onDone, onClose }: BulkImageDialogProps) {
   const { run, error } = useAction()
 
   useEffect(() => {
-    void run(async () =>
-      setPlan(matchFiles(files, await apiGetAll<Listing>(`/listings?limit=${maxListingsPerRequest}`))),
-    )
+    void run(async () => setPlan(matchFiles(files, await apiGetAll(`/listings?limit=${maxListingsPerRequest}`))))
     return () => stopper.abort()
   }, [])
 

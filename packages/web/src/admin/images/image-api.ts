@@ -6,15 +6,13 @@ import { decodeImage, encodeImage, largeEncoding, thumbnailEncoding } from './re
 /** How long one upload may take. That is enough for the largest image on a weak mobile connection. */
 const uploadTimeoutMs = 60_000
 
-type ImageResponse = { data: ListingImage }
-
 /** Stores a file in the large size, with its thumbnail. @throws ApiRequestError */
 export async function uploadImage(file: Blob): Promise<ListingImage> {
   const bitmap = await decodeImage(file)
 
   try {
     const body = await encodeImage(bitmap, largeEncoding)
-    let { data: image } = await requestWithRetry<ImageResponse>('POST', '/images', { body, timeoutMs: uploadTimeoutMs })
+    let { data: image } = await requestWithRetry('POST', '/images', { body, timeoutMs: uploadTimeoutMs })
 
     // The image is usable without a thumbnail, and `createMissingThumbnails` tries again.
     if (image.thumbnailUrl === null && Math.max(image.width, image.height) > maxThumbnailSidePx) {
@@ -33,8 +31,8 @@ export async function uploadThumbnail({ id, url }: ListingImage, bitmap: ImageBi
   const body = await encodeImage(bitmap, thumbnailEncoding)
 
   // With the version from the image's URL, the server rejects the thumbnail of a picture that has been replaced.
-  const path = `/images/${id}/thumbnail${new URL(url, location.href).search}`
-  const { data } = await requestWithRetry<ImageResponse>('PUT', path, { body, timeoutMs: uploadTimeoutMs })
+  const path = `/images/${id}/thumbnail${new URL(url, location.href).search as '' | `?${string}`}` as const
+  const { data } = await requestWithRetry('PUT', path, { body, timeoutMs: uploadTimeoutMs })
   return data
 }
 
@@ -42,6 +40,6 @@ export async function uploadThumbnail({ id, url }: ListingImage, bitmap: ImageBi
 export async function importImage(url: string): Promise<ListingImage> {
   // The retries last until the downloads that keep the server busy have ended.
   const options = { body: { url }, timeoutMs: 2 * imageDownloadTimeoutMs, retryTimeoutMs: 2 * imageDownloadTimeoutMs }
-  const { data } = await requestWithRetry<ImageResponse>('POST', '/images/download', options)
+  const { data } = await requestWithRetry('POST', '/images/download', options)
   return data
 }

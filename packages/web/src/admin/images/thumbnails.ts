@@ -31,7 +31,7 @@ async function runWhileRequested(): Promise<void> {
 }
 
 async function createThumbnails(): Promise<void> {
-  const { data: images } = await apiGet<{ data: ListingImage[] }>('/page/missing-thumbnails')
+  const { data: images } = await apiGet('/page/missing-thumbnails')
 
   for (const image of images.filter(({ url }) => !failedUrls.has(url))) {
     const file = await fetchImage(image)

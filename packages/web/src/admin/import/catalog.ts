@@ -10,8 +10,8 @@ export interface ProductsAndListings {
 /** Loads everything that an import is compared with, or that an export contains. */
 export async function fetchProductsAndListings(): Promise<ProductsAndListings> {
   const [products, listings] = await Promise.all([
-    apiGetAll<Product>('/products?limit=1000'),
-    apiGetAll<Listing>(`/listings?limit=${maxListingsPerRequest}`),
+    apiGetAll('/products?limit=1000'),
+    apiGetAll(`/listings?limit=${maxListingsPerRequest}`),
   ])
   return { products, listings }
 }

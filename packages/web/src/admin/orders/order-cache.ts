@@ -1,13 +1,11 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed, signal } from '@preact/signals'
-import { apiGet, apiGetAll, type PaginatedResponse, requestConcurrently, startPolling } from '../../shared/api.ts'
+import { apiGet, apiGetAll, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { getVersionNumber, isRegisterOrder } from './order-helpers.ts'
 import { getOutstandingRefund } from './refund-plan.ts'
-
-export type OrderListPage = PaginatedResponse<OrderWithBuyer, number>
 
 /** The most orders that the server returns in one response. */
 export const maxPageSize = 1000
@@ -110,7 +108,7 @@ async function refreshList(previous: readonly OrderWithBuyer[], fresh: readonly 
 
 /** The result has another number if `number` is the original one of an order that was rebuilt after a restore. */
 export async function loadOrder(number: number): Promise<OrderWithBuyer> {
-  const { data } = await apiGet<{ data: OrderWithBuyer }>(`/orders/${number}`)
+  const { data } = await apiGet(`/orders/${number}`)
   cacheFetchedOrders([data])
   return data
 }
@@ -188,7 +186,7 @@ async function fetchMissingBuyers(): Promise<void> {
 
   const covered = numbers.filter(number => number < first + maxOrdersPerBuyerFetch)
   const limit = Math.max(...covered) - first + 1
-  const { data } = await apiGet<OrderListPage>(`/orders?after=${first - 1}&limit=${limit}`)
+  const { data } = await apiGet(`/orders?after=${first - 1}&limit=${limit}`)
   cacheFetchedOrders(data.filter(({ number }) => buyerFetchCounts.has(number)))
 
   for (const number of covered) {

@@ -70,7 +70,7 @@ export function subscribeToOrderList(): () => void {
     if (!areCountsStale) return
     areCountsStale = false
     const error = await catchApiError(async () => {
-      orderCounts.value = (await apiGet<{ data: OrderCounts }>('/page/order-counts')).data
+      orderCounts.value = (await apiGet('/page/order-counts')).data
     })
     if (error !== null) areCountsStale = true
   })

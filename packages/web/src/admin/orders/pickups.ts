@@ -1,5 +1,5 @@
 /** The pickup orders that are ready and wait for their customers. */
-import type { OrderDetails, OrderWithBuyer } from '@bazaar/contract'
+import type { OrderDetails } from '@bazaar/contract'
 import { isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
 import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
@@ -14,7 +14,7 @@ export const readyPickups = computed(() =>
 )
 
 export async function loadReadyPickups(): Promise<void> {
-  const orders = await apiGetAll<OrderWithBuyer>(`/orders?awaitingPickup=true&limit=${maxPageSize}`)
+  const orders = await apiGetAll(`/orders?awaitingPickup=true&limit=${maxPageSize}`)
   cacheFetchedOrders(orders)
 
   // An order that someone else has handed over has to be reread, or it would stay listed here.

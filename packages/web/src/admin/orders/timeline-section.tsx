@@ -1,10 +1,12 @@
 import type {
+  ApiPath,
   BuyerHistoryEntry,
   EmailKind,
   EmailPreview,
   OrderEmail,
   OrderHistoryEntry,
   OrderWithBuyer,
+  RouteData,
 } from '@bazaar/contract'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -31,7 +33,8 @@ const emailNames: Record<EmailKind, string> = {
   withdrawal: t('Withdrawal received'),
 }
 
-const fetchData = async <Data,>(path: string): Promise<Data> => (await apiGet<{ data: Data }>(path)).data
+const fetchData = async <Path extends string>(path: ApiPath<'GET', Path>): Promise<RouteData<'GET', Path>> =>
+  ((await apiGet<Path>(path)) as { data: RouteData<'GET', Path> }).data
 
 export function useOrderEmails(order: OrderWithBuyer): readonly OrderEmail[] {
   const [emails, setEmails] = useState<readonly OrderEmail[]>([])
@@ -44,7 +47,7 @@ export function useOrderEmails(order: OrderWithBuyer): readonly OrderEmail[] {
   return emails
 }
 
-type History = { orderEntries: OrderHistoryEntry[]; buyerEntries: BuyerHistoryEntry[] }
+type History = { orderEntries: readonly OrderHistoryEntry[]; buyerEntries: readonly BuyerHistoryEntry[] }
 
 export function useHistory(order: OrderWithBuyer): { history: History | null; error: ApiRequestError | null } {
   const [history, setHistory] = useState<History | null>(null)
@@ -54,8 +57,8 @@ export function useHistory(order: OrderWithBuyer): { history: History | null; er
     let isLatest = true
     void catchApiError(async () => {
       const [orderEntries, buyerEntries] = await Promise.all([
-        fetchData<OrderHistoryEntry[]>(`/page/orders/${order.number}/history`),
-        fetchData<BuyerHistoryEntry[]>(`/page/orders/${order.number}/buyer-history`),
+        fetchData(`/page/orders/${order.number}/history`),
+        fetchData(`/page/orders/${order.number}/buyer-history`),
       ])
       if (isLatest) setHistory({ orderEntries, buyerEntries })
     }).then(failure => isLatest && setError(failure))

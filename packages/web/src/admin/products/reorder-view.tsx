@@ -1,4 +1,3 @@
-import type { BulkListingResult } from '@bazaar/contract'
 import { maxListingsPerRequest } from '@bazaar/contract/store/listing-rules'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, requestWithRetry } from '../../shared/api.ts'
@@ -130,7 +129,7 @@ async function savePositions(rows: readonly ProductGroup[]): Promise<void> {
 
   for (let start = 0; start < changes.length; start += maxListingsPerRequest) {
     const body = { listings: changes.slice(start, start + maxListingsPerRequest) }
-    const { data } = await requestWithRetry<{ data: BulkListingResult[] }>('PUT', '/listings', { body })
+    const { data } = await requestWithRetry('PUT', '/listings', { body })
 
     const failure = data.find(({ error }) => error !== undefined)?.error
     if (failure !== undefined) throw new ApiRequestError(failure.reason, failure.message, {}, failure.code)

@@ -1,5 +1,5 @@
 /** A count can find fewer units than open orders need. The server keeps those orders' units in the stock. */
-import type { OrderDetails, Product } from '@bazaar/contract'
+import type { OrderDetails } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
 import { apiGet, apiGetAll } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -21,7 +21,7 @@ export async function saveCountDownToZero(name: string, counted: number, seen: n
     // If someone else has counted this product meanwhile, their correction must not be applied twice.
     const { sum, total } = await findCountsSince(name, since)
     const expected = seen + sum
-    const { data: product } = await apiGet<{ data: Product }>(getProductPath(name))
+    const { data: product } = await apiGet(getProductPath(name))
 
     shortage = Math.max(0, expected - counted - product.quantity)
     await saveStockCount({ name, counted, seen: expected - shortage, ifCorrections: total })
@@ -65,7 +65,7 @@ export function ShortageNotices({ shortages }: { shortages: ReadonlyMap<string, 
 }
 
 async function fetchOpenOrders(): Promise<OrderDetails[]> {
-  const fetchOrders = (filter: string) => apiGetAll<OrderDetails>(`/orders?${filter}&limit=${maxPageSize}`)
+  const fetchOrders = (filter: string) => apiGetAll(`/orders?${filter}&limit=${maxPageSize}`)
 
   // Reservations are read first, so that one that is paid in between isn't missed.
   const orders = [...(await fetchOrders('state=held')), ...(await fetchOrders('packed=false'))]

@@ -17,8 +17,8 @@ export type ReportDateRange = readonly [from: string, to: string]
 const refreshIntervalsMs = { day: 5000, longer: 30_000 }
 
 const reportsByPath = signal<ReadonlyMap<string, CachedSalesReport>>(new Map())
-const getReportPath = ([from, to]: ReportDateRange, extraQuery: string): string =>
-  `/sales?from=${from}&to=${to}${extraQuery}`
+const getReportPath = ([from, to]: ReportDateRange, extraQuery: string) =>
+  `/sales?from=${from}&to=${to}${extraQuery}` as const
 
 export const getNetPayments = ({ charged, refunded, chargedBack }: CachedSalesReport): number =>
   sumAmounts([charged, -refunded, -chargedBack])
@@ -58,7 +58,7 @@ export async function fetchSalesReport(range: ReportDateRange, extraQuery: strin
   const isFinal = lastDate < today.peek()
   const path = getReportPath(range, extraQuery)
 
-  const report = { ...(await apiGet<Sales>(path)), isFinal }
+  const report = { ...(await apiGet(path)), isFinal }
   setMapEntry(reportsByPath, path, report)
   return report
 }

@@ -3,7 +3,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { chooseOrder, getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { parseTrackingFile, planTracking, type TrackingFile } from '@bazaar/products'
-import { apiGet, type PaginatedResponse } from '../../shared/api.ts'
+import { apiGet } from '../../shared/api.ts'
 import { cachedOrders, loadOrdersToShip } from '../orders/order-cache.ts'
 import type { Shipment } from './shipments.ts'
 
@@ -37,8 +37,8 @@ async function fetchOrders(numbers: readonly number[]): Promise<Map<number, Orde
   for (const number of numbers.toSorted((a, b) => a - b)) {
     if (number <= searchedUpTo) continue
 
-    const path = `/orders?after=${number - 1}&limit=${lookupPageSize}`
-    const { data, next } = await apiGet<PaginatedResponse<OrderWithBuyer, number>>(path)
+    const path = `/orders?after=${number - 1}&limit=${lookupPageSize}` as const
+    const { data, next } = await apiGet(path)
     for (const order of data) orders.set(order.number, order)
     searchedUpTo = next ?? Number.POSITIVE_INFINITY
   }

@@ -1,5 +1,4 @@
-import type { ClusterStatus } from '@bazaar/client'
-import type { CatalogChange, Product, TokenPermission } from '@bazaar/contract'
+import type { CatalogChange, Cluster, Product, ShopInfo, TokenPermission } from '@bazaar/contract'
 import { getSystemTimeZone, type ShopTimeZone, toLocalDate } from '@bazaar/contract/util/days'
 import { decodeOrKeep } from '@bazaar/contract/util/text'
 import { computed, effect, signal } from '@preact/signals'
@@ -24,35 +23,11 @@ import {
   tokenStorageKey,
 } from '../../shared/storage.ts'
 
-/** The shop's settings and the user's permissions, from `GET /page/shop`. They load before any view is shown. */
-interface ShopInfo {
-  currency: string
-  address: string
-  /** The `--public-url` option, if the shop has it. */
-  publicUrl?: string
-  ordersNeedToken: boolean
-  /** True if the shop has an online store. The storefront is then served at `/`, and the admin at `/shop`. */
-  hasStore: boolean
-  /** False while the server is still loading the shop's settings. */
-  isLoaded: boolean
-  /** True while a restored or copied shop waits for its owner to confirm it. */
-  isPaused: boolean
-  isOwner: boolean
-  /** The name of this tab's access token. The owner's token has no name. */
-  by?: string
-  /** The ID of this browser's session, if the user signed in with a link. */
-  session?: string
-  may: readonly TokenPermission[]
-  hasControl: boolean
-  samples: readonly string[]
-  now: number
-}
-
 export const products = signal<ReadonlyMap<string, Product>>(new Map())
 
 /** Until the products have loaded, an empty list doesn't mean that the shop is empty. */
 export const areProductsLoaded = signal(false)
-export const clusterStatus = signal<ClusterStatus | null>(null)
+export const clusterStatus = signal<Cluster | null>(null)
 export const shopInfo = signal<ShopInfo | null>(null)
 export const isConnected = signal(false)
 
@@ -137,13 +112,13 @@ export function subscribeToShop(): void {
 }
 
 async function loadProducts(): Promise<void> {
-  const { data } = await apiGet<{ data: Product[] }>('/products')
+  const { data } = await apiGet('/products')
   products.value = indexByName(data)
   areProductsLoaded.value = true
 }
 
 export async function loadClusterStatus(): Promise<void> {
-  clusterStatus.value = (await apiGet<{ data: ClusterStatus }>('/cluster')).data
+  clusterStatus.value = (await apiGet('/cluster')).data
 }
 
 /** The code from a one-time sign-in link. `key` is an idempotency key, so that retries start only one session. */
@@ -176,7 +151,7 @@ function detectDeviceType(): string {
 export async function acceptInvitation({ code, key: idempotencyKey }: PendingInvitation): Promise<void> {
   const options = { idempotencyKey, body: { code, device: detectDeviceType() }, authToken: null }
   const error = await catchApiError(async () => {
-    const { data } = await requestWithRetry<{ data: { token: string } }>('POST', '/sessions', options)
+    const { data } = await requestWithRetry('POST', '/sessions', options)
     saveAccessToken(data.token, true)
   })
 
@@ -197,7 +172,7 @@ export async function acceptInvitation({ code, key: idempotencyKey }: PendingInv
 }
 
 export async function signIn(token: string): Promise<boolean> {
-  const { data } = await requestWithRetry<{ data: ShopInfo }>('GET', '/page/shop', { authToken: token })
+  const { data } = await requestWithRetry('GET', '/page/shop', { authToken: token })
   if (data.may.length === 0) return false
 
   saveAccessToken(token)
@@ -214,7 +189,7 @@ export async function signOut(): Promise<void> {
 
 export async function loadShopInfo(): Promise<void> {
   const token = accessToken.peek()
-  const { data } = await apiGet<{ data: ShopInfo }>('/page/shop')
+  const { data } = await apiGet('/page/shop')
 
   // If the user has signed in or out in the meantime, the response describes someone else.
   if (token !== accessToken.peek()) return loadShopInfo()
@@ -305,7 +280,7 @@ export const pollOnHandStock = (): (() => void) =>
 
     for (const name of names) staleProductNames.delete(name)
     const query = names.map(name => `name=${encodeURIComponent(name)}`).join('&')
-    const { data } = await apiGet<{ data: Product[] }>(`/products?${query}`)
+    const { data } = await apiGet(`/products?${query}`)
     products.value = indexByName([...products.value.values(), ...data])
   })
 

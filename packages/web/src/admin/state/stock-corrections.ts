@@ -4,7 +4,7 @@
  * server rejects a save if yet another one arrives after that.
  */
 import type { Product, ProductChange } from '@bazaar/contract'
-import { type ApiRequestError, apiGet, catchApiError, type PaginatedResponse } from '../../shared/api.ts'
+import { type ApiRequestError, apiGet, catchApiError } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { getProductPath } from './product-api.ts'
 
@@ -30,16 +30,14 @@ export interface Corrections {
   readonly total: number | undefined
 }
 
-type HistoryPage = PaginatedResponse<ProductChange> & { corrections?: number }
-
 /** Sums the changes of the given kinds, from the newest back to the first one for which `wasSeen` holds. */
 async function sumUnseenChanges(
   name: string,
   kinds: readonly ProductChange['what'][],
   wasSeen: (change: ProductChange, totalAfterChange: number) => boolean,
 ): Promise<Corrections> {
-  const path = `${getProductPath(name)}/history`
-  let page = await apiGet<HistoryPage>(path)
+  const path = `${getProductPath(name)}/history` as const
+  let page = await apiGet(path)
   const total = page.corrections
   let remaining = total ?? Number.POSITIVE_INFINITY
   let sum = 0
@@ -52,7 +50,7 @@ async function sumUnseenChanges(
     }
 
     if (page.next === null) return { sum, total }
-    page = await apiGet<HistoryPage>(`${path}?before=${page.next}`)
+    page = await apiGet(`${path}?before=${page.next}`)
   }
 }
 

@@ -1,7 +1,7 @@
+import type { StoreResponse } from '@bazaar/contract'
 import { followsEuRules } from '@bazaar/contract/store/region'
 import { computed, effect, signal, untracked } from '@preact/signals'
 import { apiGet, startPolling } from '../../shared/api.ts'
-import type { StorefrontProduct, StoreSettingsResponse } from '../../shared/store-types.ts'
 import { listingsBySku, loadListings } from './listing-state.ts'
 import { shopInfo, userCan } from './shop-state.ts'
 
@@ -12,7 +12,7 @@ const storePollIntervalMs = 30_000
 const imagePollIntervalMs = 5 * 60_000
 
 /** The online store's settings and state, or null until they have loaded. Only the owner receives all of them. */
-export const storeInfo = signal<StoreSettingsResponse | null>(null)
+export const storeInfo = signal<StoreResponse | null>(null)
 
 export const isTestMode = computed(() => storeInfo.value?.isTest === true && storeInfo.value.state !== 'none')
 
@@ -40,7 +40,7 @@ let latestAppliedLoad = 0
 /** Call this after changing the store's settings. */
 export async function loadStoreInfo(): Promise<void> {
   const load = ++startedLoads
-  const { data } = await apiGet<{ data: StoreSettingsResponse }>('/store')
+  const { data } = await apiGet('/store')
 
   // A slow response from before a change must not replace a newer one.
   if (load < latestAppliedLoad) return
@@ -51,7 +51,7 @@ export async function loadStoreInfo(): Promise<void> {
 async function loadProductImages(): Promise<void> {
   if (userCan('stock')) return loadListings()
 
-  const { data: listings } = await apiGet<{ data: StorefrontProduct[] }>('/store/products')
+  const { data: listings } = await apiGet('/store/products')
   publicImages.value = new Map(listings.flatMap(({ name, picture }) => (picture ? [[name, picture]] : [])))
 }
 

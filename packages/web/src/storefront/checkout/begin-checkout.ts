@@ -73,7 +73,7 @@ async function createCheckoutSession(): Promise<CheckoutResponse> {
   const deadline = performance.now() + checkoutRetryTimeoutMs
 
   while (true) {
-    const result = await requestOnce<{ data: CheckoutResponse }>('POST', '/checkout', options)
+    const result = await requestOnce('POST', '/checkout', options)
     if (!(result instanceof ApiRequestError)) return result.data
 
     const shouldGiveUp =

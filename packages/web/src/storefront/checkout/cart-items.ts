@@ -29,7 +29,7 @@ export async function loadCartItems(names = Object.keys(cart.value.units)): Prom
   do {
     const batch = names.slice(items.length, items.length + maxCartLookupItems)
     const query = new URLSearchParams(batch.map(name => ['name', name]))
-    const response = await getAnonymously<{ data: (CartItem | null)[]; state: string }>(`/page/cart?${query}`)
+    const response = await getAnonymously(`/page/cart?${query}`)
     items.push(...response.data)
     state = response.state
   } while (items.length < names.length)

@@ -91,7 +91,7 @@ async function sendWithdrawal(fields: FormData, sessionId: string | null): Promi
     sessionId === null ? { number: Number(read('number').replace('#', '')), email: read('email') } : { page: sessionId }
   const body = { ...order, name, items: read('items') || undefined }
 
-  const { data } = await requestWithRetry<{ data: WithdrawalReceipt }>('POST', '/withdrawals', {
+  const { data } = await requestWithRetry('POST', '/withdrawals', {
     body,
     authToken: null,
   })

@@ -1,4 +1,4 @@
-import type { StockPoll, StorefrontInfo } from '@bazaar/contract'
+import type { ApiPath, RouteResponse, StockPoll } from '@bazaar/contract'
 import { abortAfter, catchApiError, requestWithRetry, toRelativeUrl } from '../../shared/api.ts'
 import { storefrontInfo, storeState, storeTime } from './store-info.ts'
 
@@ -14,10 +14,11 @@ const clockToleranceMs = 1500
 let clockOffsetMs = 0
 
 /** Sends a GET without a token, so even the owner sees what customers see. */
-export const getAnonymously = <T>(path: string): Promise<T> => requestWithRetry('GET', path, { authToken: null })
+export const getAnonymously = <Path extends string>(path: ApiPath<'GET', Path>): Promise<RouteResponse<'GET', Path>> =>
+  requestWithRetry<'GET', Path>('GET', path, { authToken: null })
 
 export async function reloadStorefrontInfo(): Promise<void> {
-  const { data } = await getAnonymously<{ data: StorefrontInfo & { now: number } }>('/store')
+  const { data } = await getAnonymously('/store')
   const { logo, header, guarantee } = storefrontInfo.value
 
   // Swapping images would move the page under the visitor.
@@ -80,7 +81,9 @@ export function watchStock(query: URLSearchParams, onChange: (poll: StockPoll) =
     const offsetMs = Date.parse(response.headers.get('date') ?? '') - Date.now()
     if (Math.abs(offsetMs - clockOffsetMs) > clockToleranceMs) clockOffsetMs = offsetMs
 
-    const body: { data: StockPoll } | null = response.ok ? await response.json().catch(() => null) : null
+    const body: RouteResponse<'GET', '/store/stock'> | null = response.ok
+      ? await response.json().catch(() => null)
+      : null
     if (body !== null) {
       etag = response.headers.get('etag')
       reportedState = body.data.state

@@ -1,6 +1,6 @@
-import type { BackupStatus } from '@bazaar/contract'
+import type { ApiPath, BackupStatus, HttpMethod, RouteResponse } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { ApiRequestError, apiGet, requestOnce } from '../../../shared/api.ts'
+import { ApiRequestError, apiGet, type RequestBody, requestOnce } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 
 /** Outlasts the shop's limit on testing a bucket. */
@@ -12,15 +12,21 @@ let changeCount = 0
 
 export async function loadBackupStatus(): Promise<void> {
   const changesBefore = changeCount
-  const { data } = await apiGet<{ data: BackupStatus }>('/backups')
+  const { data } = await apiGet('/backups')
 
   // A slow response must not bring back what the owner has changed since.
   if (changeCount === changesBefore) backupStatus.value = data
 }
 
+type ChangePath = '/backups/run' | '/backups/destination'
+
 /** Sends a request that responds with the new status. @throws ApiRequestError */
-export async function changeBackups(method: string, path: string, body?: unknown): Promise<void> {
-  const response = await requestOnce<{ data: BackupStatus }>(method, path, { body, timeoutMs: changeTimeoutMs })
+export async function changeBackups<Method extends HttpMethod, Path extends ChangePath>(
+  method: Method,
+  path: ApiPath<Method, Path>,
+  body?: RequestBody<Method, Path>,
+): Promise<void> {
+  const response = await requestOnce<Method, Path>(method, path, { body, timeoutMs: changeTimeoutMs })
 
   if (response instanceof ApiRequestError) {
     // The usual text for this reason is about an order.
@@ -29,5 +35,5 @@ export async function changeBackups(method: string, path: string, body?: unknown
   }
 
   changeCount++
-  backupStatus.value = response.data
+  backupStatus.value = (response as RouteResponse<HttpMethod, ChangePath>).data
 }

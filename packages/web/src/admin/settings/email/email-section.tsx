@@ -61,7 +61,7 @@ function SendingCard({ mail, onEdit }: { mail: NonNullable<OwnerSettings['mail']
     setSending(true)
 
     const error = await catchApiError(async () => {
-      const { to } = await postOnce<{ to: string }>('/store/test-email', sendTimeoutMs)
+      const { to } = await postOnce('/store/test-email', sendTimeoutMs)
       setResult({
         isSent: true,
         message: t('Test email sent to {to}. If it doesn’t arrive, check your spam folder.', { to }),
@@ -158,8 +158,7 @@ function PreviewDialog({ kind, onClose }: { kind: EmailKind; onClose: () => void
   const [preview, setPreview] = useState<EmailPreview | null>(null)
   const { run, error } = useAction()
 
-  const load = async () =>
-    setPreview((await apiGet<{ data: EmailPreview }>(`/store/emails/${kind}?language=${language}`)).data)
+  const load = async () => setPreview((await apiGet(`/store/emails/${kind}?language=${language}`)).data)
   useEffect(() => void run(load), [kind])
 
   return (

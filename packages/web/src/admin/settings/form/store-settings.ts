@@ -1,7 +1,6 @@
-import type { StoreChange } from '@bazaar/contract'
+import type { ApiPath, RouteData, StoreChange, StoreResponse } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { ApiRequestError, apiGet, requestOnce, requestWithRetry } from '../../../shared/api.ts'
-import type { StoreSettingsResponse } from '../../../shared/store-types.ts'
 import { clearSalesReports } from '../../sales/sales-report.ts'
 import { loadShopInfo } from '../../state/shop-state.ts'
 import { storeInfo } from '../../state/store-info.ts'
@@ -10,10 +9,7 @@ import { storeInfo } from '../../state/store-info.ts'
 const verifyTimeoutMs = 90_000
 
 /** The store's settings as the owner receives them. */
-export interface OwnerSettings extends StoreSettingsResponse {
-  isOpen: boolean
-  eraseAfterMonths: number | null
-}
+export type OwnerSettings = Required<StoreResponse>
 
 export type SectionProps = { store: OwnerSettings }
 
@@ -24,22 +20,22 @@ let saveCount = 0
 
 export async function loadStoreSettings(): Promise<OwnerSettings> {
   const saveCountBefore = saveCount
-  const { data } = await apiGet<{ data: OwnerSettings }>('/store')
+  const { data } = await apiGet('/store')
 
   // After the owner's session has ended, the response has only the public settings.
   const isComplete = data.isOpen !== undefined
-  if (isComplete && saveCount === saveCountBefore) storeSettings.value = data
+  if (isComplete && saveCount === saveCountBefore) storeSettings.value = data as OwnerSettings
 
-  return storeSettings.peek() ?? data
+  return storeSettings.peek() ?? (data as OwnerSettings)
 }
 
 /** Saves store settings. This bypasses the outbox, which would write a secret key to browser storage. */
 export async function saveStoreSettings(body: StoreChange): Promise<void> {
   const needsVerifying = body.key !== undefined || Boolean(body.mail) || Boolean(body.stripeTax)
   const options = { body, timeoutMs: needsVerifying ? verifyTimeoutMs : undefined }
-  const { data } = await requestWithRetry<{ data: OwnerSettings }>('PUT', '/store', options)
+  const { data } = await requestWithRetry('PUT', '/store', options)
   saveCount++
-  storeSettings.value = data
+  storeSettings.value = data as OwnerSettings
   storeInfo.value = data
 
   // Voiding test orders also changes the reports of past days.
@@ -48,8 +44,11 @@ export async function saveStoreSettings(body: StoreChange): Promise<void> {
 }
 
 /** Sends a request that isn't safe or quick to repeat. @throws ApiRequestError */
-export async function postOnce<Data>(path: string, timeoutMs: number): Promise<Data> {
-  const response = await requestOnce<{ data: Data }>('POST', path, { timeoutMs })
+export async function postOnce<Path extends string>(
+  path: ApiPath<'POST', Path>,
+  timeoutMs: number,
+): Promise<RouteData<'POST', Path>> {
+  const response = await requestOnce<'POST', Path>('POST', path, { timeoutMs })
   if (response instanceof ApiRequestError) throw response
-  return response.data
+  return (response as { data: RouteData<'POST', Path> }).data
 }

@@ -17,7 +17,7 @@ const maxSearchedOrders = 200
 
 async function fetchRegisterSales(since: string): Promise<OrderDetails[]> {
   const query = `before=${Number.MAX_SAFE_INTEGER}&limit=${maxSearchedOrders}&abandoned=false`
-  const { data } = await apiGet<{ data: OrderDetails[] }>(`/orders?${query}`)
+  const { data } = await apiGet(`/orders?${query}`)
 
   const isCounted = (order: OrderDetails) => hasBeenCharged(order) && !isVoidPracticeSale(order)
   return data.filter(order => isRegisterOrder(order) && isCounted(order) && (order.createdAt ?? '') >= since)

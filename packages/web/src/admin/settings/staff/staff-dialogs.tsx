@@ -1,3 +1,4 @@
+import type { TokenSummary } from '@bazaar/contract'
 import { maxTokenNameLength, tokenNamePattern } from '@bazaar/contract/api/limits'
 import { useState } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
@@ -16,7 +17,6 @@ import {
   type IssuedCredential,
   revokeAccess,
   staffAccess,
-  type TokenListItem,
 } from './staff-access.ts'
 
 /** How long an integration's old token stays valid after it's replaced. */
@@ -34,8 +34,8 @@ export function GrantAccessDialog({ isPerson, onClose }: DialogProps & { isPerso
     setNameError(problem)
     if (problem !== '') return
 
-    const permissions = ['orders', 'stock'].filter(permission => getField(permission) !== '')
-    const body = { name, may: permissions.length === 0 ? ['read'] : permissions }
+    const permissions = (['orders', 'stock'] as const).filter(permission => getField(permission) !== '')
+    const body = { name, may: permissions.length === 0 ? (['read'] as const) : permissions }
     setCredential(await createCredential(isPerson ? '/invitations' : '/tokens', body))
   }
 
@@ -112,7 +112,7 @@ export function OwnerLinkDialog({ onClose }: DialogProps) {
   )
 }
 
-export function TokenDialog({ token, onClose }: DialogProps & { token: TokenListItem }) {
+export function TokenDialog({ token, onClose }: DialogProps & { token: TokenSummary }) {
   const { name, may, isPerson } = token
   const [credential, setCredential] = useState<IssuedCredential | null>(null)
   const [isRemoving, setRemoving] = useState(false)
@@ -155,7 +155,7 @@ function RemoveDialog({
   token: { name, isPerson },
   onCancel,
   onClose,
-}: DialogProps & { token: TokenListItem; onCancel: () => void }) {
+}: DialogProps & { token: TokenSummary; onCancel: () => void }) {
   const remove = async () => {
     await revokeAccess(getTokenPath(name), 'TOKEN_NOT_FOUND')
     showToast(t('{name} was removed.', { name }))
@@ -177,4 +177,4 @@ function RemoveDialog({
   )
 }
 
-const getTokenPath = (name: string): string => `/tokens/${encodeURIComponent(name)}`
+const getTokenPath = (name: string): `/tokens/${string}` => `/tokens/${encodeURIComponent(name)}`

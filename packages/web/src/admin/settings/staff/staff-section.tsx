@@ -1,3 +1,4 @@
+import type { TokenSummary } from '@bazaar/contract'
 import { useEffect } from 'preact/hooks'
 import { catchApiError, startPolling } from '../../../shared/api.ts'
 import { dayMs, serverNow } from '../../../shared/clock.ts'
@@ -9,7 +10,7 @@ import { Button, ButtonLink } from '../../ui/button.tsx'
 import { getErrorMessages } from '../../ui/error-messages.ts'
 import { Card, EmptyState, ListRow } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast-state.ts'
-import { describePermissions, loadStaffAccess, revokeAccess, staffAccess, type TokenListItem } from './staff-access.ts'
+import { describePermissions, loadStaffAccess, revokeAccess, staffAccess } from './staff-access.ts'
 import { GrantAccessDialog, OwnerLinkDialog, TokenDialog } from './staff-dialogs.tsx'
 
 /** If an integration hasn't used its token for this many days, its last use is highlighted. */
@@ -83,7 +84,7 @@ const EditLink = ({ name }: { name: string }) => (
   <ButtonLink variant="link" href={staffHref(name)} aria-label={t('Edit {name}', { name })} label={t('Edit')} />
 )
 
-function CurrentDialog({ tokens }: { tokens: readonly TokenListItem[] }) {
+function CurrentDialog({ tokens }: { tokens: readonly TokenSummary[] }) {
   const { action } = route.value
   const close = () => replaceRoute(staffHref())
 

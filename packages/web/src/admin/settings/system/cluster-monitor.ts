@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@bazaar/client'
+import type { ApiPath, Cluster, RouteData } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { getAuthHeaders, startPolling, toRelativeUrl } from '../../../shared/api.ts'
 import { shopInfo } from '../../state/shop-state.ts'
@@ -9,7 +9,7 @@ const sampleIntervalMs = 500
 const processStatesIntervalMs = 1000
 const requestTimeoutMs = 2000
 
-export const monitoredCluster = signal<ClusterStatus | null>(null)
+export const monitoredCluster = signal<Cluster | null>(null)
 
 /** True while the frontend process responds. */
 export const isFrontendReachable = signal(true)
@@ -33,18 +33,18 @@ export function startClusterMonitor(): () => void {
 
 export async function loadProcessStates(): Promise<void> {
   if (shopInfo.value?.hasControl !== true) return
-  const processes = await tryFetch<{ name: string; state: string }[]>('/page/processes')
+  const processes = await tryFetch('/page/processes')
   if (processes !== null) processStates.value = new Map(processes.map(({ name, state }) => [name, state]))
 }
 
 async function refreshClusterStatus(): Promise<void> {
-  const status = await tryFetch<ClusterStatus>('/page/cluster')
+  const status = await tryFetch('/page/cluster')
   isFrontendReachable.value = status !== null
   if (status !== null) monitoredCluster.value = status
 }
 
 /** Fetches with a short timeout and no retries, so an outage shows up right away. Returns null on any failure. */
-async function tryFetch<T>(path: string): Promise<T | null> {
+async function tryFetch<Path extends string>(path: ApiPath<'GET', Path>): Promise<RouteData<'GET', Path> | null> {
   try {
     const response = await fetch(toRelativeUrl(path), {
       headers: getAuthHeaders(),

@@ -51,7 +51,7 @@ export async function runProcessAction(process: string, action: ProcessControlAc
 }
 
 async function sendAction(process: string, action: ProcessControlAction): Promise<void> {
-  const path = `/page/processes/${process}/${action}`
+  const path = `/page/processes/${process}/${action}` as const
 
   // Don't retry: a killed frontend can't respond, and a retry would kill it again after it restarts.
   if (process.startsWith('frontend')) {

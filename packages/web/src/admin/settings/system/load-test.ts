@@ -1,4 +1,3 @@
-import type { OrderDetails } from '@bazaar/contract'
 import { signal } from '@preact/signals'
 import { apiGetAll, catchApiError, delay, generateIdempotencyKey, requestWithRetry } from '../../../shared/api.ts'
 import { loadTestKeyPrefix } from '../../orders/order-helpers.ts'
@@ -81,7 +80,7 @@ async function placeOrder(clientId: number, name: string, type: 'buy' | 'sell'):
 
   const startedAtMs = performance.now()
   const error = await catchApiError(async () => {
-    const { data } = await requestWithRetry<{ data: OrderDetails }>('POST', '/orders', options)
+    const { data } = await requestWithRetry('POST', '/orders', options)
     unverifiedKeys.set(data.number, options.idempotencyKey)
     loadTestTotals.acknowledged++
   })
@@ -102,7 +101,7 @@ async function verifyPendingOrders(): Promise<void> {
   const expected = [...unverifiedKeys]
   if (expected.length === 0) return
 
-  const storedOrders = await apiGetAll<OrderDetails>('/orders?limit=1000', Math.min(...unverifiedKeys.keys()) - 1)
+  const storedOrders = await apiGetAll('/orders?limit=1000', Math.min(...unverifiedKeys.keys()) - 1)
   const storedKeys = new Map(storedOrders.map(({ number, key }) => [number, key]))
   for (const [number, key] of expected) {
     unverifiedKeys.delete(number)

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@bazaar/client'
+import type { Cluster } from '@bazaar/contract'
 import { t } from '../../../shared/i18n.ts'
 import { shopInfo } from '../../state/shop-state.ts'
 import { Button } from '../../ui/button.tsx'
@@ -8,7 +8,7 @@ import { type ProcessControlAction, runProcessAction } from './fault-injection.t
 /** A process is shown as lagging once it's this many log entries behind. A smaller lag is normal. */
 const minReportedLag = 50
 
-export function ProcessList({ status: { frontend, leader, replicas, catalogs } }: { status: ClusterStatus }) {
+export function ProcessList({ status: { frontend, leader, replicas, catalogs } }: { status: Cluster }) {
   return (
     <ul class="card list processes">
       <ProcessRow
@@ -42,7 +42,7 @@ function describeFrontend(leader: string | null): string {
   return leader ? t('Sends orders to {leader}', { leader }) : t('Waiting for a leader')
 }
 
-function describeReplica(replica: ClusterStatus['replicas'][number]): string {
+function describeReplica(replica: Cluster['replicas'][number]): string {
   if (replica.role === 'down') return describeDownProcess(replica.name)
 
   const { role, term, lag, orders } = replica

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '@bazaar/client'
+import type { Cluster } from '@bazaar/contract'
 import { useEffect } from 'preact/hooks'
 import { t } from '../../../shared/i18n.ts'
 import { TimeZoneButton } from '../../frame/clock-banner.tsx'
@@ -89,7 +89,7 @@ function getRecentFault(): ObservedFault | null {
   return !fault.isRecovered || performance.now() - fault.atMs < faultReportMs ? fault : null
 }
 
-function describeCluster({ leader, replicas, catalogs }: ClusterStatus, canRunLoadTest: boolean): StatusMessage {
+function describeCluster({ leader, replicas, catalogs }: Cluster, canRunLoadTest: boolean): StatusMessage {
   const fault = getRecentFault()
   if (!isFrontendReachable.value) {
     const wasFrontendKilled = fault?.process.startsWith('frontend') === true

@@ -1,0 +1,25 @@
+import type { TokenPermission } from './tokens.ts'
+
+/** The shop's settings and the user's permissions, from `GET /page/shop`. */
+export interface ShopInfo {
+  currency: string
+  address?: string
+  /** The `--public-url` option, if the shop has it. */
+  publicUrl?: string
+  ordersNeedToken: boolean
+  /** True if the shop has an online store. The storefront is then served at `/`, and the admin at `/shop`. */
+  hasStore: boolean
+  /** False while the server is still loading the shop's settings. */
+  isLoaded: boolean
+  /** True while a restored or copied shop waits for its owner to confirm it. */
+  isPaused: boolean
+  isOwner: boolean
+  /** The name of the caller's token. The owner's token has no name. */
+  by?: string
+  /** The ID of the caller's session, if the user signed in with a link. */
+  session?: string
+  may: readonly TokenPermission[]
+  hasControl: boolean
+  samples: readonly string[]
+  now: number
+}
