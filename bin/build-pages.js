@@ -3,6 +3,7 @@
  * with its styles and script inlined, and a Content-Security-Policy that lists their hashes. The storefront is rendered
  * by the frontend, so it becomes a script for browsers and a module for the server.
  */
+import assert from 'node:assert'
 import { hash } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -12,6 +13,13 @@ import { brotliCompress, brotliCompressSync, constants, gzipSync } from 'node:zl
 import { build } from 'esbuild'
 import { adminBrowsers, assertSupportedStyle, publicBrowsers } from './browsers.js'
 import { adminLanguages, createTranslator, languages } from './translate.js'
+
+/**
+ * @import { BuildOptions, BuildResult, Metafile, Plugin } from 'esbuild'
+ * @import { Browsers } from './browsers.js'
+ * @typedef {ReturnType<typeof createOutput>} Output
+ * @typedef {ReturnType<typeof createTranslator>} Translator
+ */
 
 const sourceDirectory = join(import.meta.dirname, '../packages/web/src')
 const etagLength = 22
@@ -36,11 +44,15 @@ const apps = [
   },
 ]
 
+/** @satisfies {BuildOptions} */
 const sharedOptions = { metafile: true, bundle: true, jsx: 'automatic', jsxImportSource: 'preact', logLevel: 'warning' }
 
 /**
  * Writes the pages to the frontend's build directory. `runBuild` gets esbuild's options for each of them. A draft is
  * barely compressed, and may leave translations unused. Returns the metafiles, which list the bundled sources.
+ *
+ * @param {string} distDirectory
+ * @param {{ runBuild?: (options: BuildOptions) => Promise<BuildResult>, isDraft?: boolean }} options
  */
 export async function buildPages(distDirectory, { runBuild = build, isDraft = false } = {}) {
   const output = createOutput(join(distDirectory, 'public'), isDraft)
@@ -52,14 +64,24 @@ export async function buildPages(distDirectory, { runBuild = build, isDraft = fa
     ...apps.filter(app => app.languages.includes(translator.language)).map(app => describeApp(output, app, translator)),
   ])
 
+  /** @type {Metafile[]} */
   const metafiles = []
-  for (const options of [...builds, describeApiDocs(output)]) metafiles.push((await runBuild(options))?.metafile)
+  for (const options of [...builds, describeApiDocs(output)]) {
+    const { metafile } = await runBuild(options)
+    if (metafile !== undefined) metafiles.push(metafile)
+  }
+
   if (!isDraft) for (const translator of translators) translator.finish()
   await Promise.all(output.compressions)
 
   return metafiles
 }
 
+/**
+ * @param {Output} output
+ * @param {(typeof apps)[number]} app
+ * @param {Translator} translator
+ */
 function describeApp(output, { name, entryPoints, browsers, languages }, { language, plugin, sentence }) {
   return describeBrowserBuild(entryPoints, browsers, [plugin], (script, style) => {
     const template = readFileSync(join(sourceDirectory, 'index.html'), 'utf8')
@@ -80,7 +102,12 @@ function describeApp(output, { name, entryPoints, browsers, languages }, { langu
   })
 }
 
-/** These two builds write the files that the frontend loads in `storefront/bundles.ts`. */
+/**
+ * These two builds write the files that the frontend loads in `storefront/bundles.ts`.
+ *
+ * @param {Output} output
+ * @param {Translator} translator
+ */
 function describeStorefront(output, { language, plugin }) {
   const name = `storefront.${language}`
   const entryPoints = ['storefront/main.tsx', 'storefront/storefront.css']
@@ -91,6 +118,7 @@ function describeStorefront(output, { language, plugin }) {
   })
 
   const outfile = join(output.directory, `${name}.cjs`)
+  /** @type {BuildOptions} */
   const serverBuild = {
     ...sharedOptions,
     entryPoints: [join(sourceDirectory, 'storefront/server.tsx')],
@@ -110,7 +138,11 @@ function describeStorefront(output, { language, plugin }) {
   return [browserBuild, serverBuild]
 }
 
-/** The API docs have a looser policy, because RapiDoc loads as a separate script and uses `style` attributes. */
+/**
+ * The API docs have a looser policy, because RapiDoc loads as a separate script and uses `style` attributes.
+ *
+ * @param {Output} output
+ */
 function describeApiDocs(output) {
   return describeBrowserBuild(['api-docs/main.ts', 'api-docs/api-docs.css'], publicBrowsers, [], (script, style) => {
     const template = readFileSync(join(sourceDirectory, 'api-docs/index.html'), 'utf8')
@@ -129,13 +161,23 @@ function describeApiDocs(output) {
   })
 }
 
-/** Returns the options of a build that passes its script and its styles to `write`. */
+/**
+ * Returns the options of a build that passes its script and its styles to `write`.
+ *
+ * @param {string[]} entryPoints
+ * @param {Browsers} browsers
+ * @param {Plugin[]} plugins
+ * @param {(script: string, style: string) => void} write
+ * @returns {BuildOptions}
+ */
 function describeBrowserBuild(entryPoints, browsers, plugins, write) {
-  const writeOutputs = ({ outputFiles }) => {
-    const getOutput = extension => outputFiles.find(({ path }) => path.endsWith(extension)).text.trim()
-    assertSupportedStyle(getOutput('.css'), browsers)
-    write(getOutput('.js'), getOutput('.css'))
-  }
+  const writeOutputs = afterBuild(({ outputFiles = [] }) => {
+    const [script, style] = ['.js', '.css'].map(extension => outputFiles.find(({ path }) => path.endsWith(extension)))
+    assert(script && style, `${entryPoints.join(' and ')} must build a script and a stylesheet`)
+
+    assertSupportedStyle(style.text, browsers)
+    write(script.text.trim(), style.text.trim())
+  })
 
   return {
     ...sharedOptions,
@@ -149,12 +191,18 @@ function describeBrowserBuild(entryPoints, browsers, plugins, write) {
     logOverride: { 'unsupported-regexp': 'error' },
     // Safari has had these since 11.1. esbuild counts only the latest version of Unicode as support.
     supported: { 'regexp-unicode-property-escapes': true },
-    plugins: [...plugins, afterBuild(writeOutputs)],
+    plugins: [...plugins, writeOutputs],
   }
 }
 
-/** An esbuild plugin that calls `listener` with the result of each successful build. */
+/**
+ * An esbuild plugin that calls `listener` with the result of each successful build.
+ *
+ * @param {(result: BuildResult) => void} listener
+ * @returns {Plugin}
+ */
 export function afterBuild(listener) {
+  /** @param {BuildResult} result */
   const handleEnd = result => {
     if (result.errors.length === 0) listener(result)
   }
@@ -162,6 +210,11 @@ export function afterBuild(listener) {
   return { name: 'after-build', setup: ({ onEnd }) => onEnd(handleEnd) }
 }
 
+/**
+ * @param {string} template
+ * @param {string} script
+ * @param {string} style
+ */
 function inlineAssets(template, script, style) {
   // The replacements are functions, because `$&` has a special meaning in a replacement string.
   return template
@@ -169,11 +222,19 @@ function inlineAssets(template, script, style) {
     .replace('<!-- script -->', () => `<script type="module">${script}</script>`)
 }
 
+/** @param {string} content */
 function toHashSource(content) {
   return `'sha256-${hash('sha256', content, 'base64')}'`
 }
 
-/** Writes the HTML in each encoding, and a JSON file with the page's ETag and Content-Security-Policy. */
+/**
+ * Writes the HTML in each encoding, and a JSON file with the page's ETag and Content-Security-Policy.
+ *
+ * @param {Output} output
+ * @param {string} name
+ * @param {string} html
+ * @param {string[]} policyDirectives
+ */
 function writePage(output, name, html, policyDirectives) {
   const etag = `"${hash('sha256', html, 'base64url').slice(0, etagLength)}"`
 
@@ -181,15 +242,26 @@ function writePage(output, name, html, policyDirectives) {
   output.writeJson(name, { etag, policy: policyDirectives.join('; ') })
 }
 
+/**
+ * @param {string} directory
+ * @param {boolean} isDraft
+ */
 function createOutput(directory, isDraft) {
+  /** @type {Promise<void>[]} */
   const compressions = []
+  /** @type {(file: string, content: string | Buffer) => void} */
   const write = (file, content) => writeFileSync(join(directory, file), content)
   mkdirSync(directory, { recursive: true })
 
   return {
     directory,
     compressions,
+    /** @type {(name: string, value: object) => void} */
     writeJson: (name, value) => write(`${name}.json`, JSON.stringify(value)),
+    /**
+     * @param {string} file
+     * @param {string} text
+     */
     writeCompressed(file, text) {
       write(file, text)
       write(`${file}.gz`, gzipSync(text, { level: 9 }))

@@ -12,7 +12,11 @@ const entryPoints = {
 /** These are in `packages/web/src/admin/polyfills.ts`. */
 const adminPolyfills = ['Map.groupBy', 'URL.canParse']
 
-/** The files that use a newer API, but work without it. */
+/**
+ * The files that use a newer API, but work without it.
+ *
+ * @type {Record<string, string>}
+ */
 const optionalUses = {
   'Symbol.dispose': '@preact/signals',
   'Navigator.vibrate': 'classroom-state.ts',
@@ -28,7 +32,8 @@ const findNewerApis = createApiChecker(pages.flatMap(({ files }) => files))
 for (const { browsers, files } of pages) {
   for (const { name, file } of files.flatMap(file => findNewerApis(file, browsers))) {
     const isPolyfilled = browsers === adminBrowsers && adminPolyfills.includes(name)
-    if (isPolyfilled || (name in optionalUses && file.includes(optionalUses[name]))) continue
+    const optionalIn = optionalUses[name]
+    if (isPolyfilled || (optionalIn !== undefined && file.includes(optionalIn))) continue
 
     console.error(
       `${file}: ${name} isn't in all of ${Object.entries(browsers)

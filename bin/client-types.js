@@ -8,6 +8,22 @@ import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { importSource } from './import-source.js'
 
+/**
+ * @typedef {object} Schema The keywords of JSON Schema that the contract uses.
+ * @property {string} [type]
+ * @property {string} [description]
+ * @property {unknown} [const]
+ * @property {unknown[]} [enum]
+ * @property {Schema[]} [anyOf]
+ * @property {Schema[]} [allOf]
+ * @property {Schema | Schema[]} [items]
+ * @property {Schema[]} [prefixItems]
+ * @property {Record<string, Schema>} [properties]
+ * @property {Record<string, Schema>} [patternProperties]
+ * @property {Schema} [additionalProperties]
+ * @property {string[]} [required]
+ */
+
 const packagesDirectory = join(import.meta.dirname, '../packages')
 const bundleDirectory = join(packagesDirectory, 'client/bundle')
 const typesDirectory = join(bundleDirectory, 'types')
@@ -16,8 +32,9 @@ const typesDirectory = join(bundleDirectory, 'types')
 const declarationPattern =
   /^(\/\*\*(?:(?!\*\/)[\s\S])*\*\/\n)?(export )?(?:declare )?(type|interface|class|const) (\w+).*\n(?:[ }\])].*\n)*/gm
 
+/** @type {Record<string, Schema>} */
 const schemas = await importSource('packages/contract/src/index.ts')
-const contractDeclarations = readdirSync(join(packagesDirectory, 'contract/src'), { recursive: true })
+const contractDeclarations = readdirSync(join(packagesDirectory, 'contract/src'), { recursive: true, encoding: 'utf8' })
   .filter(file => /^(api|store|util)\b.*\.ts$/.test(file))
   .sort()
   .flatMap(file => readContractDeclarations(file.slice(0, -'.ts'.length)))
@@ -27,10 +44,12 @@ mkdirSync(typesDirectory, { recursive: true })
 
 // Both sets grow during their loops as references are discovered.
 const modules = new Set(['public'])
+/** @type {Set<string>} */
 const contractNames = new Set()
 
 for (const module of modules) {
   const source = readFileSync(join(packagesDirectory, `client/dist/${module}.d.ts`), 'utf8')
+  /** @type {(match: string, names: string, specifier: string) => string} */
   const rewriteImport = (_, names, specifier) => resolveImport(module, names, specifier)
   writeModule(module, stripInternals(source).replaceAll(/(\{.*\}|\*) from '(.+)'/g, rewriteImport))
 }
@@ -60,16 +79,30 @@ const clientExport = {
 const manifest = { name, version, license, type: 'module', exports: { './client': clientExport } }
 writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 
+/**
+ * @param {string} module
+ * @param {string} text
+ */
 function writeModule(module, text) {
   writeFileSync(join(typesDirectory, `${module}.d.cts`), text)
 }
 
-/** Removes the members that only the shop's own code uses, because their types need a library. */
+/**
+ * Removes the members that only the shop's own code uses, because their types need a library.
+ *
+ * @param {string} text
+ */
 function stripInternals(text) {
   return text.replaceAll(/^import .* from '\.\/(requester|api-caller)\.ts';\n|^ *\/\*\* @internal \*\/\n.*\n/gm, '')
 }
 
-/** Notes what an import or export needs, and points it to the package's own files. */
+/**
+ * Notes what an import or export needs, and points it to the package's own files.
+ *
+ * @param {string} module
+ * @param {string} names
+ * @param {string} specifier
+ */
 function resolveImport(module, names, specifier) {
   if (specifier.startsWith('.')) {
     modules.add(basename(specifier, '.ts'))
@@ -87,39 +120,63 @@ function resolveImport(module, names, specifier) {
   return `${list} from './contract.cjs'`
 }
 
+/** @param {string} path */
 function readContractDeclarations(path) {
   const source = readFileSync(join(packagesDirectory, `contract/dist/${path}.d.ts`), 'utf8')
-  return Array.from(source.matchAll(declarationPattern), ([text, comment = '', exported, kind, name]) => {
+  return Array.from(source.matchAll(declarationPattern), ([text, comment = '', exported, kind, name = '']) => {
     return { path, text, comment, isExported: exported !== undefined, kind, name }
   })
 }
 
-/** Returns the contract's declaration of a name, or nothing for a name such as `Promise` that it doesn't declare. */
+/**
+ * Returns the contract's declaration of a name, or nothing for a name such as `Promise` that it doesn't declare.
+ *
+ * @param {string} name
+ */
 function expandDeclaration(name) {
   const declarations = contractDeclarations.filter(declaration => declaration.name === name)
   const type = declarations.find(({ kind }) => kind !== 'const')
   if (type === undefined) return /^[a-z]/.test(name) ? (declarations[0]?.text ?? '') : ''
   if (!type.text.includes(`Static<typeof ${name}>`)) return type.text
 
-  const comment = declarations[0].comment || toDocComment(schemas[name], '')
-  return `${comment}export type ${name} = ${schemaToType(schemas[name], '')}\n`
+  const schema = schemas[name]
+  if (schema === undefined) throw new Error(`the contract doesn't export the schema ${name}`)
+
+  const comment = declarations[0]?.comment || toDocComment(schema, '')
+  return `${comment}export type ${name} = ${schemaToType(schema, '')}\n`
 }
 
+/**
+ * @param {Schema} schema
+ * @param {string} indent
+ */
 function toDocComment({ description }, indent) {
   return description === undefined ? '' : `${indent}/** ${description.replaceAll('*/', '*\\/')} */\n`
 }
 
-/** Finds the exported type of a nested object, so that it's spelled out only once. */
+/**
+ * Finds the exported type of a nested object, so that it's spelled out only once.
+ *
+ * @param {Schema} schema
+ */
 function findTypeName({ properties, required }) {
   if (properties === undefined) return undefined
 
+  /** @param {Schema | undefined} schema */
   const hasShape = schema => isDeepStrictEqual([schema?.properties, schema?.required], [properties, required])
   return contractDeclarations.find(({ kind, name }) => kind === 'type' && hasShape(schemas[name]))?.name
 }
 
-/** Turns a JSON schema into a TypeScript type. */
+/**
+ * Turns a JSON schema into a TypeScript type.
+ *
+ * @param {Schema} schema
+ * @param {string} indent
+ * @returns {string}
+ */
 function schemaToType(schema, indent) {
   const { anyOf, allOf, enum: values, const: value, type = 'unknown', prefixItems, items = {} } = schema
+  /** @param {Schema} member */
   const toType = member => findTypeName(member) ?? schemaToType(member, indent)
   const tuple = prefixItems ?? items
 
@@ -128,7 +185,7 @@ function schemaToType(schema, indent) {
   if (values !== undefined) return values.map(member => JSON.stringify(member)).join(' | ')
   if (value !== undefined) return JSON.stringify(value)
   if (type === 'integer') return 'number'
-  if (type === 'array') return Array.isArray(tuple) ? `[${tuple.map(toType).join(', ')}]` : `Array<${toType(items)}>`
+  if (type === 'array') return Array.isArray(tuple) ? `[${tuple.map(toType).join(', ')}]` : `Array<${toType(tuple)}>`
   if (type !== 'object') return type
 
   const { properties, patternProperties, additionalProperties = {}, required = [] } = schema

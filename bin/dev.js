@@ -10,11 +10,24 @@ import { ClusterError, getServiceName } from '@bazaar/cluster'
 import { context } from 'esbuild'
 import { createLocalSignInLink } from '../packages/cli/src/sign-in/create-link.ts'
 import { terminationSignals } from '../packages/cli/src/terminal/signals.ts'
-import { withBenchmarkShop } from '../test/benchmarks/benchmark-shop.ts'
-import { createPng } from '../test/support/images.ts'
-import { createSampleStore } from '../test/support/screenshots/sample-store.ts'
 import { afterBuild, buildPages } from './build-pages.js'
 import { backupWorkerEntry, getServiceEntry, programOptions, services } from './program-options.js'
+
+/**
+ * @import { Cluster } from '@bazaar/cluster'
+ * @import { BuildContext, BuildOptions, BuildResult } from 'esbuild'
+ */
+
+/**
+ * The tests have no types, and a computed path keeps them out of the type check.
+ *
+ * @param {string} path
+ */
+const importTestHelper = path => import(`../test/${path}.ts`)
+
+const { withBenchmarkShop } = await importTestHelper('benchmarks/benchmark-shop')
+const { createPng } = await importTestHelper('support/images')
+const { createSampleStore } = await importTestHelper('support/screenshots/sample-store')
 
 /** This isn't the port of `bazaar up`, so both can run at once. */
 const port = Number(process.env.BAZAAR_PORT ?? 8090)
@@ -23,7 +36,9 @@ const port = Number(process.env.BAZAAR_PORT ?? 8090)
 const buildDirectory = mkdtempSync(join(tmpdir(), 'bazaar-dev-'))
 writeFileSync(join(buildDirectory, 'package.json'), '{ "type": "module" }')
 
+/** @type {BuildContext[]} */
 const watchers = []
+/** @type {Set<string | null>} */
 const staleServices = new Set()
 let onRebuild = () => {}
 
@@ -42,6 +57,7 @@ try {
     }),
   ])
 
+  /** @param {string | Buffer} chunk */
   const onOutput = chunk => process.stdout.write(chunk)
   staleServices.clear()
   await withBenchmarkShop(serve, { buildDirectory, port, currency: 'USD', isDemo: true, onOutput })
@@ -53,7 +69,12 @@ try {
   rmSync(buildDirectory, { recursive: true })
 }
 
-/** Node reads the source maps only of files that it loads after they're turned on, so a loader comes first. */
+/**
+ * Node reads the source maps only of files that it loads after they're turned on, so a loader comes first.
+ *
+ * @param {{ in: string, out: string }} entry
+ * @param {string | null} service
+ */
 async function watchProgram(entry, service) {
   const outfile = join(buildDirectory, `${entry.out}.mapped.js`)
   await watch({ ...programOptions, entryPoints: [entry.in], outfile, sourcemap: true, sourcesContent: false }, service)
@@ -62,25 +83,35 @@ async function watchProgram(entry, service) {
   writeFileSync(join(buildDirectory, `${entry.out}.js`), loader)
 }
 
-/** Resolves after the first successful build. Each later one restarts the processes of `service`, unless it's null. */
+/**
+ * Resolves after the first successful build. Each later one restarts the processes of `service`, unless it's null.
+ *
+ * @param {BuildOptions} options
+ * @param {string | null} service
+ */
 async function watch(options, service) {
+  /** @type {PromiseWithResolvers<BuildResult>} */
   const built = Promise.withResolvers()
-  const handleBuild = () => {
-    built.resolve()
+  const handleBuild = afterBuild(result => {
+    built.resolve(result)
     staleServices.add(service)
     onRebuild()
-  }
+  })
 
-  const watcher = await context({ ...options, plugins: [...options.plugins, afterBuild(handleBuild)] })
+  const watcher = await context({ ...options, plugins: [...(options.plugins ?? []), handleBuild] })
   watchers.push(watcher)
   await watcher.watch()
   await Promise.race([built.promise, shutdownRequested])
   shutdown.signal.throwIfAborted()
+  return built.promise
 }
 
+/** @param {{ cluster: Cluster, url: string, stripe: { url: string } }} target */
 async function serve(target) {
   const { cluster, url, stripe } = target
-  await createSampleStore(target, ({ width, height }) => createPng(width, height, 'c9d6ccff'))
+  /** @param {{ width: number, height: number }} size */
+  const drawImage = ({ width, height }) => createPng(width, height, 'c9d6ccff')
+  await createSampleStore(target, drawImage)
   const signInLink = await createLocalSignInLink(cluster.data, { isRoutine: true })
 
   console.log(`ready ${url}`)
@@ -97,6 +128,7 @@ async function serve(target) {
   await shutdownRequested
 }
 
+/** @param {Cluster} cluster */
 async function restartStaleProcesses(cluster) {
   const stale = new Set(staleServices)
   staleServices.clear()

@@ -7,7 +7,8 @@ const packageDirectoryPattern = /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//
 /**
  * Collects the licenses of all bundled packages, which every distribution must include.
  *
- * @param files The paths of all bundled files. A file that is itself a bundle has its licenses in `FILE.LICENSE.txt`.
+ * @param {string} root
+ * @param {string[]} files All bundled files. One that is itself a bundle has its licenses in `FILE.LICENSE.txt`.
  */
 export function collectLicenses(root, files) {
   const directories = new Set(files.flatMap(file => packageDirectoryPattern.exec(file)?.[1] ?? []))
@@ -22,7 +23,12 @@ export function collectLicenses(root, files) {
   return [...packageLicenses, ...bundleLicenses].sort().join(`\n${'-'.repeat(80)}\n\n`)
 }
 
-/** Returns a package's name and version, and its license text. */
+/**
+ * Returns a package's name and version, and its license text.
+ *
+ * @param {string} directory
+ * @returns {[string, string]}
+ */
 function readPackageLicense(directory) {
   const { name, version, license } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
   const licenseFiles = readdirSync(directory).filter(file => /^(licen[cs]e|copying|notice)/i.test(file))

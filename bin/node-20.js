@@ -11,10 +11,12 @@ Map.groupBy ??= (items, getKey) => {
   return groups
 }
 
-Promise.withResolvers ??= function () {
-  let resolve
-  let reject
-  const promise = new this((resolvePromise, rejectPromise) => {
+Promise.withResolvers ??= /** @template T */ () => {
+  /** @type {PromiseWithResolvers<T>['resolve']} */
+  let resolve = () => {}
+  let reject = () => {}
+  /** @type {Promise<T>} */
+  const promise = new Promise((resolvePromise, rejectPromise) => {
     resolve = resolvePromise
     reject = rejectPromise
   })

@@ -6,7 +6,11 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Build output goes to stderr, because scripts read the tarball's name from the stdout of `npm pack`. */
+/**
+ * Build output goes to stderr, because scripts read the tarball's name from the stdout of `npm pack`.
+ *
+ * @type {import('node:child_process').StdioOptions}
+ */
 const stdio = ['ignore', 2, 2]
 
 if (process.env.npm_config_user_agent?.startsWith('npm/')) {
@@ -15,7 +19,7 @@ if (process.env.npm_config_user_agent?.startsWith('npm/')) {
 }
 
 function isInstallInCheckout() {
-  const { npm_command: command, npm_config_local_prefix: project, npm_config_global: isGlobal } = process.env
+  const { npm_command: command = '', npm_config_local_prefix: project, npm_config_global: isGlobal } = process.env
   // For a Git URL, npm runs `npm install` in a temporary clone, and marks that run with this variable.
   const isTemporaryClone = '_PACOTE_NO_PREPARE_' in process.env
 
@@ -34,6 +38,7 @@ async function buildPackage() {
   await import('./client-types.js')
 }
 
+/** @param {string[]} args */
 function runLauncher(...args) {
   const launcher = join(import.meta.dirname, 'bazaar')
   if (spawnSync(launcher, args, { stdio }).status !== 0) process.exit(1)

@@ -4,6 +4,8 @@ import { builtinModules } from 'node:module'
 import { join } from 'node:path'
 import { trimAwsSdk } from './trim-aws-sdk.js'
 
+/** @import { BuildOptions, Plugin } from 'esbuild' */
+
 /** Bundled CommonJS packages expect these variables. */
 const commonJsShim = `import { createRequire as requireFrom } from 'node:module'
 const require = requireFrom(import.meta.url)
@@ -12,7 +14,11 @@ const { filename: __filename, dirname: __dirname } = import.meta`
 /** Optional dependencies of the PostgreSQL driver that Bazaar doesn't use. */
 const unusedPackages = ['pg-cloudflare', 'pg-native']
 
-/** Loads Node's built-ins with `require`. An `import` spends 50 ms on lazy members such as `http.WebSocket`. */
+/**
+ * Loads Node's built-ins with `require`. An `import` spends 50 ms on lazy members such as `http.WebSocket`.
+ *
+ * @type {Plugin}
+ */
 const requireBuiltins = {
   name: 'require-builtins',
   setup({ onResolve, onLoad }) {
@@ -26,6 +32,8 @@ const requireBuiltins = {
 /**
  * Hides the environment from Stripe's SDK. Even with `telemetry: false`, the SDK reports to Stripe which developer
  * tools it finds there, and prints hints and notices to stderr. One hint comes on import, before any option applies.
+ *
+ * @type {Plugin}
  */
 const quietStripeSdk = {
   name: 'quiet-stripe-sdk',
@@ -40,6 +48,7 @@ const quietStripeSdk = {
   },
 }
 
+/** @satisfies {BuildOptions} */
 export const programOptions = {
   absWorkingDir: join(import.meta.dirname, '..'),
   bundle: true,
@@ -57,6 +66,7 @@ export const programOptions = {
 
 export const services = ['order', 'catalog', 'frontend']
 
+/** @param {string} service */
 export const getServiceEntry = service => ({ in: `apps/${service}/src/main.ts`, out: `apps/${service}/dist/bundle` })
 
 /** The process in which the frontend makes backups. */

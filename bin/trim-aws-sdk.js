@@ -6,6 +6,8 @@ const credentialProviderStub = `export function defaultProvider() {
 /**
  * An esbuild plugin that halves the size of the S3 client. It bundles the SDK's ES modules instead of their CommonJS
  * twins, so that unused commands can be dropped, and leaves out the credential providers.
+ *
+ * @type {import('esbuild').Plugin}
  */
 export const trimAwsSdk = {
   name: 'trim-aws-sdk',

@@ -17,7 +17,7 @@ const subcommands = ['deploy check', 'deploy units']
 if (spawnSync(launcher, ['install'], { stdio: 'inherit' }).status !== 0) process.exit(1)
 
 const overview = readFileSync(join(import.meta.dirname, 'help.txt'), 'utf8')
-const commands = [...overview.match(/(?<=^ {2})[a-z]+/gm), ...subcommands].map(command => command.split(' '))
+const commands = [...(overview.match(/(?<=^ {2})[a-z]+/gm) ?? []), ...subcommands].map(command => command.split(' '))
 const helpByFile = new Map(
   commands.map(words => [`${words.join('.')}.txt`, execFileSync(launcher, [...words, '--help'], { encoding: 'utf8' })]),
 )
@@ -33,11 +33,16 @@ if (!process.argv.includes('--check')) {
   process.exitCode = 1
 }
 
+/** @param {string} file */
 function readSavedHelp(file) {
   const path = join(directory, file)
   return existsSync(path) ? readFileSync(path, 'utf8') : undefined
 }
 
+/**
+ * @param {string} file
+ * @param {string | undefined} text
+ */
 function saveHelp(file, text) {
   if (text === undefined) rmSync(join(directory, file))
   else writeFileSync(join(directory, file), text)

@@ -25,10 +25,10 @@ const linters: readonly StaticCheck[] = [
 
 /** The types of `infra` need the AWS tools, so they belong to the slow tier. */
 export const staticChecksByTier: Readonly<Record<TestTier, readonly StaticCheck[]>> = {
-  unit: [checkTypes('types', '.'), ...linters],
-  quick: [checkTypes('types', '.'), ...linters],
+  unit: [checkTypes('types', '.', 'tools/test'), ...linters],
+  quick: [checkTypes('types', '.', 'tools/test'), ...linters],
   slow: [checkTypes('infra types', 'infra')],
-  all: [checkTypes('types', '.', 'infra'), ...linters],
+  all: [checkTypes('types', '.', 'tools/test', 'infra'), ...linters],
 }
 
 /** Runs a check, and reports it as a test file with one test. */
