@@ -8,6 +8,7 @@ import t, { type Test } from 'tap'
 import { TestRepository } from '../support/deploy/repository.ts'
 import { repoRoot } from '../support/exec.ts'
 import type { StripeServer } from '../support/mocks/stripe-api/stripe-server.ts'
+import { latestRelease } from '../support/releases.ts'
 import { isSoak, skipUnlessSoak } from '../support/soak.ts'
 import { type Checkout, findPaymentMismatches, listOrders } from '../support/store/payment-audit.ts'
 import {
@@ -22,8 +23,6 @@ import { startWebhookReceiver } from '../support/store/webhook-receiver.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { bearer, TestShop, withoutToken } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
-
-const latestRelease = 'bce05bb6'
 
 /** The last release that kept the store in local files, and the last one without a store. */
 const releaseWithFiles = '5013ac4b'

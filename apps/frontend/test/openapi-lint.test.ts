@@ -1,5 +1,6 @@
 import { createConfig, lintFromString } from '@redocly/openapi-core'
 import tap from 'tap'
+import manifest from '../../../package.json' with { type: 'json' }
 import { setUpFrontend } from './fixtures/frontend.ts'
 
 const config = await createConfig({
@@ -17,6 +18,11 @@ async function findErrors(document: object): Promise<string[]> {
     .filter(({ severity }) => severity === 'error')
     .map(({ ruleId, location, message }) => `${ruleId} at ${location[0]?.pointer}: ${message}`)
 }
+
+tap.test("the OpenAPI document has the package's version", async t => {
+  const { get } = await setUpFrontend(t)
+  t.equal((await get('/openapi.json')).json().info.version, manifest.version)
+})
 
 tap.test('Redocly finds no error in the OpenAPI document or its examples', async t => {
   const { get } = await setUpFrontend(t)
