@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { BazaarError, bodyLostCause, bodySaltBytes, maxRecordBodyBytes, sleep } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
@@ -13,6 +13,7 @@ import { openBodyDirectory } from '../src/records/body-directory.ts'
 import { unpaced } from '../src/records/body-pacer.ts'
 import { BodyPeers } from '../src/records/body-peers.ts'
 import { FileBodyStore } from '../src/records/file-body-store.ts'
+import { openFileRecords } from '../src/records/open-file-records.ts'
 import { RecordReader } from '../src/records/record-reader.ts'
 import { maxPendingRecordWrites, RecordWriter } from '../src/records/record-writer.ts'
 import { shareBodies } from '../src/tools/share-bodies.ts'
@@ -401,3 +402,25 @@ t.test("a body whose write fails at the last step doesn't stay on the disk", asy
   await t.rejects(bodies.storeLocalCopy('a', Buffer.from('Ada')), { reason: 'OVERLOADED' })
   t.strictSame([...files], [])
 })
+
+t.test(
+  "only a cluster node deletes the other replicas' bodies, and a copied directory has another location",
+  async t => {
+    const open = async (isMultiNode: boolean) => {
+      const dataDirectory = createTempDirectory()
+      for (const name of ['order-1', 'order-2', 'order-3'])
+        mkdirSync(join(dataDirectory, name, 'bodies'), { recursive: true })
+      const options = { name: 'order-2', replicaCount: 3, dataDirectory, isMultiNode }
+      const { bodies } = await openFileRecords(options as never, await createTestShop({}))
+      const kept = readdirSync(dataDirectory, { recursive: true, encoding: 'utf8' }).filter(name =>
+        name.endsWith('bodies'),
+      )
+      return { kept, location: bodies.location }
+    }
+
+    t.same(await open(true), { kept: ['order-2/bodies'], location: 'cluster' })
+    const [original, copy] = [await open(false), await open(false)]
+    t.equal(original.kept.length, 3)
+    t.not(original.location, copy.location)
+  },
+)

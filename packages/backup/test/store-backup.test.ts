@@ -1,10 +1,14 @@
 import { readdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { S3Client } from '@aws-sdk/client-s3'
 import { encodeLogEvent, encodeLogLine } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { DestinationError } from '../src/destinations/destination.ts'
+import { parseS3Settings } from '../src/destinations/destination-settings.ts'
 import { DirectoryDestination } from '../src/destinations/directory-destination.ts'
+import { openDestination } from '../src/destinations/open-destination.ts'
 import { type BackupOutput, BackupWriter } from '../src/format/backup-file.ts'
 import { BackupLog } from '../src/format/backup-log.ts'
 import { guardFreeSpace } from '../src/worker/disk-guard.ts'
@@ -128,4 +132,76 @@ t.test("a backup stops before it takes the disk's last free space", async t => {
 
   const output = guardFreeSpace(directory, async () => t.fail('nothing is written') as never)
   await t.rejects(output(asLargeAsTheDisk), { problem: 'full' })
+})
+
+/** A bucket whose requests never leave the process. `respond` gets each command's name and input. */
+function openBucket(t: Test, respond: (name: string, input: Record<string, never>) => object | undefined) {
+  t.capture(
+    S3Client.prototype,
+    'send',
+    async ({ constructor: { name }, input }) => respond(name.replace('Command', ''), input) ?? {},
+  )
+  const settings = {
+    endpoint: 'http://127.0.0.1:1',
+    bucket: 'shop',
+    prefix: 'nightly',
+    accessKeyId: 'id',
+    secretAccessKey: 'secret',
+  }
+  return openDestination(parseS3Settings(settings))
+}
+
+t.test('a large upload to a bucket has every byte in equal parts, and is aborted if it fails', async t => {
+  const content = Buffer.alloc(8 * 2 ** 20 + 5, 'abcdefg')
+  const calls: string[] = []
+  const parts: Buffer[] = []
+  const bucket = await openBucket(t, (name, { Key, Body, PartNumber, MultipartUpload }) => {
+    calls.push([name, Key, PartNumber, JSON.stringify(MultipartUpload)].filter(Boolean).join(' '))
+    if (Body) parts.push(Buffer.from(Body))
+    return { UploadId: 'upload', ETag: `tag${PartNumber}` }
+  })
+
+  await bucket.put('a', Readable.from([content.subarray(0, 3), content.subarray(3)]))
+  t.ok(Buffer.concat(parts).equals(content))
+  t.equal(parts[1]?.length, 5)
+  t.same(calls.splice(0), [
+    'CreateMultipartUpload nightly/a',
+    'UploadPart nightly/a 1',
+    'UploadPart nightly/a 2',
+    'CompleteMultipartUpload nightly/a {"Parts":[{"PartNumber":1,"ETag":"tag1"},{"PartNumber":2,"ETag":"tag2"}]}',
+  ])
+
+  async function* failMidway() {
+    yield content
+    throw new Error('the replicas are gone')
+  }
+  await t.rejects(bucket.put('b', failMidway()), /the replicas are gone/)
+  await bucket.put('c', Readable.from([Buffer.from('small')]))
+  t.same(calls.slice(2), ['AbortMultipartUpload nightly/b', 'PutObject nightly/c'])
+})
+
+t.test("a bucket lists every page, keeps to its own files, and doesn't hide a failed deletion", async t => {
+  const aborted: string[] = []
+  const bucket = await openBucket(t, (name, { Key, Prefix, ContinuationToken }) => {
+    if (name === 'DeleteObject')
+      throw Object.assign(new Error('no'), { name: Key === 'nightly/gone' ? 'NoSuchKey' : 'AccessDenied' })
+    if (name === 'AbortMultipartUpload') return void aborted.push(Key)
+    if (name === 'ListMultipartUploads') return { Uploads: [{ Key: 'nightly/mine-1' }, { Key: 'nightly/other-1' }] }
+    if (ContinuationToken === 'next') return { Contents: [{ Key: `${Prefix}b`, Size: 2 }] }
+    return {
+      Contents: [{ Key: Prefix }, { Key: `${Prefix}a`, Size: 1 }],
+      IsTruncated: true,
+      NextContinuationToken: 'next',
+    }
+  })
+
+  t.same(await bucket.list(), [
+    { name: 'a', bytes: 1 },
+    { name: 'b', bytes: 2 },
+  ])
+  await bucket.discardIncomplete('mine-')
+  t.same(aborted, ['nightly/mine-1'])
+  await t.resolves(bucket.delete('gone'))
+  await t.rejects(bucket.delete('kept'), { name: 'DestinationError' })
+  await t.rejects(bucket.delete('../other'), { problem: 'invalid-settings' })
 })

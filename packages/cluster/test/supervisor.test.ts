@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { closeSync, existsSync, linkSync, openSync, readFileSync, statSync } from 'node:fs'
+import { createServer as createHttpServer } from 'node:http'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { socketPath } from '@bazaar/data-directory'
@@ -10,9 +11,11 @@ import { getModelRuns } from '../../../test/support/model-runs.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { flushPromises } from '../../contract/test/fake-clock.ts'
 import { type ClusterControl, createLocalControl, startTimeoutMs } from '../src/control.ts'
-import { connectCluster } from '../src/control-client.ts'
+import { connectCluster, withRestartLock } from '../src/control-client.ts'
 import { startControlServer } from '../src/control-server.ts'
+import { nodeControlSocketName } from '../src/data-directory.ts'
 import { throwUnknownProcess } from '../src/errors.ts'
+import { maxUntimelyPings, watchLink } from '../src/link-watch.ts'
 import {
   ManagedProcess,
   minStableUptimeMs,
@@ -20,7 +23,7 @@ import {
   shutdownGracePeriodMs,
 } from '../src/managed-process.ts'
 import { maxLogFileBytes, ProcessOutput } from '../src/process-output.ts'
-import { sendProcessRequest } from '../src/status.ts'
+import { fetchLogFormat, fetchProcessStatus, probeHealth, sendProcessRequest } from '../src/status.ts'
 import { Supervisor } from '../src/supervisor.ts'
 import { type FakeSystem, withFakeSystem } from './fake-system.ts'
 import { ProcessModel } from './process-model.ts'
@@ -345,4 +348,73 @@ t.test('the control socket forwards actions and reports errors', async t => {
 
   await (await startControlServer(dataDir)).close()
   t.notOk(existsSync(path), 'the stale socket file is replaced')
+})
+
+t.test('only one command at a time has the restart lock', async t => {
+  const dataDir = createTempDirectory()
+  const server = await startControlServer(dataDir, nodeControlSocketName(1))
+  t.teardown(() => server.close())
+  const steps: string[] = []
+
+  // Each command makes a few requests, during which the other would get the lock if it could.
+  const command = async () => {
+    steps.push('begin')
+    for (let count = 0; count < 3; count++)
+      await probeHealth(socketPath(dataDir, nodeControlSocketName(1)), '/status', 10_000)
+    steps.push('end')
+  }
+  await Promise.all([1, 2].map(() => withRestartLock(dataDir, command)))
+  t.same(steps, ['begin', 'end', 'begin', 'end'])
+})
+
+t.test("a status has what a process reports, and the log format is the replicas' newest", async t => {
+  const data = createTempDirectory()
+  const reports = {
+    'order-1': { role: 'leader', leader: 'order-1', term: 2, commitIndex: 3, clockWarning: 'late', missingBodies: 4 },
+    'order-2': { role: 'follower', clockWarning: 'late', format: 6 },
+    'order-3': { role: 'follower', diskFull: true },
+    'frontend-1': { leader: 'order-1', format: 9 },
+  }
+  for (const [name, report] of Object.entries(reports)) {
+    const server = createHttpServer(({ url }, response) =>
+      response.writeHead(url === '/status' ? 200 : 503).end(JSON.stringify(report)),
+    )
+    await once(server.listen(socketPath(data, name)), 'listening')
+    t.teardown(() => server.close())
+  }
+
+  // Fake time stands still, so no request times out on a busy computer.
+  await withFakeSystem(async () => {
+    const processes = await Promise.all(
+      Object.keys(reports).map(name => fetchProcessStatus(data, { name, pid: 1, state: 'up' })),
+    )
+    t.has(processes, [
+      { role: 'leader', leader: 'order-1', term: 2, commitIndex: 3, trouble: 'late', missingBodies: 4 },
+      { trouble: null },
+      { trouble: 'its disk is full' },
+      { role: null, leader: null },
+    ])
+    t.equal((await fetchProcessStatus(data, { name: 'order-1', pid: 1, state: 'paused' })).role, null)
+    t.equal(await fetchLogFormat({ data, processes } as never), 6)
+    await t.rejects(fetchLogFormat({ data, processes: [] } as never), { reason: 'NO_LEADER' })
+    t.equal(await probeHealth(socketPath(data, 'order-1'), '/health', 10_000), false)
+  })
+})
+
+t.test('a node is silent after four missed pings, and its link is dead if none is answered in time', async t => {
+  await withFakeSystem(async ({ clock, events }) => {
+    let roundTripMs: number | null = 1
+    const ping = (callback: (error: null, roundTripMs: number) => void) => roundTripMs && callback(null, roundTripMs)
+    const onChange = async (isAnswering: boolean) => void events.push(`${isAnswering} at ${clock.now()}`)
+    void watchLink({ ping } as never, new AbortController().signal, onChange).then(() =>
+      events.push(`dead at ${clock.now()}`),
+    )
+
+    await clock.advance(950)
+    roundTripMs = null
+    await clock.advance(500)
+    roundTripMs = 60_000
+    await clock.advance(maxUntimelyPings * 100)
+    t.same(events, ['false at 1400', 'true at 1600', `dead at ${1000 + maxUntimelyPings * 100}`])
+  })
 })
