@@ -529,6 +529,10 @@ t.test('a checkpoint is due once the ring is more than half full, unless one is 
   const checkpoint = log.checkpoint()
   t.equal(log.isCheckpointDue, false)
   await checkpoint
+
+  log.append(makeEntries(4, 7))
+  await log.flush()
+  t.equal(log.syncedIndex, 3, 'the checkpoint has freed the whole ring')
   log.close()
 })
 

@@ -172,6 +172,14 @@ t.test('writes are limited in type, size, and number', async t => {
   await t.resolves(write('three'), 'finished writes no longer count')
 })
 
+t.test('an accepted write adds only its own entry to the log', async t => {
+  const { log, writer, write } = await setUp(t)
+  const first = await write('one')
+  await writer.write('value', [{ path: 'note', value: 'x' }])
+  await flushPromises()
+  t.equal(log.proposedLines.length, first + 1)
+})
+
 t.test('a follower stores no body, and names the leader', async t => {
   const { log, local, write } = await setUp(t)
   await write('one')
