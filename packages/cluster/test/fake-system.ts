@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { FakeClock } from '../../contract/test/fake-clock.ts'
 
 /** A process that exits only on SIGKILL, or when the test says so. */
-export class FakeChild extends EventEmitter {
+class FakeChild extends EventEmitter {
   readonly stdout = new EventEmitter()
   readonly stderr = new EventEmitter()
   readonly pid: number
