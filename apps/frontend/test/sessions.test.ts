@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { open } from 'node:fs/promises'
 import { sampleProducts } from '@bazaar/contract'
 import {
   addToken,
@@ -22,7 +23,6 @@ import { createTokenUsageRecorder } from '../src/auth/token-usage.ts'
 const dayMs = 24 * 60 * 60 * 1000
 
 const sessionLimit = 3
-const seed = Number(process.env.SEED ?? 1)
 
 /** Starts a server with a staff token, on a clock that stands still. */
 async function startServer(time: { now: number }) {
@@ -64,9 +64,13 @@ const operations = fc.oneof(
 type ModelLink = { code: string; token: string; until: number; isUsed?: boolean }
 type ModelSession = { secret: string; link: ModelLink; key: string; endedAt?: number }
 
-t.test(`links, sessions, and tokens follow their model (SEED=${seed})`, async t => {
+t.test('links, sessions, and tokens follow their model', async t => {
   const time = stopClock(t)
   const reached = new Set<string>()
+
+  // Nothing crashes here, and syncing the files would take most of the time.
+  await using handle = await open(import.meta.filename)
+  for (const name of ['sync', 'datasync']) t.intercept(Object.getPrototypeOf(handle), name, { value: async () => {} })
 
   const property = fc.asyncProperty(fc.array(operations, { minLength: 60, maxLength: 60 }), async steps => {
     const { dataDirectory, token: firstToken, access, store, invite, getPermissions } = await startServer(time)
@@ -149,7 +153,7 @@ t.test(`links, sessions, and tokens follow their model (SEED=${seed})`, async t 
     }
   })
 
-  await fc.assert(property, { seed, numRuns: 3, endOnFailure: true })
+  await fc.assert(property, { seed: 1, numRuns: 3, endOnFailure: true })
   t.equal(reached.size, 8, `the runs reach every limit: ${[...reached].join(', ')}`)
 })
 
@@ -182,7 +186,10 @@ t.test("a deployment's link takes only its own code, and stays used after the ne
 
   await t.rejects(redeem('wrong', 'a', 'first'), { reason: 'UNAUTHORIZED' })
   await t.rejects(redeem('first', 'a', 'first', Date.now()), { reason: 'UNAUTHORIZED' })
+
+  await store.update(file => Object.assign(file, { usedDigests: Array(100).fill('older') }))
   t.not(await redeem('first', 'a'), await redeem('second', 'a'))
+  t.equal((await store.read()).usedDigests?.length, 100)
   await t.rejects(redeem('first', 'b'), { reason: 'UNAUTHORIZED' })
 })
 
