@@ -12,10 +12,9 @@ const storedOrders = [
 ]
 
 /** A leader of the previous release, which rejects every request that has a member it doesn't know. */
-function createDeps() {
+function createDeps(unknownPattern = /ifCorrections|tracking|abandoned|refunded|orderCounts|future|2000000/) {
   const validate = (request: unknown) => {
-    const [unknownMember] =
-      /ifCorrections|tracking|abandoned|refunded|orderCounts|future|2000000/.exec(JSON.stringify(request)) ?? []
+    const [unknownMember] = unknownPattern.exec(JSON.stringify(request)) ?? []
     if (unknownMember !== undefined) throw new BazaarError('INVALID', `unknown member ${unknownMember}`)
   }
 
@@ -80,6 +79,15 @@ t.test('a filter that is added later waits for the upgrade', async t => {
   for (const filters of [{ future: true }, { future: false, abandoned: false }]) {
     await t.rejects(queries.execute({ limit: 10, ...filters }), { reason: 'UPGRADING' })
   }
+})
+
+t.test('the orders that are owed a refund wait for the upgrade only if the leader lacks that filter', async t => {
+  const query = { limit: 10, owed: true, abandoned: false } as const
+  t.has(await new OrderQueries(createDeps()).execute(query), { orders: [{ number: 2 }, { number: 3 }] })
+
+  const queries = new OrderQueries(createDeps(/owed|abandoned/))
+  await t.rejects(queries.execute(query), { reason: 'UPGRADING' })
+  await t.rejects(queries.execute({ limit: 10, owed: true }), { reason: 'UPGRADING' })
 })
 
 t.test('a stock correction reaches an older leader without its precondition', async t => {
