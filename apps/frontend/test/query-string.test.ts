@@ -94,13 +94,36 @@ t.test('times are read as standard libraries write them, with the plus sign esca
       t.has(await read(`/sales?from=2025-12-31&to=${value}`), { to: normalized, total: 51.98 }, source)
     }
 
-    for (const text of [time, time.replace('+', ' ')]) {
-      t.equal(requireLaunchTime(text), new Date(normalized).toISOString(), `${source} as a launch time`)
-    }
+    t.equal(requireLaunchTime(time), new Date(normalized).toISOString(), `${source} as a launch time`)
   }
 
   t.has(await read('/sales?from=2016-12-31T23:59:60Z'), { from: '2016-12-31T23:59:59.999Z' }, 'a leap second')
-  t.equal(requireLaunchTime('2026/12/24 18:00Z'), '2026-12-24T18:00:00.000Z')
+})
+
+t.test('a launch time may have other spellings', async t => {
+  const times = {
+    '2026/12/24 18:00Z': '2026-12-24T18:00:00.000Z',
+    'Thu Dec 24 18:00:00 2026Z': '2026-12-24T18:00:00.000Z',
+    '1/2/30 18:30:31Z': '2030-01-02T18:30:31.000Z',
+    '2028-02-29T00:30+05:30': '2028-02-28T19:00:00.000Z',
+    '2026/04/30 23:00-0500': '2026-05-01T04:00:00.000Z',
+    '2026-12-31T24:00Z': '2027-01-01T00:00:00.000Z',
+  }
+
+  for (const [text, time] of Object.entries(times)) t.equal(requireLaunchTime(text), time, text)
+})
+
+t.test("a launch time that has no offset, or doesn't exist, is rejected", async t => {
+  const times = [
+    '2026-02-30T18:00Z',
+    '2026-02-29T00:30+01:00',
+    '2026-04-31 23:00:00.123456-05:00',
+    '2026/02/30 18:00Z',
+    '31 Nov 2026 18:00+0100',
+    '2026-12-24 18:00 20:00',
+  ]
+
+  for (const text of times) t.throws(() => requireLaunchTime(text), { reason: 'INVALID' }, text)
 })
 
 t.test("a time that has no offset, or doesn't exist, is rejected", async t => {

@@ -40,7 +40,7 @@ export function validatePriceDecimals(price: number, decimals: number, field: st
 
 /** Returns the `opens` of a store or a listing in UTC. */
 export function requireLaunchTime(text: string): string {
-  const time = parseLaunchTime(restorePlusSign(text))
+  const time = parseLaunchTime(text)
   if (time !== null) return time
 
   throw new BazaarError('INVALID', `opens must be a time such as ${exampleLaunchTime}, got ${quoteExcerpt(text)}`)

@@ -10,7 +10,14 @@ export function parseLaunchTime(text: string): string | null {
   const timestamp = normalizeTimestamp(text) ?? text
   const timeMs = Date.parse(timestamp)
   const hasTimeZone = /(\dZ|:[\d.]+[+-]\d\d:?\d\d)$/.test(timestamp)
-  return hasTimeZone && !Number.isNaN(timeMs) ? new Date(timeMs).toISOString() : null
+  return hasTimeZone && !Number.isNaN(timeMs) && isRealDay(timestamp) ? new Date(timeMs).toISOString() : null
+}
+
+/** `Date.parse` rolls February 30 over into March, in any spelling. A real day is in the same month as the 28th. */
+function isRealDay(timestamp: string): boolean {
+  const noonUtc = timestamp.replace(/\d+:\d+/, '12:00').replace(/[+-]\d\d:?\d\d$/, 'Z')
+  const on28th = noonUtc.replace(/(?<!\d)(29|30|31)(?!\d)/g, '28')
+  return new Date(noonUtc).getUTCMonth() === new Date(on28th).getUTCMonth()
 }
 
 export const isBeforeLaunch = (opens: string | null, nowMs: number): boolean =>
