@@ -23,10 +23,20 @@ const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/[^/]+$/
 
 /** The tests that the quick tier has besides the unit tests. None of them may need another program, or skip a test. */
 const quickFiles = [
+  'apps/frontend/test/integration/store-records.test.ts',
+  'apps/frontend/test/integration/store-settings.test.ts',
   'apps/frontend/test/integration/storefront-pages.test.ts',
   'apps/frontend/test/integration/web-routes.test.ts',
+  'apps/order/test/integration/raft-log.test.ts',
+  'packages/backup/test/integration/s3-failures.test.ts',
+  'packages/cli/test/integration/command-line.test.ts',
+  'packages/client/test/integration/user-bundle.test.ts',
+  'packages/cluster/test/integration/nodes.test.ts',
+  'packages/cluster/test/integration/supervisor.test.ts',
+  'test/api/abandoned-requests.test.ts',
   'test/api/client-methods.test.ts',
   'test/cluster/orders.test.ts',
+  'test/repo/browsers.test.ts',
   'test/repo/docs-figures.test.ts',
   'test/repo/docs-links.test.ts',
   'test/repo/docs-numbers.test.ts',
@@ -35,9 +45,12 @@ const quickFiles = [
   'test/repo/limits.test.ts',
   'test/repo/manifests.test.ts',
   'test/simulation/simulation.test.ts',
+  'test/store/catch-up.test.ts',
   'test/store/refund-sequences.test.ts',
   'test/store/restore.test.ts',
   'test/store/short-simulation.test.ts',
+  'test/store/stripe-gateway.test.ts',
+  'test/store/stripe-mock.test.ts',
 ]
 
 export const templateTestFile = 'infra/test/template.test.ts'
