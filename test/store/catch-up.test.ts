@@ -118,6 +118,22 @@ t.test('lost payments are found when the right key comes back, however old they 
   t.match(await listAlerts(), { length: 2 })
 })
 
+t.test('a lost payment is found although Stripe created its session shortly before the last logged one', async t => {
+  const { world, mock, buy, goBackTo, send } = await openShop()
+  const { page } = await buy('logged')
+  const snapshot = world.shop.backUp()
+
+  // Turning Stripe's clock back gives the same dates as a response that took 30 seconds to be logged.
+  mock.clockOffset = mock.get<Session>(page).created - 30 - Math.floor(world.now() / 1000)
+  const lost = await buy('lost')
+  mock.clockOffset = 0
+  t.match(mock.all('checkout.session'), [{ id: page }, { id: lost.page }], 'the lost one is listed last')
+
+  await goBackTo(snapshot)
+  t.equal(await send(({ catchUp }) => catchUp.run()), 1)
+  t.equal(world.shop.getStock('mug'), 1)
+})
+
 t.test('a crash at any step of catching up hides no payment', async t => {
   const { world, buy, goBackTo, restart, send, tryCheckout } = await openShop()
   const snapshot = world.shop.backUp()
