@@ -6,12 +6,12 @@ import t, { type Test } from 'tap'
 import { type ComposeService, resolveCompose, toRunOptions } from '../support/compose.ts'
 import { findMissingPrograms, repoRoot, run } from '../support/exec.ts'
 import { findFreePort } from '../support/free-port.ts'
-import { getPackageTarball } from '../support/npm-pack.ts'
+import { packOnce } from '../support/npm-pack.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { waitFor } from '../support/wait.ts'
 
 // Runs the image from `Containerfile` the way Docker would: without root, with 512 MB of memory, and with a read-only
-// file system apart from its volumes. The tests run in order, and the first one builds the image.
+// file system apart from its volumes. The image's tests run in order, and the first one builds it.
 
 /** This timeout only ends a hang. On a busy computer, a container can take minutes to start. */
 const startupTimeoutMs = 300_000
@@ -41,7 +41,19 @@ const archiveSystemScript = `
   mkdir -p system/usr/local/bin system/etc && cp "$1" system/usr/local/bin/node
   cp --parents --dereference $programs /usr/bin/env $libraries system && tar -cf system.tar -C system .`
 
-t.test('a shop runs in a container and keeps its orders when the container is killed', { skip }, async t => {
+// The package's tests run beside these.
+t.jobs = 2
+
+t.test('the container image', async t => {
+  await t.test('a shop keeps its orders when its container is killed', { skip }, testKilledContainer)
+  await t.test(
+    "Compose's store sells behind Caddy, backs up, and is restored",
+    { skip: skip || skipCompose },
+    testStore,
+  )
+})
+
+async function testKilledContainer(t: Test): Promise<void> {
   t.teardown(removeContainer)
 
   if (imageFile === undefined) await buildImage()
@@ -75,7 +87,7 @@ t.test('a shop runs in a container and keeps its orders when the container is ki
 
   const orderResponse = await fetch(`${url}/orders/1`)
   t.match(await orderResponse.json(), { data: { name: 'Tux' } }, 'the order is still there')
-})
+}
 
 t.test('with DOMAIN, Compose starts only the store and Caddy', { skip: skipCompose }, async t => {
   const { services, networks } = await resolveCompose({ DOMAIN: domain })
@@ -115,7 +127,7 @@ t.test('without DOMAIN, only the store is unusable', { skip: skipCompose }, asyn
   t.strictSame(volumes.sort(), ['database', 'shop-on-postgres', 'standby'])
 })
 
-t.test("Compose's store sells behind Caddy, backs up, and is restored", { skip: skip || skipCompose }, async t => {
+async function testStore(t: Test): Promise<void> {
   t.teardown(removeContainer)
   const { services, configs } = await resolveCompose({ DOMAIN: domain, BAZAAR_BACKUP_TO: '/backups' })
   const store = services.store as ComposeService
@@ -164,7 +176,7 @@ t.test("Compose's store sells behind Caddy, backs up, and is restored", { skip: 
   await podman('rm', '--force', 'shop')
   await podman('volume', 'rm', 'store')
   t.match(await podman('run', '--name', 'shop', ...options, 'bazaar', 'restore', '/backups'), 'restored 1 order')
-})
+}
 
 /** Runs Caddy until the test ends. Returns the path at which it will save its root certificate. */
 function startCaddy(t: Test, nsenterOptions: readonly string[], caddyfile: string): string {
@@ -188,8 +200,8 @@ function getSkipReason(): string | false {
 }
 
 async function buildImage(): Promise<void> {
-  const [tarball] = await Promise.all([
-    getPackageTarball(),
+  const [{ tarball }] = await Promise.all([
+    packOnce(),
     run('sh', ['-ec', archiveSystemScript, 'sh', process.execPath], { cwd: directory }),
   ])
   const systemArchive = join(directory, 'system.tar')

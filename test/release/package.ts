@@ -17,9 +17,10 @@ import { delimiter, dirname, join } from 'node:path'
 import t, { type Test } from 'tap'
 import { startBuyers } from '../support/buyers.ts'
 import { isExecutable, repoRoot, run } from '../support/exec.ts'
-import { getPackageTarball } from '../support/npm-pack.ts'
+import { packOnce } from '../support/npm-pack.ts'
 import { isSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
+import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 /** The package should download in seconds. */
@@ -59,7 +60,7 @@ const skip = packageFile === undefined && !hasNpm && 'needs npm'
 t.test('the npm package installs and runs in a new project', { skip }, async t => {
   createProject()
   const tarball = join(directory, 'package.tgz')
-  copyFileSync(packageFile ?? (await getPackageTarball()), tarball)
+  copyFileSync(packageFile ?? (await packOnce()).tarball, tarball)
   const { size } = statSync(tarball)
   t.ok(size < maxPackageBytes, `the package is small (${size} bytes)`)
 
@@ -102,6 +103,18 @@ t.test('the npm package installs and runs in a new project', { skip }, async t =
     ])
   })
 })
+
+if (packageFile === undefined) {
+  t.test('npm pack changes no tracked file, and leaves a clone that runs without a repair', { skip }, async t => {
+    const { clone } = await packOnce()
+    t.equal(await run('git', ['ls-files', '--modified', '--others', '--exclude-standard'], { cwd: clone }), '')
+
+    const shop = new TestShop(t, { repoDirectory: clone })
+    t.equal(await shop.runOrThrow('setup'), '')
+    await shop.up('--replicas', '1')
+    t.match(await shop.request('POST', '/orders', { name: 'Fox', quantity: 1 }), { data: { number: 1 } })
+  })
+}
 
 function createProject(): void {
   mkdirSync(pinnedNodeDirectory)

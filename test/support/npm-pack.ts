@@ -3,20 +3,27 @@ import { repoRoot, run } from './exec.ts'
 import { createTempDirectory } from './temp-directory.ts'
 import { copyBuiltRepo } from './test-shop.ts'
 
-let packing: Promise<string> | undefined
+interface PackResult {
+  tarball: string
+  /** The clone in which `npm pack` ran. Its Git index has the files as they were before. */
+  clone: string
+}
 
-/** Returns the path of the package's tarball, which lasts until this process exits. The first call runs `npm pack`. */
-export function getPackageTarball(): Promise<string> {
+let packing: Promise<PackResult> | undefined
+
+/** The first call runs `npm pack`. Its results last until this process exits. */
+export function packOnce(): Promise<PackResult> {
   packing ??= pack()
   return packing
 }
 
 /** Packs a copy of this clone, because packing rebuilds the bundles that other tests are running. */
-async function pack(): Promise<string> {
-  const copy = createTempDirectory()
-  copyBuiltRepo(repoRoot, copy)
+async function pack(): Promise<PackResult> {
+  const clone = createTempDirectory()
+  copyBuiltRepo(repoRoot, clone)
+  await run('sh', ['-c', 'git init --quiet && git add --all'], { cwd: clone })
 
   const env = { ...process.env, PATH: [dirname(process.execPath), process.env.PATH].join(delimiter) }
-  const output = await run('npm', ['pack', '--silent'], { cwd: copy, env })
-  return join(copy, output.trim())
+  const output = await run('npm', ['pack', '--silent'], { cwd: clone, env })
+  return { tarball: join(clone, output.trim()), clone }
 }
