@@ -4,6 +4,8 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { CloudFormationClient, GetTemplateCommand } from '@aws-sdk/client-cloudformation'
+import { parse as parseYaml } from 'yaml'
 import { waitFor } from '../../test/support/wait.ts'
 
 export const repositoryRoot = fileURLToPath(new URL('../..', import.meta.url))
@@ -84,10 +86,10 @@ export class MockAws {
 
   /** Returns the template that a stack was created from. */
   async getTemplate(stack: string): Promise<unknown> {
-    const script = `import boto3, json, yaml
-template = boto3.client("cloudformation", "${region}").get_template(StackName="${stack}")["TemplateBody"]
-print(json.dumps(yaml.safe_load(template) if isinstance(template, str) else template))`
-    return JSON.parse((await runToCompletion('python3', ['-c', script], tmpdir(), this.getEnv())).stdout)
+    const credentials = { accessKeyId: 'test', secretAccessKey: 'test' }
+    const client = new CloudFormationClient({ region, endpoint: this.url, credentials })
+    const { TemplateBody = '' } = await client.send(new GetTemplateCommand({ StackName: stack }))
+    return parseYaml(TemplateBody)
   }
 
   async createInstanceProfile(name: string): Promise<void> {
