@@ -25,45 +25,30 @@ type RoutePlugin<Deps> = (app: PublicApp, deps: Deps) => Promise<void>
 /** Makes a plugin's hooks apply to the routes outside of it too. */
 export const unscopedPlugin = fastifyPlugin as unknown as <Deps>(plugin: RoutePlugin<Deps>) => RoutePlugin<Deps>
 
+/** Fastify's types are spelled out, because aliases for them would double the time that the frontend takes to check. */
 type AddRoute<Method extends HttpMethod> = <
   Pattern extends RoutePattern<Method>,
   const Schema extends FastifySchema,
   Result extends HandlerResult<Route<Method, Pattern>>,
 >(
   path: Pattern,
-  options: Options<Schema> & NoInfer<Agreement<Route<Method, Pattern>, Schema, Result>>,
-  handler: (request: Request<Schema>, reply: Reply<Schema>) => Result | Promise<Result>,
+  options: RouteShorthandOptions<
+    Server,
+    IncomingMessage,
+    ServerResponse,
+    RouteGenericInterface,
+    unknown,
+    Schema,
+    TypeProvider
+  > &
+    NoInfer<Agreement<Route<Method, Pattern>, Schema, Result>>,
+  handler: (
+    request: FastifyRequest<RouteGenericInterface, Server, IncomingMessage, Schema, TypeProvider>,
+    reply: FastifyReply<RouteGenericInterface, Server, IncomingMessage, ServerResponse, unknown, Schema, TypeProvider>,
+  ) => Result | Promise<Result>,
 ) => void
 
 type Route<Method extends HttpMethod, Pattern extends string> = Routes[`${Method} ${Pattern}` & keyof Routes]
-
-type Options<Schema extends FastifySchema> = RouteShorthandOptions<
-  Server,
-  IncomingMessage,
-  ServerResponse,
-  RouteGenericInterface,
-  unknown,
-  Schema,
-  TypeProvider
->
-
-type Request<Schema extends FastifySchema> = FastifyRequest<
-  RouteGenericInterface,
-  Server,
-  IncomingMessage,
-  Schema,
-  TypeProvider
->
-
-type Reply<Schema extends FastifySchema> = FastifyReply<
-  RouteGenericInterface,
-  Server,
-  IncomingMessage,
-  ServerResponse,
-  unknown,
-  Schema,
-  TypeProvider
->
 
 type HandlerResult<Entry> = Entry extends { response: infer Response }
   ? Response extends RawBody
