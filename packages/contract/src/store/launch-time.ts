@@ -16,7 +16,7 @@ export function parseLaunchTime(text: string): string | null {
 /** `Date.parse` rolls February 30 over into March, in any spelling. A real day is in the same month as the 28th. */
 function isRealDay(timestamp: string): boolean {
   const noonUtc = timestamp.replace(/\d+:\d+/, '12:00').replace(/[+-]\d\d:?\d\d$/, 'Z')
-  const on28th = noonUtc.replace(/(?<!\d)(29|30|31)(?!\d)/g, '28')
+  const on28th = noonUtc.replace(/\d+/g, digits => (['29', '30', '31'].includes(digits) ? '28' : digits))
   return new Date(noonUtc).getUTCMonth() === new Date(on28th).getUTCMonth()
 }
 
