@@ -56,7 +56,7 @@ const quickFiles = [
 export const templateTestFile = 'infra/test/template.test.ts'
 
 /** These tests are quick too, but the AWS tools take long to install. Without them, they're in the slow tier. */
-const quickAwsFiles = [templateTestFile, 'infra/test/commands.test.ts']
+const quickAwsFiles = [templateTestFile, 'infra/test/commands.test.ts', 'infra/test/sign-in.test.ts']
 
 /** Patterns of the slow test files, the slowest first. */
 const slowFilePatterns = [
