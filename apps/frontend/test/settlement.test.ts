@@ -138,6 +138,12 @@ testRows('an unpaid order', [
   ['ends with a missing session once canceled', createOrder('cancelled', open), null, update(unpaid)],
   ['is canceled only once', createOrder('cancelled', unpaid), expired, none],
   ['is reserved for 30 days during a debit', held, debit, update(processing, { change: { hold: 30 * 24 * 3600 } })],
+  [
+    'is reserved again if a debit starts after it expired',
+    createOrder('expired', open),
+    debit,
+    update(processing, { change: { hold: 30 * 24 * 3600 } }),
+  ],
   ['is reserved only once', createOrder('held', processing), debit, none, { now: now + hourMs }],
   ['awaits a debit even without stock', createOrder('expired', open), debit, update(processing), { wasRejected: true }],
   [

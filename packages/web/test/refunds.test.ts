@@ -30,6 +30,7 @@ import {
 } from '../src/admin/orders/refund-plan.ts'
 import { canShip } from '../src/admin/shipping/ship-orders.ts'
 import { shipWithUndo } from '../src/admin/shipping/shipments.ts'
+import { readTrackingUpload } from '../src/admin/shipping/tracking-import.ts'
 import { currentToast, hideToast } from '../src/admin/ui/toast-state.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 
@@ -321,4 +322,15 @@ t.test('an order that is disputed, unpaid, or shipped is not shipped, and Undo r
     ['PATCH /orders/3', { packed: false }],
     ['PATCH /orders/4', { tracking: null }],
   ])
+})
+
+t.test("a carrier's file looks up the orders that aren't cached, a page at a time", async t => {
+  cachedOrders.value = new Map()
+  const page = (numbers, next) => ({ data: numbers.map(number => ({ number })), next })
+  const { requests } = mockApi(page([], null), page([7, 9], 206), page([300], null))
+  const file = new File(['Order ID,Tracking Number\n300,AB3\n7,AB1\n9,AB2\n'], 'labels.csv')
+
+  const { otherOrders } = await readTrackingUpload(file)
+  t.strictSame([...otherOrders.keys()], [7, 9, 300])
+  t.strictSame(requests.slice(1), [['GET /orders?after=6&limit=200'], ['GET /orders?after=299&limit=200']])
 })
