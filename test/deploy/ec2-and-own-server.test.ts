@@ -4,6 +4,7 @@ import { type BaseImage, buildBaseImage, findMissingPrerequisite } from '../supp
 import { createInstanceDirectory, getInstanceSkipReason } from '../support/deploy/mock-ec2-instance.ts'
 import { getCdkSkipReason } from '../support/deploy/template.ts'
 import { s3SkipReason } from '../support/s3-server.ts'
+import { isSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { testEc2Instance } from './ec2-instance.ts'
 import { testOwnServer } from './own-server.ts'
@@ -13,13 +14,16 @@ const skip = getInstanceSkipReason()
 if (skip === null) await buildBaseImage(directory).then(testDeployments, handleImageError)
 else t.pass('deployments', { skip })
 
-async function testDeployments(image: BaseImage): Promise<void> {
-  await t.test('deploying to an EC2 instance', { skip: getCdkSkipReason() ?? false }, t =>
+function testDeployments(image: BaseImage): void {
+  // A soak checks the instance's speed goals, so there the deployments take turns.
+  t.jobs = isSoak ? 1 : 2
+
+  t.test('deploying to an EC2 instance', { skip: getCdkSkipReason() ?? false }, t =>
     testEc2Instance(t, image, createTempDirectory({ parent: directory, prefix: 'instance-' })),
   )
 
   const skipServer = s3SkipReason || (!image.hasCaddy && 'needs a release that packages Caddy')
-  await t.test('installing on your own server', { skip: skipServer }, t =>
+  t.test('installing on your own server', { skip: skipServer }, t =>
     testOwnServer(t, image, createTempDirectory({ parent: directory, prefix: 'server-' })),
   )
 }

@@ -4,6 +4,7 @@ import { mkdirSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { run } from '../exec.ts'
 import type { BaseImage } from './base-image.ts'
+import { createSystemdCgroups, removeCgroup } from './cgroups.ts'
 
 /** This only ends a hang. On a busy machine, a shutdown takes many times longer than on an idle one. */
 const stopTimeoutMs = 300_000
@@ -22,6 +23,8 @@ export class Container {
   readonly #directory: string
   readonly #image: BaseImage
   #process: ChildProcess | null = null
+  /** Two containers in the same cgroup would take each other's services for their own. */
+  #cgroups: string[] = []
 
   /** @param directory holds all of the container's files, and must be on the same file system as the base image */
   constructor(directory: string, image: BaseImage) {
@@ -66,8 +69,9 @@ export class Container {
 
     const layers = `lowerdir=${this.#image.rootfs},upperdir=${this.#path('changes')}`
     const mountRoot = `mount -t overlay overlay -o ${layers},workdir=${this.#path('work')} ${this.#path('rootfs')}`
-    const joinCgroup = cgroup === undefined ? 'true' : `echo $$ >${cgroup}/cgroup.procs`
-    const setUp = ['sh', '-c', `${mountRoot} && ${joinCgroup} && exec "$@"`, 'sh']
+    this.#cgroups = createSystemdCgroups(`${basename(this.#directory)}-systemd`)
+    const joinCgroups = this.#cgroups.concat(cgroup ?? []).map(directory => `echo $$ >${directory}/cgroup.procs`)
+    const setUp = ['sh', '-c', [mountRoot, ...joinCgroups, 'exec "$@"'].join(' && '), 'sh']
     const nspawn = [
       'systemd-nspawn',
       '--quiet',
@@ -104,20 +108,24 @@ export class Container {
     const exit = once(this.#process as ChildProcess, 'exit')
     process.kill(this.#getInitPid(), 'SIGKILL')
     await exit
-    this.#process = null
+    this.#release()
   }
 
   /** Shuts down cleanly. */
   async stop(): Promise<void> {
     const child = this.#process
-    this.#process = null
-    if (child === null || child.exitCode !== null) return
+    if (child?.kill('SIGTERM')) {
+      const timer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs)
+      await once(child, 'exit')
+      clearTimeout(timer)
+    }
 
-    const exit = new Promise(resolve => child.once('exit', resolve))
-    child.kill('SIGTERM')
-    const timer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs)
-    await exit
-    clearTimeout(timer)
+    this.#release()
+  }
+
+  #release(): void {
+    this.#process = null
+    for (const directory of this.#cgroups.splice(0)) removeCgroup(directory)
   }
 
   /** Returns the host's pid for the container's init process, which is the only child of systemd-nspawn. */

@@ -1,8 +1,6 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-
-const cgroupRoot = '/sys/fs/cgroup'
-const isCgroupV2 = existsSync(join(cgroupRoot, 'cgroup.controllers'))
+import { cgroupRoot, isCgroupV2, removeCgroup } from './cgroups.ts'
 
 /** A cgroup that limits the combined memory of its processes. */
 export class MemoryLimit {
@@ -47,13 +45,4 @@ export class MemoryLimit {
   remove(): void {
     removeCgroup(this.#directory)
   }
-}
-
-/** A cgroup's files can't be deleted, and don't have to be. Its child cgroups do. */
-function removeCgroup(directory: string): void {
-  for (const entry of readdirSync(directory, { withFileTypes: true })) {
-    if (entry.isDirectory()) removeCgroup(join(directory, entry.name))
-  }
-
-  rmdirSync(directory)
 }
