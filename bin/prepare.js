@@ -1,6 +1,6 @@
 /**
- * npm runs this script for `npm install` in a checkout, which is handed over to the launcher. It also runs it for
- * `npm pack` and to install the project from a Git URL, which build the npm package. Under pnpm, there's nothing to do.
+ * npm runs this script for `npm install` or `npm link` in a checkout, which is handed over to the launcher. It also runs
+ * it for `npm pack` and to install the project from a Git URL, which build the npm package. pnpm needs nothing from it.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
@@ -15,6 +15,7 @@ const stdio = ['ignore', 2, 2]
 
 if (process.env.npm_config_user_agent?.startsWith('npm/')) {
   if (isInstallInCheckout()) runLauncher('setup', '--test-tools')
+  else if (process.env.npm_command === 'link') runLauncher('setup')
   else await buildPackage()
 }
 
