@@ -4,7 +4,7 @@
  * `npm pack ./packages/client/bundle` produces a client-only package.
  */
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { importSource } from './import-source.js'
 
@@ -40,7 +40,6 @@ const contractDeclarations = readdirSync(join(packagesDirectory, 'contract/src')
   .flatMap(file => readContractDeclarations(file.slice(0, -'.ts'.length)))
 
 rmSync(typesDirectory, { recursive: true, force: true })
-mkdirSync(typesDirectory, { recursive: true })
 
 // Both sets grow during their loops as references are discovered.
 const modules = new Set(['public'])
@@ -84,6 +83,7 @@ writeFileSync(join(bundleDirectory, 'package.json'), `${JSON.stringify(manifest,
  * @param {string} text
  */
 function writeModule(module, text) {
+  mkdirSync(join(typesDirectory, dirname(module)), { recursive: true })
   writeFileSync(join(typesDirectory, `${module}.d.cts`), text)
 }
 
@@ -93,7 +93,7 @@ function writeModule(module, text) {
  * @param {string} text
  */
 function stripInternals(text) {
-  return text.replaceAll(/^import .* from '\.\/(requester|api-caller)\.ts';\n|^ *\/\*\* @internal \*\/\n.*\n/gm, '')
+  return text.replaceAll(/^import .* from '.*\/(requester|api-caller)\.ts';\n|^ *\/\*\* @internal \*\/\n.*\n/gm, '')
 }
 
 /**
@@ -105,7 +105,7 @@ function stripInternals(text) {
  */
 function resolveImport(module, names, specifier) {
   if (specifier.startsWith('.')) {
-    modules.add(basename(specifier, '.ts'))
+    modules.add(join(dirname(module), specifier.replace(/\.ts$/, '')))
     return `${names} from '${specifier.replace(/\.ts$/, '.cjs')}'`
   }
 
@@ -117,7 +117,7 @@ function resolveImport(module, names, specifier) {
   )
   const list = names === '*' ? `{ ${exportedTypes.map(({ name }) => name).join(', ')} }` : names
   for (const [name] of list.matchAll(/\w+/g)) contractNames.add(name)
-  return `${list} from './contract.cjs'`
+  return `${list} from '${module.includes('/') ? '..' : '.'}/contract.cjs'`
 }
 
 /** @param {string} path */

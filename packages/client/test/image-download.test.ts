@@ -3,8 +3,8 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { maxImageBytes } from '@bazaar/contract'
 import t, { type Test } from 'tap'
-import { isPrivateAddress, resolveGuardedHost } from '../src/address-guard.ts'
-import { downloadImage } from '../src/image-download.ts'
+import { isPrivateAddress, resolveGuardedHost } from '../src/outbound/address-guard.ts'
+import { downloadImage } from '../src/outbound/image-download.ts'
 
 const image = Buffer.from('an image')
 const allowed = { allowPrivateUrls: true }

@@ -15,9 +15,9 @@ import {
   findHighestTermLeader,
   findQuorumLeader,
   LeaderTracker,
-} from '../src/leader.ts'
-import type { ReplicaClients } from '../src/order-client.ts'
-import { fetchStatuses, sleepWhileRunning } from '../src/slow-peers.ts'
+} from '../src/services/leader.ts'
+import type { ReplicaClients } from '../src/services/order-client.ts'
+import { fetchStatuses, sleepWhileRunning } from '../src/transport/slow-peers.ts'
 
 const never = new Promise<never>(() => {})
 

@@ -23,8 +23,8 @@ import {
   type Sales,
   type StockEvent,
 } from '../src/public.ts'
-import { mergeRequestOptions } from '../src/request-options.ts'
-import { type AttemptOptions, Requester } from '../src/requester.ts'
+import { mergeRequestOptions } from '../src/transport/request-options.ts'
+import { type AttemptOptions, Requester } from '../src/transport/requester.ts'
 
 type MaybeOptions = CallOptions | undefined
 const cart = { lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }

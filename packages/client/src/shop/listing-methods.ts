@@ -7,11 +7,11 @@ import type {
   ListingQuery,
   ProductText,
 } from '@bazaar/contract'
+import type { CallOptions } from '../transport/request-options.ts'
 import { returnNullOn } from './api-caller.ts'
 import { MethodGroup } from './method-group.ts'
 import { type PagedList, paginate } from './paged-list.ts'
 import type { Query } from './query.ts'
-import type { CallOptions } from './request-options.ts'
 
 /** Listings, which group SKUs into the online store's product pages. */
 export abstract class ListingMethods extends MethodGroup {

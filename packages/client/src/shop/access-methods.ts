@@ -9,8 +9,8 @@ import type {
   SignInRequest,
   TokenSummary,
 } from '@bazaar/contract'
+import type { CallOptions } from '../transport/request-options.ts'
 import { MethodGroup } from './method-group.ts'
-import type { CallOptions } from './request-options.ts'
 
 /** Tokens for integrations, and sign-in for staff. */
 export abstract class AccessMethods extends MethodGroup {

@@ -8,11 +8,11 @@ import type {
   VoteRecord,
 } from '@bazaar/contract'
 import { commandEndpoint, queryEndpoint } from '@bazaar/contract'
+import type { RequestOptions } from '../transport/request-options.ts'
+import { Requester } from '../transport/requester.ts'
+import type { StatusOptions } from '../transport/slow-peers.ts'
 import { CallChannel } from './call-channel.ts'
 import { RecordsClient } from './records-client.ts'
-import type { RequestOptions } from './request-options.ts'
-import { Requester } from './requester.ts'
-import type { StatusOptions } from './slow-peers.ts'
 
 /** A client for each order replica, by name. `Methods` lists only what the caller needs, to keep mocks small. */
 export type ReplicaClients<Methods extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Methods>>

@@ -1,7 +1,7 @@
 import type { ApiPath, ListingImage, StoreResponse } from '@bazaar/contract'
+import type { CallOptions } from '../transport/request-options.ts'
 import { type ApiCaller, slowTimeoutMs } from './api-caller.ts'
 import { MethodGroup } from './method-group.ts'
-import type { CallOptions } from './request-options.ts'
 
 export interface ImageFile {
   bytes: Uint8Array

@@ -1,5 +1,5 @@
 import { type BodyRef, encodeRecordWrites, type RecordUpdates, type RecordWrite } from '@bazaar/contract'
-import { Requester } from './requester.ts'
+import { Requester } from '../transport/requester.ts'
 
 /** How long a replica may take to send or store one body. */
 const bodyTimeoutMs = 3000

@@ -10,13 +10,13 @@ import type {
   ProductChange,
   StockRequest,
 } from '@bazaar/contract'
+import { type CallOptions, type EventsOptions, mergeRequestOptions } from '../transport/request-options.ts'
 import { returnNullOn } from './api-caller.ts'
 import type { EventMethods, OrderEvent, StockEvent } from './event-methods.ts'
 import { MethodGroup } from './method-group.ts'
 import type { ClusterStatus, OperationsMethods } from './operations-methods.ts'
 import type { OrderList, OrderListQuery, OrderMethods, PaidWith } from './order-methods.ts'
 import type { ProductMethods, Sales } from './product-methods.ts'
-import { type CallOptions, type EventsOptions, mergeRequestOptions } from './request-options.ts'
 
 const productPageSize = 1000
 

@@ -3,7 +3,7 @@ import type { LookupAddress } from 'node:dns'
 import { lookup } from 'node:dns/promises'
 import type { LookupFunction } from 'node:net'
 import ipaddr from 'ipaddr.js'
-import { isLocalMachineAddress } from './addresses.ts'
+import { isLocalMachineAddress } from '../transport/addresses.ts'
 
 /** All public IPv6 addresses are in this range (RFC 4291, 2.4). */
 const globalUnicastRange = ipaddr.parseCIDR('2000::/3')
