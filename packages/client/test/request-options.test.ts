@@ -357,8 +357,8 @@ t.test("by default, a call uses the client's token, and each change gets a new k
   t.equal(new Set(keys).size, keys.length)
 })
 
-t.test('only writes that are safe to repeat are retried, and only those that the log deduplicates overlap', async t => {
-  const overlapping = [
+t.test('only writes that are safe to repeat are repeated after an unknown outcome', async t => {
+  const repeatable = [
     'order',
     'orderBasket',
     'placeOrder',
@@ -370,11 +370,8 @@ t.test('only writes that are safe to repeat are retried, and only those that the
     'adjustStock',
     'withdrawProduct',
     'setClock',
-  ]
-  const sequential = [
     'uploadImage',
     'importImage',
-    'putImageThumbnail',
     'eraseBuyer',
     'recordBackup',
     'putProducts',
@@ -382,16 +379,6 @@ t.test('only writes that are safe to repeat are retried, and only those that the
     'refundOrder',
     'reconcileStore',
     'signIn',
-    // These reads are too costly to run twice at once.
-    'sales',
-    'getSalesReport',
-    'getStoreProducts',
-    'getCheckout',
-    'getImage',
-    'getImageThumbnail',
-    'getProductImage',
-    'getStoreImage',
-    'getCoverImage',
   ]
   const probesAndStreams = [
     'ready',
@@ -403,18 +390,14 @@ t.test('only writes that are safe to repeat are retried, and only those that the
     'streamOrderEvents',
     'streamProductEvents',
   ]
-  const getExpected = (method: string) => {
-    if (sequential.includes(method)) return 'after-failure'
-    return mutatingMethods.includes(method) && !overlapping.includes(method) ? 'never' : 'concurrent'
-  }
   const takeCalls = t.capture(Requester.prototype, 'call', Requester.prototype.call)
   const takeDownloads = t.capture(Requester.prototype, 'bytes', Requester.prototype.bytes)
 
   for (const [method, call] of Object.entries(methods)) {
     if (probesAndStreams.includes(method)) continue
     await call(clients['a client with a token'], undefined)
-    const repeats = [...takeCalls(), ...takeDownloads()].map(({ args }) => (args[3] as AttemptOptions).repeat)
-    t.strictSame(repeats, [getExpected(method)], method)
+    const repeats = [...takeCalls(), ...takeDownloads()].map(({ args }) => (args[3] as AttemptOptions).isRepeatable)
+    t.strictSame(repeats, [repeatable.includes(method) || undefined], method)
   }
 })
 

@@ -38,35 +38,12 @@ const succeed = respond(200, '{"data":{}}')
 const cutMidway: RequestListener = (_, response) => response.write('{"da', () => response.destroy())
 const orderStream = { type: 'order', path: '/events' }
 
-tap.test('an overdue attempt gets a second one beside it, and either may answer', async t => {
-  const answerAttempt = async (index: number) => {
-    const { requester, keys, nextResponse } = await setUp(t)
-    const call = requester.call('POST', '/orders', '{}', { repeat: 'concurrent' })
-    const responses = [await nextResponse(), await nextResponse()]
-    const closed = responses.map(response => once(response, 'close'))
-    responses[index]?.end(`{"data":[${index}]}`)
-
-    t.same((await call).body, { data: [index] })
-    t.equal(keys[0], keys[1])
-    t.equal(responses[1]?.req.headers.authorization, 'Bearer secret')
-    await Promise.all(closed)
-  }
-
-  const heavy = await setUp(t)
-  const heavyCall = heavy.requester.call('POST', '/images', '{}', { repeat: 'after-failure' })
-  const heavyResponse = await heavy.nextResponse()
-  await Promise.all([0, 1].map(answerAttempt))
-  heavyResponse.end('{"data":{}}')
-  await heavyCall
-  t.equal(heavy.keys.length, 1, 'a heavy request is left to finish')
-})
-
 tap.test('a write that may have been received is repeated only if that is safe', async t => {
   for (const failure of [cutMidway, respond(502, '<html>'), fail(503, 'NO_QUORUM')]) {
     const { requester, keys } = await setUp(t, failure, failure, succeed)
     const error = await requester.call('POST', '/x').catch(error => error)
     t.strictSame(keys, [error.idempotencyKey])
-    await t.resolves(requester.call('POST', '/x', '{}', { repeat: 'after-failure' }))
+    await t.resolves(requester.call('POST', '/x', '{}', { isRepeatable: true }))
   }
 
   const { requester, keys } = await setUp(t, fail(429, 'TOO_MANY_REQUESTS'), fail(503, 'STANDBY'), cutMidway)
@@ -92,14 +69,8 @@ tap.test("an answer that a retry won't change is an error that says what came ba
   }
 })
 
-tap.test("a checkout isn't retried after PAYMENT_DOWN, and nothing is before Retry-After", async t => {
-  const { requester } = await setUp(
-    t,
-    fail(503, 'PAYMENT_DOWN'),
-    fail(503, 'OVERLOADED', { 'retry-after': 60 }),
-    succeed,
-  )
-  await t.rejects(requester.call('POST', '/checkout', '{}', { repeat: 'concurrent' }), { reason: 'PAYMENT_DOWN' })
+tap.test('nothing is retried before Retry-After', async t => {
+  const { requester } = await setUp(t, fail(503, 'OVERLOADED', { 'retry-after': 60 }), succeed)
   await t.rejects(requester.get('/x'), { reason: 'OVERLOADED', retryAfterMs: 60_000 })
 })
 

@@ -24,7 +24,7 @@ export const clockCommand = defineCommand({
 
     await withShopConnection(args.data, async shop => {
       if (timeZone !== undefined || today !== undefined) {
-        await shop.requester.call('PUT', '/clock', JSON.stringify({ timeZone, today }), { repeat: 'after-failure' })
+        await shop.requester.call('PUT', '/clock', JSON.stringify({ timeZone, today }), { isRepeatable: true })
       }
 
       const zone = await fetchShopTimeZone(shop)

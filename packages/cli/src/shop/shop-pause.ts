@@ -47,6 +47,6 @@ export function describeShopPause(pause: ShopPause): string {
 
 export function confirmShop(dataDirectory: string): Promise<void> {
   return withShopConnection(dataDirectory, async ({ requester }) => {
-    await requester.call('PUT', '/store', JSON.stringify({ oldIsGone: true }), { repeat: 'after-failure' })
+    await requester.call('PUT', '/store', JSON.stringify({ oldIsGone: true }), { isRepeatable: true })
   })
 }

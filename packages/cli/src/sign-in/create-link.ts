@@ -107,7 +107,7 @@ async function requestLocalCodes(status: SupervisorStatus, body: object): Promis
 }
 
 async function requestCodes(requester: Requester, path: string, body: object): Promise<SignInCodes> {
-  const response = await requester.call('POST', path, JSON.stringify(body), { repeat: 'after-failure' })
+  const response = await requester.call('POST', path, JSON.stringify(body), { isRepeatable: true })
   return (response.body as { data: SignInCodes }).data
 }
 

@@ -41,7 +41,7 @@ export abstract class AccessMethods extends MethodGroup {
 
   /** `POST /sessions`: exchanges an invitation's code for a session's token. */
   signIn(request: SignInRequest, options?: CallOptions): Promise<NewSession> {
-    return this.apiCaller.data('POST', '/sessions', options, { body: request, repeat: 'after-failure' })
+    return this.apiCaller.data('POST', '/sessions', options, { body: request, isRepeatable: true })
   }
 
   /** `GET /sessions`: the sessions in `data`, and the unused `invitations`. */

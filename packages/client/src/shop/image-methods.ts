@@ -12,7 +12,7 @@ export interface ImageFile {
 export type StoreImageKind = keyof Pick<StoreResponse, 'logo' | 'header' | 'guarantee'>
 
 /** An image's ID comes from its content, so storing it again changes nothing. */
-const repeatableTransfer = { repeat: 'after-failure', minTimeoutMs: slowTimeoutMs } as const
+const repeatableTransfer = { isRepeatable: true, minTimeoutMs: slowTimeoutMs } as const
 
 /** The images of listings, of SKUs, and of the store itself. */
 export abstract class ImageMethods extends MethodGroup {
@@ -29,8 +29,8 @@ export abstract class ImageMethods extends MethodGroup {
   /** `PUT /images/:id/thumbnail`: sets a copy of the image whose longer side has 600 pixels. */
   putImageThumbnail(id: string, bytes: Uint8Array, options?: CallOptions): Promise<ListingImage> {
     return this.apiCaller.data('PUT', `/images/${encodeURIComponent(id)}/thumbnail`, options, {
-      ...repeatableTransfer,
       body: bytes,
+      minTimeoutMs: slowTimeoutMs,
     })
   }
 
@@ -86,6 +86,9 @@ async function downloadImage<Path extends string>(
   path: ApiPath<'GET', Path>,
   options?: CallOptions,
 ): Promise<ImageFile> {
-  const { bytes, headers } = await apiCaller.bytes(path, options, { ...repeatableTransfer, expectedType: 'image/' })
+  const { bytes, headers } = await apiCaller.bytes(path, options, {
+    expectedType: 'image/',
+    minTimeoutMs: slowTimeoutMs,
+  })
   return { bytes, contentType: String(headers['content-type']) }
 }
