@@ -19,6 +19,7 @@ function send(string $method, string $path, array $body, string $idempotencyKey)
         'ignore_errors' => true,
     ]]);
 
+    $mayHaveHappened = false;
     for ($attempt = 0; $attempt < MAX_ATTEMPTS; $attempt++) {
         $response = json_decode((string) @file_get_contents($url, false, $context), true);
         if (isset($response['data'])) {
@@ -28,8 +29,11 @@ function send(string $method, string $path, array $body, string $idempotencyKey)
         // The shop may have created the order even though no response arrived, so treat that like a 503.
         $code = $response['error']['code'] ?? 503;
         if ($code < 500 && $code !== 429) {
-            throw new RuntimeException("rejected: {$response['error']['reason']}: {$response['error']['message']}");
+            $outcome = $mayHaveHappened ? 'outcome unknown' : 'rejected';
+            throw new RuntimeException("$outcome: {$response['error']['reason']}: {$response['error']['message']}");
         }
+        // This attempt may succeed even if the shop rejects the next one.
+        $mayHaveHappened = $mayHaveHappened || $code >= 500;
         usleep(min(100_000 * 2 ** $attempt, 5_000_000));
     }
 

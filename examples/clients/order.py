@@ -21,15 +21,18 @@ def send(method, path, body, idempotency_key):
     }
     request = urllib.request.Request(SHOP_URL + path, json.dumps(body).encode(), headers, method=method)
 
+    may_have_happened = False
     for attempt in range(MAX_ATTEMPTS):
         try:
             with urllib.request.urlopen(request, timeout=15) as response:
                 return json.load(response)["data"]
         except urllib.error.HTTPError as error:
             if error.code < 500 and error.code != 429:
-                sys.exit(f"rejected: {error.read().decode()}")
+                outcome = "outcome unknown" if may_have_happened else "rejected"
+                sys.exit(f"{outcome}: {error.read().decode()}")
+            may_have_happened |= error.code >= 500
         except (OSError, http.client.HTTPException):
-            pass  # The shop may have created the order even though no response arrived, so retry.
+            may_have_happened = True  # This attempt may succeed even if the shop rejects the next one.
         time.sleep(min(0.1 * 2**attempt, 5))
 
     sys.exit("no response: run this again with the same reference")

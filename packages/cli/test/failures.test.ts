@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, readFileSync, statSync, symlinkSync, writeFileSync, writeSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { getOrCreateAdminToken, maxLogFileBytes } from '@bazaar/cluster'
-import { BazaarError } from '@bazaar/contract'
+import { BazaarError, ConnectionError } from '@bazaar/contract'
 import { readReplaceableJsonFile } from '@bazaar/data-directory'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
@@ -58,6 +58,20 @@ t.test('an import takes only a 404 for a missing image', async t => {
     createImportTarget({ requester: { send: async () => ({ status }) } }, {}).hasImage('a')
   t.same([await hasImage(200), await hasImage(404)], [true, false])
   await t.rejects(hasImage(503), /responded with 503/)
+})
+
+t.test('an import repeats a change to listings only if it is conditional, and then gets its conflict', async t => {
+  const conflict = new BazaarError('CHANGED', 'the listing has changed')
+  const call = t.captureFn(async () => Promise.reject(new ConnectionError('unknown outcome', { cause: conflict })))
+  const target = createImportTarget({ requester: { call } }, {})
+
+  await t.rejects(target.send({ method: 'PUT', path: '/products', body: [] }), ConnectionError)
+  await t.rejects(target.send({ method: 'PUT', path: '/listings', body: { listings: [] } }), ConnectionError)
+  t.same(await target.send({ method: 'PUT', path: '/listings/a', body: {}, ifMatch: '1' }), { error: conflict })
+  t.same(
+    call.calls.map(({ args }) => args[3].isRepeatable),
+    [true, false, true],
+  )
 })
 
 t.test('an import changes only what its flags allow, and fails if a row is skipped', async t => {

@@ -1,0 +1,126 @@
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import t, { type Test } from 'tap'
+import { BazaarClient, BazaarError, type ErrorDetails, type ErrorReason } from '../src/public.ts'
+
+/** Starts a mock shop that uses these handlers in turn. Later requests get no response. */
+async function startMockShop(t: Test, ...handlers: RequestListener[]) {
+  const keys: unknown[] = []
+  const server = createServer((request, response) => {
+    keys.push(request.headers['idempotency-key'])
+    handlers.shift()?.(request, response)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const shop = new BazaarClient(url, { connections: 2, timeoutMs: 20_000 })
+  t.teardown(async () => {
+    await shop.close()
+    server.close().closeAllConnections()
+  })
+
+  return { shop, server, keys }
+}
+
+function fail(reason: ErrorReason, details: ErrorDetails = {}, headers = {}): RequestListener {
+  const error = new BazaarError(reason, reason, undefined, details)
+  return (_, response) => response.writeHead(error.code, headers).end(JSON.stringify(error.toBody()))
+}
+
+function succeed(data: object = {}): RequestListener {
+  return (_, response) => response.end(JSON.stringify({ data }))
+}
+
+const drop: RequestListener = request => request.destroy()
+const gatewayTimeout: RequestListener = (_, response) => response.writeHead(504).end('Gateway Timeout')
+const longWait = { 'retry-after': 60 }
+const order = { name: 'Tux', quantity: 1 }
+const cart = { lines: [order] }
+
+t.test('slow calls are sent once, within the limit on connections, and their responses arrive', async t => {
+  const { shop, server, keys } = await startMockShop(t)
+  const open: ServerResponse[] = []
+  const hold = (_: IncomingMessage, response: ServerResponse) => open.push(response)
+  server.on('request', hold)
+  const calls = [shop.placeOrder(order), shop.getProduct('Tux'), shop.placeOrder(order)]
+
+  // A fourth call waits in line until it times out, which makes the first two slow.
+  await t.rejects(shop.placeOrder(order, { timeoutMs: 3_500, key: 'late' }), {
+    name: 'ConnectionError',
+    idempotencyKey: 'late',
+  })
+  t.equal(keys.length, 2)
+
+  server.off('request', hold).on('request', succeed())
+  for (const response of open) succeed()(response.req, response)
+  t.same(await Promise.all(calls), [{}, {}, {}])
+})
+
+t.test('after an unknown outcome, no rejection of a write is final', async t => {
+  for (const unknown of [drop, gatewayTimeout, fail('NO_QUORUM')]) {
+    for (const reason of ['OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'OVERLOADED', 'STANDBY'] as const) {
+      const { shop, keys } = await startMockShop(t, unknown, fail(reason, {}, longWait))
+      const error = await shop.placeOrder(order).catch(error => error)
+      t.match(error, { name: 'ConnectionError', cause: { reason } })
+      t.strictSame(keys, [error.idempotencyKey, error.idempotencyKey])
+    }
+  }
+})
+
+t.test("a 429 doesn't hide that the next attempt got no response", async t => {
+  const { shop } = await startMockShop(t, fail('TOO_MANY_REQUESTS'))
+  await t.rejects(shop.placeOrder(order, { timeoutMs: 1_000 }), { name: 'ConnectionError' })
+})
+
+t.test("a read's rejection, a last NO_QUORUM, and a rejection after unprocessed attempts stay as they are", async t => {
+  const read = await startMockShop(t, drop, fail('FORBIDDEN'))
+  await t.rejects(read.shop.getProduct('Tux'), { reason: 'FORBIDDEN' })
+
+  const noQuorum = await startMockShop(t, drop, fail('NO_QUORUM', {}, longWait))
+  await t.rejects(noQuorum.shop.placeOrder(order), { reason: 'NO_QUORUM' })
+
+  const busy = await startMockShop(t, fail('TOO_MANY_REQUESTS'), fail('OVERLOADED'), fail('OUT_OF_STOCK'))
+  await t.rejects(busy.shop.placeOrder(order), { reason: 'OUT_OF_STOCK' })
+})
+
+t.test('markOrderPaid resolves a conflict that follows an unknown outcome', async t => {
+  const soldOut = await startMockShop(t, drop, fail('OUT_OF_STOCK'), succeed({ state: 'cancelled' }))
+  t.equal(await soldOut.shop.markOrderPaid(7), 'refund')
+
+  const placed = await startMockShop(t, fail('OUT_OF_STOCK'), drop, fail('WRONG_STATE', { state: 'placed' }))
+  t.equal(await placed.shop.markOrderPaid(7), 'placed')
+})
+
+t.test("if markOrderPaid can't resolve a conflict, its error is about the payment", async t => {
+  const unknown = await startMockShop(t, drop, fail('OUT_OF_STOCK'), fail('UNAUTHORIZED'))
+  await t.rejects(unknown.shop.markOrderPaid(7, {}, { key: 'paid' }), {
+    name: 'ConnectionError',
+    idempotencyKey: 'paid',
+  })
+
+  const rejected = await startMockShop(t, fail('OUT_OF_STOCK'), fail('UNAUTHORIZED'))
+  await t.rejects(rejected.shop.markOrderPaid(7, {}, { key: 'paid' }), {
+    reason: 'UNAUTHORIZED',
+    idempotencyKey: 'paid',
+  })
+})
+
+t.test("a thumbnail isn't sent again after a lost response, because it could replace a newer one", async t => {
+  const { shop, keys } = await startMockShop(t, drop, succeed())
+  await t.rejects(shop.putImageThumbnail('a', new Uint8Array(1)), { name: 'ConnectionError' })
+  t.equal(keys.length, 1)
+})
+
+t.test('a checkout fails at once at a limit on carts or at Stripe, but waits out a rate limit', async t => {
+  for (const cause of ['unpaid-carts', 'unpaid-items', 'abandoned-item'] as const) {
+    const { shop } = await startMockShop(t, fail('TOO_MANY_REQUESTS', { cause }), succeed())
+    await t.rejects(shop.beginCheckout(cart), { reason: 'TOO_MANY_REQUESTS', details: { cause } })
+  }
+
+  const stripeDown = await startMockShop(t, fail('PAYMENT_DOWN'), succeed())
+  await t.rejects(stripeDown.shop.beginCheckout(cart), { reason: 'PAYMENT_DOWN' })
+
+  const rateLimited = await startMockShop(t, fail('TOO_MANY_REQUESTS'), succeed())
+  await t.resolves(rateLimited.shop.beginCheckout(cart))
+})
