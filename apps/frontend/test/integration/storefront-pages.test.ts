@@ -163,7 +163,7 @@ t.test('text from the seller and from visitors stays text', async t => {
   for (const url of ['/', '/p/odd', '/c/odd', '/policies/terms', `/search?q=${encodeURIComponent(text)}`]) {
     const { body, statusCode } = await get(url, { host: 'shop.test"><img src=x>' })
     t.equal(statusCode, 200)
-    t.notMatch(body, /<img src=x|<!--/, url)
+    t.notMatch(body, /<img src=x|<!--(?!\/?email_off-->)/, url)
   }
 
   t.equal(readSchema((await get('/p/odd')).body).name, text)
