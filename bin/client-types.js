@@ -49,7 +49,7 @@ const contractNames = new Set()
 for (const module of modules) {
   const source = readFileSync(join(packagesDirectory, `client/dist/${module}.d.ts`), 'utf8')
   /** @type {(match: string, names: string, specifier: string) => string} */
-  const rewriteImport = (_, names, specifier) => resolveImport(module, names, specifier)
+  const rewriteImport = (_, names, specifier) => resolveImport(module, source, names, specifier)
   writeModule(module, stripInternals(source).replaceAll(/(\{.*\}|\*) from '(.+)'/g, rewriteImport))
 }
 
@@ -100,10 +100,11 @@ function stripInternals(text) {
  * Notes what an import or export needs, and points it to the package's own files.
  *
  * @param {string} module
+ * @param {string} source
  * @param {string} names
  * @param {string} specifier
  */
-function resolveImport(module, names, specifier) {
+function resolveImport(module, source, names, specifier) {
   if (specifier.startsWith('.')) {
     modules.add(join(dirname(module), specifier.replace(/\.ts$/, '')))
     return `${names} from '${specifier.replace(/\.ts$/, '.cjs')}'`
@@ -112,9 +113,10 @@ function resolveImport(module, names, specifier) {
   if (!specifier.startsWith('@bazaar/contract'))
     throw new Error(`${module}.ts: users of the client would need ${specifier}`)
 
-  const exportedTypes = contractDeclarations.filter(
-    ({ path, isExported, kind }) => specifier.endsWith(`/${path}`) && isExported && kind !== 'const',
-  )
+  // As in `export *`, a module's own declaration hides one of the same name.
+  const exportedTypes = contractDeclarations
+    .filter(({ path, isExported, kind }) => specifier.endsWith(`/${path}`) && isExported && kind !== 'const')
+    .filter(({ name }) => !source.includes(`export type ${name} =`))
   const list = names === '*' ? `{ ${exportedTypes.map(({ name }) => name).join(', ')} }` : names
   for (const [name] of list.matchAll(/\w+/g)) contractNames.add(name)
   return `${list} from '${module.includes('/') ? '..' : '.'}/contract.cjs'`

@@ -148,7 +148,12 @@ const client = new shop.BazaarClient('http://127.0.0.1:8080', { token: 'secret' 
 export const order: Promise<shop.OrderDetails | null> = client.findOrder(1)
 export const paid: Promise<'placed' | 'refund'> = client.markOrderPaid(1, { data: { payment: 'pi_3X' } })
 // @ts-expect-error "packed" can't be combined with other changes.
-export const wrong = client.changeOrder(1, { state: 'placed', packed: true })`
+export const wrong = client.changeOrder(1, { state: 'placed', packed: true })
+// @ts-expect-error A member is misspelled.
+export const misspelled = client.changeOrder(1, { packed: true, traking: null })
+export const mocked = new shop.BazaarClient(new URL('http://127.0.0.1:8080'), { fetch })
+export const renamed = (order: shop.Order, status: shop.OrderStatus): [shop.SingleProductOrder, shop.ReplicaStatus] =>
+  [order, status]`
 
 async function compile(programs: Record<string, string>): Promise<void> {
   for (const [name, text] of Object.entries(programs)) writeFileSync(join(project, name), text)

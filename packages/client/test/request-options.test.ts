@@ -243,6 +243,8 @@ export const accepted: OrderChange[] = [
   ...[{ hold: 60 }, { refunded: 5 }, { packed: true }, { data: { packer: 'anna', note: null } }],
 ]
 
+export const applyAccepted = (shop: BazaarClient) => accepted.map(change => shop.changeOrder(7, change))
+
 /** Calls that the compiler must reject. */
 export const rejected = (shop: BazaarClient) => [
   // @ts-expect-error There is no such state.
@@ -253,6 +255,10 @@ export const rejected = (shop: BazaarClient) => [
   shop.changeOrder(7, { refunded: 5, lines: [{ name: 'Tux', returned: 1 }] }),
   // @ts-expect-error A cancellation can't change the lines.
   shop.changeOrder(7, { state: 'cancelled', lines: cart.lines }),
+  // @ts-expect-error A member is misspelled.
+  shop.changeOrder(7, { packed: true, traking: { carrier: 'UPS', number: '1' } }),
+  // @ts-expect-error A line's member is misspelled.
+  shop.changeOrder(7, { lines: [{ name: 'Tux', retuned: 1 }] }),
   // @ts-expect-error A cart needs lines.
   shop.orderBasket({ hold: 60 }),
   // @ts-expect-error A key is a string.

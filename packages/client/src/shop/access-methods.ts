@@ -10,6 +10,7 @@ import type {
   TokenSummary,
 } from '@bazaar/contract'
 import type { CallOptions } from '../transport/request-options.ts'
+import { encodeSegment } from './arguments.ts'
 import { MethodGroup } from './method-group.ts'
 
 /** Tokens for integrations, and sign-in for staff. */
@@ -25,13 +26,13 @@ export abstract class AccessMethods extends MethodGroup {
   }
 
   /** `POST /tokens/:name/renew`: replaces a token. The old one ends now, or after `keepOldFor` seconds. */
-  renewToken(name: string, renewal: RotateTokenRequest = {}, options?: CallOptions): Promise<NewToken> {
-    return this.apiCaller.data('POST', `/tokens/${encodeURIComponent(name)}/renew`, options, { body: renewal })
+  async renewToken(name: string, renewal: RotateTokenRequest = {}, options?: CallOptions): Promise<NewToken> {
+    return this.apiCaller.data('POST', `/tokens/${encodeSegment('name', name)}/renew`, options, { body: renewal })
   }
 
   /** `DELETE /tokens/:name`: removes a token, and ends its sessions. */
   async removeToken(name: string, options?: CallOptions): Promise<void> {
-    await this.apiCaller.call('DELETE', `/tokens/${encodeURIComponent(name)}`, options)
+    await this.apiCaller.call('DELETE', `/tokens/${encodeSegment('name', name)}`, options)
   }
 
   /** `POST /invitations`: creates the code for a sign-in link. Without `name`, it signs in as the owner. */
@@ -51,6 +52,6 @@ export abstract class AccessMethods extends MethodGroup {
 
   /** `DELETE /sessions/:id`: ends a session. A session can end itself with the ID `this`. */
   async signOut(id: string, options?: CallOptions): Promise<void> {
-    await this.apiCaller.call('DELETE', `/sessions/${encodeURIComponent(id)}`, options)
+    await this.apiCaller.call('DELETE', `/sessions/${encodeSegment('id', id)}`, options)
   }
 }

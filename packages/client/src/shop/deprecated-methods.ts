@@ -12,6 +12,7 @@ import type {
 } from '@bazaar/contract'
 import { type CallOptions, type EventsOptions, mergeRequestOptions } from '../transport/request-options.ts'
 import { returnNullOn } from './api-caller.ts'
+import { encodeSegment } from './arguments.ts'
 import type { EventMethods, OrderEvent, StockEvent } from './event-methods.ts'
 import { MethodGroup } from './method-group.ts'
 import type { ClusterStatus, OperationsMethods } from './operations-methods.ts'
@@ -24,7 +25,7 @@ const productPageSize = 1000
 export abstract class DeprecatedMethods extends MethodGroup {
   /** @deprecated Use `getProduct`. */
   async product(name: string, options?: CallOptions): Promise<{ product: Product | null; hit: boolean }> {
-    const path = `/products/${encodeURIComponent(name)}` as const
+    const path = `/products/${encodeSegment('name', name)}` as const
     const response = await this.apiCaller.call('GET', path, options).catch(returnNullOn('PRODUCT_NOT_FOUND'))
     if (response === null) return { product: null, hit: false }
 

@@ -1,6 +1,7 @@
 import type { ApiPath, ListingImage, StoreResponse } from '@bazaar/contract'
 import type { CallOptions } from '../transport/request-options.ts'
 import { type ApiCaller, slowTimeoutMs } from './api-caller.ts'
+import { checkStoreImageKind, encodeSegment } from './arguments.ts'
 import { MethodGroup } from './method-group.ts'
 
 export interface ImageFile {
@@ -27,37 +28,37 @@ export abstract class ImageMethods extends MethodGroup {
   }
 
   /** `PUT /images/:id/thumbnail`: sets a copy of the image whose longer side has 600 pixels. */
-  putImageThumbnail(id: string, bytes: Uint8Array, options?: CallOptions): Promise<ListingImage> {
-    return this.apiCaller.data('PUT', `/images/${encodeURIComponent(id)}/thumbnail`, options, {
+  async putImageThumbnail(id: string, bytes: Uint8Array, options?: CallOptions): Promise<ListingImage> {
+    return this.apiCaller.data('PUT', `/images/${encodeSegment('id', id)}/thumbnail`, options, {
       body: bytes,
       minTimeoutMs: slowTimeoutMs,
     })
   }
 
   /** `GET /images/:id`: downloads an image. */
-  getImage(id: string, options?: CallOptions): Promise<ImageFile> {
-    return downloadImage(this.apiCaller, `/images/${encodeURIComponent(id)}`, options)
+  async getImage(id: string, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/images/${encodeSegment('id', id)}`, options)
   }
 
   /** `GET /images/:id/thumbnail`: downloads an image's thumbnail, or the image if it has none. */
-  getImageThumbnail(id: string, options?: CallOptions): Promise<ImageFile> {
-    return downloadImage(this.apiCaller, `/images/${encodeURIComponent(id)}/thumbnail`, options)
+  async getImageThumbnail(id: string, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/images/${encodeSegment('id', id)}/thumbnail`, options)
   }
 
   /** `GET /products/:name/picture`: downloads a SKU's image. */
-  getProductImage(name: string, options?: CallOptions): Promise<ImageFile> {
-    return downloadImage(this.apiCaller, `/products/${encodeURIComponent(name)}/picture`, options)
+  async getProductImage(name: string, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/products/${encodeSegment('name', name)}/picture`, options)
   }
 
   /** `PUT /products/:name/picture`: sets a SKU's image. */
   async putProductImage(name: string, bytes: Uint8Array, options?: CallOptions): Promise<void> {
-    const path = `/products/${encodeURIComponent(name)}/picture` as const
+    const path = `/products/${encodeSegment('name', name)}/picture` as const
     await this.apiCaller.call('PUT', path, options, { body: bytes, minTimeoutMs: slowTimeoutMs })
   }
 
   /** `DELETE /products/:name/picture`: removes a SKU's image. */
   async deleteProductImage(name: string, options?: CallOptions): Promise<void> {
-    await this.apiCaller.call('DELETE', `/products/${encodeURIComponent(name)}/picture`, options)
+    await this.apiCaller.call('DELETE', `/products/${encodeSegment('name', name)}/picture`, options)
   }
 
   /** `GET /store/picture`: downloads the product image that represents the store. */
@@ -66,18 +67,21 @@ export abstract class ImageMethods extends MethodGroup {
   }
 
   /** `GET /store/:kind`: downloads one of the store's own images. */
-  getStoreImage(kind: StoreImageKind, options?: CallOptions): Promise<ImageFile> {
-    return downloadImage(this.apiCaller, `/store/${kind}`, options)
+  async getStoreImage(kind: StoreImageKind, options?: CallOptions): Promise<ImageFile> {
+    return downloadImage(this.apiCaller, `/store/${checkStoreImageKind(kind)}`, options)
   }
 
   /** `PUT /store/:kind`: sets one of the store's own images. `getStore` then has its URL. */
   async putStoreImage(kind: StoreImageKind, bytes: Uint8Array, options?: CallOptions): Promise<void> {
-    await this.apiCaller.call('PUT', `/store/${kind}`, options, { body: bytes, minTimeoutMs: slowTimeoutMs })
+    await this.apiCaller.call('PUT', `/store/${checkStoreImageKind(kind)}`, options, {
+      body: bytes,
+      minTimeoutMs: slowTimeoutMs,
+    })
   }
 
   /** `DELETE /store/:kind`: removes one of the store's own images. */
   async deleteStoreImage(kind: StoreImageKind, options?: CallOptions): Promise<void> {
-    await this.apiCaller.call('DELETE', `/store/${kind}`, options)
+    await this.apiCaller.call('DELETE', `/store/${checkStoreImageKind(kind)}`, options)
   }
 }
 

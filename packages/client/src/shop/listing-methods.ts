@@ -9,6 +9,7 @@ import type {
 } from '@bazaar/contract'
 import type { CallOptions } from '../transport/request-options.ts'
 import { returnNullOn } from './api-caller.ts'
+import { encodeSegment } from './arguments.ts'
 import { MethodGroup } from './method-group.ts'
 import { type PagedList, paginate } from './paged-list.ts'
 import type { Query } from './query.ts'
@@ -23,8 +24,8 @@ export abstract class ListingMethods extends MethodGroup {
   }
 
   /** `GET /listings/:id`: returns null if there is no such listing. A former id gives the listing that took over. */
-  getListing(id: string, options?: CallOptions): Promise<Listing | null> {
-    const request = this.apiCaller.data('GET', `/listings/${encodeURIComponent(id)}`, options)
+  async getListing(id: string, options?: CallOptions): Promise<Listing | null> {
+    const request = this.apiCaller.data('GET', `/listings/${encodeSegment('id', id)}`, options)
     return request.catch(returnNullOn('PRODUCT_NOT_FOUND'))
   }
 
@@ -34,8 +35,8 @@ export abstract class ListingMethods extends MethodGroup {
   }
 
   /** `PUT /listings/:id`: omitted members stay. Pass the listing's `version` as `ifMatch` to detect conflicts. */
-  updateListing(id: string, change: ListingChange, options?: CallOptions): Promise<Listing> {
-    return this.apiCaller.data('PUT', `/listings/${encodeURIComponent(id)}`, options, { body: change })
+  async updateListing(id: string, change: ListingChange, options?: CallOptions): Promise<Listing> {
+    return this.apiCaller.data('PUT', `/listings/${encodeSegment('id', id)}`, options, { body: change })
   }
 
   /** `PUT /listings`: creates or updates up to 250 listings. Each result has a `version` or an `error`. */
@@ -45,11 +46,11 @@ export abstract class ListingMethods extends MethodGroup {
 
   /** `DELETE /listings/:id`: its SKUs stay, as listings of their own. */
   async deleteListing(id: string, options?: CallOptions): Promise<void> {
-    await this.apiCaller.call('DELETE', `/listings/${encodeURIComponent(id)}`, options)
+    await this.apiCaller.call('DELETE', `/listings/${encodeSegment('id', id)}`, options)
   }
 
   /** `PUT /products/:name/text`: sets a SKU's description. */
-  setProductDescription(name: string, text: string, options?: CallOptions): Promise<ProductText> {
-    return this.apiCaller.data('PUT', `/products/${encodeURIComponent(name)}/text`, options, { body: { text } })
+  async setProductDescription(name: string, text: string, options?: CallOptions): Promise<ProductText> {
+    return this.apiCaller.data('PUT', `/products/${encodeSegment('name', name)}/text`, options, { body: { text } })
   }
 }

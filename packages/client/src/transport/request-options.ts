@@ -18,13 +18,18 @@ export interface CallOptions extends RequestOptions {
   ifMatch?: string | undefined
 }
 
+/** A function like the global `fetch`. */
+export type Fetch = (url: string, init: RequestInit) => Promise<Response>
+
 export interface ClientOptions {
   /** The token for every call whose own options have no `token`. */
   token?: string | undefined
-  /** How many requests are sent at once; 32 by default. Retries of overdue requests use extra connections. */
+  /** How many requests are sent at once; 32 by default. Further requests wait. */
   connections?: number | undefined
   /** How long a call may take in total, including retries. The default is 5 seconds. */
   timeoutMs?: number | undefined
+  /** Sends every request in place of undici: for mocks, proxies, logging and edge runtimes. Ignores `connections`. */
+  fetch?: Fetch | undefined
 }
 
 export interface EventsOptions extends Pick<CallOptions, 'token' | 'headers'> {

@@ -18,6 +18,17 @@ const program = `
     server.close()
   })`
 
+tap.test('undici, which edge runtimes reject, loads only for a client without the fetch option', async t => {
+  const program = `
+    const { BazaarClient } = require('./packages/client/bundle/public.cjs')
+    const isLoaded = () => Symbol.for('undici.globalDispatcher.1') in globalThis
+    new BazaarClient('http://127.0.0.1', { fetch() {} })
+    const withFetch = isLoaded()
+    new BazaarClient('http://127.0.0.1')
+    console.log(JSON.stringify([withFetch, isLoaded()]))`
+  t.equal(execFileSync(process.execPath, { cwd: root, input: program, encoding: 'utf8' }), '[false,true]\n')
+})
+
 for (const [format, extension] of Object.entries({ esm: 'mjs', cjs: 'cjs' })) {
   tap.test(`the client works in a minified ${format} bundle, with the same classes for import and require`, async t => {
     const file = join(createTempDirectory(), `app.${extension}`)
