@@ -241,3 +241,12 @@ t.test("a withdrawal needs the buyer's email address and a paid order", async t 
   await t.rejects(orders.withdraw({ number: 1, email: 'other@example.com' }), { reason: 'ORDER_NOT_FOUND' })
   await t.rejects(orders.withdraw({ number: 1, email: ' BUYER@example.com ' }), { reason: 'WRONG_STATE' })
 })
+
+t.test("a checkout that has reserved its items isn't reported as unprocessed", async t => {
+  const { begin, deps } = setUpCheckout()
+  deps.orders.updatePayment = () => Promise.reject(new BazaarError('STANDBY', 'on standby'))
+  await t.rejects(begin(), { reason: 'NO_QUORUM' })
+
+  const slow = setUpCheckout({ stripe: { createSession: () => new Promise(() => {}) } })
+  await Promise.all([t.rejects(slow.begin(), { reason: 'NO_QUORUM' }), slow.deps.clock.advance(60_000)])
+})

@@ -1,9 +1,10 @@
-import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
+import { AbandonedCallError, LeaderTracker, type ReplicaClients } from '@bazaar/client'
 import {
   BazaarError,
   type Clock,
   type Command,
   type CommandSuccess,
+  ConnectionError,
   maxCommandsPerRequest,
   maxHoldSeconds,
   maxKeyLength,
@@ -425,4 +426,48 @@ tap.test('orders are read from the leader, and only the leader can report one as
   }, 20)
   t.match(await pendingQuery, { number: 1 })
   t.equal(await queries.execute(order(2)), null)
+})
+
+tap.test('a rejection reaches the client only if no earlier attempt can take effect', async t => {
+  const soldOut = new BazaarError('OUT_OF_STOCK', 'sold out').toBody()
+  const changed = new BazaarError('CHANGED', 'changed').toBody()
+  const refused = new ConnectionError('refused', { cause: { code: 'ECONNREFUSED' } })
+  const lost = new ConnectionError('the connection was closed')
+  const deposed = new BazaarError('NOT_LEADER', 'stepped down')
+  const abandoned = new AbandonedCallError('NOT_LEADER', 'no longer the leader')
+  const unknownField = new BazaarError('INVALID', 'unknown field')
+
+  // The first attempt goes to order-1. Without a next leader, this server has become a standby.
+  const cases: [first: Error, nextLeader: string | null, second: object, reason: string][] = [
+    [refused, null, {}, 'STANDBY'],
+    [lost, null, {}, 'NO_QUORUM'],
+    [deposed, null, {}, 'NO_QUORUM'],
+    [refused, 'order-1', soldOut, 'OUT_OF_STOCK'],
+    [deposed, 'order-1', soldOut, 'OUT_OF_STOCK'],
+    [lost, 'order-2', soldOut, 'OUT_OF_STOCK'],
+    [lost, 'order-1', soldOut, 'NO_QUORUM'],
+    [abandoned, 'order-2', soldOut, 'NO_QUORUM'],
+    [lost, 'order-1', changed, 'CHANGED'],
+    [refused, 'order-2', unknownField, 'UPGRADING'],
+    [lost, 'order-2', unknownField, 'NO_QUORUM'],
+  ]
+
+  for (const [first, nextLeader, second, reason] of cases) {
+    const leaderNames = ['order-1', nextLeader]
+    const responses = [first, second]
+    const execute = async () => {
+      const response = responses.shift()
+      if (response instanceof Error) throw response
+      return [response]
+    }
+    const leader = {
+      isRemote: nextLeader === null,
+      find: async () => leaderNames.shift(),
+      watch: (_name: string, response: unknown) => response,
+      reportFailure() {},
+    }
+    const replicas = new Map(['order-1', 'order-2'].map(name => [name, { execute }]))
+    const orders = new CommandSender({ replicas, leader, clock: systemClock, onResult() {} } as never)
+    await t.rejects(orders.submit({ type: 'skip', key: 'key', number: 1 }), { reason }, `${first.message}: ${reason}`)
+  }
 })

@@ -243,3 +243,12 @@ t.test('a failed job is restarted after a delay, and its error is reported once'
   t.equal(state.warnings.length, 1)
   t.match(state.warnings[0], 'broken')
 })
+
+t.test("a write that may have been saved isn't reported as turned away", async t => {
+  for (const reason of ['OVERLOADED', 'ROUTE_NOT_FOUND'] as const) {
+    const { store, first, second } = setUpStore(t)
+    first.error = new ConnectionError('connection reset')
+    second.error = new BazaarError(reason, 'not now')
+    await t.rejects(store.write([{ path: 'a', value: '' }]), { reason: 'NO_QUORUM' })
+  }
+})

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto'
+import { toUnknownOutcome } from '@bazaar/client'
 import {
   BazaarError,
   type CheckoutResponse,
@@ -127,7 +128,8 @@ export class Checkout {
     const response = await waitAtMost(this.#deps.clock, maxCheckoutWaitMs, opening)
     if (response !== undefined) return response
 
-    throw new BazaarError('OVERLOADED', 'the store is busy; retry the request with the same Idempotency-Key')
+    // The checkout goes on, so this can't be OVERLOADED.
+    throw new BazaarError('NO_QUORUM', 'the store is busy; retry the request with the same Idempotency-Key')
   }
 
   /** Closes an unpaid session, and puts its items back on sale. Safe to repeat. @throws BazaarError `ALREADY_PAID` */
@@ -260,7 +262,7 @@ export class Checkout {
     shipping: Shipping | null,
     inheritedDeadline: number | undefined,
   ): Promise<CheckoutSession | null> {
-    const { account, orders, now } = this.#deps
+    const { account, now } = this.#deps
 
     const existing = withPayment(order)
     if (existing !== null) return this.#deps.sessions.get(existing)
@@ -272,14 +274,24 @@ export class Checkout {
     const deadline = inheritedDeadline ?? now() + account.paymentWindowMs
     const delivery = shipping === null ? undefined : { title: shipping.title, isPickup: isPickupMethod(shipping) }
     const payment = { sessionId: session.id, status: 'open' as const, isTest: session.isTest, deadline, delivery }
-    const attached =
-      (await orders.updatePayment(order, { payment }).catch(ignoreRejection)) ??
-      (await orders.findWithPayment(order.number))
+    const attached = await this.#attachPayment(order, payment)
 
     if (attached?.state !== 'held') return null
 
     // If another server opened the same checkout at the same time, its session may be the one that was logged.
     return attached.payment.sessionId === session.id ? session : this.#deps.sessions.get(attached)
+  }
+
+  async #attachPayment(order: LoggedOrder, payment: StoreOrder['payment']): Promise<StoreOrder | null> {
+    const { orders } = this.#deps
+
+    try {
+      const updated = await orders.updatePayment(order, { payment }).catch(ignoreRejection)
+      return updated ?? (await orders.findWithPayment(order.number))
+    } catch (error) {
+      // The items stay reserved.
+      throw toUnknownOutcome(error)
+    }
   }
 
   async #createSession(
