@@ -1,4 +1,4 @@
-import type { PaymentUpdate } from '@bazaar/contract'
+import { BazaarError, type PaymentUpdate } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { fromMinorUnits, toMinorUnits } from '../src/store/payments/amounts.ts'
@@ -7,10 +7,10 @@ import { type RefundRequest, Refunds } from '../src/store/payments/refunds.ts'
 const now = Date.UTC(2027, 0, 1)
 
 /** Each member overrides a default. `settled` is what the settler changes in the payment afterward. */
-type Scenario = Partial<RefundRequest & Record<'order' | 'payment' | 'account' | 'settled', object>>
+type Scenario = Partial<RefundRequest & Record<'order' | 'payment' | 'account' | 'settled' | 'orders', object>>
 
 /** Requests a refund of an order for which 20 were paid. Returns what was written, and the error's reason. */
-async function refund({ order, payment, account, settled, ...request }: Scenario) {
+async function refund({ order, payment, account, settled, orders, ...request }: Scenario) {
   const clock = new FakeClock()
   const current = {
     number: 7,
@@ -32,7 +32,7 @@ async function refund({ order, payment, account, settled, ...request }: Scenario
   const refunds = new Refunds({
     account: { currency: 'EUR', stripe: { isTest: false }, ...account },
     settler: { update },
-    orders: { findWithPayment },
+    orders: { findWithPayment, ...orders },
     isJobRunner: () => false,
     now: () => now,
     clock,
@@ -69,7 +69,6 @@ t.test('everything that the shop still has can be refunded', async t => {
     { total: 20 },
     { total: 22, payment: { amount: undefined } },
     { total: 15, payment: { chargedBack: 5 } },
-    { total: 8, payment: { chargedBack: 20, refunded: 5, pendingRefunds: 3 } },
     { total: 5, payment: { failedRefund: { reason: 'declined' } } },
   ]
   for (const scenario of scenarios) {
@@ -105,6 +104,30 @@ t.test("a refund isn't reported as done unless Stripe has made it", async t => {
   t.equal((await refund({ settled: { chargedBack: 20 } })).reason, 'WRONG_STATE')
   t.equal((await refund({ settled: { refundRequest: {} } })).reason, 'PAYMENT_DOWN')
   t.equal((await refund({ settled: { refundAttempt: {} } })).reason, 'PAYMENT_DOWN')
+})
+
+t.test('a repeated refund that was paid succeeds and changes nothing, whatever has happened since', async t => {
+  const paid = { refunded: 5, pendingRefunds: 3 }
+  const failedRefund = { reason: 'declined' }
+  for (const since of [{ dispute: {} }, { chargedBack: 20 }, { failedRefund }, { refundAttempt: { since: 0 } }]) {
+    const payment = { status: 'paid', isTest: false, amount: 20, ...paid, ...since }
+    const result = await refund({ total: 8, key: 'key', payment, settled: since })
+    t.strictSame(result, { update: { payment, request: '8   false false' } })
+  }
+
+  t.strictSame(await refund({ total: 8, payment: paid, account: { stripe: null } }), { update: null })
+  t.ok((await refund({ total: 8, payment: paid, cancel: true })).update?.change, 'a new cancellation still applies')
+})
+
+t.test('a refund succeeds if it is paid while a larger one fails or hangs', async t => {
+  for (const other of [{ failedRefund: { reason: 'declined' } }, { refundAttempt: {} }]) {
+    t.equal((await refund({ total: 5, settled: { refunded: 5, ...other } })).reason, undefined)
+  }
+})
+
+t.test("a refund that is in the log isn't reported as unprocessed", async t => {
+  const findWithPayment = () => Promise.reject(new BazaarError('STANDBY', 'on standby'))
+  t.equal((await refund({ orders: { findWithPayment } })).reason, 'NO_QUORUM')
 })
 
 t.test("amounts convert to and from each currency's smallest unit", async t => {

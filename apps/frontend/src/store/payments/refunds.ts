@@ -1,3 +1,4 @@
+import { toUnknownOutcome } from '@bazaar/client'
 import {
   addRefundPurposes,
   BazaarError,
@@ -49,12 +50,32 @@ export class Refunds {
   async request(request: RefundRequest): Promise<StoreOrder> {
     const { account, settler } = this.#deps
     const { number, by, key } = request
-    requireStripe(account)
+    let isDone = false
 
-    const order = await settler.update(number, current => this.#createRequestUpdate(current, request), by, key)
-    if (order === null) throw createNotPaidError(number)
+    const createUpdate = (current: StoreOrder): PaymentUpdate | null => {
+      isDone = this.#isDone(current, request)
+      if (!isDone) return this.#createRequestUpdate(current, request)
+
+      // This changes nothing, but the leader rejects it if the key belongs to another request.
+      return key === undefined ? null : { payment: current.payment, request: describeRequest(request) }
+    }
+
+    const order = await settler.update(number, createUpdate, by, key)
+    if (order === null) {
+      requireStripe(account)
+      throw createNotPaidError(number)
+    }
+    if (isDone) return (await this.#reload(number)) ?? order
 
     const finished = await this.#waitUntilFinished(order)
+    if (isRefunded(finished, request.total)) return finished
+    if (isRefundUnderway(finished)) {
+      throw new BazaarError(
+        'PAYMENT_DOWN',
+        "Stripe hasn't confirmed the refund yet. The shop keeps trying, so don't refund the customer another way.",
+      )
+    }
+
     const { failedRefund } = finished.payment
     if (failedRefund !== undefined) throw new BazaarError('INVALID', `the refund failed: ${failedRefund.reason}`)
 
@@ -64,9 +85,16 @@ export class Refunds {
     return finished
   }
 
+  /** Whether the order already is as the request wants it. A later dispute or failed refund doesn't change that. */
+  #isDone(order: StoreOrder, { total, cancel, release }: RefundRequest): boolean {
+    if (cancel && order.state !== 'cancelled') return false
+    if (release && isRefundAttemptStale(order.payment, this.#deps.now())) return false
+    return isRefunded(order, total)
+  }
+
   #createRequestUpdate(order: StoreOrder, request: RefundRequest): PaymentUpdate {
     const { payment, state, packed } = order
-    const { total, shipping, goodwill, cancel, release, by, key } = request
+    const { total, cancel, release, by, key } = request
     this.#validate(order, request)
 
     // A total that another request asked for just before isn't lowered.
@@ -83,13 +111,14 @@ export class Refunds {
       },
       change: cancel && state !== 'cancelled' ? { state: 'cancelled', restock: packed !== true } : undefined,
       refundPurposes: addRefundPurposes(order, total, request),
-      request: key && [total, shipping, goodwill, cancel, release].join(' '),
+      request: key && describeRequest(request),
     }
   }
 
   #validate(order: StoreOrder, { total, release }: RefundRequest): void {
     const { account, now } = this.#deps
     const { currency } = account
+    const { isTest } = requireStripe(account)
     const { number, state, payment } = order
     if (payment.status !== 'paid') throw createNotPaidError(number)
 
@@ -103,7 +132,7 @@ export class Refunds {
     }
 
     if (payment.isVoid) reject('it was a test order')
-    if (payment.isTest !== requireStripe(account).isTest) {
+    if (payment.isTest !== isTest) {
       reject(`it was paid in ${payment.isTest ? 'test' : 'live'} mode, and the store's API key is for the other mode`)
     }
     if (payment.dispute !== undefined) reject('the customer has disputed the payment; respond in Stripe first')
@@ -125,8 +154,9 @@ export class Refunds {
     throw new BazaarError('WRONG_STATE', `order ${number} can't be refunded: ${reason}`, undefined, { state })
   }
 
+  /** Returns the order once no refund is underway, or as it is when the wait is over. */
   async #waitUntilFinished(requested: StoreOrder): Promise<StoreOrder> {
-    const { orders, settler, clock, isJobRunner } = this.#deps
+    const { settler, clock, isJobRunner } = this.#deps
     const { number } = requested
     const deadline = clock.now() + refundWaitMs
 
@@ -134,18 +164,35 @@ export class Refunds {
     const task = new BackgroundTask(`update order ${number}`, this.#deps)
     if (isJobRunner()) void task.attempt(() => settler.settle(number, true))
 
-    while (clock.now() < deadline) {
+    while (true) {
       await sleep(clock, refundPollMs)
 
-      const order = (await orders.findWithPayment(number)) ?? requested
-      if (order.payment.refundRequest === undefined && order.payment.refundAttempt === undefined) return order
+      const order = (await this.#reload(number)) ?? requested
+      if (!isRefundUnderway(order) || clock.now() >= deadline) return order
     }
-
-    throw new BazaarError(
-      'PAYMENT_DOWN',
-      "Stripe hasn't confirmed the refund yet. The shop keeps trying, so don't refund the customer another way.",
-    )
   }
+
+  /** The request is in the log by now, so a failed read must not look like its rejection. */
+  async #reload(number: number): Promise<StoreOrder | null> {
+    try {
+      return await this.#deps.orders.findWithPayment(number)
+    } catch (error) {
+      throw toUnknownOutcome(error)
+    }
+  }
+}
+
+function isRefunded(order: StoreOrder, total: number): boolean {
+  return order.payment.status === 'paid' && total > 0 && sumIssuedRefunds(order) >= total
+}
+
+function isRefundUnderway({ payment }: StoreOrder): boolean {
+  return payment.refundRequest !== undefined || payment.refundAttempt !== undefined
+}
+
+/** The leader compares this to tell a retry from another request with the same key. */
+function describeRequest({ total, shipping, goodwill, cancel, release }: RefundRequest): string {
+  return [total, shipping, goodwill, cancel, release].join(' ')
 }
 
 function createNotPaidError(number: number): BazaarError {
