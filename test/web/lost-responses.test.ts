@@ -111,7 +111,8 @@ t.test('a rejection whose response was lost is reported too, and the input is ke
   const removed = await runWithLostResponses(page, () =>
     page.getByRole('button', { name: 'Adjust', exact: true }).click(),
   )
-  t.equal(removed, `Not saved: 5,000 Tux removed. Tux: only ${100 + 3 * rounds} left.`)
+  const advice = 'Before you try again, check whether it was saved.'
+  t.equal(removed, `Couldn’t confirm: 5,000 Tux removed. Tux: only ${100 + 3 * rounds} left. ${advice}`)
   t.equal(await page.getByLabel('Adjust by').inputValue(), '−5000')
 })
 
@@ -126,7 +127,7 @@ t.test('after a much later reload, the admin still learns the outcome and keeps 
 
   for (const [dropMode, notice] of [
     ['answers to changes', `Saved: Order for 1 × Kite. This is order #${orderNumber}.`],
-    ['changes', 'Not saved: Order for 1 × Kite. The server never received the request.'],
+    ['changes', 'Couldn’t confirm: Order for 1 × Kite. The server hasn’t received the request so far.'],
   ] as const) {
     const droppedBefore = proxy.droppedCount
     await page.getByRole('button', { name: 'Add Kite' }).click()

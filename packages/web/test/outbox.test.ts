@@ -1,6 +1,7 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
-import { hasPendingRequest, outboxNotices, resumeOutbox, sendMutation } from '../src/admin/state/outbox.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { hasPendingRequest, outboxNotices, resumeOutbox, sendMutation, sendOrder } from '../src/admin/state/outbox.ts'
 import { accessToken, getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
@@ -94,5 +95,46 @@ t.test('after ten minutes a write is only looked up, and only while the server c
     '["GET /orders?key=KEY"]',
   ])
   t.strictSame(await sendLate('/orders', 24 * 60 + 1), ['TOO_LATE'])
-  for (const path of ['/products', '/orders/7/address']) t.strictSame(await sendLate(path, 11), ['TOO_LATE'])
+  t.strictSame(await sendLate('/products', 11), ['TOO_LATE'])
+})
+
+t.test('a rejection after an unanswered attempt is reported as unconfirmed, unless the version is gone', async t => {
+  for (const [first, reason, state] of [
+    [unavailable(), 'OUT_OF_STOCK', 'unconfirmed'],
+    [unavailable(), 'CHANGED', 'rejected'],
+    [createFailure('STANDBY', {}, 503), 'OUT_OF_STOCK', undefined],
+  ] as const) {
+    outboxNotices.value = []
+    mockApi(first, createFailure(reason))
+    await t.rejects(addStock(), { reason, isOutcomeUnknown: state === 'unconfirmed' })
+    t.equal(outboxNotices.value[0]?.state, state)
+  }
+})
+
+t.test("a write whose route ignores the key isn't repeated, not even after a reload", async t => {
+  const { requests } = mockApi(unavailable(), {}, {})
+  await t.rejects(sendMutation('Import', 'PUT', '/listings', { listings: [] }), { isOutcomeUnknown: true })
+
+  const request = { key: 'page-1', method: 'PUT', path: '/listings', sinceMs: now }
+  safeSessionStorage.setItem(getStorageKey('outbox'), JSON.stringify([request]))
+  resumeOutbox(() => false)
+  await waitFor('the outcome', () => !hasPendingRequest('/listings'))
+  t.equal(requests.length, 1)
+  t.hasStrict(outboxNotices.value, [{ state: 'unconfirmed' }, { state: 'unconfirmed' }])
+})
+
+t.test("a new order's note is sent again only while the order has none", async t => {
+  for (const [order, resent] of [
+    [{ note: 'newer' }, []],
+    [{}, ['PUT /orders/7/note']],
+  ]) {
+    outboxNotices.value = []
+    const { requests } = mockApi({ data: { number: 7 } }, unavailable(), { data: order }, {})
+    await sendOrder('Order', { lines: [] }, [{ what: 'Note', resource: 'note', body: { text: 'older' } }])
+    await waitFor('the note', () => outboxNotices.value[0]?.state === 'done')
+    t.strictSame(
+      requests.slice(2).map(([route]) => route),
+      ['GET /orders/7', ...resent],
+    )
+  }
 })

@@ -193,3 +193,17 @@ t.test('a price difference covers every unit, and only the products whose price 
   await retrySale(sale)
   t.hasStrict(requests[0][1], { lines: [{ price: 20 }, { price: 8 }], extras: [{ price: 0.3 }] })
 })
+
+t.test('a rejected sale stays in doubt only if an earlier attempt may have been processed', async t => {
+  for (const [reason, isInDoubt, title] of [
+    ['NO_QUORUM', true, 'Unconfirmed sale'],
+    ['STANDBY', false, 'The sale wasn’t recorded.'],
+  ] as const) {
+    const sale = await sellMug(createFailure(reason, {}, 503))
+    mockApi(createFailure('OUT_OF_STOCK'))
+    await sendQueuedSales()
+    t.hasStrict(loadSales(), [{ isInDoubt, rejection: { reason: 'OUT_OF_STOCK' } }])
+    t.equal(registerMessage.value?.title, title)
+    removeSale(sale)
+  }
+})

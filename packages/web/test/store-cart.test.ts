@@ -207,3 +207,18 @@ t.test('a checkout that was already paid leads to its order, and a closed one is
   await beginCheckout()
   t.strictSame(readStoredCart(), { units: { MUG: 2 } })
 })
+
+t.test("a checkout that may have reserved items keeps its key while the store can't take payments", async t => {
+  const paymentDown = () => createFailure('PAYMENT_DOWN', {}, 503)
+  updateCart({ sent: undefined })
+  mockApi(paymentDown())
+  await beginCheckout()
+  t.equal(readStoredCart().sent, undefined)
+
+  const { headers } = mockApi(createFailure('NO_QUORUM', {}, 503), paymentDown(), paymentDown(), { data: session })
+  for (let click = 0; click < 3; click++) await beginCheckout()
+  t.strictSame(
+    headers.map(sent => sent['idempotency-key']),
+    Array(4).fill(headers[0]?.['idempotency-key']),
+  )
+})

@@ -56,6 +56,7 @@ function summarizePending(pending: readonly OutboxNotice[]): NoticeText {
 function describeNotice({ state, request, orderNumber, error }: OutboxNotice): NoticeText {
   const { what, key } = request
   const outcomeUnknown = t('Not confirmed yet: {what}.', { what })
+  const errorMessages = error ? getErrorMessages(error) : []
   const howToCheck =
     request.path === '/orders'
       ? t('Before you try again, search Orders for {key}.', { key })
@@ -84,8 +85,8 @@ function describeNotice({ state, request, orderNumber, error }: OutboxNotice): N
         detail: orderNumber === undefined ? '' : t('This is order #{number}.', { number: orderNumber }),
       }
     case 'rejected':
-      return { title: t('Not saved: {what}.', { what }), detail: error ? getErrorMessages(error).join(' ') : '' }
-    case 'too late':
-      return { title: t('Couldn’t confirm: {what}.', { what }), detail: howToCheck }
+      return { title: t('Not saved: {what}.', { what }), detail: errorMessages.join(' ') }
+    case 'unconfirmed':
+      return { title: t('Couldn’t confirm: {what}.', { what }), detail: [...errorMessages, howToCheck].join(' ') }
   }
 }

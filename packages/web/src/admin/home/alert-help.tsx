@@ -92,7 +92,7 @@ function LostPaymentHelp({ alert }: { alert: Alert }) {
   const stripeUrl = `https://dashboard.stripe.com/${mode}payments/${encodeURIComponent(alert.subject ?? '')}`
 
   const checkAgain = async () => {
-    await requestWithRetry('POST', '/store/reconcile')
+    await requestWithRetry('POST', '/store/reconcile', { isRepeatable: true })
     await refreshAlerts()
     showToast(t('Payments compared with Stripe'))
   }

@@ -12,7 +12,11 @@ export async function uploadImage(file: Blob): Promise<ListingImage> {
 
   try {
     const body = await encodeImage(bitmap, largeEncoding)
-    let { data: image } = await requestWithRetry('POST', '/images', { body, timeoutMs: uploadTimeoutMs })
+    let { data: image } = await requestWithRetry('POST', '/images', {
+      body,
+      timeoutMs: uploadTimeoutMs,
+      isRepeatable: true,
+    })
 
     // The image is usable without a thumbnail, and `createMissingThumbnails` tries again.
     if (image.thumbnailUrl === null && Math.max(image.width, image.height) > maxThumbnailSidePx) {
@@ -40,6 +44,6 @@ export async function uploadThumbnail({ id, url }: ListingImage, bitmap: ImageBi
 export async function importImage(url: string): Promise<ListingImage> {
   // The retries last until the downloads that keep the server busy have ended.
   const options = { body: { url }, timeoutMs: 2 * imageDownloadTimeoutMs, retryTimeoutMs: 2 * imageDownloadTimeoutMs }
-  const { data } = await requestWithRetry('POST', '/images/download', options)
+  const { data } = await requestWithRetry('POST', '/images/download', { ...options, isRepeatable: true })
   return data
 }

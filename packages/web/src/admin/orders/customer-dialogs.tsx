@@ -129,7 +129,7 @@ export function EraseDialog({ state }: { state: DialogState }) {
   }
 
   const erase = async () => {
-    await requestWithRetry('DELETE', `/orders/${number}/address`)
+    await requestWithRetry('DELETE', `/orders/${number}/address`, { isRepeatable: true })
     await loadOrder(number)
     showToast(t('Personal data erased'))
   }

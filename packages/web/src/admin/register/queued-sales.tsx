@@ -134,7 +134,7 @@ function explainProblem(sale: QueuedSale): string[] {
     sentences.push(t('Someone else made this sale. It’s sent when they sign in here again.'))
   }
 
-  if (isTooOld(sale) || isFromOtherUser(sale)) {
+  if (sale.isInDoubt || isTooOld(sale) || isFromOtherUser(sale)) {
     sentences.push(t('Before you record it, check that it isn’t already in Orders.'))
   }
   return sentences

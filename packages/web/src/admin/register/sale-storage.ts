@@ -25,6 +25,8 @@ export interface QueuedSale {
   /** The reserved order that the sale pays for, if any. */
   orderNumber?: number
   ifMatch?: string | undefined
+  /** True if an attempt is unanswered. A later rejection then doesn't prove that the sale wasn't recorded. */
+  isInDoubt?: boolean
   rejection?: Pick<ApiRequestError, 'reason' | 'message' | 'details' | 'status'> | undefined
 }
 

@@ -1,10 +1,9 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { ApiRequestError } from '../../shared/api.ts'
-import { t } from '../../shared/i18n.ts'
 import { safeSessionStorage } from '../../shared/storage.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { getErrorMessages } from './error-messages.ts'
+import { describeOutcome, getErrorMessages } from './error-messages.ts'
 import { discardDraft, getDraftStorageKey, restoreDraft } from './form-drafts.ts'
 
 interface FormProps {
@@ -71,15 +70,13 @@ export function Form({ onSubmit, shouldKeepValues = true, draftKey, children, ..
 export function ErrorAlert({ error }: { error: ApiRequestError | null }) {
   if (error === null) return null
 
-  const { short: shortages, prices: priceChanges } = error.details
-  const unchangedNote = error.reason === 'CHANGED' ? t('Your change wasn’t saved.') : t('Nothing was changed.')
-  const outcome = shortages || priceChanges ? t('No stock was taken.') : unchangedNote
+  const outcome = describeOutcome(error)
   return (
     <div class="alert" role="alert">
       {getErrorMessages(error).map(message => (
         <b key={message}>{message}</b>
       ))}
-      {error.reason !== 'UNREACHABLE' && <span>{outcome}</span>}
+      {outcome !== null && <span>{outcome}</span>}
     </div>
   )
 }

@@ -29,6 +29,9 @@ const slowAfterMs = 1_500
 /** After these, the page's products or settings are probably out of date. */
 const outdatedPageReasons = ['INVALID', 'PRODUCT_NOT_FOUND', 'CUSTOMER_LIMIT', 'STORE_CLOSED']
 
+/** The server sends these without looking up the key, so they say nothing about an earlier attempt. */
+const closedStoreReasons = ['PAYMENT_DOWN', 'STORE_CLOSED']
+
 /** A message that the customer has to read before continuing. */
 export const cartMessage = signal('')
 export const checkoutStatus = signal<'none' | 'asking' | 'waiting'>('none')
@@ -67,6 +70,7 @@ export async function beginCheckout(): Promise<void> {
 
 async function createCheckoutSession(): Promise<CheckoutResponse> {
   const request = getCheckoutRequest()
+  let isInDoubt = request.key === readStoredCart().sent?.key
   updateCart({ sent: request })
 
   const options = { idempotencyKey: request.key, body: request.body, authToken: null }
@@ -78,7 +82,8 @@ async function createCheckoutSession(): Promise<CheckoutResponse> {
 
     const shouldGiveUp =
       isDefiniteFailure(result) || result.reason === 'TOO_MANY_REQUESTS' || performance.now() > deadline
-    if (shouldGiveUp) throw result
+    if (!isDefiniteFailure(result)) isInDoubt ||= result.isOutcomeUnknown
+    if (shouldGiveUp) throw Object.assign(result, { isOutcomeUnknown: isInDoubt })
 
     // The jitter keeps a crowd of waiting customers from retrying all at once.
     await delay(500 + 1000 * Math.random())
@@ -107,7 +112,7 @@ function getCheckoutRequest(): NonNullable<StoredCart['sent']> {
   return { key: generateIdempotencyKey('store'), body, at: Date.now() }
 }
 
-/** Returns whether this error proves that no order was created. After a timeout, for example, one may exist. */
+/** Returns whether the server turned this attempt down. After a timeout, for example, an order may exist. */
 const isDefiniteFailure = (error: ApiRequestError): boolean =>
   error.reason === 'PAYMENT_DOWN' || !isRetryableApiError(error)
 
@@ -119,8 +124,10 @@ async function handleCheckoutError(error: ApiRequestError): Promise<void> {
   const { page: paid } = cart.value
   if (reason === 'ALREADY_PAID' && paid !== undefined) return location.assign(toStoreUrl('order', { paid }))
 
+  // With the same key, the customer gets the items that an earlier attempt may have reserved.
+  const keepsKey = !isDefiniteFailure(error) || (error.isOutcomeUnknown && closedStoreReasons.includes(reason))
   if (reason === 'WRONG_STATE') clearCheckoutSession()
-  else if (isDefiniteFailure(error)) updateCart({ sent: undefined })
+  else if (!keepsKey) updateCart({ sent: undefined })
 
   applyReportedChanges(details)
   if (outdatedPageReasons.includes(reason)) await reloadCart()

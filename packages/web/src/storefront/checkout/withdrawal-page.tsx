@@ -94,6 +94,7 @@ async function sendWithdrawal(fields: FormData, sessionId: string | null): Promi
   const { data } = await requestWithRetry('POST', '/withdrawals', {
     body,
     authToken: null,
+    isRepeatable: true,
   })
   return { ...data, name }
 }

@@ -1,0 +1,40 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { describeOutcome } from '../src/admin/ui/error-messages.ts'
+import { apiGet, catchApiError, requestWithRetry } from '../src/shared/api.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+
+const saveNote = (options = {}) => requestWithRetry('PUT', '/orders/7/note', { body: { text: 'a' }, ...options })
+const proxyError = () => new Response('Bad Gateway', { status: 502 })
+
+t.test("a write that may have been applied isn't repeated, and isn't reported as unsaved", async t => {
+  for (const response of [proxyError(), createFailure('NO_QUORUM', {}, 503), createFailure('INTERNAL', {}, 500)]) {
+    const { requests } = mockApi(response, {})
+    const error = await catchApiError(saveNote)
+    t.equal(requests.length, 1)
+    t.equal(error && describeOutcome(error), 'Before you try again, check whether it was saved.')
+  }
+})
+
+t.test("any write is repeated while the server doesn't process it, and its rejection is then final", async t => {
+  const unprocessed = [
+    createFailure('TOO_MANY_REQUESTS', {}, 429),
+    createFailure('STANDBY', {}, 503),
+    createFailure('UPGRADING', {}, 503),
+  ]
+  mockApi(...unprocessed, createFailure('WRONG_STATE'))
+  const error = await catchApiError(saveNote)
+  t.equal(error && describeOutcome(error), 'Nothing was changed.')
+})
+
+t.test('a write with a key, or one that is safe to repeat, is repeated, but no rejection is final', async t => {
+  for (const options of [{ idempotencyKey: 'key' }, { isRepeatable: true }]) {
+    mockApi(proxyError(), createFailure('OUT_OF_STOCK'))
+    await t.rejects(saveNote(options), { reason: 'OUT_OF_STOCK', isOutcomeUnknown: true })
+  }
+})
+
+t.test('a read is repeated, and its rejection is final', async t => {
+  mockApi(proxyError(), createFailure('ORDER_NOT_FOUND', {}, 404))
+  await t.rejects(apiGet('/orders/7'), { reason: 'ORDER_NOT_FOUND', isOutcomeUnknown: false })
+})
