@@ -29,6 +29,7 @@ const expectedReasons = [
   'WRONG_STATE',
   'ALREADY_PAID',
   'OVERLOADED',
+  'NO_QUORUM',
   'ORDER_NOT_FOUND',
 ]
 
