@@ -1,7 +1,7 @@
 import t from 'tap'
 import { checkOut, getBuyerOrder, tryCheckout } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
-import { TestShop } from '../support/test-shop.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 t.setTimeout(300_000)
@@ -58,6 +58,33 @@ t.test('one address can reserve only so many items of a product', async t => {
 
   await store.requestOrThrow('PUT', '/store', { maxItemsPerProduct: 11 })
   t.equal((await reserve(1)).status, 200)
+})
+
+t.test('a backend with an orders token is exempt from the limits per network, and from no other', async t => {
+  const addToken = async (permission: string) => {
+    const { token } = await store.requestOrThrow('POST', '/tokens', { name: permission, may: [permission] })
+    return { ...bearer(token), ...from('203.0.113.8') }
+  }
+  const backend = await addToken('orders')
+  const { name, cart } = await store.addProduct({ quantity: 50 })
+
+  const responses = await Promise.all(Array.from({ length: 14 }, () => tryCheckout(store, cart, backend)))
+  t.strictSame(new Set(responses.map(({ status }) => status)), new Set([200]))
+  t.match(await tryCheckout(store, { lines: [{ name, quantity: 12 }] }, backend), {
+    error: { cause: 'quantity-limit' },
+  })
+
+  const limited = { name: 'LIMITED', quantity: 2 }
+  await store.requestOrThrow('PUT', '/products/LIMITED', { price: 29, quantity: 5, perCustomer: 1 })
+  t.match(await tryCheckout(store, { lines: [limited] }, backend), {
+    error: { reason: 'CUSTOMER_LIMIT' },
+  })
+
+  const largeCart = { lines: [{ name, quantity: 10 }] }
+  t.equal((await tryCheckout(store, largeCart, from('203.0.113.8'))).status, 200, "the backend's carts don't count")
+  for (const permission of ['read', 'stock']) {
+    t.match(await tryCheckout(store, largeCart, await addToken(permission)), { error: { cause: 'unpaid-items' } })
+  }
 })
 
 t.test('a short idempotency key counts only for its address, and a long one everywhere', async t => {

@@ -82,7 +82,7 @@ export interface CheckoutRequest extends ShippingChoice {
   /** The session that the buyer left without paying. The new order replaces its order. */
   readonly instead?: string | undefined
   readonly clientAddress: string
-  /** The buyer's network, or '' if the address may be that of a proxy. */
+  /** The buyer's network, or '' if the address may be that of a proxy, or is that of a storefront's backend. */
   readonly network: string
   readonly language: Language
 }

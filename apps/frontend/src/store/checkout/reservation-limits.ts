@@ -27,7 +27,7 @@ export interface CartTicket {
 export interface CartAdmission {
   /** The same for a retry, which gets the ticket of the first request, and different for any other cart. */
   readonly id: string
-  /** '' if the client's address is unknown, as behind a proxy that isn't trusted. Then only the cart is limited. */
+  /** '' if the buyer's address is unknown, as behind a proxy that isn't trusted. Then only the cart is limited. */
   readonly network: string
   readonly lines: readonly LineRequest[]
   readonly maxItemsPerProduct: number

@@ -36,7 +36,7 @@ export function registerStoreApi(app: PublicApp, core: Core, services: StoreServ
   registerAfter(app, [store, listings], scope => {
     scope.register(stockPollRoutes, { store, listings })
     scope.register(coverRoutes, { images, pictures })
-    scope.register(checkoutRoutes, { publicUrl, proxyWatch, cache, store, listings, payments })
+    scope.register(checkoutRoutes, { access, publicUrl, proxyWatch, cache, store, listings, payments })
   })
 }
 
