@@ -125,6 +125,13 @@ await t.test('a client that polls gets each change once, page by page', async t 
   const second = await fetchEventPage(`&after=${first.next}`)
   t.match(second.data, { length: 1, 0: { number: number + 1 } })
   t.strictSame(await fetchEventPage(`&after=${second.next}`), { data: [], next: second.next })
+
+  const poll = (query: string) =>
+    fetch(`${cluster.url}/events/orders?${query}`, { headers: { authorization: `Bearer ${cluster.adminToken}` } })
+  t.strictSame(await (await poll(`after=${start}&limit=2`)).json(), first, 'this route needs no Accept header')
+  t.strictSame(await (await poll('')).json(), { data: [], next: second.next })
+  t.equal((await poll('after=x')).status, 400)
+
   t.match((await shop.listOrders({ limit: 1 })).data, [{ lines: [{ title: 'Green tea' }] }])
 
   await shop.changeOrder(number, { state: 'cancelled' })

@@ -69,6 +69,7 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
 
     const lostPosition = Math.max(...clusterStatus.data.replicas.map(({ appliedIndex }) => appliedIndex))
     t.match(await shop.request('GET', `/events?orders&after=${lostPosition}`), { status: 400, text: /restored/ })
+    t.match(await shop.request('GET', `/events/orders?after=${lostPosition}`), { status: 400, text: /restored/ })
     t.ok(readLostOrderNumbers(shop.dataDirectory).includes('4,5,6,7'), 'the lost orders are saved to a file')
     t.match(await shop.runOrThrow('logs'), /no longer has the entries \d+ to \d+, which are now in \S+lost-/)
 

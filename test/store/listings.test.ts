@@ -1,7 +1,7 @@
 import t from 'tap'
 import { checkOut, tryCheckout } from '../support/store/buyer.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
-import { TestShop } from '../support/test-shop.ts'
+import { bearer, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
 const stripe = await startStripe(t)
@@ -87,4 +87,22 @@ t.test('listings are paginated, and survive a restart', async t => {
   t.strictSame((await shop.request('GET', '/listings?name=shirt-1')).data, before.data)
   t.match(await shop.request('GET', '/listings?custom&after=shirt'), { data: [{ id: 'sock' }], next: null })
   t.same(await shop.request('GET', '/listings?custom=0'), await shop.request('GET', '/listings'))
+})
+
+t.test('only a token with the stock permission reads drafts', async t => {
+  const draft = await addListing('cape', 1, { isDraft: true })
+  const published = await addListing('coat', 1)
+
+  for (const permission of ['read', 'orders', 'stock']) {
+    const { token } = await shop.requestOrThrow('POST', '/tokens', { name: permission, may: [permission] })
+    const get = (path: string) => shop.request('GET', path, undefined, bearer(token))
+    const canEdit = permission === 'stock'
+
+    t.equal((await get(`/listings/${draft.id}`)).status, canEdit ? 200 : 404, permission)
+    t.equal((await get('/listings?name=cape-0')).data.length, canEdit ? 1 : 0, permission)
+
+    const response = await fetch(`${shop.url}/listings/${published.id}`, { headers: bearer(token) })
+    t.match(await response.json(), { data: { title: 'coat', version: canEdit ? published.version : 0 } })
+    t.equal(response.headers.get('etag'), canEdit ? `"${published.version}"` : null)
+  }
 })

@@ -44,6 +44,7 @@ const permissionsTable = `
   GET    /metrics                             o s r a
   GET    /events                        -     o s r a
   GET    /events?orders                       o     a
+  GET    /events/orders                       o     a
   GET    /products                      -     o s r a
   GET    /products?offSale                    o s r a
   GET    /products/Tux                  -     o s r a
@@ -96,10 +97,10 @@ const permissionsTable = `
   DELETE /products/Tux/picture                  s   a
   PUT    /products/Tux/text                     s   a
   GET    /store/stock                   -     o s r a
-  GET    /listings                              s   a
+  GET    /listings                            o s r a
   POST   /listings                              s   a
   PUT    /listings                              s   a
-  GET    /listings/1                            s   a
+  GET    /listings/1                          o s r a
   PUT    /listings/1                            s   a
   DELETE /listings/1                            s   a
   GET    /page/cart                     -     o s r a

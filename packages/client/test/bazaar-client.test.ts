@@ -244,7 +244,7 @@ t.test('each list keeps its filter and direction on the next page', async t => {
     '/orders?search=x&after=5': shop => shop.listOrders({ search: 'x', after: 0 }),
     '/listings?limit=1&after=5': shop => shop.listListings({ limit: 1 }),
     '/products/Tux/history?before=5': shop => shop.getProductHistory('Tux'),
-    '/events?orders=true&after=5': shop => shop.listOrderEvents(),
+    '/events/orders?after=5': shop => shop.listOrderEvents(),
   }
 
   for (const [url, list] of Object.entries(lists)) {

@@ -114,6 +114,16 @@ export const EventsQuery = Type.Object({
 
 export type EventsQuery = Static<typeof EventsQuery>
 
+export const OrderEventsQuery = Type.Object({
+  after: optional(
+    EventId,
+    'The `next` value from the previous page, or 0 for every change. Without it, you get only the current `next`.',
+  ),
+  limit: EventsQuery.properties.limit,
+})
+
+export type OrderEventsQuery = Static<typeof OrderEventsQuery>
+
 export const OrderChangeEvent = Type.Object(
   { ...OrderDetails.properties, position: member(Type.Integer(), 'The event ID.') },
   { title: 'OrderChangeEvent' },

@@ -95,10 +95,12 @@ export const Listing = Type.Object(
     opens: Type.Union([Type.String(), Type.Null()], { description: listingFieldRules.opens.description }),
     extraShipping: Type.Number({ description: listingFieldRules.extraShipping.description }),
     imageSources: Type.Record(Type.String(), Type.String(), {
-      description: "For imports: each downloaded image's id by a hash of its URL, so that it isn't downloaded again.",
+      description:
+        "For imports: each downloaded image's id by a hash of its URL, so that it isn't downloaded again. Empty without the `stock` permission.",
     }),
     version: Type.Integer({
-      description: 'Send this as `If-Match`. It is 0 until the listing is saved for the first time.',
+      description:
+        'Send this as `If-Match`. It is 0 until the listing is saved for the first time, and without the `stock` permission.',
     }),
   },
   { title: 'Listing' },

@@ -162,6 +162,15 @@ export class Listings {
     }
   }
 
+  /** Returns a listing with only its active variants, unless customers can't see it. Also accepts a former id. */
+  findPublic(id: string): StoredListing | undefined {
+    const item = this.#live.current.find(id)
+    if (item === undefined) return undefined
+
+    const { listing, variants } = item
+    return { ...listing, variants, options: keepUsedValues(listing.options, variants) }
+  }
+
   /** Also finds drafts, and the inactive SKUs of saved listings. `name` is the product's name, not its title. */
   findBySku(name: string): SkuListing | undefined {
     const { directory } = this
