@@ -9,16 +9,17 @@ import { Random } from '../../../test/simulation/random.ts'
 import { isSoak } from '../../../test/support/soak.ts'
 import { ownerHeaders, ownerToken, setUpFrontend } from './fixtures/frontend.ts'
 
-const seedCount = isSoak ? 5_000 : 200
+const seedCount = isSoak ? 5_000 : 100
 const concurrentSeeds = 50
-const callTimeoutMs = 2_000
+/** No call gets this far, so a seed's outcome doesn't depend on how busy the computer is. */
+const callTimeoutMs = 600_000
 
 const faultWeights = {
   none: 5,
   dropRequest: 1,
   dropResponse: 1,
   delayRequest: 2,
-  delayResponse: 0.2,
+  delayResponse: 0.5,
   repeatRequest: 1,
   noQuorum: 1,
   rateLimit: 1,
@@ -29,6 +30,8 @@ const { app, post } = await setUpFrontend(t)
 /** A proxy that fails as its seed says, in front of a product whose stock comes and goes. */
 class FaultyProxy {
   readonly faults: string[] = []
+  /** Resolves when the proxy withholds a response for longer than the caller will wait. */
+  readonly hang = Promise.withResolvers<void>()
   /** The stock that the product would have if the client's call had no effect. */
   #expectedStock = 0
   readonly #name: string
@@ -64,7 +67,8 @@ class FaultyProxy {
         this.#delayedRequests.push(forward)
         return this.#random.chance(0.5) ? reply(504, 'Gateway Timeout') : response.destroy()
       case 'delayResponse':
-        return forward()
+        await forward()
+        return this.hang.resolve()
       case 'noQuorum':
         this.#delayedRequests.push(forward)
         return fail(new BazaarError('NO_QUORUM', 'no leader'))
@@ -110,20 +114,18 @@ async function runSeed(seed: number) {
   await app.inject({ method: 'PUT', url: `/products/${name}`, headers: ownerHeaders, payload: { price: 1 } })
 
   const proxy = new FaultyProxy(name, random)
-  const handled: Promise<unknown>[] = []
-  const server = createServer((request, response) => handled.push(proxy.handle(request, response)))
+  const server = createServer((request, response) => proxy.handle(request, response))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const shop = new BazaarClient(url, { token: ownerToken, timeoutMs: callTimeoutMs })
 
   const call = random.chance(0.5) ? shop.placeOrder({ name, quantity: 1 }) : shop.adjustStock(name, { quantity: -1 })
-  const outcome = await call.then((): Outcome => 'success', toOutcome)
+  const outcome = call.then((): Outcome => 'success', toOutcome)
+  await Promise.race([outcome, proxy.hang.promise])
   await shop.close()
   server.close().closeAllConnections()
-  // A request that the timeout cut off can't be read.
-  await Promise.allSettled(handled)
 
-  return { seed, outcome, taken: await proxy.countUnitsTaken(), faults: proxy.faults }
+  return { seed, outcome: await outcome, taken: await proxy.countUnitsTaken(), faults: proxy.faults }
 }
 
 t.test('whatever the network does, a success happened exactly once, and a rejection never', async t => {

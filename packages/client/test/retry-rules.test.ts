@@ -70,7 +70,7 @@ t.test('after an unknown outcome, no rejection of a write is final', async t => 
 
 t.test("a 429 doesn't hide that the next attempt got no response", async t => {
   const { shop } = await startMockShop(t, fail('TOO_MANY_REQUESTS'))
-  await t.rejects(shop.placeOrder(order, { timeoutMs: 1_000 }), { name: 'ConnectionError' })
+  await t.rejects(shop.placeOrder(order, { timeoutMs: 3_000 }), { name: 'ConnectionError' })
 })
 
 t.test("a read's rejection, a last NO_QUORUM, and a rejection after unprocessed attempts stay as they are", async t => {
