@@ -15,6 +15,7 @@ import { Webhook } from 'standardwebhooks'
 import t, { type Test } from 'tap'
 import { OrderEventReader } from '../../apps/frontend/src/events/order-event-reader.ts'
 import { WebhookSender } from '../../apps/frontend/src/webhooks/sender.ts'
+import { assertWebhookMatchesSpec } from '../../apps/frontend/test/fixtures/openapi-validator.ts'
 import { FakeClock } from '../../packages/contract/test/fake-clock.ts'
 import { PostgresServer } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { postgresSkipReason } from '../support/postgres.ts'
@@ -234,6 +235,7 @@ await t.test('receivers get every change, signed and in order, while the leader 
 
   const verifier = new Webhook(await getSecret(healthy.url))
   for (const { body, headers } of healthy.accepted) verifier.verify(body, headers)
+  t.doesNotThrow(() => healthy.accepted.forEach(assertWebhookMatchesSpec), 'the OpenAPI document describes them')
   const { body, headers } = healthy.accepted[0] as Message
   t.match(verifier.verify(body, headers), { type: 'order.changed', timestamp: expectedEvents[0]?.updatedAt })
   t.throws(() => verifier.verify(body.replace('held', 'placed'), headers), /signature/, 'a modified body')

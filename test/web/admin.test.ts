@@ -364,17 +364,22 @@ t.test('HTML in a product title or an idempotency key is shown as plain text', a
   t.equal(await page.locator('img').count(), 0)
 })
 
-t.test('/docs shows who is signed in, and its search finds an endpoint', async t => {
+t.test('/docs shows who is signed in, and its navigation leads to an operation with its example', async t => {
   await page.goto(`${cluster.url}/docs`)
-
   await page.getByText('You are signed in as owner.').waitFor()
-  const sales = page.getByText('/sales', { exact: true }).first()
-  await sales.waitFor()
-  await page.getByRole('searchbox').fill('products/{name}/hist')
-  await sales.waitFor({ state: 'detached' })
-  await page.getByText('/products/{name}/history').first().waitFor()
 
+  const navigation = page.locator('rapi-doc').getByRole('navigation')
+  await navigation.waitFor()
   t.same(await findAccessibilityViolations(page), [])
+
+  await navigation.locator('.nav-bar-path', { hasText: 'Place an order' }).click()
+  await page.locator('api-response').getByText('cart-7f3a91').waitFor()
+
+  await navigation.getByPlaceholder('Filter').fill('webhooks')
+  await page.keyboard.press('Enter')
+  await navigation.getByText('Orders', { exact: true }).waitFor({ state: 'detached' })
+  await navigation.locator('.nav-bar-path', { hasText: 'An order changed' }).click()
+  await page.getByText('webhook-signature').first().waitFor()
 })
 
 t.test('the browsers logged no errors', async t => {

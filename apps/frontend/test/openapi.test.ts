@@ -43,10 +43,41 @@ tap.test('every member and parameter has a description', async t => {
   )
 })
 
-tap.test('every body that is not a file has an example', async t => {
+tap.test('the tags group the operations as the client guide groups the methods', async t => {
+  const guide = readFileSync(new URL('client.md', routeReferenceUrl), 'utf8')
+  const rows = guide.split('\n## Methods\n')[1].match(/^\| .*`\w+\(.*$/gm)
+  const areas = openApiDocument.tags.map(({ name }) => name).filter(name => !['webhooks', 'stocks'].includes(name))
+  t.equal(areas.length, rows.length)
+
+  const listed = operations
+    .values()
+    .map(operation => ({ ...operation, row: rows.findIndex(row => row.includes(`\`${operation.operationId}(`)) }))
+    .filter(({ row }) => row !== -1)
+    .toArray()
+  t.ok(listed.length > operations.size / 2, 'most methods have the name of their operation')
+  t.same(
+    listed.map(({ operationId, tags }) => `${operationId}: ${tags}`),
+    listed.map(({ operationId, row }) => `${operationId}: ${areas[row]}`),
+  )
+  t.same(new Set(operations.values().flatMap(({ tags }) => tags)), new Set([...areas, 'stocks']))
+})
+
+tap.test("every response's example matches its schema, and has no undocumented member", async t => {
+  for (const [route, { responses }] of operations) {
+    const [method, path] = route.split(' ')
+    for (const { value } of Object.values(responses[200].content['application/json']?.examples ?? {})) {
+      const response = { statusCode: 200, headers: { 'content-type': 'application/json' }, body: JSON.stringify(value) }
+      t.doesNotThrow(() => assertResponseMatchesSpec(method, path, response), route)
+    }
+  }
+})
+
+tap.test('every body that is not a file has `examples`, which the viewer needs', async t => {
   const isText = path => /\/content\/(application\/json|text\/[^/]+)$/.test(path)
   t.same(
-    findPaths((node, path) => isText(path) && !node.example && !node.examples),
+    findPaths(
+      (node, path) => isText(path) && !Object.values(node.examples ?? {}).some(({ value, $ref }) => value ?? $ref),
+    ),
     [],
   )
 })

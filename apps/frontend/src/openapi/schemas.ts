@@ -8,7 +8,6 @@ export interface JsonSchema {
   type?: string
   const?: unknown
   enum?: readonly unknown[]
-  minimum?: number
   pattern?: string
   anyOf?: readonly JsonSchema[]
   items?: JsonSchema
@@ -53,7 +52,7 @@ export function publishSchema(source: JsonSchema, components: Record<string, Jso
   return { description, $ref: `#/components/schemas/${title}` }
 }
 
-/** Returns a schema's own example, or builds one from those of its required parts. Text has no default example. */
+/** Returns a schema's own example, or builds one from those of its required parts. Text and numbers have no default. */
 export function createExample(schema: JsonSchema): unknown {
   const { type, anyOf, items = {}, properties = {}, required = [] } = schema
   const given = schema.examples?.[0] ?? schema.const ?? schema.enum?.[0]
@@ -65,9 +64,6 @@ export function createExample(schema: JsonSchema): unknown {
       return Object.fromEntries(required.map(name => [name, createExample(properties[name] ?? {})]))
     case 'array':
       return [createExample(items)].filter(example => example !== undefined)
-    case 'integer':
-    case 'number':
-      return Math.max(schema.minimum ?? 0, 0)
     case 'boolean':
       return false
     default:

@@ -3,7 +3,7 @@ import { request as httpRequest, type RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { OrderEvent } from '@bazaar/client'
 import { createPinnedLookup, resolveGuardedHost } from '@bazaar/client/address-guard'
-import { type Clock, extractBasicAuth } from '@bazaar/contract'
+import { type Clock, extractBasicAuth, type WebhookHeaders, type WebhookPayload } from '@bazaar/contract'
 import type { StoredWebhook } from '@bazaar/data-directory'
 
 /** The timeout for a delivery. Later changes queue up behind a receiver that hangs, so the wait must end. */
@@ -24,11 +24,17 @@ export async function postWebhookEvent(
     throw new Error(`${privateAddress} is in this server's own network`)
   }
 
-  const body = JSON.stringify({ type: 'order.changed', timestamp: event.updatedAt, data: event })
+  const payload: WebhookPayload = { type: 'order.changed', timestamp: event.updatedAt, data: event }
+  const body = JSON.stringify(payload)
   const { url, headers: authHeader } = extractBasicAuth(webhook.url)
   const options: RequestOptions = {
     method: 'POST',
-    headers: { ...authHeader, ...createSignedHeaders(webhook.secret, event, body) },
+    headers: {
+      ...authHeader,
+      'content-type': 'application/json',
+      'user-agent': 'Bazaar',
+      ...createSignedHeaders(webhook.secret, event, body),
+    },
     signal,
     lookup: createPinnedLookup(addresses),
   }
@@ -36,7 +42,7 @@ export async function postWebhookEvent(
   return sendRequest(url.href, options, body, clock)
 }
 
-function createSignedHeaders(secret: string, event: OrderEvent, body: string) {
+function createSignedHeaders(secret: string, event: OrderEvent, body: string): WebhookHeaders {
   // A restore from a backup can reuse an event's position, so the ID also includes the time.
   const id = `msg_${event.position}_${getEventTimeMs(event).toString(36)}`
   const timestamp = Math.floor(Date.now() / 1000)
@@ -44,10 +50,8 @@ function createSignedHeaders(secret: string, event: OrderEvent, body: string) {
   const signature = createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')
 
   return {
-    'content-type': 'application/json',
-    'user-agent': 'Bazaar',
     'webhook-id': id,
-    'webhook-timestamp': timestamp,
+    'webhook-timestamp': String(timestamp),
     'webhook-signature': `v1,${signature}`,
   }
 }

@@ -1,6 +1,7 @@
 import Type, { type Static, type TObjectOptions, type TProperties } from 'typebox'
 import { member, nullable, optional, Timestamp } from '../util/schema.ts'
 import { maxNameLength, maxQuantity, maxWholePrice, namePattern } from './limits.ts'
+import { examplePaidOrder } from './order-examples.ts'
 import { PaymentDetails } from './order-payment.ts'
 import { maxCarrierLength, maxTrackingNumberLength, trackingNumberPattern } from './shipping.ts'
 
@@ -351,7 +352,7 @@ export const OrderDetails = Type.Object(
     quantity: optional(Quantity, 'Only in a single-product order: the number of units.'),
     price: optional(Price, 'Only in a single-product order: the unit price.'),
   },
-  { title: 'Order' },
+  { title: 'Order', examples: [examplePaidOrder] },
 )
 
 export type OrderDetails = Static<typeof OrderDetails>

@@ -3,6 +3,7 @@ import { member, nullable, optional } from '../util/schema.ts'
 import { OrderDetails, strictObject } from './api.ts'
 import { maxBuyerFieldLength, maxNoteLength } from './limits.ts'
 import { taxNotes } from './money.ts'
+import { examplePaidOrder } from './order-examples.ts'
 import { hasItemsToShip, type StatusOrder } from './order-status.ts'
 
 // The order log can't be erased, so nothing in this file may appear in it, or in the events that are made from it.
@@ -26,6 +27,13 @@ export const Address = Type.Object(
 
 export type Address = Static<typeof Address>
 
+export const exampleBuyer = {
+  name: 'Example Buyer',
+  email: 'buyer@example.com',
+  phone: null,
+  address: { line1: 'Musterstraße 12', line2: null, postal_code: '10115', city: 'Berlin', state: null, country: 'DE' },
+}
+
 /** Who placed an order. */
 export const Buyer = Type.Object(
   {
@@ -34,7 +42,7 @@ export const Buyer = Type.Object(
     phone: member(Text, 'The phone number.'),
     address: member(nullable(Address), 'The shipping address. Null if nothing is shipped, as with pickup.'),
   },
-  { title: 'Buyer', examples: [{ name: 'Example Buyer', email: 'buyer@example.com', phone: null, address: null }] },
+  { title: 'Buyer', examples: [exampleBuyer] },
 )
 
 export type Buyer = Static<typeof Buyer>
@@ -141,7 +149,7 @@ export const OrderWithBuyer = Type.Object(
     withdrawnItems: optional(Type.Array(WithdrawnItems), 'What the buyer named in partial withdrawals.'),
     isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),
   },
-  { title: 'OrderWithBuyer' },
+  { title: 'OrderWithBuyer', examples: [{ ...examplePaidOrder, buyer: exampleBuyer }] },
 )
 
 export type OrderWithBuyer = Static<typeof OrderWithBuyer>

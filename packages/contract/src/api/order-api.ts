@@ -2,6 +2,7 @@ import Type, { type Static } from 'typebox'
 import { Count, member, nullable, optional } from '../util/schema.ts'
 import { maxOrdersPerPage, OrderDetails } from './api.ts'
 import { maxSearchLength, OrderWithBuyer } from './buyer.ts'
+import { exampleOrderEvent, exampleReservedOrder } from './order-examples.ts'
 import { OrderFilters } from './order-filters.ts'
 import { Payment, ProductSales, salesTotalsProperties } from './product-history.ts'
 
@@ -57,7 +58,7 @@ export const PlacedOrder = Type.Object(
     order_number: optional(Count, 'An alias of `number`.'),
     transaction_number: optional(Count, 'An alias of `number`.'),
   },
-  { title: 'PlacedOrder' },
+  { title: 'PlacedOrder', examples: [exampleReservedOrder] },
 )
 
 export type PlacedOrder = Static<typeof PlacedOrder>
@@ -88,7 +89,25 @@ export const SalesReport = Type.Object(
     from: member(Type.String({ examples: ['2026-12-20'] }), 'The start of the period.'),
     to: member(Type.String({ examples: ['2026-12-20'] }), 'The end of the period.'),
   },
-  { title: 'SalesReport' },
+  {
+    title: 'SalesReport',
+    examples: [
+      {
+        data: [{ name: 'Tux', sold: 20, returned: 1, total: 519.8, refund: 25.99 }],
+        total: 519.8,
+        refund: 25.99,
+        charged: 568.8,
+        refunded: 25.99,
+        chargedBack: 0,
+        tax: 0,
+        extras: [{ title: 'Shipping', total: 49 }],
+        otherExtras: 0,
+        currency: 'EUR',
+        from: '2026-12-20',
+        to: '2026-12-20',
+      },
+    ],
+  },
 )
 
 export type SalesReport = Static<typeof SalesReport>
@@ -126,14 +145,14 @@ export type OrderEventsQuery = Static<typeof OrderEventsQuery>
 
 export const OrderChangeEvent = Type.Object(
   { ...OrderDetails.properties, position: member(Type.Integer(), 'The event ID.') },
-  { title: 'OrderChangeEvent' },
+  { title: 'OrderChangeEvent', examples: [exampleOrderEvent] },
 )
 
 export type OrderChangeEvent = Static<typeof OrderChangeEvent>
 
 export const OrderEventList = Type.Object({
   data: member(Type.Array(OrderChangeEvent), 'The state after each change, oldest first.'),
-  next: member(Type.Integer(), 'The `after` value for the next request.'),
+  next: member(Type.Integer({ examples: [exampleOrderEvent.position] }), 'The `after` value for the next request.'),
 })
 
 export type OrderEventList = Static<typeof OrderEventList>

@@ -1,7 +1,7 @@
 import Type, { type Static } from 'typebox'
 import { strictObject } from '../api/api.ts'
 import { languageCodes } from '../util/languages.ts'
-import { Count, member, optional, Timestamp } from '../util/schema.ts'
+import { member, optional, Timestamp } from '../util/schema.ts'
 import { emailFailureReasons, emailKinds } from './email.ts'
 
 export const OrderEmail = Type.Object(
@@ -15,7 +15,7 @@ export const OrderEmail = Type.Object(
     error: optional(Type.String(), 'Why it failed, in English.'),
     reason: optional(Type.Enum(emailFailureReasons), 'Why it failed, as a code.'),
   },
-  { title: 'OrderEmail' },
+  { title: 'OrderEmail', examples: [{ kind: 'confirmation', status: 'sent', at: '2026-12-20T17:02:43.000Z' }] },
 )
 
 export type OrderEmail = Static<typeof OrderEmail>
@@ -49,5 +49,7 @@ export const TestEmailResult = Type.Object({
 
 export type TestEmailResult = Static<typeof TestEmailResult>
 
-export const ResendResult = Type.Object({ orders: member(Count, 'How many orders had a failed email.') })
+export const ResendResult = Type.Object({
+  orders: member(Type.Integer({ minimum: 0, examples: [2] }), 'How many orders had a failed email.'),
+})
 export type ResendResult = Static<typeof ResendResult>

@@ -7,15 +7,26 @@ const maxImageUrlLength = 2000
 /** A product image. Its content never changes, so both of its URLs can be cached forever. */
 export const ListingImage = Type.Object(
   {
-    id: member(Type.String({ examples: ['9f86d081884c7d65'] }), "Send this in a listing's `images`."),
-    url: Type.String({ description: "Relative to the shop's URL.", examples: ['images/9f86d081884c7d65'] }),
+    id: member(Type.String(), "Send this in a listing's `images`."),
+    url: Type.String({ description: "Relative to the shop's URL." }),
     thumbnailUrl: Type.Union([Type.String(), Type.Null()], {
       description: 'A thumbnail of at most 600 pixels on its longer side. Null until the admin has generated one.',
     }),
     width: Type.Integer({ description: 'In pixels, after EXIF rotation.' }),
     height: member(Type.Integer(), 'In pixels, after EXIF rotation.'),
   },
-  { title: 'ListingImage' },
+  {
+    title: 'ListingImage',
+    examples: [
+      {
+        id: '9f86d081884c7d65',
+        url: 'images/9f86d081884c7d65',
+        thumbnailUrl: 'images/9f86d081884c7d65/thumbnail?v=43',
+        width: 1600,
+        height: 1200,
+      },
+    ],
+  },
 )
 export type ListingImage = Static<typeof ListingImage>
 

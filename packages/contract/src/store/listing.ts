@@ -82,8 +82,9 @@ export const Listing = Type.Object(
       description: 'Markdown with links, bold, italics, and lists. HTML is shown as text.',
       examples: ['Organic cotton.'],
     }),
-    category: member(nullable(Type.String()), "The category's name, or null for none."),
+    category: member(nullable(Type.String({ examples: ['Shirts'] })), "The category's name, or null for none."),
     position: Type.Number({
+      examples: [0],
       description: 'Listings are sorted by position, lowest first, and then by age, oldest first. Defaults to 0.',
     }),
     isDraft: Type.Boolean({ description: "A draft is hidden from the storefront and can't be checked out." }),
@@ -93,7 +94,7 @@ export const Listing = Type.Object(
     images: member(Type.Array(ListingImage), 'The first image is the cover.'),
     ...mapListingTexts((_name, { description }) => Type.String({ description, examples: [''] })),
     opens: Type.Union([Type.String(), Type.Null()], { description: listingFieldRules.opens.description }),
-    extraShipping: Type.Number({ description: listingFieldRules.extraShipping.description }),
+    extraShipping: Type.Number({ description: listingFieldRules.extraShipping.description, examples: [0] }),
     imageSources: Type.Record(Type.String(), Type.String(), {
       description:
         "For imports: each downloaded image's id by a hash of its URL, so that it isn't downloaded again. Empty without the `stock` permission.",
@@ -101,6 +102,7 @@ export const Listing = Type.Object(
     version: Type.Integer({
       description:
         'Send this as `If-Match`. It is 0 until the listing is saved for the first time, and without the `stock` permission.',
+      examples: [42],
     }),
   },
   { title: 'Listing' },

@@ -8,8 +8,9 @@ import {
   refundPurposeFields,
   TrackingDetails,
 } from '../api/api.ts'
-import { Address, Buyer, OrderTerms } from '../api/buyer.ts'
+import { Address, Buyer, exampleBuyer, OrderTerms } from '../api/buyer.ts'
 import { maxWithdrawnItemsLength } from '../api/limits.ts'
+import { examplePaidOrder } from '../api/order-examples.ts'
 import { member, nullable, optional, Timestamp } from '../util/schema.ts'
 import type { ListingImage } from './image.ts'
 import type { ListingDelivery } from './listing.ts'
@@ -163,7 +164,30 @@ export const BuyerOrder = Type.Object(
       description: "Null for pickup, and after the buyer's data was erased.",
     }),
   },
-  { title: 'BuyerOrder' },
+  {
+    title: 'BuyerOrder',
+    examples: [
+      {
+        number: examplePaidOrder.number,
+        state: 'paid',
+        isSlow: false,
+        total: examplePaidOrder.total,
+        refunded: 0,
+        lines: examplePaidOrder.lines,
+        extras: examplePaidOrder.extras,
+        withdrawnAt: null,
+        withdrawals: [],
+        tax: 0,
+        needsShipping: true,
+        createdAt: examplePaidOrder.createdAt,
+        delivery: { title: 'Standard shipping', isPickup: false },
+        terms: { deliveryText: '3–5 days', taxNote: 'included', taxText: '', stripeTax: null },
+        shippedAt: null,
+        tracking: null,
+        shippingAddress: { name: exampleBuyer.name, ...exampleBuyer.address },
+      },
+    ],
+  },
 )
 
 export type BuyerOrder = Static<typeof BuyerOrder>
@@ -198,7 +222,10 @@ export const WithdrawalReceipt = Type.Object(
     ...BuyerWithdrawal.properties,
     isMailed: member(Type.Boolean(), 'Whether the customer also gets the receipt by email.'),
   },
-  { title: 'WithdrawalReceipt' },
+  {
+    title: 'WithdrawalReceipt',
+    examples: [{ number: 1054, at: '2026-12-21T08:12:00.000Z', isPartial: false, items: null, isMailed: true }],
+  },
 )
 
 export type WithdrawalReceipt = Static<typeof WithdrawalReceipt>
@@ -217,10 +244,13 @@ export const RefundBody = Type.Object(
 
 export type RefundBody = Static<typeof RefundBody>
 
-export const ReconciliationResult = Type.Object({
-  checked: Type.Integer({ description: "How many of Stripe's completed sessions were compared with their orders." }),
-  updated: Type.Integer({ description: 'How many orders were updated to match Stripe.' }),
-  rebuilt: Type.Integer({ description: 'How many lost orders were rebuilt.' }),
-})
+export const ReconciliationResult = Type.Object(
+  {
+    checked: Type.Integer({ description: "How many of Stripe's completed sessions were compared with their orders." }),
+    updated: Type.Integer({ description: 'How many orders were updated to match Stripe.' }),
+    rebuilt: Type.Integer({ description: 'How many lost orders were rebuilt.' }),
+  },
+  { examples: [{ checked: 38, updated: 1, rebuilt: 0 }] },
+)
 
 export type ReconciliationResult = Static<typeof ReconciliationResult>

@@ -8,14 +8,17 @@ import { StoreResponse } from './store-settings.ts'
 // Listings as customers see them: without drafts and inactive SKUs, and with current prices and stock.
 
 /** The totals of a listing's variants. It is sold out only if both `available` and `inCarts` are 0. */
-export const ListingStock = Type.Object({
-  available: member(Type.Integer(), 'Units that can be ordered now.'),
-  inCarts: Type.Integer({ description: 'Units that are reserved for customers who are paying right now.' }),
-  price: Type.Number({
-    description: 'The lowest price of a variant. Sold-out variants count only if all are sold out.',
-  }),
-  maxPrice: member(Type.Number(), 'The highest price among the same variants.'),
-})
+export const ListingStock = Type.Object(
+  {
+    available: member(Type.Integer(), 'Units that can be ordered now.'),
+    inCarts: Type.Integer({ description: 'Units that are reserved for customers who are paying right now.' }),
+    price: Type.Number({
+      description: 'The lowest price of a variant. Sold-out variants count only if all are sold out.',
+    }),
+    maxPrice: member(Type.Number(), 'The highest price among the same variants.'),
+  },
+  { examples: [{ available: 78, inCarts: 2, price: 25, maxPrice: 25 }] },
+)
 
 export type ListingStock = Static<typeof ListingStock>
 

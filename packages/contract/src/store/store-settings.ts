@@ -197,7 +197,7 @@ export const StoreResponse = Type.Object(
         examples: ['open'],
       }),
     ),
-    now: member(Type.Integer(), "The server's time, in Unix milliseconds."),
+    now: member(Type.Integer({ examples: [exampleStore.now] }), "The server's time, in Unix milliseconds."),
     isTaxChosen: Type.Boolean({ description: 'False until `hasVAT` is set, or Stripe Tax is turned on.' }),
     isTest: member(Type.Boolean(), 'Whether payments are in test mode.'),
     logo: Type.Union([Type.String(), Type.Null()], {
