@@ -152,15 +152,22 @@ t.test('a listing keeps its images until their replacements arrive, and a reject
   t.strictSame(downloads, [])
 })
 
-t.test('a batch is sent again while the shop upgrades, and each rejection names its own product', async t => {
+t.test('only unprocessed items are sent again, and each rejection names its own product', async t => {
   t.intercept(globalThis, 'setTimeout', { value: (callback: () => void) => setImmediate(callback) })
-  const responses = [503, 400].map(code => ({ data: [{}, { error: { code, message: `error ${code}` } }] }))
+  const fail = (code: number, reason: string) => ({ error: { code, reason, message: `error ${code}` } })
+  const responses = [
+    { data: [{}, fail(503, 'UPGRADING'), fail(503, 'NO_QUORUM'), fail(503, 'OVERLOADED')] },
+    { data: [{}, fail(400, 'INVALID')] },
+  ]
   const { target, requests } = createTarget(() => responses.shift())
   const changes = Array.from({ length: 301 }, (_, index) => ({ name: `p${index}`, price: 1 }))
 
-  t.strictSame((await applyImport({ ...emptyPlan, changes }, target, options)).rejections, ['"p1": error 400'])
+  t.strictSame((await applyImport({ ...emptyPlan, changes }, target, options)).rejections, [
+    '"p2": not confirmed; check whether it was saved',
+    '"p3": error 400',
+  ])
   t.strictSame(
-    requests.map(({ body }) => (body as unknown[]).length),
-    [300, 300, 1],
+    requests.map(({ body }) => body),
+    [changes.slice(0, 300), [changes[1], changes[3]], changes.slice(300)],
   )
 })
