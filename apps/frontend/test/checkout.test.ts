@@ -247,6 +247,10 @@ t.test("a checkout that has reserved its items isn't reported as unprocessed", a
   deps.orders.updatePayment = () => Promise.reject(new BazaarError('STANDBY', 'on standby'))
   await t.rejects(begin(), { reason: 'NO_QUORUM' })
 
+  const unopened = setUpCheckout({ stripe: { createSession: () => Promise.reject(new Error('no session')) } })
+  unopened.deps.orders.cancelUnopened = () => Promise.reject(new BazaarError('STANDBY', 'on standby'))
+  await t.rejects(unopened.begin(), { reason: 'NO_QUORUM' })
+
   const slow = setUpCheckout({ stripe: { createSession: () => new Promise(() => {}) } })
   await Promise.all([t.rejects(slow.begin(), { reason: 'NO_QUORUM' }), slow.deps.clock.advance(60_000)])
 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
-import { type BulkListingChange, type ListingChange, maxLogLineBytes, recordPaths } from '@bazaar/contract'
+import { BazaarError, type BulkListingChange, type ListingChange, maxLogLineBytes, recordPaths } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createImage } from '../../../test/support/store/store-setup.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
@@ -419,4 +419,25 @@ t.test('a long product list is kept only compressed, and one beyond the limit is
   const bare = await createShop(t, shirts).start()
   const tiny = new StorefrontList(bare.shared.records, bare, { maxBytes: 10 })
   await t.rejects(tiny.get(), { reason: 'INVALID' }, 'the compressed list is too long')
+})
+
+t.test("a list that was saved in part isn't reported as unprocessed", async t => {
+  const { log, catalog, start } = createShop(t, shirts)
+  const { listings } = await start()
+  await listings.editor.create(withSizes('Shirt', 'S'))
+
+  const changes = Array.from({ length: 1000 }, (_, index) => ({ id: `item-${index}`, description: 'New' }))
+  for (const { id } of changes) catalog.put(id)
+
+  log.maxEntries = log.entries.length
+  await t.rejects(listings.editor.saveAll(changes), { reason: 'UPGRADING' })
+
+  log.maxEntries++
+  await t.rejects(listings.editor.saveAll(changes), { reason: 'NO_QUORUM' })
+})
+
+t.test("a saved listing that can't be read back isn't reported as unprocessed", async t => {
+  const { listings } = await createShop(t, shirts).start()
+  listings.directory.describe = () => Promise.reject(new BazaarError('OVERLOADED', 'busy'))
+  await t.rejects(listings.editor.create(withSizes('Shirt', 'S')), { reason: 'NO_QUORUM' })
 })

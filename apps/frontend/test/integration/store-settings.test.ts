@@ -1,3 +1,4 @@
+import { BazaarError } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { startMockSmtpServer } from '../../../../test/support/mocks/smtp-server.ts'
 import { StripeServer } from '../../../../test/support/mocks/stripe-api/stripe-server.ts'
@@ -109,4 +110,14 @@ t.test('a store with mistakes from an older release still saves, and another ser
 
   await first.brandImages.write('header', createImage(100))
   t.match(await waitFor('the header image', () => second.brandImages.describe('header')), { width: 800, height: 600 })
+})
+
+t.test("a change that was saved in part isn't reported as unprocessed", async t => {
+  const { store, editor, shared } = await start(t, new FakeRecordLog())
+  Object.defineProperty(store, 'isPaused', { value: true })
+  shared.pause.confirm = () => Promise.reject(new BazaarError('UPGRADING', 'not yet'))
+
+  await t.rejects(editor.change({ oldIsGone: true }), { reason: 'UPGRADING' })
+  await t.rejects(editor.change({ name: 'Pots', oldIsGone: true }), { reason: 'NO_QUORUM' })
+  t.equal(store.settings.name, 'Pots')
 })

@@ -311,7 +311,8 @@ export class Checkout {
       health.observeCheckout(null)
       return session
     } catch (error) {
-      await orders.cancelUnopened(order, getOrderETag(order))
+      // If this fails, the items stay reserved.
+      await orders.cancelUnopened(order, getOrderETag(order)).catch(cause => Promise.reject(toUnknownOutcome(cause)))
       throw error instanceof StripeError ? this.#explainRejection(error) : error
     }
   }

@@ -1,3 +1,4 @@
+import { toUnknownOutcome } from '@bazaar/client'
 import {
   BazaarError,
   type BulkListingChange,
@@ -65,8 +66,12 @@ export class ListingEditor {
   saveAll(changes: readonly BulkListingChange[]): Promise<BulkListingResult[]> {
     return this.#edit(async () => {
       const results: BulkListingResult[] = []
-      while (results.length < changes.length) {
-        results.push(...(await this.#commit(context => applyUntilFull(context, changes.slice(results.length)))))
+      try {
+        while (results.length < changes.length) {
+          results.push(...(await this.#commit(context => applyUntilFull(context, changes.slice(results.length)))))
+        }
+      } catch (error) {
+        throw results.length > 0 ? toUnknownOutcome(error) : error
       }
 
       const { index } = this.#deps.directory
@@ -202,7 +207,8 @@ export class ListingEditor {
     const listing = directory.index.resolve(id)
     if (listing === undefined) throw createListingNotFoundError(id)
 
-    return directory.describe(listing)
+    // The change is saved, so a failed read must not look like its rejection.
+    return directory.describe(listing).catch(error => Promise.reject(toUnknownOutcome(error)))
   }
 }
 

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { toUnknownOutcome } from '@bazaar/client'
 import {
   BazaarError,
   type Clock,
@@ -51,25 +52,34 @@ export class SettingsEditor {
 
   /** Changes the given settings and keeps the others. @throws BazaarError such as `INVALID` or `UPGRADING` */
   async change({ oldIsGone, voidTestOrders, ...change }: StoreChange): Promise<void> {
-    const { legacy, testOrders, store } = this.#deps
+    const { legacy, testOrders, store, health } = this.#deps
+    let isPartlySaved = false
 
     if (Object.keys(change).length > 0) {
       await legacy.requireFinished()
       const verified = await this.#verify(change)
-      await (verified.credentials === undefined
-        ? this.#save(verified)
-        : this.#saveWithKey(verified, verified.credentials))
+      if (verified.credentials !== undefined) await this.#prepareForKey(verified.credentials)
+      await this.#save(verified)
+      isPartlySaved = true
     }
 
-    if (oldIsGone) await this.#confirmCopy()
-    if (voidTestOrders !== undefined && testOrders.needsConfirmation) await testOrders.confirm(voidTestOrders)
+    try {
+      if (change.key !== undefined) await health.reset()
+      if (oldIsGone) {
+        await this.#confirmCopy()
+        isPartlySaved = true
+      }
+      if (voidTestOrders !== undefined && testOrders.needsConfirmation) await testOrders.confirm(voidTestOrders)
+    } catch (error) {
+      throw isPartlySaved ? toUnknownOutcome(error) : error
+    }
 
     // If this fails, the job runner finishes it.
     if (!store.isPaused) await testOrders.voidIfDue().catch(rethrowUnexpected)
   }
 
-  async #saveWithKey(change: VerifiedChange, { key }: StripeCredentials): Promise<void> {
-    const { store, testOrders, health } = this.#deps
+  async #prepareForKey({ key }: StripeCredentials): Promise<void> {
+    const { store, testOrders } = this.#deps
     const previousStripe = store.stripe
 
     // This is noted before the key is saved, so that a crash in between can't turn test orders into real ones.
@@ -77,9 +87,6 @@ export class SettingsEditor {
 
     const isGoingLive = previousStripe?.isTest === true && !isTestKey(key)
     if (isGoingLive && !store.isPaused) await testOrders.expireOpenSessions(previousStripe)
-
-    await this.#save(change)
-    await health.reset()
   }
 
   async #verify({
