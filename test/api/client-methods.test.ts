@@ -236,7 +236,8 @@ t.test('every operation has a client method, and every method was called', async
   t.ok(operations.includes('POST /orders'))
   t.same(
     operations.filter(operation => !wasSent(operation)),
-    [],
+    // `listOrderEvents` gets the same pages from `GET /events`, which older shops have too.
+    ['GET /events/orders'],
     'operations without a tested method',
   )
   t.same(

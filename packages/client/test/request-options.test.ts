@@ -275,7 +275,7 @@ function getContentType(operation: string): string {
 
 const server = createServer((request, response) => {
   receivedHeaders.push(request.headers)
-  const isStream = /^\/events(\?|$)/.test(request.url ?? '')
+  const isStream = request.url?.startsWith('/events') && request.headers.accept !== 'application/json'
   const event = ['order', 'product'].map(type => `id: 4\nevent: ${type}\ndata: {}\n\n`).join('')
   response.setHeader(
     'content-type',
