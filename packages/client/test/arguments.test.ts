@@ -21,8 +21,18 @@ t.test('a URL object works, and so do numbers as SKUs and digits as order number
   t.strictSame(urls, [`${url}/merch/products/a%2Fb%3F`, `${url}/merch/products/12`, `${url}/merch/orders/7`])
 })
 
+t.test('the constructor accepts what earlier releases accepted', async t => {
+  const { shop, urls } = setUp('http://a:secret@127.0.0.1:8080')
+  await shop.getProduct('Tux')
+  t.strictSame(urls, [`${url}/products/Tux`], 'credentials in the URL are dropped')
+
+  for (const connections of [null, 0, 1.5]) {
+    await t.resolves(async () => new BazaarClient(url, { connections } as ClientOptions).close())
+  }
+})
+
 t.test('the constructor names a bad argument, and quotes no secret', async t => {
-  const urls = [undefined, null, '', {}, 'localhost:8080', '/api', `${url}?secret`, 'http://a:secret@127.0.0.1']
+  const urls = [undefined, null, '', {}, 'localhost:8080', '/api', `${url}?secret`]
   for (const target of urls) {
     t.throws(() => new BazaarClient(target as string), { name: 'TypeError', message: /^the shop's URL(?!.*secret)/ })
   }
@@ -32,7 +42,7 @@ t.test('the constructor names a bad argument, and quotes no secret', async t => 
     [{ token: 5 }, /token must be a string/],
     [{ token: 'secret\nsecret' }, /"authorization" has a character(?!.*secret)/],
     [{ timeoutMs: Number.NaN }, /timeoutMs must be .* got NaN/],
-    [{ connections: 1.5 }, /connections must be/],
+    [{ connections: -1 }, /connections must be/],
     [{ fetch: {} }, /fetch must be a function/],
   ]
   for (const [options, message] of cases) {
