@@ -169,7 +169,7 @@ function interpretChaos(reports: readonly ChaosSummary[]): string {
   const failedCount = reports.reduce((sum, { failed }) => sum + failed, 0)
 
   return failedCount === 0
-    ? 'No request failed, so clients noticed the faults only as delays.'
+    ? 'No request failed. If the leader freezes, some rejected orders need a retry.'
     : `No confirmed order was lost, but ${formatCount(failedCount)} of the requests failed.`
 }
 
