@@ -8,6 +8,7 @@ import { connect as connectTls } from 'node:tls'
 import { parseNodeAddress } from '@bazaar/contract'
 import { readOrderAccessRequest, socketPath } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
+import { findFreePort } from '../../../../test/support/free-port.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { withRestartLock } from '../../src/control-client.ts'
@@ -29,14 +30,7 @@ function write(path: string, text: string): string {
 const createKeyFile = (name: string, key = randomBytes(32).toString('hex')): string => write(join(root, name), key)
 const clusterKey = createKeyFile('key')
 
-async function findFreeAddress(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as { port: number }
-  await new Promise(resolve => server.close(resolve))
-
-  return `127.0.0.1:${port}`
-}
+const findFreeAddress = async (): Promise<string> => `127.0.0.1:${await findFreePort()}`
 
 const createNodeList = async (): Promise<string[]> => [
   `a=${await findFreeAddress()}`,
