@@ -8,6 +8,7 @@ import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { realDisk } from '../src/log/disk.ts'
+import { DiskShortage } from '../src/log/disk-shortage.ts'
 import { createLogEntry, LogFile } from '../src/log/log-file.ts'
 import { maxBytesPerBatch, maxDiskFullLeaderMs } from '../src/log/replicated-log.ts'
 import { checkpointIntervalMs, maxQueuedMessages, RaftLog } from '../src/raft-log/raft-log.ts'
@@ -429,6 +430,49 @@ t.test("a leader with a full disk stays if its peers couldn't replace it, and co
     await clock.advance(1000)
     t.equal(await proposal, 2)
   }
+})
+
+t.test("a leader that can't store bodies gives way once, and only to peers with more room", async t => {
+  const { none, largeBodies, allBodies } = DiskShortage
+  const cases: [shortages: DiskShortage[], electionCount: number][] = [
+    [[allBodies, none, none], 1],
+    [[largeBodies, none, none], 1],
+    [[allBodies, largeBodies, largeBodies], 1],
+    [[allBodies, allBodies, none], 0],
+    [[allBodies, allBodies, allBodies], 0],
+  ]
+
+  for (const [shortages, electionCount] of cases) {
+    const { clock, leader, followers } = await startMemoryCluster()
+    const { term } = leader.log.leadership
+    for (const [index, { log }] of [leader, ...followers].entries()) log.getBodyShortage = () => shortages[index]
+    await clock.advance(15_000)
+    t.has(leader.log.leadership, { isLeader: electionCount === 0, term: term + electionCount }, `${shortages}`)
+
+    leader.log.getBodyShortage = () => none
+    await clock.advance(5000)
+    t.equal(leader.log.leadership.term, term + electionCount, 'free space causes no election')
+  }
+})
+
+t.test("a replica that can't save its state gives way and is stalled, until a save succeeds under load", async t => {
+  const { clock, replicas, leader } = await startMemoryCluster()
+  const keepBusy = async (durationMs: number) => {
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 250) {
+      const payload = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: '' })
+      for (const { log } of replicas) log.propose([payload]).catch(() => {})
+      await clock.advance(250)
+    }
+  }
+
+  const save = leader.stateFile.save.bind(leader.stateFile)
+  leader.stateFile.save = change => ('syncedBytes' in change ? Promise.reject(diskFullError()) : save(change))
+  await keepBusy(7000)
+  t.has(leader.log, { isStalled: true, leadership: { isLeader: false } })
+
+  leader.stateFile.save = save
+  await keepBusy(3 * checkpointIntervalMs)
+  t.notOk(leader.log.isStalled)
 })
 
 t.test('a failed sync is fatal, and its entries are not confirmed', async t => {

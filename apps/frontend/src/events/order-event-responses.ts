@@ -42,8 +42,6 @@ export async function streamOrderEvents(
   afterIndex: number,
   sink: ServerResponse,
 ): Promise<void> {
-  if (sink.closed) return
-
   const controller = new AbortController()
   const { signal } = controller
   sink.once('close', () => controller.abort())

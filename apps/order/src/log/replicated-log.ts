@@ -1,6 +1,7 @@
 import { getUnsupportedFormatMessage } from '@bazaar/client/log-entry'
 import type { LineCursor, LogEntry, LogTail, ReplicaStatus, VoteRecord } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
+import type { DiskShortage } from './disk-shortage.ts'
 
 /** The maximum number of log lines sent, written, or applied at a time: about 60 KiB of typical lines. */
 export const maxLinesPerBatch = 400
@@ -8,7 +9,7 @@ export const maxLinesPerBatch = 400
 /** The maximum size of the log lines sent, written, or applied at a time. A longer line is handled on its own. */
 export const maxBytesPerBatch = 1 << 20
 
-/** How long a leader's disk may be full before it gives way to replicas that can write. */
+/** How long a leader's disk may be too full before it gives way to replicas with more room. */
 export const maxDiskFullLeaderMs = 2000
 
 /** Which replica is the leader, as far as this replica knows. */
@@ -80,7 +81,7 @@ export interface ReplicatedLog {
   readonly leadership: Leadership
   /** False while this replica cannot store more entries, for example because its disk is full. */
   readonly isWritable: boolean
-  /** True while this replica can't keep up with the leader, because it can't store what it receives. */
+  /** True while this replica doesn't lead, and its disk is too full for the entries or the state that it must store. */
   readonly isStalled?: boolean
   /** The index of the last entry that was passed to `onCommitted`. */
   readonly appliedIndex: number
@@ -118,6 +119,9 @@ export interface ReplicatedLog {
   onCommitted: (lines: LineCursor) => void
 
   onLeadershipChange: (leadership: Leadership) => void
+
+  /** Set this if the replica keeps bodies on a disk of its own, so that it gives way when they no longer fit. */
+  getBodyShortage?: () => DiskShortage
 
   /** Returns the last log index, at most `to`, that fits in one read starting at index `from`. */
   getBatchEnd(from: number, to: number): number

@@ -6,8 +6,8 @@ const retryDelayMs = 200
 interface DiskFullRetrierDeps {
   readonly clock: Clock
   readonly isStopped: () => boolean
-  /** Called after every failed retry, with how long that write has been waiting for space. */
-  readonly onFull: (waitedMs: number) => void
+  /** Called after every failed retry. */
+  readonly onFull: () => void
   /** Called once no write is waiting anymore. */
   readonly onWritable: () => void
 }
@@ -37,7 +37,6 @@ export class DiskFullRetrier {
 
   async #retry<T>(write: () => T | Promise<T>, firstError: unknown): Promise<T> {
     const { clock, isStopped, onFull, onWritable } = this.#deps
-    const startedAtMs = clock.now()
     let lastError = firstError
     this.#waitingCount++
 
@@ -49,7 +48,7 @@ export class DiskFullRetrier {
         return result
       } catch (error) {
         lastError = error
-        if (isDiskFull(error)) onFull(clock.now() - startedAtMs)
+        if (isDiskFull(error)) onFull()
       }
     }
 

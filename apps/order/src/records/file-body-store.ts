@@ -4,6 +4,7 @@ import type { RecordTable } from '../domain/state/record-table.ts'
 import type { BodyDirectory } from './body-directory.ts'
 import type { BodyPacer } from './body-pacer.ts'
 import { type BodyPeer, BodyPeers } from './body-peers.ts'
+import { BodySpace } from './body-space.ts'
 import type { BodyStore } from './body-store.ts'
 
 /** The pause before a round of erasing or of repairing. It also gives a body time to arrive from the leader. */
@@ -17,12 +18,6 @@ const verifyIntervalMs = 2000
 
 /** With few bodies, the checks are spread over this time, instead of reading the same files again and again. */
 const minVerifyRoundMs = 5 * 60_000
-
-/** Bodies leave a tenth of the disk to the order log, within these bounds. */
-const reservedDiskSpace = { share: 0.1, minBytes: 8 * 2 ** 20, maxBytes: 128 * 2 ** 20 }
-
-/** Smaller bodies may use half of the reserved space, so that settings can still be saved when images can't. */
-const minLargeBodyBytes = 32 * 1024
 
 export interface FileBodyStoreDeps {
   readonly directory: BodyDirectory
@@ -48,10 +43,12 @@ export class FileBodyStore implements BodyStore {
   /** For each missing body whose last read failed: the error's message. */
   readonly #readErrors = new Map<string, string>()
   readonly lostIds = new Set<string>()
+  readonly space: BodySpace
 
   private constructor(deps: FileBodyStoreDeps, storedIds: ReadonlySet<string>) {
     const { liveBodies } = deps.records
     this.#deps = deps
+    this.space = new BodySpace(deps.directory, deps.clock)
     this.#peers = new BodyPeers(deps.peers, deps.createPacer)
     this.#paceRepair = deps.createPacer()
     this.#changes = new Notifier(deps.clock)
@@ -97,7 +94,7 @@ export class FileBodyStore implements BodyStore {
     const { records, directory } = this.#deps
     if (records.isDeadBody(id)) return
 
-    if (!(await this.#hasRoomFor(bytes.length))) {
+    if (!(await this.space.hasRoomFor(bytes.length))) {
       throw new BazaarError(
         'OVERLOADED',
         "the shop's disk is almost full, and the rest is reserved for orders; delete some images or enlarge the disk",
@@ -106,7 +103,10 @@ export class FileBodyStore implements BodyStore {
 
     try {
       await directory.write(id, bytes)
+      this.space.noteWrite(true)
     } catch (error) {
+      this.space.noteWrite(false)
+
       // If only the final sync has failed, the file exists, and nothing else would erase it.
       if (!records.liveBodies.has(id)) await directory.remove(id).catch(() => {})
       throw new BazaarError('OVERLOADED', `couldn't write to the shop's disk: ${(error as Error).message}`)
@@ -203,7 +203,7 @@ export class FileBodyStore implements BodyStore {
       if (body === undefined || !this.#missingIds.has(id) || this.#stopping.signal.aborted) continue
 
       // Without this check, a replica with a full disk would download the same bodies again and again.
-      if (await this.#hasRoomFor(body.size)) await this.#paceRepair(body.size, () => this.read(body))
+      if (await this.space.hasRoomFor(body.size)) await this.#paceRepair(body.size, () => this.read(body))
     }
 
     const hasRepairedNothing = ids.length > 0 && ids.every(id => this.#missingIds.has(id))
@@ -219,14 +219,5 @@ export class FileBodyStore implements BodyStore {
       await this.read(body)
       if (!(await this.#pause(pauseMs))) return
     }
-  }
-
-  async #hasRoomFor(bodyBytes: number): Promise<boolean> {
-    const { freeBytes, totalBytes } = await this.#deps.directory.getDiskSpace()
-    const { share, minBytes, maxBytes } = reservedDiskSpace
-    const reservedBytes = Math.min(Math.max(totalBytes * share, minBytes), maxBytes)
-    const minFreeBytes = bodyBytes >= minLargeBodyBytes ? reservedBytes : reservedBytes / 2
-
-    return freeBytes - bodyBytes >= minFreeBytes
   }
 }

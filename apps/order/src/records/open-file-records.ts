@@ -29,6 +29,9 @@ export async function openFileRecords(options: ReplicatedLogOptions, replica: Re
     warn,
   })
 
+  // On a single server, the replicas share a disk, so none of them would be a better leader.
+  if (isMultiNode) log.getBodyShortage = () => bodies.space.getShortage()
+
   const writer = new RecordWriter({ log, ledger, sequencer, bodies, clock, randomBytes })
   return { bodies, writer, start: () => bodies.start(), stop: () => bodies.stop() }
 }

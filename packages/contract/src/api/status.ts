@@ -32,6 +32,8 @@ export interface ReplicaStatus {
   /** Where the event IDs jump ahead. A restore from a backup skips IDs that clients may have seen. */
   steps?: readonly PositionJump[]
   diskFull: boolean
+  /** Set while a replica that doesn't lead can't store entries or its own state. */
+  isStalled?: true
   /** How many bodies of records, such as images, the replica has no intact copy of. Omitted if there are none. */
   missingBodies?: number
   /** Why one of them can't be read from the disk. */
