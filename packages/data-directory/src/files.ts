@@ -1,7 +1,8 @@
 import { accessSync, statSync } from 'node:fs'
-import { lchown, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { lchown, open, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { BazaarError } from '@bazaar/contract'
 import { localFiles } from './local-files.ts'
 
 /** A marker file in the data directory. Its modification time is the time of the last `bazaar backup`. */
@@ -111,11 +112,20 @@ export function readReplaceableJsonFile<Data>(path: string, fallback: Data): Pro
   return readJsonFile(path, fallback).catch(error => (error.isDamaged ? fallback : Promise.reject(error)))
 }
 
-/** A lock file that stays for this long was left by a dead process, because an update takes only milliseconds. */
+/** A lock file that nobody touches for this long was left by a dead process. */
 const staleLockMs = 5000
+
+/** How often a process touches the lock file that it holds. */
+const lockTouchIntervalMs = 1000
 
 /** How often to check whether another process has released the lock file. */
 const lockPollIntervalMs = 20
+
+/** The most updates of one file that a process has running or waiting. */
+export const maxQueuedUpdates = 1000
+
+/** This process's updates by lock file, oldest first. They take turns, so that none breaks the lock of another. */
+const updateQueues = new Map<string, Promise<unknown>[]>()
 
 /** Edits a small JSON file under a lock (`<path>.tmp`), because both the CLI and the frontend may edit it. */
 export async function updateJsonFile<Data extends object, Result>(
@@ -123,15 +133,40 @@ export async function updateJsonFile<Data extends object, Result>(
   read: () => Promise<Data>,
   edit: (data: Data) => Result | Promise<Result>,
 ): Promise<Result> {
-  const lockPath = `${path}.tmp`
-  await acquireLock(lockPath)
+  const lockPath = resolve(`${path}.tmp`)
+  const queue = updateQueues.get(lockPath) ?? []
+  if (queue.length >= maxQueuedUpdates) throw new BazaarError('OVERLOADED', 'too many changes are waiting to be saved')
+
+  const update = Promise.allSettled(queue.slice(-1)).then(() =>
+    withLock(lockPath, async () => {
+      const data = await read()
+      const result = await edit(data)
+      await writeFileAtomic(path, `${JSON.stringify(data, null, 2)}\n`)
+      return result
+    }),
+  )
+  queue.push(update)
+  updateQueues.set(lockPath, queue)
 
   try {
-    const data = await read()
-    const result = await edit(data)
-    await writeFileAtomic(path, `${JSON.stringify(data, null, 2)}\n`)
-    return result
+    return await update
   } finally {
+    queue.shift()
+    if (queue.length === 0) updateQueues.delete(lockPath)
+  }
+}
+
+async function withLock<Result>(lockPath: string, work: () => Promise<Result>): Promise<Result> {
+  await acquireLock(lockPath)
+
+  // A disk that fails this fails the work too, which reports it.
+  const touch = () => utimes(lockPath, new Date(), new Date()).catch(() => {})
+  const timer = setInterval(touch, lockTouchIntervalMs).unref()
+
+  try {
+    return await work()
+  } finally {
+    clearInterval(timer)
     await rm(lockPath, { force: true })
   }
 }

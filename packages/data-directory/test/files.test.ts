@@ -1,9 +1,12 @@
-import { readdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { readdirSync, readFileSync, statSync, symlinkSync, utimesSync, watch, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { maxTokens, ownerTokenName } from '@bazaar/contract'
 import t from 'tap'
 import { SyncTracker } from '../../../test/support/sync-tracker.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+import { waitFor } from '../../../test/support/wait.ts'
+import { maxQueuedUpdates } from '../src/files.ts'
 import {
   addToken,
   clearOrderAccessRequest,
@@ -197,6 +200,52 @@ t.test('a lock is broken only after it has stayed the same for 5 s, and a failed
     updateJsonFile(join(directory, 'missing/file'), read, () => {}),
     { code: 'ENOENT' },
   )
+})
+
+t.test('a slow update keeps its lock, against its own process and against others', async t => {
+  const path = join(createTempDirectory(), 'file')
+  const append = (name: string, pause?: Promise<void>) =>
+    updateJsonFile(
+      path,
+      () => readJsonFile<string[]>(path, []),
+      async names => {
+        await pause
+        names.push(name)
+      },
+    )
+  const slowDisk = Promise.withResolvers<void>()
+  const first = append('first', slowDisk.promise)
+  const { mtimeMs } = await waitFor('the lock', () => statSync(`${path}.tmp`, { throwIfNoEntry: false }))
+
+  // Every look at the lock finds that a minute has passed.
+  let nowMs = 0
+  const { now } = performance
+  performance.now = () => (nowMs += 60_000)
+  t.teardown(() => Object.assign(performance, { now }))
+  const second = append('second')
+
+  const watcher = watch(`${path}.tmp`)
+  await once(watcher, 'change').finally(() => watcher.close())
+  t.not(statSync(`${path}.tmp`).mtimeMs, mtimeMs, 'other processes see that the lock is in use')
+
+  slowDisk.resolve()
+  await Promise.all([first, second])
+  t.strictSame(await readJsonFile(path, []), ['first', 'second'])
+})
+
+t.test('the updates that wait for one file are limited', async t => {
+  const path = join(createTempDirectory(), 'missing/file')
+  const update = () =>
+    updateJsonFile(
+      path,
+      async () => ({}),
+      () => {},
+    )
+  const waiting = Promise.allSettled(Array.from({ length: maxQueuedUpdates }, update))
+  await t.rejects(update(), { reason: 'OVERLOADED' })
+
+  await waiting
+  await t.rejects(update(), { code: 'ENOENT' })
 })
 
 t.test('a token is stored as a hash with its permissions, and a merge is no change of its own', async t => {
