@@ -152,3 +152,17 @@ t.test('a new kind of alert is due at once, more of one kind wait, and none is r
   const tomorrow = now + 86_400_000
   t.strictSame(findDueAlerts(observeAlerts(gone, [first], tomorrow), [first], tomorrow), [first], 'it came back')
 })
+
+t.test('a lasting alert is repeated every week if it endangers data', async t => {
+  const weekMs = 7 * 86_400_000
+  const alerts = (['backup-failed', 'dispute'] as const).map(kind => ({ kind, since: '', message: '' }))
+  const notices = markAlertsSent({ known: {}, sentAt: {} }, alerts, now)
+  t.strictSame(findDueAlerts(notices, alerts, now + weekMs - 1), [])
+  t.strictSame(findDueAlerts(notices, alerts, now - weekMs), [alerts[0]], 'the clock was set back')
+
+  const due = findDueAlerts(notices, alerts, now + weekMs)
+  const reminded = markAlertsSent(notices, due, now + weekMs)
+  t.strictSame(due, [alerts[0]])
+  t.strictSame(findDueAlerts(reminded, alerts, now + 2 * weekMs - 1), [])
+  t.strictSame(findDueAlerts(reminded, alerts, now + 2 * weekMs), due)
+})

@@ -1,10 +1,23 @@
-import type { Alert } from '@bazaar/contract'
+import { type Alert, type AlertKind, dayMs } from '@bazaar/contract'
 
 /** The shortest time between two emails about new orders, or about alerts of one kind. */
 export const digestIntervalMs = 15 * 60_000
 
 /** How long an alert must be gone to count as new again. Alerts flicker while a server starts or takes over. */
 const flickerMs = 60 * 60_000
+
+/** How often the seller is reminded of a lasting alert that endangers data. */
+const reminderIntervalMs = 7 * dayMs
+
+const kindsThatEndangerData: ReadonlySet<AlertKind> = new Set([
+  'record-lost',
+  'record-unreadable',
+  'disk-low',
+  'replica-down',
+  'backup-failed',
+  'backup-conflict',
+  'backup-missing',
+])
 
 /** Which alerts the seller knows of. Times are in ms since 1970. */
 export interface AlertNotices {
@@ -37,9 +50,14 @@ export function observeAlerts(
   return { ...notices, known }
 }
 
-/** Returns the new alerts of each kind that hasn't been emailed lately. */
+/** Returns the new alerts of each kind that hasn't been emailed lately, and those that need a reminder. */
 export function findDueAlerts({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): Alert[] {
-  return alerts.filter(alert => !(getNoticeKey(alert) in known) && isDigestDue(sentAt[alert.kind], now))
+  return alerts.filter(alert => {
+    const lastSentAt = sentAt[alert.kind]
+    if (!(getNoticeKey(alert) in known)) return isDigestDue(lastSentAt, now)
+
+    return kindsThatEndangerData.has(alert.kind) && Math.abs(now - (lastSentAt ?? now)) >= reminderIntervalMs
+  })
 }
 
 export function markAlertsSent({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): AlertNotices {
