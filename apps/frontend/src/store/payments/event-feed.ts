@@ -21,12 +21,6 @@ const payingMs = 5 * minuteMs
 /** Each poll starts this long before the cursor, because an event may appear late. */
 const overlapMs = 5 * minuteMs
 
-/** Without events, the cursor trails our clock by this much, in case that clock is ahead of Stripe's. */
-const maxClockSkewMs = 60 * minuteMs
-
-/** Stripe keeps events for this long. */
-const eventRetentionMs = 30 * 24 * 60 * minuteMs
-
 /** How many ids of handled events are remembered. Forgetting one costs a read. */
 const maxSeenEvents = 20_000
 
@@ -34,12 +28,14 @@ const maxSeenEvents = 20_000
 const maxRetries = 500
 
 interface FeedState {
-  /** All events before this time (in ms since 1970) are handled or queued. 0 before the first poll. */
+  /** When Stripe created the newest event that is handled or queued, in ms since 1970. 0 before the first. */
   readonly cursor: number
   /** The sessions and PaymentIntents whose orders couldn't be updated. */
   readonly retries: readonly Subject[]
   /** The API key that the cursor is for. Older releases don't save it. */
   readonly keyId?: string
+  /** Older releases don't save this. They moved the cursor by the server's clock, so it may have skipped events. */
+  readonly isStripeTime?: true
 }
 
 /** The session or PaymentIntent that an event is about. */
@@ -80,27 +76,24 @@ export class StripeEventFeed {
 
   async #drain(): Promise<void> {
     const stripe = requireStripe(this.#deps.account)
-    const now = this.#deps.now()
-    this.#polledAt = now
+    this.#polledAt = this.#deps.now()
 
     // Another key may be for another account or mode, whose events say nothing about this one's.
-    const { cursor: savedCursor, retries, keyId = stripe.keyId } = this.#state.get()
-    const cursor = keyId === stripe.keyId ? savedCursor : 0
-    const since = Math.max(Math.min(cursor, now) - overlapMs, now - eventRetentionMs)
-    const events = await this.#fetchNewEvents(stripe, since)
+    // Without a cursor, the poll covers all events that Stripe still has, which are those of 30 days.
+    const { cursor: savedCursor, retries, keyId, isStripeTime } = this.#state.get()
+    const cursor = isStripeTime && keyId === stripe.keyId ? savedCursor : 0
+    const events = await this.#fetchNewEvents(stripe, cursor - overlapMs)
 
     const subjects = [...retries, ...events.flatMap(event => this.#getSubject(event) ?? [])]
     const subjectsById = new Map(subjects.map(subject => [subject.stripeId, subject]))
     const failed = await this.#settleAll([...subjectsById.values()])
     if (failed.length > maxRetries) return
 
-    // An idle store saves its cursor only once in a while, to keep the order log short.
-    const newestEventAt = events[0]?.createdAt ?? 0
-    const idleCursor = now - cursor > 2 * maxClockSkewMs ? now - maxClockSkewMs : Math.min(cursor, now)
     await this.#state.update(state => ({
-      cursor: Math.max(newestEventAt, idleCursor),
+      cursor: Math.max(cursor, events[0]?.createdAt ?? 0),
       retries: [...state.retries.filter(({ stripeId }) => !subjectsById.has(stripeId)), ...failed],
       keyId: stripe.keyId,
+      isStripeTime: true,
     }))
 
     for (const { id } of events) this.#seenEventIds.set(id, true)
