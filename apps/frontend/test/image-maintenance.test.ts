@@ -139,3 +139,14 @@ t.test("a replaced picture never gets the old picture's thumbnail", async t => {
   await t.rejects(images.setThumbnail(id, thumbnail, oldVersion), { reason: 'CHANGED' })
   t.notOk(log.records.has(recordPaths.imageThumbnails + id))
 })
+
+t.test('an image that was marked while the clock was ahead gets a new grace period', async t => {
+  const { images, sweepAfter } = await setUp(t)
+  const { id } = await images.add(png)
+  await sweepAfter(100 * unusedImageGraceMs)
+  await sweepAfter(-100 * unusedImageGraceMs)
+  t.ok(images.describe(id))
+
+  await sweepAfter(unusedImageGraceMs)
+  t.notOk(images.describe(id))
+})

@@ -43,6 +43,7 @@ t.test('lost buyers can be entered again, and their alert outlasts that', async 
 
   t.match(listAlerts(), [{ kind: 'record-lost', cause: 'buyers', subject: '#100–#199' }])
   t.strictSame(listAlerts(Date.now() + lossNoticeMs), [])
+  t.strictSame(listAlerts(Date.now() - 2 * lossNoticeMs), [], 'the clock was set back')
 })
 
 t.test("Stripe can't fill in an erased buyer after their page is lost", async t => {

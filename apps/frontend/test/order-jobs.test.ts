@@ -19,7 +19,7 @@ function setUpJobs(payments: (object | undefined)[], isTest = false) {
   }))
   const record = (step: string) => async (number: number) => steps.push(`${step} ${number}`)
   const deps = {
-    account: { stripe: { isTest } },
+    account: { stripe: { isTest }, paymentWindowMs: 900_000 },
     orders: { listSince: () => orders, cancelUnopened: ({ number }: { number: number }) => record('cancel')(number) },
     settler: { settle: record('settle'), update: record('update') },
     buyers: { get: async () => ({}), eraseAutomatically: record('erase') },
@@ -35,7 +35,7 @@ function setUpJobs(payments: (object | undefined)[], isTest = false) {
     await jobs.runOnce(orders as never)
     return steps.splice(0)
   }
-  return { steps, testOrders, runAfter }
+  return { steps, orders, settler: deps.settler, testOrders, runAfter }
 }
 
 t.test('a reservation that never got a session is canceled after five minutes', async t => {
@@ -47,8 +47,9 @@ t.test('overdue sessions and waiting refunds are settled, with a growing delay b
   const { runAfter } = setUpJobs([
     { status: 'open', deadline: 1 },
     { refundRequest: {} },
-    { status: 'open', deadline: 1e9 },
+    { status: 'open', deadline: 1e6 },
     { refundAttempt: { since: -1e9 } },
+    { refundAttempt: { since: 1e9 } },
     {},
   ])
   for (const delayMs of [60_000, 1]) {
@@ -87,4 +88,22 @@ t.test("a store that was already live voids its test orders only with the owner'
     await testOrders.voidIfDue()
     t.strictSame(steps, shouldVoid ? ['erase 1', 'update 1'] : [])
   }
+})
+
+t.test('what a clock that was ahead has dated keeps no items reserved, and a pending debit is left alone', async t => {
+  const deadline = 3 * 3_600_000
+  const { orders, settler, runAfter } = setUpJobs([
+    undefined,
+    { status: 'open', deadline },
+    { status: 'processing', deadline },
+  ])
+  for (const order of orders) order.created = deadline - 900_000
+  Object.assign(settler, {
+    update: async (number: number, edit: (order: unknown) => object) =>
+      Object.assign(orders[number - 1] ?? {}, edit(orders[number - 1])),
+  })
+
+  t.strictSame(await runAfter(0), ['cancel 1'])
+  orders.shift()
+  t.strictSame([await runAfter(899_999), await runAfter(1)], [[], ['settle 2']])
 })

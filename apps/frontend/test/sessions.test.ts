@@ -256,3 +256,18 @@ t.test('an online store, or a setting from another server, makes orders need a t
   clustered.connectRecords({ isLoaded: true, ordersRequireToken: true } as SharedAccess)
   t.equal(clustered.ordersRequireToken, true)
 })
+
+t.test("a link or a replaced token from a clock that was a year ahead doesn't last a year", async t => {
+  const time = stopClock(t)
+  const { dataDirectory, token, access, store, invite, getPermissions } = await startServer(time)
+
+  time.now += 365 * dayMs
+  const code = await invite('owner')
+  await rotateToken(dataDirectory, 'packing', 60)
+  await access.reload()
+  t.equal(getPermissions(token), 'orders read')
+
+  time.now -= 365 * dayMs
+  t.equal(getPermissions(token), '')
+  await t.rejects(store.redeemInvitation(code, 'key'), { reason: 'UNAUTHORIZED' })
+})

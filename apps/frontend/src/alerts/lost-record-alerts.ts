@@ -47,7 +47,7 @@ export function listLostRecordAlerts(records: Records, now: number): Alert[] {
     const cause = causesByPrefix.find(([prefix]) => path.startsWith(prefix))?.[1] ?? 'other'
     const loss = getBodyLoss(records, path)
     if (loss === null) return []
-    if (selfReplacingCauses.includes(cause) ? now - loss.at >= lossNoticeMs : loss.isReplaced) return []
+    if (selfReplacingCauses.includes(cause) ? Math.abs(now - loss.at) >= lossNoticeMs : loss.isReplaced) return []
 
     const subject = findSubject(records, path, cause)
     const message = `${problemsByCause[cause]}${subject && ` This affects ${subject}.`} Check the server's disk.`

@@ -12,6 +12,7 @@ import type { Service } from '@bazaar/service'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import fastifyPlugin from 'fastify-plugin'
 import type { AccessRequirement } from '../http/route-options.ts'
+import { isUnexpired } from './expiry.ts'
 import type { StoredSession } from './session-store.ts'
 
 type Permission = TokenPermission | 'owner'
@@ -305,7 +306,7 @@ export class AccessControl {
 
   #findCaller(tokenHash: string): Caller | undefined {
     const caller = this.#callers.get(tokenHash)
-    const isExpired = caller?.expiresAt !== undefined && caller.expiresAt < Date.now()
+    const isExpired = caller?.expiresAt !== undefined && !isUnexpired(caller.expiresAt, Date.now())
     return isExpired ? undefined : caller
   }
 

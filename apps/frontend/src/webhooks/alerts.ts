@@ -6,7 +6,7 @@ export const webhookGraceMs = 30_000
 
 export function getWebhookAlerts(webhooks: readonly Pick<StoredWebhook, 'url' | 'stuck'>[], now: number): Alert[] {
   return webhooks.flatMap(({ url, stuck }): Alert[] => {
-    if (stuck === undefined || (!stuck.isStopped && now - stuck.since < webhookGraceMs)) return []
+    if (stuck === undefined || (!stuck.isStopped && Math.abs(now - stuck.since) < webhookGraceMs)) return []
 
     // The alert names only the host, because the rest of the URL may be a secret.
     const { host } = new URL(url)

@@ -3,6 +3,9 @@ import { Price, strictObject } from '../api/api.ts'
 import { taxNotes } from '../api/money.ts'
 import { member, nullable, optional } from '../util/schema.ts'
 
+/** The longest time that a store may give its customers to pay. */
+export const maxPayMinutes = 60
+
 /** The most characters in a policy, such as the terms of sale. */
 const maxPolicyLength = 50_000
 
@@ -95,7 +98,7 @@ const publicSettings = {
   ),
   taxText: member(singleLineText(200), 'Your own sentence, for the `custom` tax note.'),
   payMinutes: member(
-    Type.Number({ exclusiveMinimum: 0, maximum: 60 }),
+    Type.Number({ exclusiveMinimum: 0, maximum: maxPayMinutes }),
     'How long items stay reserved while a customer pays. The default is 15.',
   ),
   promotionCodes: Type.Boolean({

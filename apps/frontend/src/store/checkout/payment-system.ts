@@ -92,7 +92,7 @@ export class PaymentSystem {
     this.#backfill = new BuyerBackfill({ account, orders, buyers, allowance, records, isJobRunner, now })
 
     // What buyers use.
-    const limits = new ReservationLimits(now)
+    const limits = new ReservationLimits(() => clock.now())
     this.activeOrders = new ActiveOrders({ orders, limits, cache })
     this.buyerOrders = new BuyerOrders({
       account,

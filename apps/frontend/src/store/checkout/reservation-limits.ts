@@ -12,7 +12,7 @@ export interface CartTicket {
   readonly network: string
   /** By normalized product name. */
   readonly quantities: ReadonlyMap<string, number>
-  /** When the network began to hold these items, in ms since 1970. A replacement inherits it. */
+  /** When the network began to hold these items, on the timers' clock. A replacement inherits it. */
   readonly heldSince: number
   /** When the time to pay is over. A replacement inherits it too. */
   readonly deadline: number

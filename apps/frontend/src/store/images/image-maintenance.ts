@@ -91,7 +91,10 @@ export class ImageMaintenance {
       const mark = records.get(path)
 
       if (!isUnused(id)) return mark === undefined ? [] : [[{ path }]]
-      if (mark === undefined) return [[{ path, value: String(now()), ifVersion: 0 }]]
+
+      // A mark in the future comes from a wrong clock.
+      const needsMark = mark === undefined || Number(mark.value) > now() + unusedImageGraceMs
+      if (needsMark) return [[{ path, value: String(now()), ifVersion: mark?.version ?? 0 }]]
       if (now() - Number(mark.value) < unusedImageGraceMs || !isClockTrusted()) return []
 
       return [createImageDeletion(id).map(write => (write.path === path ? { path, ifVersion: mark.version } : write))]

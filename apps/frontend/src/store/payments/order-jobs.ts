@@ -1,4 +1,12 @@
-import { backoffDelayMs, dayMs, getOrderETag, hasLatePaymentNotice, type LoggedOrder } from '@bazaar/contract'
+import {
+  backoffDelayMs,
+  dayMs,
+  getOrderETag,
+  hasLatePaymentNotice,
+  type LoggedOrder,
+  maxPayMinutes,
+  minClockJumpMs,
+} from '@bazaar/contract'
 import { BackgroundTask } from '../../tasks/background-task.ts'
 import type { PaymentBasics } from './basics.ts'
 import { settleConcurrently } from './concurrency.ts'
@@ -58,12 +66,22 @@ export class OrderJobs {
     const { account, orders, settler, testOrders, now } = this.#deps
     const order = withPayment(listed)
     if (order === null) {
-      return now() - listed.created > maxOpeningMs ? () => orders.cancelUnopened(listed, getOrderETag(listed)) : null
+      const isLeftBehind = Math.abs(now() - listed.created) > maxOpeningMs
+      return isLeftBehind ? () => orders.cancelUnopened(listed, getOrderETag(listed)) : null
     }
 
     const { isTest, status, mismatch } = order.payment
-    if (mismatch !== undefined && hasLatePaymentNotice(order) && now() - mismatch.since > latePaymentNoticeMs) {
+    if (
+      mismatch !== undefined &&
+      hasLatePaymentNotice(order) &&
+      Math.abs(now() - mismatch.since) > latePaymentNoticeMs
+    ) {
       return () => settler.update(order.number, ({ payment }) => ({ payment: { ...payment, mismatch: undefined } }))
+    }
+
+    if (this.#hasImpossibleDeadline(order)) {
+      const deadline = now() + account.paymentWindowMs
+      return () => settler.update(order.number, ({ payment }) => ({ payment: { ...payment, deadline } }))
     }
 
     if (isTest === requireStripe(account).isTest) {
@@ -73,6 +91,13 @@ export class OrderJobs {
     // This checkout was being opened with the test key while the store went live.
     const isUnpaidTestOrder = isTest && (status === 'open' || status === 'processing')
     return isUnpaidTestOrder ? () => testOrders.voidOrder(order.number) : null
+  }
+
+  /** A clock that was ahead set such a deadline, which would keep an abandoned cart's items reserved. */
+  #hasImpossibleDeadline({ payment: { status, deadline = 0 } }: StoreOrder): boolean {
+    const { account, now } = this.#deps
+    const maxWindowMs = Math.max(account.paymentWindowMs, maxPayMinutes * 60_000)
+    return status === 'open' && deadline > now() + maxWindowMs + minClockJumpMs
   }
 
   #needsSettling(order: StoreOrder): boolean {

@@ -11,7 +11,7 @@ import type { SettlementAction, SettlementContext, StoreOrder } from './settleme
 
 /** Whether Stripe never confirmed the refund, and it is too late to send it again. Only the seller may release it. */
 export function isRefundAttemptStale({ refundAttempt }: OrderPayment, now: number): boolean {
-  return refundAttempt !== undefined && now - refundAttempt.since > refundRetryWindowMs
+  return refundAttempt !== undefined && Math.abs(now - refundAttempt.since) > refundRetryWindowMs
 }
 
 /** Copies Stripe's refunds and disputes into a paid order. The update may turn out to change nothing. */
