@@ -6,7 +6,7 @@ import { maxDiskFullLeaderMs } from '../log/replicated-log.ts'
 const maxPeerSilenceMs = 1000
 
 /** How long a leader that gave way asks for no votes. It covers a second handover, if the next leader is no better. */
-export const standAsideMs = 6000
+const standAsideMs = 6000
 
 /**
  * Decides when a leader gives way: once a majority of the replicas has had a smaller `DiskShortage` for a while. If the
