@@ -2,8 +2,9 @@ import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
 import { BazaarError, type Command, OrderFilters, type OrderQuery, systemClock } from '@bazaar/contract'
 import t from 'tap'
 import { CommandSender } from '../src/orders/command-sender.ts'
-import { submitStockChange } from '../src/orders/older-leader.ts'
+import { submitToAnyLeader } from '../src/orders/older-leader.ts'
 import { OrderQueries } from '../src/orders/queries.ts'
+import { StoreOrders } from '../src/store/payments/store-orders.ts'
 
 const storedOrders = [
   { number: 1, state: 'cancelled', paid: 0, key: 'store cart', data: { page: 'cs_live_1' } },
@@ -22,7 +23,7 @@ function createDeps(unknownPattern = /ifCorrections|tracking|abandoned|refunded|
     status: async () => ({ name: 'order-1', role: 'leader', leader: 'order-1', term: 1 }),
     execute: async (commands: Command[]) => {
       validate(commands)
-      return commands.map(() => ({ index: 1 }))
+      return commands.map(({ type }) => (type === 'payment' ? { index: 1, record: storedOrders[0] } : { index: 1 }))
     },
     query: async (query: OrderQuery) => {
       validate(query)
@@ -94,9 +95,31 @@ t.test('a stock correction reaches an older leader without its precondition', as
   const sender = new CommandSender({ ...createDeps(), onResult: () => {} })
   const count = { type: 'stock', key: 'a', name: 'Tux', quantity: 1, ifCorrections: 0 } as const
   const requests = [
-    submitStockChange(count, command => sender.submit(command)),
+    submitToAnyLeader(count, command => sender.submit(command)),
     sender.submit({ type: 'buy', key: 'b', name: 'Tux', quantity: 1 }),
   ]
 
   t.same(await Promise.all(requests), [{ index: 1 }, { index: 1 }])
+})
+
+t.test('a refund reaches an older leader without its `request`, but never without an amount', async t => {
+  const deps = createDeps(/"request"|refundPurposes|refundedOutside/)
+  const commands = new CommandSender({ ...deps, onResult: () => {} })
+  const orders = new StoreOrders({ commands, queries: new OrderQueries(deps) })
+  const payment = { sessionId: 'cs_live_1', status: 'paid', isTest: false } as const
+  const updates = [
+    { payment },
+    { payment, request: '5' },
+    { payment, request: '5', refundPurposes: [] },
+    { payment: { ...payment, refundedOutside: 0 }, request: '5' },
+    { payment },
+  ]
+
+  const outcomes = updates.map(update =>
+    orders.updatePayment({ number: 1, index: 1 } as never, update).then(
+      () => 'accepted',
+      error => error.reason,
+    ),
+  )
+  t.strictSame(await Promise.all(outcomes), ['accepted', 'accepted', 'UPGRADING', 'UPGRADING', 'accepted'])
 })

@@ -346,3 +346,21 @@ t.test('a void order is restocked, owes nothing, and leaves the reports of past 
   const empty = { sales: [], refunded: 0, chargedBack: 0, tax: 0, extras: [], otherExtras: 0, payments: [], next: null }
   t.strictSame([await readSales(1), await readSales(2)], [empty, empty])
 })
+
+t.test('a refund after one in cash is neither queued nor sent while an older release could pay both', async t => {
+  const { pay, change, read, formatLimit } = await createShop()
+  await pay(placement)
+  await change({ refunded: 4 })
+
+  const request = { payment: { ...paid, refunded: 0, refundedOutside: 0, refundRequest: { total: 10 } } }
+  t.match(await pay(request), rejection('UPGRADING'))
+  t.equal(read().payment?.refundRequest, undefined)
+
+  formatLimit.maxVersion = 7
+  await pay(request)
+  const attempt = (amount: number, refundedOutside: number) =>
+    pay({ payment: { ...paid, refunded: 0, refundedOutside, refundAttempt: { id: 'a', amount, since: 1 } } })
+  t.match(await attempt(10, 0), rejection('UPGRADING'))
+  await attempt(6, 4)
+  t.equal(read().payment?.refundAttempt?.amount, 6)
+})

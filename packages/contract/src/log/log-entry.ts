@@ -188,15 +188,37 @@ export function getEventKey(event: LogEvent): string {
   return event.type === 'noop' || event.type === 'format' ? '' : event.key
 }
 
+/**
+ * The log format that each member of a client's change needs. No member is ever dropped: the request gets `UPGRADING`
+ * while the leader is too old to know it, or a replica may not read its format.
+ */
+const changeFormats: Readonly<Record<keyof OrderChange, number>> = {
+  state: 2,
+  ifState: 2,
+  hold: 2,
+  lines: 2,
+  restock: 2,
+  data: 3,
+  extras: 4,
+  refunded: 4,
+  packed: 4,
+  tracking: shippingLogFormat,
+  shipping: refundLogFormat,
+  goodwill: refundLogFormat,
+  waived: refundLogFormat,
+}
+
+/** The oldest log format that has all members of this change to an order. */
+export function getChangeFormat(change: OrderChange | LoggedChange): number {
+  const members = Object.keys(change) as (keyof OrderChange)[]
+  return Math.max(2, ...members.map(member => (change[member] === undefined ? 0 : changeFormats[member])))
+}
+
 /** The oldest log format version that can store this entry. */
 export function getMinFormatVersion(event: LogEvent): number {
   switch (event.type) {
     case 'order':
-      if (hasRefundFields(event)) return refundLogFormat
-      if (event.payment !== undefined) return paymentLogFormat
-      if (hasShippingFields(event)) return shippingLogFormat
-      if (needsFormat4(event)) return 4
-      return needsFormat3(event) ? 3 : 2
+      return Math.max(getOrderFormat(event), getChangeFormat(event.change ?? {}))
     case 'product':
       return fitsFormat1(event) ? 1 : 3
     case 'withdrawn':
@@ -217,6 +239,14 @@ export function getMinFormatVersion(event: LogEvent): number {
   }
 }
 
+function getOrderFormat(event: OrderLogEvent): number {
+  if (hasRefundFields(event)) return refundLogFormat
+  if (event.payment !== undefined) return paymentLogFormat
+  if (event.shipped !== undefined || event.tracking !== undefined) return shippingLogFormat
+  if (needsFormat4(event)) return 4
+  return needsFormat3(event) ? 3 : 2
+}
+
 /** Formats 1 and 2 only allow product names of up to 64 characters without a slash. */
 const legacyNamePattern = /^[^/]{1,64}$/u
 
@@ -226,23 +256,16 @@ function fitsFormat1({ name, title, perCustomer, sku }: ProductLogEvent): boolea
 
 function needsFormat3({ reference, customer, data, dataAt, paid, change }: OrderLogEvent): boolean {
   const hasMetadata = reference !== undefined || customer !== undefined || data !== undefined || dataAt !== undefined
-  const editsDataOrQuantity =
-    change?.data !== undefined || change?.lines?.some(({ quantity }) => quantity !== undefined)
-  return hasMetadata || paid !== undefined || editsDataOrQuantity === true
+  const editsQuantity = change?.lines?.some(({ quantity }) => quantity !== undefined)
+  return hasMetadata || paid !== undefined || editsQuantity === true
 }
 
-function hasRefundFields({ refundPurposes, waived, request, payment, change }: OrderLogEvent): boolean {
-  const changed = change?.shipping ?? change?.goodwill ?? change?.waived
-  return (refundPurposes ?? waived ?? request ?? payment?.refundedOutside ?? changed) !== undefined
-}
-
-function hasShippingFields({ shipped, tracking, change }: OrderLogEvent): boolean {
-  return shipped !== undefined || tracking !== undefined || change?.tracking !== undefined
+function hasRefundFields({ refundPurposes, waived, request, payment }: OrderLogEvent): boolean {
+  return (refundPurposes ?? waived ?? request ?? payment?.refundedOutside) !== undefined
 }
 
 function needsFormat4({ extras, refunded, packed, change = {} }: OrderLogEvent): boolean {
-  const newFields = [extras, refunded, packed, change.extras, change.refunded, change.packed]
-  if (newFields.some(value => value !== undefined)) return true
+  if ((extras ?? refunded ?? packed) !== undefined) return true
 
   // Earlier formats can't change an order's state and edit the order in the same entry.
   return change.state !== undefined && (change.lines ?? change.data) !== undefined

@@ -102,8 +102,13 @@ export class Refunds {
     const refundRequest = earlier !== undefined && earlier.total >= total ? earlier : { total, by }
     const isReleased = release && isRefundAttemptStale(payment, this.#deps.now())
 
+    // An older release would also send what staff have paid back. The amount isn't certain until Stripe has been read,
+    // but even a 0 needs the log format that locks such a release out, or else this request is refused.
+    const mayFollowOutsideRefund = (order.refunded ?? 0) > (payment.refunded ?? 0)
+
     return {
       payment: {
+        ...(mayFollowOutsideRefund && { refundedOutside: 0 }),
         ...payment,
         refundRequest,
         refundAttempt: isReleased ? undefined : payment.refundAttempt,

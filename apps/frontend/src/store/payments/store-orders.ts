@@ -15,6 +15,7 @@ import {
 } from '@bazaar/contract'
 import { rebuiltKeyPrefix } from '@bazaar/contract/log/original-numbers'
 import type { CommandSender } from '../../orders/command-sender.ts'
+import { submitToAnyLeader } from '../../orders/older-leader.ts'
 import type { OrderQueries } from '../../orders/queries.ts'
 import type { StoreOrder } from './settlement-types.ts'
 
@@ -143,7 +144,7 @@ export class StoreOrders {
   }
 
   async #submit(command: Command): Promise<LoggedOrder> {
-    const { record }: CommandSuccess = await this.#deps.commands.submit(command)
+    const { record }: CommandSuccess = await submitToAnyLeader(command, sent => this.#deps.commands.submit(sent))
     if (record === undefined) throw new BazaarError('INTERNAL', "the leader's response has no order")
     return record
   }

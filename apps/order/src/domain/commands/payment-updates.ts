@@ -14,6 +14,8 @@ import {
   paymentLogFormat,
   refundLogFormat,
   storeKeyPrefix,
+  sumAmounts,
+  sumIssuedRefunds,
   sumPaidBack,
   wasPaid,
 } from '@bazaar/contract'
@@ -59,6 +61,10 @@ export function applyPaymentUpdate(
     transition.refunded = refunded
     change.refunded = refunded
   }
+
+  // The frontend of an older release overlooks what staff have paid back, and would send it again through Stripe.
+  const isNewAttempt = payment.refundAttempt !== undefined && order.payment?.refundAttempt === undefined
+  if (isNewAttempt && sumAmounts([refunded, -sumIssuedRefunds({ payment })]) > 0) throw upgradingError()
 
   // A refund doesn't wait for an upgrade only to have its request remembered.
   if (update.request !== undefined && batch.canUseFormat(refundLogFormat)) transition.request = update.request
