@@ -93,6 +93,7 @@ function registerStatusRoutes(app: Service, { log, getConfirmedStatus }: Replica
     const backup = statSync(lastBackupFile, { throwIfNoEntry: false })
     return { ...getDiskSpace(), lastBackupAt: backup === undefined ? null : Math.floor(backup.mtimeMs) }
   })
+  app.get('/formats', () => log.assumedFormats)
   app.get('/votes', () => log.voteHistory?.votes ?? [])
   app.get('/ready', (_request, reply) => {
     const hasLeader = log.leadership.leader !== null

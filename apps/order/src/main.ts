@@ -28,8 +28,10 @@ await runMain(async () => {
   const info = (message: string): void => logger.info(message)
   const warn = (message: string): void => logger.warn(message)
 
+  const canUpgradeFormat = (): boolean => !mayExist(join(dataDirectory, keepFormatFile))
   const storageOptions: ReplicatedLogOptions = {
     ...config,
+    canUpgradeFormat,
     info,
     warn,
     onFatalError: error => {
@@ -46,7 +48,7 @@ await runMain(async () => {
     keyLimits: { minEntries: 1_000_000, maxEntries: isSmallServer ? 2_000_000 : 10_000_000 },
     wallClock: Date.now,
     configuredTimeZone: process.env.BAZAAR_TIME_ZONE || undefined,
-    canUpgradeFormat: () => !pathExists(join(dataDirectory, keepFormatFile)),
+    canUpgradeFormat,
     seed: randomInt(2 ** 32),
     getRssMiB,
     onFatalError: storageOptions.onFatalError,
@@ -75,6 +77,15 @@ await runMain(async () => {
   records.start()
   await replica.start()
 })
+
+/** True unless the file is known to be missing. */
+function mayExist(path: string): boolean {
+  try {
+    return pathExists(path)
+  } catch {
+    return true
+  }
+}
 
 /** Picks the storage backend. The PostgreSQL backend is loaded only if the shop uses a database. */
 async function createLogOpener(options: ReplicatedLogOptions): Promise<LogOpener> {

@@ -8,6 +8,7 @@ export class MemoryLog implements ReplicatedLog {
   leadership: Leadership = { isLeader: false, leader: null, term: 0 }
   isWritable = true
   maxSupportedFormat = newestFormat
+  readonly assumedFormats = {}
   appliedIndex = 0
   readonly knownCommitIndex = 0
   /** Commits and barriers wait while this is true. */

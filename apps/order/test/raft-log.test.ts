@@ -372,12 +372,18 @@ async function startMemoryCluster() {
   const replicas = await Promise.all(
     members.map(async id => {
       const file = new MemoryFile()
-      const { file: stateFile } = await StateFile.open({ read: async () => null, write: async () => {} }, 3)
+      const disk = { state: null as StoredReplicaState | null }
+      const write = async (state: StoredReplicaState | null) => void Object.assign(disk, { state })
+      const openStateFile = async () => (await StateFile.open({ read: async () => disk.state, write }, 3)).file
+      const stateFile = await openStateFile()
+      const announced = { format: newestFormat }
       const failures: Error[] = []
       const transport = transports[id - 1] as Transport
       const deps = { stateFile, transport, clock, random: () => 0.5, onFatalError: failures.push.bind(failures) }
-      const log = new RaftLog({ id, members, getMemberName: String, logFile: new LogFile(file), ...deps })
-      return { log, file, stateFile, transport, failures }
+      const options = { id, members, getMemberName: String, logFile: new LogFile(file), ...deps }
+      const log = new RaftLog({ ...options, getAnnouncedFormat: () => announced.format })
+      const reopen = async () => new RaftLog({ ...options, stateFile: await openStateFile() })
+      return { id, log, reopen, announced, disk, file, stateFile, transport, failures }
     }),
   )
 
@@ -486,13 +492,38 @@ t.test('a failed sync is fatal, and its entries are not confirmed', async t => {
 })
 
 t.test('the log format is limited to what every peer has announced', async t => {
-  const { clock, leader, followers } = await startMemoryCluster()
-  t.equal(leader.log.maxSupportedFormat, newestFormat)
+  const { clock, replicas, leader, followers } = await startMemoryCluster()
+  for (const { log } of replicas) t.equal(log.maxSupportedFormat, newestFormat)
 
-  const { transport, log } = followers[0] as typeof leader
-  t.equal(log.maxSupportedFormat, 1, 'a follower has heard no announcement')
-  const { send } = transport
-  transport.send = (message, lines) => send({ ...message, reads: undefined } as Message, lines)
-  await clock.advance(1000)
-  t.equal(leader.log.maxSupportedFormat, 1)
+  const [older, other] = followers as [typeof leader, typeof leader]
+  const { send } = older.transport
+  older.transport.send = (message, lines) => send({ ...message, reads: undefined } as Message, lines)
+  await clock.advance(3000)
+  for (const { log } of [leader, other]) t.equal(log.maxSupportedFormat, 1)
+})
+
+t.test("a new leader doesn't wait for a replica that is down, unless that one kept the format", async t => {
+  for (const format of [newestFormat, 6]) {
+    const { clock, leader, followers } = await startMemoryCluster()
+    leader.announced.format = format
+    await clock.advance(1000)
+    await leader.log.stop()
+    await clock.advance(5000)
+    t.equal(followers.find(({ log }) => log.leadership.isLeader)?.log.maxSupportedFormat, format)
+  }
+})
+
+t.test('a kept format counts as known only once a restart would remember it', async t => {
+  const { clock, leader, followers } = await startMemoryCluster()
+  const [keeper, other] = followers as [typeof leader, typeof leader]
+  keeper.announced.format = 6
+  while (other.log.maxSupportedFormat !== 6 && clock.now() < 10_000) await clock.advance(10)
+  t.equal(other.log.assumedFormats[keeper.id], newestFormat)
+
+  await clock.advance(checkpointIntervalMs)
+  t.equal(other.log.assumedFormats[keeper.id], 6)
+  t.equal((await other.reopen()).maxSupportedFormat, 6)
+
+  other.disk.state = { ...other.disk.state, peerFormats: { 1: 7, 2: 7, 3: 7 } } as StoredReplicaState
+  t.equal((await other.reopen()).maxSupportedFormat, 1, 'damaged formats are forgotten')
 })

@@ -15,6 +15,7 @@ export {
   rotateAdminToken,
 } from './data-directory.ts'
 export { ClusterError, type ClusterErrorReason } from './errors.ts'
+export { fetchKeptFormat } from './kept-format.ts'
 export type { ProcessState, SupervisorNotice } from './managed-process.ts'
 export { maxLogFileBytes } from './process-output.ts'
 export { bazaarCommand, formatShopCommand } from './shell.ts'

@@ -1,5 +1,5 @@
 import { getUnsupportedFormatMessage } from '@bazaar/client/log-entry'
-import type { LineCursor, LogEntry, LogTail, ReplicaStatus, VoteRecord } from '@bazaar/contract'
+import type { AssumedFormats, LineCursor, LogEntry, LogTail, ReplicaStatus, VoteRecord } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
 import type { DiskShortage } from './disk-shortage.ts'
 
@@ -57,6 +57,8 @@ export interface ReplicatedLogOptions {
   /** The PostgreSQL URL, possibly with several hosts; '' if the log is stored in files. */
   readonly databaseUrl: string
   readonly isMultiNode?: boolean
+  /** False while this server keeps the log's format, because it may go back to an older release. */
+  readonly canUpgradeFormat?: () => boolean
   readonly info?: (message: string) => void
   readonly warn: (message: string) => void
   /** Called after an error that leaves the stored data in an unknown state. Must exit the process. */
@@ -92,6 +94,8 @@ export interface ReplicatedLog {
   readonly voteHistory?: { readonly votes: readonly VoteRecord[] }
   /** The newest log format that all replicas are known to read. */
   readonly maxSupportedFormat: number
+  /** Tells a rollback when the others know that this server keeps the format. */
+  readonly assumedFormats: AssumedFormats
 
   /** Joins the other replicas. Before this call no entry is committed, and no listener is called. */
   start(): Promise<void>

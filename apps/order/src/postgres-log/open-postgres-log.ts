@@ -3,13 +3,16 @@ import { existsSync, readFileSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { systemClock } from '@bazaar/contract'
 import { ConfigError } from '@bazaar/service'
+import { trackAnnouncedFormat } from '../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../log/replicated-log.ts'
 import { describePermanentError, isPermanentDatabaseError } from './errors.ts'
 import { fetchMissingEntries, openLogCache } from './log-cache.ts'
 import { LostEntryTracker } from './lost-entries.ts'
 import { PostgresLog } from './postgres-log.ts'
 import { PostgresSession } from './session.ts'
+import { SessionFormats } from './session-formats.ts'
 import { formatApplicationName } from './statements.ts'
 import { ensureCreatedAtIndex, ensureTables, SqlViewManager } from './views.ts'
 
@@ -20,13 +23,14 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener {
   const getDirectory = (member: string): string => join(dataDirectory, member)
   const getCachePath = (member: string): string => join(dataDirectory, member, 'copy.jsonl')
 
-  const openSession = async (): Promise<PostgresSession> => {
-    const session = await PostgresSession.open(databaseUrl, formatApplicationName(name))
-    await ensureTables(session)
-    return session
-  }
-
   return async stateMachine => {
+    const getAnnouncedFormat = trackAnnouncedFormat(stateMachine, systemClock, options.canUpgradeFormat)
+    const openSession = async (): Promise<PostgresSession> => {
+      const session = await PostgresSession.open(databaseUrl, formatApplicationName(name, getAnnouncedFormat()))
+      await ensureTables(session)
+      return session
+    }
+
     await mkdir(getDirectory(name), { recursive: true, mode: 0o700 })
     const cache = await openLogCache(getCachePath(name), stateMachine)
     const peerCachePaths = members.filter(member => member !== name).map(getCachePath)
@@ -56,6 +60,7 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener {
       name,
       hostId,
       openSession,
+      formats: new SessionFormats(name, systemClock, getAnnouncedFormat),
       cache,
       stateMachine,
       lostEntries,

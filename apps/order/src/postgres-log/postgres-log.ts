@@ -1,4 +1,12 @@
-import { BazaarError, systemClock as clock, LineCursor, Notifier, remoteLeaderName, sleep } from '@bazaar/contract'
+import {
+  type AssumedFormats,
+  BazaarError,
+  systemClock as clock,
+  LineCursor,
+  Notifier,
+  remoteLeaderName,
+  sleep,
+} from '@bazaar/contract'
 import type { Entry } from '@bazaar/raft'
 import { isDiskFull } from '@bazaar/service'
 import { createLogEntry, type LogFile } from '../log/log-file.ts'
@@ -16,6 +24,7 @@ import { databaseHasEntry } from './log-cache.ts'
 import type { LostEntryTracker } from './lost-entries.ts'
 import { readDatabaseLocation } from './record-schema.ts'
 import type { PostgresSession } from './session.ts'
+import type { SessionFormats } from './session-formats.ts'
 import { PostgresSessionManager } from './session-manager.ts'
 import { statements } from './statements.ts'
 import type { SqlViewManager } from './views.ts'
@@ -59,6 +68,7 @@ export interface PostgresLogOptions {
   /** Identifies this server and data directory. A replica with a dead leader's `hostId` takes over immediately. */
   readonly hostId: string
   readonly openSession: () => Promise<PostgresSession>
+  readonly formats: SessionFormats
   /**
    * The local file that caches the database's log. The caller must already have replayed the file into the shop's
    * state.
@@ -87,8 +97,6 @@ export class PostgresLog implements ReplicatedLog {
   databaseLocation: string | undefined
   leadership = noLeader
   appliedIndex: number
-  /** The newest log format that all connected replicas can read. Offline replicas aren't considered. */
-  maxSupportedFormat = 0
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadershipChange: (leadership: Leadership) => void = () => {}
   readonly #disconnects = new Notifier(clock)
@@ -152,6 +160,14 @@ export class PostgresLog implements ReplicatedLog {
   /** A follower catches up before it reports a leader. */
   get knownCommitIndex(): number {
     return this.appliedIndex
+  }
+
+  get maxSupportedFormat(): number {
+    return this.#options.formats.supported
+  }
+
+  get assumedFormats(): AssumedFormats {
+    return this.#options.formats.assumed
   }
 
   get status(): LogStatus {
@@ -332,6 +348,7 @@ export class PostgresLog implements ReplicatedLog {
 
   async #poll(session: PostgresSession): Promise<void> {
     if (this.#isLocalDiskFull) this.#flushCache()
+    await this.#options.formats.announce(session)
     await this.#options.views.ensureViews(session)
 
     if (this.leadership.isLeader) await this.#pollAsLeader(session)
@@ -379,7 +396,7 @@ export class PostgresLog implements ReplicatedLog {
   async #checkPeers(session: PostgresSession): Promise<void> {
     if (clock.now() - this.#lastPeerCheckAtMs < peerCheckIntervalMs) return
 
-    this.maxSupportedFormat = Number(await session.queryValue(statements.selectSupportedFormat))
+    await this.#options.formats.readAnnouncements(session)
     this.#lastPeerCheckAtMs = clock.now()
 
     // If the database has lost orders, their numbers must not be reused. Only a newly elected leader skips them, so
@@ -437,6 +454,8 @@ export class PostgresLog implements ReplicatedLog {
     const hasLock = await session.queryValue(statements.tryLeaderLock, [term])
     if (!hasLock) return this.#assertStandbyResponsive(session)
 
+    // Catching up may have raised a format that this replica keeps, and the format guard goes by the announcement.
+    await this.#options.formats.announce(session)
     if (currentTerm > 0) await session.query(statements.evictLeader, [currentTerm])
     const claim = await session.query(statements.claimLeadership, [currentTerm, term, name, hostId], writeTimeoutMs)
     if (claim.count !== 1) {

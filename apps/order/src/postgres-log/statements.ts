@@ -13,8 +13,8 @@ const getBaseApplicationName = (member: string): string => `bazaar ${member}`
 /**
  * The `application_name` of a replica's sessions. It tells the leader the newest log format that the replica can read.
  */
-export const formatApplicationName = (member: string): string =>
-  `${getBaseApplicationName(member)}${formatMarker}${newestFormat}`
+export const formatApplicationName = (member: string, format = newestFormat): string =>
+  `${getBaseApplicationName(member)}${formatMarker}${format}`
 
 /** A statement that the server prepares once for each connection. */
 export interface PreparedStatement {
@@ -117,6 +117,8 @@ FROM bazaar_leader WHERE id = 1`,
 
   /** Tries to take the advisory lock named `$1`, for example so that only one replica per server downloads the log. */
   tryNamedLock: { name: 'reader', text: `SELECT pg_try_advisory_lock(${lockClass}, hashtext($1))` },
+
+  setApplicationName: { name: 'announce', text: `SELECT set_config('application_name', $1, false)` },
 
   /**
    * Reads the newest log format that all connected replicas support. A replica that announces no format counts as

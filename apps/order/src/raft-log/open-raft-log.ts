@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
+import { trackAnnouncedFormat } from '../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../log/replicated-log.ts'
 import { RaftLog } from './raft-log.ts'
 import { openReplicaFiles } from './recovery.ts'
@@ -44,6 +45,7 @@ export function openRaftLog(options: ReplicatedLogOptions): LogOpener {
       transport,
       clock: systemClock,
       random: Math.random,
+      getAnnouncedFormat: trackAnnouncedFormat(stateMachine, systemClock, options.canUpgradeFormat),
       maxFastRetries: isMultiNode ? multiNodeMaxFastRetries : undefined,
       info,
       onFatalError,

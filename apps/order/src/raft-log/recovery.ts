@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { decodeLogLine, jsonChecksum, type LineCursor } from '@bazaar/contract'
 import { syncDirectory } from '@bazaar/data-directory'
-import { type HardState, unknownVote } from '@bazaar/raft'
+import { type FormatsByMember, type HardState, unknownVote } from '@bazaar/raft'
 import { CorruptFileError, DurableJSONFile } from '@bazaar/service'
 import { type Adapter, Low } from 'lowdb'
 import { type Disk, realDisk } from '../log/disk.ts'
@@ -181,16 +181,19 @@ export async function openReplicaFiles(
 export interface ReplicaState extends HardState {
   readonly syncedBytes: number
   readonly commitIndex: number
+  /** See `PeerFormats`. An older release drops it, so that it can't go stale while that release runs. */
+  readonly peerFormats?: FormatsByMember
 }
 
 /**
- * `state.json` with checksums. The replica count has a separate checksum, so that older releases can still verify
- * `crc`.
+ * `state.json` with checksums. The replica count and the peers' formats have separate checksums, so that older releases
+ * can still verify `crc`.
  */
 export type StoredReplicaState = ReplicaState & {
   readonly crc: string
   readonly replicas?: number
   readonly replicasCrc?: string
+  readonly peerFormatsCrc?: string | undefined
 }
 
 /** The file `state.json`. It has a checksum, because a replica with a damaged vote could vote twice in one term. */
@@ -232,12 +235,17 @@ export class StateFile {
     }
 
     const hasValidState = stored !== null && stored.crc === computeChecksum(stored)
-    const state = hasValidState ? pickStateFields(stored) : unknownState
+    const state = hasValidState ? { ...pickStateFields(stored), ...pickPeerFormats(stored) } : unknownState
     return { file: new StateFile(db, state, replicaCount), hasValidState }
   }
 
   get state(): ReplicaState {
     return this.#state
+  }
+
+  /** The latest state that is on disk. */
+  get savedState(): ReplicaState {
+    return this.#savedState
   }
 
   /**
@@ -254,7 +262,13 @@ export class StateFile {
     const replicas = this.#replicaCount
     this.#state = state
 
-    this.#db.data = { ...state, crc: computeChecksum(state), replicas, replicasCrc: jsonChecksum(replicas) }
+    this.#db.data = {
+      ...state,
+      crc: computeChecksum(state),
+      replicas,
+      replicasCrc: jsonChecksum(replicas),
+      peerFormatsCrc: state.peerFormats && jsonChecksum(state.peerFormats),
+    }
     await this.#db.write()
     this.#savedState = state
   }
@@ -263,6 +277,10 @@ export class StateFile {
 /** Copies the state's fields in a fixed order, which the checksum depends on. */
 function pickStateFields({ term, vote, voting, syncedBytes, commitIndex }: ReplicaState): ReplicaState {
   return { term, vote, voting, syncedBytes, commitIndex }
+}
+
+function pickPeerFormats({ peerFormats, peerFormatsCrc }: StoredReplicaState): Pick<ReplicaState, 'peerFormats'> {
+  return peerFormats !== undefined && peerFormatsCrc === jsonChecksum(peerFormats) ? { peerFormats } : {}
 }
 
 function computeChecksum(state: ReplicaState): string {

@@ -19,6 +19,9 @@ interface DatabaseMember extends Member {
   readonly failures: Error[]
 }
 
+/** The data directories of the servers that keep the log's format. */
+const keepingDirectories = new Set<string>()
+
 async function startMember(databaseUrl: string, dataDirectory: string, id: number): Promise<DatabaseMember> {
   const applied: string[] = []
   const warnings: string[] = []
@@ -28,6 +31,7 @@ async function startMember(databaseUrl: string, dataDirectory: string, id: numbe
     replicaCount: 3,
     dataDirectory,
     databaseUrl,
+    canUpgradeFormat: () => !keepingDirectories.has(dataDirectory),
     warn: message => warnings.push(message),
     onFatalError: error => failures.push(error),
   })
@@ -328,7 +332,7 @@ t.test('a replica that starts without a cache downloads the whole log', { skip: 
     })
   })
 
-  await t.test('a new format waits until no older release is connected', async t => {
+  await t.test('a new format waits until no older release is connected, and no server keeps the format', async t => {
     const getSupportedFormat = () =>
       [first, ...members, restarted].find(({ log }) => log.leadership.isLeader)?.log.maxSupportedFormat
     await waitFor('all replicas to support the newest format', () => getSupportedFormat() === newestFormat)
@@ -337,6 +341,14 @@ t.test('a replica that starts without a cache downloads the whole log', { skip: 
     await waitFor('the older release to be noticed', () => getSupportedFormat() === 2)
     await olderRelease.end()
     await waitFor('the older release to be gone', () => getSupportedFormat() === newestFormat)
+
+    const standbyDirectory = createTempDirectory()
+    const standby = await startMember(server.url, standbyDirectory, 1)
+    t.teardown(() => standby.log.stop())
+    keepingDirectories.add(standbyDirectory)
+    await waitFor('the kept format to be noticed', () => getSupportedFormat() === 1)
+    keepingDirectories.clear()
+    await waitFor('the format to be released', () => getSupportedFormat() === newestFormat)
     t.pass()
   })
 

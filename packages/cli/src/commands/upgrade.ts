@@ -8,6 +8,7 @@ import {
   type ClusterControl,
   ClusterError,
   connectCluster,
+  fetchKeptFormat,
   fetchLogFormat,
   formatShopCommand,
   type SupervisorStatus,
@@ -125,7 +126,7 @@ async function switchToVersion(version: string, status: SupervisorStatus): Promi
         `can't roll back: ${version} has no online store, so anyone could order without paying`,
       )
     }
-    assertFormatSupported(await fetchLogFormat(status), target.newestFormat, version)
+    assertFormatSupported(await fetchKeptFormat(status, target.newestFormat), target.newestFormat, version)
     git('checkout', version, '--')
 
     // In versions without an `upgrade` command, `restart` is enough to load the checked-out code.

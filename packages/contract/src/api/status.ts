@@ -45,6 +45,12 @@ export interface ReplicaStatus {
   rssMiB: number
 }
 
+/**
+ * An order replica's response to `GET /formats`: by replica, the newest log format that may still be taken for readable
+ * there. With PostgreSQL, it lists only the replica itself.
+ */
+export type AssumedFormats = Readonly<Record<string, number>>
+
 /** An order replica's response to `GET /disk`, about the data directory on its server. */
 export interface DiskStatus {
   freeBytes: number

@@ -46,7 +46,7 @@ export function keyReusedError(scopedKey: string): BazaarError {
 
 export function upgradingError(): BazaarError {
   const message =
-    'this request needs a newer log format, which every replica must agree to once, ' +
-    'but the shop is being upgraded or a replica is down'
+    'this request needs a newer log format, but the shop is being upgraded, ' +
+    'or a replica that may not read it is down'
   return new BazaarError('UPGRADING', message)
 }

@@ -1,0 +1,28 @@
+import { newestFormat } from '@bazaar/client/log-entry'
+import type { Clock } from '@bazaar/contract'
+import type { StateMachine } from './replicated-log.ts'
+
+/** Every message to a peer has the announcement, which is too often to look at the disk. */
+const keptFormatCheckIntervalMs = 100
+
+/**
+ * Returns a function that tells which log format this replica should announce as the newest that it reads. While the
+ * format is kept, an older release may be about to take this replica's place, so that is the log's current format.
+ */
+export function trackAnnouncedFormat(
+  stateMachine: Pick<StateMachine, 'end'>,
+  clock: Clock,
+  canUpgradeFormat: () => boolean = () => true,
+): () => number {
+  let checkedAtMs = Number.NEGATIVE_INFINITY
+  let isKept = false
+
+  return () => {
+    if (clock.now() - checkedAtMs >= keptFormatCheckIntervalMs) {
+      isKept = !canUpgradeFormat()
+      checkedAtMs = clock.now()
+    }
+
+    return isKept ? stateMachine.end.format : newestFormat
+  }
+}

@@ -1,0 +1,74 @@
+import { newestFormat } from '@bazaar/client'
+import { type AssumedFormats, pollUntil, type ReplicaStatus, sleep, systemClock } from '@bazaar/contract'
+import { socketPath } from '@bazaar/data-directory'
+import { ClusterError } from './errors.ts'
+import { fetchLogFormat, type SupervisorStatus, sendProcessRequest } from './status.ts'
+import { getServiceName } from './topology.ts'
+
+/** How long the replicas may take to learn that a node keeps the log format. */
+const keptFormatTimeoutMs = 15_000
+
+const requestTimeoutMs = 2000
+
+/** An older release can't say what it knows, but its leader hears from every replica within this time. */
+const olderLeaderDelayMs = 1500
+
+/**
+ * Call this while the file `keep-format` exists. It waits until no replica can raise the log's format beyond
+ * `maxFormat`, and returns the format, which may already be higher.
+ */
+export async function fetchKeptFormat(
+  status: SupervisorStatus,
+  maxFormat: number,
+  timeoutMs = keptFormatTimeoutMs,
+): Promise<number> {
+  const replicas = status.processes.filter(({ name }) => getServiceName(name) === 'order')
+  const localNames = replicas.filter(({ machine }) => machine === status.machine).map(({ name }) => name)
+  const ask = (name: string, path: string) =>
+    sendProcessRequest(socketPath(status.data, name), path, { timeoutMs: requestTimeoutMs }).catch(() => null)
+
+  const waitForReplicas = async (isReady: (name: string) => Promise<boolean>): Promise<void> => {
+    let waiting = replicas.map(({ name }) => name)
+    const isDone = await pollUntil(async () => {
+      const results = await Promise.all(waiting.map(isReady))
+      waiting = waiting.filter((_name, index) => !results[index])
+      return waiting.length === 0
+    }, timeoutMs)
+    if (isDone) return
+
+    const advice = 'start every node, or create the file keep-format in the data directory of each'
+    throw new ClusterError('WRONG_STATE', `can't roll back: ${waiting[0]} may still raise the log's format; ${advice}`)
+  }
+
+  const format = await fetchLogFormat(status)
+  if (format > maxFormat) return format
+
+  let hasOlderRelease = false
+  await waitForReplicas(async name => {
+    const response = await ask(name, '/formats')
+    if (response?.status === 404) {
+      hasOlderRelease = true
+      return true
+    }
+
+    // A local replica sees the file by itself, and one that can't start mustn't prevent the rollback that repairs it.
+    if (response?.status !== 200) return localNames.includes(name) || maxFormat >= newestFormat
+
+    const assumed = response.body as AssumedFormats
+    const isLimited = [name, ...localNames].some(replica => (assumed[replica] ?? Number.POSITIVE_INFINITY) <= maxFormat)
+    return isLimited || (await fetchLogFormat(status)) > maxFormat
+  })
+  if (hasOlderRelease) await sleep(systemClock, olderLeaderDelayMs)
+
+  // The leader may have accepted a new format just before it heard. The format shows only once that entry is applied.
+  const lastIndexes = new Map<string, number>()
+  await waitForReplicas(async name => {
+    const replica = (await ask(name, '/status'))?.body as ReplicaStatus | undefined
+    if (replica?.role !== 'leader' || replica.diskFull) return true
+
+    if (!lastIndexes.has(name)) lastIndexes.set(name, replica.lastIndex)
+    return replica.appliedIndex >= (lastIndexes.get(name) as number)
+  })
+
+  return fetchLogFormat(status)
+}
