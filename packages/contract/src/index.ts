@@ -1,5 +1,6 @@
 /** The types, schemas and pure rules that all clients and services share. */
 
+export * from './api/adjustments.ts'
 export * from './api/alerts.ts'
 export * from './api/api.ts'
 export * from './api/auth-api.ts'

@@ -1,0 +1,69 @@
+import {
+  type AdjustmentTotals,
+  maxListedAdjustments,
+  type ProductSales,
+  type Sale,
+  type SalesReportPage,
+  sumAdjustments,
+  sumAmounts,
+  sumLineItems,
+} from '@bazaar/contract'
+
+/** How many distinct adjustment titles are kept in memory while the report is added up. */
+const maxTrackedAdjustments = 10_000
+
+const getSoldUnits = (sale: Sale): number => sale.sold
+const getReturnedUnits = (sale: Sale): number => sale.returned
+
+/** Adds up the pages of a sales report. Its memory grows with the products and their prices, not with the orders. */
+export class SalesTotals {
+  readonly #salesByPriceAndName = new Map<string, Sale>()
+  readonly #amounts = { refunded: 0, chargedBack: 0, tax: 0 }
+  #adjustments: AdjustmentTotals = { extras: [], otherExtras: 0 }
+
+  add(page: SalesReportPage): void {
+    for (const sale of page.sales) {
+      const key = `${sale.price} ${sale.name}`
+      const sum = this.#salesByPriceAndName.get(key) ?? { ...sale, sold: 0, returned: 0 }
+      sum.sold += sale.sold
+      sum.returned += sale.returned
+      this.#salesByPriceAndName.set(key, sum)
+    }
+
+    // The defaults are for leaders on older releases, which don't send these fields.
+    for (const name of ['refunded', 'chargedBack', 'tax'] as const) {
+      this.#amounts[name] = sumAmounts([this.#amounts[name], page[name] ?? 0])
+    }
+
+    const extras = [...this.#adjustments.extras, ...(page.extras ?? [])]
+    const untitledTotal = sumAmounts([this.#adjustments.otherExtras, page.otherExtras ?? 0])
+    this.#adjustments = sumAdjustments(extras, maxTrackedAdjustments, untitledTotal)
+  }
+
+  summarize() {
+    const sales = [...this.#salesByPriceAndName.values()]
+    const { extras, otherExtras } = this.#adjustments
+    const total = sumLineItems(sales, getSoldUnits)
+
+    return {
+      data: summarizeByProduct(sales),
+      total,
+      refund: sumLineItems(sales, getReturnedUnits),
+      charged: sumAmounts([total, otherExtras, ...extras.map(extra => extra.total)]),
+      ...this.#amounts,
+      ...sumAdjustments(extras, maxListedAdjustments, otherExtras),
+    }
+  }
+}
+
+function summarizeByProduct(sales: readonly Sale[]): ProductSales[] {
+  const salesByName = Map.groupBy(sales, ({ name }) => name)
+  return Array.from(salesByName, ([name, productSales]) => ({
+    name,
+    title: productSales[0]?.title,
+    sold: productSales.reduce((sum, sale) => sum + sale.sold, 0),
+    returned: productSales.reduce((sum, sale) => sum + sale.returned, 0),
+    total: sumLineItems(productSales, getSoldUnits),
+    refund: sumLineItems(productSales, getReturnedUnits),
+  }))
+}

@@ -1,0 +1,105 @@
+import { once } from 'node:events'
+import { get, type IncomingMessage } from 'node:http'
+import { text } from 'node:stream/consumers'
+import { BazaarError, type OrderQuery, type SalesReportPage } from '@bazaar/contract'
+import Fastify from 'fastify'
+import t, { type Test } from 'tap'
+import { waitFor } from '../../../test/support/wait.ts'
+import { salesRoutes } from '../src/orders/routes/sales.ts'
+
+const paymentsPerPage = 1000
+
+function createPage(number: number, isLast: boolean): SalesReportPage {
+  const payments = Array.from({ length: paymentsPerPage }, (_, index) => ({
+    at: '2026-01-01T00:00:00.000Z',
+    order: number * paymentsPerPage + index,
+    lines: [{ name: 'Tux', quantity: 1 }],
+    extras: [],
+    amount: 0.1,
+  }))
+  const sales = [{ name: 'Tux', price: 0.1, sold: paymentsPerPage, returned: 1 }]
+  const amounts = { refunded: 0.1, chargedBack: 0, tax: 0, extras: [{ title: 'Post', total: 0.1 }], otherExtras: 0 }
+
+  return { sales, ...amounts, payments, next: isLast ? null : String(number + 1) }
+}
+
+/** Serves the route over a socket. `beforePage` runs whenever the leader is asked for a page. */
+async function serveReport(t: Test, pageCount: number, beforePage: (number: number) => unknown = () => {}) {
+  const execute = async ({ after }: OrderQuery & { after?: string }) => {
+    const number = Number(after ?? 0)
+    await beforePage(number)
+    return createPage(number, number === pageCount - 1)
+  }
+  const deps = {
+    queries: { execute },
+    buyers: { getMany: async (numbers: number[]) => new Map(numbers.map(number => [number, { country: 'DE' }])) },
+    access: { hasPermission: () => true },
+    getCurrency: () => 'EUR',
+  }
+
+  const app = Fastify({ forceCloseConnections: true })
+  app.setValidatorCompiler(() => () => true)
+  app.setSerializerCompiler(() => JSON.stringify)
+  await salesRoutes(app as never, deps as never)
+  const url = await app.listen({ host: '127.0.0.1', port: 0 })
+  t.teardown(() => app.close())
+
+  const send = (query = '&payments=true') => get(`${url}/sales?from=2026-01-01${query}`).on('error', () => {})
+  const open = async () => (await once(send(), 'response'))[0] as IncomingMessage
+  return { app, send, open }
+}
+
+t.test('one response has the payments and the totals of all pages', async t => {
+  const { open } = await serveReport(t, 3)
+  const { payments, ...totals } = JSON.parse(await text(await open()))
+
+  t.same(
+    payments.map(({ order, country }: { order: number; country: string }) => `${order} ${country}`).join(),
+    Array.from({ length: 3000 }, (_, order) => `${order} DE`).join(),
+  )
+  t.has(totals, { total: 300, refund: 0.3, refunded: 0.3, charged: 300.3, extras: [{ title: 'Post', total: 0.3 }] })
+  t.same(totals.data, [{ name: 'Tux', sold: 3000, returned: 3, total: 300, refund: 0.3 }])
+})
+
+t.test('payments are sent before the later pages are read', async t => {
+  const received = Promise.withResolvers<void>()
+  const { open } = await serveReport(t, 3, number => number === 2 && received.promise)
+
+  const response = await open()
+  received.resolve()
+  t.equal(JSON.parse(await text(response)).payments.length, 3000)
+})
+
+t.test('a failure never looks like a complete report', async t => {
+  const failure = new BazaarError('NO_QUORUM', 'no leader')
+  const early = await serveReport(t, 3, () => Promise.reject(failure))
+  t.not((await early.open()).statusCode, 200)
+
+  const received = Promise.withResolvers<void>()
+  const late = await serveReport(t, 3, number => number === 2 && received.promise)
+  const response = await late.open()
+  received.reject(failure)
+  received.promise.catch(() => {})
+  await t.rejects(text(response), { code: 'ECONNRESET' })
+})
+
+for (const query of ['', '&payments=true']) {
+  t.test(`no more pages are read after the client has left /sales?from${query}`, async t => {
+    let lastPage = 0
+    const { app, send } = await serveReport(t, 10, async number => {
+      lastPage = number
+      if (number !== 1) return
+      request.destroy()
+      await waitFor('the disconnect', async () => isClosed)
+      setImmediate(settled.resolve)
+    })
+
+    let isClosed = false
+    const settled = Promise.withResolvers<void>()
+    app.server.on('connection', socket => socket.on('close', () => (isClosed = true)))
+    const request = send(query)
+
+    await settled.promise
+    t.equal(lastPage, 1)
+  })
+}
