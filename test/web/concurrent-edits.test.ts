@@ -109,7 +109,7 @@ t.test('a search result updates when the checkout marks its order as paid', asyn
 t.test('if the admin missed a payment, Cancel does nothing and explains what happened', async t => {
   const { number } = await reserve('K-1002')
   const stalePage = await openPage(t, browser, cluster.url)
-  await stalePage.route('**/events?orders', route => route.abort())
+  await stalePage.route(/\/events\?orders|\/page\/changes/, route => route.abort())
   await openView(stalePage, 'Register')
   await stalePage.goto(signInUrl)
   await openView(stalePage, 'Orders')

@@ -129,6 +129,59 @@ t.test('refunds that are due, missing products and disputes are listed, each ord
   await owner.getByRole('region', { name: 'Today' }).getByText('€33.90 in lost disputes').waitFor()
 })
 
+t.test('an idle tab loads nothing, and then only what someone else has changed', async t => {
+  const { cart } = await store.addProduct({ quantity: 5 })
+  const { number } = await buy(store, stripe, cart)
+  const page = await openHome(t, store.adminToken)
+  const badge = page.locator('nav a[href="#ship"]').first()
+  const { data: unshipped } = await store.request<unknown[]>('GET', '/orders?packed=false')
+
+  // The page's clock skips ahead, so that a minute's reloads become due without the wait.
+  await page.clock.install()
+  await page.reload()
+  await badge.getByText(String(unshipped?.length), { exact: true }).waitFor()
+  await page.getByRole('region', { name: 'Today' }).getByText('online,').waitFor()
+  const loaded: string[] = []
+  page.on('response', response => response.status() === 200 && loaded.push(response.url().slice(store.url.length)))
+  await waitFor('a quiet minute', async () => {
+    loaded.length = 0
+    for (let poll = 0; poll < 7; poll++) {
+      await Promise.all([page.waitForResponse('**/page/changes'), page.clock.fastForward(10_000)])
+    }
+    return !loaded.some(path => /^\/(orders|sales|store|listings|alerts)/.test(path))
+  })
+
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
+  await badge.getByText(String(Number(unshipped?.length) - 1), { exact: true }).waitFor()
+  t.notMatch(loaded.join(), /packed=false|owed=true/)
+})
+
+t.test("an open Ship screen shows someone else's correction of an address", async t => {
+  const { number } = await buy(store, stripe, (await store.addProduct()).cart)
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { name: 'Before Correction' })
+  const page = await openHome(t, store.adminToken)
+  await page.locator('nav a[href="#ship"]').first().click()
+  await page.getByText('Before Correction').first().waitFor()
+
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { name: 'After Correction' })
+  await page.getByText('After Correction').first().waitFor()
+})
+
+t.test('an open report adds a new sale without reading the earlier days again', async t => {
+  const { cart } = await store.addProduct()
+  const page = await openHome(t, store.adminToken)
+  const date = new Date().toLocaleDateString('sv')
+  await page.goto(`${store.url}/shop#sales/${date.slice(0, 4)}`)
+  const online = page.getByText(/^\d+ online$/)
+  const count = Number.parseInt(await online.innerText(), 10)
+
+  const starts = new Set<string | null>()
+  page.on('request', request => starts.add(new URL(request.url()).searchParams.get('from')))
+  await buy(store, stripe, cart)
+  await page.getByText(`${count + 1} online`).waitFor()
+  t.same([...starts].filter(Boolean), [date])
+})
+
 t.test('the browsers logged no errors', async t => {
   t.same(browserErrors, [])
 })

@@ -477,3 +477,15 @@ tap.test('in a bulk update, each product is rejected individually, whatever its 
     { name: 'Yak', price: 1 },
   ])
 })
+
+tap.test('a poll gets a body only if it differs from the one that the client has', async t => {
+  const { get, owner } = await shop(t, {}, 4)
+  const poll = (etag: unknown) => get('/tokens', { ...ownerHeaders, 'if-none-match': etag })
+
+  const { etag } = (await poll('""')).headers
+  t.has(await poll(etag), { statusCode: 304, body: '' })
+  t.equal((await get('/tokens', { 'if-none-match': etag })).statusCode, 401)
+
+  await owner.post('/tokens', { name: 'packer', may: ['orders'] })
+  t.match((await poll(etag)).json(), { data: [{ name: 'packer' }] })
+})

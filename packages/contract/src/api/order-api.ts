@@ -112,6 +112,20 @@ export const SalesReport = Type.Object(
 
 export type SalesReport = Static<typeof SalesReport>
 
+export const ChangesQuery = Type.Object({ after: Type.Optional(Type.Integer({ minimum: 0 })) })
+
+export type ChangesQuery = Static<typeof ChangesQuery>
+
+/** What tells the admin whether to reload. */
+export interface ShopChanges {
+  /** The index of the latest log entry. */
+  index: number
+  /** Changes when past days' sales do, because test orders were voided or a backup was restored. */
+  history: string
+  /** The pages of buyers that were written after the index `after`. */
+  buyerPages: number[]
+}
+
 export const EventId = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, expected: 'an event ID' })
 
 export const EventsQuery = Type.Object({

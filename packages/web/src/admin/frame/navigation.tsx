@@ -1,8 +1,7 @@
 import { computed } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
-import { loadOrdersToShip } from '../orders/order-cache.ts'
+import { syncOrders } from '../orders/order-sync.ts'
 import { parcelOrders } from '../shipping/ship-orders.ts'
 import { formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
@@ -13,9 +12,6 @@ import { AccountButton } from './account.tsx'
 import { currentSectionId, type Section, visibleSections } from './sections.ts'
 import { shopHealth } from './shop-health.ts'
 
-/** How often the number of orders to ship is polled. Views that list orders update it sooner. */
-const shipCountPollIntervalMs = 60_000
-
 export const shipCount = computed(() => (userCan('orders') ? parcelOrders.value.length : 0))
 
 export const getShopName = (): string => storeInfo.value?.name || 'Bazaar'
@@ -23,7 +19,7 @@ export const getShopName = (): string => storeInfo.value?.name || 'Bazaar'
 /** The sidebar, which becomes a tab bar on phones. */
 export function Navigation({ attentionCount }: { attentionCount: number }) {
   const canShip = userCan('orders')
-  useEffect(() => (canShip ? startPolling(shipCountPollIntervalMs, loadOrdersToShip) : undefined), [canShip])
+  useEffect(() => (canShip ? syncOrders() : undefined), [canShip])
 
   const counts: Partial<Record<Section['id'], number>> = { home: attentionCount, ship: shipCount.value }
   const sections = visibleSections.value

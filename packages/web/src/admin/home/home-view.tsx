@@ -17,7 +17,7 @@ import { NeedsAttention } from './needs-attention.tsx'
 import { NextSteps, SetupChecklist } from './setup-checklist.tsx'
 import { isLive, listSetupSteps, loadSetupProgress, type SetupStep } from './setup-steps.ts'
 import { TodayFigures } from './today-figures.tsx'
-import { usePolledData } from './use-polled-data.ts'
+import { useCurrentData } from './use-current-data.ts'
 
 const longDate = new Intl.DateTimeFormat(dateLocale, {
   weekday: 'long',
@@ -81,7 +81,7 @@ function useSetupSteps(isSettingUp: boolean): SetupStep[] | null {
   const isTestMode = store !== null && store.state !== 'none' && store.isTest
 
   const loadProgress = async () => (await Promise.all([loadSetupProgress(isTestMode), loadStoreInfo()]))[0]
-  const progress = usePolledData(async () => (isSettingUp ? loadProgress() : null), [isSettingUp, isTestMode])
+  const progress = useCurrentData(async () => (isSettingUp ? loadProgress() : null), [isSettingUp, isTestMode])
 
   return isSettingUp && store && progress ? listSetupSteps(store, progress) : null
 }

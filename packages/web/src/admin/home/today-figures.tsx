@@ -12,7 +12,7 @@ import { buildHref } from '../state/router.ts'
 import { areProductsLoaded, products, shopInfo, today, userCan } from '../state/shop-state.ts'
 import { storeInfo } from '../state/store-info.ts'
 import { type Figure, Figures } from '../ui/layout.tsx'
-import { usePolledData } from './use-polled-data.ts'
+import { useCurrentData } from './use-current-data.ts'
 
 /** A product is low on stock when at most this many units are available. */
 const lowStockUnits = 5
@@ -23,7 +23,7 @@ const unknown = '–'
 export function TodayFigures() {
   const date = today.value
   const hasOrders = userCan('orders')
-  const sales = usePolledData(() => apiGet(`/sales?from=${date}&to=${date}&payments`), [date])
+  const sales = useCurrentData(() => apiGet(`/sales?from=${date}&to=${date}&payments`), [date])
 
   // Staff who only manage stock get only that figure.
   const isStockOnly = userCan('stock') && !hasOrders

@@ -3,19 +3,15 @@ import { computed, signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import { apiGet, startPolling } from '../../shared/api.ts'
 import { dayMs } from '../../shared/clock.ts'
-import { loadOrdersAwaitingRefund, loadOrdersToShip, ordersAwaitingRefund } from '../orders/order-cache.ts'
+import { ordersAwaitingRefund } from '../orders/order-cache.ts'
 import { missingProducts } from '../shipping/packing-claims.ts'
 import { alerts, refreshAlerts } from '../state/alerts.ts'
 import { route } from '../state/router.ts'
 import { today, userCan } from '../state/shop-state.ts'
 import { type AttentionItem, type LostDispute, listAttentionItems } from './attention-items.ts'
-import { usePolledData } from './use-polled-data.ts'
 
 /** A lost dispute can't be resolved, so it leaves the list after this many days. */
 const lostDisputeDays = 3
-
-/** How often the refunds that are due are polled for the badge. Home and Orders update them sooner. */
-const refundsDuePollIntervalMs = 60_000
 
 const lostDisputes = signal<readonly LostDispute[]>([])
 
@@ -33,21 +29,13 @@ const attentionCount = computed(() => attentionItems.value.length)
 
 /** Returns the number of rows for Home's badge, and keeps them loaded on every screen. */
 export function useAttentionCount(): number {
-  const hasOrders = userCan('orders')
-  useEffect(
-    () => (hasOrders ? startPolling(refundsDuePollIntervalMs, loadOrdersAwaitingRefund) : undefined),
-    [hasOrders],
-  )
-  useLostDisputes(hasOrders)
+  useLostDisputes(userCan('orders'))
 
   return attentionCount.value
 }
 
-/** Returns the rows, and refreshes them more often while they're shown. */
 export function useAttentionItems(): AttentionItem[] {
-  const hasOrders = userCan('orders')
   useEffect(() => void refreshAlerts(), [])
-  usePolledData(async () => hasOrders && Promise.all([loadOrdersAwaitingRefund(), loadOrdersToShip()]), [hasOrders])
 
   return attentionItems.value
 }

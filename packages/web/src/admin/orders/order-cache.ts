@@ -63,7 +63,7 @@ export function subscribeToOrders(
     if (changedOrders.length === 0) return
 
     const batch = changedOrders.splice(0)
-    applyOrderEvents(batch)
+    for (const number of cacheOrderEvents(batch)) buyerFetchCounts.set(number, 0)
     onChange?.(batch)
   }, eventFlushIntervalMs)
   const stopFetchingBuyers = startPolling(buyerFetchIntervalMs, fetchMissingBuyers)
@@ -162,13 +162,12 @@ function mergeIntoCache(
   cachedOrders.value = cache
 }
 
-function applyOrderEvents(changedOrders: readonly OrderWithBuyer[]): void {
+/** Caches the changed orders that a view needs. Returns the numbers of those whose buyer has yet to be fetched. */
+export function cacheOrderEvents(changedOrders: readonly OrderWithBuyer[]): number[] {
   const relevant = changedOrders.filter(order => cachedOrders.peek().has(order.number) || needsAction(order))
-  cacheOrders(relevant)
+  if (relevant.length > 0) cacheOrders(relevant)
 
-  for (const { number } of relevant) {
-    if (isBuyerMissing(number)) buyerFetchCounts.set(number, 0)
-  }
+  return relevant.map(({ number }) => number).filter(isBuyerMissing)
 }
 
 function isBuyerMissing(number: number): boolean {

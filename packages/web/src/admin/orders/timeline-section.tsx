@@ -10,7 +10,7 @@ import type {
 } from '@bazaar/contract'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { type ApiRequestError, apiGet, catchApiError, startPolling } from '../../shared/api.ts'
+import { type ApiRequestError, apiGet, apiPoll, catchApiError, startPolling } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { Button } from '../ui/button.tsx'
@@ -41,7 +41,9 @@ export function useOrderEmails(order: OrderWithBuyer): readonly OrderEmail[] {
 
   useEffect(() => {
     if (!isOnlineOrder(order)) return
-    return startPolling(emailPollIntervalMs, async () => setEmails(await fetchData(`/orders/${order.number}/emails`)))
+    return startPolling(emailPollIntervalMs, async () =>
+      setEmails((await apiPoll(`/orders/${order.number}/emails`)).data),
+    )
   }, [order])
 
   return emails

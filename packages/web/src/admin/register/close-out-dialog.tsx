@@ -1,6 +1,6 @@
 import type { Payment } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
-import { getCachedSalesReport, useSalesReports } from '../sales/sales-report.ts'
+import { useSalesReport } from '../sales/use-sales-report.ts'
 import { formatCurrency } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { today } from '../state/shop-state.ts'
@@ -14,8 +14,8 @@ import { QueuedSalesTotals } from './queued-sales.tsx'
 /** Today's in-person payments, to compare with the cash drawer and the card terminal. */
 export function CloseOutDialog({ onClose }: { onClose: () => void }) {
   const range = [today.value, today.value] as const
-  const error = useSalesReports([range], '&payments')
-  const payments = getCachedSalesReport(range, '&payments')?.payments
+  const { report, error } = useSalesReport(range)
+  const payments = report?.payments
 
   return (
     <Dialog title={t('Today at the Register')} onClose={onClose}>

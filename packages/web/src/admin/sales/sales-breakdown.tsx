@@ -1,3 +1,4 @@
+import type { Sales } from '@bazaar/client'
 import type { Payment } from '@bazaar/contract'
 import { sumAmounts } from '@bazaar/contract/api/money'
 import { useState } from 'preact/hooks'
@@ -7,7 +8,7 @@ import { formatCurrency } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { Card, SumRow } from '../ui/layout.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
-import { type CachedSalesReport, getNetPayments, getNetSales, sumPayments } from './sales-report.ts'
+import { getNetPayments, getNetSales, sumPayments } from './sales-report.ts'
 
 /** How many products are listed until the seller asks for all of them. */
 const topProductCount = 10
@@ -18,7 +19,7 @@ const paymentMethodLabels: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Lists what buyers kept: returned items and canceled orders are subtracted. */
-export function TopProducts({ report }: { report: CachedSalesReport }) {
+export function TopProducts({ report }: { report: Sales }) {
   const [showsAll, setShowsAll] = useState(false)
   const products = report.data
     .map(({ name, title = name, sold, returned, total, refund }) => {
@@ -55,7 +56,7 @@ export function TopProducts({ report }: { report: CachedSalesReport }) {
 }
 
 /** Shows how the items, adjustments and refunds add up to the net sales. */
-export function SalesSummary({ report }: { report: CachedSalesReport }) {
+export function SalesSummary({ report }: { report: Sales }) {
   const { total, extras, otherExtras, refunded, chargedBack, tax } = report
 
   // The adjustment is before refunds and lacks the tax that prices include, so it isn't the report's tax.

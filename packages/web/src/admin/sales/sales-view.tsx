@@ -1,3 +1,4 @@
+import type { Sales } from '@bazaar/client'
 import { exportPaymentsCsv } from '@bazaar/products'
 import { useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError } from '../../shared/api.ts'
@@ -11,26 +12,18 @@ import { EmptyState, type Figure, Figures, Notice, PageHeader } from '../ui/layo
 import { formatPeriod, listPeriodIds, type Period, parsePeriod } from './period.ts'
 import { PaymentMethods, SalesSummary, TopProducts } from './sales-breakdown.tsx'
 import { SalesChart } from './sales-chart.tsx'
-import {
-  type CachedSalesReport,
-  fetchSalesReport,
-  getCachedSalesReport,
-  getNetSales,
-  isCharge,
-  sumPayments,
-  useSalesReports,
-} from './sales-report.ts'
+import { getNetSales, isCharge, sumPayments } from './sales-report.ts'
+import { fetchSalesReport, useSalesReport } from './use-sales-report.ts'
 
 export function SalesView() {
   const period = parsePeriod(route.value.itemId)
-  const loadError = useSalesReports([period.range], '&payments')
-  const report = getCachedSalesReport(period.range, '&payments')
+  const { report, error: loadError } = useSalesReport(period.range)
   const [exportError, setExportError] = useState<ApiRequestError | null>(null)
   const error = exportError ?? loadError
 
-  // The report on screen may be half a minute old.
+  // The report on screen may be a few seconds old.
   const exportCsv = async () => {
-    const { payments = [] } = await fetchSalesReport(period.range, '&payments')
+    const { payments = [] } = await fetchSalesReport(period.range)
     downloadCsv(`sales-${period.id}.csv`, exportPaymentsCsv(payments, shopTimeZone.value, decimalSeparator))
   }
 
@@ -43,7 +36,7 @@ export function SalesView() {
       <div class="stack">
         {error && (
           <Notice isAlert title={t('Couldn’t load the sales.')}>
-            {error.reason === 'INVALID' ? t('Choose a shorter period.') : t('Check your connection and try again.')}
+            {error.reason === 'INVALID' ? error.message : t('Check your connection and try again.')}
           </Notice>
         )}
         {report === null ? !error && <EmptyState text={t('Loading…')} /> : <Report period={period} report={report} />}
@@ -80,7 +73,7 @@ function PeriodPicker({ period }: { period: Period }) {
   )
 }
 
-function Report({ period, report }: { period: Period; report: CachedSalesReport }) {
+function Report({ period, report }: { period: Period; report: Sales }) {
   const { payments = [], data: products } = report
   const isEmpty = payments.length === 0 && products.length === 0
 
@@ -101,7 +94,7 @@ function Report({ period, report }: { period: Period; report: CachedSalesReport 
   )
 }
 
-function listFigures(report: CachedSalesReport): Figure[] {
+function listFigures(report: Sales): Figure[] {
   const { payments = [], charged, refunded, chargedBack, tax } = report
   const charges = payments.filter(isCharge)
   const onlineCount = charges.filter(({ isOnline }) => isOnline).length

@@ -21,7 +21,7 @@ export async function refreshAlerts(): Promise<void> {
   if (user.peek() === null) return
 
   const request = ++latestRequest
-  const response = await requestOnce('GET', '/alerts')
+  const response = await requestOnce('GET', '/alerts', { isPoll: true })
   if (request === latestRequest && !(response instanceof ApiRequestError)) alerts.value = response.data
 }
 

@@ -1,7 +1,8 @@
 import type { StoreResponse } from '@bazaar/contract'
 import { followsEuRules } from '@bazaar/contract/store/region'
 import { computed, effect, signal, untracked } from '@preact/signals'
-import { apiGet, startPolling } from '../../shared/api.ts'
+import { apiGet, apiPoll, startPolling } from '../../shared/api.ts'
+import { reloadOnChange } from './changes.ts'
 import { listingsBySku, loadListings } from './listing-state.ts'
 import { shopInfo, userCan } from './shop-state.ts'
 
@@ -9,7 +10,7 @@ import { shopInfo, userCan } from './shop-state.ts'
 const storePollIntervalMs = 30_000
 
 /** Images seldom change, and their list is as long as the catalog. */
-const imagePollIntervalMs = 5 * 60_000
+const minImageIntervalMs = 5 * 60_000
 
 /** The online store's settings and state, or null until they have loaded. Only the owner receives all of them. */
 export const storeInfo = signal<StoreResponse | null>(null)
@@ -40,7 +41,7 @@ let latestAppliedLoad = 0
 /** Call this after changing the store's settings. */
 export async function loadStoreInfo(): Promise<void> {
   const load = ++startedLoads
-  const { data } = await apiGet('/store')
+  const { data } = await apiPoll('/store')
 
   // A slow response from before a change must not replace a newer one.
   if (load < latestAppliedLoad) return
@@ -63,5 +64,5 @@ export function watchStoreInfo(): void {
 
   const isShopLoaded = computed(() => shopInfo.value?.isLoaded === true)
   const imageSource = computed(() => isShopLoaded.value && (userCan('stock') ? 'listings' : 'storefront'))
-  effect(() => (imageSource.value ? untracked(() => startPolling(imagePollIntervalMs, loadProductImages)) : undefined))
+  effect(() => (imageSource.value ? untracked(() => reloadOnChange(minImageIntervalMs, loadProductImages)) : undefined))
 }

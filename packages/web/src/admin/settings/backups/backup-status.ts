@@ -1,6 +1,6 @@
 import type { ApiPath, BackupStatus, HttpMethod, RouteResponse } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { ApiRequestError, apiGet, type RequestBody, requestOnce } from '../../../shared/api.ts'
+import { ApiRequestError, apiPoll, type RequestBody, requestOnce } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 
 /** Outlasts the shop's limit on testing a bucket. */
@@ -12,7 +12,7 @@ let changeCount = 0
 
 export async function loadBackupStatus(): Promise<void> {
   const changesBefore = changeCount
-  const { data } = await apiGet('/backups')
+  const { data } = await apiPoll('/backups')
 
   // A slow response must not bring back what the owner has changed since.
   if (changeCount === changesBefore) backupStatus.value = data

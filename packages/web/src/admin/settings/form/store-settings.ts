@@ -1,7 +1,6 @@
 import type { ApiPath, RouteData, StoreChange, StoreResponse } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { ApiRequestError, apiGet, requestOnce, requestWithRetry } from '../../../shared/api.ts'
-import { clearSalesReports } from '../../sales/sales-report.ts'
+import { ApiRequestError, apiPoll, requestOnce, requestWithRetry } from '../../../shared/api.ts'
 import { loadShopInfo } from '../../state/shop-state.ts'
 import { storeInfo } from '../../state/store-info.ts'
 
@@ -20,7 +19,7 @@ let saveCount = 0
 
 export async function loadStoreSettings(): Promise<OwnerSettings> {
   const saveCountBefore = saveCount
-  const { data } = await apiGet('/store')
+  const { data } = await apiPoll('/store')
 
   // After the owner's session has ended, the response has only the public settings.
   const isComplete = data.isOpen !== undefined
@@ -37,9 +36,6 @@ export async function saveStoreSettings(body: StoreChange): Promise<void> {
   saveCount++
   storeSettings.value = data as OwnerSettings
   storeInfo.value = data
-
-  // Voiding test orders also changes the reports of past days.
-  if (body.key !== undefined || body.voidTestOrders) clearSalesReports()
   await loadShopInfo()
 }
 

@@ -1,13 +1,13 @@
 import type { NewInvitation, NewToken, SessionList, TokenSummary } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { ApiRequestError, apiGet, type RequestBody, requestOnce } from '../../../shared/api.ts'
+import { ApiRequestError, apiPoll, type RequestBody, requestOnce } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { baseUrl, externalUrl } from '../../state/shop-state.ts'
 
 export const staffAccess = signal<{ tokens: readonly TokenSummary[]; sessions: SessionList } | null>(null)
 
 export async function loadStaffAccess(): Promise<void> {
-  const [{ data: tokens }, sessions] = await Promise.all([apiGet('/tokens'), apiGet('/sessions')])
+  const [{ data: tokens }, sessions] = await Promise.all([apiPoll('/tokens'), apiPoll('/sessions')])
   staffAccess.value = { tokens, sessions }
 }
 

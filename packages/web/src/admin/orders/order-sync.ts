@@ -1,0 +1,60 @@
+/** Keeps the orders behind the badges and Home current on every screen, by loading only what has changed. */
+import type { OrderWithBuyer } from '@bazaar/contract'
+import { ordersPerBuyerPage } from '@bazaar/contract/log/buyer-page'
+import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.ts'
+import { reloadOnChange } from '../state/changes.ts'
+import {
+  cachedOrders,
+  cacheFetchedOrders,
+  cacheOrderEvents,
+  loadOrdersAwaitingRefund,
+  loadOrdersToShip,
+} from './order-cache.ts'
+
+const minSyncIntervalMs = 4000
+
+/** After this many changes, the lists are loaded again instead. */
+const maxEventsPerSync = 500
+
+/** How far the cache has followed the orders' events, and the log entries that change buyers and notes. */
+type Cursor = { position: number; index: number }
+
+/** Returns a function that stops it. */
+export function syncOrders(): () => void {
+  let cursor: Cursor | null = null
+
+  return reloadOnChange(minSyncIntervalMs, async () => {
+    cursor = (cursor && (await loadChanges(cursor))) ?? (await loadLists())
+  })
+}
+
+async function loadLists(): Promise<Cursor> {
+  const [events, changes] = await Promise.all([apiGet('/events/orders'), apiGet('/page/changes')])
+  await Promise.all([loadOrdersToShip(), loadOrdersAwaitingRefund()])
+  return { position: events.next, index: changes.data.index }
+}
+
+/** Returns null if there are too many changes, or if the cursor was lost in a restore. */
+async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> {
+  const { data: changes } = await apiGet(`/page/changes?after=${index}`)
+  const events = await apiGet(`/events/orders?after=${position}&limit=${maxEventsPerSync}`).catch(error => {
+    if (error instanceof ApiRequestError && error.reason === 'INVALID') return null
+    throw error
+  })
+  if (events === null || events.data.length === maxEventsPerSync) return null
+
+  const withoutBuyers = cacheOrderEvents(events.data.map(({ position: _, ...order }): OrderWithBuyer => order))
+  const changedPages = new Set(changes.buyerPages)
+  const onChangedPages = [...cachedOrders.peek().keys()].filter(number => changedPages.has(getBuyerPage(number)))
+  await requestConcurrently([...Map.groupBy([...withoutBuyers, ...onChangedPages], getBuyerPage).values()], loadBuyers)
+
+  return { position: events.next, index: changes.index }
+}
+
+const getBuyerPage = (number: number): number => Math.floor(number / ordersPerBuyerPage)
+
+async function loadBuyers(numbers: readonly number[]): Promise<void> {
+  const after = Math.min(...numbers) - 1
+  const { data } = await apiGet(`/orders?after=${after}&limit=${Math.max(...numbers) - after}`)
+  cacheFetchedOrders(data.filter(({ number }) => numbers.includes(number)))
+}
