@@ -131,15 +131,15 @@ t.test('refunds that are due, missing products and disputes are listed, each ord
 
 t.test('an idle tab loads nothing, and then only what someone else has changed', async t => {
   const { cart } = await store.addProduct({ quantity: 5 })
+  await buy(store, stripe, cart)
   const { number } = await buy(store, stripe, cart)
   const page = await openHome(t, store.adminToken)
-  const badge = page.locator('nav a[href="#ship"]').first()
-  const { data: unshipped } = await store.request<unknown[]>('GET', '/orders?packed=false')
+  const badge = page.locator('nav a[href="#ship"]').first().getByText(/^ ?\d+$/)
 
   // The page's clock skips ahead, so that a minute's reloads become due without the wait.
   await page.clock.install()
   await page.reload()
-  await badge.getByText(String(unshipped?.length), { exact: true }).waitFor()
+  const count = Number(await badge.innerText())
   await page.getByRole('region', { name: 'Today' }).getByText('online,').waitFor()
   const loaded: string[] = []
   page.on('response', response => response.status() === 200 && loaded.push(response.url().slice(store.url.length)))
@@ -152,7 +152,7 @@ t.test('an idle tab loads nothing, and then only what someone else has changed',
   })
 
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
-  await badge.getByText(String(Number(unshipped?.length) - 1), { exact: true }).waitFor()
+  await badge.filter({ hasText: String(count - 1) }).waitFor()
   t.notMatch(loaded.join(), /packed=false|owed=true/)
 })
 

@@ -1,4 +1,5 @@
 import tap from 'tap'
+import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl } from '../src/auth/access-control.ts'
 import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts } from './fixtures/frontend.ts'
 
@@ -485,6 +486,10 @@ tap.test('a poll gets a body only if it differs from the one that the client has
   const { etag } = (await poll('""')).headers
   t.has(await poll(etag), { statusCode: 304, body: '' })
   t.equal((await get('/tokens', { 'if-none-match': etag })).statusCode, 401)
+
+  const store = await get('/store', { 'if-none-match': '""' })
+  await waitFor('a later time', () => Date.now() > store.json().data.now)
+  t.equal((await get('/store', { 'if-none-match': store.headers.etag })).statusCode, 304)
 
   await owner.post('/tokens', { name: 'packer', may: ['orders'] })
   t.match((await poll(etag)).json(), { data: [{ name: 'packer' }] })

@@ -6,12 +6,15 @@ import fastifyPlugin from 'fastify-plugin'
 /** What the admin polls because it can change without a log entry, or doesn't change with most entries. */
 const polledRoutes = ['/alerts', '/backups', '/listings', '/orders/:number/emails', '/sessions', '/store', '/tokens']
 
+/** The server's time in `GET /store`, which doesn't count as a change. */
+const timePattern = /"now":\d+/
+
 /** The ETag depends only on the content, so it's the same on every server. */
 const omitUnchangedBody: onSendAsyncHookHandler = async ({ headers }, reply, body) => {
   const known = headers['if-none-match']
   if (known === undefined || reply.statusCode !== 200 || typeof body !== 'string') return body
 
-  const digest = hash('sha256', body, 'base64url')
+  const digest = hash('sha256', body.replace(timePattern, ''), 'base64url')
   reply.header('etag', `W/"${digest}"`)
   if (!known.includes(digest)) return body
 
