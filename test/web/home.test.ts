@@ -134,7 +134,10 @@ t.test('an idle tab loads nothing, and then only what someone else has changed',
   await buy(store, stripe, cart)
   const { number } = await buy(store, stripe, cart)
   const page = await openHome(t, store.adminToken)
-  const badge = page.locator('nav a[href="#ship"]').first().getByText(/^ ?\d+$/)
+  const badge = page
+    .locator('nav a[href="#ship"]')
+    .first()
+    .getByText(/^ ?\d+$/)
 
   // The page's clock skips ahead, so that a minute's reloads become due without the wait.
   await page.clock.install()
