@@ -103,7 +103,8 @@ t.test('what a clock that was ahead has dated keeps no items reserved, and a pen
       Object.assign(orders[number - 1] ?? {}, edit(orders[number - 1])),
   })
 
-  t.strictSame(await runAfter(0), ['cancel 1'])
+  t.strictSame(await runAfter(0), [], 'a server with another clock may be opening the session right now')
+  t.strictSame([await runAfter(300_000), await runAfter(1)], [[], ['cancel 1']])
   orders.shift()
-  t.strictSame([await runAfter(899_999), await runAfter(1)], [[], ['settle 2']])
+  t.strictSame([await runAfter(599_998), await runAfter(1)], [[], ['settle 2']])
 })

@@ -40,6 +40,8 @@ export class OrderJobs {
   readonly #deps: OrderJobsDeps
   /** The orders that were tried in their current version, by number. */
   #attempts = new Map<number, { index: number; count: number; triedAt: number }>()
+  /** When each active order was first seen, on the timers' clock, by number. */
+  #firstSeenAt = new Map<number, number>()
   /** When the last complete run began, in ms since 1970. */
   checkedAt = 0
 
@@ -50,8 +52,9 @@ export class OrderJobs {
   /** `activeOrders` are all orders for which `isPaymentActive` holds. */
   async runOnce(activeOrders: readonly LoggedOrder[]): Promise<void> {
     const startedAt = this.#deps.now()
-    const activeNumbers = new Set(activeOrders.map(({ number }) => number))
-    this.#attempts = new Map([...this.#attempts].filter(([number]) => activeNumbers.has(number)))
+    const seenAt = this.#deps.clock.now()
+    this.#firstSeenAt = new Map(activeOrders.map(({ number }) => [number, this.#firstSeenAt.get(number) ?? seenAt]))
+    this.#attempts = new Map([...this.#attempts].filter(([number]) => this.#firstSeenAt.has(number)))
 
     await settleConcurrently(activeOrders, async order => {
       const work = this.#findWork(order)
@@ -66,7 +69,7 @@ export class OrderJobs {
     const { account, orders, settler, testOrders, now } = this.#deps
     const order = withPayment(listed)
     if (order === null) {
-      const isLeftBehind = Math.abs(now() - listed.created) > maxOpeningMs
+      const isLeftBehind = this.#getAgeMs(listed) > maxOpeningMs
       return isLeftBehind ? () => orders.cancelUnopened(listed, getOrderETag(listed)) : null
     }
 
@@ -91,6 +94,13 @@ export class OrderJobs {
     // This checkout was being opened with the test key while the store went live.
     const isUnpaidTestOrder = isTest && (status === 'open' || status === 'processing')
     return isUnpaidTestOrder ? () => testOrders.voidOrder(order.number) : null
+  }
+
+  /** An order that is dated in the future may be old, or brand new if this server's clock is behind the leader's. */
+  #getAgeMs({ number, created }: LoggedOrder): number {
+    const { clock, now } = this.#deps
+    const watchedMs = clock.now() - (this.#firstSeenAt.get(number) ?? clock.now())
+    return Math.max(now() - created, watchedMs)
   }
 
   /** A clock that was ahead set such a deadline, which would keep an abandoned cart's items reserved. */
