@@ -166,3 +166,13 @@ t.test('a lasting alert is repeated every week if it endangers data', async t =>
   t.strictSame(findDueAlerts(reminded, alerts, now + 2 * weekMs - 1), [])
   t.strictSame(findDueAlerts(reminded, alerts, now + 2 * weekMs), due)
 })
+
+t.test("new alerts of the same kind don't put off the reminder of a lasting one", async t => {
+  const sixDaysMs = 6 * 86_400_000
+  const lasting = { kind: 'backup-failed', subject: 'bucket', since: '', message: '' } as const
+  const alerts = [lasting, { ...lasting, subject: 'disk' }]
+  const notices = markAlertsSent({ known: {}, sentAt: {} }, [lasting], now)
+
+  t.strictSame(findDueAlerts(notices, alerts, now + 1), [])
+  t.strictSame(findDueAlerts(notices, alerts, now + sixDaysMs), alerts)
+})

@@ -52,12 +52,15 @@ export function observeAlerts(
 
 /** Returns the new alerts of each kind that hasn't been emailed lately, and those that need a reminder. */
 export function findDueAlerts({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): Alert[] {
-  return alerts.filter(alert => {
-    const lastSentAt = sentAt[alert.kind]
-    if (!(getNoticeKey(alert) in known)) return isDigestDue(lastSentAt, now)
+  const isNewAndDue = (alert: Alert) => !(getNoticeKey(alert) in known) && isDigestDue(sentAt[alert.kind], now)
 
-    return kindsThatEndangerData.has(alert.kind) && Math.abs(now - (lastSentAt ?? now)) >= reminderIntervalMs
-  })
+  // Every email about a kind starts its week again, so it has to include the kind's lasting alerts.
+  const dueKinds = new Set(alerts.filter(isNewAndDue).map(({ kind }) => kind))
+  const needsReminder = ({ kind }: Alert) =>
+    kindsThatEndangerData.has(kind) &&
+    (dueKinds.has(kind) || Math.abs(now - (sentAt[kind] ?? now)) >= reminderIntervalMs)
+
+  return alerts.filter(alert => isNewAndDue(alert) || needsReminder(alert))
 }
 
 export function markAlertsSent({ known, sentAt }: AlertNotices, alerts: readonly Alert[], now: number): AlertNotices {
