@@ -57,7 +57,7 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
 
   const listAlerts = () => listFailureAlerts(outbox, { getMany: async () => new Map() }, now())
 
-  return { server, records, mailer, runRounds, listAlerts }
+  return { server, records, outbox, mailer, runRounds, listAlerts }
 }
 
 t.test('a daily limit keeps the emails queued, and only one probes after each pause', async t => {
@@ -121,6 +121,18 @@ t.test("only a rejected recipient is blamed on the customer's address", async t 
     t.equal(await runRounds(1), 'failed')
     t.match(await listAlerts(), [{ message }])
   }
+})
+
+t.test('a failure that was dated far ahead has no lasting alert, and hides no other', async t => {
+  const { server, outbox, runRounds, listAlerts } = await setUp(t, 2)
+  server.refusals = { RCPT: '550 5.1.1 No such user' }
+  t.equal(await runRounds(1), 'failed failed')
+
+  await outbox.update([{ number: 1, edit: emails => emails.map(email => ({ ...email, at: 365 * 86_400_000 })) }])
+  t.strictSame(
+    (await listAlerts()).map(({ order }) => order),
+    [2],
+  )
 })
 
 t.test('a server that keeps deferring everything is reported, until it takes an email', async t => {

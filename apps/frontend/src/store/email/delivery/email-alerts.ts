@@ -57,10 +57,13 @@ export async function listFailureAlerts(
 
 /** Returns each order's latest failed email, by order number. */
 export async function findRecentFailures(outbox: Outbox, now: number): Promise<Map<number, OutboxEmail>> {
-  const isRecent = (time: number | undefined) => time !== undefined && now - time < alertLifetimeMs
+  const isRecent = (time: number) => Math.abs(now - time) < alertLifetimeMs
   const failures = new Map<number, OutboxEmail>()
 
-  for await (const { number, emails } of outbox.scan(({ lastFailedAt }) => isRecent(lastFailedAt))) {
+  // A wrong clock may have dated a shard's last failure far ahead, which says nothing about its others.
+  const orders = outbox.scan(({ lastFailedAt }) => lastFailedAt !== undefined && now - lastFailedAt < alertLifetimeMs)
+
+  for await (const { number, emails } of orders) {
     const failed = emails.findLast(({ status, at }) => status === 'failed' && isRecent(at))
     if (failed !== undefined) failures.set(number, failed)
   }
