@@ -461,8 +461,21 @@ t.test("a leader that can't store bodies gives way once, and only to peers with 
   }
 })
 
-t.test("a replica that can't save its state gives way and is stalled, until a save succeeds under load", async t => {
-  const { clock, replicas, leader } = await startMemoryCluster()
+t.test("a leader stays if a shared disk fills up between its peers' checkpoints and its own", async t => {
+  const { clock, replicas, leader, propose } = await startMemoryCluster()
+  const fill = ({ stateFile }: typeof leader) => (stateFile.save = () => Promise.reject(diskFullError()))
+
+  fill(leader)
+  void propose('last')
+  await clock.advance(1.5 * checkpointIntervalMs)
+  replicas.forEach(fill)
+  await clock.advance(15_000)
+  t.ok(leader.log.leadership.isLeader, 'no other replica could save a vote')
+})
+
+t.test("a follower that can't save its state is stalled, until a save succeeds under load", async t => {
+  const { clock, replicas, followers } = await startMemoryCluster()
+  const [follower] = followers
   const keepBusy = async (durationMs: number) => {
     for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 250) {
       const payload = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: '' })
@@ -471,14 +484,14 @@ t.test("a replica that can't save its state gives way and is stalled, until a sa
     }
   }
 
-  const save = leader.stateFile.save.bind(leader.stateFile)
-  leader.stateFile.save = change => ('syncedBytes' in change ? Promise.reject(diskFullError()) : save(change))
-  await keepBusy(7000)
-  t.has(leader.log, { isStalled: true, leadership: { isLeader: false } })
-
-  leader.stateFile.save = save
+  const save = follower.stateFile.save.bind(follower.stateFile)
+  follower.stateFile.save = () => Promise.reject(diskFullError())
   await keepBusy(3 * checkpointIntervalMs)
-  t.notOk(leader.log.isStalled)
+  t.ok(follower.log.isStalled)
+
+  follower.stateFile.save = save
+  await keepBusy(3 * checkpointIntervalMs)
+  t.notOk(follower.log.isStalled)
 })
 
 t.test('a failed sync is fatal, and its entries are not confirmed', async t => {
