@@ -20,7 +20,7 @@ export class ReplicaAlerts {
     const hasQuorum = isPostgresBacked(running) || running.length > replicas.length / 2
 
     // A lost quorum and a full disk have their own alerts.
-    const isExplained = !hasQuorum || running.some(({ diskFull }) => diskFull)
+    const isExplained = !hasQuorum || running.some(({ diskFull, isStalled }) => diskFull || isStalled)
     const onsets = this.#onsets.observe(isClosed && !isExplained ? [wholeShop, ...downNames] : downNames, now)
 
     return [...onsets]
