@@ -1,4 +1,4 @@
-import { maxTokens, Notifier, recordPaths, systemClock } from '@bazaar/contract'
+import { BazaarError, maxTokens, Notifier, recordPaths, systemClock } from '@bazaar/contract'
 import {
   addToken,
   clearTokenChanges,
@@ -13,6 +13,7 @@ import {
   saveOrderAccessRequest,
   updateLocalWebhooks,
 } from '@bazaar/data-directory'
+import Fastify, { type InjectOptions } from 'fastify'
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
@@ -20,6 +21,7 @@ import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
 import { AccessSync } from '../src/auth/access-sync.ts'
 import { watchCredentials } from '../src/auth/credential-loader.ts'
 import { OrderAccessSync } from '../src/auth/order-access-sync.ts'
+import { sessionRoutes } from '../src/auth/routes/sessions.ts'
 import { SessionStore } from '../src/auth/session-store.ts'
 import { SessionSync } from '../src/auth/session-sync.ts'
 import { TokenSync } from '../src/auth/token-sync.ts'
@@ -46,6 +48,7 @@ async function startServer(records: FakeRecords, policy?: AccessPolicy) {
     records,
     vault,
     isLoaded: true,
+    waitUntilLoaded: async () => {},
     changes: new Notifier(systemClock),
     jobs: { isActive: true },
     pause: { isPaused: false, createLocationWrites: () => [] },
@@ -146,6 +149,54 @@ t.test('a session that ends elsewhere stops working here before its file is upda
   const [{ path }] = first.shared.records.list(recordPaths.sessions)
   await first.shared.records.write([{ path, value: 'ended' }])
   t.notOk(second.isValid(session))
+})
+
+/** Serves a server's session routes. Each request resolves with the reason of its error, if any. */
+async function serveSessions(server: Awaited<ReturnType<typeof startServer>>) {
+  const app = Fastify()
+  app.setValidatorCompiler(() => () => true).setSerializerCompiler(() => JSON.stringify)
+  app.setErrorHandler((error: BazaarError, _request, reply) => reply.send({ reason: error.reason ?? error.message }))
+  await app.register(server.access.protectRoutes)
+  await sessionRoutes(app as never, { ...server, signInDigest: undefined })
+
+  const send = async (options: InjectOptions) => (await app.inject({ url: '/sessions', ...options })).json().reason
+  return {
+    use: (token: string) => send({ headers: { authorization: `Bearer ${token}` } }),
+    signIn: (code: string) => send({ method: 'POST', body: { code } }),
+  }
+}
+
+const ownerLink = { of: hashToken('owner'), name: null, until: Date.now() + 3_600_000 }
+
+t.test("a server that can't write its files accepts a new session, and doesn't call a new link used", async t => {
+  const { first, second } = await startServers()
+  const { use, signIn } = await serveSessions(second)
+  const { update } = SessionStore.prototype
+  const session = await first.sessions.redeemInvitation(await first.sessions.createInvitation(ownerLink), 'key')
+  const code = await first.sessions.createInvitation(ownerLink)
+  await first.access.publish()
+
+  const updates = t.capture(SessionStore.prototype, 'update', async function (this: SessionStore, edit) {
+    edit(await this.read())
+    throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
+  } as typeof update)
+  t.strictSame([await use(session), await use('wrong'), await signIn(code)], [undefined, 'UNAUTHORIZED', 'NO_QUORUM'])
+
+  updates.restore()
+  t.strictSame([await signIn(code), await signIn('wrong')], [undefined, 'UNAUTHORIZED'])
+})
+
+t.test("a server that can't reach the records rejects only the sessions that it knows to have ended", async t => {
+  const { records, first } = await startServers()
+  const { use, signIn } = await serveSessions(first)
+  const begin = async () => first.sessions.redeemInvitation(await first.sessions.createInvitation(ownerLink), 'key')
+  const [active, ended] = [await begin(), await begin()]
+  await first.sessions.revoke(({ digest }) => digest === hashToken(ended))
+  await first.access.publish()
+
+  records.refresh = () => Promise.reject(new BazaarError('NO_QUORUM', 'this node is cut off'))
+  t.strictSame([await use(active), await use(ended)], [undefined, 'UNAUTHORIZED'])
+  t.strictSame([await use('new'), await signIn('new')], ['NO_QUORUM', 'NO_QUORUM'])
 })
 
 t.test('a single server, or a routine link, never causes the first record', async t => {

@@ -49,6 +49,9 @@ interface CredentialFiles {
   recordTokenUse(name: string): void
 }
 
+/** Whether this server has the others' latest changes. `unsaved` means in effect, but not in its files. */
+export type Freshness = 'current' | 'unsaved' | 'stale'
+
 /** What this server shares with the others, as `AccessSync` provides it. */
 export interface SharedAccess {
   readonly isLoaded: boolean
@@ -56,8 +59,8 @@ export interface SharedAccess {
   waitUntilLoaded(timeoutMs?: number): Promise<void>
   /** Corrects the files with the records, which are ahead of them for a moment, or for longer on a full disk. */
   merge(credentials: Credentials): Pick<Credentials, 'tokens' | 'sessions'>
-  /** Fetches the other servers' latest changes. Gives up quietly if that takes long. */
-  refresh(): Promise<void>
+  /** Fetches the other servers' latest changes. Gives up if that takes long. */
+  refresh(): Promise<Freshness>
   /** Sends this server's changes to the others. If that takes long, it continues in the background. */
   publish(): Promise<void>
 }
@@ -184,9 +187,9 @@ export class AccessControl {
   }
 
   /** Catches up with the files and with the other servers, which may have just created a token or a link. */
-  async refresh(): Promise<void> {
+  async refresh(): Promise<Freshness> {
     await this.reload()
-    await this.#shared?.refresh()
+    return (await this.#shared?.refresh()) ?? 'current'
   }
 
   isValidTokenHash(tokenHash: string): boolean {
@@ -272,7 +275,7 @@ export class AccessControl {
     })
   })
 
-  /** Waits for whatever this server needs to judge the request. Throws NO_QUORUM if it can't tell who may order. */
+  /** Waits for whatever this server needs to judge the request. Throws NO_QUORUM if it can't tell. */
   async #catchUp(request: FastifyRequest, requires: AccessRequirement, ignoresInvalidToken: boolean): Promise<void> {
     const token = getBearerToken(request)
     const startupLeftMs = this.#startedAt + startupWaitMs - performance.now()
@@ -282,7 +285,13 @@ export class AccessControl {
 
     // An unknown token may have just been created, here or on another server.
     if (this.#hasUnknownToken(request)) await this.reload()
-    if (this.#hasUnknownToken(request) && !ignoresInvalidToken) await this.#shared?.refresh()
+    if (this.#hasUnknownToken(request) && !ignoresInvalidToken) {
+      const isStale = (await this.#shared?.refresh()) === 'stale'
+      const mayBeNew = token !== undefined && !this.#sessionEndTimes.has(hashToken(token))
+      if (isStale && mayBeNew && this.#hasUnknownToken(request)) {
+        throw new BazaarError('NO_QUORUM', "this server can't check the token right now; try again shortly")
+      }
+    }
 
     const dependsOnOrderAccess = requires.endsWith('where closed') && !this.hasPermission('orders', request)
     if (dependsOnOrderAccess) await this.#shared?.waitUntilLoaded()

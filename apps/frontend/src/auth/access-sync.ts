@@ -4,7 +4,7 @@ import type { SharedState } from '../records/shared-state.ts'
 import { type BackgroundDeps, BackgroundTask } from '../tasks/background-task.ts'
 import { watchFiles } from '../tasks/file-watch.ts'
 import { retryOnConflict } from '../tasks/retry-on-conflict.ts'
-import type { AccessControl, Credentials, SharedAccess } from './access-control.ts'
+import type { AccessControl, Credentials, Freshness, SharedAccess } from './access-control.ts'
 import { OrderAccessSync } from './order-access-sync.ts'
 import { SessionSync } from './session-sync.ts'
 import { TokenSync } from './token-sync.ts'
@@ -94,15 +94,12 @@ export class AccessSync implements SharedAccess {
   }
 
   merge({ tokens, tokenChanges, sessions }: Credentials): Pick<Credentials, 'tokens' | 'sessions'> {
-    return {
-      tokens: this.#tokens.merge(tokens, tokenChanges),
-      sessions: sessions.filter(session => session.endedAt !== undefined || !this.#sessions.hasEnded(session)),
-    }
+    return { tokens: this.#tokens.merge(tokens, tokenChanges), sessions: this.#sessions.merge(sessions) }
   }
 
-  async refresh(): Promise<void> {
-    if (this.isLoaded && this.#deps.shared.records.isMultiServer)
-      await waitAtMost(this.#deps.clock, maxWaitMs, this.#refresher.run())
+  async refresh(): Promise<Freshness> {
+    if (!this.isLoaded || !this.#deps.shared.records.isMultiServer) return 'current'
+    return (await waitAtMost(this.#deps.clock, maxWaitMs, this.#refresher.run())) ?? 'stale'
   }
 
   async publish(): Promise<void> {
@@ -147,8 +144,9 @@ export class AccessSync implements SharedAccess {
 
   #createPull(sync: { pull(): Promise<void> }): CoalescedCall<void> {
     return new CoalescedCall(async () => {
-      await sync.pull()
-      await this.#deps.access.reload()
+      const { access } = this.#deps
+      await sync.pull().finally(() => access.applyRecords())
+      await access.reload()
     })
   }
 
@@ -161,7 +159,7 @@ export class AccessSync implements SharedAccess {
     })
   }
 
-  async #refreshNow(): Promise<void> {
+  async #refreshNow(): Promise<Freshness> {
     const { shared, clock } = this.#deps
     const { records, jobs } = shared
     await sleep(clock, Math.max(0, this.#refreshedAt + refreshIntervalMs - clock.now()))
@@ -169,12 +167,15 @@ export class AccessSync implements SharedAccess {
 
     if (records.location !== 'cluster' && !jobs.isLeaderLocal) await sleep(clock, standbyLagMs)
 
-    await records.refresh().catch(rethrowUnexpected)
-    await runAll(this.#pulls)
+    const hasLatestRecords = await records.refresh().then(() => true, rethrowUnexpected)
+    const isSaved = await runAll(this.#pulls)
+    if (!hasLatestRecords) return 'stale'
+    return isSaved ? 'current' : 'unsaved'
   }
 }
 
-/** Failures are left to the background loop, which reports them and tries again. */
-async function runAll(steps: readonly SyncStep[]): Promise<void> {
-  await Promise.allSettled(steps.map(({ call }) => call.run()))
+/** Returns whether all steps succeeded. Failures are left to the background loop, which reports and retries them. */
+async function runAll(steps: readonly SyncStep[]): Promise<boolean> {
+  const results = await Promise.allSettled(steps.map(({ call }) => call.run()))
+  return results.every(({ status }) => status === 'fulfilled')
 }

@@ -24,9 +24,10 @@ export class SessionSync {
     return [...this.#decrypted.values()].some(({ signIn }) => signIn === null)
   }
 
-  /** Reads only the record's value, so a session ends even on a server that can't decrypt it or has a full disk. */
-  hasEnded(session: StoredSession): boolean {
-    return this.#shared.records.get(getSignInPath(session))?.value === 'ended'
+  /** Corrects the working copy's sessions with the records, so that they begin and end even on a full disk. */
+  merge(sessions: readonly StoredSession[]): StoredSession[] {
+    const merged = this.#merge({ sessions: [...sessions], invitations: [] })
+    return merged.sessions.filter(session => session.endedAt !== undefined || !this.#hasEnded(session))
   }
 
   /** Updates the working copy. Needs no quorum. */
@@ -69,6 +70,11 @@ export class SessionSync {
     for (const path of paths) {
       if (records.get(path) === undefined) await records.write([{ path, value: 'used' }])
     }
+  }
+
+  /** Reads only the record's value, so a session ends even on a server that can't decrypt it. */
+  #hasEnded(session: StoredSession): boolean {
+    return this.#shared.records.get(getSignInPath(session))?.value === 'ended'
   }
 
   #merge(file: SessionFile): SessionFile {
