@@ -364,3 +364,16 @@ t.test('a refund after one in cash is neither queued nor sent while an older rel
   await attempt(6, 4)
   t.equal(read().payment?.refundAttempt?.amount, 6)
 })
+
+t.test("cash can't be recorded beside a queued refund while an older release could overlook it", async t => {
+  const { pay, change, read, formatLimit } = await createShop()
+  const queued = { ...paid, refundRequest: { total: 10 } }
+  await pay(placement)
+  await pay({ payment: { ...queued, refunded: 1 }, refunded: 1 })
+  t.equal(read().refunded, 1, 'a refund through Stripe needs no new format')
+  t.match(await change({ refunded: 4 }), rejection('UPGRADING'))
+
+  formatLimit.maxVersion = 7
+  await change({ refunded: 4 })
+  t.equal(read().refunded, 4)
+})

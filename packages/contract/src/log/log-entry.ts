@@ -1,5 +1,5 @@
 import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState, RefundPurpose } from '../api/api.ts'
-import { calculateRefundDue } from '../api/money.ts'
+import { calculateRefundDue, sumIssuedRefunds } from '../api/money.ts'
 import { type OrderPayment, paymentLogFormat, refundLogFormat } from '../api/order-payment.ts'
 import type { Tracking } from '../api/shipping.ts'
 import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
@@ -240,7 +240,7 @@ export function getMinFormatVersion(event: LogEvent): number {
 }
 
 function getOrderFormat(event: OrderLogEvent): number {
-  if (hasRefundFields(event)) return refundLogFormat
+  if (hasRefundFields(event) || reducesQueuedRefund(event)) return refundLogFormat
   if (event.payment !== undefined) return paymentLogFormat
   if (event.shipped !== undefined || event.tracking !== undefined) return shippingLogFormat
   if (needsFormat4(event)) return 4
@@ -262,6 +262,11 @@ function needsFormat3({ reference, customer, data, dataAt, paid, change }: Order
 
 function hasRefundFields({ refundPurposes, waived, request, payment }: OrderLogEvent): boolean {
   return (refundPurposes ?? waived ?? request ?? payment?.refundedOutside) !== undefined
+}
+
+/** Staff record what they paid back while a refund waits to be sent. An older release would still send all of it. */
+function reducesQueuedRefund({ change, payment }: OrderLogEvent): boolean {
+  return payment?.refundRequest !== undefined && (change?.refunded ?? 0) > sumIssuedRefunds({ payment })
 }
 
 function needsFormat4({ extras, refunded, packed, change = {} }: OrderLogEvent): boolean {
