@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { hasStoreFiles } from '@bazaar/backup'
 import { newestFormat } from '@bazaar/client'
@@ -15,13 +15,14 @@ import {
   sendProcessRequest,
 } from '@bazaar/cluster'
 import { BazaarError } from '@bazaar/contract'
-import { keepFormatFile, pathExists } from '@bazaar/data-directory'
+import { pathExists } from '@bazaar/data-directory'
 import { updateInstalledUnit } from '../systemd/service-unit.ts'
 import { runProgram } from '../terminal/child-process.ts'
 import { booleanOption, CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { dataOption, enterDataDirectory } from '../terminal/options.ts'
 import { projectRoot, requireSourceCheckout } from '../terminal/project-root.ts'
 import { exchangeBundles } from './exchange-bundles.ts'
+import { FormatLock } from './format-lock.ts'
 import { performRollingRestart, stopShop } from './process-control.ts'
 
 /** Source files that reveal what another version supports. Released versions look for the same paths in this one. */
@@ -68,6 +69,7 @@ export const upgradeCommand = defineCommand({
       throw new ClusterError('WRONG_STATE', `${(error as Error).message}; ${advice}`)
     })
 
+    new FormatLock(status.data).release()
     console.log('upgraded; the supervisor will switch to the new code the next time the shop starts')
     if (status.machine !== undefined) {
       console.log(`only node ${status.machine} was upgraded; run the upgrade on each of the others too`)
@@ -108,12 +110,12 @@ function activateNewBuild(dataDirectory: string): void {
 /** Checks out `version` and runs that version's own `upgrade` command. Returns the exit code. */
 async function switchToVersion(version: string, status: SupervisorStatus): Promise<number> {
   requireSourceCheckout('upgrade --to')
-  const formatLock = join(status.data, keepFormatFile)
-  const wasLocked = pathExists(formatLock)
+  const formatLock = new FormatLock(status.data)
+  const wasLocked = pathExists(formatLock.path)
+  let stage: 'checking' | 'checkedOut' | 'done' = 'checking'
 
   try {
-    // This file blocks log format upgrades, so that the target version can still read the log.
-    writeFileSync(formatLock, '')
+    formatLock.acquire()
 
     const target = inspectVersion(version)
     if (status.machine !== undefined && !target.supportsClustering) {
@@ -128,15 +130,23 @@ async function switchToVersion(version: string, status: SupervisorStatus): Promi
     }
     assertFormatSupported(await fetchKeptFormat(status, target.newestFormat), target.newestFormat, version)
     git('checkout', version, '--')
+    stage = 'checkedOut'
 
     // In versions without an `upgrade` command, `restart` is enough to load the checked-out code.
     const command = target.hasUpgradeCommand ? 'upgrade' : 'restart'
-    return await runProgram(join(projectRoot, 'bin/bazaar'), [command, '--data', status.data])
+    const exitCode = await runProgram(join(projectRoot, 'bin/bazaar'), [command, '--data', status.data])
+    if (exitCode === 0) stage = 'done'
+    return exitCode
   } catch (error) {
     const { stderr: gitError } = error as { stderr?: string }
     throw gitError === undefined ? error : new CommandLineError(gitError.trim())
   } finally {
-    if (!wasLocked) rmSync(formatLock)
+    // A replica that still runs the newer code could raise the format beyond what the checkout reads.
+    if (stage === 'checkedOut') {
+      console.error(`the log keeps its format for ${version}; once the shop runs it, delete ${formatLock.path}`)
+    } else if (stage === 'done' || !wasLocked) {
+      formatLock.release()
+    }
   }
 }
 

@@ -1,0 +1,58 @@
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { keepFormatFile } from '@bazaar/data-directory'
+import t from 'tap'
+import { mockModule } from '../../../test/support/mock-module.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
+
+const projectRoot = createTempDirectory()
+const data = createTempDirectory()
+const lock = join(data, keepFormatFile)
+let restartExitCode = 0
+
+const commit = 'git -c user.name=Test -c user.email=test@example.com commit -q --allow-empty -m old'
+execFileSync('sh', ['-ec', `git init -q; ${commit}; git tag old`], { cwd: projectRoot })
+
+await mockModule(import.meta.resolve('@bazaar/cluster'), {
+  connectCluster: () => ({ status: async () => ({ data }), restart: async () => {} }),
+  fetchKeptFormat: async () => 1,
+  fetchLogFormat: async () => 1,
+})
+await mockModule(import.meta.resolve('../src/terminal/project-root.ts'), {
+  projectRoot,
+  requireSourceCheckout: () => {},
+})
+await mockModule(import.meta.resolve('../src/terminal/child-process.ts'), { runProgram: async () => restartExitCode })
+await mockModule(import.meta.resolve('../src/commands/exchange-bundles.ts'), { exchangeBundles: () => {} })
+await mockModule(import.meta.resolve('../src/systemd/service-unit.ts'), { updateInstalledUnit: () => {} })
+await mockModule(import.meta.resolve('../src/commands/process-control.ts'), { performRollingRestart: async () => {} })
+const { upgradeCommand } = await import('../src/commands/upgrade.ts')
+const { runCommand } = await import('../src/terminal/command.ts')
+
+async function upgrade(exitCode: number, ...args: string[]): Promise<void> {
+  restartExitCode = exitCode
+  await runCommand(upgradeCommand, ['--data', data, ...args])
+  process.exitCode = 0
+}
+
+t.test('a rollback that fails after the checkout keeps the format until a rollback or upgrade succeeds', async t => {
+  t.capture(console, 'log')
+  const errors = t.capture(console, 'error')
+
+  for (const args of [['--to', 'old'], []]) {
+    await upgrade(1, '--to', 'old')
+    await t.rejects(upgrade(0, '--to', 'misspelled'))
+    t.ok(existsSync(lock))
+    t.match(errors.args(), [[/delete .*keep-format/]])
+
+    await upgrade(0, ...args)
+    t.notOk(existsSync(lock))
+  }
+})
+
+t.test('a lock that a person or a deployment created is left as it is', async t => {
+  writeFileSync(lock, 'a commit')
+  await upgrade(0, '--to', 'old')
+  t.equal(readFileSync(lock, 'utf8'), 'a commit')
+})
