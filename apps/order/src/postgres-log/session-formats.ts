@@ -6,13 +6,17 @@ import { formatApplicationName, statements } from './statements.ts'
 /** How long a leader relies on the formats that it has read. After that time, it can't have missed an announcement. */
 export const formatLeaseMs = 3000
 
+/** How long a replica that held back the format still does so after it disconnects, as it does during a rollback. */
+export const restartGraceMs = 30_000
+
 /** Replicas announce their log format in the name of their database session, where the leader reads it. */
 export class SessionFormats {
   readonly #name: string
   readonly #clock: Clock
   readonly #getAnnouncedFormat: () => number
   #announced: { readonly session: PostgresSession; readonly format: number; readonly atMs: number } | null = null
-  #supported = { format: 0, askedAtMs: Number.NEGATIVE_INFINITY }
+  #supported = { format: 0, replicaCount: 0, seenAtMs: Number.NEGATIVE_INFINITY }
+  #askedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(name: string, clock: Clock, getAnnouncedFormat: () => number) {
     this.#name = name
@@ -20,10 +24,9 @@ export class SessionFormats {
     this.#getAnnouncedFormat = getAnnouncedFormat
   }
 
-  /** The newest log format that all connected replicas can read; 0 if unknown. Offline replicas aren't considered. */
+  /** The newest log format that all connected or restarting replicas can read; 0 if unknown. */
   get supported(): number {
-    const { format, askedAtMs } = this.#supported
-    return this.#clock.now() - askedAtMs < formatLeaseMs ? format : 0
+    return this.#clock.now() - this.#askedAtMs < formatLeaseMs ? this.#supported.format : 0
   }
 
   get assumed(): AssumedFormats {
@@ -45,6 +48,13 @@ export class SessionFormats {
 
   async readAnnouncements(session: PostgresSession): Promise<void> {
     const askedAtMs = this.#clock.now()
-    this.#supported = { format: Number(await session.queryValue(statements.selectSupportedFormat)), askedAtMs }
+    const { rows } = await session.query(statements.selectSupportedFormat)
+    const [format = 0, replicaCount = 0] = (rows[0] ?? []).map(Number)
+
+    const previous = this.#supported
+    const hasOldestLeft = format > previous.format && replicaCount < previous.replicaCount
+    const mayBeRestarting = hasOldestLeft && askedAtMs - previous.seenAtMs < restartGraceMs
+    if (!mayBeRestarting) this.#supported = { format, replicaCount, seenAtMs: askedAtMs }
+    this.#askedAtMs = askedAtMs
   }
 }

@@ -59,7 +59,7 @@ export const buildFormatGuardStatement = (format: number): PreparedStatement => 
   IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'bazaar_leader'::regclass AND tgname = 'bazaar_format_${format}') THEN
     CREATE OR REPLACE FUNCTION bazaar_refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''%'', TG_ARGV[0]; END';
     CREATE TRIGGER bazaar_format_${format} BEFORE UPDATE OF term ON bazaar_leader FOR EACH ROW
-    WHEN (current_setting('application_name') ~ '${getBaseApplicationName('order-')}.(${formatMarker}[0-${format - 1}])?$')
+    WHEN (current_setting('application_name') ~ '${getBaseApplicationName('order-')}.(${formatMarker}(${[...Array(format).keys()].join('|')}))?$')
     EXECUTE FUNCTION bazaar_refuse('the log has format ${format}, which this release of Bazaar cannot read: install a newer one');
   END IF;
 END $$`,
@@ -121,12 +121,12 @@ FROM bazaar_leader WHERE id = 1`,
   setApplicationName: { name: 'announce', text: `SELECT set_config('application_name', $1, false)` },
 
   /**
-   * Reads the newest log format that all connected replicas support. A replica that announces no format counts as
-   * format 2. An older release's name may have a pooler's prefix. Returns 0 if no replica is found.
+   * Reads the newest log format that all connected replicas support, and their number. A replica that announces no
+   * format counts as format 2. An older release's name may have a pooler's prefix. The format is 0 without replicas.
    */
   selectSupportedFormat: {
     name: 'formats',
-    text: `SELECT coalesce(min(coalesce(substring(application_name FROM '${formatMarker}([0-9]+)$')::int, 2)), 0)
+    text: `SELECT coalesce(min(coalesce(substring(application_name FROM '${formatMarker}([0-9]+)$')::int, 2)), 0), count(*)::int
 FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE '%${getBaseApplicationName('order-')}%'`,
   },
 

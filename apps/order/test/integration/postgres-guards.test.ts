@@ -93,6 +93,12 @@ t.test("a release that can't read the log's format can't become leader", { skip 
   await session.query(buildFormatGuardStatement(6))
   await t.rejects(claim(await connect('bazaar order-1 reads format 5'), 1, 2), /the log has format 6/)
   t.equal(await claim(await connect('bazaar order-1 reads format 6'), 1, 2), 1)
+
+  await session.query(buildFormatGuardStatement(11))
+  for (const format of [9, 10]) {
+    await t.rejects(claim(await connect(formatApplicationName('order-1', format)), 2, 3), /the log has format 11/)
+  }
+  t.equal(await claim(await connect(formatApplicationName('order-1', 11)), 2, 3), 1)
 })
 
 t.test('a warning or an unexpected error fails the statement and ends the session', { skip }, async t => {

@@ -340,11 +340,11 @@ t.test('a replica that starts without a cache downloads the whole log', { skip: 
     await olderRelease.connect()
     await waitFor('the older release to be noticed', () => getSupportedFormat() === 2)
     await olderRelease.end()
-    await waitFor('the older release to be gone', () => getSupportedFormat() === newestFormat)
 
     const standbyDirectory = createTempDirectory()
     const standby = await startMember(server.url, standbyDirectory, 1)
     t.teardown(() => standby.log.stop())
+    await waitFor('the older release to be replaced', () => getSupportedFormat() === newestFormat)
     keepingDirectories.add(standbyDirectory)
     await waitFor('the kept format to be noticed', () => getSupportedFormat() === 1)
     keepingDirectories.clear()
