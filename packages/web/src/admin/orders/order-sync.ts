@@ -1,7 +1,7 @@
 /** Keeps the orders behind the badges and Home current on every screen, by loading only what has changed. */
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { ordersPerBuyerPage } from '@bazaar/contract/log/buyer-page'
-import { ApiRequestError, apiGet, requestConcurrently } from '../../shared/api.ts'
+import { ApiRequestError, apiGet, delay, requestConcurrently } from '../../shared/api.ts'
 import { reloadOnChange } from '../state/changes.ts'
 import {
   cachedOrders,
@@ -16,6 +16,9 @@ const minSyncIntervalMs = 4000
 /** After this many changes, the lists are loaded again instead. */
 const maxEventsPerSync = 500
 
+/** The pause after that, so that open tabs don't keep downloading the lists while the shop is busiest. */
+const listReloadPauseMs = 15_000
+
 /** How far the cache has followed the orders' events, and the log entries that change buyers and notes. */
 type Cursor = { position: number; index: number }
 
@@ -24,7 +27,10 @@ export function syncOrders(): () => void {
   let cursor: Cursor | null = null
 
   return reloadOnChange(minSyncIntervalMs, async () => {
-    cursor = (cursor && (await loadChanges(cursor))) ?? (await loadLists())
+    const isFirstLoad = cursor === null
+    const advanced = cursor && (await loadChanges(cursor))
+    cursor = advanced ?? (await loadLists())
+    if (advanced === null && !isFirstLoad) await delay(listReloadPauseMs)
   })
 }
 
