@@ -2,36 +2,27 @@ import './fixtures/browser-globals.ts'
 import { mock } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
-import { cacheFetchedOrders, loadOrdersToShip, ordersToShip } from '../src/admin/orders/order-cache.ts'
+import { ordersToShip } from '../src/admin/orders/order-cache.ts'
 import { syncOrders } from '../src/admin/orders/order-sync.ts'
 import { openAdmin } from './fixtures/admin.ts'
-import { createFailure, mockApi } from './fixtures/api.ts'
 
-const lines = [{ name: 'MUG', price: 8.1, quantity: 1, returned: 0 }]
-const createOrder = (number: number) => ({ number, state: 'placed', packed: false, lines })
+mock.timers.enable({ apis: ['setTimeout'] })
+Object.assign(document, { hidden: false })
 
-t.test('an order that a restore has removed or renumbered is no longer listed under its old number', async t => {
-  cacheFetchedOrders([1, 2, 3].map(createOrder) as never)
-  const data = [1, 9].map(createOrder)
-
-  mockApi({ data, next: null }, createFailure('FORBIDDEN', {}, 403), createFailure('FORBIDDEN', {}, 403))
-  await t.rejects(loadOrdersToShip(), { reason: 'FORBIDDEN' })
-  t.equal(ordersToShip.value.length, 4)
-
-  mockApi({ data, next: null }, createFailure('ORDER_NOT_FOUND', {}, 404), { data: createOrder(9) })
-  await loadOrdersToShip()
-  t.same(
-    ordersToShip.value.map(({ number }) => number),
-    [1, 9],
-  )
-})
+async function passTime(ms: number) {
+  for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 100) {
+    await setImmediate()
+    mock.timers.tick(100)
+  }
+}
 
 t.test('in a rush, the whole list is loaded at most four times a minute', async t => {
   let index = 0
   let listLoads = 0
   globalThis.fetch = async url => {
     const { pathname, searchParams } = new URL(String(url), location.href)
-    if (pathname === '/page/changes') return Response.json({ data: { index: ++index, history: '', buyerPages: [] } })
+    if (pathname === '/page/changes')
+      return Response.json({ data: { index: ++index, history: 0, restores: 1, buyerPages: [] } })
     if (pathname === '/events/orders') {
       return Response.json({ data: Array(Number(searchParams.get('limit'))).fill({}), next: index })
     }
@@ -40,16 +31,27 @@ t.test('in a rush, the whole list is loaded at most four times a minute', async 
     return Response.json({ data: ordersToShip.peek(), next: null })
   }
 
-  mock.timers.enable({ apis: ['setTimeout'] })
-  Object.assign(document, { hidden: false })
   openAdmin()
   t.teardown(syncOrders())
-
-  for (let elapsedMs = 0; elapsedMs < 60_000; elapsedMs += 100) {
-    await setImmediate()
-    mock.timers.tick(100)
-  }
+  await passTime(60_000)
 
   const reloads = listLoads - 1
   t.ok(reloads >= 2 && reloads <= 4, `${reloads} reloads`)
+})
+
+t.test('a restore reloads the page once, and a server that is still reading its log does not', async t => {
+  const reload = mock.fn()
+  Object.assign(location, { reload })
+  openAdmin()
+
+  for (const [restores, reloads] of [
+    [1, 0],
+    [0, 0],
+    [1, 0],
+    [2, 1],
+  ]) {
+    globalThis.fetch = async () => Response.json({ data: { index: 1, history: 0, restores, buyerPages: [] } })
+    await passTime(10_000)
+    t.equal(reload.mock.callCount(), reloads)
+  }
 })

@@ -120,8 +120,10 @@ export type ChangesQuery = Static<typeof ChangesQuery>
 export interface ShopChanges {
   /** The index of the latest log entry. */
   index: number
-  /** Changes when past days' sales do, because test orders were voided or a backup was restored. */
-  history: string
+  /** Changes when past days' sales do, because test orders were voided. */
+  history: number
+  /** How often the shop has been restored from a backup. */
+  restores: number
   /** The pages of buyers that were written after the index `after`. */
   buyerPages: number[]
 }

@@ -21,7 +21,8 @@ export async function changeRoutes(app: PublicApp, { records, positions }: Deps)
     async ({ query: { after } }) => ({
       data: {
         index: records.index,
-        history: `${records.get(recordPaths.testOrders)?.version ?? 0}-${positions.steps.length}`,
+        history: records.get(recordPaths.testOrders)?.version ?? 0,
+        restores: positions.steps.length,
         buyerPages: after === undefined ? [] : listBuyerPages(after),
       },
     }),

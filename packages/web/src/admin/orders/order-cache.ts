@@ -1,7 +1,7 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
 import { hasItemsToShip, isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed, signal } from '@preact/signals'
-import { ApiRequestError, apiGet, apiGetAll, requestConcurrently, startPolling } from '../../shared/api.ts'
+import { apiGet, apiGetAll, requestConcurrently, startPolling } from '../../shared/api.ts'
 import { subscribeToEvents } from '../../shared/event-stream.ts'
 import { buildHref, replaceRoute, route } from '../state/router.ts'
 import { getVersionNumber, isRegisterOrder } from './order-helpers.ts'
@@ -103,20 +103,7 @@ async function refreshList(previous: readonly OrderWithBuyer[], fresh: readonly 
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))
   const dropped = previous.filter(({ number }) => !freshNumbers.has(number))
-  await requestConcurrently(dropped, ({ number }) => refreshOrForget(number))
-}
-
-/** A restore may have removed the order, or given it another number. */
-async function refreshOrForget(number: number): Promise<void> {
-  const order = await loadOrder(number).catch(error => {
-    if (error instanceof ApiRequestError && error.reason === 'ORDER_NOT_FOUND') return null
-    throw error
-  })
-  if (order?.number === number) return
-
-  const cache = new Map(cachedOrders.peek())
-  cache.delete(number)
-  cachedOrders.value = cache
+  await requestConcurrently(dropped, ({ number }) => loadOrder(number))
 }
 
 /** The result has another number if `number` is the original one of an order that was rebuilt after a restore. */

@@ -40,7 +40,7 @@ async function loadLists(): Promise<Cursor> {
   return { position: events.next, index: changes.data.index }
 }
 
-/** Returns null if there are too many changes, or if the cursor was lost in a restore. */
+/** Returns null if there are too many changes, or if the server doesn't know the cursor. */
 async function loadChanges({ position, index }: Cursor): Promise<Cursor | null> {
   const { data: changes } = await apiGet(`/page/changes?after=${index}`)
   const events = await apiGet(`/events/orders?after=${position}&limit=${maxEventsPerSync}`).catch(error => {

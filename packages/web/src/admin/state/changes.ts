@@ -10,14 +10,22 @@ const changePollIntervalMs = 4000
 const compareIntervalMs = 1000
 
 /** Changes when the sales of past days do. */
-export const historyRevision = signal('')
+export const historyRevision = signal<number | null>(null)
 
 let logIndex: number | null = null
+let knownRestores: number | undefined
 let latestPoll: Promise<void> = Promise.resolve()
 
 async function pollChanges(): Promise<void> {
   const response = await requestOnce('GET', '/page/changes')
   if (response instanceof ApiRequestError) return
+
+  // A restore undoes changes and removes orders, so nothing that the page has loaded can be trusted.
+  knownRestores ??= response.data.restores
+  if (response.data.restores > knownRestores) {
+    knownRestores = response.data.restores
+    location.reload()
+  }
 
   logIndex = response.data.index
   historyRevision.value = response.data.history
