@@ -3,7 +3,7 @@
  * keeps its own books, in cents. Set SEED to replay one sequence.
  */
 import assert from 'node:assert/strict'
-import { addRefundPurposes, sumIssuedRefunds, sumRefundsByPurpose } from '@bazaar/contract'
+import { addRefundPurposes, getOrderETag, sumIssuedRefunds, sumRefundsByPurpose } from '@bazaar/contract'
 import { exportPaymentsCsv } from '@bazaar/products'
 import t from 'tap'
 import { toOrderDetails } from '../../apps/frontend/src/orders/order-details.ts'
@@ -23,8 +23,8 @@ const [itemsCents, taxCents, shippingCents, paidCents] = [7700, 700, 950, 8650]
 const extras = Object.entries({ Post: 9.5, Discount: -7.97, Tax: 7 }).map(([title, price]) => ({ title, price }))
 
 /** An order that was paid and shipped on January 25, with its payment as Stripe has it. */
-async function createSale() {
-  const shop = await createTestShop({ Tux: 3 }, 7)
+async function createSale(maxFormat = 8) {
+  const shop = await createTestShop({ Tux: 3 }, maxFormat)
   shop.wallTime.start += 24 * dayMs
   const stripe = { session: { status: 'paid', total: paidCents }, refunds: [], disputes: [] }
   const read = () => shop.ledger.record(1)
@@ -67,75 +67,104 @@ async function runSequence(seed: number) {
   const details = () => toOrderDetails(read(), true, 'EUR')
   const sumStripe = status =>
     sum([...stripe.refunds, ...stripe.disputes].map(item => (item.status === status ? item.amount : 0)))
-  const books = { cash: 0, shipping: 0, goodwill: 0, waived: 0, returned: 0 }
-  const getLeft = () => paidCents - books.cash - sum(['succeeded', 'pending', 'lost'].map(sumStripe))
+  const books = { shipping: 0, goodwill: 0, waived: 0, returned: 0, mostIssued: 0 }
+  const paidByStaff = { cash: 0, card: 0, other: 0 }
+  const getRefunded = () => sum(Object.values(paidByStaff)) + sumStripe('succeeded')
+  const getIssued = () => getRefunded() + sumStripe('pending')
+  const getLeft = () => paidCents - getIssued() - sumStripe('lost')
   const pickAmount = () => Math.min(getLeft(), 1 + random.nextInt(1500))
+  const pickMethod = () => random.pick(Object.keys(paidByStaff))
+
+  // What a failed refund was for counts again only once it has been paid after all.
+  const isFailureMadeUp = () => getIssued() >= books.mostIssued
+
+  // A chargeback or a smaller Stripe refund ends the notice. The seller then judges what's owed, but money must add up.
+  let isFailureDismissed = false
 
   const refundThroughStripe = async (total, parts) => {
     const refundPurposes = addRefundPurposes(read(), total, parts)
-    await update({ payment: { ...read().payment, refundRequest: { total } }, refundPurposes })
+    await update({ payment: { ...read().payment, refundRequest: { total }, failedRefund: undefined }, refundPurposes })
     await settle(random.pick(['succeeded', 'succeeded', 'pending']))
   }
 
-  /** Refunds what the dialog suggests, plus `extraCents`. Each request is sent twice. */
-  const refund = async (includesShipping, extraCents) => {
-    const selection = { quantities: new Map(), includesShipping }
-    const cents = Math.min(getLeft(), toCents(plan.suggestRefundAmount(details(), selection)) + extraCents)
-    const parts = plan.splitRefund(details(), selection, cents / 100)
-    const total = (toCents(sumIssuedRefunds(details())) + cents) / 100
-    const left = getLeft() - cents
-    if (left > 0) books[includesShipping ? 'shipping' : 'goodwill'] += cents - toCents(plan.getOwedAmount(details()))
+  /** Sends each request twice. Without a method, the money goes through Stripe. */
+  const payBack = async (cents, method, parts = {}) => {
+    if (cents === 0) return
 
-    const isCash = sumStripe('pending') === 0 && random.chance(0.4)
-    if (isCash) books.cash += cents
-    for (const _ of [1, 2]) await (isCash ? change({ refunded: total, ...parts }) : refundThroughStripe(total, parts))
+    const left = getLeft() - cents
+    const total = (toCents(sumIssuedRefunds(details())) + cents) / 100
+    const recorded = { ...plan.createRefundChange(details(), cents / 100, method), ...parts }
+
+    if (method) paidByStaff[method] += cents
+    for (const _ of [1, 2]) await (method ? change(recorded) : refundThroughStripe(total, parts))
     assert.equal(getLeft(), left, 'the buyer gets the amount that the dialog showed')
   }
 
-  // Until the shop has sent a refund on top of a recorded one, it takes that one for a copy of Stripe's.
-  const isCashKnown = () => books.cash === toCents(read().payment.refundedOutside)
+  /** Refunds what the dialog suggests, plus `extraCents`. */
+  const refund = (includesShipping, extraCents) => {
+    const selection = { quantities: new Map(), includesShipping }
+    const cents = Math.min(getLeft(), toCents(plan.suggestRefundAmount(details(), selection)) + extraCents)
+    const beyondOwed = cents - toCents(plan.getOwedAmount(details()))
+    if (cents < getLeft()) books[includesShipping ? 'shipping' : 'goodwill'] += beyondOwed
 
+    const parts = plan.splitRefund(details(), selection, cents / 100)
+    return payBack(cents, random.chance(0.4) ? pickMethod() : undefined, parts)
+  }
+
+  const isCanceled = () => read().state === 'cancelled'
   const actions = {
-    takeBack: () => books.returned < 3 && change({ lines: [{ name: 'Tux', returned: ++books.returned }] }),
+    takeBack: () =>
+      books.returned < 3 && !isCanceled() && change({ lines: [{ name: 'Tux', returned: ++books.returned }] }),
+    cancel: () => random.chance(0.2) && change({ state: 'cancelled' }),
     refundDue: () => refund(false, 0),
     refundShipping: () => refund(true, 0),
     refundGoodwill: () => refund(false, pickAmount()),
+    refundPart() {
+      const cents = Math.floor(toCents(plan.getOwedAmount(details())) / 2)
+      const method = random.chance(0.5) ? pickMethod() : undefined
+      if (cents === 0) return
+
+      if (method === undefined && !isFailureMadeUp()) isFailureDismissed = true
+      return payBack(cents, method)
+    },
     settleOrUndo() {
       books.waived = random.chance(0.3) ? 0 : books.waived + toCents(plan.getOutstandingRefund(details()))
       return change({ waived: books.waived / 100 })
     },
     async refundInDashboard() {
-      if (!isCashKnown()) return
       stripe.refunds.push({ status: 'succeeded', amount: pickAmount(), attemptId: null })
-      if (random.chance(0.5)) await change({ refunded: (books.cash + sumStripe('succeeded')) / 100 })
+      if (random.chance(0.5)) await change({ refunded: getRefunded() / 100 })
     },
     completePending() {
       for (const item of stripe.refunds) if (item.status === 'pending') item.status = 'succeeded'
     },
-    async failAndRetry() {
-      const last = stripe.refunds.findLast(({ status }) => status !== 'failed')
-      if (!last?.amount || !isCashKnown()) return
-
-      last.status = 'failed'
-      await settle()
-      assert.ok(toCents(plan.getFailedRefundAmount(details())) <= last.amount, 'the failed amount')
-      shop.wallTime.start += dayMs
-      await refundThroughStripe((toCents(sumIssuedRefunds(read())) + last.amount) / 100, {})
+    failRefund() {
+      const candidates = stripe.refunds.filter(({ status, amount }) => status !== 'failed' && amount > 0)
+      if (candidates.length > 0) random.pick(candidates).status = 'failed'
     },
+    makeUpFailure: () =>
+      payBack(toCents(plan.getFailedRefundAmount(details())), random.chance(0.5) ? pickMethod() : undefined),
     loseDispute: () => random.chance(0.3) && stripe.disputes.push({ status: 'lost', amount: pickAmount() }),
   }
 
-  for (let step = 0; step < 14; step++) {
+  for (let step = 0; step < 18; step++) {
     shop.wallTime.start += dayMs
     await random.pick(Object.values(actions))()
     await settle()
+    books.mostIssued = Math.max(books.mostIssued, getIssued())
 
-    const deserved = Math.min(
-      paidCents,
-      Math.round((itemsCents * books.returned) / 3) + books.shipping + books.goodwill,
-    )
     assert.ok(getLeft() >= 0, 'the buyer gets back at most what they paid')
-    assert.equal(toCents(read().refunded), books.cash + sumStripe('succeeded'), 'refunded')
+    assert.equal(toCents(read().refunded), getRefunded(), 'refunded')
+    assert.equal(toCents(plan.getRefundableAmount(details())), getLeft(), 'refundable')
+    if (!isFailureMadeUp() && getIssued() + sumStripe('lost') >= books.mostIssued) isFailureDismissed = true
+    if (isFailureDismissed) continue
+
+    const failed = Math.min(getLeft(), books.mostIssued - getIssued())
+    assert.equal(toCents(plan.getFailedRefundAmount(details())), failed, 'the failed amount')
+    if (!isFailureMadeUp()) continue
+
+    const returnedValue = isCanceled() ? paidCents : Math.round((itemsCents * books.returned) / 3)
+    const deserved = Math.min(paidCents, returnedValue + books.shipping + books.goodwill)
     assert.equal(
       toCents(plan.getOutstandingRefund(details())),
       Math.max(0, deserved - (paidCents - getLeft()) - books.waived),
@@ -143,15 +172,26 @@ async function runSequence(seed: number) {
     )
   }
 
+  await actions.makeUpFailure()
   if (random.chance(0.3)) await refundThroughStripe(paidCents / 100, {})
   actions.completePending()
   await settle()
   assert.ok(getLeft() >= 0, 'a full refund pays only what is left')
-  assert.equal(toCents(sumRefundsByPurpose(read(), read().refunded ?? 0).shipping), books.shipping, 'shipping')
-  await checkReports(shop, read(), { kept: getLeft(), shipping: books.shipping })
+
+  const shipping = toCents(sumRefundsByPurpose(read(), read().refunded ?? 0).shipping)
+  if (isFailureMadeUp() && !isFailureDismissed) assert.equal(shipping, books.shipping, 'shipping')
+
+  const { cash, card, other } = paidByStaff
+  const byMethod = {
+    pi_1: paidCents - sumStripe('succeeded') - sumStripe('lost'),
+    cash: 0 - cash,
+    card: 0 - card,
+    other: 0 - other,
+  }
+  await checkReports(shop, read(), { kept: getLeft(), shipping, byMethod })
 }
 
-async function checkReports({ log, ledger }, order, { kept, shipping }) {
+async function checkReports({ log, ledger }, order, { kept, shipping, byMethod }) {
   const readMonth = (month, days) =>
     new OrderReader(log, ledger).read({ soldFrom: `2026-${month}-01`, soldTo: `2026-${month}-${days}`, payments: true })
   const months = [await readMonth('01', 31), await readMonth('02', 28)]
@@ -172,7 +212,11 @@ async function checkReports({ log, ledger }, order, { kept, shipping }) {
     .trim()
     .split(/\r?\n/)
     .map(row => row.replaceAll(/"[^"]*"/g, '').split(','))
-  const sumColumn = name => sum(rows.map(row => toCents(row[header.indexOf(name)])))
+  const sumColumn = (name, some = rows) => sum(some.map(row => toCents(row[header.indexOf(name)])))
+  for (const [method, cents] of Object.entries(byMethod)) {
+    const paidThisWay = rows.filter(row => row[header.indexOf('payment')] === method)
+    assert.equal(sumColumn('amount', paidThisWay), cents, `the file's total for ${method}`)
+  }
   assert.equal(sumColumn('amount'), kept, "the file's amounts")
   assert.equal(sumColumn('Tax'), sumMonths('tax'), "the file's tax")
   assert.ok(
@@ -202,4 +246,50 @@ t.test('a refund names at most its own amount, and only what is due can be settl
   await change({ waived: 5.67 })
   t.equal(shop.ledger.format, 7)
   t.strictSame((await new OrderReader(shop.log, shop.ledger).read({ owed: true, limit: 1 })).orders, [])
+})
+
+const inCash = refunded => ({ refunded, refundMethod: 'cash' })
+
+t.test("a refund's method waits for its log format, and is never dropped", async t => {
+  const older = await createSale(7)
+  await t.rejects(older.change(inCash(5)), /upgrad|older/i)
+  t.equal(older.read().refunded, undefined)
+
+  const { shop, change } = await createSale()
+  await change(inCash(5))
+  t.equal(shop.ledger.format, 8)
+})
+
+t.test("staff can't pay back what Stripe may have sent, is sending, or has lost", async t => {
+  const { stripe, read, change, update, settle } = await createSale()
+  for (const underway of [{ refundRequest: { total: 10 } }, { refundAttempt: { id: 'a', amount: 10, since: 0 } }]) {
+    await update({ payment: { ...read().payment, refundRequest: undefined, ...underway } })
+    await t.rejects(change(inCash(5)), /until Stripe has confirmed/)
+  }
+
+  stripe.disputes.push({ status: 'lost', amount: 650 })
+  await settle('pending')
+  await t.rejects(change(inCash(70.01)), /at most 70,/)
+  await change(inCash(70))
+  t.match(read(), { refunded: 70, refundsByMethod: { cash: 70 }, payment: { pendingRefunds: 10 } })
+})
+
+t.test("cash isn't mistaken for a refund that Stripe reported after staff had read the order", async t => {
+  for (const status of ['succeeded', 'pending']) {
+    const { shop, stripe, read, settle } = await createSale()
+    const ifMatch = getOrderETag(read())
+    stripe.refunds.push({ status, amount: 1000, attemptId: null })
+    await settle()
+
+    const [{ error }] = await shop.execute({ type: 'change', key: 'cash', number: 1, ifMatch, change: inCash(5) })
+    t.match(error, { reason: 'CHANGED' }, status)
+  }
+})
+
+t.test("a full refund in Stripe's Dashboard after one in cash is booked in full", async t => {
+  const { stripe, read, change, settle } = await createSale()
+  await change(inCash(10))
+  stripe.refunds.push({ status: 'succeeded', amount: paidCents, attemptId: null })
+  await settle()
+  t.equal(read().refunded, 96.5)
 })

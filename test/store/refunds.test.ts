@@ -91,6 +91,22 @@ t.test("a recorded refund isn't paid again, and a refund of shipping doesn't cou
   t.notOk(await isOwed())
 })
 
+t.test("cash and a later refund in Stripe's Dashboard add up, each under its own method", async t => {
+  const { page, number } = await buyOne()
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { refunded: 10, refundMethod: 'cash' })
+  stripe.refund(page, { amount: 500 })
+  await store.reconcile()
+  t.match(await store.getOrder(number), { refunded: 15, refundsByMethod: { cash: 10 }, payment: { refunded: 5 } })
+  t.match(await getBuyerOrder(store, page), { refunded: 15, refundedOutside: 10 })
+
+  await store.refund(number, { total: 34, cancel: true })
+  t.equal(getRefundedCents(stripe, page), 2400)
+
+  await store.runOrThrow('sales', '--from', 'yesterday', '--payments', 'methods.csv')
+  const rows = readFileSync(join(store.directory, 'methods.csv'), 'utf8').trim().split(/\r?\n/)
+  t.match(rows.slice(-4), [/,34,pi_/, /,-10,cash,/, /,-5,pi_/, /,-19,pi_/])
+})
+
 t.test('an idempotency key refunds once, and is rejected for another refund', async t => {
   const { page, number } = await buyOne()
   const client = new BazaarClient(store.url, { token: store.adminToken })

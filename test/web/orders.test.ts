@@ -149,6 +149,18 @@ t.test("a failed refund that was paid another way isn't paid again by the next r
   await confirm('Refund €4.00')
   t.equal(getRefundedCents(stripe, failed.page), 400)
   t.match(await store.getOrder(failed.number), { refunded: 14, lines: [{ returned: 0 }] }, 'no return is recorded')
+
+  await panel.getByRole('button', { name: 'Refund', exact: true }).click()
+  await dialog.getByLabel('Refund amount').fill('3')
+  await dialog.getByLabel('Pay back with').selectOption('Cash')
+  await confirm('Record €3.00 refund')
+  await panel.getByText('€3.00 refunded in cash').waitFor()
+
+  await panel.getByRole('button', { name: 'Cancel order' }).click()
+  await dialog.getByLabel('Pay back with').selectOption('Card terminal')
+  await confirm('Cancel and refund €12.00')
+  t.match(await store.getOrder(failed.number), { refunded: 29, refundsByMethod: { other: 10, cash: 3, card: 12 } })
+  t.equal(getRefundedCents(stripe, failed.page), 400, 'Stripe sends nothing that staff pay')
 })
 
 t.test('a dispute blocks refunds, and so does losing it', async t => {

@@ -15,6 +15,7 @@ import {
 import {
   chooseItems,
   createReturnChange,
+  getDefaultRefundMethod,
   getDefaultSelection,
   getOutstandingRefund,
   getRefundableAmount,
@@ -240,8 +241,18 @@ t.test('an order shows a due or failed refund, and a failed one can be recorded 
   t.equal(getOrderStatus(order).id, 'refundFailed')
 
   const { requests } = mockApi({ data: order })
-  await recordFailedRefundAsPaid(order)
-  t.strictSame(requests, [[patchRoute, { refunded: 10 }]])
+  await recordFailedRefundAsPaid(order, 'other')
+  t.strictSame(requests, [[patchRoute, { refunded: 10, refundMethod: 'other' }]])
+})
+
+t.test('a refund that staff pay is recorded with its method, and its total leaves out pending refunds', async t => {
+  const order = createOrder({ refunded: 4, pendingRefunds: 10 }, { refunded: 4 })
+  const { requests } = mockApi({ data: order })
+  await submitRefund(order, { ...moneyOnly, amount: 5, method: 'cash' })
+  t.strictSame(requests, [[patchRoute, { refunded: 9, refundMethod: 'cash', goodwill: 5 }]])
+
+  const inPerson = ['cash', 'card', 'paypal', undefined].map(payment => ({ data: { payment } }))
+  t.strictSame([order, ...inPerson].map(getDefaultRefundMethod), [undefined, 'cash', 'card', undefined, 'other'])
 })
 
 t.test('canceling restocks by default until an order is shipped or picked up', async t => {

@@ -62,6 +62,7 @@ export function toOrderDetails(
     total: calculateOrderTotal(order),
     refund: calculateReturnedValue(order),
     refunded,
+    refundsByMethod: order.refundsByMethod,
     refundPurposes: order.refundPurposes,
     waived: order.waived,
     packed,

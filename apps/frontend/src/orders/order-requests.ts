@@ -49,6 +49,9 @@ export function validateOrderChange(change: OrderChange): void {
   if (mainField !== 'refunded' && (change.shipping ?? change.goodwill) !== undefined) {
     throw new BazaarError('INVALID', 'shipping and goodwill must come with refunded')
   }
+  if (mainField !== 'refunded' && change.refundMethod !== undefined) {
+    throw new BazaarError('INVALID', 'refundMethod must come with refunded')
+  }
   if (change.packed === false && change.tracking) {
     throw new BazaarError('INVALID', 'tracking must be omitted if packed is false')
   }

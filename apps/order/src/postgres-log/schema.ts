@@ -149,6 +149,9 @@ const orderTotal = `coalesce(
 
 const refunded = `coalesce((${lineJson} ->> 'refunded')::numeric, 0)`
 
+const refundedWith = (method: string): string =>
+  `coalesce((${lineJson} -> 'refundsByMethod' ->> '${method}')::numeric, 0)`
+
 /** SQL for the part of an order's refunds that has this purpose, as `sumRefundsByPurpose` calculates it. */
 const refundedFor = (purpose: string): string => `(
     SELECT coalesce(sum(greatest(0, least("to", ${refunded}) - "from")), 0)
@@ -173,7 +176,9 @@ SELECT number, coalesce(${stringField('state')}, 'placed') AS state,
   )) AS data,
   ${toTimestamp(`${rawField('at')}::bigint`)} AS updated_at, (${lineJson} ->> 'packed')::boolean AS packed, ${lineJson} -> 'extras' AS extras,
   ${orderTotal} AS total, ${refunded} AS refunded, ${refundedFor('shipping')} AS refunded_shipping,
-  ${refundedFor('goodwill')} AS refunded_goodwill, coalesce((${lineJson} ->> 'waived')::numeric, 0) AS waived
+  ${refundedFor('goodwill')} AS refunded_goodwill, coalesce((${lineJson} ->> 'waived')::numeric, 0) AS waived,
+  ${refundedWith('cash')} AS refunded_cash, ${refundedWith('card')} AS refunded_card,
+  ${refundedWith('other')} AS refunded_other
 FROM ${latestOrderEntries}`,
   order_lines: `
 SELECT number, coalesce(place, 1) AS line, coalesce(item.name, entry.name) AS name,
@@ -194,7 +199,7 @@ WHERE item.quantity IS DISTINCT FROM 0`,
  * Raise this version when a view changes. `CREATE OR REPLACE VIEW` can only add columns at the end, so keep the old
  * ones.
  */
-const viewVersion = 4
+const viewVersion = 5
 
 /**
  * The text for `COMMENT ON VIEW`, by which Bazaar recognizes its own views. Older releases expect exactly this text.

@@ -264,9 +264,16 @@ t.test('with a database that is managed or shared by others', { skip: postgresSk
         { purpose: 'shipping', from: 1, to: 5.9 },
         { purpose: 'goodwill', from: 5.9, to: 9 },
       ]
-      const refund = { refunded: 7, refundPurposes, waived: 2, lines: [{ ...line, stock: 0 }] }
+      const refund = {
+        refunded: 7,
+        refundsByMethod: { cash: 3, other: 1.5 },
+        refundPurposes,
+        waived: 2,
+        lines: [{ ...line, stock: 0 }],
+      }
       await log.propose([encodeLogEvent({ type: 'order', state: 'placed', key: 'r', extras, ...numbers, ...refund })])
       t.equal(server.sql('SELECT refunded_shipping, refunded_goodwill, waived FROM orders'), '4.9|1.1|2')
+      t.equal(server.sql('SELECT refunded_cash, refunded_card, refunded_other FROM orders'), '3|0|1.5')
       t.same([warnings, failures], [[], []])
     },
   )

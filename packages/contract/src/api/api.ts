@@ -63,6 +63,19 @@ export const RefundPurpose = strictObject(
 
 export type RefundPurpose = Static<typeof RefundPurpose>
 
+/** How staff paid a refund themselves. `card` is the shop's own card terminal, not Stripe. */
+const RefundMethod = Type.Enum(['cash', 'card', 'other'])
+
+export type RefundMethod = Static<typeof RefundMethod>
+
+const RefundsByMethod = strictObject({
+  cash: optional(Amount, 'Paid in cash.'),
+  card: optional(Amount, 'Paid through a card terminal.'),
+  other: optional(Amount, 'Paid in another way, such as by bank transfer.'),
+})
+
+export type RefundsByMethod = Static<typeof RefundsByMethod>
+
 /** Whether the customer buys units from the shop or returns them (`sell`). */
 export const Side = Type.Union([Type.Literal('buy'), Type.Literal('sell')])
 
@@ -245,6 +258,7 @@ export const OrderChange = strictObject(
     restock: optional(Type.Boolean(), "False if returned units shouldn't go back into stock."),
     extras: optional(Extras, 'Replaces all adjustments, such as shipping, of an unpaid order.'),
     refunded: optional(RefundTotal, 'The total refunded so far, not an increment. It moves no money.'),
+    refundMethod: optional(RefundMethod, 'How you paid the increase in `refunded`. Reports book it under this method.'),
     ...refundPurposeFields,
     waived: optional(Amount, 'The total that is settled without a refund, as in an exchange. Lower it to undo that.'),
     packed: optional(Packed, 'Whether the order has shipped.'),
@@ -278,7 +292,7 @@ type AllowedChange =
   | ChangeWith<'lines', 'extras' | 'restock'>
   | ChangeWith<'hold'>
   | ChangeWith<'extras'>
-  | ChangeWith<'refunded', 'shipping' | 'goodwill'>
+  | ChangeWith<'refunded', 'refundMethod' | 'shipping' | 'goodwill'>
   | ChangeWith<'waived'>
   | ChangeWith<'packed', 'tracking'>
   | ChangeWith<'tracking'>
@@ -341,6 +355,7 @@ export const OrderDetails = Type.Object(
     total: member(Type.Number({ minimum: 0, examples: [25.99] }), 'The sum of the line items and adjustments.'),
     refund: member(Type.Number({ minimum: 0 }), 'The value of the returned units.'),
     refunded: optional(Type.Number({ minimum: 0 }), 'The amount that was paid back.'),
+    refundsByMethod: optional(RefundsByMethod, 'The parts of `refunded` that were recorded with a `refundMethod`.'),
     refundPurposes: optional(Type.Array(RefundPurpose), "The parts of the refunds that aren't for returned items."),
     waived: optional(Amount, 'The amount that was due, and was settled without a refund.'),
     packed: optional(Packed, 'Whether the order has shipped. Omitted if shipping is not tracked.'),

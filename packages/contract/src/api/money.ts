@@ -70,8 +70,18 @@ export function calculateReturnedValue({ lines, payment }: Pick<RefundableOrder,
 
 /** The refunds that the customer has received or that are on their way. One that staff also recorded counts once. */
 export function sumIssuedRefunds({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
-  const { refunded: throughStripe = refunded, refundedOutside = 0, pendingRefunds = 0 } = payment ?? {}
-  return Math.max(refunded, sumAmounts([throughStripe, refundedOutside, pendingRefunds]))
+  const { refundedOutside = 0, pendingRefunds = 0 } = payment ?? {}
+  return Math.max(refunded, sumAmounts([sumStripeRefunds({ refunded, payment }), refundedOutside, pendingRefunds]))
+}
+
+/** The refunds that have succeeded at Stripe. Until Stripe is read, that is all that isn't known to be paid otherwise. */
+export function sumStripeRefunds({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
+  return payment?.refunded ?? Math.max(0, sumAmounts([refunded, -(payment?.refundedOutside ?? 0)]))
+}
+
+/** The refunds that staff have recorded with a `refundMethod`. */
+export function sumRefundsWithMethod({ refundsByMethod = {} }: Pick<OrderDetails, 'refundsByMethod'>): number {
+  return sumAmounts(Object.values(refundsByMethod))
 }
 
 /** How much of the order's refunds, up to this total, was for shipping, and how much was goodwill. */

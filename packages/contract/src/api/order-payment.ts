@@ -7,6 +7,9 @@ export const paymentLogFormat = 6
 /** The first log format that stores what a refund was for, and what was settled in another way. */
 export const refundLogFormat = 7
 
+/** The first log format that stores how staff paid a refund. */
+export const refundMethodLogFormat = 8
+
 const strict = { additionalProperties: false }
 const Amount = Type.Number({ minimum: 0 })
 
@@ -73,7 +76,7 @@ export const OrderPayment = Type.Object(
       Type.Array(Amount, { description: 'What each order line cost in the end, after discounts and with tax.' }),
     ),
     refunded: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the refunds that have succeeded.' })),
-    refundedOutside: optional(Amount, 'What staff had paid back in another way when the shop last sent a refund.'),
+    refundedOutside: optional(Amount, 'What staff are known to have paid back without Stripe.'),
     pendingRefunds: optional(Amount, 'The sum of the refunds that Stripe is still processing.'),
     chargedBack: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the lost disputes.' })),
     dispute: optional(

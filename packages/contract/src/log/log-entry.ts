@@ -1,6 +1,15 @@
-import type { Extra, Order, OrderChange, OrderData, OrderLine, OrderState, RefundPurpose } from '../api/api.ts'
+import type {
+  Extra,
+  Order,
+  OrderChange,
+  OrderData,
+  OrderLine,
+  OrderState,
+  RefundPurpose,
+  RefundsByMethod,
+} from '../api/api.ts'
 import { calculateRefundDue, sumIssuedRefunds } from '../api/money.ts'
-import { type OrderPayment, paymentLogFormat, refundLogFormat } from '../api/order-payment.ts'
+import { type OrderPayment, paymentLogFormat, refundLogFormat, refundMethodLogFormat } from '../api/order-payment.ts'
 import type { Tracking } from '../api/shipping.ts'
 import { type RecordsLogEvent, recordsLogFormat } from './records.ts'
 
@@ -35,6 +44,8 @@ export const shippingLogFormat = 6
  *
  * Version 6 adds the type `records`, which holds the shop's other state, such as settings and tokens, and the
  * fields `payment`, `tracking` and `shipped` in `order`.
+ *
+ * Version 7 adds the fields `refundPurposes`, `waived` and `request` in `order`, and version 8 adds `refundsByMethod`.
  *
  * An entry of the type `format` marks where a new version begins. All type and field names are fixed by the log format.
  */
@@ -115,6 +126,8 @@ export interface OrderLogEvent {
   /** Adjustments to the total, such as shipping or a discount. */
   extras?: readonly Extra[]
   refunded?: number
+  /** The totals of the changes that had a `refundMethod`. */
+  refundsByMethod?: RefundsByMethod
   refundPurposes?: RefundPurpose[]
   waived?: number
   /** Identifies the client's refund request that caused this entry, to tell a retry from a reused key. */
@@ -171,6 +184,7 @@ const formatGuards: Readonly<Record<number, Pick<FormatLogEvent, 'release' | 'ke
   /** Releases that read format 5 check the version themselves. */
   6: { key: null },
   7: { key: null },
+  8: { key: null },
 }
 
 export function createFormatEvent(version: number, shop: { readonly zone: string }): FormatLogEvent {
@@ -206,6 +220,7 @@ const changeFormats: Readonly<Record<keyof OrderChange, number>> = {
   shipping: refundLogFormat,
   goodwill: refundLogFormat,
   waived: refundLogFormat,
+  refundMethod: refundMethodLogFormat,
 }
 
 /** The oldest log format that has all members of this change to an order. */
@@ -240,6 +255,7 @@ export function getMinFormatVersion(event: LogEvent): number {
 }
 
 function getOrderFormat(event: OrderLogEvent): number {
+  if (event.refundsByMethod !== undefined) return refundMethodLogFormat
   if (hasRefundFields(event) || reducesQueuedRefund(event)) return refundLogFormat
   if (event.payment !== undefined) return paymentLogFormat
   if (event.shipped !== undefined || event.tracking !== undefined) return shippingLogFormat
@@ -321,7 +337,7 @@ export interface OrderRecord {
 }
 
 /** An order, plus the log index (`index`) and the time (`updated`, in ms since 1970) of its latest change. */
-export interface LoggedOrder extends OrderRecord, Pick<OrderLogEvent, 'refundPurposes' | 'waived'> {
+export interface LoggedOrder extends OrderRecord, Pick<OrderLogEvent, 'refundsByMethod' | 'refundPurposes' | 'waived'> {
   index: number
   updated: number
   /**
@@ -346,12 +362,13 @@ export function toLoggedOrder(entry: LogEntry): LoggedOrder | null {
   const { index } = entry
   if (entry.type !== 'order') return { ...record, index, updated: record.created, paid: record.created }
 
-  const { at, data, dataAt, payment, tracking, refundPurposes, waived } = entry
+  const { at, data, dataAt, payment, tracking, refundsByMethod, refundPurposes, waived } = entry
   const order: LoggedOrder = { ...record, index, updated: at, paid: getPaymentTime(entry), data, dataAt }
   const shipped = getShippingTime(entry)
   if (payment !== undefined) order.payment = payment
   if (shipped !== undefined) order.shipped = shipped
   if (tracking !== undefined) order.tracking = tracking
+  if (refundsByMethod !== undefined) order.refundsByMethod = refundsByMethod
   if (refundPurposes !== undefined) order.refundPurposes = refundPurposes
   if (waived !== undefined) order.waived = waived
   return order

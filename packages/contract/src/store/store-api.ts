@@ -140,6 +140,7 @@ export const BuyerOrder = Type.Object(
     isSlow: Type.Boolean({ description: 'The customer is paying by bank debit, which takes several days.' }),
     total: member(Type.Number(), 'The total of the lines and extras.'),
     refunded: member(Type.Number(), 'The amount refunded so far.'),
+    refundedOutside: optional(Type.Number(), "The part of `refunded` that didn't go through Stripe, such as cash."),
     lines: member(Type.Array(OrderLine), 'The ordered products.'),
     extras: member(Type.Array(Extra), 'Adjustments such as shipping, a discount, or added tax.'),
     withdrawnAt: member(nullable(Type.String()), 'When the customer first withdrew, in ISO 8601.'),

@@ -7,6 +7,7 @@ import {
   hasOpenWithdrawal,
   isPartlyWithdrawn,
   sumAmounts,
+  sumIssuedRefunds,
   withdrawalRefundMs,
 } from '@bazaar/contract'
 import { isRefundAttemptStale } from './refund-settlement.ts'
@@ -17,7 +18,7 @@ import type { StoreOrder } from './settlement-types.ts'
  * reservations that were overdue at `checkedAt`.
  */
 export function getOrderAlerts(order: StoreOrder, now: number, checkedAt = now): Alert[] {
-  const { number, state, until, payment, updated, refunded = 0 } = order
+  const { number, state, until, payment, updated } = order
   const { dispute, failedRefund, refundAttempt, mismatch } = payment
   const alerts: Alert[] = []
 
@@ -36,6 +37,7 @@ export function getOrderAlerts(order: StoreOrder, now: number, checkedAt = now):
   if (dispute !== undefined) add('dispute', dispute.since, describeDispute(order, dispute))
 
   // Staff may have paid the buyer another way, and recorded that in `refunded`.
+  const refunded = sumIssuedRefunds(order)
   if (failedRefund !== undefined && refunded < failedRefund.total) {
     add('refund-failed', failedRefund.since, {
       cause: 'failed',

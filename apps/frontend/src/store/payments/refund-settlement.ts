@@ -4,6 +4,7 @@ import {
   refundRetryWindowMs,
   sumAmounts,
   sumIssuedRefunds,
+  sumRefundsWithMethod,
 } from '@bazaar/contract'
 import type { PaymentSnapshot, Refund } from '../stripe/types.ts'
 import { fromMinorUnits, toMinorUnits } from './amounts.ts'
@@ -65,8 +66,9 @@ export function syncRefunds(
   }
 }
 
-/** The order's `refunded` follows Stripe, unless staff have recorded a higher total, as for a refund in cash. */
-function getOrderRefunded({ refunded = 0, payment }: StoreOrder, refunds: readonly Refund[], currency: string): number {
+/** The order's `refunded` follows Stripe, on top of what staff paid, unless they recorded a higher total. */
+function getOrderRefunded(order: StoreOrder, refunds: readonly Refund[], currency: string): number {
+  const { refunded = 0, payment } = order
   const succeeded = sumByStatus(refunds, 'succeeded')
 
   // Older releases counted every refund that they sent, whether it succeeded or not.
@@ -77,8 +79,10 @@ function getOrderRefunded({ refunded = 0, payment }: StoreOrder, refunds: readon
   const outside = toMinorUnits(payment.refundedOutside ?? 0, currency)
   const recordedByStaff = recorded > outside + countedFromStripe ? recorded : 0
 
-  // Stripe's Dashboard doesn't know what was paid back elsewhere, so it can refund more than is left.
-  const combined = Math.min(outside + succeeded, toMinorUnits(payment.amount ?? 0, currency))
+  // Stripe's Dashboard doesn't know what was paid back elsewhere, so it can refund more than is left. The excess
+  // counts only as far as staff named a method, because a refund without one may be a copy of Stripe's.
+  const limit = sumMinorUnits([payment.amount, sumRefundsWithMethod(order)], currency)
+  const combined = Math.min(outside + succeeded, limit)
   return fromMinorUnits(Math.max(recordedByStaff, succeeded, combined), currency)
 }
 
@@ -97,7 +101,12 @@ function findNewFailure(
   const earlier = refunds.slice(0, refunds.indexOf(failure))
   const totalWithFailure = sumByStatus(earlier, 'succeeded') + sumByStatus(earlier, 'pending') + failure.amount
   const countedTotal = sumMinorUnits([refunded, pendingRefunds], currency)
-  const withOutside = Math.max(totalWithFailure, countedTotal) + toMinorUnits(refundedOutside, currency)
+
+  // If the one new failure is a refund that the shop had counted, it may be older than the last failed one.
+  const currentTotal = sumByStatus(refunds, 'succeeded') + sumByStatus(refunds, 'pending')
+  const wasCounted = failures.length === failedRefundCount + 1 && currentTotal < countedTotal
+  const throughStripe = wasCounted ? countedTotal : Math.max(totalWithFailure, countedTotal)
+  const withOutside = throughStripe + toMinorUnits(refundedOutside, currency)
   const intendedTotal = Math.max(withOutside, toMinorUnits(failedRefund?.total ?? 0, currency))
 
   return { total: fromMinorUnits(intendedTotal, currency), reason: failure.failureReason ?? 'unknown', since: now }

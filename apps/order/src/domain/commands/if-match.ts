@@ -25,11 +25,23 @@ export function satisfiesIfMatch(ifMatch: string, order: LoggedOrder, ledger: Le
   return false
 }
 
-/** Includes the hold, so that a client can't ship an order that went on hold after the client had read it. */
+/** Includes the hold and pending refunds, so that a client can't ship or pay back an order without knowing of them. */
 function serializeContent(order: LoggedOrder): string {
   const { state, until, lines, extras, refunded, waived, packed, tracking, data } = order
   const payment = getOrderPayment(order)
   const hold = [getHoldReason({ ...order, payment }), payment?.withdrawnAt, payment?.withdrawals]
 
-  return JSON.stringify([state, until, lines, extras, refunded, waived, packed, tracking, data, hold])
+  return JSON.stringify([
+    state,
+    until,
+    lines,
+    extras,
+    refunded,
+    waived,
+    packed,
+    tracking,
+    data,
+    hold,
+    payment?.pendingRefunds,
+  ])
 }

@@ -4,6 +4,7 @@ import {
   BazaarError,
   calculateOrderTotal,
   calculateRefundDue,
+  calculateUnrefundedAmount,
   type Extra,
   getOrderPayment,
   type LineRequest,
@@ -17,8 +18,10 @@ import {
   type OrderLine,
   type OrderLogEvent,
   type OrderState,
+  type RefundMethod,
   type RefundParts,
   sumAmounts,
+  sumIssuedRefunds,
   type Tracking,
   toLoggedTracking,
   wasCharged,
@@ -41,6 +44,7 @@ export type OrderTransition = Pick<
   | 'data'
   | 'extras'
   | 'refunded'
+  | 'refundsByMethod'
   | 'refundPurposes'
   | 'waived'
   | 'request'
@@ -259,8 +263,9 @@ export function validateOrderTotal(lines: readonly OrderLine[], adjustments: rea
 }
 
 /** Records the total refunded so far. Refund notices may arrive out of order, so a lower total is ignored. */
-function refund(order: LoggedOrder, refunded: number, parts: RefundParts): OrderTransition | null {
+function refund(order: LoggedOrder, refunded: number, change: OrderChange): OrderTransition | null {
   if (refunded <= (order.refunded ?? 0)) return null
+  if (change.refundMethod !== undefined) return refundWithMethod(order, refunded, change.refundMethod, change)
 
   const isRefundable = getNextState(order, 'refund') !== null && wasPaid(order)
   if (!isRefundable) throw wrongStateError(order, 'refunded: it was not paid')
@@ -270,8 +275,41 @@ function refund(order: LoggedOrder, refunded: number, parts: RefundParts): Order
     throw new BazaarError('INVALID', `refunded must be at most the order total of ${total}, got ${refunded}`)
   }
 
-  const refundPurposes = addRefundPurposes(order, refunded, parts)
+  const refundPurposes = addRefundPurposes(order, refunded, change)
   return { ...noopTransition(order), refunded, ...(refundPurposes && { refundPurposes }) }
+}
+
+/** Records that staff paid the increase themselves. It comes on top of Stripe's refunds, including pending ones. */
+function refundWithMethod(
+  order: LoggedOrder,
+  refunded: number,
+  method: RefundMethod,
+  parts: RefundParts,
+): OrderTransition {
+  const payment = getOrderPayment(order)
+  const isRefundable = getNextState(order, 'refund') !== null && wasCharged(order)
+  if (!isRefundable) throw wrongStateError(order, 'refunded: it was not paid')
+  if (payment?.isVoid) throw wrongStateError(order, 'refunded: it was a test order')
+  if ((payment?.refundRequest ?? payment?.refundAttempt) !== undefined) {
+    throw wrongStateError(order, 'refunded in another way until Stripe has confirmed its last refund')
+  }
+
+  const { refunded: previous = 0, refundsByMethod } = order
+  const limit = sumAmounts([previous, calculateUnrefundedAmount({ ...order, payment })])
+  if (refunded > limit) {
+    const rule = `refunded must be at most ${limit}, which is what was paid less pending refunds and chargebacks`
+    throw new BazaarError('INVALID', `${rule}, got ${refunded}`)
+  }
+
+  const addIncrease = (total = 0): number => sumAmounts([total, refunded, -previous])
+  const refundPurposes = addRefundPurposes(order, addIncrease(sumIssuedRefunds(order)), parts)
+  return {
+    ...noopTransition(order),
+    refunded,
+    refundsByMethod: { ...refundsByMethod, [method]: addIncrease(refundsByMethod?.[method]) },
+    ...(refundPurposes && { refundPurposes }),
+    ...(payment && { payment: { ...payment, refundedOutside: addIncrease(payment.refundedOutside) } }),
+  }
 }
 
 /** Sets the total that is settled without a refund. It can grow only by what is due. */

@@ -17,6 +17,7 @@ import {
   sumAmounts,
   sumIssuedRefunds,
   sumPaidBack,
+  sumRefundsWithMethod,
   wasPaid,
 } from '@bazaar/contract'
 import { upgradingError } from '../state/errors.ts'
@@ -124,7 +125,10 @@ function describeTransition(order: LoggedOrder, transition: OrderTransition, req
 }
 
 function validateRefunded(order: LoggedOrder, refunded: number): void {
-  const limit = Math.max(wasPaid(order) ? calculateOrderTotal(order) : 0, order.payment?.amount ?? 0)
+  const paid = Math.max(wasPaid(order) ? calculateOrderTotal(order) : 0, order.payment?.amount ?? 0)
+
+  // Stripe's Dashboard can refund the whole payment, whatever staff have paid back themselves.
+  const limit = sumAmounts([paid, sumRefundsWithMethod(order)])
   if (refunded > limit) {
     throw new BazaarError('INVALID', `refunded must be at most the ${limit} that was paid, got ${refunded}`)
   }

@@ -220,7 +220,7 @@ function toPayment(entry: OrderLogEvent, booking: Booking): Omit<Payment, 'at'> 
   return {
     order: entry.number,
     reference: entry.reference,
-    payment: entry.payment?.intentId ?? entry.data?.payment,
+    payment: entry.change?.refundMethod ?? entry.payment?.intentId ?? entry.data?.payment,
     lines: entry.lines.map(({ name, quantity }) => ({ name, quantity })),
     extras: [...extras],
     amount,

@@ -1,5 +1,5 @@
 /** The dialogs that move an order along: shipping it, reserving it for longer, and canceling it. */
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderDetails, RefundMethod } from '@bazaar/contract'
 import {
   carriers,
   guessCarrier,
@@ -16,9 +16,11 @@ import { Notice } from '../ui/layout.tsx'
 import { cacheOrders } from './order-cache.ts'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
 import { countUnreturnedUnits, isPaidThroughStripe } from './order-helpers.ts'
-import { listProblems } from './order-status.ts'
+import { canRefund, listProblems } from './order-status.ts'
 import { formatDuration } from './order-timeline.ts'
 import { refundOrder, sendOrderUpdate, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
+import { manualRefundHint } from './refund-form.ts'
+import { RefundMethodField } from './refund-method-field.tsx'
 import { getRefundableAmount, isStillInShop } from './refund-plan.ts'
 
 /** Ships an order with an optional tracking number, or corrects the tracking of one that has shipped. */
@@ -100,6 +102,7 @@ export function ReservationDialog({ state }: { state: DialogState }) {
 export function CancelDialog({ state }: { state: DialogState }) {
   const { order } = state
   const [chosenRestock, setRestock] = useState<boolean | null>(null)
+  const [method, setMethod] = useState<RefundMethod>()
   const title = t('Cancel order #{number}?', { number: order.number })
 
   if (order.state === 'cancelled' || order.payment?.dispute !== undefined) {
@@ -125,12 +128,17 @@ export function CancelDialog({ state }: { state: DialogState }) {
     label: refundsNow ? t('Cancel and refund {amount}', values) : t('Cancel order'),
     isDangerous: true,
     run: () =>
-      refundsNow ? cancelAndRefund(order, restock) : updateOrderIfUnchanged(order, { state: 'cancelled', restock }),
+      refundsNow
+        ? cancelAndRefund(order, restock, method)
+        : updateOrderIfUnchanged(order, { state: 'cancelled', restock }),
   }
 
   return (
     <OrderDialog state={state} title={title} action={action} dismissLabel={t('Keep order')}>
-      {refundsNow && <p>{t('{amount} goes back to the original payment method.', values)}</p>}
+      {refundsNow && canRefund(order) && <RefundMethodField order={order} method={method} onChange={setMethod} />}
+      {refundsNow && (
+        <p>{method ? manualRefundHint : t('{amount} goes back to the original payment method.', values)}</p>
+      )}
       {refundable > 0 && !refundsNow && (
         <Notice title={t('You’ll owe the customer {amount}', values)}>
           {t('Pay the customer back the way they paid you, and then record the refund.')}
@@ -152,13 +160,13 @@ export function CancelDialog({ state }: { state: DialogState }) {
   )
 }
 
-async function cancelAndRefund(order: OrderDetails, restock: boolean): Promise<unknown> {
+async function cancelAndRefund(order: OrderDetails, restock: boolean, method?: RefundMethod): Promise<unknown> {
   const amount = getRefundableAmount(order)
 
-  // A refund can cancel the order in the same step, but then it restocks exactly if the order hasn't shipped.
-  if (restock === (order.packed !== true)) return refundOrder(order, amount, { cancel: true })
+  // A Stripe refund can cancel the order in the same step, but then it restocks exactly if the order hasn't shipped.
+  if (method === undefined && restock === (order.packed !== true)) return refundOrder(order, amount, { cancel: true })
 
   const canceled = await sendOrderUpdate(order, { state: 'cancelled', restock })
   cacheOrders([canceled])
-  return refundOrder(canceled, amount)
+  return refundOrder(canceled, amount, { method })
 }

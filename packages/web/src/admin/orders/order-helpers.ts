@@ -1,4 +1,4 @@
-import type { OrderDetails, OrderLine } from '@bazaar/contract'
+import type { OrderDetails, OrderLine, RefundMethod } from '@bazaar/contract'
 import { storeKeyPrefix } from '@bazaar/contract/api/order-status'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
 import { isStoreAdjustment } from '../../shared/adjustments.ts'
@@ -31,6 +31,10 @@ export const formatAdjustmentTitles = ({ extras = [], payment }: OrderDetails): 
 
 /** Only orders that were paid through Stripe can be refunded automatically. */
 export const isPaidThroughStripe = ({ payment }: OrderDetails): boolean => payment?.status === 'paid'
+
+/** Whether Stripe sends a refund. With a `method`, staff pay it themselves. */
+export const isSentByStripe = (order: OrderDetails, method: RefundMethod | undefined): boolean =>
+  method === undefined && isPaidThroughStripe(order)
 
 export type UnreturnedLine = { name: string; title: string; units: number }
 

@@ -58,10 +58,14 @@ function OrderTotals({ order }: { order: OrderDetails }) {
   const isPaid = hasBeenCharged(order) && type !== 'sell' && (payment?.amount ?? total) === total
 
   const { shipping, goodwill } = sumRefundsByPurpose(order, refunded)
+  const { cash = 0, card = 0, other = 0 } = order.refundsByMethod ?? {}
   const followingRows = [
     [t('Included tax'), isTaxIncluded ? payment?.tax : 0],
     [t('Charged by Stripe'), isPaid ? 0 : payment?.amount],
     [t('Refunded'), -refunded],
+    [t('Of that, in cash'), -cash],
+    [t('Of that, by card terminal'), -card],
+    [t('Of that, by bank transfer or other'), -other],
     [t('Of that, for shipping'), -shipping],
     [t('Of that, as goodwill'), -goodwill],
     [t('Refund pending'), -(payment?.pendingRefunds ?? 0)],

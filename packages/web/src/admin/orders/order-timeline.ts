@@ -152,7 +152,7 @@ function describeLines(
   return restock === false ? t('{items} returned', { items }) : t('{items} returned and restocked', { items })
 }
 
-function describeRefund({ refunded, waived }: OrderChange, progress: Progress): string | null {
+function describeRefund({ refunded, refundMethod, waived }: OrderChange, progress: Progress): string | null {
   if (waived === 0) return t('Marked as not settled')
   if (waived !== undefined) return t('{amount} in total settled without a refund', { amount: formatCurrency(waived) })
   if (refunded === undefined || refunded === progress.refunded) return null
@@ -161,6 +161,9 @@ function describeRefund({ refunded, waived }: OrderChange, progress: Progress): 
   progress.refunded = refunded
 
   const amount = formatCurrency(Math.abs(difference))
+  if (refundMethod === 'cash') return t('{amount} refunded in cash', { amount })
+  if (refundMethod === 'card') return t('{amount} refunded by card terminal', { amount })
+  if (refundMethod === 'other') return t('{amount} refunded by bank transfer or other', { amount })
   return difference > 0 ? t('{amount} refunded', { amount }) : t('The {amount} refund failed', { amount })
 }
 

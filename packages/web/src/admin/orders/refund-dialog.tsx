@@ -1,4 +1,4 @@
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderDetails, RefundMethod } from '@bazaar/contract'
 import { useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { QuantityStepper } from '../../shared/ui/components.tsx'
@@ -8,7 +8,7 @@ import { Field, MoneyInput, TextField } from '../ui/fields.tsx'
 import { Checkbox } from '../ui/form.tsx'
 import { isParseError } from '../ui/number-input.ts'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
-import { getLineTitle, isOnlineOrder, isPaidThroughStripe } from './order-helpers.ts'
+import { getLineTitle, isOnlineOrder, isSentByStripe } from './order-helpers.ts'
 import { ItemRow } from './order-items.tsx'
 import { canRefund } from './order-status.ts'
 import { updateOrderIfUnchanged } from './order-updates.ts'
@@ -19,9 +19,11 @@ import {
   recordFailedRefundAsPaid,
   submitRefund,
 } from './refund-form.ts'
+import { RefundMethodField } from './refund-method-field.tsx'
 import {
   chooseItems,
   createReturnChange,
+  getDefaultRefundMethod,
   getDefaultSelection,
   getFailedRefundAmount,
   getOutstandingRefund,
@@ -55,6 +57,7 @@ export function RefundDialog({ state }: { state: DialogState }) {
   const [selection, setSelection] = useChoice<RefundDraft>(order, () => getDefaultSelection(order))
   const [restock, setRestock] = useState(true)
   const [reason, setReason] = useState('')
+  const [method, setMethod] = useState(getDefaultRefundMethod(order))
 
   const title = t('Refund order #{number}', { number: order.number })
   if (!canRefund(order)) {
@@ -76,9 +79,9 @@ export function RefundDialog({ state }: { state: DialogState }) {
   const shippingValues = { amount: formatCurrency(shipping) }
   const values = { amount: formatCurrency(amount) }
   const action = {
-    label: isPaidThroughStripe(order) ? t('Refund {amount}', values) : t('Record {amount} refund', values),
+    label: isSentByStripe(order, method) ? t('Refund {amount}', values) : t('Record {amount} refund', values),
     isDisabled: amount === 0,
-    run: () => submitRefund(order, { quantities, includesShipping, restock, amount, reason: reason.trim() }),
+    run: () => submitRefund(order, { quantities, includesShipping, restock, amount, method, reason: reason.trim() }),
   }
 
   return (
@@ -98,9 +101,10 @@ export function RefundDialog({ state }: { state: DialogState }) {
       {(quantities.size > 0 || isCanceledByRefund(order, amount)) && (
         <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put items back in stock')} />
       )}
+      <RefundMethodField order={order} method={method} onChange={setMethod} />
       <Field
         label={t('Refund amount')}
-        hint={describeRefundEffects(order, quantities, amount)}
+        hint={describeRefundEffects(order, quantities, amount, method)}
         error={isParseError(parsed) && parsed}
       >
         <MoneyInput
@@ -122,12 +126,13 @@ export function RefundDialog({ state }: { state: DialogState }) {
 /** Settles a failed refund that the seller has paid in another way, such as by bank transfer. */
 export function RepaidDialog({ state }: { state: DialogState }) {
   const { order } = state
+  const [method, setMethod] = useState<RefundMethod>('other')
   const amount = getFailedRefundAmount(order)
   const values = { amount: formatCurrency(amount) }
   const action = {
     label: t('Record {amount} refund', values),
     isDisabled: amount === 0,
-    run: () => recordFailedRefundAsPaid(order),
+    run: () => recordFailedRefundAsPaid(order, method),
   }
 
   return (
@@ -138,6 +143,7 @@ export function RepaidDialog({ state }: { state: DialogState }) {
           values,
         )}
       </p>
+      <RefundMethodField method={method} onChange={chosen => setMethod(chosen ?? 'other')} />
     </OrderDialog>
   )
 }

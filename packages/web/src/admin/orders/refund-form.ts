@@ -1,4 +1,4 @@
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderDetails, RefundMethod } from '@bazaar/contract'
 import { sumAmounts, sumIssuedRefunds } from '@bazaar/contract/api/money'
 import { ApiRequestError, catchApiError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
@@ -7,10 +7,11 @@ import { getErrorMessages } from '../ui/error-messages.ts'
 import { isParseError, parsePriceInput } from '../ui/number-input.ts'
 import { showToast } from '../ui/toast-state.ts'
 import { cacheOrders } from './order-cache.ts'
-import { isPaidThroughStripe } from './order-helpers.ts'
+import { isSentByStripe } from './order-helpers.ts'
 import { isRefundUnderway } from './order-status.ts'
 import { refundOrder, sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 import {
+  createRefundChange,
   createReturnChange,
   getFailedRefundAmount,
   getOutstandingRefund,
@@ -24,7 +25,7 @@ import {
   withReturns,
 } from './refund-plan.ts'
 
-const manualRefundHint = t('This only records the refund. Pay the customer back the way they paid you.')
+export const manualRefundHint = t('This only records the refund. Pay the customer back yourself.')
 
 export function parseRefundAmount(text: string, order: OrderDetails): number | string {
   const amount = text.trim() === '' ? 0 : parsePriceInput(text.trim())
@@ -42,7 +43,12 @@ export function explainNoRefund(order: OrderDetails): string {
   return t('There is nothing left to refund.')
 }
 
-export function describeRefundEffects(order: OrderDetails, quantities: Quantities, amount: number): string {
+export function describeRefundEffects(
+  order: OrderDetails,
+  quantities: Quantities,
+  amount: number,
+  method?: RefundMethod,
+): string {
   const orderAfterReturns = withReturns(order, quantities)
   const isMoneyOnly = quantities.size === 0 && getOwedAmount(order) === 0 && selectAllItems(order).size > 0
   const stillOwed = sumAmounts([getOutstandingRefund(orderAfterReturns), -amount])
@@ -50,7 +56,7 @@ export function describeRefundEffects(order: OrderDetails, quantities: Quantitie
     isMoneyOnly && !isCanceledByRefund(order, amount) && t('No items are selected, so this refunds money only.'),
     stillOwed > 0 && t('You’ll still owe {amount} for the items.', { amount: formatCurrency(stillOwed) }),
     isCanceledByRefund(orderAfterReturns, amount) && t('A full refund cancels the order.'),
-    isPaidThroughStripe(orderAfterReturns)
+    isSentByStripe(order, method)
       ? t('Goes to the original payment method. You can’t undo a refund.')
       : manualRefundHint,
   ]
@@ -61,15 +67,16 @@ interface RefundInput extends RefundSelection {
   readonly restock: boolean
   readonly amount: number
   readonly reason: string
+  readonly method?: RefundMethod | undefined
 }
 
 /** The items come first. If the money then fails, the order shows what is owed, and nobody ships refunded items. */
 export async function submitRefund(
   order: OrderDetails,
-  { quantities, includesShipping, restock, amount, reason }: RefundInput,
+  { quantities, includesShipping, restock, amount, reason, method }: RefundInput,
 ): Promise<void> {
   const isCanceled = isCanceledByRefund(order, amount)
-  const cancelsWithRefund = isCanceled && restock && isPaidThroughStripe(order)
+  const cancelsWithRefund = isCanceled && restock && isSentByStripe(order, method)
   const itemChange = isCanceled
     ? { state: 'cancelled' as const, restock }
     : createReturnChange(order, quantities, restock)
@@ -84,7 +91,7 @@ export async function submitRefund(
   const parts = splitRefund(order, { quantities, includesShipping }, amount)
   let refunded = prepared
   const error = await catchApiError(async () => {
-    refunded = await refundOrder(prepared, amount, { cancel: cancelsWithRefund, ...parts })
+    refunded = await refundOrder(prepared, amount, { cancel: cancelsWithRefund, method, ...parts })
   })
   if (error !== null && !hasItemStep) throw error
   if (error !== null) {
@@ -100,9 +107,10 @@ export async function submitRefund(
 
   const values = { amount: formatCurrency(amount) }
   const reasonError = reason === '' ? null : await catchApiError(() => saveReason(refunded, reason))
-  const confirmation = refunded.payment?.pendingRefunds
-    ? t('A refund of {amount} is pending.', values)
-    : t('{amount} refunded.', values)
+  const confirmation =
+    method === undefined && refunded.payment?.pendingRefunds
+      ? t('A refund of {amount} is pending.', values)
+      : t('{amount} refunded.', values)
   showToast(reasonError === null ? confirmation : `${confirmation} ${t('The reason couldn’t be saved.')}`)
 }
 
@@ -110,5 +118,5 @@ export async function submitRefund(
 const saveReason = (order: OrderDetails, reason: string): Promise<void> =>
   updateOrderIfUnchanged({ ...order, version: undefined }, { data: { refund: reason } })
 
-export const recordFailedRefundAsPaid = (order: OrderDetails): Promise<void> =>
-  updateOrderIfUnchanged(order, { refunded: sumAmounts([sumIssuedRefunds(order), getFailedRefundAmount(order)]) })
+export const recordFailedRefundAsPaid = (order: OrderDetails, method: RefundMethod): Promise<void> =>
+  updateOrderIfUnchanged(order, createRefundChange(order, getFailedRefundAmount(order), method))

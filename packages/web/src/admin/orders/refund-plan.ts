@@ -1,5 +1,5 @@
 /** Works out what a refund amounts to, and what it does to the order. */
-import type { OrderChange, OrderDetails, RefundParts } from '@bazaar/contract'
+import type { OrderChange, OrderDetails, RefundMethod, RefundParts } from '@bazaar/contract'
 import {
   calculateRefundDue,
   calculateReturnedValue,
@@ -69,12 +69,9 @@ export function getRefundableShipping(order: OrderDetails): number {
   const { shipping, goodwill } = sumRefundsByPurpose(order, sumIssuedRefunds(order))
   const left = sumAmounts([getRefundableAmount(order), -getOwedAmount(order)])
   const leftAfterItems = sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)])
-  const unrefundedFees = sumAmounts([
-    order.payment?.amount ?? order.total,
-    -calculateReturnedValue(order),
-    -itemsValue,
-    -shipping,
-  ])
+  const lines = order.lines.map(line => ({ ...line, returned: line.quantity }))
+  const allItemsValue = calculateReturnedValue({ ...order, lines })
+  const unrefundedFees = sumAmounts([order.payment?.amount ?? order.total, -allItemsValue, -shipping])
   return Math.max(0, Math.min(left, leftAfterItems, unrefundedFees))
 }
 
@@ -141,6 +138,22 @@ export function splitRefund(order: OrderDetails, selection: RefundSelection, amo
   // After a withdrawal, the money is for items that are still on their way back.
   const goodwill = hasOpenWithdrawal(order) ? 0 : sumAmounts([rest, -shipping])
   return { ...(shipping > 0 && { shipping }), ...(goodwill > 0 && { goodwill }) }
+}
+
+/** Undefined if the money goes back through Stripe, or through a provider that the order's `data` names. */
+export function getDefaultRefundMethod({ payment, data }: OrderDetails): RefundMethod | undefined {
+  if (payment?.status === 'paid') return undefined
+  if (data?.payment === 'cash' || data?.payment === 'card') return data.payment
+  return data?.payment === undefined ? 'other' : undefined
+}
+
+/** The change that records money that staff paid back. Unlike a total for Stripe, it leaves out pending refunds. */
+export function createRefundChange(
+  { refunded = 0 }: OrderDetails,
+  amount: number,
+  refundMethod: RefundMethod | undefined,
+): OrderChange {
+  return { refunded: sumAmounts([refunded, amount]), ...(refundMethod && { refundMethod }) }
 }
 
 /** The change that records a return, or null if nothing is selected. It has totals, so a retry can't count twice. */

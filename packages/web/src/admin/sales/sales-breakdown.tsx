@@ -88,7 +88,7 @@ export function SalesSummary({ report }: { report: Sales }) {
 /** Shows the net payments by payment method, such as for counting the cash. */
 export function PaymentMethods({ payments }: { payments: readonly Payment[] }) {
   const getLabel = ({ payment = '', isOnline }: Payment) =>
-    paymentMethodLabels.get(payment) ?? (isOnline ? t('Online store') : t('Other'))
+    paymentMethodLabels.get(payment) ?? (isOnline && payment !== 'other' ? t('Online store') : t('Other'))
   const paymentsByMethod = Map.groupBy(payments, getLabel)
   if (paymentsByMethod.size < 2) return null
 

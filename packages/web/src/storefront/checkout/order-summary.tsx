@@ -12,7 +12,7 @@ import type { CheckoutOrder } from './order-data.ts'
 
 /** What was ordered, and what it cost. */
 export function OrderSummary({ order }: { order: CheckoutOrder }) {
-  const { lines, extras, total, refunded } = order
+  const { lines, extras, total, refunded, refundedOutside = 0 } = order
   const subtotal = lines.reduce((sum, { price, quantity }) => sum + price * quantity, 0)
 
   // The page is complete without the images.
@@ -38,11 +38,20 @@ export function OrderSummary({ order }: { order: CheckoutOrder }) {
       </div>
       {refunded > 0 && (
         <div class="sums">
-          <AmountRow
-            label={t('Refunded')}
-            note={t('To your original payment method')}
-            amount={formatStorePrice(-refunded)}
-          />
+          {refunded > refundedOutside && (
+            <AmountRow
+              label={t('Refunded')}
+              note={t('To your original payment method')}
+              amount={formatStorePrice(refundedOutside - refunded)}
+            />
+          )}
+          {refundedOutside > 0 && (
+            <AmountRow
+              label={t('Refunded')}
+              note={t('Paid to you directly')}
+              amount={formatStorePrice(-refundedOutside)}
+            />
+          )}
         </div>
       )}
     </div>

@@ -10,14 +10,12 @@ export const isWhollyWithdrawn = ({ withdrawals }: CheckoutOrder): boolean =>
   withdrawals.some(({ isPartial }) => !isPartial)
 
 export function describeOrderStatus(order: CheckoutOrder): [heading: string, detail?: string] {
-  const { state, isSlow, total, refunded, delivery, needsShipping } = order
+  const { state, isSlow, delivery, needsShipping } = order
   if (state === 'ended') return [t('This order wasn’t completed'), t('You weren’t charged.')]
 
   if (state === 'refunded') {
     const lateNote = wasPaidTooLate.value ? t('Your payment arrived too late, and the items had already sold out.') : ''
-    const amount = formatStorePrice(refunded || total)
-    const refundNote = t('{amount} is on its way back to you. It can take up to 10 business days.', { amount })
-    return [t('Your order was refunded'), `${lateNote} ${refundNote}`]
+    return [t('Your order was refunded'), `${lateNote} ${describeRefunds(order)}`]
   }
 
   if (state === 'unpaid' && !isSlow) return [t('Confirming your payment…')]
@@ -34,6 +32,18 @@ export function describeOrderStatus(order: CheckoutOrder): [heading: string, det
 
   const debitNote = t('Your bank needs a few days to process the payment. We hold your items until then.')
   return [t('Thank you! We got your order.'), isSlow ? debitNote : t('Keep this link to check on your order.')]
+}
+
+function describeRefunds({ total, refunded, refundedOutside = 0 }: CheckoutOrder): string {
+  const throughStripe = (refunded || total) - refundedOutside
+  const sentences = [
+    refundedOutside > 0 && t('We paid {amount} back to you directly.', { amount: formatStorePrice(refundedOutside) }),
+    throughStripe > 0 &&
+      t('{amount} is on its way back to you. It can take up to 10 business days.', {
+        amount: formatStorePrice(throughStripe),
+      }),
+  ]
+  return sentences.filter(Boolean).join(' ')
 }
 
 /** The law wants a receipt to have the statement, and the date and time (Directive 2011/83/EU, Article 11a). */

@@ -1,4 +1,11 @@
-import { getOrderPayment, isSaleEvent, listWithdrawals, type OrderLogEvent, type OrderPayment } from '@bazaar/contract'
+import {
+  getOrderPayment,
+  isSaleEvent,
+  listWithdrawals,
+  type OrderLogEvent,
+  type OrderPayment,
+  sumStripeRefunds,
+} from '@bazaar/contract'
 import { isPickup } from '@bazaar/contract/api/order-status'
 import type { StoreOrder } from '../../payments/settlement-types.ts'
 import type { OutboxEmail } from './outbox.ts'
@@ -49,7 +56,7 @@ export function findNewEmails({ entry, order, previous }: StoreOrderChange): Out
 
   // Older releases kept the sum only in the order. A rebuilt order learns of its old refunds in its second entry.
   const { refunded: total = 0, failedRefundCount = 0 } = payment
-  const totalBefore = before.refunded ?? (previous.before === undefined ? total : (previous.refunded ?? 0))
+  const totalBefore = before.refunded ?? (previous.before === undefined ? total : sumStripeRefunds(previous))
   if (total > totalBefore) {
     // A refund can still fail after it has succeeded, and its replacement then reaches the same total.
     const id = `refunded-${total}-${failedRefundCount}`

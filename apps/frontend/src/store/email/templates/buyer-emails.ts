@@ -5,6 +5,7 @@ import {
   fromLoggedTracking,
   getTrackingUrl,
   type OrderTerms,
+  sumAmounts,
 } from '@bazaar/contract'
 import { formatAddressLines } from '@bazaar/contract/api/address'
 import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/api/order-status'
@@ -238,8 +239,9 @@ function describeDelivery({ order, record, settings, language, wording }: Contex
 }
 
 function describeRefund({ order, refund, wording, formatMoney }: Context): Block[] {
+  const total = sumAmounts([refund?.total ?? 0, order.payment.refundedOutside ?? 0])
   const sentences = [
-    refund !== undefined && refund.total > refund.amount && wording.refundedSoFar(formatMoney(refund.total)),
+    refund !== undefined && total > refund.amount && wording.refundedSoFar(formatMoney(total)),
     order.state === 'cancelled' && wording.orderCanceled,
   ].filter(Boolean)
 
