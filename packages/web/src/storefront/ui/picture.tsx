@@ -15,7 +15,10 @@ interface PictureProps {
   priority?: PicturePriority
 }
 
-/** A product photo in a square that has its size before the photo loads. Only the gallery shows it uncropped. */
+/** An image whose sides differ by more than this factor doesn't pass for a square, so the grid gives it a margin. */
+const maxSquareRatio = 1.03
+
+/** A whole product photo, in a square that has its size before the photo loads. */
 export function Picture({ image, sizes, alt = '', priority = 'lazy' }: PictureProps) {
   if (image === null) {
     return (
@@ -27,25 +30,28 @@ export function Picture({ image, sizes, alt = '', priority = 'lazy' }: PicturePr
     )
   }
 
+  const { width, height } = image
+  const isOblong = Math.max(width, height) > maxSquareRatio * Math.min(width, height)
+  const frameClass = isOblong ? 'picture oblong' : 'picture'
   const isDeferred = priority === 'deferred'
   const photo = (
     <img
-      class={isDeferred ? undefined : 'picture'}
+      class={isDeferred ? undefined : frameClass}
       loading={isDeferred || priority === 'lazy' ? 'lazy' : undefined}
       fetchpriority={priority === 'high' ? 'high' : undefined}
       sizes={sizes}
       srcset={getSourceSet(image)}
       src={image.url}
-      width={image.width || undefined}
-      height={image.height || undefined}
+      width={width || undefined}
+      height={height || undefined}
       alt={alt}
     />
   )
 
-  return isDeferred ? <span class="picture deferred">{photo}</span> : photo
+  return isDeferred ? <span class={`${frameClass} deferred`}>{photo}</span> : photo
 }
 
-/** The longer side counts as the width, even where it's cropped, so that a phone's tiles load only thumbnails. */
+/** The longer side counts as the width, because it's the one that spans the square. */
 function getSourceSet({ url, thumbnailUrl, width, height }: ListingImage): string | undefined {
   const longerSide = Math.max(width, height)
   if (thumbnailUrl === null || longerSide <= maxThumbnailSidePx) return undefined
