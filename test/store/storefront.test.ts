@@ -283,6 +283,15 @@ t.test('US dollars are called USD where the local dollar is another', async t =>
   }
 })
 
+t.test('the grid shows images whole, and an option that the shop names is in the visitor’s language', async t => {
+  const page = await open(t, '/?lang=es')
+  const readFits = `[...document.querySelectorAll('.tile img')].map(image => getComputedStyle(image).objectFit)`
+  t.strictSame(new Set(await page.evaluate<string[]>(readFits)), new Set(['contain']))
+
+  await visit(page, `${cluster.url}/p/tour-shirt?lang=es`)
+  t.strictSame(await page.locator('legend').allTextContents(), ['Color', 'Talla'])
+})
+
 t.test('the URLs of older releases lead to their pages', async t => {
   const page = await open(t)
 
@@ -291,6 +300,7 @@ t.test('the URLs of older releases lead to their pages', async t => {
     ['/?lang=de#page/Terms%20%26%20privacy', '/policies/terms-privacy?lang=de'],
     ['/?paid=cs_test_unknown', '/order?paid=cs_test_unknown'],
     ['/?paid=cs_test_unknown#withdraw', '/withdraw?paid=cs_test_unknown'],
+    ['/order?lang=fr&paid=cs_test_unknown#withdraw', '/withdraw?lang=fr&paid=cs_test_unknown'],
     [`/#token=${cluster.adminToken}`, '/shop'],
     ['/#orders/1', '/shop#orders/1'],
     ['/cart?add=%#page/%', '/cart#page/%'],

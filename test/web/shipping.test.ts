@@ -291,6 +291,32 @@ t.test('closing out shows cash and card after an undone sale, without the online
   await assertAccessible(t, 'close out')
 })
 
+t.test("each slip of one print job is in its buyer's language, and so is Stripe's page", async t => {
+  const buyIn = (language: string, delivery: string) =>
+    buy(store, stripe, { lines, delivery, language }, { name: `Buyer ${language}`, address })
+  const getSlip = (language: string) =>
+    page
+      .getByRole('article')
+      .filter({ hasText: `Buyer ${language}` })
+      .innerText()
+
+  await buyIn('es', 'To Germany')
+  await buyIn('fr', 'To Germany')
+  const german = await buyIn('de', 'Pickup')
+
+  // Print rereads the orders, which must not lose their languages.
+  await goTo('ship/slips')
+  await page.evaluate('window.hasPrinted = false; window.print = () => { window.hasPrinted = true }')
+  await clickButton('Print')
+  await page.waitForFunction(() => Reflect.get(globalThis, 'hasPrinted'))
+  t.match(await getSlip('es'), /Dirección de envío.*Alemania.*Pedido.*\d+ [a-z]+ \d{4}.*Cant\.: 2.*¡Gracias/s)
+  t.match(await getSlip('fr'), /Adresse de livraison.*Allemagne.*Commande.*Qté\u00a0: 2.*Merci/s)
+
+  await goTo(`ship/slips/${german.number}`)
+  t.match(await getSlip('de'), /Abholung durch.*Bestellung.*\nAbholung\n.*2 Stk\./s)
+  t.ok(stripe.all('shipping_rate').some(rate => rate.display_name === 'Abholung'))
+})
+
 t.test('the browser logged no errors', async t => {
   t.same(browserErrors, [])
 })

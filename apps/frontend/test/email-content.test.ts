@@ -114,6 +114,31 @@ t.test('a new dollar store mentions neither VAT nor withdrawal, and says USD to 
   t.match(renderFor('US', defaultSettings), /Prices include VAT.*Right of withdrawal.*#withdraw/is, 'an older store')
 })
 
+t.test('a French email has a no-break space before every colon', async t => {
+  const record = createSampleBuyer('fr')
+
+  for (const kind of emailKinds) t.notMatch(render({ kind, record }).text, /[^\u00a0]:\s/, kind)
+  t.match(render({ record }).text, 'Total\u00a0: 25,00\u00a0€')
+})
+
+t.test("the titles that the admin suggests are in the buyer's language, and the seller's own stay", async t => {
+  const pages = ['Impressum', 'Our story', 'Terms', 'AGB'].map(title => ({ title, text: 'Text' }))
+  const settings = { ...defaultSettings, pages, delivery: [{ title: 'Local pickup', countries: [], price: 0 }] }
+  const pickup = createSampleOrder('pickup', settings, 'EUR', now)
+  const { text } = render({ order: pickup, settings, record: createSampleBuyer('es') })
+
+  t.notMatch(text, /Local pickup|Impressum/)
+  t.match(text, 'Recogida en persona: 0,00')
+  t.match(text, /Aviso legal: \S+policies\/impressum\nOur story: .*\nTerms: .*\nAGB: /)
+})
+
+t.test("the withdrawal link leads to the storefront, even if the order's page is on another website", async t => {
+  const record = { ...createSampleBuyer('en'), orderUrl: 'https://band.example/thanks?paid=cs_1' }
+  const { text } = render({ record, shopUrl: 'https://shop.example/merch/' })
+
+  t.match(text, 'Withdraw from contract: https://shop.example/merch/order?paid=cs_1#withdraw')
+})
+
 t.test("an email has the store's readable accent and header image, and links to its policy pages", async t => {
   const createHeader = (size: number) => ({ contentType: 'image/jpeg', bytes: Buffer.alloc(size) })
   const settings = { ...defaultSettings, pages: [{ title: 'Legal notice', text: 'Example Band' }] }

@@ -10,6 +10,7 @@ export interface Cart {
   readonly lines: readonly { name: string; quantity: number }[]
   readonly delivery?: string
   readonly instead?: string
+  readonly language?: string
 }
 
 export function tryCheckout(shop: TestShop, cart: Cart, headers?: RequestHeaders) {

@@ -145,6 +145,7 @@ export const OrderWithBuyer = Type.Object(
     ...OrderDetails.properties,
     buyer: optional(Buyer, 'Who placed the order.'),
     payerName: Type.Optional(Type.String({ description: "Who paid, if that isn't the recipient in `buyer.name`." })),
+    language: optional(Type.String(), 'The language in which the buyer shopped, such as `es`.'),
     note: Type.Optional(Type.String({ description: "The staff note. It's erased together with the buyer." })),
     withdrawnItems: optional(Type.Array(WithdrawnItems), 'What the buyer named in partial withdrawals.'),
     isErased: Type.Optional(Type.Literal(true, { description: "The buyer's data has been erased." })),

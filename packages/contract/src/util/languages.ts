@@ -2,6 +2,7 @@
 export const languages = {
   en: {
     stripeLocale: 'en',
+    colon: ':',
     taxNotes: {
       included: 'Prices include VAT.',
       excluded: 'Prices don’t include tax.',
@@ -12,6 +13,7 @@ export const languages = {
   },
   de: {
     stripeLocale: 'de',
+    colon: ':',
     taxNotes: {
       included: 'Alle Preise inkl. MwSt.',
       excluded: 'Alle Preise zzgl. Steuern.',
@@ -22,6 +24,7 @@ export const languages = {
   },
   es: {
     stripeLocale: 'es',
+    colon: ':',
     taxNotes: {
       included: 'Los precios incluyen IVA.',
       excluded: 'Los precios no incluyen impuestos.',
@@ -32,8 +35,9 @@ export const languages = {
   },
   fr: {
     stripeLocale: 'fr',
+    colon: '\u00a0:',
     taxNotes: {
-      included: 'Prix TTC.',
+      included: 'Prix TTC, TVA incluse.',
       excluded: 'Prix hors taxes.',
       'not-charged': 'TVA non applicable.',
       'small-business-de': 'TVA non applicable, selon le régime allemand des petites entreprises (§ 19 UStG).',

@@ -53,7 +53,7 @@ function HydratedStorefront() {
 }
 
 function followLegacyUrl(): boolean {
-  const url = findLegacyRedirect(kind === 'home')
+  const url = findLegacyRedirect(kind)
   if (url !== null) location.replace(url)
   return url !== null
 }

@@ -1,10 +1,14 @@
 import { type StorefrontLink, slugify } from '@bazaar/contract'
+import { translatePageTitles } from '@bazaar/contract/store/standard-titles'
 
-/** Returns each policy's page, relative to the shop's URL. Titles that give the same slug are numbered. */
-export function getPolicyLinks(policies: readonly { title: string }[]): StorefrontLink[] {
+/**
+ * Returns each policy's page, relative to the shop's URL. Its URL is the same in every language, and titles that give
+ * the same slug are numbered.
+ */
+export function getPolicyLinks(policies: readonly { title: string }[], language = 'en'): StorefrontLink[] {
   const usedSlugs = new Set<string>()
 
-  return policies.map(({ title }) => {
+  const links = policies.map(({ title }) => {
     const base = slugify(title) || 'policy'
     let slug = base
     for (let number = 2; usedSlugs.has(slug); number++) slug = `${base}-${number}`
@@ -12,4 +16,6 @@ export function getPolicyLinks(policies: readonly { title: string }[]): Storefro
 
     return { title, link: `policies/${slug}` }
   })
+
+  return translatePageTitles(links, language)
 }

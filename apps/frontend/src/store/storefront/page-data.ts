@@ -24,9 +24,9 @@ const notFound = { kind: 'not-found' } as const
 
 /** Collects what one page shows. Its size doesn't depend on the number of products. */
 export async function loadPageData(sources: StorefrontSources, request: PageRequest): Promise<StorefrontPageData> {
-  const content = await loadContent(sources, request.route)
+  const content = await loadContent(sources, request)
   return {
-    store: getStorefrontInfo(sources),
+    store: getStorefrontInfo(sources, request.language),
     content,
     link: getPageLink(content),
     keepsLanguage: request.keepsLanguage,
@@ -37,7 +37,7 @@ export function toCategoryLink({ name, slug }: StoreCategory): StorefrontLink {
   return { title: name, link: `c/${encodeURIComponent(slug)}` }
 }
 
-function getStorefrontInfo({ store, brandImages }: StorefrontSources): StorefrontInfo {
+function getStorefrontInfo({ store, brandImages }: StorefrontSources, language: string): StorefrontInfo {
   const { isOpen: _isOpen, marks: _marks, eraseAfterMonths: _eraseAfterMonths, pages, ...settings } = store.settings
 
   return {
@@ -45,14 +45,14 @@ function getStorefrontInfo({ store, brandImages }: StorefrontSources): Storefron
     currency: store.currency,
     state: store.state,
     isTest: store.isTest,
-    policies: getPolicyLinks(pages),
+    policies: getPolicyLinks(pages, language),
     logo: brandImages.describe('logo'),
     header: brandImages.describe('header'),
     guarantee: brandImages.describe('guarantee'),
   }
 }
 
-async function loadContent(sources: StorefrontSources, route: StorefrontRoute): Promise<StorefrontContent> {
+async function loadContent(sources: StorefrontSources, { route, language }: PageRequest): Promise<StorefrontContent> {
   const { store, listings } = sources
 
   switch (route.kind) {
@@ -66,7 +66,7 @@ async function loadContent(sources: StorefrontSources, route: StorefrontRoute): 
     }
     case 'policy': {
       const { pages } = store.settings
-      const links = getPolicyLinks(pages)
+      const links = getPolicyLinks(pages, language)
       const index = links.findIndex(({ link }) => link === `policies/${route.slug}`)
       const policy = links[index]
       return policy === undefined

@@ -1,4 +1,5 @@
 import { chooseLanguage, languages } from '@bazaar/contract'
+import { translateTitle } from '@bazaar/contract/store/standard-titles'
 import type Stripe from 'stripe'
 import type { CheckoutSession, Dispute, PaymentEvent, Refund, SessionLine, SessionRequest } from './types.ts'
 
@@ -47,7 +48,7 @@ export function toSessionParams(request: SessionRequest): SessionParams {
 
   const rate = {
     type: 'fixed_amount' as const,
-    display_name: shipping.title,
+    display_name: translateTitle(shipping.title, metadata.language),
     fixed_amount: { amount: shipping.price, currency },
     tax_behavior: taxBehavior,
     tax_code: shippingTaxCode,

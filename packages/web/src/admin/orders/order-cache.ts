@@ -148,8 +148,8 @@ function mergeIntoCache(
 
     // Erasure is final, so a response that was already on its way can't bring the data back.
     const source = cached.isErased && !order.isErased ? cached : choosePersonalData(order, cached)
-    const { buyer, payerName, note, withdrawnItems, isErased } = source
-    cache.set(order.number, { ...newest, buyer, payerName, note, withdrawnItems, isErased })
+    const { buyer, payerName, language, note, withdrawnItems, isErased } = source
+    cache.set(order.number, { ...newest, buyer, payerName, language, note, withdrawnItems, isErased })
   }
 
   if (cache.size > maxCachedOrders) {

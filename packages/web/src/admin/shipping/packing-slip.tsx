@@ -1,35 +1,43 @@
-import type { OrderWithBuyer } from '@bazaar/contract'
+import type { Language, OrderWithBuyer } from '@bazaar/contract'
+import { formatAddressLines } from '@bazaar/contract/api/address'
+import { translateTitle } from '@bazaar/contract/store/standard-titles'
+import { chooseLanguage } from '@bazaar/contract/util/languages'
 import { isForPickup } from '@bazaar/products'
-import { dateLocale, t } from '../../shared/i18n.ts'
+import { language as adminLanguage, dateLocale } from '../../shared/i18n.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
-import { formatInteger, toShopDate } from '../state/format.ts'
+import { toShopDate } from '../state/format.ts'
 import { externalUrl, shopInfo } from '../state/shop-state.ts'
 import { storeInfo } from '../state/store-info.ts'
-import { formatAddressLines } from '../ui/addresses.ts'
 import { getDisplayedSku } from '../ui/sku.ts'
 import { Thumbnail } from '../ui/thumbnail.tsx'
 import { getShippingMethod, lacksAddress } from './ship-orders.ts'
 import { SlipBarcode } from './slip-code.tsx'
+import { type SlipWording, slipWordings } from './slip-wording.ts'
 
 /** How many products fit on a sheet of A4 or Letter paper, even if each title wraps to two lines. */
 const maxLinesPerPage = 8
 
-const dateFormatter = new Intl.DateTimeFormat(dateLocale, { dateStyle: 'medium', timeZone: 'UTC' })
+interface SlipProps {
+  order: OrderWithBuyer
+  language: Language
+}
 
-/** An order's packing slip. It goes into the parcel, so it leaves out the staff note. */
+/** An order's packing slip. It goes into the parcel, so it's in the buyer's language and leaves out the staff note. */
 export function PackingSlip({ order }: { order: OrderWithBuyer }) {
+  const language = chooseLanguage(order.language ?? adminLanguage)
+  const wording = slipWordings[language]
   const lines = getUnreturnedLines(order)
   const pageCount = Math.max(1, Math.ceil(lines.length / maxLinesPerPage))
 
   return Array.from({ length: pageCount }, (_, index) => (
-    <article key={index} class="slip">
+    <article key={index} class="slip" lang={language}>
       <header class="row wrap between">
-        <ShopName />
+        <ShopName wording={wording} />
         <SlipBarcode number={order.number} />
       </header>
       <div class="pair">
-        <Destination order={order} />
-        <OrderFacts order={order} page={index + 1} pageCount={pageCount} />
+        <Destination order={order} language={language} />
+        <OrderFacts order={order} language={language} page={index + 1} pageCount={pageCount} />
       </div>
       {order.data?.note && <p class="remark">{order.data.note}</p>}
       <ul class="list">
@@ -41,64 +49,72 @@ export function PackingSlip({ order }: { order: OrderWithBuyer }) {
               <b>{title}</b>
               {getDisplayedSku({ name, title }) && <small>{name}</small>}
             </span>
-            <b class="money">{t('Qty {units}', { units: formatInteger(units) })}</b>
+            <b class="money">{wording.quantity(units.toLocaleString(language))}</b>
           </li>
         ))}
       </ul>
-      <SlipFooter />
+      <SlipFooter wording={wording} />
     </article>
   ))
 }
 
-function ShopName() {
+function ShopName({ wording }: { wording: SlipWording }) {
   const { name, logo } = storeInfo.value ?? {}
 
   return (
     <span class="row">
       {logo && <img class="logo" src={logo} alt="" />}
-      <b>{name || t('Packing slip')}</b>
+      <b>{name || wording.title}</b>
     </span>
   )
 }
 
-function Destination({ order }: { order: OrderWithBuyer }) {
+function Destination({ order, language }: SlipProps) {
+  const wording = slipWordings[language]
+
   return (
     <div>
-      <small>{isForPickup(order) ? t('Pickup for') : t('Ship to')}</small>
+      <small>{isForPickup(order) ? wording.pickupFor : wording.shipTo}</small>
       <address>
-        {formatAddressLines(order.buyer).map((line, index) => (
+        {formatAddressLines(order.buyer?.name, order.buyer?.address, language).map((line, index) => (
           <div key={index}>{line}</div>
         ))}
       </address>
-      {lacksAddress(order) && t('No shipping address')}
+      {lacksAddress(order) && wording.noAddress}
     </div>
   )
 }
 
-function OrderFacts({ order, page, pageCount }: { order: OrderWithBuyer; page: number; pageCount: number }) {
+function OrderFacts({ order, language, page, pageCount }: SlipProps & { page: number; pageCount: number }) {
   const { number, reference, createdAt, payment } = order
+  const wording = slipWordings[language]
 
   return (
     <div>
-      <small>{t('Order')}</small>
-      <b>#{number}</b>
+      <small>{wording.order}</small>
+      <b>{wording.number(number)}</b>
       {reference && payment === undefined && <div>{reference}</div>}
-      {createdAt && <div>{dateFormatter.format(new Date(toShopDate(createdAt)))}</div>}
-      <div>{getShippingMethod(order)}</div>
-      {payment?.isTest && <b>{t('Test order')}</b>}
-      {pageCount > 1 && <div>{t('Page {page} of {pageCount}', { page, pageCount })}</div>}
+      {createdAt && <div>{formatDate(createdAt, language)}</div>}
+      <div>{translateTitle(getShippingMethod(order), language)}</div>
+      {payment?.isTest && <b>{wording.testOrder}</b>}
+      {pageCount > 1 && <div>{wording.page(page, pageCount)}</div>}
     </div>
   )
 }
 
-function SlipFooter() {
+function formatDate(time: string, language: Language): string {
+  const locale = language === adminLanguage ? dateLocale : language
+  return new Date(toShopDate(time)).toLocaleDateString(locale, { dateStyle: 'medium', timeZone: 'UTC' })
+}
+
+function SlipFooter({ wording }: { wording: SlipWording }) {
   const website = shopInfo.value?.hasStore ? externalUrl.value?.replaceAll(/^https?:\/\/|\/$/g, '') : null
   const contact = [storeInfo.value?.contactEmail, website].filter(Boolean).join(' · ')
 
   return (
     <footer>
-      <b>{t('Thank you for your order!')}</b>
-      {contact && <small>{t('Questions or returns: {contact}', { contact })}</small>}
+      <b>{wording.thanks}</b>
+      {contact && <small>{wording.questions(contact)}</small>}
     </footer>
   )
 }

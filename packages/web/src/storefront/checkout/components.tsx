@@ -1,3 +1,4 @@
+import { translateTitle } from '@bazaar/contract/store/standard-titles'
 import type { ComponentChildren } from 'preact'
 import { language, t } from '../../shared/i18n.ts'
 import { formatStorePrice, toStoreUrl } from '../state/store-info.ts'
@@ -39,7 +40,7 @@ export const LoadingPage = ({ title, isUnreachable }: { title: string; isUnreach
 export const formatShippingPrice = (price: number): string => (price === 0 ? t('Free') : formatStorePrice(price))
 
 /** The pickup that a store without a pickup location offers is saved under its English title. */
-export const translateMethodTitle = (title: string): string => (title === 'Pickup' ? t('Pickup') : title)
+export const translateMethodTitle = (title: string): string => translateTitle(title, language)
 
 const regionNames = new Intl.DisplayNames(language, { type: 'region' })
 

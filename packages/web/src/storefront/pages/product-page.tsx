@@ -1,9 +1,10 @@
 import type { CartItem, ProductContent, ProductPageVariant } from '@bazaar/contract'
 import { getPriceRange, isOutOfStock } from '@bazaar/contract/store/price-range'
 import { followsEuRules } from '@bazaar/contract/store/region'
+import { translateTitle } from '@bazaar/contract/store/standard-titles'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { t } from '../../shared/i18n.ts'
+import { language, t } from '../../shared/i18n.ts'
 import { useLiveVariants } from '../state/live-stock.ts'
 import {
   getLanguageQuery,
@@ -145,7 +146,7 @@ function describeObstacle(
   if (storeState.value !== 'open') return t('Unavailable')
 
   const missingOption = options[selection.indexOf(null)]
-  if (missingOption !== undefined) return t('Select {option}', { option: missingOption.name })
+  if (missingOption) return t('Select {option}', { option: translateTitle(missingOption.name, language) })
 
   return matches.some(({ available }) => available > 0) ? null : t('Reserved for now')
 }

@@ -4,12 +4,15 @@ import {
   type EmailKind,
   fromLoggedTracking,
   getTrackingUrl,
+  type Language,
+  languages,
   type OrderTerms,
   sumAmounts,
 } from '@bazaar/contract'
 import { formatAddressLines } from '@bazaar/contract/api/address'
 import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/api/order-status'
 import { chooseCurrencyDisplay, followsEuRules } from '@bazaar/contract/store/region'
+import { translatePageTitles, translateTitle } from '@bazaar/contract/store/standard-titles'
 import { formatTaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import { getMethodTitle, getOrderTerms } from '../../checkout/order-terms.ts'
@@ -44,7 +47,7 @@ export interface BuyerEmailInput {
 interface Context extends BuyerEmailInput {
   /** The order's own terms replace today's. */
   readonly settings: BuyerEmailInput['settings'] & OrderTerms
-  readonly language: string
+  readonly language: Language
   readonly wording: Wording
   readonly formatMoney: (amount: number) => string
 }
@@ -101,7 +104,7 @@ export function createBuyerEmail(input: BuyerEmailInput): EmailDocument {
       { type: 'paragraph', text: wording.questions },
     ],
     footerLinks: createFooterLinks(context),
-    policies: isContractual ? settings.pages : [],
+    policies: isContractual ? translatePageTitles(settings.pages, language) : [],
   }
 }
 
@@ -161,12 +164,13 @@ function linkToOrder({ record, wording }: Context, mainLinks: readonly EmailLink
 }
 
 function describeTracking(context: Context): Block[] {
-  const { order, record, wording } = context
+  const { order, record, language, wording } = context
   if (order.tracking === undefined) return linkToOrder(context)
 
   const tracking = fromLoggedTracking(order.tracking)
   const url = getTrackingUrl(tracking, record.buyer?.address)
-  const text = `${wording.labels.trackingNumber}: ${`${tracking.carrier} ${tracking.number}`.trim()}`
+  const code = `${tracking.carrier} ${tracking.number}`.trim()
+  const text = `${wording.labels.trackingNumber}${languages[language].colon} ${code}`
 
   return [...linkToOrder(context, url ? [{ label: wording.labels.trackPackage, url }] : []), { type: 'note', text }]
 }
@@ -195,7 +199,7 @@ function summarizeOrder(context: Context): Block[] {
   const { extras = [], payment } = order
 
   const rows = extras.map(({ title, price }) => ({
-    label: wording.adjustmentTitles.get(title) ?? title,
+    label: wording.adjustmentTitles.get(title) ?? translateTitle(title, language),
     amount: formatMoney(price),
   }))
   const total = formatMoney(payment.amount ?? calculateOrderTotal(order))
@@ -232,7 +236,8 @@ function describeDelivery({ order, record, settings, language, wording }: Contex
   }
 
   const title = isPickup(order) ? labels.pickup : labels.shippingMethod
-  const lines = [getMethodTitle(order, settings), settings.deliveryText].filter(line => line && line !== title)
+  const method = translateTitle(getMethodTitle(order, settings) ?? '', language)
+  const lines = [method, settings.deliveryText].filter(line => line && line !== title)
   if (lines.length > 0) blocks.push({ type: 'section', title, text: lines.join('\n') })
 
   return blocks
@@ -249,18 +254,20 @@ function describeRefund({ order, refund, wording, formatMoney }: Context): Block
 }
 
 function createFooterLinks(context: Context): EmailLink[] {
-  const { kind, order, record, settings, wording } = context
+  const { kind, order, record, settings, shopUrl, language, wording } = context
   const { orderUrl } = record
   if (!orderUrl) return []
 
-  const links = getPolicyLinks(settings.pages).flatMap(({ title, link }) => {
+  const links = getPolicyLinks(settings.pages, language).flatMap(({ title, link }) => {
     const url = resolveUrl(link, context)
     return url ? { label: title, url } : []
   })
   if (!followsEuRules(settings)) return links
 
+  // The order's page may be on the seller's own website, which has no withdrawal form.
+  const pageUrl = shopUrl === undefined ? orderUrl : `${shopUrl}order${URL.parse(orderUrl)?.search ?? ''}`
   const canWithdraw = (kind !== 'withdrawal' || isPartlyWithdrawn(order.payment)) && order.state !== 'cancelled'
-  return canWithdraw ? [...links, { label: wording.labels.withdraw, url: `${orderUrl}#withdraw` }] : links
+  return canWithdraw ? [...links, { label: wording.labels.withdraw, url: `${pageUrl}#withdraw` }] : links
 }
 
 function resolveUrl(path: string, { shopUrl, record }: Context): string | undefined {

@@ -1,5 +1,6 @@
 /** The look of all emails. Mail programs ignore most CSS, so it's built from tables and inline styles. */
 
+import { chooseLanguage, languages } from '@bazaar/contract'
 import { adjustAccent } from '@bazaar/contract/store/color'
 
 /** The largest header image that is attached. A larger one would slow down every email, so it's left out. */
@@ -80,11 +81,13 @@ export function renderEmail(document: EmailDocument, brand: EmailBrand): Rendere
   }
 }
 
-function renderText({ heading, blocks, footerLinks = [], policies = [] }: EmailDocument, brand: EmailBrand): string {
-  const footer = [brand.name, ...footerLinks.map(renderTextLink)].join('\n')
+function renderText(document: EmailDocument, brand: EmailBrand): string {
+  const { language, heading, blocks, footerLinks = [], policies = [] } = document
+  const { colon } = languages[chooseLanguage(language)]
+  const footer = [brand.name, ...footerLinks.map(link => renderTextLink(link, colon))].join('\n')
   const parts = [
     heading,
-    ...blocks.map(renderTextBlock),
+    ...blocks.map(block => renderTextBlock(block, colon)),
     footer,
     ...policies.flatMap(({ title, text }) => [title, text]),
   ]
@@ -92,14 +95,14 @@ function renderText({ heading, blocks, footerLinks = [], policies = [] }: EmailD
   return `${parts.filter(part => part !== '').join('\n\n')}\n`
 }
 
-function renderTextBlock(block: Block): string {
+function renderTextBlock(block: Block, colon: string): string {
   switch (block.type) {
     case 'links':
-      return block.links.map(renderTextLink).join('\n')
+      return block.links.map(link => renderTextLink(link, colon)).join('\n')
     case 'items':
-      return [block.title, ...block.items.map(renderTextItem)].join('\n')
+      return [block.title, ...block.items.map(item => renderTextItem(item, colon))].join('\n')
     case 'totals':
-      return block.rows.map(({ label, amount }) => `${label}: ${amount}`).join('\n')
+      return block.rows.map(({ label, amount }) => `${label}${colon} ${amount}`).join('\n')
     case 'section':
       return `${block.title}\n${block.text}`
     default:
@@ -107,12 +110,12 @@ function renderTextBlock(block: Block): string {
   }
 }
 
-function renderTextLink({ label, url }: EmailLink): string {
-  return `${label}: ${url}`
+function renderTextLink({ label, url }: EmailLink, colon: string): string {
+  return `${label}${colon} ${url}`
 }
 
-function renderTextItem({ title, detail, amount }: Item): string {
-  return `- ${title}${detail ? ` (${detail})` : ''}${amount ? `: ${amount}` : ''}`
+function renderTextItem({ title, detail, amount }: Item, colon: string): string {
+  return `- ${title}${detail ? ` (${detail})` : ''}${amount ? `${colon} ${amount}` : ''}`
 }
 
 function renderHtml(document: EmailDocument, brand: EmailBrand): string {

@@ -1,11 +1,16 @@
+import type { Language } from '@bazaar/contract'
 import { adjustAccent } from '@bazaar/contract/store/color'
+import { chooseLanguage } from '@bazaar/contract/util/languages'
 import { useState } from 'preact/hooks'
-import { t } from '../../../shared/i18n.ts'
+import { language, t } from '../../../shared/i18n.ts'
 import { baseUrl, externalUrl, getProductTitle, products } from '../../state/shop-state.ts'
 import { CopyableText } from '../../ui/copyable-text.tsx'
 import { Card } from '../../ui/layout.tsx'
 import { LocalOnlyNotice, SelectField } from '../form/controls.tsx'
 import type { SectionProps } from '../form/store-settings.ts'
+
+/** The seller's website may be in a language that the admin lacks. */
+const buyLabels: Record<Language, string> = { en: 'Buy', de: 'Kaufen', es: 'Comprar', fr: 'Acheter' }
 
 export function ShareCard({ store }: SectionProps) {
   const storeUrl = externalUrl.value ?? baseUrl
@@ -21,6 +26,7 @@ export function ShareCard({ store }: SectionProps) {
 
 function BuyButtonBuilder({ storeUrl, accentColor }: { storeUrl: string; accentColor: string | null }) {
   const [chosenSku, setChosenSku] = useState<string | null>(null)
+  const [label, setLabel] = useState(buyLabels[chooseLanguage(language)])
   const [isOpen, setOpen] = useState(false)
   const skus = [...products.value.keys()]
   const sku = chosenSku ?? skus[0] ?? ''
@@ -37,7 +43,13 @@ function BuyButtonBuilder({ storeUrl, accentColor }: { storeUrl: string; accentC
             value={sku}
             onChange={setChosenSku}
           />
-          <CopyableText text={buildBuyButtonHtml(cartUrl, accentColor)} />
+          <SelectField
+            label={t('Button text')}
+            options={Object.values(buyLabels).map(text => [text, text])}
+            value={label}
+            onChange={setLabel}
+          />
+          <CopyableText text={buildBuyButtonHtml(cartUrl, label, accentColor)} />
           <small>
             {t('The button puts the product in your store’s cart, where customers see shipping and your terms.')}
           </small>
@@ -48,9 +60,9 @@ function BuyButtonBuilder({ storeUrl, accentColor }: { storeUrl: string; accentC
 }
 
 /** A plain link needs no script and no CORS, so it works in any website builder. */
-function buildBuyButtonHtml(url: string, accentColor: string | null): string {
+function buildBuyButtonHtml(url: string, label: string, accentColor: string | null): string {
   const colors = `background: ${adjustAccent(accentColor, 'light')}; color: #fff`
   const style = `display: inline-block; padding: 12px 24px; border-radius: 8px; ${colors}; text-decoration: none`
 
-  return `<a href="${url.replaceAll('&', '&amp;')}" style="${style}">${t('Buy')}</a>`
+  return `<a href="${url.replaceAll('&', '&amp;')}" style="${style}">${label}</a>`
 }

@@ -54,7 +54,6 @@ export const germanWording: Wording = {
   taxAdded: 'Zuzüglich der beim Bezahlen angezeigten Steuer.',
   adjustmentTitles: new Map([
     ['Discount', 'Rabatt'],
-    ['Pickup', 'Abholung'],
     ['Tax', 'Steuer'],
     ['Payment difference', 'Zahlungsdifferenz'],
   ]),

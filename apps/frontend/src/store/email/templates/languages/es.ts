@@ -52,7 +52,6 @@ export const spanishWording: Wording = {
   taxAdded: 'Más los impuestos indicados al pagar.',
   adjustmentTitles: new Map([
     ['Discount', 'Descuento'],
-    ['Pickup', 'Recogida'],
     ['Tax', 'Impuestos'],
     ['Payment difference', 'Diferencia de pago'],
   ]),

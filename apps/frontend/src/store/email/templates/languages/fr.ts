@@ -54,7 +54,6 @@ export const frenchWording: Wording = {
   taxAdded: 'Hors taxes indiquées lors du paiement.',
   adjustmentTitles: new Map([
     ['Discount', 'Réduction'],
-    ['Pickup', 'Retrait'],
     ['Tax', 'Taxes'],
     ['Payment difference', 'Écart de paiement'],
   ]),
