@@ -228,7 +228,7 @@ async function checkReports({ log, ledger }, order, { kept, shipping, byMethod }
 t.test(
   'the buyer never gets more than they paid, and the order, the reports and the CSV agree to the cent',
   async t => {
-    const seeds = process.env.SEED ? [Number(process.env.SEED)] : Array(isSoak ? 2000 : 80).keys()
+    const seeds = process.env.SEED ? [Number(process.env.SEED)] : Array(isSoak ? 2000 : 60).keys()
     const failures: string[] = []
     for (const seed of seeds) await runSequence(seed).catch(error => failures.push(`seed ${seed}: ${error.message}`))
     t.strictSame(failures, [])

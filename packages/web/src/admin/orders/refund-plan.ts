@@ -66,7 +66,8 @@ function getItemsValue(order: OrderDetails, quantities: Quantities): number {
 /** What can be refunded beyond the items: shipping with its tax, and any other fees. */
 export function getRefundableShipping(order: OrderDetails): number {
   const itemsValue = getItemsValue(order, selectAllItems(order))
-  const { shipping, goodwill } = sumRefundsByPurpose(order, sumIssuedRefunds(order))
+  const promised = sumAmounts([sumIssuedRefunds(order), getFailedRefundAmount(order)])
+  const { shipping, goodwill } = sumRefundsByPurpose(order, promised)
   const left = sumAmounts([getRefundableAmount(order), -getOwedAmount(order)])
   const leftAfterItems = sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)])
   const lines = order.lines.map(line => ({ ...line, returned: line.quantity }))
