@@ -11,8 +11,8 @@ t.test("the payments CSV uses the shop's time zone", async t => {
   const csv = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin')
   t.equal(
     csv,
-    '\ufefftime,order,reference,products,extras,amount,payment,Shipping,kind,tax,titles,country,time zone,utc time\r\n' +
-      '2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,,refund,,2 × Tux,,Europe/Berlin,2026-12-20T23:30:00.000Z\r\n',
+    '\ufefftime,order,reference,products,extras,amount,payment,Shipping,kind,tax,titles,country,time zone,utc time,sold at\r\n' +
+      '2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,,refund,,2 × Tux,,Europe/Berlin,2026-12-20T23:30:00.000Z,\r\n',
   )
 
   const german = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin', ',')
@@ -46,7 +46,7 @@ t.test('the payments CSV has a column for each order data field and adjustment',
   const [header = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
   t.match(
     [header.split(',').length, header],
-    [113, /,Shipping,tax,kind,/],
+    [114, /,Shipping,tax,kind,/],
     'with too many titles, keeps the most common',
   )
 })
@@ -78,4 +78,15 @@ t.test('a refund row reverses shipping, and every row has the tax, titles and co
       ['-5', 'chargeback', '', '1 × Night Trains', 'DE'],
     ],
   )
+})
+
+t.test("a Register sale has its time of sale, and an integration's field of that name keeps its column", async t => {
+  const data = { payment: 'cash', soldAt: '2026-12-31T22:30:00.000Z' }
+  const sale = { at: '2027-01-01T09:00:00.000Z', order: 1, lines: [], extras: [], amount: 9, data }
+  const [header, saleRow, refundRow] = exportPaymentsCsv([sale, { ...sale, amount: -9 }], 'Europe/Madrid').split('\r\n')
+  t.match(header, /,payment,kind,.*,utc time,sold at/)
+  t.match(saleRow, /^2027-01-01 10:00:00,.*Z,2026-12-31 23:30:00/)
+  t.notMatch(refundRow, '2026-12-31')
+
+  t.match(exportPaymentsCsv([{ ...sale, data: { ...data, soldAt: 'the fair' } }], 'UTC'), ',cash,the fair,sale,')
 })

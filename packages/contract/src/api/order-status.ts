@@ -140,3 +140,13 @@ export const voidPracticeSaleData = { voided: 'practice sale' } as const
 
 export const isVoidPracticeSale = ({ state, data }: Pick<StatusOrder, 'state' | 'data'>): boolean =>
   state === 'cancelled' && data?.voided === voidPracticeSaleData.voided
+
+/**
+ * When the Register took the money, which is long before the shop recorded it if the device was offline. Undefined for
+ * any other order, even if an integration has given it a custom field of the same name.
+ */
+export function getSaleTime({ data }: Pick<StatusOrder, 'data'>): string | undefined {
+  const { payment, soldAt } = data ?? {}
+  if (soldAt === undefined || (payment !== 'cash' && payment !== 'card')) return undefined
+  return new Date(soldAt).toJSON() === soldAt ? soldAt : undefined
+}

@@ -1,5 +1,6 @@
 import type { Payment } from '@bazaar/contract'
 import { formatAmount, sumAmounts } from '@bazaar/contract/api/money'
+import { getSaleTime } from '@bazaar/contract/api/order-status'
 import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/util/days'
 import type { DecimalSeparator } from '../model/amount.ts'
 import { escapeSpreadsheetText, formatCsv } from '../table/csv.ts'
@@ -15,7 +16,7 @@ export function createLocalTimeFormatter(zone: ShopTimeZone): (time: string) => 
 const maxAddedColumns = 100
 
 /** These follow the custom fields and adjustments, so that spreadsheets built on older files keep their columns. */
-const lastColumns = ['kind', 'tax', 'titles', 'country', 'time zone', 'utc time']
+const lastColumns = ['kind', 'tax', 'titles', 'country', 'time zone', 'utc time', 'sold at']
 
 /**
  * A CSV file for accounting, with a row per payment or refund (negative). Each custom order field and each adjustment,
@@ -38,6 +39,7 @@ export function exportPaymentsCsv(
     const titles = lines.map(({ name, title = name, quantity }) => `${quantity} × ${title}`).join(', ')
     const adjustments = extras.map(({ title, price }) => `${title} ${formatAmount(price)}`).join(', ')
     const method = payment.payment ?? data.payment ?? ''
+    const soldAt = isCharge(payment) ? getSaleTime(payment) : undefined
 
     return [
       formatTime(at),
@@ -55,22 +57,26 @@ export function exportPaymentsCsv(
       escapeSpreadsheetText(payment.country ?? ''),
       getDisplayZone(Date.parse(at), zone),
       at,
+      soldAt === undefined ? '' : formatTime(soldAt),
     ]
   })
 
   return formatCsv([buildPaymentHeaders(dataKeys, adjustmentTitles), ...rows], decimalSeparator)
 }
 
-/** `payment` has a column of its own. An online order's `page` is the secret in its buyer's link. */
+const isCharge = ({ amount, kind }: Payment): boolean => amount >= 0 && kind === undefined
+
+/** `payment` and the time of sale have their own columns. An online order's `page` is the secret in its buyer's link. */
 function listCustomFields({ data = {}, isOnline }: Payment): string[] {
   const hiddenKeys = isOnline ? ['payment', 'packer', 'page', 'mail'] : ['payment', 'packer']
+  if (getSaleTime({ data }) !== undefined) hiddenKeys.push('soldAt')
   return Object.keys(data).filter(key => !hiddenKeys.includes(key))
 }
 
 /** A payment adds to an adjustment's column and a refund subtracts from it, so its sum is what the seller kept. */
-function getAdjustmentCell({ extras, reversedExtras = [], amount, kind }: Payment, title: string): number | '' {
-  const isCharge = amount >= 0 && kind === undefined
-  const prices = (isCharge ? extras : reversedExtras)
+function getAdjustmentCell(payment: Payment, title: string): number | '' {
+  const { extras, reversedExtras = [] } = payment
+  const prices = (isCharge(payment) ? extras : reversedExtras)
     .filter(adjustment => adjustment.title === title)
     .map(({ price }) => price)
   return prices.length === 0 ? '' : sumAmounts(prices)
