@@ -72,6 +72,41 @@ t.test('a count below what is sold stops the sale and names the orders, also whe
   }
 })
 
+t.test('after a short count, dialogs on any device start with restocking off, until a recount', async t => {
+  const other = await openPage(t, browser, `${shop.url}/shop#token=${shop.adminToken}`)
+  const dialog = other.getByRole('dialog')
+  const restock = dialog.getByRole('checkbox', { name: /back in stock/ })
+  const openDialog = async (path: string) => {
+    await other.evaluate(`location.hash = 'orders/${path}'`)
+    await other.reload()
+  }
+
+  for (const name of ['refund', 'return', 'cancel']) {
+    await openDialog(`1/${name}`)
+    await dialog.getByText('The last count found too few for open orders: Bowl.').waitFor()
+    t.notOk(await restock.isChecked(), name)
+  }
+
+  await shop.requestOrThrow('POST', '/products/Mug/stock', { quantity: 1 })
+  const held = await shop.requestOrThrow('POST', '/orders', { lines: [{ name: 'Mug', quantity: 6 }], hold: 900 })
+  await saveCounts({ Mug: 2 })
+  await openDialog(`${held.number}/cancel`)
+  await dialog.getByRole('button', { name: 'Cancel order' }).click()
+  await dialog.waitFor({ state: 'hidden' })
+  t.hasStrict(await shop.requestOrThrow('GET', '/products/Mug'), { quantity: 0, onShelf: 2 })
+
+  // This recount finds what the shop expects.
+  await page.reload()
+  await goTo('products/count')
+  await page.getByLabel('Count of Mug').fill('2')
+  await page.getByRole('link', { name: /^Finish/ }).click()
+  await page.getByRole('button', { name: /^Save/ }).click()
+  await page.waitForURL(/#products$/)
+  await openDialog(`${pickup.number}/cancel`)
+  await dialog.locator('[type=submit]:enabled:not([aria-disabled=true])').waitFor()
+  t.ok(await restock.isChecked())
+})
+
 t.test('the carrier chosen in a tracking import is suggested for the next order', async t => {
   await goTo('ship/ready/import')
   const buffer = Buffer.from('Order Number,Tracking Number\n1,7023210039414601\n')

@@ -14,6 +14,7 @@ const context = (await openPage(t, browser, cluster.url, { viewport: { width: 37
 
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).last().click()
 const getUndecided = (page: Page) => page.getByRole('region', { name: 'Unconfirmed sale' })
+const getSaleBar = (page: Page) => page.getByRole('region', { name: 'Current sale' }).locator('[aria-expanded]')
 const listOrders = () => callApi<OrderDetails[]>('GET', `/orders?before=${Number.MAX_SAFE_INTEGER}`)
 
 t.test('of five offline sales in a closed tab, four are recorded once, and the sold-out one is shown', async t => {
@@ -24,6 +25,7 @@ t.test('of five offline sales in a closed tab, four are recorded once, and the s
     await click(stall, 'Cash')
   }
   await stall.getByText('Not confirmed yet: 5 sales').waitFor()
+  t.match(await stall.locator('.keys li', { hasText: 'Kite' }).textContent(), '98 left')
   await click(stall, 'Close out')
   await stall.getByText('Unconfirmed sales on this device').waitFor()
   await callApi('POST', '/orders', { name: 'Whale', quantity: 100 })
@@ -70,6 +72,7 @@ t.test('a sale whose price changed meanwhile is recorded at the amount paid, or 
 t.test('a reservation whose response is lost and a pay-later order both count once in Close out', async t => {
   const stall = await openRegister()
   await click(stall, 'Add Kite')
+  await getSaleBar(stall).click()
   await click(stall, 'Reserve for 15 minutes')
   await stall.getByText('Order #8 is reserved').waitFor()
   await stall.route('**/orders/8', route =>
@@ -85,7 +88,9 @@ t.test('a reservation whose response is lost and a pay-later order both count on
 
   const page = await openRegister()
   await page.getByText('Not confirmed yet').waitFor({ state: 'hidden' })
-  for (const name of ['Add Kite', 'Pay later', 'Create order']) await click(page, name)
+  await click(page, 'Add Kite')
+  await getSaleBar(page).click()
+  for (const name of ['Pay later', 'Create order']) await click(page, name)
   await page.getByText('Order #9 is reserved until').waitFor()
   await page.evaluate("location.hash = 'orders/9'")
   await click(page, 'Mark as paid')
@@ -98,6 +103,46 @@ t.test('a reservation whose response is lost and a pay-later order both count on
   t.equal(await page.getByRole('region', { name: 'Card' }).textContent(), 'Card€42.003 sales€42.00')
   t.equal(await getUndecided(page).count(), 0)
   t.same(browserErrors, [])
+})
+
+t.test('on a phone, the sale is a bar with the last item, which opens to show every line', async t => {
+  const page = await openRegister()
+  const tiles = page.locator('.keys button:enabled')
+  for (const index of [0, 1, 2, 3, 4, 5]) await tiles.nth(index).click()
+  await click(page, 'Add Tux')
+  await page.evaluate('scrollTo(0, 0)')
+
+  const sale = page.getByRole('region', { name: 'Current sale' })
+  t.match(await getSaleBar(page).textContent(), /^\d × Tux 7 items in total €\d/)
+  t.ok(((await sale.boundingBox())?.height ?? Infinity) < 140, 'the bar leaves the products in view')
+  t.same(await findAccessibilityViolations(page), [])
+
+  await getSaleBar(page).click()
+  await sale.getByRole('listitem').first().waitFor()
+  const isCovered = `element => {
+    const { x, y, width, height } = element.getBoundingClientRect()
+    return !element.contains(document.elementFromPoint(x + width / 2, y + height - 2))
+  }`
+  t.equal(await page.evaluate(`[...document.querySelectorAll('.till :is(li, .button)')].some(${isCovered})`), false)
+  t.same(await findAccessibilityViolations(page), [])
+
+  await click(page, 'Cash')
+  await page.getByText(/is paid/).waitFor()
+  await click(page, 'Add Tux')
+  t.equal(await getSaleBar(page).getAttribute('aria-expanded'), 'false', 'the next sale starts closed')
+  await page.close()
+})
+
+t.test("Close out lists an earlier day's sale separately, and the order shows its time", async t => {
+  const data = { payment: 'card', soldAt: '2025-06-15T12:00:00.000Z' }
+  const { number } = await callApi<OrderDetails>('POST', '/orders', { lines: [{ name: 'Kite', quantity: 1 }], data })
+  const page = await openRegister()
+  await click(page, 'Close out')
+  t.match(await page.getByRole('region', { name: 'earlier days' }).textContent(), /Jun 1\d · Card · 1 sale€15.00/)
+  t.match(await page.getByRole('region', { name: 'Card' }).textContent(), 'Card€42.00')
+
+  await page.evaluate(`location.hash = 'orders/${number}'`)
+  await page.getByText(/^Sold at: .*June 1\d, 2025, \d+:\d\d/).waitFor()
 })
 
 async function openRegister(): Promise<Page> {

@@ -17,19 +17,26 @@ import {
 } from '../src/admin/register/cart.ts'
 import { describeObstacle, describeReduction, summarizeCart } from '../src/admin/register/cart-lines.ts'
 import { calculateChange, calculateCloseOut } from '../src/admin/register/cash.ts'
+import { separateEarlierSales } from '../src/admin/register/earlier-sales.ts'
 import { adoptOutboxSale, completeSale, payReservation } from '../src/admin/register/sales.ts'
 import { getNetSales } from '../src/admin/sales/sales-report.ts'
 import { resumeOutbox, settledListeners } from '../src/admin/state/outbox.ts'
+import { findShortProducts, shortCountReason } from '../src/admin/state/short-counts.ts'
+import { syncServerClock } from '../src/shared/clock.ts'
 import { getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
 import { openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 
 const lines = [{ name: 'MUG', quantity: 2, price: 8.1 }]
 const sale = { number: 7, state: 'placed', total: 16.2, lines, expiresAt: null, version: '"1"' }
+const soldAt = '2026-12-31T23:30:00.000Z'
+const uncounted = { data: [], next: null, corrections: 0 }
+const countedShort = { data: [{ what: 'counted', change: -1, reason: shortCountReason }], next: null }
 const readCart = () => Object.fromEntries(registerCart.value)
 
 t.beforeEach(() => {
   openAdmin()
+  syncServerClock(Date.parse(soldAt))
   registerCart.value = new Map([['MUG', 2]])
 })
 
@@ -71,7 +78,7 @@ t.test('a double click sells once at the shown prices, and empties the cart at o
   t.strictSame(readCart(), {})
   await Promise.all(clicks)
 
-  t.strictSame(requests, [['POST /orders', { data: { payment: 'cash' }, lines }]])
+  t.strictSame(requests, [['POST /orders', { data: { payment: 'cash', soldAt }, lines }]])
   t.hasStrict(registerMessage.value, { title: 'Order #7 is paid: €16.20', detail: 'Change due: €3.80' })
 })
 
@@ -99,23 +106,67 @@ t.test('an order that a reload interrupted is resent under its key, and empties 
 })
 
 t.test('undoing a sale cancels it, records the refund, and puts its items back in the cart', async t => {
-  const { requests, headers } = mockApi({ data: sale }, { data: { ...sale, version: '"2"' } }, { data: sale })
+  const { requests, headers } = mockApi(
+    { data: sale },
+    uncounted,
+    { data: { ...sale, version: '"2"' } },
+    { data: sale },
+  )
   await completeSale('card')
   const undo = registerMessage.value?.onUndo
   addToCart('MUG')
   await undo?.()
 
   t.strictSame(requests, [
-    ['POST /orders', { data: { payment: 'card' }, lines }],
+    ['POST /orders', { data: { payment: 'card', soldAt }, lines }],
+    ['GET /products/MUG/history'],
     ['PATCH /orders/7', { state: 'cancelled' }],
     ['PATCH /orders/7', { refunded: 16.2 }],
   ])
   t.strictSame(
     headers.map(sent => sent['if-match']),
-    [undefined, '"1"', '"2"'],
+    [undefined, undefined, '"1"', '"2"'],
   )
   t.strictSame(readCart(), { MUG: 3 })
   t.match(registerMessage.value?.detail, 'refund €16.20 on your terminal')
+})
+
+t.test('after a short count, undoing a sale or releasing a reservation restocks nothing', async t => {
+  mockApi({ data: sale })
+  await completeSale('cash')
+
+  for (const cancel of [registerMessage.value?.onUndo, () => cancelReservation(sale as never)]) {
+    const { requests } = mockApi(countedShort, { data: sale }, { data: sale })
+    await cancel?.()
+    t.strictSame(requests[1], ['PATCH /orders/7', { state: 'cancelled', restock: false }])
+    t.match(registerMessage.value?.detail, 'count its items again')
+  }
+})
+
+t.test('a product stays short until it is counted or delivered, and a failed check is an error', async t => {
+  for (const [what, change, shortNames] of [
+    ['cancelled', 0, ['MUG']],
+    ['stocked', -1, ['MUG']],
+    ['stocked', 1, []],
+    ['counted', 0, []],
+  ] as const) {
+    mockApi({ data: [{ what, change }], next: '5-0' }, countedShort)
+    t.strictSame(await findShortProducts(lines), shortNames, `${what} ${change}`)
+  }
+
+  mockApi()
+  await t.rejects(findShortProducts(lines))
+})
+
+t.test("closing out keeps an earlier day's sale apart, but not its refund", async t => {
+  const data = { payment: 'cash', soldAt }
+  const late = { at: '2027-01-02T12:00:00.000Z', amount: 5, data }
+  const sameDay = [
+    { ...late, amount: -5 },
+    { ...late, at: soldAt },
+    { ...late, data: { payment: 'cash' } },
+  ]
+  t.strictSame(separateEarlierSales([late, ...sameDay] as never), { sameDay, earlier: [{ ...late, soldAt }] })
 })
 
 t.test('a reservation that is short on stock keeps its cart, which can be reduced to what is left', async t => {
@@ -165,19 +216,27 @@ t.test('a guest buys one product at a time, only in an open shop, and none with 
 })
 
 t.test('a reservation lasts 15 minutes, and is listed until it is paid or canceled', async t => {
-  for (const [number, settle, change] of [
-    [8, (order: OrderDetails) => payReservation(order, 'cash'), { state: 'placed', data: { payment: 'cash' } }],
-    [9, cancelReservation, { state: 'cancelled' }],
+  for (const [number, settle, change, reads] of [
+    [
+      8,
+      (order: OrderDetails) => payReservation(order, 'cash'),
+      { state: 'placed', data: { payment: 'cash', soldAt } },
+      [],
+    ],
+    [9, cancelReservation, { state: 'cancelled' }, [uncounted]],
   ] as const) {
     const held = { ...sale, number, state: 'held' }
-    const { requests } = mockApi({ data: held }, { data: held }, { data: { ...held, ...change, version: '"2"' } })
+    const { requests } = mockApi({ data: held }, { data: held }, ...reads, {
+      data: { ...held, ...change, version: '"2"' },
+    })
     setCartQuantity('MUG', 2)
     await reserveCart()
     await renewReservation(registerReservations.value[0])
+    syncServerClock(Date.parse(soldAt))
     await settle(registerReservations.value[0])
 
     t.strictSame(
-      requests.map(([, body]) => body),
+      requests.flatMap(([, body]) => body ?? []),
       [{ hold: 900, lines }, { hold: 900 }, change],
     )
     t.strictSame(registerReservations.value, [])

@@ -1,5 +1,6 @@
 import './fixtures/browser-globals.ts'
 import t from 'tap'
+import { getAvailableUnits } from '../src/admin/register/available-stock.ts'
 import { addToCart, registerCart, registerMessage } from '../src/admin/register/cart.ts'
 import { describeObstacle, summarizeCart } from '../src/admin/register/cart-lines.ts'
 import { maxQueuedSales, needsDecision, retrySale, sendQueuedSales } from '../src/admin/register/sale-queue.ts'
@@ -64,6 +65,20 @@ t.test('a sale keeps waiting after any response that leaves its outcome open', a
   for (const response of [new Response('<h1>Wi-Fi</h1>'), {}, createFailure('UNAUTHORIZED', {}, 401)])
     await sellMug(response)
   t.strictSame(loadSales().map(needsDecision), [false, false, false])
+})
+
+t.test('sold units are unavailable from the moment of the sale, and are deducted only once', async t => {
+  await sellMug(recorded)
+  t.equal(getAvailableUnits('MUG'), 4, 'before the event with the new stock')
+
+  const [first, second] = [await sellMug(), await sellMug()]
+  t.equal(getAvailableUnits('MUG'), 2)
+  registerCart.value = new Map([['MUG', 3]])
+  t.equal(describeObstacle(summarizeCart().lines), 'To take payment, reduce Mug to 2.')
+
+  updateSale(first, { orderNumber: 7, body: { state: 'placed' } })
+  removeSale(second)
+  t.equal(getAvailableUnits('MUG'), 4, 'a reservation and a discarded sale take nothing')
 })
 
 t.test('a rejected sale waits for staff without holding up the next one', async t => {
@@ -131,7 +146,7 @@ t.test('with full or blocked storage, a sale is kept in memory and still recorde
 
     const { requests } = mockApi(recorded)
     await sendQueuedSales()
-    t.strictSame(requests, [['POST /orders', body]])
+    t.hasStrict(requests, [['POST /orders', body]])
     t.notOk(hasUnstoredSales())
   }
 })

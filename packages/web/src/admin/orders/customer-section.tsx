@@ -1,8 +1,9 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { isAbandonedCart, isPickup } from '@bazaar/contract/api/order-status'
+import { getSaleTime, isAbandonedCart, isPickup } from '@bazaar/contract/api/order-status'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
+import { formatLongDate, formatTimeOfDay, toShopDate } from '../state/format.ts'
 import { Button } from '../ui/button.tsx'
 import { getErrorMessages } from '../ui/error-messages.ts'
 import { Field } from '../ui/fields.tsx'
@@ -155,6 +156,8 @@ function AdditionalDetails({ order }: { order: OrderWithBuyer }) {
 
   const describeField = ([name, text]: [string, string]): [string, string | undefined] => {
     if (name === 'payment') return [t('Payment'), paymentMethodLabels.get(text) ?? text]
+    if (name === 'soldAt' && getSaleTime(order) !== undefined)
+      return [t('Sold at'), `${formatLongDate(toShopDate(text))}, ${formatTimeOfDay(text)}`]
     if (name === 'pickedUpAt') return [t('Picked up'), formatOrderTime(Date.parse(text))]
     if (name === 'packer') return [t('Packed by'), parsePackerName(data)]
     if (name === 'missing')

@@ -11,7 +11,6 @@ import { useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
 import { Field, TextField } from '../ui/fields.tsx'
-import { Checkbox } from '../ui/form.tsx'
 import { Notice } from '../ui/layout.tsx'
 import { cacheOrders } from './order-cache.ts'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
@@ -22,6 +21,7 @@ import { refundOrder, sendOrderUpdate, shipOrder, updateOrderIfUnchanged } from 
 import { manualRefundHint } from './refund-form.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
 import { getRefundableAmount, isStillInShop } from './refund-plan.ts'
+import { RestockField, useRestockChoice } from './restock-choice.tsx'
 
 /** Ships an order with an optional tracking number, or corrects the tracking of one that has shipped. */
 export function TrackingDialog({ state }: { state: DialogState }) {
@@ -101,7 +101,8 @@ export function ReservationDialog({ state }: { state: DialogState }) {
 
 export function CancelDialog({ state }: { state: DialogState }) {
   const { order } = state
-  const [chosenRestock, setRestock] = useState<boolean | null>(null)
+  const isPaid = order.state === 'placed'
+  const restockChoice = useRestockChoice(order, { isOnByDefault: !isPaid || isStillInShop(order) })
   const [method, setMethod] = useState<RefundMethod>()
   const title = t('Cancel order #{number}?', { number: order.number })
 
@@ -117,8 +118,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
     )
   }
 
-  const isPaid = order.state === 'placed'
-  const restock = !isPaid || (chosenRestock ?? isStillInShop(order))
+  const { restock, warning, isChecking } = restockChoice
   const refundable = getRefundableAmount(order)
   const refundsNow = refundable > 0 && isPaidThroughStripe(order)
   const values = { amount: formatCurrency(refundable) }
@@ -127,6 +127,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
   const action = {
     label: refundsNow ? t('Cancel and refund {amount}', values) : t('Cancel order'),
     isDangerous: true,
+    isDisabled: isChecking,
     run: () =>
       refundsNow
         ? cancelAndRefund(order, restock, method)
@@ -144,16 +145,12 @@ export function CancelDialog({ state }: { state: DialogState }) {
           {t('Pay the customer back the way they paid you, and then record the refund.')}
         </Notice>
       )}
-      {order.state === 'held' && <p>{t('The reserved items go back in stock.')}</p>}
+      {order.state === 'held' && warning === null && <p>{t('The reserved items go back in stock.')}</p>}
       {order.payment?.status === 'processing' && (
         <p>{t('If the bank debit still clears, it’s refunded automatically.')}</p>
       )}
-      {isPaid && count > 0 && (
-        <Checkbox
-          checked={restock}
-          onChange={() => setRestock(!restock)}
-          label={t('Put {count} items back in stock', { count })}
-        />
+      {(isPaid || warning !== null) && count > 0 && (
+        <RestockField choice={restockChoice} label={t('Put {count} items back in stock', { count })} />
       )}
       <p class="quiet">{t('You can’t undo this.')}</p>
     </OrderDialog>

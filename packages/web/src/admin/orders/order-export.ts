@@ -1,4 +1,5 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
+import { getSaleTime } from '@bazaar/contract/api/order-status'
 import { escapeSpreadsheetText, formatCsv } from '@bazaar/products'
 import { t } from '../../shared/i18n.ts'
 import { decimalSeparator, formatTimeOfDay, toShopDate } from '../state/format.ts'
@@ -41,8 +42,14 @@ const optionalColumns: readonly Column[] = [
   [t('Paid by'), ({ payerName }) => payerName],
 ]
 
-/** Like the total, the tax is before refunds. It comes last, because spreadsheets rely on the other columns' places. */
+/** Like the total, the tax is before refunds. It follows them, because spreadsheets rely on the columns' places. */
 const taxColumn: Column = [t('Tax'), ({ payment }) => payment?.tax]
+
+/** When the Register took the money, if that's known. A sale that was made offline is recorded later. */
+const saleTimeColumns: readonly Column[] = [
+  [t('Sale date'), order => toShopDate(getSaleTime(order) ?? null)],
+  [t('Sale time'), order => formatTimeOfDay(getSaleTime(order) ?? null)],
+]
 
 /** Downloads every order that matches the query, including those that the list hasn't loaded. */
 export async function exportOrders(query: OrderListFilter): Promise<void> {
@@ -55,7 +62,8 @@ export async function exportOrders(query: OrderListFilter): Promise<void> {
   }
 
   const orders = [...ordersByNumber.values()]
-  const usedColumns = [...columns, ...optionalColumns.filter(([, getValue]) => orders.some(getValue)), taxColumn]
+  const isUsed = ([, getValue]: Column) => orders.some(getValue)
+  const usedColumns = [...columns, ...optionalColumns.filter(isUsed), taxColumn, ...saleTimeColumns.filter(isUsed)]
   const rows = orders.map(order => toRow(order, usedColumns))
   const headings = usedColumns.map(([heading]) => heading)
   downloadCsv(`orders-${today.peek()}.csv`, formatCsv([headings, ...rows], decimalSeparator))

@@ -40,6 +40,7 @@ import {
   typeAmount,
   withReturns,
 } from './refund-plan.ts'
+import { RestockField, useRestockChoice } from './restock-choice.tsx'
 
 /** The reason is one of the order's custom fields, which share 2 KB. */
 const maxReasonLength = 200
@@ -55,9 +56,19 @@ function useChoice<Choice>(order: OrderDetails, getDefault: () => Choice): [Choi
 export function RefundDialog({ state }: { state: DialogState }) {
   const { order } = state
   const [selection, setSelection] = useChoice<RefundDraft>(order, () => getDefaultSelection(order))
-  const [restock, setRestock] = useState(true)
   const [reason, setReason] = useState('')
   const [method, setMethod] = useState(getDefaultRefundMethod(order))
+
+  const { quantities, includesShipping, typedAmount } = selection
+  const selectItems = (chosen: Quantities) => setSelection(chooseItems(order, selection, chosen))
+
+  const suggestedAmount = suggestRefundAmount(order, selection)
+  const parsed = typedAmount === undefined ? suggestedAmount : parseRefundAmount(typedAmount, order)
+  const amount = isParseError(parsed) ? 0 : parsed
+
+  const cancels = isCanceledByRefund(order, amount)
+  const restockChoice = useRestockChoice(order, { selected: cancels ? undefined : quantities })
+  const { restock } = restockChoice
 
   const title = t('Refund order #{number}', { number: order.number })
   if (!canRefund(order)) {
@@ -68,19 +79,12 @@ export function RefundDialog({ state }: { state: DialogState }) {
     )
   }
 
-  const { quantities, includesShipping, typedAmount } = selection
-  const selectItems = (chosen: Quantities) => setSelection(chooseItems(order, selection, chosen))
-
-  const suggestedAmount = suggestRefundAmount(order, selection)
-  const parsed = typedAmount === undefined ? suggestedAmount : parseRefundAmount(typedAmount, order)
-  const amount = isParseError(parsed) ? 0 : parsed
-
   const shipping = getRefundableShipping(order)
   const shippingValues = { amount: formatCurrency(shipping) }
   const values = { amount: formatCurrency(amount) }
   const action = {
     label: isSentByStripe(order, method) ? t('Refund {amount}', values) : t('Record {amount} refund', values),
-    isDisabled: amount === 0,
+    isDisabled: amount === 0 || restockChoice.isChecking,
     run: () => submitRefund(order, { quantities, includesShipping, restock, amount, method, reason: reason.trim() }),
   }
 
@@ -98,9 +102,7 @@ export function RefundDialog({ state }: { state: DialogState }) {
           }
         />
       )}
-      {(quantities.size > 0 || isCanceledByRefund(order, amount)) && (
-        <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put items back in stock')} />
-      )}
+      {(quantities.size > 0 || cancels) && <RestockField choice={restockChoice} label={t('Put items back in stock')} />}
       <RefundMethodField order={order} method={method} onChange={setMethod} />
       <Field
         label={t('Refund amount')}
@@ -152,25 +154,25 @@ export function RepaidDialog({ state }: { state: DialogState }) {
 export function ReturnDialog({ state }: { state: DialogState }) {
   const { order } = state
   const [quantities, setQuantities] = useChoice<Quantities>(order, () => new Map())
-  const [restock, setRestock] = useState(true)
+  const restockChoice = useRestockChoice(order, { selected: quantities })
 
   const { number } = order
   const title = isUnshipped(order)
     ? t('Remove items from order #{number}', { number })
     : t('Return items from order #{number}', { number })
 
-  const change = createReturnChange(order, quantities, restock)
+  const change = createReturnChange(order, quantities, restockChoice.restock)
   const owed = formatCurrency(getOutstandingRefund(withReturns(order, quantities)))
   const action = {
     label: isUnshipped(order) ? t('Remove from order') : t('Record return'),
-    isDisabled: change === null,
+    isDisabled: change === null || restockChoice.isChecking,
     run: async () => change && updateOrderIfUnchanged(order, change),
   }
 
   return (
     <OrderDialog state={state} title={title} action={action}>
       <ItemPicker order={order} quantities={quantities} onChange={setQuantities} />
-      <Checkbox checked={restock} onChange={() => setRestock(!restock)} label={t('Put items back in stock')} />
+      <RestockField choice={restockChoice} label={t('Put items back in stock')} />
       <p class="quiet" role="status">
         {t('The order will show a refund of {amount} as due. No money moves until you refund it.', { amount: owed })}
       </p>

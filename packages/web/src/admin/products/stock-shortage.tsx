@@ -10,6 +10,7 @@ import { formatInteger } from '../state/format.ts'
 import { getProductPath, saveStockCount } from '../state/product-api.ts'
 import { buildHref } from '../state/router.ts'
 import { getProductTitle, userCan } from '../state/shop-state.ts'
+import { shortCountReason } from '../state/short-counts.ts'
 import { findCountsSince, retryIfCorrected } from '../state/stock-corrections.ts'
 import { Notice } from '../ui/layout.tsx'
 
@@ -24,7 +25,8 @@ export async function saveCountDownToZero(name: string, counted: number, seen: n
     const { data: product } = await apiGet(getProductPath(name))
 
     shortage = Math.max(0, expected - counted - product.quantity)
-    await saveStockCount({ name, counted, seen: expected - shortage, ifCorrections: total })
+    const reason = shortage > 0 ? shortCountReason : undefined
+    await saveStockCount({ name, counted, seen: expected - shortage, ifCorrections: total, reason })
   }
 
   // A sale between the read and the save leaves fewer units to remove.
@@ -48,7 +50,9 @@ export function ShortageNotices({ shortages }: { shortages: ReadonlyMap<string, 
 
     return (
       <Notice key={name} isAlert title={t('{product}: {units} too few for open orders.', values)}>
-        <p>{t('It’s now sold out. If one of its orders is canceled or expires, count it again.')}</p>
+        <p>
+          {t('It’s now sold out. Count it again when more arrive, or if one of its orders is canceled or expires.')}
+        </p>
         {affected.length > 0 && (
           <p class="row wrap">
             {t('Affected orders:')}

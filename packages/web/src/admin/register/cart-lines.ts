@@ -2,6 +2,7 @@ import { sumLineItems } from '@bazaar/contract/api/money'
 import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../state/format.ts'
 import { getProductTitle, products } from '../state/shop-state.ts'
+import { getAvailableUnits } from './available-stock.ts'
 import { registerCart } from './cart.ts'
 import { maxQueuedSales } from './sale-queue.ts'
 import { queuedSales } from './sale-storage.ts'
@@ -16,8 +17,8 @@ export type CartLine = {
 
 export function summarizeCart(): { lines: CartLine[]; total: number; count: number } {
   const lines = Array.from(registerCart.value, ([name, units]): CartLine => {
-    const { price = 0, quantity: available = 0, perCustomer } = products.value.get(name) ?? {}
-    return { name, units, available, price, perCustomer }
+    const { price = 0, perCustomer } = products.value.get(name) ?? {}
+    return { name, units, available: getAvailableUnits(name), price, perCustomer }
   })
   const total = sumLineItems(lines, ({ units }) => units)
   const count = lines.reduce((sum, { units }) => sum + units, 0)

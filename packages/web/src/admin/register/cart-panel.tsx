@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { QuantityStepper } from '../../shared/ui/components.tsx'
 import { formatCurrency, formatInteger, formatPlainAmount } from '../state/format.ts'
@@ -6,10 +6,13 @@ import { getProductTitle, userCan } from '../state/shop-state.ts'
 import { Button } from '../ui/button.tsx'
 import { MoneyInput } from '../ui/fields.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
+import { Icon } from '../ui/icon.tsx'
 import { SumRow } from '../ui/layout.tsx'
 import {
   buyAsGuest,
+  formatLines,
   isRegisterBusy,
+  lastAddedName,
   reduceCartToAvailable,
   registerError,
   registerMessage,
@@ -22,13 +25,30 @@ import { calculateChange } from './cash.ts'
 import { PayLaterDialog } from './pay-later-dialog.tsx'
 import { completeSale } from './sales.ts'
 
+/** On a narrow screen, the sale is a bar that opens. The parts with the class `when-open` are hidden until then. */
 export function CartPanel() {
   const { lines, total, count } = summarizeCart()
+  const [isOpen, setOpen] = useState(false)
+  const listId = useId()
   const message = registerMessage.value
   const isIdle = lines.length === 0 && message === null && registerError.value === null
+  const lastLine = lines.find(({ name }) => name === lastAddedName.value) ?? lines.at(-1)
+
+  useEffect(() => {
+    if (lines.length === 0) setOpen(false)
+  }, [lines.length])
+
+  // The open sale covers the products, so it makes way when one of them gets the focus.
+  const closeIfLeft = ({ currentTarget, relatedTarget }: FocusEvent) => {
+    if (relatedTarget instanceof Node && !(currentTarget as Node).contains(relatedTarget)) setOpen(false)
+  }
 
   return (
-    <section class={`card padded stack till ${isIdle ? 'idle' : ''}`} aria-label={t('Current sale')}>
+    <section
+      class={`card padded stack till ${isIdle ? 'idle' : ''} ${isOpen ? 'open' : ''}`}
+      aria-label={t('Current sale')}
+      onFocusOut={closeIfLeft}
+    >
       <h2>{t('Current sale')}</h2>
       <div class="outcome" role="status">
         {message && (
@@ -43,14 +63,24 @@ export function CartPanel() {
           {t('Choose or scan a product to start.')} {!userCan('orders') && t('Guests can buy one product at a time.')}
         </p>
       )}
-      {lines.length > 0 && (
+      {lastLine !== undefined && (
         <>
-          <ul class="items">
+          <button
+            type="button"
+            class="till-bar"
+            aria-expanded={isOpen}
+            aria-controls={listId}
+            onClick={() => setOpen(!isOpen)}
+          >
+            {isOpen ? <b class="grow">{t('Current sale')}</b> : <SaleSummary {...{ lastLine, count, total }} />}
+            <Icon name="chevron" />
+          </button>
+          <ul id={listId} class="items when-open">
             {lines.map(line => (
               <CartRow key={line.name} line={line} />
             ))}
           </ul>
-          <div class="sums">
+          <div class="sums when-open">
             <SumRow class="total" label={t('Total, {count} items', { count })} amount={formatCurrency(total)} />
           </div>
         </>
@@ -60,6 +90,16 @@ export function CartPanel() {
     </section>
   )
 }
+
+const SaleSummary = ({ lastLine, count, total }: { lastLine: CartLine; count: number; total: number }) => (
+  <>
+    <span class="grow">
+      {formatLines([{ name: lastLine.name, quantity: lastLine.units }])}{' '}
+      <small>{t('{count} items in total', { count })}</small>
+    </span>{' '}
+    <b class="money">{formatCurrency(total)}</b>
+  </>
+)
 
 function CartRow({ line: { name, units, available, price, perCustomer } }: { line: CartLine }) {
   const title = getProductTitle(name)
@@ -102,7 +142,7 @@ function CartActions(payment: PaymentProps) {
   return (
     <>
       <PaymentControls {...payment} />
-      <div class="row wrap between">
+      <div class="row wrap between when-open">
         <Button
           variant="link"
           disabled={isBusy}
@@ -126,7 +166,7 @@ function PaymentControls({ total, obstacle }: PaymentProps) {
   return (
     <>
       {/* biome-ignore lint/a11y/noLabelWithoutControl: `MoneyInput` renders the control. */}
-      <label class="row tendered">
+      <label class="row tendered when-open">
         <span class="grow quiet">{t('Cash received')}</span>
         <MoneyInput data-field="given" placeholder={formatPlainAmount(total)} value={input} onValueChange={setInput} />
       </label>
@@ -144,7 +184,7 @@ function PaymentControls({ total, obstacle }: PaymentProps) {
         />
         <Button variant="primary" disabled={isBlocked} onClick={() => completeSale('card')} label={t('Card')} />
       </div>
-      <small class={obstacle === null ? undefined : 'due'} aria-live="polite">
+      <small class={obstacle === null ? 'hint' : 'due'} aria-live="polite">
         {obstacle ?? t('Charge cards on your own terminal first.')}
       </small>
     </>

@@ -3,6 +3,7 @@ import { computed, signal } from '@preact/signals'
 import { ApiRequestError, catchApiError, generateIdempotencyKey, requestConcurrently } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { persistedSignal } from '../../shared/storage.ts'
+import { planCancellation } from '../orders/cancel-order.ts'
 import { cachedOrders, cacheOrders, loadOrder } from '../orders/order-cache.ts'
 import { updateOrderIfUnchanged } from '../orders/order-updates.ts'
 import { formatCurrency, formatDateTime, formatInteger } from '../state/format.ts'
@@ -60,8 +61,14 @@ export function setCartQuantity(name: string, quantity: number): void {
 
 export const getCartQuantity = (name: string): number => registerCart.value.get(name) ?? 0
 
+/** The product that was last chosen or scanned. It needn't be the cart's last line, because lines keep their place. */
+export const lastAddedName = signal<string | null>(null)
+
 export function addToCart(name: string): void {
-  if (canPlaceOrders.value) setCartQuantity(name, getCartQuantity(name) + 1)
+  if (!canPlaceOrders.value) return
+
+  setCartQuantity(name, getCartQuantity(name) + 1)
+  lastAddedName.value = name
 }
 
 export function reduceCartToAvailable(): void {
@@ -134,10 +141,12 @@ export const buyAsGuest = (): Promise<void> =>
 
 export const cancelReservation = (order: OrderDetails): Promise<void> =>
   runRegisterAction(async () => {
-    await updateOrderIfUnchanged(order, { state: 'cancelled' })
+    const { change, warning } = await planCancellation(order)
+    await updateOrderIfUnchanged(order, change)
     registerMessage.value = {
       title: t('Order #{number} is canceled', { number: order.number }),
-      detail: t('The items are back in stock.'),
+      detail: warning ?? t('The items are back in stock.'),
+      isProblem: warning !== null,
     }
   })
 

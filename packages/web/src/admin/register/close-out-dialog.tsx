@@ -1,7 +1,9 @@
 import type { Payment } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
+import { paymentMethodLabels } from '../orders/order-helpers.ts'
+import { sumPayments } from '../sales/sales-report.ts'
 import { useSalesReport } from '../sales/use-sales-report.ts'
-import { formatCurrency } from '../state/format.ts'
+import { formatCurrency, formatShortDate, toShopDate } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import { today } from '../state/shop-state.ts'
 import { ButtonLink } from '../ui/button.tsx'
@@ -9,6 +11,7 @@ import { Dialog, DialogActions } from '../ui/dialog.tsx'
 import { ErrorAlert } from '../ui/form.tsx'
 import { SumRow } from '../ui/layout.tsx'
 import { calculateCloseOut, type MethodSummary } from './cash.ts'
+import { type EarlierSale, separateEarlierSales } from './earlier-sales.ts'
 import { QueuedSalesTotals } from './queued-sales.tsx'
 
 /** Today's in-person payments, to compare with the cash drawer and the card terminal. */
@@ -28,7 +31,8 @@ export function CloseOutDialog({ onClose }: { onClose: () => void }) {
 }
 
 function Totals({ payments }: { payments: readonly Payment[] }) {
-  const { methods, total, other } = calculateCloseOut(payments)
+  const { sameDay, earlier } = separateEarlierSales(payments)
+  const { methods, total, other } = calculateCloseOut(sameDay)
 
   return (
     <>
@@ -45,8 +49,31 @@ function Totals({ payments }: { payments: readonly Payment[] }) {
             amount: formatCurrency(other.amount),
           })}
       </small>
+      {earlier.length > 0 && <EarlierSales sales={earlier} />}
       <ButtonLink href={buildHref('sales', today.value)} label={t('View all of today’s sales')} />
     </>
+  )
+}
+
+function EarlierSales({ sales }: { sales: readonly EarlierSale[] }) {
+  const groups = new Map<string, EarlierSale[]>()
+  for (const sale of sales) {
+    const label = `${formatShortDate(toShopDate(sale.soldAt))} · ${paymentMethodLabels.get(sale.data?.payment ?? '')}`
+    groups.set(label, [...(groups.get(label) ?? []), sale])
+  }
+
+  return (
+    <section class="sums" aria-label={t('Sales from earlier days')}>
+      <b>{t('Sales from earlier days')}</b>
+      {Array.from(groups, ([label, group]) => (
+        <SumRow
+          key={label}
+          label={`${label} · ${t('{count} sales', { count: group.length })}`}
+          amount={formatCurrency(sumPayments(group))}
+        />
+      ))}
+      <small>{t('These were recorded today, so they’re in today’s sales report, but not in the totals above.')}</small>
+    </section>
   )
 }
 

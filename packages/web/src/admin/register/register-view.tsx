@@ -20,6 +20,7 @@ import { SearchField } from '../ui/fields.tsx'
 import { EmptyState, PageHeader } from '../ui/layout.tsx'
 import { useProductSearch } from '../ui/product-search.tsx'
 import { Thumbnail } from '../ui/thumbnail.tsx'
+import { getAvailableUnits } from './available-stock.ts'
 import { addToCart, getCartQuantity, loadReservations, registerMessage } from './cart.ts'
 import { CartPanel } from './cart-panel.tsx'
 import { CloseOutDialog } from './close-out-dialog.tsx'
@@ -87,7 +88,8 @@ function ProductPicker() {
   // Enter adds the only match, so a sale needs no pointer.
   const addOnlyMatch = ({ key }: KeyboardEvent) => {
     const [match] = matches
-    if (key !== 'Enter' || query === '' || match === undefined || matches.length > 1 || match.quantity === 0) return
+    if (key !== 'Enter' || query === '' || match === undefined || matches.length > 1) return
+    if (getAvailableUnits(match.name) === 0) return
 
     addToCart(match.name)
     setQuery('')
@@ -116,8 +118,9 @@ function describeEmptyList(query: string): string {
 }
 
 /** A sold-out product keeps its place, so that no other tile moves under the pointer. */
-function ProductTile({ product: { name, title = name, price, quantity } }: { product: Product }) {
+function ProductTile({ product: { name, title = name, price } }: { product: Product }) {
   const detailsId = useId()
+  const quantity = getAvailableUnits(name)
   const cartQuantity = getCartQuantity(name)
 
   return (

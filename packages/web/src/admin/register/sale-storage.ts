@@ -30,6 +30,10 @@ export interface QueuedSale {
   rejection?: Pick<ApiRequestError, 'reason' | 'message' | 'details' | 'status'> | undefined
 }
 
+/** The units that recording the sale takes from the stock. A reservation's units have left it already. */
+export const listUnreservedLines = ({ body, orderNumber }: QueuedSale): BasketRequest['lines'] =>
+  orderNumber === undefined ? (body as BasketRequest).lines : []
+
 const keyPrefix = `${getStorageKey('sale')} `
 
 /** The sales that exist only in this tab, because storage is full or blocked. */

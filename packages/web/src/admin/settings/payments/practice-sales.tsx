@@ -4,6 +4,7 @@ import { isVoidPracticeSale, voidPracticeSaleData } from '@bazaar/contract/api/o
 import { apiGet, requestConcurrently } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'
+import { planCancellation } from '../../orders/cancel-order.ts'
 import { cacheOrders, loadOrder } from '../../orders/order-cache.ts'
 import { isRegisterOrder } from '../../orders/order-helpers.ts'
 import { sendOrderUpdate } from '../../orders/order-updates.ts'
@@ -11,6 +12,7 @@ import { hasBeenCharged } from '../../orders/refund-plan.ts'
 import { formatCurrency, formatDateTime } from '../../state/format.ts'
 import { Checkbox } from '../../ui/form.tsx'
 import { Notice } from '../../ui/layout.tsx'
+import { showToast } from '../../ui/toast-state.ts'
 
 /** How many of the newest orders are searched for Register sales. */
 const maxSearchedOrders = 200
@@ -57,7 +59,11 @@ export function PracticeSales({ since, selected, onChange }: PracticeSalesProps)
 export const voidPracticeSales = (numbers: readonly number[]): Promise<void> =>
   requestConcurrently(numbers, async number => {
     let order: OrderDetails = await loadOrder(number)
-    if (order.state !== 'cancelled') order = await sendOrderUpdate(order, { state: 'cancelled' })
+    if (order.state !== 'cancelled') {
+      const { change, warning } = await planCancellation(order)
+      order = await sendOrderUpdate(order, change)
+      if (warning !== null) showToast(warning)
+    }
     if ((order.refunded ?? 0) < order.total) order = await sendOrderUpdate(order, { refunded: order.total })
     cacheOrders([await sendOrderUpdate(order, { data: voidPracticeSaleData })])
   })
