@@ -335,6 +335,24 @@ t.test('a launch time and extra shipping are checked, saved, and cleared', async
   t.has(await getListing('BOWL'), { opens: null, extraShipping: 0 })
 })
 
+t.test('a tax code is chosen by name, typed, and cleared', async t => {
+  await openEditor('BOWL')
+  const chooseCategory = (label: string) => page.getByLabel('Tax category').selectOption({ label })
+
+  await chooseCategory('Printed books')
+  await save()
+  t.has(await getListing('BOWL'), { taxCode: 'txcd_35010000' })
+
+  await chooseCategory('Another tax code…')
+  await page.getByLabel('Stripe tax code').fill('bowls')
+  await click('Save')
+  await page.getByText('Enter a code such as').waitFor()
+
+  await chooseCategory('Default')
+  await save()
+  t.has(await getListing('BOWL'), { taxCode: null })
+})
+
 t.test('the browser logged no errors', async t => {
   t.same(browserErrors, [])
 })

@@ -91,7 +91,12 @@ t.test('the tax wording follows what Stripe charged, then the settings', async t
   const smallBusiness = { ...defaultSettings, taxNote: 'small-business-de' } as const
   const withIncludedTax = { ...order, payment: { ...order.payment, amount: 25, tax: 4 } }
   t.match(render({ settings: smallBusiness }).text, '§ 19 UStG')
-  t.match(render({ settings: smallBusiness, order: withIncludedTax }).text, 'Prices include VAT.')
+  t.match(render({ settings: smallBusiness, order: withIncludedTax }).text, 'Includes €4.00 tax.')
+
+  const inclusive = { ...defaultSettings, stripeTax: 'inclusive' } as const
+  const custom = { ...inclusive, taxNote: 'custom', taxText: 'VAT ID ES1.' } as const
+  t.match(render({ settings: custom, order: withIncludedTax }).text, 'Includes €4.00 tax. VAT ID ES1.')
+  t.notMatch(render({ settings: inclusive }).text, 'VAT', 'Stripe Tax found none')
   t.match(render({ settings: { ...defaultSettings, taxNote: 'custom', taxText: '<GST>' } }).html, '&#60;GST&#62;')
   t.notMatch(render({ settings: { ...defaultSettings, taxNote: 'none' } }).text, 'VAT')
 })

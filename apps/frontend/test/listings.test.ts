@@ -63,6 +63,24 @@ t.test('a launch time and extra shipping reach every server, and a split keeps t
   t.not((await listings.get(id))?.revision, before?.revision, 'a waiting page learns of the change')
 })
 
+t.test('a tax code stays through updates and regrouping, until it is cleared', async t => {
+  const { editor } = (await createShop(t, shirts).start()).listings
+  const taxCode = 'txcd_30011000'
+  const { id } = await editor.create({ ...withSizes('Shirt', 'S', 'M'), taxCode })
+  t.has(await editor.update(id, withSizes('Tee', 'S', 'M')), { taxCode })
+
+  await editor.saveAll([
+    { id, ...withSizes('Tee', 'M') },
+    { id: 'small', ...withSizes('Small', 'S') },
+  ])
+  t.has(await editor.update('small', {}), { taxCode })
+
+  await editor.update('small', { taxCode: 'txcd_35010000' })
+  const [merged] = await editor.saveAll([{ id: 'both', ...withSizes('Both', 'S', 'M') }])
+  t.match(merged?.error?.message, 'different tax codes')
+  t.has(await editor.update(id, { taxCode: null }), { taxCode: null })
+})
+
 t.test('no batch of an import goes through all products or listings', async t => {
   const batches = [0, 1, 2].map(batch => ['a', 'b'].map(letter => `${letter}${batch}`))
   const { start } = createShop(t, Object.fromEntries(batches.flat().map(name => [name, undefined])))

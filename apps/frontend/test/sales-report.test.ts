@@ -35,6 +35,7 @@ async function serveReport(t: Test, pageCount: number, beforePage: (number: numb
     buyers: { getMany: async (numbers: number[]) => new Map(numbers.map(number => [number, { country: 'DE' }])) },
     access: { hasPermission: () => true },
     getCurrency: () => 'EUR',
+    readTaxCodes: () => undefined,
   }
 
   const app = Fastify({ forceCloseConnections: true })

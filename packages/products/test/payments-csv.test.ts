@@ -11,8 +11,8 @@ t.test("the payments CSV uses the shop's time zone", async t => {
   const csv = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin')
   t.equal(
     csv,
-    '\ufefftime,order,reference,products,extras,amount,payment,Shipping,kind,tax,titles,country,time zone,utc time,sold at\r\n' +
-      '2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,,refund,,2 × Tux,,Europe/Berlin,2026-12-20T23:30:00.000Z,\r\n',
+    '\ufefftime,order,reference,products,extras,amount,payment,Shipping,kind,tax,titles,country,time zone,utc time,sold at,tax code\r\n' +
+      '2026-12-21 00:30:00,412,cart-7,2 Tux,Shipping 4.90,-20.79,cash,,refund,,2 × Tux,,Europe/Berlin,2026-12-20T23:30:00.000Z,,\r\n',
   )
 
   const german = exportPaymentsCsv([{ ...payment, ...details }], 'Europe/Berlin', ',')
@@ -46,7 +46,7 @@ t.test('the payments CSV has a column for each order data field and adjustment',
   const [header = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
   t.match(
     [header.split(',').length, header],
-    [114, /,Shipping,tax,kind,/],
+    [115, /,Shipping,tax,kind,/],
     'with too many titles, keeps the most common',
   )
 })

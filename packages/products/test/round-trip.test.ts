@@ -69,6 +69,7 @@ const listingSeed = fc.record({
   safety: longText,
   opens: fc.option(fc.nat().map(seconds => new Date(seconds * 1000).toISOString())),
   extraShipping: fc.nat(999_999).map(cents => cents / 100),
+  taxCode: fc.constantFrom(null, 'txcd_35010000'),
   options: fc.uniqueArray(fc.record({ name: label, values: fc.uniqueArray(label, { minLength: 1, maxLength: 3 }) }), {
     maxLength: 3,
     selector: ({ name }) => name,

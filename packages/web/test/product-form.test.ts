@@ -35,6 +35,7 @@ const listing: Listing = {
   safety: '',
   opens: null,
   extraShipping: 0,
+  taxCode: null,
   imageSources: {},
   version: 1,
 }

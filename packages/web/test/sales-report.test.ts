@@ -1,4 +1,6 @@
+import './fixtures/browser-globals.ts'
 import t from 'tap'
+import { formatPeriod, parsePeriod } from '../src/admin/sales/period.ts'
 import { joinReports } from '../src/admin/sales/sales-report.ts'
 
 function createReport(date: string, name: string, amount: number) {
@@ -31,4 +33,11 @@ t.test("the earlier days' report and today's add up exactly", async t => {
     payments: [...earlier.payments, ...later.payments],
     to: '2026-12-21',
   })
+})
+
+t.test('a quarter covers its three months', async t => {
+  t.strictSame(parsePeriod('2024-Q1').range, ['2024-01-01', '2024-03-31'])
+  t.strictSame(parsePeriod('2024-Q4').range, ['2024-10-01', '2024-12-31'])
+  t.equal(parsePeriod('2024-Q5').unit, 'month')
+  t.equal(formatPeriod('2024-Q4'), 'Q4 2024')
 })

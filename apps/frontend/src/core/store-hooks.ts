@@ -13,6 +13,8 @@ export interface StoreHooks {
   noteCommandResult?(command: Command, success: CommandSuccess | null): void
   /** Unlike the buyer directory, this may ask Stripe. */
   findBuyer?(number: number): Promise<BuyerRecord | null>
+  /** The listings' tax codes, by SKU. */
+  readTaxCodes?(): Promise<ReadonlyMap<string, string>>
   /** Runs `markAsPaid` for staff, and closes the order's checkout if that succeeds. */
   withManualPayment?<Result>(number: number, markAsPaid: () => Promise<Result>): Promise<Result>
   /** Tests the Stripe API key for someone who looks at the alerts. */

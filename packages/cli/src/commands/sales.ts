@@ -97,8 +97,8 @@ function listAdjustments({ extras = [], otherExtras = 0 }: Partial<Sales>): Sale
 }
 
 function formatSalesCsv(sales: Sales): string {
-  const productRows = sales.data.map(({ name, title = name, sold, returned, total, refund }) => {
-    return [escapeSpreadsheetText(name), escapeSpreadsheetText(title), sold, returned, total, refund]
+  const productRows = sales.data.map(({ name, title = name, sold, returned, total, refund, taxCode = '' }) => {
+    return [escapeSpreadsheetText(name), escapeSpreadsheetText(title), sold, returned, total, refund, taxCode]
   })
   const adjustmentRows = listAdjustments(sales).map(({ title, total }) => [
     '',
@@ -107,9 +107,11 @@ function formatSalesCsv(sales: Sales): string {
     '',
     total,
     '',
+    '',
   ])
 
-  return formatCsv([['product', 'title', 'sold', 'returned', 'total', 'refund'], ...productRows, ...adjustmentRows])
+  const headers = ['product', 'title', 'sold', 'returned', 'total', 'refund', 'tax code']
+  return formatCsv([headers, ...productRows, ...adjustmentRows])
 }
 
 /** Lists the totals that aren't zero, each after a comma. */

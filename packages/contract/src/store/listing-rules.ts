@@ -99,6 +99,13 @@ export const listingFieldRules = {
     changeSummary: 'new extra shipping',
     description: 'An amount per unit that is added to any shipping method, but not to pickup.',
   },
+  taxCode: {
+    default: null as string | null,
+    column: 'tax code',
+    otherColumns: 'stripetaxcode',
+    changeSummary: 'new tax codes',
+    description: "The Stripe tax code, sent only with Stripe Tax on. Null uses the Stripe account's preset code.",
+  },
 } satisfies Record<string, ListingFieldRule>
 
 export type ListingTextName = keyof typeof listingTextRules
@@ -128,6 +135,16 @@ export function mapListingTexts<Value>(
 export function pickListingFields(source: Partial<ListingFieldValues>): ListingFieldValues {
   return mapListingFields((name, rule) => source[name] ?? rule.default) as ListingFieldValues
 }
+
+export const taxCodePattern = /^txcd_\d{8}$/
+
+/** The Stripe tax codes that the editor offers by name. */
+export const commonTaxCodes = {
+  goods: 'txcd_99999999',
+  books: 'txcd_35010000',
+  clothing: 'txcd_30011000',
+  nontaxable: 'txcd_00000000',
+} as const
 
 export const listingIdPattern = '^[a-z0-9]+(-[a-z0-9]+)*$'
 

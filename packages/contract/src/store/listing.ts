@@ -15,6 +15,7 @@ import {
   maxListingsPerRequest,
   maxListingVariants,
   maxSkuDescriptionLength,
+  taxCodePattern,
 } from './listing-rules.ts'
 
 // A listing is what the storefront shows as one product. It groups SKUs, which keep their own price and stock.
@@ -34,6 +35,10 @@ const Label = Type.String({
 const longText = (maxLength: number) => Type.String({ maxLength, pattern: '^\\P{Cs}*$', expected: 'text' })
 
 const ImageReference = Type.String({ pattern: '^[\\w.-]{1,100}$', expected: 'the id of an image' })
+
+const TaxCodeOrNull = Type.Union([Type.String({ pattern: taxCodePattern.source }), Type.Null()], {
+  expected: 'a Stripe tax code such as txcd_35010000, or null',
+})
 
 const ImageSources = Type.Record(Type.String({ pattern: '^[0-9a-f]{16}$' }), ImageReference, {
   maxProperties: maxListingImages + maxListingVariants,
@@ -95,6 +100,7 @@ export const Listing = Type.Object(
     ...mapListingTexts((_name, { description }) => Type.String({ description, examples: [''] })),
     opens: Type.Union([Type.String(), Type.Null()], { description: listingFieldRules.opens.description }),
     extraShipping: Type.Number({ description: listingFieldRules.extraShipping.description, examples: [0] }),
+    taxCode: Type.Union([Type.String(), Type.Null()], { description: listingFieldRules.taxCode.description }),
     imageSources: Type.Record(Type.String(), Type.String(), {
       description:
         "For imports: each downloaded image's id by a hash of its URL, so that it isn't downloaded again. Empty without the `stock` permission.",
@@ -132,6 +138,7 @@ const changeMembers = {
   ...mapListingTexts((_name, { max, description }) => optional(longText(max), description)),
   opens: optional(nullable(Type.String()), 'The launch time with its offset, or null to sell right away.'),
   extraShipping: optional(Price, listingFieldRules.extraShipping.description),
+  taxCode: optional(TaxCodeOrNull, listingFieldRules.taxCode.description),
   imageSources: optional(ImageSources, "For imports: each downloaded image's ID by a hash of its URL."),
 }
 

@@ -16,7 +16,7 @@ export function createLocalTimeFormatter(zone: ShopTimeZone): (time: string) => 
 const maxAddedColumns = 100
 
 /** These follow the custom fields and adjustments, so that spreadsheets built on older files keep their columns. */
-const lastColumns = ['kind', 'tax', 'titles', 'country', 'time zone', 'utc time', 'sold at']
+const lastColumns = ['kind', 'tax', 'titles', 'country', 'time zone', 'utc time', 'sold at', 'tax code']
 
 /**
  * A CSV file for accounting, with a row per payment or refund (negative). Each custom order field and each adjustment,
@@ -58,6 +58,7 @@ export function exportPaymentsCsv(
       getDisplayZone(Date.parse(at), zone),
       at,
       soldAt === undefined ? '' : formatTime(soldAt),
+      formatTaxCodes(payment),
     ]
   })
 
@@ -65,6 +66,12 @@ export function exportPaymentsCsv(
 }
 
 const isCharge = ({ amount, kind }: Payment): boolean => amount >= 0 && kind === undefined
+
+/** One code if all products share it, and otherwise one for each, in the order of the `products` column. */
+function formatTaxCodes({ lines }: Payment): string {
+  const codes = lines.map(({ taxCode }) => taxCode)
+  return new Set(codes).size > 1 ? codes.map(code => code ?? 'none').join(', ') : (codes[0] ?? '')
+}
 
 /** `payment` and the time of sale have their own columns. An online order's `page` is the secret in its buyer's link. */
 function listCustomFields({ data = {}, isOnline }: Payment): string[] {

@@ -7,6 +7,7 @@ import {
   maxListingDescriptionLength,
   maxListingLabelLength,
   maxListingPosition,
+  taxCodePattern,
 } from '@bazaar/contract/store/listing-rules'
 import { type ConvertedHtml, htmlToMarkdown, looksLikeHtml } from '../descriptions/html.ts'
 import { plainTextToMarkdown } from '../descriptions/markdown.ts'
@@ -72,6 +73,7 @@ export class DetailsReader {
       ...mapListingTexts((name, { max }) => this.#readText(group, name, max)),
       ...this.#readLaunch(group),
       extraShipping: this.#readExtraShipping(group),
+      taxCode: this.#readTaxCode(group),
     }
 
     return Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined))
@@ -224,6 +226,20 @@ export class DetailsReader {
     if (isInRange && Number(value.toFixed(this.#decimals)) === value) return value
 
     this.#remarks.add(phrase("extra shipping ignored because it isn't a valid price"), row, text)
+    return undefined
+  }
+
+  #readTaxCode(group: RowGroup): string | null | undefined {
+    if (!this.#has('taxCode')) return undefined
+
+    const row = this.#findRow(group, 'taxCode')
+    const text = toSingleLine(row.get('taxCode'))
+    if (taxCodePattern.test(text)) return text
+
+    // Other platforms have a column of this name for their own codes, so only Bazaar's empty cell removes the code.
+    if (text === '') return this.#table.format === 'bazaar' ? null : undefined
+
+    this.#remarks.add(phrase("tax code ignored because it isn't one of Stripe's"), row, text)
     return undefined
   }
 

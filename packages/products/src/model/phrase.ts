@@ -29,4 +29,5 @@ export const fieldLabels = {
   safety: phrase('safety information'),
   opens: phrase('launch time'),
   extraShipping: phrase('extra shipping'),
+  taxCode: phrase('tax code'),
 }

@@ -10,6 +10,11 @@ const minimumCharges: Record<string, number> = { usd: 50, eur: 50, chf: 50, gbp:
 /** Stripe keeps a session open for at least 30 minutes. */
 const minSessionSeconds = 30 * 60
 
+/** Some of Stripe's tax codes: goods, services, nontaxable, clothing, books, children's books, and e-books. */
+const taxCodes = ['99999999', '20030000', '00000000', '30011000', '35010000', '35010001', '10302000'].map(
+  digits => `txcd_${digits}`,
+)
+
 export function createSession(store: ObjectStore, params: Params, origin: string): Session {
   check(params.mode === 'payment', 'The mock supports only mode=payment.', { param: 'mode' })
 
@@ -69,7 +74,7 @@ function createCart(store: ObjectStore, params: Params, isManaged: boolean): Car
   check(!isManaged || hasTaxCodes, 'Managed Payments needs tax codes. Add them, or set managed_payments[enabled].')
 
   return {
-    items: lines.map(line => createLineItem(store, line)),
+    items: lines.map((line, index) => createLineItem(store, line, index)),
     rates: options.map(option => createShippingRate(store, option)),
     intentMetadata: parseMetadata(params.payment_intent_data?.metadata),
   }
@@ -88,11 +93,14 @@ function validateCart({ items, rates }: Cart): string {
   return currency
 }
 
-function createLineItem(store: ObjectStore, line: Params): LineItem {
+function createLineItem(store: ObjectStore, line: Params, index: number): LineItem {
   const data = line.price_data
   check(data?.currency && data.product_data?.name, 'The mock needs price_data with a currency and a name.')
 
   const { name, metadata, tax_code = null } = data.product_data
+  const param = `line_items[${index}][price_data][product_data][tax_code]`
+  check(tax_code === null || taxCodes.includes(tax_code), `Invalid tax code: '${tax_code}'.`, { param })
+
   const product = store.add('prod', 'product', { name, tax_code, metadata: parseMetadata(metadata) })
   const price = store.add('price', 'price', {
     product: product.id,

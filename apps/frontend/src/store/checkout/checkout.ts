@@ -65,6 +65,7 @@ interface ItemFacts {
   readonly delivery?: DeliveryLine['delivery']
   readonly opens?: string | null
   readonly extraShipping?: number
+  readonly taxCode?: string | null
   /** Relative to the shop's URL. */
   readonly imageUrl?: string | undefined
 }
@@ -342,15 +343,12 @@ function toSessionRequest(
   const { currency, shopTag, settings } = account
   const terms = createTerms(settings, shipping?.text)
 
-  const getImageUrl = (name: string) => {
-    const path = describeItem(name)?.imageUrl
-    return path && imageBaseUrl && new URL(path, imageBaseUrl).href
-  }
-
   return {
     currency,
     lines: order.lines.map(({ name, title = name, price, quantity }) => {
-      return { name, title, quantity, unitPrice: toMinorUnits(price, currency), imageUrl: getImageUrl(name) }
+      const { imageUrl: imagePath, taxCode } = describeItem(name) ?? {}
+      const imageUrl = imagePath && imageBaseUrl && new URL(imagePath, imageBaseUrl).href
+      return { name, title, quantity, unitPrice: toMinorUnits(price, currency), imageUrl, taxCode }
     }),
     shipping: shipping && { ...shipping, price: toMinorUnits(shipping.price, currency) },
     metadata: {

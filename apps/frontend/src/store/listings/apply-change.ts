@@ -91,7 +91,7 @@ function createListing({ transaction, mirror }: ListingChangeContext, change: Bu
   return { ...createUnsavedListing(id, title, variants), options: change.options ?? [], isDraft, opens }
 }
 
-function mergeMembers({ mirror }: ListingChangeContext, before: StoredListing, change: ListingChange): StoredListing {
+function mergeMembers(context: ListingChangeContext, before: StoredListing, change: ListingChange): StoredListing {
   const { position = before.position, isDraft = before.isDraft, delivery = before.delivery } = change
   const title = change.title === undefined ? before.title : cleanListingLabel('title', change.title)
   const category = change.category === undefined ? before.category : normalizeProductName(change.category ?? '') || null
@@ -103,7 +103,8 @@ function mergeMembers({ mirror }: ListingChangeContext, before: StoredListing, c
   const variants = mergeVariants(before, change, images)
 
   const onlySku = options.length === 0 ? variants[0]?.name : undefined
-  const skuTitle = onlySku === undefined ? undefined : (mirror.findActive(onlySku)?.title ?? title)
+  const skuTitle = onlySku === undefined ? undefined : (context.mirror.findActive(onlySku)?.title ?? title)
+  const { taxCode = context.transaction.isSaved(before) ? before.taxCode : inheritTaxCode(context, variants) } = change
 
   return {
     ...before,
@@ -115,10 +116,23 @@ function mergeMembers({ mirror }: ListingChangeContext, before: StoredListing, c
     delivery,
     opens,
     extraShipping,
+    taxCode,
     options,
     variants,
     images,
   }
+}
+
+/** Regrouping SKUs into a new listing must not change their tax by accident. */
+function inheritTaxCode(context: ListingChangeContext, variants: StoredListing['variants']): string | null {
+  const { transaction, directory } = context
+
+  // An earlier change in this transaction may already have taken the SKU out of its listing.
+  const sources = variants.map(({ name }) => transaction.findBySku(name) ?? directory.index.findBySku(name))
+  const codes = [...new Set(sources.flatMap(source => source?.taxCode ?? []))]
+  if (codes.length <= 1) return codes[0] ?? null
+
+  throw new BazaarError('INVALID', `taxCode is missing: these SKUs have different tax codes (${codes.join(', ')})`)
 }
 
 function mergeVariants(before: StoredListing, change: ListingChange, images: readonly string[]) {

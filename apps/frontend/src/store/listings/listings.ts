@@ -45,6 +45,7 @@ export interface SkuListing {
   readonly delivery: ListingDelivery
   readonly opens: string | null
   readonly extraShipping: number
+  readonly taxCode: string | null
   /** Null if the SKU isn't active. */
   readonly variant: StoreVariant | null
   /** The variant's image, or else the listing's cover. */
@@ -182,8 +183,8 @@ export class Listings {
     const variant = variants.find(candidate => candidate.name === sku) as ListingVariant
     const image = directory.describeImage(variant.image) ?? this.#findCover(images)
 
-    const link = getListingLink(id)
-    return { id, link, title, isDraft, delivery, opens, extraShipping, variant: this.#toVariant(variant), image }
+    const terms = { isDraft, delivery, opens, extraShipping, taxCode: listing.taxCode }
+    return { id, link: getListingLink(id), title, ...terms, variant: this.#toVariant(variant), image }
   }
 
   readStock({ listingIds, names, variantsOf }: StockQuery): Omit<StockPoll, 'state'> {
@@ -208,6 +209,16 @@ export class Listings {
   /** Includes the SKUs of drafts. */
   listActiveSkus(): MirroredProduct[] {
     return [...this.#deps.mirror.products.values()].filter(({ isActive }) => isActive)
+  }
+
+  /** By SKU, including drafts and inactive SKUs. @throws BazaarError `NO_QUORUM` */
+  async readTaxCodes(): Promise<Map<string, string>> {
+    await this.#deps.shared.waitUntilLoaded()
+
+    const entries = this.listSaved().flatMap(({ taxCode, variants }) =>
+      taxCode === null ? [] : variants.map(({ name }) => [name, taxCode] as const),
+    )
+    return new Map(entries)
   }
 
   /** Includes drafts. @throws BazaarError `NO_QUORUM` until the records are loaded */

@@ -14,6 +14,7 @@ export interface StoredListing {
   readonly delivery: ListingDelivery
   readonly opens: string | null
   readonly extraShipping: number
+  readonly taxCode: string | null
   readonly options: readonly ListingOption[]
   readonly variants: readonly ListingVariant[]
   readonly images: readonly string[]
@@ -43,6 +44,7 @@ const defaults = {
   delivery: 'ship',
   opens: null,
   extraShipping: 0,
+  taxCode: null,
   options: noItems,
   images: noItems,
 } as const
@@ -65,6 +67,7 @@ export function encodeListing(listing: StoredListing): string {
     delivery: delivery === defaults.delivery ? undefined : delivery,
     opens: listing.opens ?? undefined,
     extraShipping: listing.extraShipping || undefined,
+    taxCode: listing.taxCode ?? undefined,
     options: options.length > 0 ? options.map(({ name, values }) => ({ name, values })) : undefined,
     variants: variants.map(({ name, values, image }) => ({ name, values, image })),
     images: images.length > 0 ? images : undefined,

@@ -17,7 +17,7 @@ export function registerStoreApi(app: PublicApp, core: Core, services: StoreServ
   const { brandImages, descriptions, editor, emails, health, images, listings, payments, pictures, store } = services
 
   // These catch up with the other servers anyway, so that staff see each other's changes.
-  app.register(listingRoutes, { access, listings, getPriceDecimals })
+  app.register(listingRoutes, { access, listings, taxCodeCheck: services.taxCodeCheck, getPriceDecimals })
 
   registerAfter(app, [store], scope => {
     scope.register(settingsRoutes, { access, getPriceDecimals, store, editor, brandImages, payments, health, emails })

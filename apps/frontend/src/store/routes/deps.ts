@@ -8,10 +8,12 @@ import type { Listings } from '../listings/listings.ts'
 import type { StripeHealth } from '../payments/stripe-health.ts'
 import type { OnlineStore } from '../settings/online-store.ts'
 import type { SettingsEditor } from '../settings/settings-editor.ts'
+import type { TaxCodeCheck } from '../settings/tax-code-check.ts'
 
 export interface StoreServices {
   readonly store: OnlineStore
   readonly editor: SettingsEditor
+  readonly taxCodeCheck: TaxCodeCheck
   readonly images: ProductImages
   readonly pictures: SkuPictures
   readonly brandImages: BrandImages

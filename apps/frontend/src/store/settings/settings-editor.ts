@@ -19,6 +19,7 @@ import { isTestKey, StripeGateway } from '../stripe/gateway.ts'
 import { checkApiKey } from '../stripe/key-check.ts'
 import type { OnlineStore } from './online-store.ts'
 import { validateSettingsChange } from './settings-rules.ts'
+import type { TaxCodeCheck } from './tax-code-check.ts'
 
 export interface SettingsEditorDeps {
   readonly store: OnlineStore
@@ -26,6 +27,7 @@ export interface SettingsEditorDeps {
   readonly legacy: LegacyImport
   readonly testOrders: TestOrders
   readonly verifyMailAccount: (account: MailAccount) => Promise<void>
+  readonly taxCodeCheck: TaxCodeCheck
   readonly health: StripeHealth
   readonly clock: Clock
   readonly stripeUrl: string
@@ -119,8 +121,9 @@ export class SettingsEditor {
     return { settings, mail: account }
   }
 
-  async #verifyKey(key: string, { currency, stripeTax, promotionCodes }: StoreSettings): Promise<StripeCredentials> {
-    const { store, stripeUrl, clock } = this.#deps
+  async #verifyKey(key: string, settings: StoreSettings): Promise<StripeCredentials> {
+    const { store, taxCodeCheck, stripeUrl, clock } = this.#deps
+    const { currency, stripeTax, promotionCodes } = settings
     const stripe = new StripeGateway({ key, url: stripeUrl, clock })
 
     await checkApiKey(stripe, {
@@ -130,7 +133,10 @@ export class SettingsEditor {
       isRestricted: key.startsWith('rk_'),
       canWrite: !store.isPaused,
     })
-    return { key, since: new Date().toISOString(), account: await stripe.readAccountName() }
+    const account = await stripe.readAccountName()
+    await taxCodeCheck.checkSaved(stripe, settings)
+
+    return { key, since: new Date().toISOString(), account }
   }
 
   async #confirmCopy(): Promise<void> {

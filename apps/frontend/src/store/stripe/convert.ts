@@ -33,14 +33,18 @@ export function toSessionParams(request: SessionRequest): SessionParams {
     payment_intent_data: { metadata },
     allow_promotion_codes: request.allowsPromotionCodes,
     automatic_tax: { enabled: stripeTax !== null },
-    line_items: lines.map(({ name, title, unitPrice, quantity, imageUrl }) => ({
+    line_items: lines.map(({ name, title, unitPrice, quantity, imageUrl, taxCode }) => ({
       quantity,
       metadata: { name },
       price_data: {
         currency,
         unit_amount: unitPrice,
         tax_behavior: taxBehavior,
-        product_data: { name: title, ...(imageUrl && { images: [imageUrl] }) },
+        product_data: {
+          name: title,
+          ...(imageUrl && { images: [imageUrl] }),
+          ...(stripeTax !== null && taxCode && { tax_code: taxCode }),
+        },
       },
     })),
   }

@@ -14,7 +14,9 @@ const readPermissions = [
   'Disputes: Read',
 ] as const
 
-export interface KeyCheckOptions extends Pick<SessionRequest, 'currency' | 'stripeTax' | 'allowsPromotionCodes'> {
+type ProbeSettings = Pick<SessionRequest, 'currency' | 'stripeTax' | 'allowsPromotionCodes'>
+
+export interface KeyCheckOptions extends ProbeSettings {
   /** Only a restricted key (`rk_…`) can lack a permission. */
   readonly isRestricted: boolean
   /** False in a paused shop, which must not write to Stripe. */
@@ -33,7 +35,12 @@ export async function checkApiKey(stripe: StripeGateway, options: KeyCheckOption
   for (const permission of isRestricted ? readPermissions : readPermissions.slice(0, 1)) {
     probes.set(permission, () => stripe.probe(permission))
   }
-  if (canWrite) probes.set('Checkout Sessions: Write', () => openAndExpireSession(stripe, options))
+  if (canWrite) {
+    probes.set('Checkout Sessions: Write', async () => {
+      const sessionId = await openAndExpireSession(stripe, options)
+      if (isRestricted) await stripe.readPayment(sessionId, true)
+    })
+  }
   if (canWrite && isRestricted) {
     probes.set('Charges and Refunds: Write', () => stripe.probe('Charges and Refunds: Write'))
   }
@@ -58,14 +65,18 @@ function requireDenial(error: unknown): StripeError {
   throw new BazaarError('INVALID', `key must be one that can open a checkout with these settings. ${error.message}`)
 }
 
-/** The session has no shop tag, so the store never takes it for an order. */
-async function openAndExpireSession(stripe: StripeGateway, options: KeyCheckOptions): Promise<void> {
-  const { currency, stripeTax, allowsPromotionCodes } = options
+/** Returns the session's id. The session has no shop tag, so the store never takes it for an order. */
+export async function openAndExpireSession(
+  stripe: StripeGateway,
+  settings: ProbeSettings,
+  taxCode?: string,
+): Promise<string> {
+  const { currency, stripeTax, allowsPromotionCodes } = settings
   const request: SessionRequest = {
     currency,
     stripeTax,
     allowsPromotionCodes,
-    lines: [{ name: 'key-check', title: 'API key check', unitPrice: probeAmount, quantity: 1 }],
+    lines: [{ name: 'key-check', title: 'API key check', unitPrice: probeAmount, quantity: 1, taxCode }],
     shipping: { title: 'API key check', price: 0, countries: ['US'] },
     metadata: { order: '', shop: '', language: 'en', delivery: '' },
     successUrl: 'https://example.com/',
@@ -74,5 +85,5 @@ async function openAndExpireSession(stripe: StripeGateway, options: KeyCheckOpti
 
   const session = await stripe.createSession(request, randomUUID())
   await stripe.expireSession(session.id, true)
-  if (options.isRestricted) await stripe.readPayment(session.id, true)
+  return session.id
 }

@@ -94,9 +94,15 @@ export interface PaymentEvent {
   readonly shopTag: string | null
 }
 
+interface RequestedLine extends Pick<SessionLine, 'title' | 'quantity' | 'unitPrice'> {
+  readonly name: string
+  readonly imageUrl?: string
+  readonly taxCode?: string | null
+}
+
 export interface SessionRequest {
   readonly currency: string
-  readonly lines: readonly { name: string; title: string; unitPrice: number; quantity: number; imageUrl?: string }[]
+  readonly lines: readonly RequestedLine[]
   readonly shipping: { readonly title: string; readonly price: number; readonly countries: readonly string[] } | null
   readonly metadata: SessionMetadata
   readonly successUrl: string

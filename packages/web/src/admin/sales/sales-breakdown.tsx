@@ -81,6 +81,9 @@ export function SalesSummary({ report }: { report: Sales }) {
         )}
         <SumRow class="total" label={t('Net sales')} amount={formatCurrency(getNetSales(report))} />
       </div>
+      {tax !== 0 && (
+        <small>{t('Tax is only what Stripe calculated for online orders. It leaves out Register sales.')}</small>
+      )}
     </Card>
   )
 }

@@ -5,7 +5,7 @@ import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
 import { shopTimeZone } from '../state/shop-state.ts'
 import { Card } from '../ui/layout.tsx'
-import { formatDate, type Period } from './period.ts'
+import { addMonths, formatDate, type Period } from './period.ts'
 import { isCharge, sumPayments } from './sales-report.ts'
 
 /** One bar of the chart. `prefix` is how the local times in it begin, such as `2026-12-21 14`. */
@@ -14,7 +14,12 @@ interface Bucket {
   label: string
 }
 
-const titles = { day: t('Sales by hour'), month: t('Sales by day'), year: t('Sales by month') }
+const titles = {
+  day: t('Sales by hour'),
+  month: t('Sales by day'),
+  quarter: t('Sales by month'),
+  year: t('Sales by month'),
+}
 
 export function SalesChart({ period, payments }: { period: Period; payments: readonly Payment[] }) {
   const bars = useMemo(() => sumByBucket(listBuckets(period), payments), [period.id, payments])
@@ -55,7 +60,7 @@ function listBuckets({ id, unit, range: [firstDate, lastDate] }: Period): Bucket
     return dates.map(date => ({ prefix: date, label: formatDate(date, { month: 'short', day: 'numeric' }) }))
   }
 
-  const months = Array.from({ length: 12 }, (_, index) => `${id}-${pad(index + 1)}`)
+  const months = Array.from({ length: unit === 'year' ? 12 : 3 }, (_, index) => addMonths(firstDate.slice(0, 7), index))
   return months.map(month => ({ prefix: month, label: formatDate(month, { month: 'long' }) }))
 }
 

@@ -104,7 +104,13 @@ function listFigures(report: Sales): Figure[] {
 
   // Without Stripe Tax, the shop doesn't know the tax rates.
   const thirdFigure =
-    tax === 0 ? { label: t('Net sales'), amount: getNetSales(report) } : { label: t('Tax'), amount: tax }
+    tax === 0
+      ? {
+          label: t('Net sales'),
+          amount: getNetSales(report),
+          hint: chargedBack === 0 ? t('After refunds') : t('After refunds and lost disputes'),
+        }
+      : { label: t('Tax'), amount: tax, hint: t('After refunds, without Register sales') }
 
   return [
     {
@@ -116,7 +122,7 @@ function listFigures(report: Sales): Figure[] {
     {
       label: thirdFigure.label,
       value: formatCurrency(thirdFigure.amount),
-      hint: tax === 0 && chargedBack !== 0 ? t('After refunds and lost disputes') : t('After refunds'),
+      hint: thirdFigure.hint,
     },
     {
       label: t('Orders'),

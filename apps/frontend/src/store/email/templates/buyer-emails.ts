@@ -13,7 +13,7 @@ import { formatAddressLines } from '@bazaar/contract/api/address'
 import { isPartlyWithdrawn, isPickup, listWithdrawals } from '@bazaar/contract/api/order-status'
 import { chooseCurrencyDisplay, followsEuRules } from '@bazaar/contract/store/region'
 import { translatePageTitles, translateTitle } from '@bazaar/contract/store/standard-titles'
-import { formatTaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'
+import { formatTaxNote, resolveTaxNote, type TaxSettings } from '@bazaar/contract/store/tax-note'
 import type { BuyerRecord } from '../../../orders/buyers/buyer-entry.ts'
 import { getMethodTitle, getOrderTerms } from '../../checkout/order-terms.ts'
 import { describeWithdrawals } from '../../checkout/withdrawals.ts'
@@ -215,10 +215,21 @@ function summarizeOrder(context: Context): Block[] {
   // Until a bank debit has arrived, the order doesn't know the tax that Stripe added.
   if (isTaxAdded) return payment.amount === undefined ? [...blocks, { type: 'note', text: wording.taxAdded }] : blocks
 
-  const isStandardWording = settings.taxNote !== 'custom' && settings.taxNote !== 'none'
-  const taxNote = hasTax && isStandardWording ? 'included' : settings.taxNote
-  const text = formatTaxNote({ ...settings, taxNote }, language)
+  const text = describeIncludedTax(context)
   return text === '' ? blocks : [...blocks, { type: 'note', text }]
+}
+
+function describeIncludedTax({ order: { payment }, settings, language, wording, formatMoney }: Context): string {
+  const note = resolveTaxNote(settings)
+  const sentence = formatTaxNote(settings, language)
+
+  if (payment.tax !== undefined) {
+    const included = wording.taxIncluded(formatMoney(payment.tax))
+    return note === 'custom' ? `${included} ${sentence}` : included
+  }
+
+  // With Stripe Tax, a price includes only the tax that Stripe found in it, and an export has none.
+  return settings.stripeTax !== null && note === 'included' ? '' : sentence
 }
 
 /** A shipping method's text is where the seller states the delivery time, or where to pick up. */

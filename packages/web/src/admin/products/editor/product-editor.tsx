@@ -31,6 +31,7 @@ import { createEmptyForm, createProductForm, type ProductForm } from './product-
 import { ProductSave } from './save-product.ts'
 import { ManufacturerCard, PublishingCard, ShippingCard } from './side-cards.tsx'
 import { StockHistoryCard } from './stock-history-card.tsx'
+import { TaxCard } from './tax-card.tsx'
 import { validateProductForm } from './validate-form.ts'
 
 /** Edits the product that contains this SKU, or a new one. */
@@ -117,6 +118,7 @@ function EditorForm(props: EditorFormProps) {
             <BasicsCard {...editor} onUploadingChange={setUploading} />
             <InventoryCard {...editor} />
             <OptionsCard {...editor} listing={isDirty ? null : listing} onSplit={reload} />
+            <TaxCard {...editor} />
           </div>
           <div class="stack">
             <PublishingCard {...editor} link={hasStore ? listing?.link : undefined} />

@@ -1,6 +1,12 @@
 import { getMaxPrice, maxNameLength, maxQuantity } from '@bazaar/contract/api/limits'
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
-import { mapListingTexts, maxListingDescriptionLength, maxListingVariants } from '@bazaar/contract/store/listing-rules'
+import {
+  commonTaxCodes,
+  mapListingTexts,
+  maxListingDescriptionLength,
+  maxListingVariants,
+  taxCodePattern,
+} from '@bazaar/contract/store/listing-rules'
 import { t } from '../../../shared/i18n.ts'
 import { formatCurrency, formatInteger, getShopDecimals } from '../../state/format.ts'
 import { findKnownSku } from '../../state/listing-state.ts'
@@ -24,6 +30,7 @@ export function validateProductForm(form: ProductForm): ProductErrors {
     opens: form.opensText && checkLaunchTime(form.opensText),
     extraShipping:
       form.delivery === 'ship' && form.extraShippingText?.trim() ? checkPrice(form.extraShippingText) : undefined,
+    taxCode: checkTaxCode(form),
     variants: checkVariantCount(form),
   }
 
@@ -57,6 +64,11 @@ function checkTitle(form: ProductForm): Problem {
 function checkLength(text: string, maxLength: number): Problem {
   const excess = text.trim().length - maxLength
   return excess > 0 ? t('This is {count} characters too long.', { count: excess }) : undefined
+}
+
+function checkTaxCode({ taxCode }: ProductForm): Problem {
+  if (!taxCode || taxCodePattern.test(taxCode)) return undefined
+  return t('Enter a code such as {example}.', { example: commonTaxCodes.books })
 }
 
 function checkVariantCount({ variants }: ProductForm): Problem {

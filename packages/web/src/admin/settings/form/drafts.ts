@@ -3,6 +3,7 @@ import { computed, signal } from '@preact/signals'
 import { ApiRequestError } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { persistedSignal } from '../../../shared/storage.ts'
+import { describeTaxCodeError } from '../../ui/error-messages.ts'
 import {
   type FieldErrors,
   type FormValues,
@@ -129,6 +130,7 @@ function toFieldErrors(error: unknown): FieldErrors {
   if (!(error instanceof ApiRequestError && error.reason === 'INVALID')) throw error
 
   // Turning on Stripe Tax is the only change here that the server tries with the saved key.
+  if (error.details.cause === 'tax-code') return { stripeTax: describeTaxCodeError(error) }
   if (error.message.startsWith('key ')) return { stripeTax: explainStripeRejection(error.message) }
   if (error.message.startsWith('currency must stay')) {
     return { currency: t('Someone else has already chosen the currency. Discard your changes to see it.') }

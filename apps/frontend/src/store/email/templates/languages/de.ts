@@ -51,6 +51,7 @@ export const germanWording: Wording = {
   withdrawalRight:
     'Wenn Ihnen ein Widerrufsrecht zusteht (Verbrauchern in der EU für 14 Tage ab Erhalt der Ware), nutzen Sie unten „Vertrag widerrufen“ oder antworten Sie auf diese E-Mail. Einen Grund müssen Sie nicht angeben.',
   questions: 'Sie haben Fragen? Antworten Sie einfach auf diese E-Mail.',
+  taxIncluded: amount => `Enthält ${amount} Steuern.`,
   taxAdded: 'Zuzüglich der beim Bezahlen angezeigten Steuer.',
   adjustmentTitles: new Map([
     ['Discount', 'Rabatt'],

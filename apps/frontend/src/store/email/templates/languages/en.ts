@@ -49,6 +49,7 @@ export const englishWording: Wording = {
   withdrawalRight:
     'If you have a right of withdrawal, as consumers in the EU do for 14 days after delivery, use “Withdraw from contract” below or reply to this email. You don’t need to give a reason.',
   questions: 'Questions? Just reply to this email.',
+  taxIncluded: amount => `Includes ${amount} tax.`,
   taxAdded: 'Plus the tax that was shown at checkout.',
   adjustmentTitles: new Map(),
   labels: {

@@ -49,6 +49,7 @@ export const spanishWording: Wording = {
   withdrawalRight:
     'Si tienes derecho de desistimiento, como los consumidores de la UE durante los 14 días posteriores a la entrega, usa «Desistir del contrato aquí» más abajo o responde a este correo. No tienes que indicar ningún motivo.',
   questions: '¿Tienes preguntas? Responde a este correo.',
+  taxIncluded: amount => `Incluye ${amount} de impuestos.`,
   taxAdded: 'Más los impuestos indicados al pagar.',
   adjustmentTitles: new Map([
     ['Discount', 'Descuento'],

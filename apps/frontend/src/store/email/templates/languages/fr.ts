@@ -51,6 +51,7 @@ export const frenchWording: Wording = {
   withdrawalRight:
     'Si vous disposez d’un droit de rétractation, comme les consommateurs de l’UE pendant 14 jours après la livraison, utilisez « Renoncer au contrat ici » ci-dessous ou répondez à cet e-mail. Vous n’avez pas à donner de motif.',
   questions: 'Des questions ? Répondez simplement à cet e-mail.',
+  taxIncluded: amount => `Dont ${amount} de taxes.`,
   taxAdded: 'Hors taxes indiquées lors du paiement.',
   adjustmentTitles: new Map([
     ['Discount', 'Réduction'],

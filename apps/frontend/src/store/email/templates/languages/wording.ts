@@ -26,6 +26,7 @@ export interface Wording {
   readonly withdrawalRight: string
   readonly questions: string
   readonly taxAdded: string
+  readonly taxIncluded: (amount: string) => string
   /** The adjustments that the store adds itself, by their title in the order. */
   readonly adjustmentTitles: ReadonlyMap<string, string>
   readonly labels: Readonly<
