@@ -63,10 +63,11 @@ t.test('setting up email mails nothing that is past, but what happens to old ord
 
   await store.requestOrThrow('PUT', '/store', { mail })
   t.strictSame(await store.requestOrThrow('POST', '/store/test-email'), { to: seller })
-  await store.refund(number, { total: 15 })
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { refunded: 12, refundMethod: 'cash' })
+  await store.refund(number, { total: 17 })
 
   await waitForOutbox(number, 'refunded sent')
-  t.match(server.listEmailsTo('old@example.org'), [{ text: /We refunded €5\.00 .*In total, we’ve refunded €15\.00/s }])
+  t.match(server.listEmailsTo('old@example.org'), [{ text: /We refunded €5\.00 .*In total, we’ve refunded €17\.00/s }])
 })
 
 t.test('a buyer hears of each step once, and the seller of the first order and the withdrawal', async t => {

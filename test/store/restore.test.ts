@@ -19,6 +19,9 @@ const poster = await original.addProduct({ quantity: 0 })
 await original.requestOrThrow('PUT', `/products/${record.name}/text`, { text: 'Numbered' })
 const unpaidInBackup = await checkOut(original, record.cart)
 
+const inPerson = await original.requestOrThrow('POST', '/orders', (await original.addProduct()).cart)
+await original.requestOrThrow('PATCH', `/orders/${inPerson.number}`, { refunded: 5, refundMethod: 'cash' })
+
 const backupPath = join(original.directory, 'shop.backup')
 await original.runOrThrow('backup', backupPath)
 
@@ -52,6 +55,7 @@ t.test('a restored shop neither sells nor writes to Stripe until its owner confi
 
   const products: { name: string; text?: string }[] = await restored.requestOrThrow('GET', '/store/products')
   t.equal(products.find(({ name }) => name === record.name)?.text, 'Numbered')
+  t.match(await restored.getOrder(inPerson.number), { refundsByMethod: { cash: 5 } })
 
   t.match(await restored.requestOrThrow('PUT', '/store', { key: liveKey }), { state: 'closed', isCopy: true })
   t.match(await restored.listAlerts(), [{ kind: 'paused' }])

@@ -155,12 +155,6 @@ t.test("a failed refund that was paid another way isn't paid again by the next r
   await dialog.getByLabel('Pay back with').selectOption('Cash')
   await confirm('Record €3.00 refund')
   await panel.getByText('€3.00 refunded in cash').waitFor()
-
-  await panel.getByRole('button', { name: 'Cancel order' }).click()
-  await dialog.getByLabel('Pay back with').selectOption('Card terminal')
-  await confirm('Cancel and refund €12.00')
-  t.match(await store.getOrder(failed.number), { refunded: 29, refundsByMethod: { other: 10, cash: 3, card: 12 } })
-  t.equal(getRefundedCents(stripe, failed.page), 400, 'Stripe sends nothing that staff pay')
 })
 
 t.test('a dispute blocks refunds, and so does losing it', async t => {
@@ -244,6 +238,14 @@ t.test('each tab lists the orders that the server finds for it', async t => {
     const numbers = orders.map(({ number }) => `#${number}`)
     t.strictSame(await rows.locator('.number').allTextContents(), numbers, tab)
   }
+})
+
+t.test('canceling can pay the rest back without Stripe', async t => {
+  await openOrder(failed, 'cancel')
+  await dialog.getByLabel('Pay back with').selectOption('Card terminal')
+  await confirm('Cancel and refund €12.00')
+  t.match(await store.getOrder(failed.number), { refunded: 29, refundsByMethod: { other: 10, cash: 3, card: 12 } })
+  t.equal(getRefundedCents(stripe, failed.page), 400, 'Stripe sends nothing that staff pay')
 })
 
 t.test('a new order waits for a click, and has its buyer', async t => {

@@ -238,6 +238,8 @@ tap.test('a rejected request explains the problem and includes the details', asy
     'body must have one of state, lines, hold, extras, refunded, waived, packed, tracking, data'
   const cases: [answer: ReturnType<typeof post>, status: number, reason: string, more: object][] = [
     [post({ lines: [] }), 400, 'INVALID', {}],
+    [patch({ packed: true, refundMethod: 'cash' }), 400, 'INVALID', { message: /must come with refunded/ }],
+    [patch({ refunded: 1, refundMethod: 'stripe' }), 400, 'INVALID', { message: /refundMethod/ }],
     [post({ lines: Array(101).fill(line) }), 400, 'INVALID', { message: /lines .*100/ }],
     [
       post({
