@@ -502,7 +502,7 @@ t.test('the cart explains Stripe’s minimum, the quantity limit, shipping, tax,
   await page.getByText('Rabatt').waitFor()
 
   const rows = await page.locator('.sums > div').allTextContents()
-  t.match(rows, [/^Zwischensumme0,40/, /^Standard6,40/, /^Rabatt.0,10/, /^Steuer0,67/, /7,37/])
+  t.match(rows, [/^Zwischensumme0,40/, /^Standardversand6,40/, /^Rabatt.0,10/, /^Steuer0,67/, /7,37/])
 })
 
 t.test('Stripe Checkout gets the product’s image if the store is served over HTTPS', async t => {

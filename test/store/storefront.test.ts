@@ -196,7 +196,7 @@ t.test('a variant without a photo shows the cover, and keeps its title in the ca
   const page = await open(t)
   const getFit = (selector: string) =>
     page.evaluate(`getComputedStyle(document.querySelector('${selector}')).objectFit`)
-  t.equal(await getFit('.tile img'), 'cover')
+  t.equal(await getFit('.tile img'), 'contain', 'the grid shows images whole')
 
   await visit(page, `${cluster.url}/p/tour-shirt?option1=Natural&option2=M`)
   t.equal(await getFit('.photos img'), 'contain')
@@ -283,12 +283,8 @@ t.test('US dollars are called USD where the local dollar is another', async t =>
   }
 })
 
-t.test('the grid shows images whole, and an option that the shop names is in the visitor’s language', async t => {
-  const page = await open(t, '/?lang=es')
-  const readFits = `[...document.querySelectorAll('.tile img')].map(image => getComputedStyle(image).objectFit)`
-  t.strictSame(new Set(await page.evaluate<string[]>(readFits)), new Set(['contain']))
-
-  await visit(page, `${cluster.url}/p/tour-shirt?lang=es`)
+t.test('an option that the shop names is in the visitor’s language', async t => {
+  const page = await open(t, '/p/tour-shirt?lang=es')
   t.strictSame(await page.locator('legend').allTextContents(), ['Color', 'Talla'])
 })
 

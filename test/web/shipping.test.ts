@@ -292,10 +292,14 @@ t.test('closing out shows cash and card after an undone sale, without the online
 })
 
 t.test("each slip of one print job is in its buyer's language, and so is Stripe's page", async t => {
+  // A new tab has no orders selected.
+  const tab = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`)
+  await tab.getByRole('link', { name: 'Register', exact: true }).waitFor()
+
   const buyIn = (language: string, delivery: string) =>
     buy(store, stripe, { lines, delivery, language }, { name: `Buyer ${language}`, address })
   const getSlip = (language: string) =>
-    page
+    tab
       .getByRole('article')
       .filter({ hasText: `Buyer ${language}` })
       .innerText()
@@ -305,14 +309,14 @@ t.test("each slip of one print job is in its buyer's language, and so is Stripe'
   const german = await buyIn('de', 'Pickup')
 
   // Print rereads the orders, which must not lose their languages.
-  await goTo('ship/slips')
-  await page.evaluate('window.hasPrinted = false; window.print = () => { window.hasPrinted = true }')
-  await clickButton('Print')
-  await page.waitForFunction(() => Reflect.get(globalThis, 'hasPrinted'))
+  await tab.evaluate("location.hash = 'ship/slips'")
+  await tab.evaluate('window.hasPrinted = false; window.print = () => { window.hasPrinted = true }')
+  await tab.getByRole('button', { name: 'Print', exact: true }).click()
+  await tab.waitForFunction(() => Reflect.get(globalThis, 'hasPrinted'))
   t.match(await getSlip('es'), /Dirección de envío.*Alemania.*Pedido.*\d+ [a-z]+ \d{4}.*Cant\.: 2.*¡Gracias/s)
   t.match(await getSlip('fr'), /Adresse de livraison.*Allemagne.*Commande.*Qté\u00a0: 2.*Merci/s)
 
-  await goTo(`ship/slips/${german.number}`)
+  await tab.evaluate(`location.hash = 'ship/slips/${german.number}'`)
   t.match(await getSlip('de'), /Abholung durch.*Bestellung.*\nAbholung\n.*2 Stk\./s)
   t.ok(stripe.all('shipping_rate').some(rate => rate.display_name === 'Abholung'))
 })
