@@ -143,6 +143,20 @@ t.test('after a short count, undoing a sale or releasing a reservation restocks 
   }
 })
 
+t.test('the next sale waits while an undo checks the counts, and a failed check leaves the undo on offer', async t => {
+  mockApi({ data: sale })
+  await completeSale('cash')
+  const paid = registerMessage.value
+
+  const { requests } = mockApi()
+  const undoing = paid?.onUndo?.()
+  addToCart('MUG')
+  await Promise.all([undoing, completeSale('cash')])
+  t.strictSame(requests, [['GET /products/MUG/history']])
+  t.ok(registerError.value)
+  t.equal(registerMessage.value, paid)
+})
+
 t.test('a product stays short until it is counted or delivered, and a failed check is an error', async t => {
   for (const [what, change, shortNames] of [
     ['cancelled', 0, ['MUG']],

@@ -39,7 +39,10 @@ type RegisterMessage = {
 }
 
 export const registerMessage = signal<RegisterMessage | null>(null)
-export const isRegisterBusy = computed(() => hasPendingRequest('/orders'))
+
+/** An action may read from the shop before its request enters the outbox. */
+const isActionRunning = signal(false)
+export const isRegisterBusy = computed(() => isActionRunning.value || hasPendingRequest('/orders'))
 
 /** Sets quantities in the cart. A quantity of 0 removes the product. */
 export function updateCart(quantities: readonly (readonly [name: string, quantity: number])[]): void {
@@ -189,13 +192,16 @@ settledListeners.push(({ method, path, body, followUps }, response) => {
 export const formatLines = (lines: readonly { name: string; quantity: number }[]): string =>
   lines.map(({ name, quantity }) => `${formatInteger(quantity)} × ${getProductTitle(name)}`).join(', ')
 
-/** Runs a button's action and shows the error if it fails. Does nothing while an order request is pending. */
+/** Runs a button's action and shows the error if it fails. Does nothing while the Register is busy. */
 export async function runRegisterAction(action: () => Promise<unknown>): Promise<void> {
   if (isRegisterBusy.value) return
 
   registerError.value = null
   registerMessage.value = null
-  registerError.value = await catchApiError(action)
+  isActionRunning.value = true
+  registerError.value = await catchApiError(action).finally(() => {
+    isActionRunning.value = false
+  })
 
   // `CHANGED` means that someone else has paid or canceled the reserved order.
   if (registerError.value?.reason === 'CHANGED') await loadReservations()
