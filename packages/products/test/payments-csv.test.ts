@@ -88,5 +88,7 @@ t.test("a Register sale has its time of sale, and an integration's field of that
   t.match(saleRow, /^2027-01-01 10:00:00,.*Z,2026-12-31 23:30:00/)
   t.notMatch(refundRow, '2026-12-31')
 
-  t.match(exportPaymentsCsv([{ ...sale, data: { ...data, soldAt: 'the fair' } }], 'UTC'), ',cash,the fair,sale,')
+  for (const soldAt of ['the fair', '+010000-01-01T00:00:00.000Z']) {
+    t.match(exportPaymentsCsv([{ ...sale, data: { ...data, soldAt } }], 'UTC'), `${soldAt},sale,`)
+  }
 })

@@ -148,5 +148,7 @@ export const isVoidPracticeSale = ({ state, data }: Pick<StatusOrder, 'state' | 
 export function getSaleTime({ data }: Pick<StatusOrder, 'data'>): string | undefined {
   const { payment, soldAt } = data ?? {}
   if (soldAt === undefined || (payment !== 'cash' && payment !== 'card')) return undefined
-  return new Date(soldAt).toJSON() === soldAt ? soldAt : undefined
+
+  // Dates are compared and formatted as text, which works only for years of four digits.
+  return /^\d{4}-/.test(soldAt) && new Date(soldAt).toJSON() === soldAt ? soldAt : undefined
 }
