@@ -73,6 +73,12 @@ export class TaxCodeCheck {
     } catch (error) {
       if (!(error instanceof StripeError)) throw error
 
+      // Neither another code nor another try helps with a key that Stripe refuses.
+      if (error.status === 401 || error.status === 403) {
+        const fix = 'the owner must fix the Stripe API key first'
+        throw new BazaarError('INVALID', `${subject} can't be checked with Stripe; ${fix}`)
+      }
+
       const details = { cause: 'tax-code', name: sku }
       if (error.isRejection)
         throw new BazaarError('INVALID', `${subject} was rejected. ${error.message}`, undefined, details)
