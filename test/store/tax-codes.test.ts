@@ -74,5 +74,10 @@ t.test('a cart with a book and a shirt reaches Stripe with two tax codes, and bo
     return readFileSync(file, 'utf8')
   }
   t.match(await exportSales('csv'), /,tax code\r\nbook,.*,txcd_35010000\r\nshirt,.*,txcd_30011000\r\n/)
-  t.match(await exportSales('payments'), /,tax code\r\n.*,"txcd_35010000, txcd_30011000"\r\n$/)
+  t.match(await exportSales('payments'), /,tax code\r\n.*,"txcd_35010000 [\d.]+, txcd_30011000 [\d.]+"\r\n$/)
+})
+
+t.test('a revoked key is named as the reason, because trying again would not help', async t => {
+  stripe.rule = () => refusal(401, 'Expired API Key provided.')
+  t.match((await setCode('shirt', goods)).error, { reason: 'INVALID', message: 'fix the Stripe API key' })
 })

@@ -115,18 +115,19 @@ t.test('the sales report lists each payment and refund, and they add up to its t
 
   const dateRange = { soldFrom: '2026-01-01', soldTo: '2026-01-01' }
   const { payments, refunded } = (await reader.read({ ...dateRange, payments: true })) as SalesReportPage
+  const soldTux = (quantity: number) => [{ name: 'Tux', price: 25.99, quantity }]
   const orderFields = {
     order: 2,
     reference: 'cart-7',
     payment: 'cash',
-    lines: tux(2),
+    lines: soldTux(2),
     extras: [shipping],
     data: { payment: 'cash' },
   }
 
   const cartPayment = { at: '2026-01-01T00:01:00.000Z', ...orderFields }
   t.strictSame(payments, [
-    { at: '2026-01-01T00:00:00.000Z', order: 1, lines: tux(1), extras: [], amount: 25.99, data: undefined },
+    { at: '2026-01-01T00:00:00.000Z', order: 1, lines: soldTux(1), extras: [], amount: 25.99, data: undefined },
     { ...cartPayment, amount: 56.88 },
     { ...cartPayment, amount: -20.79 },
     { ...cartPayment, amount: -9.21 },

@@ -92,3 +92,17 @@ t.test("a Register sale has its time of sale, and an integration's field of that
     t.match(exportPaymentsCsv([{ ...sale, data: { ...data, soldAt } }], 'UTC'), `${soldAt},sale,`)
   }
 })
+
+t.test('a sale with several tax codes shows the value of each', async t => {
+  const lines = [
+    { name: 'book', price: 10.1, quantity: 3, taxCode: 'txcd_35010000' },
+    { name: 'shirt', price: 20, quantity: 1 },
+    { name: 'zine', price: 0.2, quantity: 1, taxCode: 'txcd_35010000' },
+  ]
+  const order = { at: '2026-01-01T12:00:00Z', order: 1, lines, extras: [{ title: 'Discount', price: -5 }] }
+  const payments = [45.5, -20].map(amount => ({ ...order, amount }))
+
+  const [, sale, refund] = exportPaymentsCsv(payments, 'UTC').split('\r\n')
+  t.match(sale, /,"txcd_35010000 30.50, none 20.00"$/)
+  t.match(refund, /,"txcd_35010000, none"$/, "a refund doesn't repeat the whole order's values")
+})

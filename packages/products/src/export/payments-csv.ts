@@ -1,5 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { formatAmount, sumAmounts } from '@bazaar/contract/api/money'
+import { calculateOrderTotal, formatAmount, sumAmounts } from '@bazaar/contract/api/money'
 import { getSaleTime } from '@bazaar/contract/api/order-status'
 import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/util/days'
 import type { DecimalSeparator } from '../model/amount.ts'
@@ -67,10 +67,21 @@ export function exportPaymentsCsv(
 
 const isCharge = ({ amount, kind }: Payment): boolean => amount >= 0 && kind === undefined
 
-/** One code if all products share it, and otherwise one for each, in the order of the `products` column. */
-function formatTaxCodes({ lines }: Payment): string {
-  const codes = lines.map(({ taxCode }) => taxCode)
-  return new Set(codes).size > 1 ? codes.map(code => code ?? 'none').join(', ') : (codes[0] ?? '')
+/**
+ * One code if all products share it, and otherwise each code with the value of its products. Values that don't add up
+ * to the row's amount are left out, because a refund has the lines of the whole order.
+ */
+function formatTaxCodes({ lines, extras, amount }: Payment): string {
+  const linesByCode = Map.groupBy(lines, ({ taxCode = 'none' }) => taxCode)
+  if (linesByCode.size <= 1) return lines[0]?.taxCode ?? ''
+
+  const addsUp = sumAmounts([sumLines(lines), ...extras.map(({ price }) => price)]) === amount
+  const parts = [...linesByCode].map(([code, group]) => (addsUp ? `${code} ${formatAmount(sumLines(group))}` : code))
+  return parts.join(', ')
+}
+
+function sumLines(lines: Payment['lines']): number {
+  return calculateOrderTotal({ lines: lines.map(line => ({ ...line, price: line.price ?? 0, returned: 0 })) })
 }
 
 /** `payment` and the time of sale have their own columns. An online order's `page` is the secret in its buyer's link. */

@@ -212,7 +212,7 @@ function findLastRefund(entry: OrderLogEvent, ledger: Ledger): OrderLogEvent | n
 
 function toSimplePayment({ number, name, price, quantity }: Omit<Order, 'type'>): Omit<Payment, 'at'> {
   const amount = calculateOrderTotal({ lines: [{ name, price, quantity, returned: 0 }] })
-  return { order: number, lines: [{ name, quantity }], extras: [], amount }
+  return { order: number, lines: [{ name, price, quantity }], extras: [], amount }
 }
 
 function toPayment(entry: OrderLogEvent, booking: Booking): Omit<Payment, 'at'> {
@@ -221,7 +221,7 @@ function toPayment(entry: OrderLogEvent, booking: Booking): Omit<Payment, 'at'> 
     order: entry.number,
     reference: entry.reference,
     payment: entry.change?.refundMethod ?? entry.payment?.intentId ?? entry.data?.payment,
-    lines: entry.lines.map(({ name, quantity }) => ({ name, quantity })),
+    lines: entry.lines.map(({ name, price, quantity }) => ({ name, price, quantity })),
     extras: [...extras],
     amount,
     ...(reversedExtras !== undefined && { reversedExtras }),
