@@ -22,8 +22,8 @@ const dayMs = 24 * 60 * 60 * 1000
 const [itemsCents, taxCents, shippingCents, paidCents] = [7700, 700, 950, 8650]
 const extras = Object.entries({ Post: 9.5, Discount: -7.97, Tax: 7 }).map(([title, price]) => ({ title, price }))
 
-/** An order that was paid and shipped on January 25, with its payment as Stripe has it. */
-async function createSale(maxFormat = 8) {
+/** An order that was paid on January 25, with its payment as Stripe has it. */
+async function createSale(maxFormat = 8, isShipped = true) {
   const shop = await createTestShop({ Tux: 3 }, maxFormat)
   shop.wallTime.start += 24 * dayMs
   const stripe = { session: { status: 'paid', total: paidCents }, refunds: [], disputes: [] }
@@ -55,7 +55,7 @@ async function createSale(maxFormat = 8) {
   }
   await run({ type: 'order', lines: [{ name: 'Tux', quantity: 3 }], hold: 60, packed: false })
   await update({ payment, change: { state: 'placed', extras } })
-  await change({ packed: true })
+  if (isShipped) await change({ packed: true })
   await settle()
 
   return { shop, stripe, read, change, update, settle }
@@ -63,7 +63,7 @@ async function createSale(maxFormat = 8) {
 
 async function runSequence(seed: number) {
   const random = new Random(seed)
-  const { shop, stripe, read, change, update, settle } = await createSale()
+  const { shop, stripe, read, change, update, settle } = await createSale(8, random.chance(0.7))
   const details = () => toOrderDetails(read(), true, 'EUR')
   const sumStripe = status =>
     sum([...stripe.refunds, ...stripe.disputes].map(item => (item.status === status ? item.amount : 0)))
@@ -133,7 +133,10 @@ async function runSequence(seed: number) {
     },
     async refundInDashboard() {
       stripe.refunds.push({ status: 'succeeded', amount: pickAmount(), attemptId: null })
-      if (random.chance(0.5)) await change({ refunded: getRefunded() / 100 })
+      if (random.chance(0.5)) return change({ refunded: getRefunded() / 100 })
+
+      // Staff may pay some more before the shop has heard of it.
+      if (random.chance(0.5)) await payBack(pickAmount(), pickMethod())
     },
     completePending() {
       for (const item of stripe.refunds) if (item.status === 'pending') item.status = 'succeeded'
@@ -284,6 +287,27 @@ t.test("cash isn't mistaken for a refund that Stripe reported after staff had re
     const [{ error }] = await shop.execute({ type: 'change', key: 'cash', number: 1, ifMatch, change: inCash(5) })
     t.match(error, { reason: 'CHANGED' }, status)
   }
+})
+
+t.test("a pending refund doesn't fail the If-Match of other changes", async t => {
+  const { shop, stripe, read, settle } = await createSale()
+  const ifMatch = getOrderETag(read())
+  stripe.refunds.push({ status: 'pending', amount: 1000, attemptId: null })
+  await settle()
+
+  const change = { lines: [{ name: 'Tux', returned: 1 }] }
+  const [{ error }] = await shop.execute({ type: 'change', key: 'return', number: 1, ifMatch, change })
+  t.equal(error, undefined)
+})
+
+t.test('after a refund in cash, a total without a method may still be a copy, and a lower one is ignored', async t => {
+  const { stripe, read, change, settle } = await createSale()
+  await change(inCash(10))
+  await change({ refunded: 15 })
+  await change(inCash(12))
+  stripe.refunds.push({ status: 'succeeded', amount: 500, attemptId: null })
+  await settle()
+  t.match(read(), { refunded: 15, refundsByMethod: { cash: 10 }, payment: { refunded: 5, refundedOutside: 10 } })
 })
 
 t.test("a full refund in Stripe's Dashboard after one in cash is booked in full", async t => {
