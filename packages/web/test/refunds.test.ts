@@ -14,6 +14,7 @@ import {
 } from '../src/admin/orders/refund-form.ts'
 import {
   chooseItems,
+  createRefundChange,
   createReturnChange,
   getDefaultRefundMethod,
   getDefaultSelection,
@@ -252,8 +253,27 @@ t.test('a refund that staff pay is recorded with its method, and its total leave
   t.strictSame(requests, [[patchRoute, { refunded: 9, refundMethod: 'cash', goodwill: 5 }]])
 
   const inPerson = ['cash', 'card', 'paypal', undefined].map(payment => ({ data: { payment } }))
-  t.strictSame([order, ...inPerson].map(getDefaultRefundMethod), [undefined, 'cash', 'card', undefined, 'other'])
+  t.strictSame([order, ...inPerson].map(getDefaultRefundMethod), [undefined, 'cash', 'card', undefined, undefined])
+  t.equal(getDefaultRefundMethod(createOrder({ status: 'paidOutside' })), 'other')
 })
+
+t.test("shipping that a failed refund still has to cover isn't offered again", async t => {
+  const lines = [{ name: 'LP', quantity: 3, price: 24, returned: 1 }]
+  const refundPurposes = [{ purpose: 'shipping' as const, from: 10, to: 13 }]
+  t.equal(getRefundableShipping(createOrder({ refunded: 11 }, { refunded: 11, lines, refundPurposes })), 5.38)
+})
+
+t.test(
+  "a Register refund names its method only if it differs from the sale's, so it works during an upgrade",
+  async t => {
+    const order = createOrder({}, { payment: undefined, data: { payment: 'cash' } })
+    t.strictSame(createRefundChange(order, 5, 'cash'), { refunded: 5 })
+    t.strictSame(createRefundChange(order, 5, 'card'), { refunded: 5, refundMethod: 'card' })
+
+    const online = createOrder({}, { data: { payment: 'cash' } })
+    t.strictSame(createRefundChange(online, 5, 'cash'), { refunded: 5, refundMethod: 'cash' })
+  },
+)
 
 t.test('canceling restocks by default until an order is shipped or picked up', async t => {
   const pickup = { delivery: { title: 'Studio', isPickup: true } }

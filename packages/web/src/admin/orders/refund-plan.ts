@@ -66,7 +66,7 @@ function getItemsValue(order: OrderDetails, quantities: Quantities): number {
 /** What can be refunded beyond the items: shipping with its tax, and any other fees. */
 export function getRefundableShipping(order: OrderDetails): number {
   const itemsValue = getItemsValue(order, selectAllItems(order))
-  const promised = sumAmounts([sumIssuedRefunds(order), getFailedRefundAmount(order)])
+  const promised = sumAmounts([sumIssuedRefunds(order), getOwedAmount(order)])
   const { shipping, goodwill } = sumRefundsByPurpose(order, promised)
   const left = sumAmounts([getRefundableAmount(order), -getOwedAmount(order)])
   const leftAfterItems = sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)])
@@ -141,19 +141,21 @@ export function splitRefund(order: OrderDetails, selection: RefundSelection, amo
   return { ...(shipping > 0 && { shipping }), ...(goodwill > 0 && { goodwill }) }
 }
 
-/** Undefined if the money goes back through Stripe, or through a provider that the order's `data` names. */
+/** Undefined if the money goes back through Stripe, or in whichever other way an order outside the store was paid. */
 export function getDefaultRefundMethod({ payment, data }: OrderDetails): RefundMethod | undefined {
   if (payment?.status === 'paid') return undefined
   if (data?.payment === 'cash' || data?.payment === 'card') return data.payment
-  return data?.payment === undefined ? 'other' : undefined
+  return payment !== undefined && data?.payment === undefined ? 'other' : undefined
 }
 
 /** The change that records money that staff paid back. Unlike a total for Stripe, it leaves out pending refunds. */
 export function createRefundChange(
-  { refunded = 0 }: OrderDetails,
+  { refunded = 0, payment, data }: OrderDetails,
   amount: number,
-  refundMethod: RefundMethod | undefined,
+  method: RefundMethod | undefined,
 ): OrderChange {
+  // Outside the online store, reports already use the sale's method. Naming it would only need a newer log format.
+  const refundMethod = payment === undefined && method === data?.payment ? undefined : method
   return { refunded: sumAmounts([refunded, amount]), ...(refundMethod && { refundMethod }) }
 }
 
