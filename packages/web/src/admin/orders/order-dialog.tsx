@@ -82,15 +82,17 @@ export function OrderDialog({ state, title, action, dismissLabel, children }: Or
     <Dialog title={title} onClose={close}>
       <form class="stack" aria-busy={isBusy} onSubmit={handleSubmit}>
         {children}
-        <ActionError error={error} />
-        {dismissLabel === undefined ? (
-          <DialogActions onCancel={close}>{submitButton}</DialogActions>
-        ) : (
-          <div class="row wrap end">
-            <Button onClick={close} label={dismissLabel} />
-            {submitButton}
-          </div>
-        )}
+        <div class="stack dialog-footer">
+          <ActionError error={error} />
+          {dismissLabel === undefined ? (
+            <DialogActions onCancel={close}>{submitButton}</DialogActions>
+          ) : (
+            <div class="row wrap end">
+              <Button onClick={close} label={dismissLabel} />
+              {submitButton}
+            </div>
+          )}
+        </div>
       </form>
     </Dialog>
   )
