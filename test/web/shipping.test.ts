@@ -291,15 +291,26 @@ t.test('closing out shows cash and card after an undone sale, without the online
   await assertAccessible(t, 'close out')
 })
 
-t.test("each slip of one print job is in its buyer's language, and so is Stripe's page", async t => {
-  // A new tab has no orders selected.
-  const tab = await openPage(t, browser, `${store.url}/shop#token=${store.adminToken}`)
-  await tab.getByRole('link', { name: 'Register', exact: true }).waitFor()
+t.test('a selected order that went on hold does not keep the others from being printed', async t => {
+  const [held] = [await buyAs('Buyer Twelve'), await buyAs('Buyer Thirteen')]
+  await goTo('ship')
+  await page.getByLabel(`Select order #${held.number}`).check()
+  await page.getByText('1 selected').waitFor()
+  await withdrawFrom(held)
+  await page.getByText('1 selected').waitFor({ state: 'detached' })
 
+  await clickLink('Packing slips')
+  await page.getByRole('heading', { name: /packing slip/ }).waitFor()
+  const slips = await page.getByRole('article').allTextContents()
+  t.match(slips.join(), 'Buyer Thirteen')
+  t.notMatch(slips.join(), 'Buyer Twelve')
+})
+
+t.test("each slip of one print job is in its buyer's language, and so is Stripe's page", async t => {
   const buyIn = (language: string, delivery: string) =>
     buy(store, stripe, { lines, delivery, language }, { name: `Buyer ${language}`, address })
   const getSlip = (language: string) =>
-    tab
+    page
       .getByRole('article')
       .filter({ hasText: `Buyer ${language}` })
       .innerText()
@@ -309,14 +320,14 @@ t.test("each slip of one print job is in its buyer's language, and so is Stripe'
   const german = await buyIn('de', 'Pickup')
 
   // Print rereads the orders, which must not lose their languages.
-  await tab.evaluate("location.hash = 'ship/slips'")
-  await tab.evaluate('window.hasPrinted = false; window.print = () => { window.hasPrinted = true }')
-  await tab.getByRole('button', { name: 'Print', exact: true }).click()
-  await tab.waitForFunction(() => Reflect.get(globalThis, 'hasPrinted'))
+  await goTo('ship/slips')
+  await page.evaluate('window.hasPrinted = false; window.print = () => { window.hasPrinted = true }')
+  await clickButton('Print')
+  await page.waitForFunction(() => Reflect.get(globalThis, 'hasPrinted'))
   t.match(await getSlip('es'), /Dirección de envío.*Alemania.*Pedido.*\d+ [a-z]+ \d{4}.*Cant\.: 2.*¡Gracias/s)
   t.match(await getSlip('fr'), /Adresse de livraison.*Allemagne.*Commande.*Qté\u00a0: 2.*Merci/s)
 
-  await tab.evaluate(`location.hash = 'ship/slips/${german.number}'`)
+  await goTo(`ship/slips/${german.number}`)
   t.match(await getSlip('de'), /Abholung durch.*Bestellung.*\nAbholung\n.*2 Stk\./s)
   t.ok(stripe.all('shipping_rate').some(rate => rate.display_name === 'Abholung'))
 })

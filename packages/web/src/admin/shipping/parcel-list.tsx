@@ -30,11 +30,6 @@ export function ParcelList() {
   const stableRows = useStableRows(parcelOrders.value.filter(order => listed.has(order)))
   const rows = stableRows.filter(order => listed.has(order) || matches(order))
 
-  // The selection outlives the list, and may hold orders that were shipped or put on hold in the meantime.
-  useLayoutEffect(() => {
-    selectedNumbers.value = new Set(selectedOrders.peek().map(({ number }) => number))
-  }, [])
-
   if (parcelOrders.value.length === 0 && stableRows.length === 0) {
     return <EmptyState title={t('Nothing to ship')} text={t('New orders appear here as soon as they’re paid.')} />
   }

@@ -19,6 +19,11 @@ export function setSelected(numbers: readonly number[], isSelected: boolean): vo
   selectedNumbers.value = toggleInSet(selectedNumbers.peek(), numbers, isSelected)
 }
 
+/** Forgets the selected orders that were shipped or put on hold in the meantime. */
+export function pruneSelection(): void {
+  selectedNumbers.value = new Set(selectedOrders.peek().map(({ number }) => number))
+}
+
 export function toggleInSet<Item>(set: ReadonlySet<Item>, items: readonly Item[], isIncluded: boolean): Set<Item> {
   const updated = new Set(set)
   for (const item of items) {
