@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { chooseLanguage, type Language, languageCodes, languages } from '@bazaar/contract'
-import { translateTitle } from '@bazaar/contract/store/standard-titles'
+import { translateOptionName, translateTitle } from '@bazaar/contract/store/standard-titles'
 import t from 'tap'
 import { wordings } from '../../apps/frontend/src/store/email/templates/languages/index.ts'
 import { slipWordings } from '../../packages/web/src/admin/shipping/slip-wording.ts'
@@ -67,3 +67,14 @@ t.test("the titles that either admin suggests reach a buyer in the buyer's langu
     t.not(translateTitle(title, 'es'), title)
   }
 })
+
+t.test(
+  "an option's name is translated if the editor suggests it, and never as a shipping method or a page",
+  async t => {
+    const names = ['Größe', 'Farbe', 'Pickup', 'Standard', 'Privacy']
+    t.strictSame(
+      names.map(name => translateOptionName(name, 'es')),
+      ['Tamaño', 'Color', 'Pickup', 'Standard', 'Privacy'],
+    )
+  },
+)

@@ -285,7 +285,7 @@ t.test('US dollars are called USD where the local dollar is another', async t =>
 
 t.test('an option that the shop names is in the visitor’s language', async t => {
   const page = await open(t, '/p/tour-shirt?lang=es')
-  t.strictSame(await page.locator('legend').allTextContents(), ['Color', 'Talla'])
+  t.strictSame(await page.locator('legend').allTextContents(), ['Color', 'Tamaño'])
 })
 
 t.test('the URLs of older releases lead to their pages', async t => {

@@ -2,7 +2,9 @@
 
 import { chooseLanguage, type Language } from '../util/languages.ts'
 
-const standardTitles: readonly Record<Language, string>[] = [
+type Translations = readonly Record<Language, string>[]
+
+const standardTitles: Translations = [
   { en: 'Pickup', de: 'Abholung', es: 'Recogida', fr: 'Retrait' },
   { en: 'Local pickup', de: 'Abholung vor Ort', es: 'Recogida en persona', fr: 'Retrait sur place' },
   { en: 'Standard', de: 'Standardversand', es: 'Estándar', fr: 'Standard' },
@@ -16,14 +18,25 @@ const standardTitles: readonly Record<Language, string>[] = [
     es: 'Devoluciones y desistimiento',
     fr: 'Retours et rétractation',
   },
-  { en: 'Size', de: 'Größe', es: 'Talla', fr: 'Taille' },
+]
+
+/** Spanish "Talla" would fit only clothes, and posters have sizes too. */
+const standardOptionNames: Translations = [
+  { en: 'Size', de: 'Größe', es: 'Tamaño', fr: 'Taille' },
+  { en: 'Color', de: 'Farbe', es: 'Color', fr: 'Couleur' },
   { en: 'Option', de: 'Option', es: 'Opción', fr: 'Option' },
 ]
 
-/** Translates a standard title from either of the admin's languages. Any other title stays as the seller wrote it. */
-export function translateTitle(title: string, language: string): string {
-  return standardTitles.find(({ en, de }) => title === en || title === de)?.[chooseLanguage(language)] ?? title
+/** Translates from either of the admin's languages. Any other text stays as the seller wrote it. */
+function translate(translations: Translations, text: string, language: string): string {
+  return translations.find(({ en, de }) => text === en || text === de)?.[chooseLanguage(language)] ?? text
 }
+
+/** For shipping methods and legal pages. */
+export const translateTitle = (title: string, language: string): string => translate(standardTitles, title, language)
+
+export const translateOptionName = (name: string, language: string): string =>
+  translate(standardOptionNames, name, language)
 
 /** Pages that would end up with the same title, such as a seller's "Terms" and "AGB", keep their own. */
 export function translatePageTitles<Page extends { readonly title: string }>(

@@ -1,6 +1,6 @@
 import type { ProductContent, ProductPageVariant } from '@bazaar/contract'
 import { isOutOfStock } from '@bazaar/contract/store/price-range'
-import { translateTitle } from '@bazaar/contract/store/standard-titles'
+import { translateOptionName } from '@bazaar/contract/store/standard-titles'
 import { language, t } from '../../shared/i18n.ts'
 import { toStoreUrl } from '../state/store-info.ts'
 import { Picture } from '../ui/picture.tsx'
@@ -78,7 +78,7 @@ export function OptionPicker({ product, optionIndex, onSelect }: OptionPickerPro
 
   return (
     <fieldset>
-      <legend>{translateTitle(name, language)}</legend>
+      <legend>{translateOptionName(name, language)}</legend>
       <div class="row wrap">{values.map(renderChoice)}</div>
     </fieldset>
   )

@@ -1,7 +1,7 @@
 import type { CartItem, ProductContent, ProductPageVariant } from '@bazaar/contract'
 import { getPriceRange, isOutOfStock } from '@bazaar/contract/store/price-range'
 import { followsEuRules } from '@bazaar/contract/store/region'
-import { translateTitle } from '@bazaar/contract/store/standard-titles'
+import { translateOptionName } from '@bazaar/contract/store/standard-titles'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { language, t } from '../../shared/i18n.ts'
@@ -146,7 +146,7 @@ function describeObstacle(
   if (storeState.value !== 'open') return t('Unavailable')
 
   const missingOption = options[selection.indexOf(null)]
-  if (missingOption) return t('Select {option}', { option: translateTitle(missingOption.name, language) })
+  if (missingOption) return t('Select {option}', { option: translateOptionName(missingOption.name, language) })
 
   return matches.some(({ available }) => available > 0) ? null : t('Reserved for now')
 }
