@@ -263,17 +263,10 @@ t.test("shipping that a failed refund still has to cover isn't offered again", a
   t.equal(getRefundableShipping(createOrder({ refunded: 11 }, { refunded: 11, lines, refundPurposes })), 5.38)
 })
 
-t.test(
-  "a Register refund names its method only if it differs from the sale's, so it works during an upgrade",
-  async t => {
-    const order = createOrder({}, { payment: undefined, data: { payment: 'cash' } })
-    t.strictSame(createRefundChange(order, 5, 'cash'), { refunded: 5 })
-    t.strictSame(createRefundChange(order, 5, 'card'), { refunded: 5, refundMethod: 'card' })
-
-    const online = createOrder({}, { data: { payment: 'cash' } })
-    t.strictSame(createRefundChange(online, 5, 'cash'), { refunded: 5, refundMethod: 'cash' })
-  },
-)
+t.test("a Register refund names its method even if it's the sale's own", async t => {
+  const order = createOrder({}, { payment: undefined, data: { payment: 'cash' } })
+  t.strictSame(createRefundChange(order, 5, 'cash'), { refunded: 5, refundMethod: 'cash' })
+})
 
 t.test('canceling restocks by default until an order is shipped or picked up', async t => {
   const pickup = { delivery: { title: 'Studio', isPickup: true } }

@@ -150,12 +150,10 @@ export function getDefaultRefundMethod({ payment, data }: OrderDetails): RefundM
 
 /** The change that records money that staff paid back. Unlike a total for Stripe, it leaves out pending refunds. */
 export function createRefundChange(
-  { refunded = 0, payment, data }: OrderDetails,
+  { refunded = 0 }: OrderDetails,
   amount: number,
-  method: RefundMethod | undefined,
+  refundMethod: RefundMethod | undefined,
 ): OrderChange {
-  // Outside the online store, reports already use the sale's method. Naming it would only need a newer log format.
-  const refundMethod = payment === undefined && method === data?.payment ? undefined : method
   return { refunded: sumAmounts([refunded, amount]), ...(refundMethod && { refundMethod }) }
 }
 
