@@ -3,10 +3,17 @@
  * keeps its own books, in cents. Set SEED to replay one sequence.
  */
 import assert from 'node:assert/strict'
-import { addRefundPurposes, getOrderETag, sumIssuedRefunds, sumRefundsByPurpose } from '@bazaar/contract'
+import {
+  addRefundPurposes,
+  getOrderETag,
+  refundRetryWindowMs,
+  sumIssuedRefunds,
+  sumRefundsByPurpose,
+} from '@bazaar/contract'
 import { exportPaymentsCsv } from '@bazaar/products'
 import t from 'tap'
 import { toOrderDetails } from '../../apps/frontend/src/orders/order-details.ts'
+import { createRefundRejectedUpdate } from '../../apps/frontend/src/store/payments/refund-settlement.ts'
 import { decide } from '../../apps/frontend/src/store/payments/settlement.ts'
 import { OrderReader } from '../../apps/order/src/order-reader.ts'
 import { createTestShop } from '../../apps/order/test/test-shop.ts'
@@ -20,6 +27,7 @@ const dayMs = 24 * 60 * 60 * 1000
 
 // Three items at 25.99, less 7.97, plus 7.00 of tax on them, and 9.50 for shipping.
 const [itemsCents, taxCents, shippingCents, paidCents] = [7700, 700, 950, 8650]
+const getItemsCents = units => Math.round((itemsCents * units) / 3)
 const extras = Object.entries({ Post: 9.5, Discount: -7.97, Tax: 7 }).map(([title, price]) => ({ title, price }))
 
 /** An order that was paid on January 25, with its payment as Stripe has it. */
@@ -35,13 +43,28 @@ async function createSale(maxFormat = 8, isShipped = true) {
   const update = update =>
     run({ type: 'payment', number: 1, ifIndex: read().index, update: JSON.parse(JSON.stringify(update)) })
 
-  const settle = async (status = 'succeeded') => {
-    const action = decide(read(), stripe, { now: 0, currency: 'EUR', canRefund: true, newAttemptId: `${keyCount}` })
+  /** Stripe gives a new refund this status. It may also reject the request, or leave it unconfirmed. */
+  const settle = async (answer = 'succeeded', now = 0) => {
+    const context = { now, currency: 'EUR', canRefund: true, newAttemptId: `${keyCount}` }
+    const action = decide(read(), stripe, context)
     if (action.type === 'none') return
 
     if (action.type === 'update') await update(action.update)
-    else stripe.refunds.push({ status, amount: action.attempt.amount, attemptId: action.attempt.id })
-    await settle(status)
+    else if (answer === 'unconfirmed') return
+    else if (answer === 'rejected') await update(createRefundRejectedUpdate(read(), 'declined', context))
+    else stripe.refunds.push({ status: answer, amount: action.attempt.amount, attemptId: action.attempt.id })
+    await settle(answer, now)
+  }
+
+  /** Logs a request for Stripe to bring the refunds up to `total`. */
+  const requestRefund = (total, { cancel = false, release = false, ...parts } = {}) => {
+    const { payment, state, packed } = read()
+    const refundAttempt = release ? undefined : payment.refundAttempt
+    return update({
+      payment: { ...payment, refundRequest: { total }, refundAttempt, failedRefund: undefined },
+      change: cancel && state !== 'cancelled' ? { state: 'cancelled', restock: packed !== true } : undefined,
+      refundPurposes: addRefundPurposes(read(), total, parts),
+    })
   }
 
   const payment = {
@@ -58,22 +81,30 @@ async function createSale(maxFormat = 8, isShipped = true) {
   if (isShipped) await change({ packed: true })
   await settle()
 
-  return { shop, stripe, read, change, update, settle }
+  return { shop, stripe, read, change, update, settle, requestRefund }
 }
 
 async function runSequence(seed: number) {
   const random = new Random(seed)
-  const { shop, stripe, read, change, update, settle } = await createSale(8, random.chance(0.7))
+  const { shop, stripe, read, change, settle, requestRefund } = await createSale(8, random.chance(0.7))
   const details = () => toOrderDetails(read(), true, 'EUR')
   const sumStripe = status =>
     sum([...stripe.refunds, ...stripe.disputes].map(item => (item.status === status ? item.amount : 0)))
-  const books = { shipping: 0, goodwill: 0, waived: 0, returned: 0, mostIssued: 0 }
+  const books = { shipping: 0, goodwill: 0, waived: 0, returned: 0, mostIssued: 0, unconfirmed: 0 }
   const paidByStaff = { cash: 0, card: 0, other: 0 }
   const getRefunded = () => sum(Object.values(paidByStaff)) + sumStripe('succeeded')
   const getIssued = () => getRefunded() + sumStripe('pending')
   const getLeft = () => paidCents - getIssued() - sumStripe('lost')
-  const pickAmount = () => Math.min(getLeft(), 1 + random.nextInt(1500))
+  const pickAmount = () => Math.min(getLeft() - books.unconfirmed, 1 + random.nextInt(1500))
   const pickMethod = () => random.pick(Object.keys(paidByStaff))
+  const pickMethodOrStripe = () => (random.chance(0.4) ? pickMethod() : undefined)
+  const pickAnswer = () =>
+    random.pick(['succeeded', 'succeeded', 'succeeded', 'pending', 'pending', 'rejected', 'unconfirmed'])
+  const isCanceled = () => read().state === 'cancelled'
+  const findOpenDispute = () => stripe.disputes.find(({ status }) => status === 'open')
+
+  // The admin offers no refund during a dispute, or while Stripe hasn't confirmed the last one.
+  const canRefund = () => getLeft() > 0 && books.unconfirmed === 0 && findOpenDispute() === undefined
 
   // What a failed refund was for counts again only once it has been paid after all.
   const isFailureMadeUp = () => getIssued() >= books.mostIssued
@@ -81,52 +112,71 @@ async function runSequence(seed: number) {
   // A chargeback or a smaller Stripe refund ends the notice. The seller then judges what's owed, but money must add up.
   let isFailureDismissed = false
 
-  const refundThroughStripe = async (total, parts) => {
-    const refundPurposes = addRefundPurposes(read(), total, parts)
-    await update({ payment: { ...read().payment, refundRequest: { total }, failedRefund: undefined }, refundPurposes })
-    await settle(random.pick(['succeeded', 'succeeded', 'pending']))
+  /** Returns whether Stripe has accepted the refund. */
+  const awaitStripe = async (cents, answer) => {
+    if (getIssued() + cents < books.mostIssued) isFailureDismissed = true
+    books.mostIssued = Math.max(books.mostIssued, getIssued() + cents)
+    books.unconfirmed = answer === 'unconfirmed' ? cents : 0
+    await settle(answer)
+    return answer === 'succeeded' || answer === 'pending'
   }
 
-  /** Sends each request twice. Without a method, the money goes through Stripe. */
-  const payBack = async (cents, method, parts = {}) => {
-    if (cents === 0) return
+  /** Without a method, the money goes through Stripe. A request that succeeds is sent again. */
+  const payBack = async (cents, method, options = {}) => {
+    if (cents === 0 || !canRefund()) return
 
     const left = getLeft() - cents
-    const total = (toCents(sumIssuedRefunds(details())) + cents) / 100
-    const recorded = { ...plan.createRefundChange(details(), cents / 100, method), ...parts }
+    if (method) {
+      const recorded = { ...plan.createRefundChange(details(), cents / 100, method), ...options }
+      paidByStaff[method] += cents
+      for (const _ of [1, 2]) await change(recorded)
+    } else {
+      const total = (toCents(sumIssuedRefunds(details())) + cents) / 100
+      await requestRefund(total, options)
+      if (!(await awaitStripe(cents, pickAnswer()))) return
 
-    if (method) paidByStaff[method] += cents
-    for (const _ of [1, 2]) await (method ? change(recorded) : refundThroughStripe(total, parts))
+      await requestRefund(total, options)
+      await settle()
+    }
     assert.equal(getLeft(), left, 'the buyer gets the amount that the dialog showed')
   }
 
-  /** Refunds what the dialog suggests, plus `extraCents`. */
-  const refund = (includesShipping, extraCents) => {
-    const selection = { quantities: new Map(), includesShipping }
-    const cents = Math.min(getLeft(), toCents(plan.suggestRefundAmount(details(), selection)) + extraCents)
-    const beyondOwed = cents - toCents(plan.getOwedAmount(details()))
-    if (cents < getLeft()) books[includesShipping ? 'shipping' : 'goodwill'] += beyondOwed
+  /** Stripe's refund cancels the order in the same step, unless the seller changes whether it restocks. */
+  const cancelAndRefund = async method => {
+    if (method === undefined && random.chance(0.7)) return payBack(getLeft(), method, { cancel: true })
 
-    const parts = plan.splitRefund(details(), selection, cents / 100)
-    return payBack(cents, random.chance(0.4) ? pickMethod() : undefined, parts)
+    await change({ state: 'cancelled', restock: random.chance(0.5) })
+    await payBack(getLeft(), method)
   }
 
-  const isCanceled = () => read().state === 'cancelled'
+  /** Refunds what the dialog suggests, plus `extraCents`. Half the time, items are selected in it. */
+  const refund = async (includesShipping, extraCents) => {
+    if (!canRefund()) return
+
+    const order = details()
+    const units = isCanceled() || random.chance(0.5) ? 0 : random.nextInt(4 - books.returned)
+    const selection = { quantities: new Map(units > 0 ? [['Tux', units]] : []), includesShipping }
+    const cents = Math.min(getLeft(), toCents(plan.suggestRefundAmount(order, selection)) + extraCents)
+    if (plan.isCanceledByRefund(order, cents / 100)) return cancelAndRefund(pickMethodOrStripe())
+
+    const forItems = getItemsCents(books.returned + units) - getItemsCents(books.returned)
+    const beyondOwed = cents - toCents(plan.getOwedAmount(order)) - forItems
+    if (cents < getLeft()) books[includesShipping ? 'shipping' : 'goodwill'] += beyondOwed
+
+    books.returned += units
+    if (units > 0) await change(plan.createReturnChange(order, selection.quantities, true))
+    await payBack(cents, pickMethodOrStripe(), plan.splitRefund(order, selection, cents / 100))
+  }
+
   const actions = {
     takeBack: () =>
       books.returned < 3 && !isCanceled() && change({ lines: [{ name: 'Tux', returned: ++books.returned }] }),
     cancel: () => random.chance(0.2) && change({ state: 'cancelled' }),
+    cancelAndRefund: () => random.chance(0.3) && canRefund() && !isCanceled() && cancelAndRefund(pickMethodOrStripe()),
     refundDue: () => refund(false, 0),
     refundShipping: () => refund(true, 0),
     refundGoodwill: () => refund(false, pickAmount()),
-    refundPart() {
-      const cents = Math.floor(toCents(plan.getOwedAmount(details())) / 2)
-      const method = random.chance(0.5) ? pickMethod() : undefined
-      if (cents === 0) return
-
-      if (method === undefined && !isFailureMadeUp()) isFailureDismissed = true
-      return payBack(cents, method)
-    },
+    refundPart: () => payBack(Math.floor(toCents(plan.getOwedAmount(details())) / 2), pickMethodOrStripe()),
     settleOrUndo() {
       books.waived = random.chance(0.3) ? 0 : books.waived + toCents(plan.getOutstandingRefund(details()))
       return change({ waived: books.waived / 100 })
@@ -148,25 +198,55 @@ async function runSequence(seed: number) {
     makeUpFailure: () =>
       payBack(toCents(plan.getFailedRefundAmount(details())), random.chance(0.5) ? pickMethod() : undefined),
     loseDispute: () => random.chance(0.3) && stripe.disputes.push({ status: 'lost', amount: pickAmount() }),
+    openDispute: () =>
+      random.chance(0.5) &&
+      !findOpenDispute() &&
+      stripe.disputes.push({ status: 'open', amount: pickAmount(), reason: 'general', createdAt: 0 }),
+  }
+
+  const closeDispute = () => {
+    const dispute = findOpenDispute()
+    if (dispute) dispute.status = dispute.amount <= getLeft() - books.unconfirmed && random.chance(0.3) ? 'lost' : 'won'
+  }
+
+  /** The shop sends an unconfirmed refund again, or it gives up and the seller releases it. */
+  const resendUnconfirmed = async answer => {
+    if (books.unconfirmed === 0) return
+
+    if (!findOpenDispute() && random.chance(0.5)) {
+      await settle('succeeded', refundRetryWindowMs + 1)
+      const { refunded = 0, refundedOutside = 0, pendingRefunds = 0, unconfirmedRefund } = details().payment
+      const amounts = [refunded, refundedOutside, pendingRefunds, unconfirmedRefund.amount]
+      await requestRefund(sum(amounts.map(amount => toCents(amount))) / 100, { release: true })
+    }
+    await awaitStripe(books.unconfirmed, answer)
   }
 
   for (let step = 0; step < 18; step++) {
     shop.wallTime.start += dayMs
+    if (random.chance(0.4)) await resendUnconfirmed(pickAnswer())
     await random.pick(Object.values(actions))()
-    await settle()
+    if (random.chance(0.3)) closeDispute()
+    await settle('unconfirmed')
     books.mostIssued = Math.max(books.mostIssued, getIssued())
 
     assert.ok(getLeft() >= 0, 'the buyer gets back at most what they paid')
     assert.equal(toCents(read().refunded), getRefunded(), 'refunded')
     assert.equal(toCents(plan.getRefundableAmount(details())), getLeft(), 'refundable')
+    assert.equal(toCents(details().payment.unconfirmedRefund?.amount), books.unconfirmed, 'unconfirmed')
+    assert.equal(details().payment.dispute !== undefined, findOpenDispute() !== undefined, 'disputed')
+    assert.ok(
+      toCents(sumRefundsByPurpose(read(), Infinity).shipping) <= shippingCents,
+      'shipping is refunded only once',
+    )
     if (!isFailureMadeUp() && getIssued() + sumStripe('lost') >= books.mostIssued) isFailureDismissed = true
-    if (isFailureDismissed) continue
+    if (isFailureDismissed || books.unconfirmed > 0) continue
 
     const failed = Math.min(getLeft(), books.mostIssued - getIssued())
     assert.equal(toCents(plan.getFailedRefundAmount(details())), failed, 'the failed amount')
     if (!isFailureMadeUp()) continue
 
-    const returnedValue = isCanceled() ? paidCents : Math.round((itemsCents * books.returned) / 3)
+    const returnedValue = isCanceled() ? paidCents : getItemsCents(books.returned)
     const deserved = Math.min(paidCents, returnedValue + books.shipping + books.goodwill)
     assert.equal(
       toCents(plan.getOutstandingRefund(details())),
@@ -175,8 +255,12 @@ async function runSequence(seed: number) {
     )
   }
 
+  closeDispute()
+  await settle('unconfirmed')
   await actions.makeUpFailure()
-  if (random.chance(0.3)) await refundThroughStripe(paidCents / 100, {})
+  await resendUnconfirmed('succeeded')
+  if (random.chance(0.3)) await requestRefund(paidCents / 100)
+  await settle()
   actions.completePending()
   await settle()
   assert.ok(getLeft() >= 0, 'a full refund pays only what is left')
@@ -237,6 +321,34 @@ t.test(
     t.strictSame(failures, [])
   },
 )
+
+t.test('after a failed refund of shipping and a smaller one, shipping is refunded only once', async t => {
+  // The items are selected along with the shipping, or returned after it.
+  for (const [total, units] of [
+    [9.5, 1],
+    [29.5, 0],
+  ]) {
+    const { stripe, read, change, settle, requestRefund } = await createSale()
+    await requestRefund(total, { shipping: 9.5 })
+    await settle()
+    stripe.refunds[0].status = 'failed'
+    await settle()
+    await requestRefund(2)
+    await settle()
+
+    const order = toOrderDetails(read(), true, 'EUR')
+    const selection = { quantities: new Map([['Tux', units]]), includesShipping: true }
+    const amount = plan.suggestRefundAmount(order, selection)
+    await change({ lines: [{ name: 'Tux', returned: 1 }] })
+    await change({ ...plan.createRefundChange(order, amount, 'cash'), ...plan.splitRefund(order, selection, amount) })
+    for (const _ of [1, 2]) {
+      const owing = toOrderDetails(read(), true, 'EUR')
+      await change(plan.createRefundChange(owing, plan.getOwedAmount(owing), 'cash'))
+    }
+    const stillOffered = plan.getRefundableShipping(toOrderDetails(read(), true, 'EUR'))
+    t.equal(toCents(read().refunded + stillOffered), getItemsCents(1) + shippingCents, 'one item and the shipping')
+  }
+})
 
 t.test('a refund names at most its own amount, and only what is due can be settled', async t => {
   const { shop, change } = await createSale()

@@ -30,11 +30,14 @@ export function addRefundPurposes(
   const start = sumAmounts([total, -named])
   const middle = sumAmounts([start, shipping])
   const earlier = order.refundPurposes ?? []
+
+  // Shipping that a failed refund left beyond this total would otherwise become due a second time.
+  const later = earlier.filter(({ purpose }) => shipping === 0 || purpose !== 'shipping')
   const parts: RefundPurpose[] = [
     ...earlier.map(part => ({ ...part, to: Math.min(part.to, start) })),
     { purpose: 'shipping', from: start, to: middle },
     { purpose: 'goodwill', from: middle, to: total },
-    ...earlier.map(part => ({ ...part, from: Math.max(part.from, total) })),
+    ...later.map(part => ({ ...part, from: Math.max(part.from, total) })),
   ]
 
   const purposes = parts.filter(({ from, to }) => from < to)

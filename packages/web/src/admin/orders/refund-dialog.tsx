@@ -79,7 +79,7 @@ export function RefundDialog({ state }: { state: DialogState }) {
     )
   }
 
-  const shipping = getRefundableShipping(order)
+  const shipping = getRefundableShipping(order, quantities)
   const shippingValues = { amount: formatCurrency(shipping) }
   const values = { amount: formatCurrency(amount) }
   const action = {

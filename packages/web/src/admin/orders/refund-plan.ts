@@ -64,14 +64,17 @@ function getItemsValue(order: OrderDetails, quantities: Quantities): number {
 }
 
 /** What can be refunded beyond the items: shipping with its tax, and any other fees. */
-export function getRefundableShipping(order: OrderDetails): number {
+export function getRefundableShipping(order: OrderDetails, quantities: Quantities = new Map()): number {
   const itemsValue = getItemsValue(order, selectAllItems(order))
   const promised = sumAmounts([sumIssuedRefunds(order), getOwedAmount(order)])
-  const { shipping, goodwill } = sumRefundsByPurpose(order, promised)
+  const { goodwill } = sumRefundsByPurpose(order, promised)
   const left = sumAmounts([getRefundableAmount(order), -getOwedAmount(order)])
   const leftAfterItems = sumAmounts([left, goodwill, -itemsValue, -(order.waived ?? 0)])
   const lines = order.lines.map(line => ({ ...line, returned: line.quantity }))
   const allItemsValue = calculateReturnedValue({ ...order, lines })
+
+  // The money for the selected items may fill the place of a failed refund of shipping, which is then due again.
+  const { shipping } = sumRefundsByPurpose(order, sumAmounts([promised, getItemsValue(order, quantities)]))
   const unrefundedFees = sumAmounts([order.payment?.amount ?? order.total, -allItemsValue, -shipping])
   return Math.max(0, Math.min(left, leftAfterItems, unrefundedFees))
 }
@@ -124,7 +127,7 @@ export function typeAmount(draft: RefundDraft, typedAmount: string): RefundDraft
 }
 
 export function suggestRefundAmount(order: OrderDetails, { quantities, includesShipping }: RefundSelection): number {
-  const shipping = includesShipping ? getRefundableShipping(order) : 0
+  const shipping = includesShipping ? getRefundableShipping(order, quantities) : 0
   const amount = sumAmounts([getOwedAmount(order), getItemsValue(order, quantities), shipping])
   return Math.min(amount, getRefundableAmount(order))
 }
@@ -134,7 +137,7 @@ export function splitRefund(order: OrderDetails, selection: RefundSelection, amo
   const rest = sumAmounts([amount, -getOwedAmount(order), -getItemsValue(order, selection.quantities)])
   if (rest <= 0 || amount >= getRefundableAmount(order)) return {}
 
-  const shipping = selection.includesShipping ? Math.min(rest, getRefundableShipping(order)) : 0
+  const shipping = selection.includesShipping ? Math.min(rest, getRefundableShipping(order, selection.quantities)) : 0
 
   // After a withdrawal, the money is for items that are still on their way back.
   const goodwill = hasOpenWithdrawal(order) ? 0 : sumAmounts([rest, -shipping])
