@@ -143,10 +143,10 @@ async function runSequence(seed: number) {
 
   /** Stripe's refund cancels the order in the same step, unless the seller changes whether it restocks. */
   const cancelAndRefund = async method => {
-    if (method === undefined && random.chance(0.7)) return payBack(getLeft(), method, { cancel: true })
-
-    await change({ state: 'cancelled', restock: random.chance(0.5) })
-    await payBack(getLeft(), method)
+    const isOneStep = method === undefined && random.chance(0.7)
+    if (!isOneStep) await change({ state: 'cancelled', restock: random.chance(0.5) })
+    await payBack(getLeft(), method, isOneStep ? { cancel: true } : {})
+    assert.ok(isCanceled(), 'the order is canceled, whatever Stripe answers')
   }
 
   /** Refunds what the dialog suggests, plus `extraCents`. Half the time, items are selected in it. */
