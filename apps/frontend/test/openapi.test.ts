@@ -34,6 +34,9 @@ tap.test('every route is an operation, unless it is marked as a page or as inter
 
 tap.test('the route reference is up to date', async t => {
   t.equal(readFileSync(routeReferenceUrl, 'utf8'), renderRouteReference(), 'if not, run npm run update-routes')
+
+  const tables = renderRouteReference().match(/^\|.*(\n\|.*)+/gm)
+  t.equal(new Set(tables).size, tables.length, 'no table is repeated')
 })
 
 tap.test('every member and parameter has a description', async t => {

@@ -4,8 +4,16 @@ function tag(name: string, title: string, description: string) {
 
 /** The sections of the API reference. They follow the table of methods in `docs/developers/client.md`. */
 export const tags = [
-  tag('products', 'Products and stock', 'SKUs, with their prices, stock, and sales.'),
-  tag('orders', 'Orders', 'Orders, reservations, shipments, and returns.'),
+  tag(
+    'products',
+    'Products and stock',
+    'A product is one SKU, such as a T-shirt in one size, with its own price and stock.',
+  ),
+  tag(
+    'orders',
+    'Orders',
+    'An order reserves or sells units of one or more products, and records their shipment, returns, and refunds.',
+  ),
   tag('customers', 'Customer details', "An order's buyer and staff note."),
   tag('events', 'Events', 'Changes to orders and products.'),
   tag('webhooks', 'Webhooks', 'What the shop sends to a URL that you add with `bazaar hooks add`.'),
@@ -18,5 +26,5 @@ export const tags = [
   tag('tokens', 'Tokens and sign-in', 'Tokens for integrations, and sessions for staff.'),
   tag('backups', 'Backups', 'Nightly backups and downloads.'),
   tag('shop', 'The shop', 'Alerts, monitoring, and the clock.'),
-  tag('stocks', 'Stocks', 'An alias for `products`, used by some editions of the course.'),
+  tag('stocks', 'Stocks', 'Each of these routes works like its counterpart under `/products`.'),
 ]

@@ -44,7 +44,7 @@ export const ImageDownload = Type.Object(
 export type ImageDownload = Static<typeof ImageDownload>
 
 export const ImageQuery = Type.Object({
-  v: Type.Optional(Type.String({ description: "The version, if the image's URL has one." })),
+  v: Type.Optional(Type.String({ description: "The image's version, if the URL that the shop gave you has one." })),
 })
 
 export type ImageQuery = Static<typeof ImageQuery>
