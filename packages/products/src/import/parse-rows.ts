@@ -51,11 +51,14 @@ export function parseProductRows(
   const skipped: ImportNote[] = []
   const rows = selectProductRows(table, includeDrafts, skipped)
 
+  const writtenSeparators = findDecimalSeparators(rows)
+  const [separator = getUsualDecimalSeparator(currency)] = writtenSeparators
   const parser = new RowParser(table, {
     today,
     decimals,
     allowPartial,
-    decimalSeparator: inferDecimalSeparator(rows, currency),
+    decimalSeparator: writtenSeparators.size > 1 ? null : separator,
+    isSeparatorProven: writtenSeparators.size === 1,
     currency: findCommonCurrency(rows),
   })
   const products = rows.map(row => parser.parse(row))
@@ -69,6 +72,8 @@ interface RowParserOptions {
   decimals: number
   /** The file's decimal separator, if known. */
   decimalSeparator: DecimalSeparator | null
+  /** Whether the file's own numbers show that separator, and not only the shop's currency. */
+  isSeparatorProven: boolean
   /** The currency that most prices name, if any does. The others must use it, too. */
   currency: string
   allowPartial: boolean
@@ -85,13 +90,18 @@ class RowParser {
     this.#options = options
   }
 
-  parse({ row, group, title, isDraft }: SelectedRow): RawProduct {
+  parse({ row, group, title, isDraft, hiddenBy, isUntracked }: SelectedRow): RawProduct {
     // Etsy writes the SKUs of all variations into one cell, so that cell isn't the product's own SKU.
     const hasChoices = row.getAll('choices').some(text => text !== '')
     const sku = hasChoices ? '' : row.get('sku')
     const name = sku || title
     if (hasChoices) {
       this.notes.push([phrase('imported without variants because the file has no stock per variant'), quoteValue(name)])
+    }
+
+    if (hiddenBy !== null) {
+      const label = phrase('made a draft because of the column {heading}', { heading: quoteValue(hiddenBy) })
+      this.notes.push([label, quoteValue(title || name)])
     }
 
     const hasSeparateTitle = sku !== '' && title !== '' && title !== sku
@@ -108,7 +118,7 @@ class RowParser {
       name: truncatedNumberPattern.test(sku) ? createTruncatedSkuError(sku) : name,
       title: hasSeparateTitle ? title : undefined,
       price,
-      quantity: this.#parseQuantity(row, name),
+      quantity: isUntracked ? this.#noteUntrackedStock(row, name) : this.#parseQuantity(row, name),
       perCustomer: noLimitPattern.test(limit) ? undefined : this.#parseNumber('perCustomer', limit),
     }
   }
@@ -210,6 +220,15 @@ class RowParser {
     return 0
   }
 
+  /** A quantity that nobody kept up to date means nothing, but a product that is marked as sold out stays so. */
+  #noteUntrackedStock(row: ProductRow, name: string): 0 | undefined {
+    if (soldOutPattern.test(row.get('available'))) return 0
+
+    const label = phrase('sold without a stock limit before, so enter their stock to keep selling them')
+    this.notes.push([label, quoteValue(name)])
+    return undefined
+  }
+
   /** Giving each variant the stock that all of them share would oversell. */
   #noteUnknownStock(name: string): undefined {
     const label = phrase('their stock is shared or kept in several locations, so enter it to keep selling them')
@@ -261,6 +280,11 @@ class RowParser {
     }
     if (amount.value !== null) return amount.value
 
+    // Some systems write counts with three decimals. `1.200` stays in doubt, because 1.2 is no count.
+    const { decimalSeparator, isSeparatorProven } = this.#options
+    const isPaddedCount = field !== 'price' && isSeparatorProven && text.endsWith(`${decimalSeparator}000`)
+    if (isPaddedCount) return this.#parseNumber(field, text.slice(0, -4))
+
     // In a currency with three decimals, such as the dinar, the separator in `1.275` is a decimal point.
     if (field === 'price' && this.#options.decimals === 3) return Number(text.replace(',', '.').replace(/[^\d.]/g, ''))
 
@@ -287,13 +311,11 @@ function createTruncatedSkuError(sku: string): CellError {
   return new CellError(phrase('the SKU {sku} has lost its last digits; {fix}', { sku: quoteValue(sku), fix }))
 }
 
-/** Infers the file's decimal separator from its unambiguous numbers, or else the currency. Null if they disagree. */
-function inferDecimalSeparator(products: readonly SelectedRow[], currency: string): DecimalSeparator | null {
+/** Returns the decimal separators of the file's unambiguous numbers. */
+function findDecimalSeparators(products: readonly SelectedRow[]): Set<DecimalSeparator> {
   const readable = products.filter(({ row }) => row.rowError === null && parseAmount(row.get('price'), null) !== null)
   const texts = readable.flatMap(({ row }) => [row.get('price'), row.get('salePrice'), ...row.getAll('quantity')])
-  const separators = new Set(texts.flatMap(text => parseAmount(text, null)?.decimalSeparator ?? []))
-  const [separator = getUsualDecimalSeparator(currency)] = separators
-  return separators.size > 1 ? null : separator
+  return new Set(texts.flatMap(text => parseAmount(text, null)?.decimalSeparator ?? []))
 }
 
 /** Marks the last row as an error if it's a totals row, because the shop would otherwise sell it as a product. */

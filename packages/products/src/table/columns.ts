@@ -11,6 +11,7 @@ import {
   skuFields,
 } from './export-formats.ts'
 import { type ListingColumn, listingColumns, listingHeaderAliases } from './headers.ts'
+import { isYesNoColumn, pickVisibilityColumns, readUntrackedAnswer } from './yes-no-columns.ts'
 
 /** The roles that an owner can assign to a column, as in `--column "Art. no.=SKU"`. `not used` ignores the column. */
 export const columnRoles = {
@@ -89,15 +90,18 @@ const multiColumnFields: readonly ProductField[] = [
   'optionValue',
 ]
 const wooCommerceFields: readonly ListingColumn[] = ['parent', 'soldIndividually']
+const visibilityFields: readonly ProductField[] = ['published', 'visibility', 'draft', 'sellable', 'enabled']
 const squareHeaders = new Set(['variationname', 'squareonlineitemvisibility', 'onlinesaleprice'])
 const currencyCodes = new Set(Intl.supportedValuesOf('currency'))
 
 /**
  * Maps a header row to product fields. Explicit overrides win, then mappings saved from earlier imports, then known
- * export formats, then common aliases. Throws if two headers compete for the same field.
+ * export formats, then common aliases, then the words in the headers of yes/no columns. Throws if two headers compete
+ * for the same field.
  */
 export function mapHeaders(
   headers: readonly string[],
+  dataRows: readonly string[][],
   overrides: ColumnOverrides,
   savedMappings: SavedColumnMappings,
 ): HeaderMapping {
@@ -109,6 +113,7 @@ export function mapHeaders(
   mapper.applyExportFormat()
   mapper.applyAliases()
   mapper.applyListingAliases()
+  mapper.applyYesNoWords(dataRows)
 
   // If the file has no column with regular prices, the sale prices are the products' prices.
   const { columns } = mapper
@@ -214,6 +219,19 @@ class HeaderMapper {
       const matches = [...new Set(listingHeaderAliases[field].flatMap(findColumns))]
       this.#assign(field, isMultiColumn ? matches.sort((a, b) => a - b) : matches.slice(0, 1))
     }
+  }
+
+  applyYesNoWords(dataRows: readonly string[][]): void {
+    const getCells = (column: number) => dataRows.map(cells => cells[column] ?? '')
+    const isAboutTracking = (column: number) =>
+      readUntrackedAnswer(this.#headers[column] ?? '') !== null && isYesNoColumn(getCells(column))
+    this.#assign('tracked', [...this.#unassigned].filter(isAboutTracking))
+
+    // An active product may still be hidden from the online store.
+    const knowsVisibility = visibilityFields
+      .flatMap(field => this.columns[field])
+      .some(column => !/^(?:status|active)$/.test(this.#normalizedHeaders[column] ?? ''))
+    if (!knowsVisibility) this.#assign('shown', pickVisibilityColumns([...this.#unassigned], this.#headers, getCells))
   }
 
   #assertUnambiguous(field: ProductField, matches: readonly number[]): void {

@@ -101,6 +101,7 @@ export const headerAliases = {
     'pricetaxexcl pricetaxexcluded prixht montantht precioimpexcl prezzotasseescl vknetto prixdeventeht',
   ],
   available: ['availability'],
+  tracked: [],
   backorders: ['variantinventorypolicy continuesellingwhenoutofstock backordersallowed?'],
   quantity: [
     'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',

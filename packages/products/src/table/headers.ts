@@ -35,6 +35,8 @@ export const listingHeaderAliases = {
     'squareonlineitemvisibility visibilityincatalog visibilityincatalogue sichtbarkeitimkatalog visibilidadenelcatalogo visibilitedanslecatalogue visibilitanelcatalogo zichtbaarheidincatalogus visibilidadenocatalogo',
     'visibility sichtbarkeit visibilidad visibilite visibilita zichtbaarheid visibilidade visible sichtbar ispublished websitepublished status',
   ],
+  // Found by the words in their headers; see `yes-no-columns.ts`.
+  shown: [],
   sellable: ['sellable canbesold saleok availablefororder'],
   delivery: ['delivery lieferung livraison entrega consegna levering'],
   requiresShipping: ['variantrequiresshipping requiresshipping'],

@@ -7,6 +7,7 @@ import { type ImportNote, quoteValue } from '../model/validation.ts'
 import { getRowValues, groupRows, isVariationRow, type RowGroup } from './groups.ts'
 import { StatusReader } from './status.ts'
 import type { ProductRow, ProductTable } from './table.ts'
+import { AnswerReader } from './yes-no-answers.ts'
 
 /** Whether this is the placeholder name that Shopify and Square give a product without variants. */
 export const isDefaultVariant = (text: string): boolean => /^(?:default title|regular)?$/.test(normalizeKeyword(text))
@@ -20,6 +21,10 @@ export interface SelectedRow {
   group: RowGroup
   title: string
   isDraft: boolean
+  /** The heading of the yes/no column that made the row a draft, or null. */
+  hiddenBy: string | null
+  /** Whether a yes/no column says that the old shop didn't count the row's stock. */
+  isUntracked: boolean
   /** Set if the old shop gave other rows the same name. */
   sharedName?: SharedName
 }
@@ -30,7 +35,8 @@ export function selectProductRows(table: ProductTable, includeDrafts: boolean, s
   const groups = groupRows(table, allRows)
   const ambiguousRows = table.format === 'bazaar' ? new Set() : findRowsWithAmbiguousTitles(new Set(groups.values()))
   const isEnabledColumnReliable = hasReliableEnabledColumn(table, productRows)
-  const statusReader = new StatusReader(table)
+  const answers = new AnswerReader(table)
+  const statusReader = new StatusReader(table, answers)
   const selected: SelectedRow[] = []
 
   for (const row of productRows) {
@@ -45,7 +51,9 @@ export function selectProductRows(table: ProductTable, includeDrafts: boolean, s
     } else if (parentTypePattern.test(row.get('type')) && group.rows.length > 1) {
       skipped.push([phrase('price ignored because the variants have their own'), label])
     } else if (status === 'active' || (status === 'draft' && includeDrafts)) {
-      selected.push({ row, group, title, isDraft: status === 'draft' })
+      const hiddenBy = answers.findHidingColumn(row, group)
+      const isUntracked = answers.isUntracked(row, group)
+      selected.push({ row, group, title, isDraft: status === 'draft', hiddenBy, isUntracked })
     } else {
       skipped.push([phrase("skipped because they aren't for sale"), label])
     }

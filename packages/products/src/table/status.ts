@@ -2,6 +2,7 @@ import { parseAmount } from '../model/amount.ts'
 import { isNoOrZero, noPattern, yesPattern } from '../model/cell-values.ts'
 import { isVariationRow, type RowGroup } from './groups.ts'
 import type { ProductRow, ProductTable } from './table.ts'
+import type { AnswerReader } from './yes-no-answers.ts'
 
 /** What other platforms write for a product that isn't for sale. */
 const unpublishedPattern = /^(?:draft|archived|inactive|unlisted|private|pending)$/i
@@ -12,10 +13,12 @@ const hiddenPattern = /^(?:hidden|unavailable|none|nowhere|not visible)\b/i
 /** Reads whether the old shop sold a row, and whether it showed it. */
 export class StatusReader {
   readonly #table: ProductTable
+  readonly #answers: AnswerReader
   readonly #groupStatuses = new Map<RowGroup, 'active' | 'draft'>()
 
-  constructor(table: ProductTable) {
+  constructor(table: ProductTable, answers: AnswerReader) {
     this.#table = table
+    this.#answers = answers
   }
 
   read(row: ProductRow, group: RowGroup): 'active' | 'draft' | 'inactive' {
@@ -43,15 +46,23 @@ export class StatusReader {
 
     const status = this.#groupStatuses.get(group) ?? this.#readGroup(group)
     this.#groupStatuses.set(group, status)
-    return status === 'active' && isUnsellable(row) ? 'inactive' : status
+    return status === 'active' && this.#isWithheld(row, group) ? 'inactive' : status
   }
 
-  #readGroup({ head, rows }: RowGroup): 'active' | 'draft' {
+  #isWithheld(row: ProductRow, group: RowGroup): boolean {
+    return isUnsellable(row) || this.#answers.findHidingColumn(row, group) !== null
+  }
+
+  #readGroup(group: RowGroup): 'active' | 'draft' {
+    const { head, rows } = group
+    const pricedRows = rows.filter(row => row.get('price') !== '')
+    const isWithheld = (pricedRows.length > 0 ? pricedRows : rows).every(row => this.#isWithheld(row, group))
+
     // Any mark but "no" counts, because publishing a product by mistake is worse than hiding it.
     const isMarked = rows.some(row => row.get('draft') !== '' && !isNoOrZero(row.get('draft')))
     const wasHidden = this.#table.format === 'woocommerce' ? isHidden(head) : rows.some(isHidden)
 
-    return isMarked || wasHidden || rows.every(isUnsellable) ? 'draft' : 'active'
+    return isMarked || wasHidden || isWithheld ? 'draft' : 'active'
   }
 }
 

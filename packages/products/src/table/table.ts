@@ -85,7 +85,7 @@ export function findProductTable(
         const dataRows = topRows.slice(index + 1)
         assertKnownLayout(cells, dataRows)
 
-        const mapping = mapHeaders(cells, overrides, savedMappings)
+        const mapping = mapHeaders(cells, dataRows, overrides, savedMappings)
         const { columns, format } = mapping
         const isFromWooCommerce =
           mapTranslatedWooCommerce(cells, dataRows, columns, overrides) || format === 'woocommerce'

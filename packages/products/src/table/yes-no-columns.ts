@@ -1,0 +1,143 @@
+import { isNoOrZero, normalizeKeyword, yesPattern } from '../model/cell-values.ts'
+
+/** The words of yes/no headings in seven languages, in lowercase and without accents. */
+const vocabulary = {
+  show: `show shown display displayed visible visibility publish published public listed active enabled available
+    availability sell sellable saleable salable forsale purchasable orderable live anzeigen angezeigt anzeige zeigen
+    sichtbar sichtbarkeit veroffentlicht veroffentlichen aktiv aktiviert verfugbar verkaufen verkauflich bestellbar
+    afficher affiche affichage visibilite publie publier actif disponible vendre envente mostrar visibilidad publicado
+    publicar activo habilitado vender enventa mostra mostrare visualizza visibile visibilita pubblicato pubblica attivo
+    abilitato disponibile invendita exibir visivel visibilidade ativo disponivel avenda tonen toon weergeven zichtbaar
+    zichtbaarheid gepubliceerd publiceren actief beschikbaar tekoop`,
+  hide: `hide hidden invisible unpublished unlisted unavailable inactive disabled archived draft private discontinued
+    deleted offline ausblenden ausgeblendet verbergen versteckt unsichtbar inaktiv deaktiviert archiviert entwurf
+    masquer masque cacher cache inactif desactive archive brouillon ocultar oculto inactivo desactivado archivado
+    borrador nascondi nascosto inattivo disattivato archiviato bozza inativo desativado arquivado rascunho verberg
+    verborgen onzichtbaar inactief uitgeschakeld gearchiveerd`,
+  not: 'not dont no nicht kein keine ne pas non nao niet geen',
+  online: `online web website webshop webstore onlineshop onlinestore eshop ecommerce ecom internet storefront site
+    sitio sito webseite webwinkel ligne linea virtual`,
+  shop: 'shop store catalog catalogue katalog boutique tienda catalogo negozio loja winkel catalogus',
+  register: 'pos register checkout till kasse laden caisse magasin caja tpv cassa caixa pdv kassa',
+  variant: 'variant variants variation variations variante variacion variazione variacao variatie',
+  track: `track tracked tracking manage managed management control verfolgen verfolgung verwalten fuhren fuhrung suivre
+    suivi gerer gestion seguir seguimiento rastrear controlar gestionar traccia tracciare monitora gestisci gestione
+    acompanhar controle gerenciar gerir bijhouden volgen beheren beheer`,
+  stock: `stock stocks inventory quantity qty bestand bestands lager lagerbestand inventar inventaire inventario
+    existencias scorte magazzino giacenza estoque voorraad`,
+  preposition: 'in on at to from im auf an dans sur en a au nel nella sul su na em op',
+  filler: `is be this the my your our for of and item items product products article listing customers sold currently
+    status flag level levels yes y n ist der die das dem den artikel produkt ja nein est le la l les de du des produit
+    oui el del para articulo producto si il lo di dello delle articolo prodotto o do da artigo produto sim het nee`,
+}
+
+type WordKind = keyof typeof vocabulary | 'unknown'
+
+const kindsByWord = new Map(
+  Object.entries(vocabulary).flatMap(([kind, words]) => words.split(/\s+/).map(word => [word, kind as WordKind])),
+)
+
+const attributePattern = /attribu|atribut|eigenschaft|merkmal/i
+const bracketsPattern = /\(.*\)|\[.*\]/g
+
+/** Where a heading says that a product is shown. Later ones say more about an online store. */
+const places = ['register', 'shop', 'online'] as const
+
+export interface VisibilityHeading {
+  /** The same for all locations' columns, such as `Available for sale [Market]` and `Available for sale [Studio]`. */
+  question: string
+  /** Whether yes hides the product, as under `Archived`. */
+  isNegated: boolean
+  isAboutVariant: boolean
+  /** An index into `places`, or null if the heading names no place. */
+  place: number | null
+}
+
+/** Reads a yes/no cell, also if it's a check mark or an initial. Null if it's neither. */
+export function readYesOrNo(cell: string): boolean | null {
+  const text = normalizeKeyword(cell)
+  if (yesPattern.test(text) || /^(?:[jostx✓✔]|on)$/.test(text)) return true
+  return isNoOrZero(text) || /^(?:f|off)$/.test(text) ? false : null
+}
+
+/** Tolerates a few other words, but no counts: a column named `Available` may hold the stock. */
+export function isYesNoColumn(cells: readonly string[]): boolean {
+  const values = cells.filter(text => text !== '')
+  const others = values.filter(text => readYesOrNo(text) === null)
+  return others.length <= values.length / 2 && !others.some(text => /^\d/.test(text))
+}
+
+/** Returns null unless the heading asks whether the product itself is shown, which `Show price` doesn't. */
+export function readVisibilityHeading(heading: string): VisibilityHeading | null {
+  const question = heading.replaceAll(bracketsPattern, '').trim()
+  const kinds = classifyWords(question)
+  const hasVerb = kinds.includes('show') || kinds.includes('hide')
+  if (attributePattern.test(heading) || !(hasVerb || kinds.includes('online'))) return null
+
+  // The only other word may be the store's name, as in "Show in Acme webshop".
+  const isStoreName = (index: number) =>
+    hasVerb && kinds[index - 1] === 'preposition' && places.some(place => place === kinds[index + 1])
+  const isOffTopic = (kind: WordKind, index: number) =>
+    kind === 'track' || kind === 'stock' || (kind === 'unknown' && !isStoreName(index))
+  if (kinds.some(isOffTopic)) return null
+
+  // Square brackets hold the name of a location, which counts as a shop unless the name says otherwise.
+  const allKinds = classifyWords(heading)
+  const place = places.findLastIndex(place => allKinds.includes(place))
+  const unnamedPlace = heading.includes('[') ? places.indexOf('shop') : null
+
+  // "No" is a negation in "No mostrar", but means "in the" in "Mostrar no site".
+  const isNegation = (kind: WordKind, index: number) =>
+    kind === 'not' &&
+    !(kinds.slice(0, index).some(kind => kind === 'show' || kind === 'hide') && /\bno\b/i.test(question))
+
+  return {
+    question,
+    isNegated: kinds.includes('hide') !== kinds.some(isNegation),
+    isAboutVariant: kinds.includes('variant'),
+    place: place === -1 ? unnamedPlace : place,
+  }
+}
+
+/** Returns the answer that means "stock isn't counted" under a heading such as `Track inventory?`; otherwise null. */
+export function readUntrackedAnswer(heading: string): boolean | null {
+  const kinds = classifyWords(heading.replaceAll(bracketsPattern, ''))
+  const isOnTopic = kinds.every(kind => ['track', 'stock', 'not', 'variant', 'preposition', 'filler'].includes(kind))
+  return isOnTopic && kinds.includes('track') && kinds.includes('stock') ? kinds.includes('not') : null
+}
+
+/**
+ * Picks the columns that say whether a product belongs in an online store: those that name no place, and those with
+ * the most telling place. A column about the register counts only if nothing else says that a product is shown.
+ */
+export function pickVisibilityColumns(
+  columns: readonly number[],
+  headers: readonly string[],
+  getCells: (column: number) => string[],
+): number[] {
+  const candidates = columns.flatMap(column => {
+    const heading = readVisibilityHeading(headers[column] ?? '')
+    return heading !== null && isYesNoColumn(getCells(column)) ? { ...heading, column } : []
+  })
+
+  const filled = candidates.filter(({ column }) => getCells(column).some(text => text !== ''))
+  const ranks = filled.map(({ place, isNegated }) => place ?? (isNegated ? 0 : places.indexOf('shop')))
+  const best = Math.max(0, ...ranks)
+  return candidates.filter(({ place }) => place === null || place >= best).map(({ column }) => column)
+}
+
+function classifyWords(heading: string): WordKind[] {
+  const text = heading
+    .normalize('NFKD')
+    .replaceAll(/\p{M}|(?<=n)['’](?=t\b)/gu, '')
+    .replaceAll(/(?<=\p{Ll})(?=\p{Lu})/gu, ' ')
+    .toLowerCase()
+    .replaceAll(/[^\p{L}]+/gu, ' ')
+    .replace(/\b(?:yes no|si no|oui non|sim nao) ?$/, '')
+    .replace(/\bpoint of sale\b|\bin store\b|\bpoint de vente\b|\bpunto de venta\b/, 'pos')
+    .replace(/\b(for|en|in|a|te|e|on) (sale|vente|venta|vendita|venda|koop|commerce|line)\b/, '$1$2')
+    .replace(/\b(?:a|para) la (?:vente|venta)\b|\bpara venda\b|\bper la vendita\b|\bzum verkauf\b/, 'forsale')
+    .replace(/\b(bestands|lager|voorraad)(?=fuhrung|verfolgung|beheer)/, '$1 ')
+
+  return (text.match(/\p{L}+/gu) ?? []).map(word => kindsByWord.get(word) ?? 'unknown')
+}
