@@ -43,7 +43,7 @@ export const ordersCommand = defineCommand({
     limit: stringOption('N', `maximum number of orders (default: ${defaultLimit}, or all with --csv and --labels)`),
     state: stringOption('STATE', `only orders in this state: ${orderStates.join(', ')}`),
     toPack: booleanOption('only paid orders waiting to ship, oldest first, with their notes and any holds'),
-    search: stringOption('TEXT', 'only orders with this customer name, email address, city, order number or product'),
+    search: stringOption('TEXT', 'only orders with this name, email, phone, street, city, order number or product'),
     key: stringOption(
       'KEY',
       'find the order that the owner or an unauthenticated client placed with this idempotency key',

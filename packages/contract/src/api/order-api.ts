@@ -26,7 +26,7 @@ export const OrdersQuery = Type.Object(
       Type.String({
         maxLength: maxSearchLength,
         description:
-          "Only orders that match all of these words, newest first. Searches the customer's name, email address, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` matches only the order number.",
+          "Only orders that match all of these words, newest first. Searches the customer's name, email, phone, street, city and postal code, the note, the order number, reference, customer and tracking number, and the products' SKUs and titles. Ignores case and accents. `#1054` is an order number. House numbers need their street.",
       }),
     ),
     ...OrderFilters.properties,

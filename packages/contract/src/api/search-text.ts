@@ -77,7 +77,7 @@ export function createProductMatcher(word: string): (text: string) => boolean {
   return text => isIn(text) || pattern.test(text)
 }
 
-function getSpellings(text: string): string[] {
+export function getSpellings(text: string): string[] {
   const lowercase = text.toLowerCase().normalize('NFC')
   const withDigraphs = lowercase.replace(digraphPattern, letter => digraphs[letter] as string)
   const spellings = withDigraphs === lowercase ? [lowercase] : [lowercase, withDigraphs]

@@ -1,16 +1,14 @@
 import {
-  type BuyerEntry,
   type BuyerPage,
   type LogEntry,
   type OrderLogEvent,
   ordersPerBuyerPage,
   type ProductLogEvent,
-  storeKeyPrefix,
 } from '@bazaar/contract'
+import { type BuyerText, describeBuyer, describeReferences, type SearchWord } from '@bazaar/contract/api/order-search'
 import { toSearchText } from '@bazaar/contract/api/search-text'
-import type { SearchWord } from './search-words.ts'
 
-/** How many of the newest orders can be found by text. They take up to 80 MiB. Older ones are found by number. */
+/** How many of the newest orders can be found by text. They take up to 110 MiB. Older ones are found by number. */
 export const maxSearchableOrders = 250_000
 
 /** A product under one of its titles. */
@@ -32,7 +30,7 @@ interface IndexedOrder {
 /** The orders of one page of buyers. The arrays are indexed by the order's position in the page. */
 interface Block {
   readonly orders: (IndexedOrder | undefined)[]
-  buyerTexts: (string | undefined)[]
+  buyerTexts: (BuyerText | undefined)[]
   /** The version of the record that `buyerTexts` was made from, or 0. */
   buyerVersion: number
 }
@@ -77,7 +75,7 @@ export class SearchIndex {
       for (let position = 0; position < orders.length; position++) {
         const order = orders[position]
         const number = pageNumber * ordersPerBuyerPage + position
-        const buyerText = buyerTexts[position] ?? ''
+        const buyerText = buyerTexts[position]
         if (order !== undefined && matchers.every(matches => matches(number, order, buyerText))) numbers.push(number)
       }
     }
@@ -94,10 +92,7 @@ export class SearchIndex {
       .filter(({ quantity }) => quantity > 0)
       .map(({ name }) => earlier?.products.find(product => product.name === name) ?? this.#getProduct(name))
 
-    // The online store makes up a customer number for each order, which nobody sees.
-    const ownCustomer = customer?.startsWith(storeKeyPrefix) ? undefined : customer
-    const text = toSearchText([reference, ownCustomer, tracking?.code])
-
+    const text = describeReferences(reference, customer, tracking?.code)
     const hasEarlierData = data === undefined && dataAt !== undefined
     return { products, text, note: hasEarlierData ? (earlier?.note ?? '') : toSearchText([data?.note]) }
   }
@@ -147,16 +142,12 @@ export class SearchIndex {
   }
 }
 
-function createMatcher({ orderNumber, isIn }: SearchWord, products: ReadonlySet<IndexedProduct>) {
-  return (number: number, order: IndexedOrder, buyerText: string): boolean => {
-    if (number === orderNumber || isIn(buyerText) || isIn(order.text) || isIn(order.note)) return true
+function createMatcher({ orderNumber, isIn, isInBuyer }: SearchWord, products: ReadonlySet<IndexedProduct>) {
+  return (number: number, order: IndexedOrder, buyerText: BuyerText | undefined): boolean => {
+    if (number === orderNumber || isIn(order.text) || isIn(order.note)) return true
+    if (buyerText !== undefined && isInBuyer(buyerText)) return true
     return products.size > 0 && order.products.some(product => products.has(product))
   }
-}
-
-/** The street is left out, because house numbers would drown out order numbers. */
-function describeBuyer({ buyer = {}, payerName, note }: BuyerEntry): string {
-  return toSearchText([buyer.name, payerName, buyer.email, buyer.address?.city, buyer.address?.postal_code, note])
 }
 
 function getPageNumber(orderNumber: number): number {

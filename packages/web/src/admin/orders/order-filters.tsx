@@ -69,7 +69,8 @@ export function OrderFilters() {
   return (
     <div class="filters row order-filters">
       <SearchField
-        label={t('Search name, email, order, or product')}
+        label={t('Search orders')}
+        placeholder={t('Name, email, street, phone, order, product')}
         maxLength={maxSearchLength}
         value={typedText}
         onValueChange={search}

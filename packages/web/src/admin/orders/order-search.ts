@@ -1,11 +1,11 @@
 import type { OrderWithBuyer } from '@bazaar/contract'
-import { extractReferenceNumber, normalizeForSearch } from '@bazaar/contract/api/product-name'
+import { type BuyerText, describeBuyer, describeReferences, parseSearch } from '@bazaar/contract/api/order-search'
+import { toSearchText } from '@bazaar/contract/api/search-text'
 import { isDateOrTimestamp } from '@bazaar/contract/util/days'
 import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'
 import { toShopDate } from '../state/format.ts'
 import { today } from '../state/shop-state.ts'
-import { createSearchMatcher } from '../ui/product-search.tsx'
 import { getLineTitle, isKnownAs } from './order-helpers.ts'
 
 /** An order number with a prefix, such as "#17" or "order 17". It searches for that order and nothing else. */
@@ -20,8 +20,15 @@ interface OrderSearch {
   date: string | null
   /** Query strings for `GET /orders`, whose results must be merged. */
   filters: readonly string[]
+  /** Set if the date could be part of a street's name instead. Such orders match whatever their date. */
+  street?: { filter: string; matches: (order: OrderWithBuyer) => boolean }
   /** Applies the same search to an order that is already loaded. */
   matches: (order: OrderWithBuyer) => boolean
+}
+
+interface OrderText {
+  readonly text: string
+  readonly buyer: BuyerText
 }
 
 /** Parses the text in the search field, such as "#17", "Lena", "yesterday", or "red mug". */
@@ -32,7 +39,7 @@ export function parseOrderSearch(text: string): OrderSearch {
     return { number, date: null, filters: [], matches: order => isKnownAs(order, number) }
   }
 
-  const { date, keywords } = extractDate(text.trim(), new Date(today.peek()))
+  const { date, dateText, keywords } = extractDate(text.trim(), new Date(today.peek()))
   const matchesDate = ({ createdAt }: OrderWithBuyer) => date === null || toShopDate(createdAt) === date
   if (keywords === '') return { number: null, date, filters: [''], matches: matchesDate }
 
@@ -42,31 +49,51 @@ export function parseOrderSearch(text: string): OrderSearch {
 
   const number = orderNumberPattern.test(keywords) ? Number(keywords) : null
   const matchesKeywords = createKeywordMatcher(keywords)
+  const matches = (order: OrderWithBuyer) => isKnownAs(order, number) || (matchesDate(order) && matchesKeywords(order))
+  if (date === null) return { number, date, filters, matches }
+
+  const isOnStreet = createStreetMatcher(dateText)
+  const matchesText = createKeywordMatcher(text)
+  const street = { filter: `search=${encodeURIComponent(text)}`, matches: isOnStreet }
   return {
     number,
     date,
-    filters,
-    matches: order => isKnownAs(order, number) || (matchesDate(order) && matchesKeywords(order)),
+    filters: [...filters, street.filter],
+    street,
+    matches: order => matches(order) || (isOnStreet(order) && matchesText(order)),
   }
 }
 
 function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => boolean {
-  const normalized = normalizeForSearch(keywords)
-  const matchesText = createSearchMatcher(keywords)
-  const equalsKeywords = (value: string | undefined) => value !== undefined && normalizeForSearch(value) === normalized
+  const words = parseSearch(keywords)
 
-  return order =>
-    order.key === keywords ||
-    equalsKeywords(order.customer) ||
-    equalsKeywords(order.reference) ||
-    extractReferenceNumber(order.reference ?? '') === normalized ||
-    matchesText(getSearchText(order))
+  return order => {
+    if (order.key === keywords) return true
+
+    const { text, buyer } = describeOrder(order)
+    return words.every(word => isKnownAs(order, word.orderNumber) || word.isIn(text) || word.isInBuyer(buyer))
+  }
 }
 
-function getSearchText({ buyer, payerName, lines, reference, tracking }: OrderWithBuyer): string {
+/** Tests whether the words of a date are in an order's street, as in "12 May Street". */
+function createStreetMatcher(dateText: string): (order: OrderWithBuyer) => boolean {
+  const words = parseSearch(dateText)
+  return order => words.every(word => word.isInBuyer({ ...describeOrder(order).buyer, text: '', phone: '' }))
+}
+
+/** Cached, because every keystroke searches all loaded orders. */
+const orderTexts = new WeakMap<OrderWithBuyer, OrderText>()
+
+function describeOrder(order: OrderWithBuyer): OrderText {
+  const cached = orderTexts.get(order)
+  if (cached !== undefined) return cached
+
+  const { lines, reference, customer, tracking, data } = order
   const products = lines.flatMap(line => [getLineTitle(line), line.name])
-  const customer = [buyer?.name, payerName, buyer?.email, buyer?.address?.city]
-  return [...customer, reference, tracking?.number, ...products].join(' ')
+  const texts = [describeReferences(reference, customer, tracking?.number), toSearchText([data?.note, ...products])]
+  const described = { text: texts.join('\n'), buyer: describeBuyer(order) }
+  orderTexts.set(order, described)
+  return described
 }
 
 /** Formats a date in lowercase in each of the given formats, in both English and the page's language. */
@@ -93,7 +120,7 @@ const relativeDayNames = [
 ]
 
 /** Splits a date off the start or end of a search: "mug yesterday" gives yesterday's date and the keyword "mug". */
-function extractDate(text: string, today: Date): { date: string | null; keywords: string } {
+function extractDate(text: string, today: Date): { date: string | null; dateText: string; keywords: string } {
   const month = `(?:${monthNames.flat().join('|')})\\.?`
   const datePattern = [
     '\\d{4}-\\d\\d-\\d\\d', // 2026-12-21
@@ -105,10 +132,10 @@ function extractDate(text: string, today: Date): { date: string | null; keywords
   ].join('|')
 
   const dateText = new RegExp(`^(?:${datePattern})(?=\\s|$)|(?<=\\s)(?:${datePattern})$`, 'i').exec(text)?.[0]
-  if (dateText === undefined) return { date: null, keywords: text }
+  if (dateText === undefined) return { date: null, dateText: '', keywords: text }
 
   const date = parseDate(dateText.toLowerCase(), today)
-  return { date, keywords: date === null ? text : text.replace(dateText, '').trim() }
+  return { date, dateText, keywords: date === null ? text : text.replace(dateText, '').trim() }
 }
 
 /** Converts a typed date to the form `2026-12-21`. Returns null if there is no such date. */

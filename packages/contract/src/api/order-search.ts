@@ -1,0 +1,127 @@
+/** What a search for orders matches. The server's index and the admin's instant filter both use it. */
+
+import type { OrderWithBuyer } from './buyer.ts'
+import { storeKeyPrefix } from './order-status.ts'
+import { createWordMatcher, getSpellings, splitSearch, toSearchText } from './search-text.ts'
+
+/** A shorter number must be a whole word. Otherwise, every order number would be found in some tracking number. */
+const minPartialNumberDigits = 7
+
+const countryCodeLengths = [1, 2, 3]
+
+/** Consecutive words without letters, such as `+49 (30) 123-4567`. Phones copy numbers with invisible marks. */
+const phoneNumberPattern = /(?<![^\s,])[\d\s+()./\p{Pd}\p{Cf}]+(?![^\s,])/gu
+
+/** A word without two letters in a row, such as `12`, `12a` or `#4`, is at most a house number. */
+const streetNamePattern = /\p{L}\p{M}*\p{L}/u
+
+/** A buyer, prepared for searching. */
+export interface BuyerText {
+  readonly text: string
+  /** Both address lines, with spaces in place of punctuation. */
+  readonly street: string
+  /** Only the digits. */
+  readonly phone: string
+}
+
+/** One word of a search. An order must match all of them. */
+export interface SearchWord {
+  /** The order that the word could name by its number. */
+  readonly orderNumber: number | null
+  /** Takes the result of `toSearchText`. */
+  readonly isIn: (text: string) => boolean
+  readonly isInBuyer: (buyer: BuyerText) => boolean
+}
+
+interface BuyerDetails extends Pick<OrderWithBuyer, 'payerName' | 'note'> {
+  readonly buyer?: Partial<OrderWithBuyer['buyer']>
+}
+
+export function describeBuyer({ buyer = {}, payerName, note }: BuyerDetails): BuyerText {
+  const { name, email, phone, address } = buyer
+
+  return {
+    text: toSearchText([name, payerName, email, address?.city, address?.postal_code, note]),
+    // Unlike `replace`, `join` gives a flat string, which takes less memory.
+    street: (toSearchText([address?.line1, address?.line2]).match(/[\p{L}\d]+/gu) ?? []).join(' '),
+    phone: (phone?.match(/\d+/g) ?? []).join(''),
+  }
+}
+
+export function describeReferences(reference?: string, customer?: string, trackingNumber?: string): string {
+  // The online store makes up a customer number for each order, which nobody sees.
+  return toSearchText([reference, customer?.startsWith(storeKeyPrefix) ? undefined : customer, trackingNumber])
+}
+
+export function parseSearch(search: string): SearchWord[] {
+  const words = splitSearch(search)
+  const streetNames = words.filter(word => streetNamePattern.test(word)).map(createStreetMatcher)
+  const phoneNumbers = listPhoneNumbers(search)
+
+  return words.map(word => {
+    const { orderNumber, isIn } = parseWord(word)
+    const phones = phoneNumbers.filter(parts => parts.includes(word)).map(parts => parts.join(''))
+    const isInPhone = createPhoneMatcher(phones)
+    const isInStreet = createStreetMatcher(word)
+
+    // A house number counts only together with its street, or house numbers would drown out order numbers.
+    const isInBuyer = ({ text, street, phone }: BuyerText) =>
+      isIn(text) || isInPhone(phone) || (streetNames.some(isNameIn => isNameIn(street)) && isInStreet(street))
+
+    return { orderNumber, isIn, isInBuyer }
+  })
+}
+
+function parseWord(word: string): Pick<SearchWord, 'orderNumber' | 'isIn'> {
+  if (/^#\d+$/.test(word)) return { orderNumber: Number(word.slice(1)), isIn: () => false }
+
+  if (/^\d+$/.test(word)) {
+    const pattern = new RegExp(word.length < minPartialNumberDigits ? `\\b${word}\\b` : word)
+    return { orderNumber: Number(word), isIn: text => pattern.test(text) }
+  }
+
+  return { orderNumber: null, isIn: createWordMatcher(word) }
+}
+
+/** Numbers must be whole. A match may span words if it starts with one, so `anna` doesn't find Van Nassau Street. */
+function createStreetMatcher(word: string): (street: string) => boolean {
+  const alternatives = getSpellings(word).flatMap(spelling => {
+    const parts = (spelling.match(/\d+|\p{L}/gu) ?? []).map(part => part.replace(/\d+/, '(?<!\\d)$&(?!\\d)'))
+    return [parts.join(''), `(?<![^ ])${parts.join(' ?')}`]
+  })
+
+  const pattern = new RegExp(alternatives.join('|'))
+  return street => pattern.test(street)
+}
+
+/** The words of each possible phone number. A house number or postal code may come right before it. */
+function listPhoneNumbers(search: string): string[][] {
+  const runs = (search.match(phoneNumberPattern) ?? []).map(run => run.trim().split(/\s+/))
+  return runs.flatMap(words => [words, words.slice(1)])
+}
+
+function createPhoneMatcher(numbers: readonly string[]): (phone: string) => boolean {
+  const alternatives = numbers.flatMap(listPhonePatterns)
+  if (alternatives.length === 0) return () => false
+
+  const pattern = new RegExp(alternatives.join('|'))
+  return phone => pattern.test(phone)
+}
+
+/** Either side may have a country code, a leading 0, or both, as in `+49 (0)30`. */
+function listPhonePatterns(typed: string): string[] {
+  const isLongEnough = (number: string) => number.length >= minPartialNumberDigits
+  const digits = typed.replace(/\D/g, '')
+  if (!isLongEnough(digits)) return []
+
+  const significant = digits.replace(/^0+/, '')
+  const alternatives = [isLongEnough(significant) ? significant : digits]
+
+  const isNational = /^0[1-9]/.test(digits)
+  for (const length of isNational ? [] : countryCodeLengths) {
+    const national = significant.slice(length).replace(/^0/, '')
+    if (isLongEnough(national)) alternatives.push(`^0*(?:${significant.slice(0, length)}0?)?${national}`)
+  }
+
+  return alternatives
+}

@@ -1,0 +1,30 @@
+import './fixtures/browser-globals.ts'
+import type { OrderWithBuyer } from '@bazaar/contract'
+import t from 'tap'
+import { parcelBuyers, parcelSearches } from '../../../test/support/store/parcel-searches.ts'
+import { createQueryMatcher, fetchOrderPage, newestCursor } from '../src/admin/orders/order-query.ts'
+import { openAdmin } from './fixtures/admin.ts'
+
+openAdmin()
+
+const details = { state: 'placed', createdAt: '2020-01-01T12:00:00Z', lines: [{ name: 'MUG', quantity: 1 }] }
+const orders = parcelBuyers.map((buyer, index) => ({ ...details, number: index + 1, buyer }) as OrderWithBuyer)
+
+const toQuery = (text: string) => ({ text, tab: 'all', period: 'any', channel: 'all', showsAbandoned: false }) as const
+const toNumbers = (found: readonly OrderWithBuyer[]) => found.map(({ number }) => number)
+
+t.test('the instant filter finds the same streets and phone numbers as the server', async t => {
+  for (const [search, numbers] of parcelSearches) {
+    t.same(toNumbers(orders.filter(createQueryMatcher(toQuery(search)))), numbers, search)
+  }
+})
+
+t.test('a street that reads like a date is fetched whatever the order’s date', async t => {
+  globalThis.fetch = async url => {
+    const hasDate = new URL(String(url), location.href).searchParams.has('from')
+    return Response.json({ data: hasDate ? [] : orders, next: null })
+  }
+
+  const { data } = await fetchOrderPage(toQuery('12 May Street'), newestCursor, 50)
+  t.same(toNumbers(data), [5])
+})
