@@ -21,8 +21,9 @@ t.test('the instant filter finds the same streets and phone numbers as the serve
 
 t.test('a street that reads like a date is fetched whatever the order’s date', async t => {
   globalThis.fetch = async url => {
-    const hasDate = new URL(String(url), location.href).searchParams.has('from')
-    return Response.json({ data: hasDate ? [] : orders, next: null })
+    const { searchParams } = new URL(String(url), location.href)
+    const isUndatedSearch = searchParams.has('search') && !searchParams.has('from')
+    return Response.json({ data: isUndatedSearch ? orders : [], next: null })
   }
 
   const { data } = await fetchOrderPage(toQuery('12 May Street'), newestCursor, 50)
