@@ -40,9 +40,12 @@ export function renameDuplicates(
 
   const validEntries = entries.filter(({ rank }) => rank < 2)
   const byName = Map.groupBy(validEntries, ({ product }) => getName(product))
-  const notes = [...byName].flatMap(([name, namesakes]) =>
-    namesakes.length > 1 ? qualifyShared(table, name, namesakes) : [],
-  )
+  const notes = [...byName].flatMap(([name, namesakes]) => {
+    // A SKU may have been shared in an earlier export, and then only the ID leads back to the product.
+    const { row } = (namesakes[0] as Entry).source
+    const mayHaveBeenShared = table.hasExportIds && row.get('sku') !== '' && !isVariationRow(row)
+    return namesakes.length > 1 || mayHaveBeenShared ? qualifyShared(table, name, namesakes) : []
+  })
 
   // An invalid row of an export is reported for its own error, and not as the first use of a valid row's name.
   for (const { product, source } of entries.filter(({ rank }) => rank === 2)) {
@@ -65,8 +68,7 @@ function qualifyTitles({ isFromWooCommerce }: ProductTable, entries: readonly En
     if (handle === '') continue
 
     const title = getName(product)
-    if (group.handle === '' && !isFromWooCommerce)
-      source.sharedName = { shared: title, own: qualifyName(title, handle) }
+    if (group.handle === '') source.sharedName = { shared: title, own: qualifyName(title, handle) }
 
     const firstHandle = firstHandles.get(title) ?? handle
     firstHandles.set(title, firstHandle)
@@ -97,7 +99,7 @@ function qualifyShared(table: ProductTable, shared: string, namesakes: readonly 
 
 /** What identifies a row in an export. In a handmade list, a repeated SKU is a mistake. */
 function getQualifiers(
-  { isFromWooCommerce, isFromSquare }: ProductTable,
+  { hasExportIds, isFromSumUp }: ProductTable,
   { row, group }: SelectedRow,
   index: number,
 ): string[] {
@@ -105,6 +107,7 @@ function getQualifiers(
     return [handleToListingId(group.handle), ...getRowValues(row).filter(value => !isDefaultVariant(value))]
   }
 
-  if (row.get('id') !== '' && (isFromWooCommerce || isFromSquare)) return [toSingleLine(row.get('id'))]
+  const id = toSingleLine(row.get('id'))
+  if (id !== '' && hasExportIds) return isFromSumUp ? [id, ...getRowValues(row)] : [id]
   return isVariationRow(row) ? [String(index + 1)] : []
 }

@@ -323,9 +323,12 @@ function flagTotalsRow(products: readonly RawProduct[]): RawProduct[] {
   const last = products.at(-1)
   if (last === undefined || products.length < 3 || !totalsRowPattern.test(String(last.name))) return [...products]
 
+  // A total also counts skipped rows, so it may be higher. So may the price of "Total Recall".
+  const isOnlyTheWord = !/\p{L}/u.test(String(last.name).replace(totalsRowPattern, ''))
   const isColumnTotal = (field: 'price' | 'quantity') => {
-    const sum = products.slice(0, -1).reduce((sum, product) => sum + Number(product[field]), 0)
-    return Math.abs(sum - Number(last[field])) < 0.005
+    const sum = products.slice(0, -1).reduce((sum, product) => sum + Number(product[field] ?? 0), 0)
+    const excess = Number(last[field]) - sum
+    return sum > 0 && excess > -0.005 && (excess < 0.005 || isOnlyTheWord)
   }
 
   if (!isColumnTotal('price') && !isColumnTotal('quantity')) return [...products]

@@ -3,7 +3,7 @@ import { hasHandleHash } from '@bazaar/contract/store/handle-id'
 import { formatVariantTitle } from '@bazaar/contract/store/listing-rules'
 import { indexListingsBySku } from '../listings/match-listings.ts'
 import { toSingleLine } from '../model/cell-values.ts'
-import type { ImportedListing, ShopListing } from '../model/types.ts'
+import type { ImportedListing, ImportedVariant, ShopListing } from '../model/types.ts'
 import type { ImportedProduct } from '../model/validation.ts'
 
 /** Returns the name of a product that has no SKU and shares its title with another, such as `Mug - blue-mug`. */
@@ -39,9 +39,7 @@ export function findShopNames(
   for (const listing of fileListings) {
     const { handle, format } = listing
 
-    for (const { name, values } of listing.variants.filter(
-      ({ sharedName }) => !sharedName || format === 'spreadsheet',
-    )) {
+    for (const { name, values } of listing.variants.filter(({ sharedName }) => !sharedName || format !== 'shopify')) {
       const title = titles.get(name) ?? name
       const qualified = qualifyName(title, handle)
       if (name !== title && name !== qualified) continue
@@ -83,6 +81,7 @@ function findSharedNames(
   const variants = fileListings
     .flatMap(listing => listing.variants.map(variant => ({ ...variant, listing })))
     .filter(({ sharedName, listing: { format } }) => sharedName || format === 'shopify' || format === 'woocommerce')
+    .sort((a, b) => getSerialId(a) - getSerialId(b))
   const fileNames = new Set(variants.map(({ name }) => name))
 
   const shopVariants = shopListings.flatMap(({ id, title, variants }) =>
@@ -119,4 +118,9 @@ function findSharedNames(
   }
 
   return names
+}
+
+/** PrestaShop lists new products first. Of two with the same title and SKU, the shop has the one with the lower ID. */
+function getSerialId({ sharedName, listing }: ImportedVariant & { listing: ImportedListing }): number {
+  return listing.format === 'spreadsheet' ? Number(/ - (\d+)$/.exec(sharedName?.own ?? '')?.[1] ?? 0) : 0
 }

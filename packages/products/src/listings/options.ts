@@ -75,12 +75,12 @@ export class OptionReader {
     return this.#combineExtraOptions(options, head).map(option => this.#shorten(option, head))
   }
 
-  /** Square's "Variation Name" only repeats the values of an item's options, if it has any. */
+  /** A variation's name in Square or SumUp only repeats the values of an item's options, if it has any. */
   #chooseColumns(rows: readonly ProductRow[]): OptionColumn[] {
-    const { isFromSquare, columns } = this.#table
-    if (!isFromSquare || columns.variant.length === 0) return this.#columns
+    const { isFromSquare, isFromSumUp, columns } = this.#table
+    if (!(isFromSquare || isFromSumUp) || columns.variant.length === 0) return this.#columns
 
-    const isVariation = ({ heading }: OptionColumn) => normalizeHeader(heading) === 'variationname'
+    const isVariation = ({ heading }: OptionColumn) => /^variation(?:name|s)$/.test(normalizeHeader(heading))
     const hasOptions = rows.every(row => row.getAll('attribute').some(text => text !== ''))
     if (hasOptions) return this.#columns.filter(column => !isVariation(column))
 

@@ -28,8 +28,10 @@ export function readListings(
   const hasListingColumns = [...listingColumns, 'variant' as const].some(
     field => field !== 'id' && table.columns[field].length > 0,
   )
-  const hasNamesakes = rows.some(({ product, sharedName }) => product.name === sharedName?.own)
-  if (!hasListingColumns && !hasNamesakes && table.format === 'spreadsheet') return { listings: [], notes: [] }
+  // Without listings, the next import couldn't tell which of two namesakes an export still has.
+  const mayHaveNamesakes =
+    table.hasExportIds || rows.some(({ product, sharedName }) => product.name === sharedName?.own)
+  if (!hasListingColumns && !mayHaveNamesakes && table.format === 'spreadsheet') return { listings: [], notes: [] }
 
   const reader = new ListingReader(table, decimals)
   const listings = [...Map.groupBy(rows, ({ group }) => group)].flatMap(([group, rows]) => reader.read(group, rows))

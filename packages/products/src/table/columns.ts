@@ -72,6 +72,8 @@ export interface HeaderMapping {
   format: FileFormat
   /** Square's export has the format `spreadsheet`, with a few rules of its own. */
   isFromSquare: boolean
+  /** So has SumUp's. */
+  isFromSumUp: boolean
   columns: ColumnIndexes
   /** The fields whose column the owner has chosen explicitly for this import. */
   overriddenFields: ReadonlySet<ProductField>
@@ -120,7 +122,9 @@ export function mapHeaders(
   if (columns.price.length === 0) columns.price = columns.salePrice.splice(0)
 
   const isFromSquare = headers.some(header => squareHeaders.has(normalizeHeader(header)))
-  return { format: detectFileFormat(columns), isFromSquare, columns, overriddenFields }
+  const names = headers.map(normalizeHeader)
+  const isFromSumUp = names.includes('optionset#') || (names.includes('itemname') && names.includes('variations'))
+  return { format: detectFileFormat(columns), isFromSquare, isFromSumUp, columns, overriddenFields }
 }
 
 function detectFileFormat(columns: ColumnIndexes): FileFormat {

@@ -32,8 +32,15 @@ export function groupRows(table: ProductTable, rows: readonly ProductRow[]): Map
   const groups = new Map<ProductRow, RowGroup>()
 
   for (const row of rows) {
+    const namedGroup = row.namedRow && groups.get(row.namedRow)
+    if (namedGroup !== undefined) {
+      namedGroup.rows.push(row)
+      groups.set(row, namedGroup)
+      continue
+    }
+
     const handle = row.get('group') || row.get('listing')
-    const key = canGroup ? getGroupKey(row, handle) : null
+    const key = canGroup ? getGroupKey(table, row, handle) : null
     const earlier = key === null ? undefined : groupsByKey.get(key)
 
     // Only its ID shows that a row with the same title and options starts another product.
@@ -51,11 +58,13 @@ export function groupRows(table: ProductTable, rows: readonly ProductRow[]): Map
 }
 
 /** Rows without a handle belong together if they have options and the same title. Null: the row stands alone. */
-function getGroupKey(row: ProductRow, handle: string): string | null {
+function getGroupKey({ isFromSumUp }: ProductTable, row: ProductRow, handle: string): string | null {
   if (handle !== '') return `handle ${normalizeKeyword(handle)}`
 
+  // SumUp's ID is the product's. In other files with options, such as Square's, each variant has its own.
+  const productId = isFromSumUp ? row.get('id') : ''
   const title = getBaseTitle(row)
-  return title !== '' && getRowValues(row).length > 0 ? `title ${title}` : null
+  return title !== '' && getRowValues(row).length > 0 ? `title ${title}\n${productId}` : null
 }
 
 /** A variation names its parent by SKU, or as `id:123`. The parent's row may come later in the file. */

@@ -47,15 +47,21 @@ export const listingHeaderAliases = {
     return [`${header} metabazaar${header} ${otherColumns}`]
   }),
   optionName: [
-    'option#name attribute#name attribut#name nombredelatributo# nomdelattribut# attributo#nome attribuut#naam nomedoatributo# atributo#nome',
+    'option#name optionset# attribute#name attribut#name nombredelatributo# nomdelattribut# attributo#nome attribuut#naam nomedoatributo# atributo#nome',
   ],
   optionOrder: ['option#order'],
   optionValue: [
     `option#value option#wert ${numbered('option opcion opzione optie opcao')} variant variante ` +
+      'variation variations varianten variantes varianti variacion variazione variatie variacao ' +
       'size große grosse groesse taille talla tamano taglia misura maat tamanho ' +
       'color colour farbe couleur colore kleur cor material matiere materiale materiaal style stil estilo stile stijl format formato',
   ],
-  id: ['id token productid itemid'],
+  id: [
+    'id token productid itemid articleid jeton identifiant identificador identificativo',
+    'produktid artikelid idproduit idduproduit idarticle iddelarticle idproducto iddeproducto iddelproducto iddelarticulo',
+    'idprodotto iddelprodotto idarticolo idproduto iddoproduto iddoartigo idproduct',
+    'externalid externeid idexterne idexterno idesterno',
+  ],
   parent: ['parent ubergeordnetesprodukt superior genitore hoofd ascendente pai'],
   soldIndividually: [
     'soldindividually? nureinzelnverkaufen? vendidoindividualmente? vendreindividuellement? vendutosingolarmente? wordtindividueelverkocht? venderindividualmente?',

@@ -7,6 +7,7 @@ import { type ImportNote, quoteValue } from '../model/validation.ts'
 import { getRowValues, groupRows, isVariationRow, type RowGroup } from './groups.ts'
 import { StatusReader } from './status.ts'
 import type { ProductRow, ProductTable } from './table.ts'
+import { linkVariationRows } from './variation-rows.ts'
 import { AnswerReader } from './yes-no-answers.ts'
 
 /** Whether this is the placeholder name that Shopify and Square give a product without variants. */
@@ -63,12 +64,12 @@ export function selectProductRows(table: ProductTable, includeDrafts: boolean, s
 }
 
 /** Reads all rows, and tells products from parent rows and from the extra row that Shopify writes for each image. */
-function collectRows({ rows }: ProductTable): { allRows: ProductRow[]; productRows: ProductRow[] } {
+function collectRows(table: ProductTable): { allRows: ProductRow[]; productRows: ProductRow[] } {
   const allRows: ProductRow[] = []
   const productRows: ProductRow[] = []
   const handles = new Set<string>()
 
-  for (const row of rows) {
+  for (const row of linkVariationRows(table)) {
     const handle = normalizeKeyword(row.get('group'))
     const isImageRow = handle !== '' && handles.has(handle) && row.get('variant') === ''
     handles.add(handle)

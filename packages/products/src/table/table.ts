@@ -20,6 +20,7 @@ import {
 } from './columns.ts'
 import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.ts'
 import type { ProductField } from './export-formats.ts'
+import { mapExportIds } from './export-ids.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
 
 /** How many rows are searched for the header row. A table may have a title and a date above it. */
@@ -43,6 +44,8 @@ export interface ProductTable extends HeaderMapping {
   fileColumns: FileColumn[]
   /** Also true for an export whose headers aren't known, which has the format `spreadsheet`. */
   isFromWooCommerce: boolean
+  /** Whether another system wrote the file, so that its IDs tell apart rows with the same SKU. */
+  hasExportIds: boolean
   /** True if Bazaar exported the file for Shopify or WooCommerce. */
   isThirdPartyExport: boolean
 }
@@ -52,6 +55,8 @@ export interface ProductRow {
   row: number
   /** An error that concerns the whole row, such as a value in a column that has no header; otherwise null. */
   rowError: string | null
+  /** The row above that names this variation's product, if the file gives it no name of its own. */
+  namedRow?: ProductRow
   /** Returns the row's values in all columns of a field, such as a variant's size and color. */
   getAll(field: ProductField): string[]
   /** Returns the row's value for a field such as `price`, or '' if the table has no column for that field. */
@@ -89,6 +94,7 @@ export function findProductTable(
         const { columns, format } = mapping
         const isFromWooCommerce =
           mapTranslatedWooCommerce(cells, dataRows, columns, overrides) || format === 'woocommerce'
+        const hasExportIds = mapExportIds(cells, dataRows, { ...mapping, isFromWooCommerce }, overrides)
 
         const hasNameColumn = columns.title.length + columns.sku.length > 0
         const fileColumns = describeColumns(cells, columns, dataRows)
@@ -101,7 +107,7 @@ export function findProductTable(
             columns,
             isEscaped: isFromWooCommerce && !isThirdPartyExport,
           })
-          return { ...mapping, headers: cells, fileColumns, isFromWooCommerce, isThirdPartyExport, rows }
+          return { ...mapping, headers: cells, fileColumns, isFromWooCommerce, hasExportIds, isThirdPartyExport, rows }
         }
 
         // Recognized columns matter most; the total number of columns only breaks ties.

@@ -1,0 +1,41 @@
+import type { ColumnOverrides, HeaderMapping } from './columns.ts'
+import { normalizeHeader } from './export-formats.ts'
+
+/** Headers that only Odoo's exports have, as `normalizeHeader` spells them. */
+const odooPattern = /^(?:externalid|externeid|idexterne|idexterno|idesterno|defaultcode|qtyavailable)$/
+
+/** PrestaShop's prices without tax. */
+const netPricePattern = /(?:excl|escl|exkl|netto)|ht$|^baseprice$/
+
+const variantIdPattern = /varia|combina|kombina|declinaison/
+
+/**
+ * Returns whether the file is a recognized export with IDs. If their header isn't known, adds the first column to
+ * `columns`, where WooCommerce and PrestaShop write them in every language.
+ */
+export function mapExportIds(
+  headers: readonly string[],
+  dataRows: readonly string[][],
+  mapping: HeaderMapping & { isFromWooCommerce: boolean },
+  overrides: ColumnOverrides,
+): boolean {
+  const { columns, isFromWooCommerce, isFromSquare, isFromSumUp } = mapping
+  const names = headers.map(normalizeHeader)
+  const startsWithId = isFromWooCommerce || isFromPrestaShop(names, mapping)
+
+  if (startsWithId && columns.id.length === 0) {
+    const isFree = !Object.values(columns).flat().includes(0) && !overrides.has(headers[0] ?? '')
+    const values = dataRows.map(([text = '']) => text).filter(text => text !== '')
+    const hasNumbers = values.filter(text => /^\d+$/.test(text)).length > values.length / 2
+    if (isFree && hasNumbers && !variantIdPattern.test(names[0] ?? '')) columns.id.push(0)
+  }
+
+  const isExport = startsWithId || isFromSquare || isFromSumUp || names.some(name => odooPattern.test(name))
+  return isExport && columns.id.length > 0
+}
+
+/** A handmade list may have PrestaShop's header for the price, but not its status or its order of columns. */
+function isFromPrestaShop(names: readonly string[], { columns }: HeaderMapping): boolean {
+  const hasItsOrder = columns.title[0] === 2 && columns.sku[0] === 3 && columns.category[0] === 4
+  return columns.enabled.length > 0 || (hasItsOrder && netPricePattern.test(names[5] ?? ''))
+}

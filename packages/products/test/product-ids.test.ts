@@ -1,0 +1,128 @@
+import t from 'tap'
+import { openProductFile, type ProductFile, planImport, readProducts } from '../src/index.ts'
+
+const read = async (...lines: string[]) =>
+  readProducts(await openProductFile(Buffer.from(lines.join('\n')), 'export.csv'), { includeDrafts: true })
+
+const describeProducts = ({ products }: ProductFile) =>
+  products.map(({ name, title = name, price, quantity }) => `${name} | ${title} | ${price} | ${quantity}`)
+
+const describeListings = ({ listings }: ProductFile) =>
+  listings.map(({ title, options }) => [title, ...options.map(({ name, values }) => `${name}: ${values}`)].join(' | '))
+
+/** What importing `next` changes in a shop that has imported `first`. */
+function getChanges(first: ProductFile, next: ProductFile) {
+  const shopProducts = first.products.map(product => ({ quantity: 0, ...product }))
+  const shopListings = first.listings.map(listing => ({ ...listing, id: listing.handle, images: [] })) as never
+  const plan = planImport(next.products, shopProducts, { fileListings: next.listings, shopListings, counted: true })
+  return [...plan.changes, ...plan.counts].map(({ name }) => name)
+}
+
+const sumUp = 'Item name,Variations,Price,Quantity,SKU,Item id (Do not change),Variant id (Do not change)'
+
+t.test("SumUp's named row and the nameless rows below it are one product", async t => {
+  const file = await read(
+    sumUp,
+    'Felt sheet,,,,,a,',
+    ',Red,2.50,4,F-01,,1',
+    ',Blue,2.75,0,,,2',
+    'Glue,,3.00,7,,b,3',
+    'Yarn,,1.00,,,c,',
+    ',Red,5.00,2,,c,4',
+  )
+
+  t.same(describeProducts(file), [
+    'F-01 | Felt sheet - Red | 2.5 | 4',
+    'Felt sheet - Blue | Felt sheet - Blue | 2.75 | 0',
+    'Glue | Glue | 3 | 7',
+    'Yarn - Red | Yarn - Red | 5 | 2',
+  ])
+  t.same(describeListings(file), ['Felt sheet | Option: Red,Blue', 'Glue', 'Yarn | Option: Red'])
+})
+
+t.test("SumUp's option sets name the options, and the named row has the details", async t => {
+  const file = await read(
+    'Item name,Variations,Option set 1,Option 1,Option set 2 ,Option 2,Price,Category',
+    'Tee,,,,,,,Shirts',
+    ',"S, Red",Size,S,Color,Red,9,',
+    ',,Size,M,Color,Blue,10,',
+  )
+
+  t.match(file.products, [{ name: 'Tee - S, Red' }, { name: 'Tee - M, Blue' }])
+  t.same(describeListings(file), ['Tee | Size: S,M | Color: Red,Blue'])
+  t.equal(file.listings[0]?.category, 'Shirts')
+})
+
+t.test('a variation without its named row is an error', async t => {
+  await t.rejects(read(sumUp, ',Red,2.50,4,F-01,,1'), /row 2: the title is missing/)
+  await t.rejects(read(sumUp, 'Glue,,3,7,,b,3', ',Red,2.50,4,F-01,a,1'), /row 3: the title is missing/)
+})
+
+t.test('any list can name a product once', async t => {
+  const file = await read(
+    'Name,Variation,SKU,Price',
+    'Felt,,,',
+    ',Red,F-01,2',
+    'Tee,S,,9',
+    ',M,,9',
+    'Mug,,M,5',
+    ',L,X,6',
+  )
+  t.same(describeListings(file), ['Felt | Variation: Red', 'Tee | Variation: S,M', 'Mug', 'X | Variation: L'])
+  t.match(file.products, [
+    { title: 'Felt - Red' },
+    { name: 'Tee - S' },
+    { name: 'Tee - M' },
+    { name: 'M' },
+    { name: 'X' },
+  ])
+})
+
+const prestaShop = 'Image;Nom;Référence;Catégorie;Montant HT;Montant TTC;Quantité'
+
+t.test('different product IDs are different products, also in the next import', async t => {
+  const cases = [
+    ...['Product ID', 'ID', 'ID du produit', 'Identifiant', 'N°'].flatMap(id =>
+      ['REF', ''].map(sku => [`${id};${prestaShop}`, `1;;Mug;${sku};Home;8;9;3`, `2;;Mug;${sku};Home;10;12;5`]),
+    ),
+    [`ID;${prestaShop}`, '1;;Mug;REF;Home;8;9;3', '2;;Cup;REF;Home;10;12;5'],
+    ['Nombre;Referencia;Precio (imp. incl.);Estado;ID del producto', 'Mug;R;9;1;1', 'Mug;R;12;1;2'],
+    ['Kennung,Typ,Artikelnummer,Name,Veröffentlicht,Regulärer Preis', '1,simple,,Mug,1,9', '2,simple,,Mug,1,12'],
+    ['ID,Type,SKU,Name,Published,Regular price', '1,simple,R,Mug,1,9', '2,simple,R,Mug,1,12'],
+    ['External ID,Name,Internal Reference,Sales Price,Product Category', 'p_1,Mug,R,9,All', 'p_2,Mug,R,12,All'],
+    [sumUp, 'Mug,,9,3,R,a,1', 'Mug,,12,5,R,b,2'],
+    [sumUp, 'Mug,Red,9,3,,a,1', 'Mug,Blue,12,5,,b,2'],
+    [sumUp, 'Mug,,,,,a,\n,Red,9,3,,,1', 'Mug,,,,,b,\n,Red,12,5,,,2'],
+    [sumUp, 'Mug,,,,,a,\n,Red,9,3,R,,1', 'Mug,,,,,b,\n,Red,12,5,R,,2'],
+  ] as [string, string, string][]
+
+  for (const [header, first, second] of cases) {
+    const label = `${header} ${second}`
+    const file = await read(header, first, second)
+    t.same([file.products.map(({ price }) => price), file.listings.length], [[9, 12], 2], label)
+
+    for (const rows of [[first, second], [second, first], [first], [second]]) {
+      t.same(getChanges(file, await read(header, ...rows)), [], label)
+    }
+  }
+})
+
+t.test("a new product at the top doesn't take an older one's SKU", async t => {
+  const [header, older] = [`ID;${prestaShop}`, '9;;Mug;REF;Home;8;9;3']
+  t.same(getChanges(await read(header, older), await read(header, '10;;Mug;REF;Home;10;12;5', older)), ['REF - 10'])
+})
+
+t.test('variant IDs keep a product together', async t => {
+  t.same(describeListings(await read(sumUp, 'Mug,Red,9,3,,a,1', 'Mug,Blue,9,3,,a,2')), ['Mug | Option: Red,Blue'])
+})
+
+t.test('a repeated SKU is an error in a handmade list, or with the same ID', async t => {
+  await t.rejects(read('ID;Référence;Nom;Montant TTC;Quantité', '1;R;Mug;9;3', '2;R;Cup;9;3'), /"R" is also in row 2/)
+  await t.rejects(read(`ID;${prestaShop}`, '1;;Mug;R;Home;8;9;3', '1;;Mug;R;Home;8;9;3'), /"R" is also in row 2/)
+})
+
+t.test('a totals row is no product, also if it counts a skipped row', async t => {
+  const rows = ['Name,Price,Quantity,Published', 'Mug,2,1,1', 'Cap,3,1,1', 'Pin,4,1,0']
+  await t.rejects(read(...rows, 'Total,9,3,'), /looks like a totals row/)
+  t.equal((await read(...rows, 'Total Recall,9,3,')).products.length, 3)
+})
