@@ -34,7 +34,7 @@ const documentedNumbers: [topic: RegExp, unit: RegExp, readValue: () => number][
   [/`reference`/, /characters/, () => readContractConstant('maxNameLength')],
   [/PUT \/products`/, /products/, () => readContractConstant('maxProductsPerRequest')],
   [/\?name=/, /names/, () => readContractConstant('maxNamesPerRequest')],
-  [/`extras`/, /largest/, () => readFrontendConstant('maxListedAdjustments')],
+  [/`extras`/, /largest/, () => readContractConstant('maxListedAdjustments')],
   [/get a 503 after/, /seconds/, () => readFrontendConstant('orderDeadlineMs') / 1000],
   [/for a batch to fill/, /ms/, () => readFrontendConstant('minWindowMs')],
   [/A server accepts/, /connections/, () => readFrontendConstant('maxPublicConnections')],
