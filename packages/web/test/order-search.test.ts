@@ -3,6 +3,7 @@ import type { OrderWithBuyer } from '@bazaar/contract'
 import t from 'tap'
 import { parcelBuyers, parcelSearches } from '../../../test/support/store/parcel-searches.ts'
 import { createQueryMatcher, fetchOrderPage, newestCursor } from '../src/admin/orders/order-query.ts'
+import { parseOrderSearch } from '../src/admin/orders/order-search.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
 openAdmin()
@@ -17,6 +18,16 @@ t.test('the instant filter finds the same streets and phone numbers as the serve
   for (const [search, numbers] of parcelSearches) {
     t.same(toNumbers(orders.filter(createQueryMatcher(toQuery(search)))), numbers, search)
   }
+})
+
+t.test('loaded orders are also found by a plural, a padded barcode or part of a number', async t => {
+  const lines = ['MUG', '036000291452'].map(name => ({ name, quantity: 1 }))
+  const order = { ...orders[0], lines, reference: 'WEB8812', tracking: { number: '0034043416' } } as OrderWithBuyer
+
+  for (const search of ['mugs', 'anna mugs', '0036000291452', '3416', '8812', 'web-8812']) {
+    t.ok(parseOrderSearch(search).matches(order), search)
+  }
+  t.notOk(parseOrderSearch('ben mugs').matches(order))
 })
 
 t.test('a street that reads like a date is fetched whatever the order’s date', async t => {

@@ -12,8 +12,16 @@ const countryCodeLengths = [1, 2, 3]
 /** Consecutive words without letters, such as `+49 (30) 123-4567`. Phones copy numbers with invisible marks. */
 const phoneNumberPattern = /(?<![^\s,])[\d\s+()./\p{Pd}\p{Cf}]+(?![^\s,])/gu
 
-/** A word without two letters in a row, such as `12`, `12a` or `#4`, is at most a house number. */
-const streetNamePattern = /\p{L}\p{M}*\p{L}/u
+/** A word without two letters in a row, such as `12`, `12a` or `#4`, is at most a house number. So is `12bis`. */
+const streetNamePattern = /^(?!\d+(?:bis|ter)$).*\p{L}\p{M}*\p{L}/iu
+
+/** The patterns for words that an address may abbreviate, as in `Hauptstr.` and `Elm St`. */
+const abbreviablePatterns: Record<string, string> = {
+  strasse: 'str(?:asse|(?!\\p{L}))',
+  street: '(?:street|\\bst\\b)',
+}
+
+const streetPartPattern = new RegExp(`${Object.keys(abbreviablePatterns).join('|')}|\\d+|\\p{L}`, 'gu')
 
 /** A buyer, prepared for searching. */
 export interface BuyerText {
@@ -86,11 +94,13 @@ function parseWord(word: string): Pick<SearchWord, 'orderNumber' | 'isIn'> {
 /** Numbers must be whole. A match may span words if it starts with one, so `anna` doesn't find Van Nassau Street. */
 function createStreetMatcher(word: string): (street: string) => boolean {
   const alternatives = getSpellings(word).flatMap(spelling => {
-    const parts = (spelling.match(/\d+|\p{L}/gu) ?? []).map(part => part.replace(/\d+/, '(?<!\\d)$&(?!\\d)'))
+    const parts = (spelling.match(streetPartPattern) ?? []).map(
+      part => abbreviablePatterns[part] ?? part.replace(/\d+/, '(?<!\\d)$&(?!\\d)'),
+    )
     return [parts.join(''), `(?<![^ ])${parts.join(' ?')}`]
   })
 
-  const pattern = new RegExp(alternatives.join('|'))
+  const pattern = new RegExp(alternatives.join('|'), 'u')
   return street => pattern.test(street)
 }
 
@@ -115,12 +125,17 @@ function listPhonePatterns(typed: string): string[] {
   if (!isLongEnough(digits)) return []
 
   const significant = digits.replace(/^0+/, '')
-  const alternatives = [isLongEnough(significant) ? significant : digits]
+  if (!isLongEnough(significant)) return [digits]
 
-  const isNational = /^0[1-9]/.test(digits)
-  for (const length of isNational ? [] : countryCodeLengths) {
+  // Only a country code can replace the leading 0, so `030` doesn't find the area code 0330.
+  if (/^0[1-9]/.test(digits)) return [digits, `^(?:(?:00)?[1-9]\\d{0,2})?${significant}`]
+
+  // Without `+` or `00`, the first digits are taken for a country code only if the rest is a whole phone number.
+  const end = typed.includes('+') || digits.startsWith('00') ? '' : '$'
+  const alternatives = [significant]
+  for (const length of countryCodeLengths) {
     const national = significant.slice(length).replace(/^0/, '')
-    if (isLongEnough(national)) alternatives.push(`^0*(?:${significant.slice(0, length)}0?)?${national}`)
+    if (isLongEnough(national)) alternatives.push(`^0*(?:${significant.slice(0, length)}0?)?${national}${end}`)
   }
 
   return alternatives

@@ -6,6 +6,7 @@ import { dayMs } from '../../shared/clock.ts'
 import { language, t } from '../../shared/i18n.ts'
 import { toShopDate } from '../state/format.ts'
 import { today } from '../state/shop-state.ts'
+import { createSearchMatcher } from '../ui/search-matcher.ts'
 import { getLineTitle, isKnownAs } from './order-helpers.ts'
 
 /** An order number with a prefix, such as "#17" or "order 17". It searches for that order and nothing else. */
@@ -29,6 +30,8 @@ interface OrderSearch {
 interface OrderText {
   readonly text: string
   readonly buyer: BuyerText
+  /** Here, plurals, padded barcodes and parts of numbers match too. So it has no street or phone number. */
+  readonly looseText: string
 }
 
 /** Parses the text in the search field, such as "#17", "Lena", "yesterday", or "red mug". */
@@ -66,11 +69,12 @@ export function parseOrderSearch(text: string): OrderSearch {
 
 function createKeywordMatcher(keywords: string): (order: OrderWithBuyer) => boolean {
   const words = parseSearch(keywords)
+  const matchesLoosely = createSearchMatcher(keywords)
 
   return order => {
-    if (order.key === keywords) return true
+    const { text, buyer, looseText } = describeOrder(order)
+    if (order.key === keywords || matchesLoosely(looseText)) return true
 
-    const { text, buyer } = describeOrder(order)
     return words.every(word => isKnownAs(order, word.orderNumber) || word.isIn(text) || word.isInBuyer(buyer))
   }
 }
@@ -88,10 +92,12 @@ function describeOrder(order: OrderWithBuyer): OrderText {
   const cached = orderTexts.get(order)
   if (cached !== undefined) return cached
 
-  const { lines, reference, customer, tracking, data } = order
+  const { buyer, payerName, lines, reference, customer, tracking, data } = order
   const products = lines.flatMap(line => [getLineTitle(line), line.name])
   const texts = [describeReferences(reference, customer, tracking?.number), toSearchText([data?.note, ...products])]
-  const described = { text: texts.join('\n'), buyer: describeBuyer(order) }
+  const contact = [buyer?.name, payerName, buyer?.email, buyer?.address?.city]
+  const looseText = [...contact, reference, tracking?.number, ...products].join(' ')
+  const described = { text: texts.join('\n'), buyer: describeBuyer(order), looseText }
   orderTexts.set(order, described)
   return described
 }

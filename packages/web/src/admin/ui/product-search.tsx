@@ -1,27 +1,12 @@
 import type { Product } from '@bazaar/contract'
-import { createProductMatcher, toSearchText } from '@bazaar/contract/api/search-text'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
-import { listCodeSpellings } from './barcodes.ts'
+import { createSearchMatcher } from './search-matcher.ts'
 import { getDisplayedSku } from './sku.ts'
 
 type NamedProduct = Pick<Product, 'name' | 'title' | 'sku'>
 
 const getSearchText = ({ name, title = '', sku = '' }: NamedProduct): string => `${title} ${name} ${sku}`
-
-/** Normalized texts are cached, because every keystroke searches thousands of them. */
-const normalizedTexts = new Map<string, string>()
-
-/** Returns a function that tests whether a text contains all the search words, in any order. */
-export function createSearchMatcher(query: string): (text: string) => boolean {
-  const words = query.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
-  const matchers = words.map(word => listCodeSpellings(word).map(createProductMatcher))
-  return text => {
-    const normalized = normalizedTexts.get(text) ?? toSearchText([text])
-    normalizedTexts.set(text, normalized)
-    return matchers.every(spellings => spellings.some(isIn => isIn(normalized)))
-  }
-}
 
 const clothingSizes = ['XXS', 'XS', 'S', 'M', 'L', 'XL', 'XXL', '2XL', 'XXXL', '3XL', '4XL', '5XL']
 
