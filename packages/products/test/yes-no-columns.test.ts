@@ -26,11 +26,13 @@ t.test('no under a heading about showing the product makes a draft, with a note'
   const headings = `${online}|Show on website|showOnline|Sell online?|Online|Available for sale [Bake & Grill]|is_active
     |Visible to customers|Show in Acme webshop|Show online Yes/No|Im Onlineshop anzeigen? (Ja/Nein)|Mostrar no site
     |Afficher l'article dans la boutique en ligne|Mostrar en la tienda online|Disponible para la venta|In vendita
-    |Visibile nel negozio online|Exibir na loja virtual|Tonen in webshop|Show on POS`
+    |Visibile nel negozio online|Exibir na loja virtual|Tonen in webshop|Show on POS
+    |Publish to eCom|Enabled for online ordering|Allow Purchases?|Mostrar en tienda virtual`
   for (const heading of headings.split(/\s*\|/)) t.equal(await findDrafts(heading, 'Yes', 'No', ''), 'B', heading)
 
   t.equal(await findDrafts('Online', 'J', 'x', 'FALSE', 'later'), 'CD')
   t.equal(await findDrafts('Online', '1', '0'), 'B')
+  t.equal(await findDrafts('Online', 'Yes', 'No', '2027-03-01'), 'BC', 'a date among words is no count')
 })
 
 t.test('yes makes the draft under a negated heading', async t => {
@@ -42,10 +44,12 @@ t.test('yes makes the draft under a negated heading', async t => {
 t.test('look-alikes and attributes hide nothing', async t => {
   const headings = `Show price|Show price online|Display colour in POS checkout|On sale in Online Store?|On sale|Sold
     |Display service in Bookings? (Yes/No)|Attribute 1 visible|Attribut 1 Sichtbar|Show (attribute 1)|Online only
-    |Available for pickup|Show on homepage|Show stock online|Hide when out of stock|Sold by weight|Preis anzeigen`
+    |Available for pickup|Show on homepage|Show stock online|Hide when out of stock|Sold by weight|Preis anzeigen
+    |Virtual|is_virtual|Show in Google Shop|Available on Amazon store`
   for (const heading of headings.split(/\s*\|/)) t.equal(await findDrafts(heading, 'Yes', 'No'), '', heading)
 
   t.equal(await findDrafts('Available', '0', '1', '7'), '', 'a count')
+  t.equal(await findDrafts('Available', '0', '1', '7', 'no'), '', 'a word among counts')
   t.equal(await findDrafts('Display', 'OLED', 'LCD', 'no'), '', 'a feature')
 })
 

@@ -16,7 +16,7 @@ const vocabulary = {
     verborgen onzichtbaar inactief uitgeschakeld gearchiveerd`,
   not: 'not dont no nicht kein keine ne pas non nao niet geen',
   online: `online web website webshop webstore onlineshop onlinestore eshop ecommerce ecom internet storefront site
-    sitio sito webseite webwinkel ligne linea virtual`,
+    sitio sito webseite webwinkel ligne linea`,
   shop: 'shop store catalog catalogue katalog boutique tienda catalogo negozio loja winkel catalogus',
   register: 'pos register checkout till kasse laden caisse magasin caja tpv cassa caixa pdv kassa',
   variant: 'variant variants variation variations variante variacion variazione variacao variatie',
@@ -37,7 +37,8 @@ const kindsByWord = new Map(
   Object.entries(vocabulary).flatMap(([kind, words]) => words.split(/\s+/).map(word => [word, kind as WordKind])),
 )
 
-const attributePattern = /attribu|atribut|eigenschaft|merkmal/i
+/** Headings about an attribute, or about a marketplace, say nothing about the owner's own store. */
+const otherSubjectPattern = /attribu|atribut|eigenschaft|merkmal|amazon|ebay|facebook|google|instagram|tiktok/i
 const bracketsPattern = /\(.*\)|\[.*\]/g
 
 /** Where a heading says that a product is shown. Later ones say more about an online store. */
@@ -64,7 +65,9 @@ export function readYesOrNo(cell: string): boolean | null {
 export function isYesNoColumn(cells: readonly string[]): boolean {
   const values = cells.filter(text => text !== '')
   const others = values.filter(text => readYesOrNo(text) === null)
-  return others.length <= values.length / 2 && !others.some(text => /^\d/.test(text))
+  const numbers = values.filter(text => /^\d/.test(text))
+  const holdsCounts = numbers.length >= values.length / 2 && numbers.some(text => readYesOrNo(text) === null)
+  return others.length <= values.length / 2 && !holdsCounts
 }
 
 /** Returns null unless the heading asks whether the product itself is shown, which `Show price` doesn't. */
@@ -72,7 +75,7 @@ export function readVisibilityHeading(heading: string): VisibilityHeading | null
   const question = heading.replaceAll(bracketsPattern, '').trim()
   const kinds = classifyWords(question)
   const hasVerb = kinds.includes('show') || kinds.includes('hide')
-  if (attributePattern.test(heading) || !(hasVerb || kinds.includes('online'))) return null
+  if (otherSubjectPattern.test(heading) || !(hasVerb || kinds.includes('online'))) return null
 
   // The only other word may be the store's name, as in "Show in Acme webshop".
   const isStoreName = (index: number) =>
@@ -135,7 +138,9 @@ function classifyWords(heading: string): WordKind[] {
     .replaceAll(/[^\p{L}]+/gu, ' ')
     .replace(/\b(?:yes no|si no|oui non|sim nao) ?$/, '')
     .replace(/\bpoint of sale\b|\bin store\b|\bpoint de vente\b|\bpunto de venta\b/, 'pos')
-    .replace(/\b(for|en|in|a|te|e|on) (sale|vente|venta|vendita|venda|koop|commerce|line)\b/, '$1$2')
+    .replace(/\b(?:loja|tienda) virtual\b|\bonline order(?:s|ing)\b/, 'online')
+    .replace(/\ballow purchases?\b/, 'forsale')
+    .replace(/\b(for|en|in|a|te|e|on) (sale|vente|venta|vendita|venda|koop|commerce|com|line)\b/, '$1$2')
     .replace(/\b(?:a|para) la (?:vente|venta)\b|\bpara venda\b|\bper la vendita\b|\bzum verkauf\b/, 'forsale')
     .replace(/\b(bestands|lager|voorraad)(?=fuhrung|verfolgung|beheer)/, '$1 ')
 
