@@ -27,7 +27,8 @@ t.test('no under a heading about showing the product makes a draft, with a note'
     |Visible to customers|Show in Acme webshop|Show online Yes/No|Im Onlineshop anzeigen? (Ja/Nein)|Mostrar no site
     |Afficher l'article dans la boutique en ligne|Mostrar en la tienda online|Disponible para la venta|In vendita
     |Visibile nel negozio online|Exibir na loja virtual|Tonen in webshop|Show on POS
-    |Publish to eCom|Enabled for online ordering|Allow Purchases?|Mostrar en tienda virtual`
+    |Publish to eCom|Enabled for online ordering|Allow Purchases?|Mostrar en tienda virtual
+    |Show in online store and app|Show in app or online|Show in menu`
   for (const heading of headings.split(/\s*\|/)) t.equal(await findDrafts(heading, 'Yes', 'No', ''), 'B', heading)
 
   t.equal(await findDrafts('Online', 'J', 'x', 'FALSE', 'later'), 'CD')

@@ -18,7 +18,7 @@ const vocabulary = {
   online: `online web website webshop webstore onlineshop onlinestore eshop ecommerce ecom internet storefront site
     sitio sito webseite webwinkel ligne linea`,
   shop: 'shop store catalog catalogue katalog boutique tienda catalogo negozio loja winkel catalogus',
-  register: 'pos register checkout till kasse laden caisse magasin caja tpv cassa caixa pdv kassa',
+  register: 'pos register checkout till app kiosk menu kasse laden caisse magasin caja tpv cassa caixa pdv kassa',
   variant: 'variant variants variation variations variante variacion variazione variacao variatie',
   track: `track tracked tracking manage managed management control verfolgen verfolgung verwalten fuhren fuhrung suivre
     suivi gerer gestion seguir seguimiento rastrear controlar gestionar traccia tracciare monitora gestisci gestione
@@ -26,7 +26,7 @@ const vocabulary = {
   stock: `stock stocks inventory quantity qty bestand bestands lager lagerbestand inventar inventaire inventario
     existencias scorte magazzino giacenza estoque voorraad`,
   preposition: 'in on at to from im auf an dans sur en a au nel nella sul su na em op',
-  filler: `is be this the my your our for of and item items product products article listing customers sold currently
+  filler: `is be this the my your our for of and or item items product products article listing customers sold currently
     status flag level levels yes y n ist der die das dem den artikel produkt ja nein est le la l les de du des produit
     oui el del para articulo producto si il lo di dello delle articolo prodotto o do da artigo produto sim het nee`,
 }
