@@ -95,8 +95,8 @@ t.test('a WooCommerce export brings whole products in each of its languages', as
       position: 7,
       options: [{ name: 'Pack', values: ['1 kg', '0,5 kg'] }],
       variants: [
-        { name: 'TEA-S', values: ['0,5 kg'] },
-        { name: 'TEA-L', values: ['1 kg'], imageUrl: image('big') },
+        { name: 'TEA-S', values: ['0,5 kg'], variationId: '3' },
+        { name: 'TEA-L', values: ['1 kg'], imageUrl: image('big'), variationId: '2' },
       ],
       imageUrls: [1, 2, 'big'].map(image),
     })

@@ -86,7 +86,12 @@ t.test('different product IDs are different products, also in the next import', 
       ['REF', ''].map(sku => [`${id};${prestaShop}`, `1;;Mug;${sku};Home;8;9;3`, `2;;Mug;${sku};Home;10;12;5`]),
     ),
     [`ID;${prestaShop}`, '1;;Mug;REF;Home;8;9;3', '2;;Cup;REF;Home;10;12;5'],
-    ['Nombre;Referencia;Precio (imp. incl.);Estado;ID del producto', 'Mug;R;9;1;1', 'Mug;R;12;1;2'],
+    ['Nombre;Referencia;Precio (imp. incl.);Estado;ID del producto;Posición', 'Mug;R;9;1;1;1', 'Mug;R;12;1;2;2'],
+    [
+      'ID do produto;Imagem;Nome;Referência;Categoria;Preço (sem IVA);Preço (com IVA)',
+      '1;;Mug;R;A;8;9',
+      '2;;Mug;R;A;8;12',
+    ],
     ['Kennung,Typ,Artikelnummer,Name,Veröffentlicht,Regulärer Preis', '1,simple,,Mug,1,9', '2,simple,,Mug,1,12'],
     ['ID,Type,SKU,Name,Published,Regular price', '1,simple,R,Mug,1,9', '2,simple,R,Mug,1,12'],
     ['External ID,Name,Internal Reference,Sales Price,Product Category', 'p_1,Mug,R,9,All', 'p_2,Mug,R,12,All'],
@@ -119,6 +124,33 @@ t.test('variant IDs keep a product together', async t => {
 t.test('a repeated SKU is an error in a handmade list, or with the same ID', async t => {
   await t.rejects(read('ID;Référence;Nom;Montant TTC;Quantité', '1;R;Mug;9;3', '2;R;Cup;9;3'), /"R" is also in row 2/)
   await t.rejects(read(`ID;${prestaShop}`, '1;;Mug;R;Home;8;9;3', '1;;Mug;R;Home;8;9;3'), /"R" is also in row 2/)
+})
+
+t.test("a heading or two of an export don't make a handmade list one", async t => {
+  await t.rejects(read('ID;Référence;Nom;Montant TTC;Quantité;État', '1;R;Mug;9;3;1', '2;R;Cup;9;3;1'), /also in row 2/)
+  await t.rejects(read('ID,Item name,Variations,SKU,Price', '1,Tee,S,R,9', '2,Cap,M,R,9'), /also in row 2/)
+  t.equal((await read('Item name,Variations,Price', 'Felt,"Red, Blue",2')).products[0]?.name, 'Felt')
+})
+
+t.test("a nameless row doesn't join a row that is evidently another product", async t => {
+  const header = 'Name,SKU,Color,Price,Quantity'
+  t.equal((await read(header, 'Tee,T,Red,2,4', ',CAP,Red,3,3')).products[1]?.title, undefined)
+  await t.rejects(read(header, 'Tee,T,,,4', ',CAP,Red,3,3'), /row 2: the price is missing/)
+})
+
+t.test("WooCommerce's variations that differ only in their IDs keep their products", async t => {
+  const header = 'ID,Type,SKU,Name,Published,Regular price,Stock,Parent,Attribute 1 name,Attribute 1 value(s)'
+  const parent = '1,variable,P,Tee,1,,,,Size,"S, M"'
+
+  for (const sku of ['R', '']) {
+    const first = `2,variation,${sku},Tee - S,1,9,3,P,Size,S`
+    const second = `3,variation,${sku},Tee - S,1,12,5,P,Size,S`
+    const file = await read(header, parent, first, second)
+
+    for (const rows of [[first, second], [second, first], [first], [second]]) {
+      t.same(getChanges(file, await read(header, parent, ...rows)), [], rows.join(' '))
+    }
+  }
 })
 
 t.test('a totals row is no product, also if it counts a skipped row', async t => {

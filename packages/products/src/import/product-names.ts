@@ -96,10 +96,14 @@ function findSharedNames(
 
   const names = new Map<string, string>()
   const claimed = new Set<string>()
-  for (const { name, values, sharedName, listing } of variants) {
+  for (const { name, values, sharedName, variationId, listing } of variants) {
     const counterparts = findCounterparts(listing, values)
+    const nameWithId = variationId === undefined ? undefined : qualifyName(name, variationId)
 
-    if (sharedName === undefined) {
+    if (nameWithId !== undefined && owners.has(nameWithId) && !fileNames.has(nameWithId)) {
+      names.set(name, nameWithId)
+      claimed.add(nameWithId)
+    } else if (sharedName === undefined) {
       const own = counterparts.find(other => other.startsWith(`${name} - `) && !fileNames.has(other))
       if (own === undefined || counterparts.includes(name) || claimed.has(own)) continue
 

@@ -83,6 +83,7 @@ class ListingReader {
         ...(shortTitle !== null && { fullTitle: toSingleLine(fullTitle) }),
         ...(imageUrl !== undefined && { imageUrl }),
         ...(sharedName && { sharedName }),
+        ...(isVariationRow(row) && row.get('id') !== '' && { variationId: toSingleLine(row.get('id')) }),
       }
     }
 

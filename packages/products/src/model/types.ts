@@ -45,6 +45,8 @@ export interface ImportedVariant {
   /** One of the listing's `imageUrls`. */
   imageUrl?: string
   sharedName?: SharedName
+  /** WooCommerce's ID, which is in the shop's name for a variation if an earlier export had a namesake. */
+  variationId?: string
   /** The title with all of WooCommerce's attributes, if the product's has fewer. Without a SKU, this is its name. */
   fullTitle?: string
 }

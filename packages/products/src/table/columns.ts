@@ -123,7 +123,7 @@ export function mapHeaders(
 
   const isFromSquare = headers.some(header => squareHeaders.has(normalizeHeader(header)))
   const names = headers.map(normalizeHeader)
-  const isFromSumUp = names.includes('optionset#') || (names.includes('itemname') && names.includes('variations'))
+  const isFromSumUp = names.includes('optionset#') || names.includes('itemiddonotchange')
   return { format: detectFileFormat(columns), isFromSquare, isFromSumUp, columns, overriddenFields }
 }
 

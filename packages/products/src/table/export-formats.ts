@@ -76,7 +76,10 @@ export const headerAliases = {
   ],
   group: [],
   type: [],
-  variant: ['variantvalues attributevalues variantenwerte attributwerte variations+itemname'],
+  variant: [
+    'variantvalues attributevalues variantenwerte attributwerte',
+    'variations+optionset# variations+itemiddonotchange',
+  ],
   attribute: ['option#+optionset#'],
   published: ['published active veroffentlicht publie publicado pubblicato gepubliceerd'],
   archived: [],

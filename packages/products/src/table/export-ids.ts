@@ -5,7 +5,9 @@ import { normalizeHeader } from './export-formats.ts'
 const odooPattern = /^(?:externalid|externeid|idexterne|idexterno|idesterno|defaultcode|qtyavailable)$/
 
 /** PrestaShop's prices without tax. */
-const netPricePattern = /(?:excl|escl|exkl|netto)|ht$|^baseprice$/
+const netPricePattern = /(?:excl|escl|exkl|netto|semiva|semimposto)|ht$|^baseprice$/
+
+const positionPattern = /^(?:position|posicion|posizione)$/
 
 const variantIdPattern = /varia|combina|kombina|declinaison/
 
@@ -34,8 +36,11 @@ export function mapExportIds(
   return isExport && columns.id.length > 0
 }
 
-/** A handmade list may have PrestaShop's header for the price, but not its status or its order of columns. */
+/** A handmade list may have PrestaShop's header for the price and a status, but hardly its other columns too. */
 function isFromPrestaShop(names: readonly string[], { columns }: HeaderMapping): boolean {
   const hasItsOrder = columns.title[0] === 2 && columns.sku[0] === 3 && columns.category[0] === 4
-  return columns.enabled.length > 0 || (hasItsOrder && netPricePattern.test(names[5] ?? ''))
+  if (hasItsOrder && netPricePattern.test(names[5] ?? '')) return true
+
+  const hasItsColumns = hasItsOrder || names.some(name => netPricePattern.test(name) || positionPattern.test(name))
+  return columns.enabled.length > 0 && hasItsColumns
 }

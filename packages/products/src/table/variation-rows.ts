@@ -46,7 +46,11 @@ function isVariationOf({ isFromSumUp }: ProductTable, row: ProductRow, namedRow:
   if (row.get('title') !== '' || row.get('listing') !== '') return false
 
   const isUnpriced = namedRow.get('price') === ''
-  if (!isFromSumUp) return hasValues(row) && (isUnpriced || hasValues(namedRow))
+  if (!isFromSumUp) {
+    // A row with stock of its own is a product that lacks its price, and equal values can't be two variations.
+    if (!hasValues(namedRow)) return hasValues(row) && isUnpriced && !(Number(namedRow.get('quantity')) > 0)
+    return hasValues(row) && getRowValues(row).join('\n') !== getRowValues(namedRow).join('\n')
+  }
 
   const hasOtherId = row.get('id') !== '' && row.get('id') !== namedRow.get('id')
   return !hasOtherId && (hasValues(row) || isUnpriced)
