@@ -64,11 +64,11 @@ export const RefundPurpose = strictObject(
 export type RefundPurpose = Static<typeof RefundPurpose>
 
 /** How staff paid a refund themselves. `card` is the shop's own card terminal, not Stripe. */
-const RefundMethod = Type.Enum(['cash', 'card', 'other'])
+export const RefundMethod = Type.Enum(['cash', 'card', 'other'])
 
 export type RefundMethod = Static<typeof RefundMethod>
 
-const RefundsByMethod = strictObject({
+export const RefundsByMethod = strictObject({
   cash: optional(Amount, 'Paid in cash.'),
   card: optional(Amount, 'Paid through a card terminal.'),
   other: optional(Amount, 'Paid in another way, such as by bank transfer.'),
