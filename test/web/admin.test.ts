@@ -220,7 +220,7 @@ t.test('every view passes axe and fits the width of a phone', async t => {
   await phone.getByRole('button', { name: 'Add Kite' }).click()
 
   for (const [view, isUnderMore, landmark] of [
-    ['Register', false, 'Total, 1 item'],
+    ['Register', false, '1 item in total'],
     ['Home', false, 'Today'],
     ['Ship', false, 'On hold'],
     ['Orders', false, 'Zorana Quist'],
