@@ -160,7 +160,7 @@ t.test('a replica refuses to start with a different number of replicas', async t
 
   // `crc` covers the same fields as in older releases, so that they can read the file after a rollback.
   const path = join(dataDirectory, 'order-1', 'state.json')
-  const { replicas, replicasCrc, crc, ...state } = JSON.parse(readFileSync(path, 'utf8'))
+  const { replicas, replicasCrc, peerFormats, peerFormatsCrc, crc, ...state } = JSON.parse(readFileSync(path, 'utf8'))
   const { term, vote, voting, syncedBytes, commitIndex } = state
   t.strictSame([Object.keys(state).length, replicas, typeof replicasCrc], [5, 3, 'string'])
 
