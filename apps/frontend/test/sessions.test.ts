@@ -158,8 +158,8 @@ t.test('links, sessions, and tokens follow their model', async t => {
 })
 
 t.test('every change but a routine link is marked for the other servers', async t => {
-  const { store, invite } = await startServer(stopClock(t))
-  const link = { of: 'token', name: null, until: Date.now() + 1, isLocal: true } as const
+  const { access, store, invite } = await startServer(stopClock(t))
+  const link = { of: hashToken('owner'), name: null, until: Date.now() + 1, isLocal: true } as const
   const code = await store.createInvitation(link, { isRoutine: true })
   const takeMark = () =>
     store.update(file => {
@@ -172,6 +172,7 @@ t.test('every change but a routine link is marked for the other servers', async 
   const signOut = () => store.revoke(() => true)
   for (const change of [() => invite('owner'), () => store.redeemInvitation(code, 'key'), signOut, signOut]) {
     await change()
+    await access.reload()
     marks.push(await takeMark())
   }
 
@@ -181,8 +182,9 @@ t.test('every change but a routine link is marked for the other servers', async 
 
 t.test("a deployment's link takes only its own code, and stays used after the next one", async t => {
   const { store } = await startServer(stopClock(t))
+  const grant = { of: hashToken('owner'), name: null }
   const redeem = (code: string, key: string, linkCode = code, until = Date.now() + 1) =>
-    store.redeemInvitation(code, key, undefined, { digest: hashToken(linkCode), of: 'token', name: null, until })
+    store.redeemInvitation(code, key, undefined, { ...grant, digest: hashToken(linkCode), until })
 
   await t.rejects(redeem('wrong', 'a', 'first'), { reason: 'UNAUTHORIZED' })
   await t.rejects(redeem('first', 'a', 'first', Date.now()), { reason: 'UNAUTHORIZED' })
@@ -228,9 +230,9 @@ t.test("a token's last use is saved beside the earlier ones", async t => {
 t.test("until the records are loaded, orders need a token, and an unknown token's sessions aren't ended", async t => {
   const time = stopClock(t)
   const { dataDirectory, token, store, invite, access } = await startServer(time)
-  await store.redeemInvitation(await invite(token), 'key')
   const shared = { isLoaded: false, ordersRequireToken: false, merge: (credentials: unknown) => credentials }
   access.connectRecords(shared as SharedAccess)
+  await store.redeemInvitation(await invite(token), 'key')
   const remote = { id: 'a', digest: 'a', of: 'unknown', name: null, since: 0, isFromOtherServer: true } as const
   await store.update(({ sessions }) => sessions.push(remote))
   await removeToken(dataDirectory, 'packing')
