@@ -1,6 +1,7 @@
 import type { Extra, OrderDetails, OrderLine, OrderState } from './api.ts'
 import { calculateOrderTotal, calculateRefundDue, sumAmounts, sumIssuedRefunds } from './money.ts'
 import type { OrderPayment, PaymentDetails, Withdrawal } from './order-payment.ts'
+import type { Payment } from './product-history.ts'
 
 /** The idempotency keys of the online store's orders start with this. A client's key can't, because it has a space. */
 export const storeKeyPrefix = 'store '
@@ -140,6 +141,9 @@ export const voidPracticeSaleData = { voided: 'practice sale' } as const
 
 export const isVoidPracticeSale = ({ state, data }: Pick<StatusOrder, 'state' | 'data'>): boolean =>
   state === 'cancelled' && data?.voided === voidPracticeSaleData.voided
+
+/** Whether a row of the sales report is a buyer's payment, rather than a refund, chargeback or correction. */
+export const isCharge = ({ amount, kind }: Payment): boolean => amount >= 0 && kind === undefined
 
 /**
  * When the Register took the money, which is long before the shop recorded it if the device was offline. Undefined for

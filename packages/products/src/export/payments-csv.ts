@@ -1,6 +1,6 @@
 import type { Payment } from '@bazaar/contract'
 import { calculateOrderTotal, formatAmount, sumAmounts } from '@bazaar/contract/api/money'
-import { getSaleTime } from '@bazaar/contract/api/order-status'
+import { getSaleTime, isCharge } from '@bazaar/contract/api/order-status'
 import { createTimeFormatter, getDisplayZone, type ShopTimeZone } from '@bazaar/contract/util/days'
 import type { DecimalSeparator } from '../model/amount.ts'
 import { escapeSpreadsheetText, formatCsv } from '../table/csv.ts'
@@ -64,8 +64,6 @@ export function exportPaymentsCsv(
 
   return formatCsv([buildPaymentHeaders(dataKeys, adjustmentTitles), ...rows], decimalSeparator)
 }
-
-const isCharge = ({ amount, kind }: Payment): boolean => amount >= 0 && kind === undefined
 
 /**
  * One code if all products share it, and otherwise each code with the value of its products. Values that don't add up

@@ -56,11 +56,10 @@ function Totals({ payments }: { payments: readonly Payment[] }) {
 }
 
 function EarlierSales({ sales }: { sales: readonly EarlierSale[] }) {
-  const groups = new Map<string, EarlierSale[]>()
-  for (const sale of sales) {
-    const label = `${formatShortDate(toShopDate(sale.soldAt))} · ${paymentMethodLabels.get(sale.data?.payment ?? '')}`
-    groups.set(label, [...(groups.get(label) ?? []), sale])
-  }
+  const groups = Map.groupBy(
+    sales,
+    ({ soldAt, data }) => `${formatShortDate(toShopDate(soldAt))} · ${paymentMethodLabels.get(data?.payment ?? '')}`,
+  )
 
   return (
     <section class="sums" aria-label={t('Sales from earlier days')}>

@@ -1,6 +1,5 @@
 import type { Payment } from '@bazaar/contract'
-import { getSaleTime } from '@bazaar/contract/api/order-status'
-import { isCharge } from '../sales/sales-report.ts'
+import { getSaleTime, isCharge } from '@bazaar/contract/api/order-status'
 import { toShopDate } from '../state/format.ts'
 
 /** A sale that was made on an earlier day than it was recorded. Its money was in that day's drawer. */

@@ -1,4 +1,5 @@
 import type { Payment } from '@bazaar/contract'
+import { isCharge } from '@bazaar/contract/api/order-status'
 import { addDays, createTimeFormatter } from '@bazaar/contract/util/days'
 import { useMemo } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
@@ -6,7 +7,7 @@ import { formatCurrency } from '../state/format.ts'
 import { shopTimeZone } from '../state/shop-state.ts'
 import { Card } from '../ui/layout.tsx'
 import { addMonths, formatDate, type Period } from './period.ts'
-import { isCharge, sumPayments } from './sales-report.ts'
+import { sumPayments } from './sales-report.ts'
 
 /** One bar of the chart. `prefix` is how the local times in it begin, such as `2026-12-21 14`. */
 interface Bucket {

@@ -10,8 +10,6 @@ export const getNetPayments = ({ charged, refunded, chargedBack }: Sales): numbe
   sumAmounts([charged, -refunded, -chargedBack])
 export const getNetSales = (report: Sales): number => sumAmounts([getNetPayments(report), -report.tax])
 
-/** Whether a row is a buyer's payment, rather than a refund, chargeback or correction. */
-export const isCharge = ({ amount, kind }: Payment): boolean => amount >= 0 && kind === undefined
 export const sumPayments = (payments: readonly Payment[]): number => sumAmounts(payments.map(({ amount }) => amount))
 
 /** Adds up the reports of two adjacent ranges. */

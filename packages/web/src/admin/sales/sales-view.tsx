@@ -1,4 +1,5 @@
 import type { Sales } from '@bazaar/client'
+import { isCharge } from '@bazaar/contract/api/order-status'
 import { exportPaymentsCsv } from '@bazaar/products'
 import { useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError } from '../../shared/api.ts'
@@ -12,7 +13,7 @@ import { EmptyState, type Figure, Figures, Notice, PageHeader } from '../ui/layo
 import { formatPeriod, listPeriodIds, type Period, parsePeriod } from './period.ts'
 import { PaymentMethods, SalesSummary, TopProducts } from './sales-breakdown.tsx'
 import { SalesChart } from './sales-chart.tsx'
-import { getNetSales, isCharge, sumPayments } from './sales-report.ts'
+import { getNetSales, sumPayments } from './sales-report.ts'
 import { fetchSalesReport, useSalesReport } from './use-sales-report.ts'
 
 export function SalesView() {

@@ -1,7 +1,7 @@
 import type { Sales } from '@bazaar/client'
+import { addDays } from '@bazaar/contract/util/days'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { type ApiRequestError, catchApiError, requestWithRetry } from '../../shared/api.ts'
-import { dayMs } from '../../shared/clock.ts'
 import { historyRevision, reloadOnChange } from '../state/changes.ts'
 import { clusterStatus, latestFutureTimestampMs, loadClusterStatus, shopTimeZone, today } from '../state/shop-state.ts'
 import { joinReports, type ReportDateRange } from './sales-report.ts'
@@ -59,8 +59,7 @@ function createReportLoader([from, to]: ReportDateRange): () => Promise<Sales> {
     if (from >= date) return fetchSalesReport([from, to])
 
     if (past?.description !== describePast()) {
-      const yesterday = new Date(Date.parse(date) - dayMs).toISOString().slice(0, 10)
-      past = { description: describePast(), report: fetchSalesReport([from, to < date ? to : yesterday]) }
+      past = { description: describePast(), report: fetchSalesReport([from, to < date ? to : addDays(date, -1)]) }
     }
     const earlier = await past.report.catch(error => {
       past = null

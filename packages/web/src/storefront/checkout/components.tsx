@@ -39,7 +39,7 @@ export const LoadingPage = ({ title, isUnreachable }: { title: string; isUnreach
 
 export const formatShippingPrice = (price: number): string => (price === 0 ? t('Free') : formatStorePrice(price))
 
-/** The pickup that a store without a pickup location offers is saved under its English title. */
+/** A title that the shop suggested is saved in the admin's language. */
 export const translateMethodTitle = (title: string): string => translateTitle(title, language)
 
 const regionNames = new Intl.DisplayNames(language, { type: 'region' })
