@@ -10,12 +10,12 @@ import { resumeOutbox } from '../src/admin/state/outbox.ts'
 import { unauthorizedCount } from '../src/shared/api.ts'
 import { dayMs } from '../src/shared/clock.ts'
 import { accessToken, getStorageKey, safeSessionStorage } from '../src/shared/storage.ts'
-import { openAdmin } from './fixtures/admin.ts'
+import { mug, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
 
 const body = { data: { payment: 'cash' }, lines: [{ name: 'MUG', quantity: 1, price: 8.1 }] }
 const recorded = { data: { number: 7, total: 8.1, lines: body.lines } }
-const listKeys = (headers: Record<string, string>[]) => headers.map(sent => sent['idempotency-key'])
+const listKeys = (headers: Record<string, string>[]) => headers.flatMap(sent => sent['idempotency-key'] ?? [])
 const setStorage = (get: () => unknown) =>
   Object.defineProperty(globalThis, 'localStorage', { get, configurable: true })
 
@@ -51,7 +51,7 @@ t.test('unconfirmed sales leave the cart, and are sent in order without touching
   t.notMatch(JSON.stringify(localStorage), 'token-of-anna')
 
   addToCart('MUG')
-  const { headers } = mockApi(recorded, recorded)
+  const { headers } = mockApi(recorded, { data: [mug] }, recorded)
   await sendQueuedSales()
   t.strictSame(
     listKeys(headers),
@@ -79,6 +79,21 @@ t.test('sold units are unavailable from the moment of the sale, and are deducted
   updateSale(first, { orderNumber: 7, body: { state: 'placed' } })
   removeSale(second)
   t.equal(getAvailableUnits('MUG'), 4, 'a reservation and a discarded sale take nothing')
+})
+
+t.test('the units of a resent sale stay unavailable without an event, and are deducted only once', async t => {
+  for (const [name, responses, available] of [
+    ['the shop has one less', [recorded, { data: [{ ...mug, quantity: 4 }] }], 4],
+    ["the page's stock had the sale already", [recorded, { data: [mug] }], 5],
+    ['the key was used before', [createFailure('KEY_REUSED'), { data: [{ ...mug, quantity: 4 }] }], 4],
+    ["the stock can't be read", [recorded], 4],
+  ] as const) {
+    signIn('anna')
+    await sellMug()
+    mockApi(...responses)
+    await sendQueuedSales()
+    t.strictSame([loadSales(), getAvailableUnits('MUG')], [[], available], name)
+  }
 })
 
 t.test('a rejected sale waits for staff without holding up the next one', async t => {
