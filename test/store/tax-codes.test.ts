@@ -58,6 +58,7 @@ t.test('a new code is saved only once Stripe has accepted it', async t => {
 
   stripe.rule = () => refusal(503, 'Stripe is down.')
   t.equal((await setCode('shirt', goods)).error.reason, 'PAYMENT_DOWN')
+  t.equal((await store.request('PUT', '/listings', { listings })).error?.reason, 'PAYMENT_DOWN', 'for the whole list')
   t.equal((await setCode('shirt', clothing)).status, 200, 'a saved code needs no check')
   stripe.rule = null
 

@@ -89,6 +89,8 @@ t.test('after a short count, dialogs on any device start with restocking off, un
 
   await shop.requestOrThrow('POST', '/products/Mug/stock', { quantity: 1 })
   const held = await shop.requestOrThrow('POST', '/orders', { lines: [{ name: 'Mug', quantity: 6 }], hold: 900 })
+  // A count is saved as its difference from the page's stock, which follows these changes only after a while.
+  await page.reload()
   await saveCounts({ Mug: 2 })
   await openDialog(`${held.number}/cancel`)
   await dialog.getByRole('button', { name: 'Cancel order' }).click()

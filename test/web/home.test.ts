@@ -142,7 +142,7 @@ t.test('an idle tab loads nothing, and then only what someone else has changed',
   // The page's clock skips ahead, so that a minute's reloads become due without the wait.
   await page.clock.install()
   await page.reload()
-  const count = Number(await badge.innerText())
+  await badge.waitFor()
   await page.getByRole('region', { name: 'Today' }).getByText('online,').waitFor()
   const loaded: string[] = []
   page.on('response', response => response.status() === 200 && loaded.push(response.url().slice(store.url.length)))
@@ -154,6 +154,7 @@ t.test('an idle tab loads nothing, and then only what someone else has changed',
     return !loaded.some(path => /^\/(orders|sales|store|listings|alerts)/.test(path))
   })
 
+  const count = Number(await badge.innerText())
   await store.requestOrThrow('PATCH', `/orders/${number}`, { packed: true })
   await badge.filter({ hasText: String(count - 1) }).waitFor()
   t.notMatch(loaded.join(), /packed=false|owed=true/)

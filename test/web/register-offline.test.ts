@@ -4,8 +4,10 @@ import type { Page } from 'playwright-core'
 import t from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
+import { useMiddayTimeZone } from '../support/time-zone.ts'
 import '../support/build.ts'
 
+useMiddayTimeZone()
 const browser = await launchBrowser()
 const cluster = await startCluster({ data: createTempDirectory(), isDemo: true, currency: 'EUR', restock: 0 })
 t.teardown(() => cluster.stop())
@@ -109,11 +111,11 @@ t.test('on a phone, the sale is a bar with the last item, which opens to show ev
   const page = await openRegister()
   const tiles = page.locator('.keys button:enabled')
   for (const index of [0, 1, 2, 3, 4, 5]) await tiles.nth(index).click()
-  await click(page, 'Add Tux')
+  await tiles.first().click()
   await page.evaluate('scrollTo(0, 0)')
 
   const sale = page.getByRole('region', { name: 'Current sale' })
-  t.match(await getSaleBar(page).textContent(), /^\d × Tux 7 items in total €\d/)
+  t.match(await getSaleBar(page).textContent(), `2 × ${await tiles.first().getAttribute('title')} 7 items in total €`)
   t.ok(((await sale.boundingBox())?.height ?? Infinity) < 140, 'the bar leaves the products in view')
   t.same(await findAccessibilityViolations(page), [])
 
@@ -128,7 +130,9 @@ t.test('on a phone, the sale is a bar with the last item, which opens to show ev
 
   await click(page, 'Cash')
   await page.getByText(/is paid/).waitFor()
-  await click(page, 'Add Tux')
+
+  // As with a tap in Safari, the tile doesn't get the focus, which would close the sale too.
+  await tiles.first().dispatchEvent('click')
   t.equal(await getSaleBar(page).getAttribute('aria-expanded'), 'false', 'the next sale starts closed')
   await page.close()
 })
