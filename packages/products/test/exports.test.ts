@@ -29,7 +29,7 @@ old,Old tee,,Acme,Shirts,,false,Title,Default Title,,,OLD,shopify,5,deny,2.00,,,
     ],
     expectedNotes: [
       /^not used/,
-      /^sold without a stock limit before, so enter .*: "TEE-M-R"$/,
+      /^no quantity because they were sold without a stock limit: "TEE-M-R"$/,
       /^no quantity in the file.*: "Wrapping"$/,
       /^skipped .*"OLD"$/,
     ],
@@ -153,7 +153,11 @@ t.test('what was sold without counting is named, and gets a quantity only if it 
       products.map(({ quantity }) => quantity),
       [undefined, undefined, 3, 0],
     )
-    t.match(notes, [/enter their stock .*: "A", "B"$/, /the file's quantity: "C"$/, /^negative stock set to 0: "D"$/])
+    t.match(notes, [
+      /^no quantity because .*: "A", "B"$/,
+      /the file's quantity: "C"$/,
+      /^negative stock set to 0: "D"$/,
+    ])
   }
 })
 

@@ -67,7 +67,7 @@ t.test('variations may repeat their options, share their stock, or have no price
     { name: 'B-R', title: 'Basin - Red', price: 53 },
   ])
   t.strictSame(errors, [])
-  t.match(notes, [/^their stock is shared.*"B-R"$/, /^given a SKU/, /^price ignored.*"Basin"$/, /a price: "B-G"$/])
+  t.match(notes, [/ stock is shared.*"B-R"$/, /^given a SKU/, /^price ignored.*"Basin"$/, /a price: "B-G"$/])
 })
 
 t.test("a bad row leaves the file's notes, kind, and currency alone", async t => {

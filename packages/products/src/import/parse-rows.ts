@@ -23,6 +23,8 @@ const backordersPattern = /^(?:continue|notify)$/i
 /** A number that a spreadsheet has shortened in a narrow column: 4006381333931 becomes 4.00638E+12. */
 const truncatedNumberPattern = /^\d(?:[.,]\d+)?E\+?\d+$/i
 
+const untrackedLabel = phrase('no quantity because they were sold without a stock limit')
+
 export interface ParsedProducts {
   rawProducts: RawProduct[]
   /** The row of each raw product, in the same order; empty for a JSON file. */
@@ -210,7 +212,7 @@ class RowParser {
       const label =
         total > 0
           ? phrase("sold without a stock limit before, but here only up to the file's quantity")
-          : phrase('sold without a stock limit before, so enter their stock to keep selling them')
+          : untrackedLabel
       this.notes.push([label, quoteValue(name)])
       return total > 0 ? total : undefined
     }
@@ -224,14 +226,13 @@ class RowParser {
   #noteUntrackedStock(row: ProductRow, name: string): 0 | undefined {
     if (soldOutPattern.test(row.get('available'))) return 0
 
-    const label = phrase('sold without a stock limit before, so enter their stock to keep selling them')
-    this.notes.push([label, quoteValue(name)])
+    this.notes.push([untrackedLabel, quoteValue(name)])
     return undefined
   }
 
   /** Giving each variant the stock that all of them share would oversell. */
   #noteUnknownStock(name: string): undefined {
-    const label = phrase('their stock is shared or kept in several locations, so enter it to keep selling them')
+    const label = phrase('no quantity because their stock is shared or kept in several locations')
     this.notes.push([label, quoteValue(name)])
   }
 
