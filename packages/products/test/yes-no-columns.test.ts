@@ -1,5 +1,5 @@
 import t from 'tap'
-import { openProductFile, planImport, type ReadProductsOptions, readProducts } from '../src/index.ts'
+import { openProductFile, type ProductFile, planImport, type ReadProductsOptions, readProducts } from '../src/index.ts'
 
 async function read(lines: string[], options: ReadProductsOptions = {}) {
   const file = await openProductFile(Buffer.from(lines.join('\n')), 'export.csv')
@@ -125,4 +125,14 @@ t.test('a stock of 19.000 is 19 only if the file shows that the dot is its decim
   t.match(await readStock('Mug;2.50;1.200'), /ambiguous/)
   t.match(await readStock('Mug;2.50;19.000', 'Cup;2,50;1'), /ambiguous/)
   t.match(await readStock('Mug;19.000;1', 'Cup;2.50;1'), /the price "19.000" is ambiguous/)
+})
+
+t.test('a column is judged by all of its rows', async t => {
+  const readLong = (headings: string, usual: string, ...last: string[]) =>
+    read([`Name,Price,${headings}`, ...Array.from({ length: 120 }, (_, index) => `P${index},1,${usual}`), ...last])
+  const getDrafts = ({ listings }: ProductFile) => listings.flatMap(({ title, isDraft }) => (isDraft ? title : []))
+
+  t.strictSame(getDrafts(await readLong('Available', '1', 'X,1,7')), [], 'a count')
+  t.strictSame(getDrafts(await readLong('Show on POS,Show online', 'Yes,', 'X,1,No,Yes', 'Y,1,Yes,No')), ['Y'])
+  await t.rejects(readLong('Kind', 'Product', 'Large,0.50,Variant'), /layout isn't known/, 'a surcharge')
 })

@@ -11,7 +11,6 @@ import {
   skuFields,
 } from './export-formats.ts'
 import { type ListingColumn, listingColumns, listingHeaderAliases } from './headers.ts'
-import { isYesNoColumn, pickVisibilityColumns, readUntrackedAnswer } from './yes-no-columns.ts'
 
 /** The roles that an owner can assign to a column, as in `--column "Art. no.=SKU"`. `not used` ignores the column. */
 export const columnRoles = {
@@ -77,6 +76,8 @@ export interface HeaderMapping {
   columns: ColumnIndexes
   /** The fields whose column the owner has chosen explicitly for this import. */
   overriddenFields: ReadonlySet<ProductField>
+  /** The columns that the owner has marked as not used, now or in an earlier import. */
+  ignoredColumns: readonly number[]
 }
 
 /** The fields that may span several columns, such as a variant's size and color. */
@@ -92,18 +93,15 @@ const multiColumnFields: readonly ProductField[] = [
   'optionValue',
 ]
 const wooCommerceFields: readonly ListingColumn[] = ['parent', 'soldIndividually']
-const visibilityFields: readonly ProductField[] = ['published', 'visibility', 'draft', 'sellable', 'enabled']
 const squareHeaders = new Set(['variationname', 'squareonlineitemvisibility', 'onlinesaleprice'])
 const currencyCodes = new Set(Intl.supportedValuesOf('currency'))
 
 /**
  * Maps a header row to product fields. Explicit overrides win, then mappings saved from earlier imports, then known
- * export formats, then common aliases, then the words in the headers of yes/no columns. Throws if two headers compete
- * for the same field.
+ * export formats, then common aliases. Throws if two headers compete for the same field.
  */
 export function mapHeaders(
   headers: readonly string[],
-  dataRows: readonly string[][],
   overrides: ColumnOverrides,
   savedMappings: SavedColumnMappings,
 ): HeaderMapping {
@@ -115,16 +113,21 @@ export function mapHeaders(
   mapper.applyExportFormat()
   mapper.applyAliases()
   mapper.applyListingAliases()
-  mapper.applyYesNoWords(dataRows)
 
   // If the file has no column with regular prices, the sale prices are the products' prices.
-  const { columns } = mapper
+  const { columns, ignoredColumns } = mapper
   if (columns.price.length === 0) columns.price = columns.salePrice.splice(0)
 
   const isFromSquare = headers.some(header => squareHeaders.has(normalizeHeader(header)))
   const names = headers.map(normalizeHeader)
   const isFromSumUp = names.includes('optionset#') || names.includes('itemiddonotchange')
-  return { format: detectFileFormat(columns), isFromSquare, isFromSumUp, columns, overriddenFields }
+  return { format: detectFileFormat(columns), isFromSquare, isFromSumUp, columns, overriddenFields, ignoredColumns }
+}
+
+/** Returns the columns that have no field, unless the owner wants it that way. */
+export function findUnknownColumns(headers: readonly string[], { columns, ignoredColumns }: HeaderMapping): number[] {
+  const known = new Set([...Object.values(columns).flat(), ...ignoredColumns])
+  return [...headers.keys()].filter(column => headers[column] !== '' && !known.has(column))
 }
 
 function detectFileFormat(columns: ColumnIndexes): FileFormat {
@@ -138,6 +141,7 @@ function detectFileFormat(columns: ColumnIndexes): FileFormat {
 /** Assigns columns to fields in several passes. A column keeps its first assignment. */
 class HeaderMapper {
   readonly columns = Object.fromEntries(productFields.map(field => [field, [] as number[]])) as ColumnIndexes
+  readonly ignoredColumns: number[] = []
   readonly #headers: readonly string[]
   readonly #normalizedHeaders: string[]
   readonly #unassigned: Set<number>
@@ -225,19 +229,6 @@ class HeaderMapper {
     }
   }
 
-  applyYesNoWords(dataRows: readonly string[][]): void {
-    const getCells = (column: number) => dataRows.map(cells => cells[column] ?? '')
-    const isAboutTracking = (column: number) =>
-      readUntrackedAnswer(this.#headers[column] ?? '') !== null && isYesNoColumn(getCells(column))
-    this.#assign('tracked', [...this.#unassigned].filter(isAboutTracking))
-
-    // An active product may still be hidden from the online store.
-    const knowsVisibility = visibilityFields
-      .flatMap(field => this.columns[field])
-      .some(column => !/^(?:status|active)$/.test(this.#normalizedHeaders[column] ?? ''))
-    if (!knowsVisibility) this.#assign('shown', pickVisibilityColumns([...this.#unassigned], this.#headers, getCells))
-  }
-
   #assertUnambiguous(field: ProductField, matches: readonly number[]): void {
     if (matches.length < 2 || multiColumnFields.includes(field)) return
 
@@ -253,7 +244,8 @@ class HeaderMapper {
 
   /** A null field marks the columns as ignored. */
   #assign(field: ProductField | null, columns: readonly number[]): void {
-    if (field !== null) this.columns[field].push(...columns)
+    const assigned = field === null ? this.ignoredColumns : this.columns[field]
+    assigned.push(...columns)
     for (const column of columns) this.#unassigned.delete(column)
   }
 }

@@ -1,3 +1,4 @@
+import { maxProducts } from '@bazaar/contract/api/limits'
 import { parseAmount } from '../model/amount.ts'
 import {
   decodeWooCommerceCommas,
@@ -22,9 +23,13 @@ import { decodeHtmlEntities, type Sheet, unescapeSpreadsheetText } from './csv.t
 import type { ProductField } from './export-formats.ts'
 import { mapExportIds } from './export-ids.ts'
 import { assertKnownLayout, mapTranslatedWooCommerce } from './layouts.ts'
+import { mapYesNoColumns } from './yes-no-columns.ts'
 
 /** How many rows are searched for the header row. A table may have a title and a date above it. */
 const maxHeaderSearchRows = 100
+
+/** Columns are judged by this many rows, which is enough for each product to have a parent row and an empty one. */
+const maxInspectedRows = 3 * maxProducts
 
 /** The fields that hold a word such as `yes` or `hidden`. */
 const keywordFields = new Set<ProductField | null>([
@@ -90,15 +95,19 @@ export function findProductTable(
         const dataRows = topRows.slice(index + 1)
         assertKnownLayout(cells, dataRows)
 
-        const mapping = mapHeaders(cells, dataRows, overrides, savedMappings)
+        const mapping = mapHeaders(cells, overrides, savedMappings)
         const { columns, format } = mapping
         const isFromWooCommerce =
           mapTranslatedWooCommerce(cells, dataRows, columns, overrides) || format === 'woocommerce'
         const hasExportIds = mapExportIds(cells, dataRows, { ...mapping, isFromWooCommerce }, overrides)
 
         const hasNameColumn = columns.title.length + columns.sku.length > 0
-        const fileColumns = describeColumns(cells, columns, dataRows)
         if (hasNameColumn && columns.price.length > 0) {
+          const allRows = readTopRows(sheet, maxInspectedRows).topRows.slice(index + 1)
+          assertKnownLayout(cells, allRows)
+          mapYesNoColumns(cells, allRows, mapping)
+
+          const fileColumns = describeColumns(cells, columns, allRows)
           assertOverridesExist(fileColumns, overrides)
           const isThirdPartyExport = hasThirdPartyColumns(fileColumns)
           const rows = iterateRows(sheet, {
@@ -110,6 +119,7 @@ export function findProductTable(
           return { ...mapping, headers: cells, fileColumns, isFromWooCommerce, hasExportIds, isThirdPartyExport, rows }
         }
 
+        const fileColumns = describeColumns(cells, columns, dataRows)
         // Recognized columns matter most; the total number of columns only breaks ties.
         const score = 1000 * Object.values(columns).flat().length + fileColumns.length
         const looksLikeHeader = fileColumns.length >= 2 && !cells.some(cell => parseAmount(cell, null))
@@ -168,15 +178,15 @@ function valuesFit(field: 'price' | 'title', cells: readonly string[]): boolean 
 }
 
 /**
- * Returns the rows in which to look for a header row, up to the first one that can't be read. That error isn't thrown,
+ * Returns a sheet's first rows, up to the first one that can't be read. That error isn't thrown,
  * because correct quotes look unbalanced with the wrong separator. With the right one, reading the data throws it.
  */
-export function readTopRows(sheet: Sheet): { topRows: string[][]; readError: unknown } {
+export function readTopRows(sheet: Sheet, maxRows = maxHeaderSearchRows): { topRows: string[][]; readError: unknown } {
   const topRows: string[][] = []
   try {
     for (const row of sheet.rows()) {
       topRows.push(row)
-      if (topRows.length === maxHeaderSearchRows) break
+      if (topRows.length === maxRows) break
     }
   } catch (readError) {
     return { topRows, readError }

@@ -1,4 +1,6 @@
 import { isNoOrZero, normalizeKeyword, yesPattern } from '../model/cell-values.ts'
+import { type ColumnIndexes, findUnknownColumns, type HeaderMapping } from './columns.ts'
+import { normalizeHeader, type ProductField } from './export-formats.ts'
 
 /** The words of yes/no headings in seven languages, in lowercase and without accents. */
 const vocabulary = {
@@ -44,6 +46,8 @@ const bracketsPattern = /\(.*\)|\[.*\]/g
 /** Where a heading says that a product is shown. Later ones say more about an online store. */
 const places = ['register', 'shop', 'online'] as const
 
+const visibilityFields: readonly ProductField[] = ['published', 'visibility', 'draft', 'sellable', 'enabled']
+
 export interface VisibilityHeading {
   /** The same for all locations' columns, such as `Available for sale [Market]` and `Available for sale [Studio]`. */
   question: string
@@ -52,6 +56,31 @@ export interface VisibilityHeading {
   isAboutVariant: boolean
   /** An index into `places`, or null if the heading names no place. */
   place: number | null
+}
+
+/** Adds the columns about stock tracking and visibility that only the words in their headings give away. */
+export function mapYesNoColumns(
+  headers: readonly string[],
+  dataRows: readonly string[][],
+  mapping: HeaderMapping,
+): void {
+  const { columns } = mapping
+  const unknown = findUnknownColumns(headers, mapping)
+  const getCells = (column: number) => dataRows.map(cells => cells[column] ?? '')
+
+  columns.tracked = unknown.filter(
+    column => readUntrackedAnswer(headers[column] ?? '') !== null && isYesNoColumn(getCells(column)),
+  )
+  if (getKnownVisibilityColumns(headers, columns).length === 0) {
+    columns.shown = pickVisibilityColumns(unknown, headers, getCells)
+  }
+}
+
+/** A status isn't among them, because an active product may still be hidden from the online store. */
+export function getKnownVisibilityColumns(headers: readonly string[], columns: ColumnIndexes): number[] {
+  return visibilityFields
+    .flatMap(field => columns[field])
+    .filter(column => !/^(?:status|active)$/.test(normalizeHeader(headers[column] ?? '')))
 }
 
 /** Reads a yes/no cell, also if it's a check mark or an initial. Null if it's neither. */
@@ -113,7 +142,7 @@ export function readUntrackedAnswer(heading: string): boolean | null {
  * Picks the columns that say whether a product belongs in an online store: those that name no place, and those with
  * the most telling place. A column about the register counts only if nothing else says that a product is shown.
  */
-export function pickVisibilityColumns(
+function pickVisibilityColumns(
   columns: readonly number[],
   headers: readonly string[],
   getCells: (column: number) => string[],
