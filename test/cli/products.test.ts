@@ -144,4 +144,9 @@ t.test("a shop sells the products from another platform's export, and imports up
   await runProducts('export', 'other.csv', '--for', 'shopify')
   await t.rejects(runProducts('import', 'other.csv', '--counted'), { stderr: /was exported for another shop/ })
   t.equal((await runProducts('import', 'other.csv', '--replace')).at(-1), 'nothing to change')
+
+  writeFileSync(join(directory, 'unknown.csv'), 'Name,Price,Track stock,Visible to shoppers\nPin,2,No,No\n')
+  const output = (await runProducts('import', 'unknown.csv', '--yes', '--stock', '5')).join('\n')
+  t.match(output, /^warning: hidden products may go on sale, .* "Visible to shoppers"/m)
+  t.notMatch(output, /enter/, '--stock leaves no stock to enter')
 })

@@ -26,6 +26,12 @@ async function chooseFile(text: string): Promise<void> {
     .setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(text) })
 }
 
+t.test('the review warns of an unused column that may hide products', async t => {
+  await chooseFile('Name,Price,Quantity,Widoczny\nMug,2,1,Tak\nCup,2,1,Nie')
+  await waitForHeading('Review import')
+  t.match(await page.locator('.alert').first().textContent(), /^Check which products go on sale.*"Widoczny"/)
+})
+
 t.test('the review shows options and images, and the server never downloads from a private address', async t => {
   await chooseFile(shopify.csv)
   await waitForHeading('Review import')

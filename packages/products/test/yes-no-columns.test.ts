@@ -136,3 +136,65 @@ t.test('a column is judged by all of its rows', async t => {
   t.strictSame(getDrafts(await readLong('Show on POS,Show online', 'Yes,', 'X,1,No,Yes', 'Y,1,Yes,No')), ['Y'])
   await t.rejects(readLong('Kind', 'Product', 'Large,0.50,Variant'), /layout isn't known/, 'a surcharge')
 })
+
+/** Like `findDrafts`, but returns what the warnings quote. */
+async function findWarnings(headings: string, ...cells: string[]): Promise<string> {
+  const { warnings } = await read([
+    `Name;Price;${headings}`,
+    ...cells.map((text, index) => `${'ABCD'[index]};2;${text}`),
+  ])
+  return (warnings.join().match(/(?<=")(?!no"|Visible"|Hidden")\w[^"]*(?=")/g) ?? []).join()
+}
+
+t.test('an unused column that could hide products gets a warning, and makes no draft', async t => {
+  for (const [heading, ...cells] of [
+    ['Display item in Acme Storefront channel?', 'Yes', 'No'],
+    ['Visible to shoppers', 'No', 'No'],
+    ['Visible to shoppers', '0', '0'],
+    ['Visible to shoppers', 'x', ''],
+    ['Hidden from shoppers', 'Yes', 'Yes'],
+    ['Visas i webbutik', 'Nej', 'Nej', 'Ja'],
+    ['Widoczny', 'Tak', 'Tak', 'Nie'],
+    ['Widoczny', '1', '0'],
+    ['Statut', 'En ligne', 'Brouillon'],
+  ] as [string, ...string[]][]) {
+    t.strictSame([await findWarnings(heading, ...cells), await findDrafts(heading, ...cells)], [heading, ''])
+  }
+
+  for (const other of ['Active', 'Show on POS', 'Variant visible']) {
+    t.equal(await findWarnings(`${other};Widoczny`, 'Yes;1', 'Yes;0'), 'Widoczny', `${other} doesn't decide`)
+  }
+  t.equal(await findWarnings('Visibility;Widoczny', ';1', ';0'), 'Widoczny', "an empty column doesn't decide")
+  t.equal(await findDrafts('Visible', 'Tak', 'Nie'), 'B', 'the fix that the warning names works')
+})
+
+t.test("a column that can't hide anything gets no warning", async t => {
+  for (const [headings, ...cells] of [
+    ['Attribute 1 visible', '1', '0'],
+    ['Taxable', 'Yes', 'Yes'],
+    ['Weight', '0', '0.00'],
+    ['Reorder point', '0', '1', '5'],
+    ['Brand', 'Acme', 'Apex'],
+    ['Visible to shoppers', '', ''],
+    ['Show online;Vegan', 'Yes;Yes', 'Yes;No'],
+    ['Visibility;Vegan', 'both;Yes', 'search;No'],
+    ['Archived;Vegan', 'No;Yes', 'Yes;No'],
+  ] as [string, ...string[]][]) {
+    t.equal(await findWarnings(headings, ...cells), '', headings)
+  }
+
+  const lines = ['Name,Price,Vegan', 'Tea,2,Yes', 'Milk,2,No']
+  t.strictSame((await read(lines, { savedMappings: [['Vegan', 'not used']] })).warnings, [], 'the owner has decided')
+})
+
+t.test('a status hides a product by its words, and an unclear one gets a warning', async t => {
+  t.equal(await findDrafts('Status', 'aktiv', 'inaktiv', 'Disabled', 'Not for sale'), 'BCD')
+  t.equal(await findWarnings('Status', 'aktiv', 'inaktiv', 'Coming Soon', ''), 'Status,C')
+  t.equal(await findWarnings('Show online', 'x', ''), 'Show online,B')
+})
+
+t.test("PrestaShop's status gets a warning if it's ignored", async t => {
+  const header = 'Nombre;Referencia;Precio (imp. incl.);Cantidad;Estado'
+  t.match((await read([header, 'Mug;M;9;0;1', 'Cup;C;9;3;0'])).warnings, [/"Estado"/])
+  t.strictSame((await read([header, 'Mug;M;9;3;1', 'Cup;C;9;3;0'])).warnings, [])
+})

@@ -118,6 +118,7 @@ async function previewImport(shop: ShopConnection, path: string, flags: ImportFl
     else console.log(`${skus} will start with ${flags.stock}`)
   }
 
+  for (const warning of file.warnings) console.log(`warning: ${warning}`)
   for (const error of file.errors) console.error(`skipped ${error}`)
   if (file.errors.length > 0) process.exitCode = exitCodes.failed
 

@@ -45,7 +45,11 @@ export async function readSeedFile(path: string, options: ReadProductsOptions): 
 export function serveSeedFile(): void {
   process.on('message', async ({ bytes, path, options }: ReadRequest) => {
     const result: ReadResult = await parseProductFile(bytes, path, options).then(
-      ({ products, notes, listings }) => ({ products, notes, hasListings: listings.length > 0 }),
+      ({ products, notes, warnings, listings }) => ({
+        products,
+        notes: [...notes, ...warnings.map(warning => `warning: ${warning}`)],
+        hasListings: listings.length > 0,
+      }),
       (error: Error) => ({ problem: error.message }),
     )
     process.send?.(result)

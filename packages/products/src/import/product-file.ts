@@ -15,6 +15,7 @@ import {
 import { type ColumnOverrides, type FileColumn, ProductFileError, type SavedColumnMappings } from '../table/columns.ts'
 import type { OpenedFile } from '../table/open-file.ts'
 import { findProductTable, type ProductTable } from '../table/table.ts'
+import { findVisibilityWarnings } from '../table/visibility-warnings.ts'
 import { type ParsedProducts, parseProductRows } from './parse-rows.ts'
 
 export interface ProductFile {
@@ -22,6 +23,8 @@ export interface ProductFile {
   /** Empty if the file has only SKUs, titles, prices, and stock. Otherwise, each product is in one listing. */
   listings: ImportedListing[]
   notes: string[]
+  /** Why products that the file means to hide may go on sale. Show these prominently. */
+  warnings: string[]
   /** What is wrong with the rows that were left out, such as `row 5: the price is missing`. See `allowPartial`. */
   errors: string[]
   invalidRowCount: number
@@ -93,7 +96,7 @@ function validate(
   { rawProducts, rows, notes, skipped }: ParsedProducts,
   table: ProductTable | null,
   decimals: number,
-): Pick<ProductFile, 'products' | 'listings' | 'notes' | 'errors' | 'invalidRowCount'> {
+): Pick<ProductFile, 'products' | 'listings' | 'notes' | 'warnings' | 'errors' | 'invalidRowCount'> {
   const { products: validProducts, errors, skippedDrafts } = validateProducts(rawProducts, decimals)
   const products = [...validProducts.values()]
   if (products.length === 0 && errors.length === 0) {
@@ -115,6 +118,7 @@ function validate(
     products,
     listings,
     notes: [...formatImportNotes(notes), ...skipNotes, ...formatImportNotes(remarks)],
+    warnings: table === null ? [] : findVisibilityWarnings(table, validRows),
     errors,
     invalidRowCount: rawProducts.length - products.length - skippedDrafts.length,
   }

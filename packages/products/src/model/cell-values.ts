@@ -1,9 +1,11 @@
 import { normalizeProductName } from '@bazaar/contract/api/product-name'
 import { parseAmount } from './amount.ts'
 
-/** Yes and no in seven languages, because spreadsheets may translate them. */
-export const yesPattern = /^(?:1(?:[.,]0+)?|y|yes|true|ja|wahr|oui|vrai|s[iíì]|verdadero|vero|waar|sim|verdadeiro)$/i
-export const noPattern = /^(?:n|no|false|nein|falsch|non|faux|falso|nee|onwaar|n[aã]o)$/i
+/** Yes and no in Europe's larger languages, because spreadsheets may translate them. */
+export const yesPattern =
+  /^(?:1(?:[.,]0+)?|y|yes|true|ja|wahr|oui|vrai|s[iíì]|verdadero|vero|waar|sim|verdadeiro|tak|ano|da|igen|kyllä|evet|sant|prawda|да)$/i
+export const noPattern =
+  /^(?:n|no|false|nein|falsch|non|faux|falso|nee|onwaar|n[aã]o|ne[ij]?|nie|nu|nem|ei|hayır|falskt?|fałsz|нет)$/i
 
 /** Whether a cell says no, also as a number. */
 export const isNoOrZero = (text: string): boolean => noPattern.test(text) || /^0(?:[.,]0+)?$/.test(text)

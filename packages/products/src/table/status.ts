@@ -1,14 +1,12 @@
 import { parseAmount } from '../model/amount.ts'
-import { isNoOrZero, noPattern, yesPattern } from '../model/cell-values.ts'
+import { isNoOrZero, yesPattern } from '../model/cell-values.ts'
 import { isVariationRow, type RowGroup } from './groups.ts'
 import type { ProductRow, ProductTable } from './table.ts'
 import type { AnswerReader } from './yes-no-answers.ts'
-
-/** What other platforms write for a product that isn't for sale. */
-const unpublishedPattern = /^(?:draft|archived|inactive|unlisted|private|pending)$/i
+import { readStatus } from './yes-no-columns.ts'
 
 /** What Square, WooCommerce, and PrestaShop write for a product that their store doesn't show. */
-const hiddenPattern = /^(?:hidden|unavailable|none|nowhere|not visible)\b/i
+const hiddenPattern = /^(?:hidden|unavailable|none|nowhere|not visible|pending)\b/i
 
 /** Reads whether the old shop sold a row, and whether it showed it. */
 export class StatusReader {
@@ -71,18 +69,15 @@ function isUnpublished(text: string): boolean {
   const number = parseAmount(text, '.')?.value
   const isAccountingNegative = /^(?:\(\d+\)|\d+-)$/.test(text)
 
-  return (
-    noPattern.test(text) ||
-    unpublishedPattern.test(text) ||
-    isAccountingNegative ||
-    (number !== undefined && number !== 1)
-  )
+  return saysHidden(text) || isAccountingNegative || (number !== undefined && number !== 1)
 }
 
 function isHidden(row: ProductRow): boolean {
-  return row
-    .getAll('visibility')
-    .some(text => hiddenPattern.test(text) || unpublishedPattern.test(text) || isNoOrZero(text))
+  return row.getAll('visibility').some(saysHidden)
+}
+
+function saysHidden(text: string): boolean {
+  return hiddenPattern.test(text) || readStatus(text) === false
 }
 
 function isUnsellable(row: ProductRow): boolean {

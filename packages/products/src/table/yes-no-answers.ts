@@ -31,7 +31,7 @@ export class AnswerReader {
       const answers = locations.flatMap(({ column, isNegated, isAboutVariant }) => {
         // A parent row, which has no price, can hide its variants whatever they say.
         const isParent = group.head.get('price') === '' && !isAboutVariant
-        const own = isAboutVariant ? row.getCell(column) : this.#readCell(row, group, column)
+        const own = isAboutVariant ? row.getCell(column) : this.readCell(row, group, column)
         const texts = [own, isParent ? group.head.getCell(column) : ''].filter(text => text !== '')
 
         // An unclear answer hides too, because publishing a product by mistake is worse.
@@ -49,13 +49,13 @@ export class AnswerReader {
     return (
       this.#trackingColumns.length > 0 &&
       this.#trackingColumns.every(
-        ({ column, untrackedAnswer }) => readYesOrNo(this.#readCell(row, group, column)) === untrackedAnswer,
+        ({ column, untrackedAnswer }) => readYesOrNo(this.readCell(row, group, column)) === untrackedAnswer,
       )
     )
   }
 
   /** An empty cell inherits the first answer among the product's rows. */
-  #readCell(row: ProductRow, group: RowGroup, column: number): string {
+  readCell(row: ProductRow, group: RowGroup, column: number): string {
     const own = row.getCell(column)
     if (own !== '' || group.rows.length === 1) return own
 

@@ -41,6 +41,16 @@ const kindsByWord = new Map(
 
 /** Headings about an attribute, or about a marketplace, say nothing about the owner's own store. */
 const otherSubjectPattern = /attribu|atribut|eigenschaft|merkmal|amazon|ebay|facebook|google|instagram|tiktok/i
+
+/** What WooCommerce and PrestaShop write for a product that their store shows. */
+const shownPattern = /^(?:active|visible|catalog|search|both|everywhere)$/i
+
+/** A longer text is no status, and isn't searched for its words. */
+const maxStatusLength = 40
+
+/** No column spells its answers in more ways, which spares reading each cell of a column of barcodes. */
+const maxAnswerSpellings = 50
+
 const bracketsPattern = /\(.*\)|\[.*\]/g
 
 /** Where a heading says that a product is shown. Later ones say more about an online store. */
@@ -90,13 +100,49 @@ export function readYesOrNo(cell: string): boolean | null {
   return isNoOrZero(text) || /^(?:f|off)$/.test(text) ? false : null
 }
 
+/** Reads whether a cell such as `yes`, `Entwurf`, or `Not for sale` shows a product. Null if it doesn't say. */
+export function readStatus(cell: string): boolean | null {
+  if (cell === '' || cell.length > maxStatusLength) return null
+  if (shownPattern.test(cell)) return true
+
+  const answer = readYesOrNo(cell)
+  if (answer !== null || /\d/.test(cell)) return answer
+
+  if (readVisibilityHeading(cell)?.isNegated) return false
+  return isAboutShowingOnline(cell) || null
+}
+
 /** Tolerates a few other words, but no counts: a column named `Available` may hold the stock. */
-export function isYesNoColumn(cells: readonly string[]): boolean {
+function isYesNoColumn(cells: readonly string[], read = readYesOrNo): boolean {
   const values = cells.filter(text => text !== '')
-  const others = values.filter(text => readYesOrNo(text) === null)
+  const distinct = new Set(values)
+  if (distinct.size > values.length / 2 + maxAnswerSpellings) return false
+
+  const unreadable = new Set([...distinct].filter(text => read(text) === null))
+  const others = values.filter(text => unreadable.has(text))
   const numbers = values.filter(text => /^\d/.test(text))
-  const holdsCounts = numbers.length >= values.length / 2 && numbers.some(text => readYesOrNo(text) === null)
+  const holdsCounts = numbers.length >= values.length / 2 && numbers.some(text => unreadable.has(text))
   return others.length <= values.length / 2 && !holdsCounts
+}
+
+/** Whether a column could hide some of these rows. Its cells decide, since its heading may be in any language. */
+export function couldHideProducts(heading: string, cells: readonly string[]): boolean {
+  const values = [...new Set(cells)]
+  if (otherSubjectPattern.test(heading) || values.every(text => text === '')) return false
+  if (!isYesNoColumn(cells, readStatus)) return false
+
+  const kinds = classifyWords(heading)
+  if (values.every(text => readStatus(text) === true)) return kinds.includes('hide') || kinds.includes('not')
+
+  // Nothing but zeros is more likely a weight or a cost.
+  return values.some(text => !/^[0.,]*$/.test(text)) || kinds.includes('show')
+}
+
+export function isAboutShowingOnline(text: string): boolean {
+  const heading = readVisibilityHeading(text)
+  return (
+    heading !== null && !heading.isNegated && !heading.isAboutVariant && heading.place !== places.indexOf('register')
+  )
 }
 
 /** Returns null unless the heading asks whether the product itself is shown, which `Show price` doesn't. */

@@ -120,6 +120,11 @@ function Review({ upload, loaded, reload }: { upload: Upload; loaded: LoadedCata
       <div class="stack">
         <ErrorAlert error={error} />
         <FileProblems file={file} />
+        {file.warnings.length > 0 && (
+          <Notice title={t('Check which products go on sale')}>
+            <MessageList messages={file.warnings} />
+          </Notice>
+        )}
         {plan.uncountedSkus > 0 && (
           <StartingQuantity count={plan.uncountedSkus} text={quantityText} onChange={setQuantityText} />
         )}

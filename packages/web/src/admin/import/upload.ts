@@ -91,6 +91,7 @@ export function parseUpload({ contents, overrides }: Upload): ProductFile {
       listings: [],
       columns,
       notes: [],
+      warnings: [],
       errors: message.split(/\n\s*/),
       invalidRowCount: 0,
       isPriceList: false,

@@ -1,0 +1,78 @@
+import { phrase } from '../model/phrase.ts'
+import { formatImportNotes, type ImportNote, quoteValue } from '../model/validation.ts'
+import { findUnknownColumns } from './columns.ts'
+import type { SelectedRow } from './select-rows.ts'
+import type { ProductTable } from './table.ts'
+import { AnswerReader } from './yes-no-answers.ts'
+import {
+  couldHideProducts,
+  getKnownVisibilityColumns,
+  isAboutShowingOnline,
+  readStatus,
+  readYesOrNo,
+} from './yes-no-columns.ts'
+
+/** Returns a column's cells in the rows that go on sale. */
+type CellSource = (column: number) => string[]
+
+/** Warns of products that go on sale although the file may mean to hide them. */
+export function findVisibilityWarnings(table: ProductTable, rows: readonly SelectedRow[]): string[] {
+  if (table.format !== 'spreadsheet') return []
+
+  const answers = new AnswerReader(table)
+  const published = rows.filter(({ isDraft }) => !isDraft)
+  const getCells = (column: number) => published.map(({ row, group }) => answers.readCell(row, group, column))
+
+  return [...warnOfUnusedColumns(table, getCells), ...warnOfUnclearCells(table, published, getCells)]
+}
+
+function warnOfUnusedColumns(table: ProductTable, getCells: CellSource): string[] {
+  const { columns, headers } = table
+
+  // PrestaShop's status is ignored if it may mean "sold out", which leaves its zeros among the published rows.
+  const ignoredStatus = columns.enabled.filter(column => getCells(column).includes('0'))
+  const isDecided = [...getKnownVisibilityColumns(headers, columns), ...getShowingColumns(table)].some(column =>
+    getCells(column).some(text => text !== ''),
+  )
+  const unknown = isDecided ? [] : findUnknownColumns(headers, table)
+  const suspects = [
+    ...ignoredStatus,
+    ...unknown.filter(column => couldHideProducts(headers[column] ?? '', getCells(column))),
+  ]
+  if (suspects.length === 0) return []
+
+  const headings = suspects.map(column => quoteValue(headers[column])).join(', ')
+  return [
+    phrase(
+      'hidden products may go on sale, because Bazaar ignores {headings}; if such a column says which products to show or hide, rename it to "Visible" or "Hidden"',
+      { headings },
+    ),
+  ]
+}
+
+function warnOfUnclearCells(table: ProductTable, rows: readonly SelectedRow[], getCells: CellSource): string[] {
+  const { columns, headers } = table
+
+  const notes = [...columns.published, ...columns.visibility, ...getShowingColumns(table)].flatMap(column => {
+    const cells = getCells(column)
+    const values = [...new Set(cells)].filter(text => text !== '')
+    const unclear = new Set(values.filter(text => readStatus(text) === null))
+
+    // Beside check marks, an empty cell may mean no.
+    if (values.some(text => readYesOrNo(text) === true)) unclear.add('')
+
+    const label = phrase('for sale although the column {heading} is unclear (write "no" to hide a product)', {
+      heading: quoteValue(headers[column]),
+    })
+    return rows.flatMap(({ row, title }, index): ImportNote[] =>
+      unclear.has(cells[index] ?? '') ? [[label, quoteValue(title || row.get('sku'))]] : [],
+    )
+  })
+
+  return formatImportNotes(notes)
+}
+
+/** `Archived`, `Show on POS`, and `Variant visible` don't say that a product belongs in the online store. */
+function getShowingColumns({ columns, headers }: ProductTable): number[] {
+  return columns.shown.filter(column => isAboutShowingOnline(headers[column] ?? ''))
+}
