@@ -53,6 +53,25 @@ t.test("SumUp's option sets name the options, and the named row has the details"
   t.equal(file.listings[0]?.category, 'Shirts')
 })
 
+t.test('a variation finds the product that an older release named after its title alone', async t => {
+  const getPlan = async (lines: string[], ...shop: { name: string; title?: string }[]) => {
+    const { products, listings } = await read(...lines)
+    const shopProducts = shop.map(product => ({ ...product, price: 9, quantity: 3 }))
+    const { changes } = planImport(products, shopProducts, { fileListings: listings })
+    return changes.map(({ name, title }) => (title === undefined ? name : `${name} → ${title}`))
+  }
+
+  const [red, blue] = ['Mug,Red,9,3,,a,1', 'Mug,Blue,9,3,,a,2']
+  t.same(await getPlan([sumUp, red, blue], { name: 'Mug' }), ['Mug → Mug - Red', 'Mug - Blue'])
+  t.same(await getPlan([sumUp, blue, red], { name: 'Mug', title: 'Mug - Red' }), ['Mug - Blue'])
+  t.same(await getPlan([sumUp, red, 'Mug,,9,3,,b,2'], { name: 'Mug' }), ['Mug - Red'])
+  t.same(await getPlan([sumUp, 'Mug,Blue,9,3,,b,2', red], { name: 'Mug' }, { name: 'Mug - b', title: 'Mug' }), [
+    'Mug - b → Mug - Blue',
+    'Mug → Mug - Red',
+  ])
+  t.same(await getPlan(['Name,Size,Price', 'Tee,S,9', ',M,9'], { name: 'Tee' }), ['Tee → Tee - S', 'Tee - M'])
+})
+
 t.test('a variation without its named row is an error', async t => {
   await t.rejects(read(sumUp, ',Red,2.50,4,F-01,,1'), /row 2: the title is missing/)
   await t.rejects(read(sumUp, 'Glue,,3,7,,b,3', ',Red,2.50,4,F-01,a,1'), /row 3: the title is missing/)
@@ -92,6 +111,7 @@ t.test('different product IDs are different products, also in the next import', 
       '1;;Mug;R;A;8;9',
       '2;;Mug;R;A;8;12',
     ],
+    ['ID;Bild;Name;Artikel-Nr.;Kategorie;Preis zzgl. MwSt.;Preis inkl. MwSt.', '1;;Mug;R;A;8;9', '2;;Mug;R;A;8;12'],
     ['Kennung,Typ,Artikelnummer,Name,Veröffentlicht,Regulärer Preis', '1,simple,,Mug,1,9', '2,simple,,Mug,1,12'],
     ['ID,Type,SKU,Name,Published,Regular price', '1,simple,R,Mug,1,9', '2,simple,R,Mug,1,12'],
     ['External ID,Name,Internal Reference,Sales Price,Product Category', 'p_1,Mug,R,9,All', 'p_2,Mug,R,12,All'],

@@ -35,11 +35,20 @@ export function findShopNames(
     ),
   )
 
+  // A product whose title has gained options is already some variant's.
+  const unclaimed = new Set(
+    shopProducts
+      .filter(({ name, title = name, sku }) => !sku && !titles.has(name) && name.startsWith(title))
+      .map(({ name }) => name),
+  )
+
   const names = new Map<string, string>()
   for (const listing of fileListings) {
     const { handle, format } = listing
 
-    for (const { name, values } of listing.variants.filter(({ sharedName }) => !sharedName || format !== 'shopify')) {
+    for (const { name, values, formerNames = [] } of listing.variants.filter(
+      ({ sharedName }) => !sharedName || format !== 'shopify',
+    )) {
       const title = titles.get(name) ?? name
       const qualified = qualifyName(title, handle)
       if (name !== title && name !== qualified) continue
@@ -52,7 +61,8 @@ export function findShopNames(
 
       // An older release composed another name if the title or an option had invisible differences.
       const key = getVariantKey(listing.title, values)
-      const formerName = shopNames.has(title) || shopTitles.has(title) ? undefined : unmentioned.get(key)
+      const isInShop = shopNames.has(title) || shopTitles.has(title)
+      const formerName = isInShop ? undefined : (unmentioned.get(key) ?? formerNames.find(name => unclaimed.has(name)))
 
       if (shopNames.has(qualified) || isOwnedByOther) {
         names.set(name, qualified)
@@ -61,6 +71,7 @@ export function findShopNames(
       } else if (formerName !== undefined) {
         names.set(name, formerName)
         unmentioned.delete(key)
+        unclaimed.delete(formerName)
       }
     }
   }

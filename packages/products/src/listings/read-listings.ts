@@ -76,6 +76,7 @@ class ListingReader {
       const values = getValues(options, row)
       const shortTitle = row === group.head ? null : findShortTitle(row, title, values)
       if (shortTitle !== null) product.title = shortTitle
+      const formerNames = getFormerNames(this.#table, row, group)
 
       return {
         name: product.name,
@@ -83,6 +84,7 @@ class ListingReader {
         ...(shortTitle !== null && { fullTitle: toSingleLine(fullTitle) }),
         ...(imageUrl !== undefined && { imageUrl }),
         ...(sharedName && { sharedName }),
+        ...(formerNames.length > 0 && { formerNames }),
         ...(isVariationRow(row) && row.get('id') !== '' && { variationId: toSingleLine(row.get('id')) }),
       }
     }
@@ -156,6 +158,15 @@ class ListingReader {
 
     return [...parts, ...duplicates]
   }
+}
+
+/** Release 1.0 read neither SumUp's variations nor nameless rows, so it named a product's first row after its title. */
+function getFormerNames({ isFromSumUp }: ProductTable, row: ProductRow, { head, rows }: RowGroup): string[] {
+  if (row !== head || row.get('sku') !== '' || !(isFromSumUp || rows[1]?.namedRow)) return []
+
+  const title = toSingleLine(row.get('title'))
+  const id = handleToListingId(row.get('id'))
+  return id === '' ? [title] : [formatVariantTitle(title, [id]), title]
 }
 
 function getValues(options: readonly FileOption[], row: ProductRow): string[] {

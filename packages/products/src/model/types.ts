@@ -47,6 +47,8 @@ export interface ImportedVariant {
   sharedName?: SharedName
   /** WooCommerce's ID, which is in the shop's name for a variation if an earlier export had a namesake. */
   variationId?: string
+  /** What an older release, which didn't read this variant's options, may have named it. */
+  formerNames?: string[]
   /** The title with all of WooCommerce's attributes, if the product's has fewer. Without a SKU, this is its name. */
   fullTitle?: string
 }

@@ -5,7 +5,7 @@ import { normalizeHeader } from './export-formats.ts'
 const odooPattern = /^(?:externalid|externeid|idexterne|idexterno|idesterno|defaultcode|qtyavailable)$/
 
 /** PrestaShop's prices without tax. */
-const netPricePattern = /(?:excl|escl|exkl|netto|semiva|semimposto)|ht$|^baseprice$/
+const netPricePattern = /(?:excl|escl|exkl|zzgl|netto|semiva|semimposto)|ht$|^baseprice$/
 
 const positionPattern = /^(?:position|posicion|posizione)$/
 
