@@ -1,7 +1,10 @@
-import type { OrderDetails } from '@bazaar/contract'
+import type { OrderDetails, RefundMethod } from '@bazaar/contract'
 import { t } from '../../shared/i18n.ts'
 import { findShortProducts } from '../state/short-counts.ts'
-import { getOrderedTitle } from './order-helpers.ts'
+import { cacheOrders } from './order-cache.ts'
+import { getOrderedTitle, isPaidThroughStripe } from './order-helpers.ts'
+import { refundOrder, sendOrderUpdate } from './order-updates.ts'
+import { getRefundableAmount } from './refund-plan.ts'
 
 interface Cancellation {
   readonly change: { state: 'cancelled'; restock?: false }
@@ -20,4 +23,24 @@ export async function planCancellation(order: OrderDetails): Promise<Cancellatio
     t('Nothing from order #{number} went back in stock, so count its items again.', { number: order.number }),
   ]
   return { change: { state: 'cancelled', restock: false }, warning: sentences.join(' ') }
+}
+
+/** Any other paid order shows its refund as due once it's canceled. */
+export const isRefundedOnCancellation = (order: OrderDetails): boolean =>
+  getRefundableAmount(order) > 0 && isPaidThroughStripe(order)
+
+/** Cancels an order from its dialog, and refunds what is left of a Stripe payment. */
+export async function submitCancellation(order: OrderDetails, restock: boolean, method?: RefundMethod): Promise<void> {
+  const amount = getRefundableAmount(order)
+  const refundsNow = isRefundedOnCancellation(order)
+
+  // A Stripe refund can cancel the order in the same step, but then it restocks exactly if the order hasn't shipped.
+  if (refundsNow && method === undefined && restock === (order.packed !== true)) {
+    await refundOrder(order, amount, { cancel: true })
+    return
+  }
+
+  const canceled = await sendOrderUpdate(order, { state: 'cancelled', restock })
+  cacheOrders([canceled])
+  if (refundsNow) await refundOrder(canceled, amount, { method })
 }

@@ -12,12 +12,12 @@ import { t } from '../../shared/i18n.ts'
 import { formatCurrency } from '../state/format.ts'
 import { Field, TextField } from '../ui/fields.tsx'
 import { Notice } from '../ui/layout.tsx'
-import { cacheOrders } from './order-cache.ts'
+import { isRefundedOnCancellation, submitCancellation } from './cancel-order.ts'
 import { type DialogState, OrderDialog } from './order-dialog.tsx'
-import { countUnreturnedUnits, isPaidThroughStripe } from './order-helpers.ts'
+import { countUnreturnedUnits } from './order-helpers.ts'
 import { canRefund, listProblems } from './order-status.ts'
 import { formatDuration } from './order-timeline.ts'
-import { refundOrder, sendOrderUpdate, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
+import { shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import { manualRefundHint } from './refund-form.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
 import { getRefundableAmount, isStillInShop } from './refund-plan.ts'
@@ -120,7 +120,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
 
   const { restock, warning, isChecking } = restockChoice
   const refundable = getRefundableAmount(order)
-  const refundsNow = refundable > 0 && isPaidThroughStripe(order)
+  const refundsNow = isRefundedOnCancellation(order)
   const values = { amount: formatCurrency(refundable) }
   const count = countUnreturnedUnits(order)
 
@@ -128,10 +128,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
     label: refundsNow ? t('Cancel and refund {amount}', values) : t('Cancel order'),
     isDangerous: true,
     isDisabled: isChecking,
-    run: () =>
-      refundsNow
-        ? cancelAndRefund(order, restock, method)
-        : updateOrderIfUnchanged(order, { state: 'cancelled', restock }),
+    run: () => submitCancellation(order, restock, method),
   }
 
   return (
@@ -155,15 +152,4 @@ export function CancelDialog({ state }: { state: DialogState }) {
       <p class="quiet">{t('You can’t undo this.')}</p>
     </OrderDialog>
   )
-}
-
-async function cancelAndRefund(order: OrderDetails, restock: boolean, method?: RefundMethod): Promise<unknown> {
-  const amount = getRefundableAmount(order)
-
-  // A Stripe refund can cancel the order in the same step, but then it restocks exactly if the order hasn't shipped.
-  if (method === undefined && restock === (order.packed !== true)) return refundOrder(order, amount, { cancel: true })
-
-  const canceled = await sendOrderUpdate(order, { state: 'cancelled', restock })
-  cacheOrders([canceled])
-  return refundOrder(canceled, amount, { method })
 }

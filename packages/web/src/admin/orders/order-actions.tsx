@@ -1,21 +1,15 @@
 import type { OrderChange, OrderDetails } from '@bazaar/contract'
-import {
-  getHoldReason,
-  hasItemsToShip,
-  isAwaitingPickup,
-  isPickedUp,
-  isPickup,
-} from '@bazaar/contract/api/order-status'
+import { isPickup } from '@bazaar/contract/api/order-status'
 import type { ApiRequestError } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { hasPendingRequest } from '../state/outbox.ts'
 import { buildHref } from '../state/router.ts'
 import { Button, ButtonLink } from '../ui/button.tsx'
+import { getAvailableActions } from './available-actions.ts'
 import { listCustomerLinks } from './links-dialog.tsx'
 import { type DialogName, openDialog } from './order-dialog.tsx'
-import { countUnreturnedUnits, isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
-import { canRefund, listProblems } from './order-status.ts'
+import { isOnlineOrder, isRegisterOrder } from './order-helpers.ts'
 import { explainingConflicts, shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import { markAsPickedUp } from './pickups.ts'
 import { isUnshipped } from './refund-plan.ts'
@@ -33,33 +27,6 @@ export function useOrderControls(order: OrderDetails): OrderControls {
     isBusy: isBusy || hasPendingRequest(`/orders/${order.number}`),
     error,
     run: action => run(() => explainingConflicts(order, action)),
-  }
-}
-
-/** Which actions make sense for an order in its current state. */
-function getAvailableActions(order: OrderDetails) {
-  const { state, type, packed, payment } = order
-  const problems = listProblems(order)
-  const isUnpaid = state === 'held' || state === 'expired'
-  const isPaidPurchase = state === 'placed' && type !== 'sell'
-  const isDisputed = payment?.dispute !== undefined
-  const holdReason = getHoldReason(order)
-  const hasRefundButton = problems.some(problem => ['withdrawn', 'refundFailed', 'refundDue'].includes(problem))
-
-  return {
-    hasProblem: problems.length > 0,
-    // A bank debit can't be stopped, so the customer would pay twice.
-    markPaid: isUnpaid && payment?.status !== 'processing',
-    reserve: isUnpaid && !isOnlineOrder(order),
-    ship: hasItemsToShip(order) && (holdReason === null || holdReason === 'mismatch'),
-    shipAnyway: hasItemsToShip(order) && holdReason === 'withdrawn',
-    addToShip: isPaidPurchase && packed === undefined,
-    unship: isPaidPurchase && packed === true && !isPickedUp(order),
-    handOver: isAwaitingPickup(order),
-    refund: canRefund(order) && !hasRefundButton,
-    return: isPaidPurchase && countUnreturnedUnits(order) > 0,
-    cancel: state === 'held' || (isPaidPurchase && !isDisputed),
-    print: isPaidPurchase && holdReason === null,
   }
 }
 

@@ -18,7 +18,7 @@ import { openDialog } from './order-dialog.tsx'
 import { isOnlineOrder } from './order-helpers.ts'
 import { formatDay, formatOrderTime, formatTimeLeft } from './order-labels.tsx'
 import { isRefundUnderway, listProblems, type OrderProblem } from './order-status.ts'
-import { refundViaStripe, resolveWithdrawal, waiveRefund } from './order-updates.ts'
+import { releaseRefund, resolveWithdrawal, waiveRefund } from './order-updates.ts'
 import {
   getDefaultSelection,
   getFailedRefundAmount,
@@ -188,9 +188,6 @@ function describeFailedRefund({ order, variant, controls, emails }: ProblemProps
 
 function describeUnconfirmedRefund({ order, variant, controls }: ProblemProps): ProblemNotice {
   const amount = order.payment?.unconfirmedRefund?.amount ?? 0
-  const { refunded = 0, refundedOutside = 0, pendingRefunds = 0 } = order.payment ?? {}
-  const total = sumAmounts([refunded, refundedOutside, pendingRefunds, amount])
-  const release = () => refundViaStripe(order, { total, release: true })
 
   return {
     title: t('Stripe never confirmed a refund of {amount}', { amount: formatCurrency(amount) }),
@@ -200,7 +197,7 @@ function describeUnconfirmedRefund({ order, variant, controls }: ProblemProps): 
         <StripeLink order={order} variant={variant} label={t('View in Stripe')} />
         <Button
           disabled={controls.isBusy}
-          onClick={() => controls.run(release)}
+          onClick={() => controls.run(() => releaseRefund(order))}
           label={t('Release and refund again')}
         />
       </>

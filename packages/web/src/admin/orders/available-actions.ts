@@ -1,0 +1,31 @@
+import type { OrderDetails } from '@bazaar/contract'
+import { getHoldReason, hasItemsToShip, isAwaitingPickup, isPickedUp } from '@bazaar/contract/api/order-status'
+import { countUnreturnedUnits, isOnlineOrder } from './order-helpers.ts'
+import { canRefund, listProblems } from './order-status.ts'
+
+/** Which actions make sense for an order in its current state. */
+export function getAvailableActions(order: OrderDetails) {
+  const { state, type, packed, payment } = order
+  const problems = listProblems(order)
+  const isUnpaid = state === 'held' || state === 'expired'
+  const isPaidPurchase = state === 'placed' && type !== 'sell'
+  const isDisputed = payment?.dispute !== undefined
+  const holdReason = getHoldReason(order)
+  const hasRefundButton = problems.some(problem => ['withdrawn', 'refundFailed', 'refundDue'].includes(problem))
+
+  return {
+    hasProblem: problems.length > 0,
+    // A bank debit can't be stopped, so the customer would pay twice.
+    markPaid: isUnpaid && payment?.status !== 'processing',
+    reserve: isUnpaid && !isOnlineOrder(order),
+    ship: hasItemsToShip(order) && (holdReason === null || holdReason === 'mismatch'),
+    shipAnyway: hasItemsToShip(order) && holdReason === 'withdrawn',
+    addToShip: isPaidPurchase && packed === undefined,
+    unship: isPaidPurchase && packed === true && !isPickedUp(order),
+    handOver: isAwaitingPickup(order),
+    refund: canRefund(order) && !hasRefundButton,
+    return: isPaidPurchase && countUnreturnedUnits(order) > 0,
+    cancel: state === 'held' || (isPaidPurchase && !isDisputed),
+    print: isPaidPurchase && holdReason === null,
+  }
+}
