@@ -36,8 +36,8 @@ export function getOrderAlerts(order: StoreOrder, now: number, checkedAt = now):
 
   if (dispute !== undefined) add('dispute', dispute.since, describeDispute(order, dispute))
 
-  // Staff may have paid the buyer another way, and recorded that in `refunded`.
-  const refunded = sumIssuedRefunds(order)
+  // Staff may have paid the buyer another way, and recorded that in `refunded`. An unconfirmed refund hasn't failed.
+  const refunded = sumAmounts([sumIssuedRefunds(order), refundAttempt?.amount ?? 0])
   if (failedRefund !== undefined && refunded < failedRefund.total) {
     add('refund-failed', failedRefund.since, {
       cause: 'failed',

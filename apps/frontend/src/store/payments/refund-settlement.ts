@@ -88,11 +88,12 @@ function getOrderRefunded(order: StoreOrder, refunds: readonly Refund[], currenc
 
 /** Its `total` is what the refunds would have added up to if the last failed one had succeeded. */
 function findNewFailure(
-  { failedRefund, failedRefundCount = 0, refunded, refundedOutside = 0, pendingRefunds }: OrderPayment,
+  payment: OrderPayment,
   refunds: readonly Refund[],
   currency: string,
   now: number,
 ): OrderPayment['failedRefund'] {
+  const { failedRefund, failedRefundCount = 0, refunded, refundedOutside = 0, pendingRefunds, refundAttempt } = payment
   const failures = refunds.filter(({ status }) => status === 'failed')
   const failure = failures.at(-1)
   if (failure === undefined || failures.length <= failedRefundCount) return undefined
@@ -105,7 +106,10 @@ function findNewFailure(
   // If the one new failure is a refund that the shop had counted, it may be older than the last failed one.
   const currentTotal = sumByStatus(refunds, 'succeeded') + sumByStatus(refunds, 'pending')
   const wasCounted = failures.length === failedRefundCount + 1 && currentTotal < countedTotal
-  const throughStripe = wasCounted ? countedTotal : Math.max(totalWithFailure, countedTotal)
+
+  // A refund that was already on its way was meant to come on top, so it mustn't pass for the replacement.
+  const expectedTotal = countedTotal + toMinorUnits(refundAttempt?.amount ?? 0, currency)
+  const throughStripe = wasCounted ? expectedTotal : Math.max(totalWithFailure, expectedTotal)
   const withOutside = throughStripe + toMinorUnits(refundedOutside, currency)
   const intendedTotal = Math.max(withOutside, toMinorUnits(failedRefund?.total ?? 0, currency))
 
@@ -153,7 +157,7 @@ export function createRefundRejectedUpdate(
   { currency, now }: SettlementContext,
 ): PaymentUpdate {
   const amounts = [payment.refunded, payment.refundedOutside, payment.pendingRefunds, payment.refundAttempt?.amount]
-  const total = fromMinorUnits(sumMinorUnits(amounts, currency), currency)
+  const total = Math.max(fromMinorUnits(sumMinorUnits(amounts, currency), currency), payment.failedRefund?.total ?? 0)
 
   return { payment: { ...payment, refundAttempt: undefined, failedRefund: { total, reason, since: now } } }
 }

@@ -112,7 +112,8 @@ export class Refunds {
         ...payment,
         refundRequest,
         refundAttempt: isReleased ? undefined : payment.refundAttempt,
-        failedRefund: undefined,
+        // A released refund isn't the seller's answer to another one that has failed since.
+        failedRefund: isReleased ? payment.failedRefund : undefined,
       },
       change: cancel && state !== 'cancelled' ? { state: 'cancelled', restock: packed !== true } : undefined,
       refundPurposes: addRefundPurposes(order, total, request),
