@@ -172,6 +172,12 @@ testRows('a payment', [
     update({ ...charged, ...lateRefund }),
   ],
   [
+    'keeps what each line cost if it comes too late',
+    createOrder('cancelled', unpaid),
+    createSnapshot({}, { lines: [{ ...mugs, total: 1667 }] }),
+    update({ ...charged, lineTotals: [16.67], ...lateRefund }),
+  ],
+  [
     'is reported if staff marked the order as paid',
     createOrder('placed', open),
     paid,

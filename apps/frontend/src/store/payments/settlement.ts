@@ -95,7 +95,8 @@ function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: Se
   const message = 'It was paid, but its items had been released, so the shop refunds it. Check that it has not shipped.'
   const refund = amount > 0 ? { refundRequest: { total: amount }, mismatch: { message, since: context.now } } : {}
   const change = order.state === 'cancelled' ? undefined : { state: 'cancelled' as const }
-  return { payment: { ...payment, ...refund }, change }
+  const lineTotals = getLineTotals(order, snapshot, context.currency)
+  return { payment: { ...payment, lineTotals, ...refund }, change }
 }
 
 /** The members of a payment that a paid session determines. */
