@@ -18,6 +18,7 @@ import {
   createReturnChange,
   getDefaultRefundMethod,
   getDefaultSelection,
+  getDueAfterCancellation,
   getOutstandingRefund,
   getRefundableAmount,
   getRefundableShipping,
@@ -228,6 +229,27 @@ t.test('no money is refunded if someone else has changed or refunded the order m
   await t.rejects(listWrites(order, { quantities: oneRecord }, { ...order, refunded: 5 }), { reason: 'CHANGED' })
 })
 
+t.test("a refund by hand isn't confirmed if someone else's has already reached its total", async t => {
+  const order = createOrder({ failedRefund: { total: 5 } })
+  const latest = { ...order, refunded: 5 }
+  await t.rejects(listWrites(order, { method: 'cash' }, latest, latest), { reason: 'CHANGED' })
+
+  mockApi({ data: latest }, { data: latest })
+  await t.rejects(recordFailedRefundAsPaid(order, 'cash'), { reason: 'CHANGED' })
+})
+
+t.test("canceling an order doesn't make due what was marked as settled", async t => {
+  t.equal(getDueAfterCancellation(createOrder({}, { payment: undefined, total: 72, refunded: 2, waived: 24 })), 46)
+})
+
+t.test("money that went back after a withdrawal isn't suggested again for the items", async t => {
+  const suggest = (payment: object, includesShipping = false) => {
+    const order = createOrder({ withdrawnAt: '2027-03-17T10:00:00.000Z', ...payment }, { refunded: 20 })
+    return suggestRefundAmount(order, { quantities: oneRecord, includesShipping })
+  }
+  t.strictSame([suggest({}), suggest({}, true), suggest({ paidBackBeforeWithdrawal: 20 })], [0.98, 9.36, 20.98])
+})
+
 t.test('if a refund is rejected after its return was recorded, the seller is told both', async t => {
   const data = createOrder()
   mockApi({ data }, { data }, createFailure('WRONG_STATE'), { data: createOrder({ dispute: {} }) })
@@ -241,16 +263,16 @@ t.test('an order shows a due or failed refund, and a failed one can be recorded 
   t.equal(getOrderStatus(withReturns(createOrder(), oneRecord)).id, 'refundDue')
   t.equal(getOrderStatus(order).id, 'refundFailed')
 
-  const { requests } = mockApi({ data: order })
+  const { requests } = mockApi({ data: order }, { data: order })
   await recordFailedRefundAsPaid(order, 'other')
-  t.strictSame(requests, [[patchRoute, { refunded: 10, refundMethod: 'other' }]])
+  t.strictSame(requests.slice(1), [[patchRoute, { refunded: 10, refundMethod: 'other' }]])
 })
 
 t.test('a refund that staff pay is recorded with its method, and its total leaves out pending refunds', async t => {
   const order = createOrder({ refunded: 4, pendingRefunds: 10 }, { refunded: 4 })
-  const { requests } = mockApi({ data: order })
-  await submitRefund(order, { ...moneyOnly, amount: 5, method: 'cash' })
-  t.strictSame(requests, [[patchRoute, { refunded: 9, refundMethod: 'cash', goodwill: 5 }]])
+  t.strictSame(await listWrites(order, { method: 'cash' }), [
+    [patchRoute, { refunded: 9, refundMethod: 'cash', goodwill: 5 }],
+  ])
 
   const inPerson = ['cash', 'card', 'paypal', undefined].map(payment => ({ data: { payment } }))
   t.strictSame([order, ...inPerson].map(getDefaultRefundMethod), [undefined, 'cash', 'card', undefined, undefined])

@@ -131,6 +131,19 @@ t.test('undoing a sale cancels it, records the refund, and puts its items back i
   t.match(registerMessage.value?.detail, 'refund €16.20 on your terminal')
 })
 
+t.test("undoing a sale hands nothing back once it's been canceled and refunded or settled in Orders", async t => {
+  for (const paidBack of [{ refunded: 5 }, { waived: 5 }]) {
+    mockApi({ data: sale })
+    registerCart.value = new Map([['MUG', 2]])
+    await completeSale('cash')
+
+    const canceled = { data: { ...sale, state: 'cancelled', ...paidBack } }
+    mockApi(uncounted, canceled, canceled)
+    await registerMessage.value?.onUndo?.()
+    t.strictSame([registerError.value?.reason, registerMessage.value], ['CHANGED', null])
+  }
+})
+
 t.test('after a short count, undoing a sale or releasing a reservation restocks nothing', async t => {
   mockApi({ data: sale })
   await completeSale('cash')

@@ -1,5 +1,5 @@
 /** The dialogs that move an order along: shipping it, reserving it for longer, and canceling it. */
-import type { OrderDetails, RefundMethod } from '@bazaar/contract'
+import type { RefundMethod } from '@bazaar/contract'
 import {
   carriers,
   guessCarrier,
@@ -20,7 +20,7 @@ import { formatDuration } from './order-timeline.ts'
 import { shipOrder, updateOrderIfUnchanged } from './order-updates.ts'
 import { manualRefundHint } from './refund-form.ts'
 import { RefundMethodField } from './refund-method-field.tsx'
-import { getRefundableAmount, isStillInShop } from './refund-plan.ts'
+import { getDueAfterCancellation, getRefundableAmount, isStillInShop } from './refund-plan.ts'
 import { RestockField, useRestockChoice } from './restock-choice.tsx'
 
 /** Ships an order with an optional tracking number, or corrects the tracking of one that has shipped. */
@@ -119,9 +119,9 @@ export function CancelDialog({ state }: { state: DialogState }) {
   }
 
   const { restock, warning, isChecking } = restockChoice
-  const refundable = getRefundableAmount(order)
   const refundsNow = isRefundedOnCancellation(order)
-  const values = { amount: formatCurrency(refundable) }
+  const amount = refundsNow ? getRefundableAmount(order) : getDueAfterCancellation(order)
+  const values = { amount: formatCurrency(amount) }
   const count = countUnreturnedUnits(order)
 
   const action = {
@@ -137,7 +137,7 @@ export function CancelDialog({ state }: { state: DialogState }) {
       {refundsNow && (
         <p>{method ? manualRefundHint : t('{amount} goes back to the original payment method.', values)}</p>
       )}
-      {refundable > 0 && !refundsNow && (
+      {amount > 0 && !refundsNow && (
         <Notice title={t('You’ll owe the customer {amount}', values)}>
           {t('Pay the customer back the way they paid you, and then record the refund.')}
         </Notice>

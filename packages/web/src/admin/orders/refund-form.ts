@@ -11,7 +11,6 @@ import { isSentByStripe } from './order-helpers.ts'
 import { isRefundUnderway } from './order-status.ts'
 import { refundOrder, sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 import {
-  createRefundChange,
   createReturnChange,
   getFailedRefundAmount,
   getOutstandingRefund,
@@ -118,5 +117,5 @@ export async function submitRefund(
 const saveReason = (order: OrderDetails, reason: string): Promise<void> =>
   updateOrderIfUnchanged({ ...order, version: undefined }, { data: { refund: reason } })
 
-export const recordFailedRefundAsPaid = (order: OrderDetails, method: RefundMethod): Promise<void> =>
-  updateOrderIfUnchanged(order, createRefundChange(order, getFailedRefundAmount(order), method))
+export const recordFailedRefundAsPaid = (order: OrderDetails, method: RefundMethod): Promise<OrderDetails> =>
+  refundOrder(order, getFailedRefundAmount(order), { method })

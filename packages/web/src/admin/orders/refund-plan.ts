@@ -22,6 +22,10 @@ export function getOutstandingRefund(order: OrderDetails): number {
   return hasBeenCharged(order) ? calculateRefundDue(order) : 0
 }
 
+/** What the order will show as due once it's canceled. That leaves out whatever was marked as settled. */
+export const getDueAfterCancellation = (order: OrderDetails): number =>
+  getOutstandingRefund({ ...order, state: 'cancelled' })
+
 export function hasBeenCharged(order: OrderDetails): boolean {
   // Orders of type `buy` are always paid, but those from old releases may lack `paidAt`.
   const wasPaid = order.state === 'placed' || Boolean(order.paidAt) || order.type === 'buy'
@@ -58,9 +62,21 @@ export function withReturns(order: OrderDetails, quantities: Quantities): OrderD
   return { ...order, lines }
 }
 
-/** What the customer paid for the selected units. It is a difference of totals, so that no cent is lost to rounding. */
+/** What is left to pay for the selected units. It is a difference of totals, so that no cent is lost to rounding. */
 function getItemsValue(order: OrderDetails, quantities: Quantities): number {
-  return sumAmounts([calculateReturnedValue(withReturns(order, quantities)), -calculateReturnedValue(order)])
+  const withSelected = calculateReturnedValue(withReturns(order, quantities))
+  return Math.max(0, sumAmounts([withSelected, -calculateReturnedValue(order), -getAdvance(order)]))
+}
+
+/** What has been refunded since an open withdrawal for items that are still on their way back. */
+function getAdvance(order: OrderDetails): number {
+  if (!hasOpenWithdrawal(order)) return 0
+
+  const { chargedBack = 0, paidBackBeforeWithdrawal = 0 } = order.payment ?? {}
+  const promised = sumAmounts([sumIssuedRefunds(order), getOwedAmount(order)])
+  const { shipping, goodwill } = sumRefundsByPurpose(order, promised)
+  const explained = sumAmounts([calculateReturnedValue(order), shipping, goodwill, -(order.waived ?? 0)])
+  return Math.max(0, sumAmounts([promised, chargedBack, -Math.max(explained, paidBackBeforeWithdrawal)]))
 }
 
 /** What can be refunded beyond the items: shipping with its tax, and any other fees. */
