@@ -44,6 +44,7 @@ const quickFiles = [
   'test/repo/manifests.test.ts',
   'test/simulation/simulation.test.ts',
   'test/store/catch-up.test.ts',
+  'test/store/refund-rules.test.ts',
   'test/store/refund-sequences.test.ts',
   'test/store/restore.test.ts',
   'test/store/short-simulation.test.ts',

@@ -1,0 +1,73 @@
+/** Connects the admin's code to the frontend's route handlers, without a socket. */
+import assert from 'node:assert/strict'
+import { BazaarError } from '@bazaar/contract'
+import { orderRoutes } from '../../../../apps/frontend/src/orders/routes/orders.ts'
+import { paymentRoutes } from '../../../../apps/frontend/src/store/routes/payments.ts'
+import { cachedOrders } from '../../../../packages/web/src/admin/orders/order-cache.ts'
+import { registerMessage } from '../../../../packages/web/src/admin/register/cart.ts'
+import { openAdmin } from '../../../../packages/web/test/fixtures/admin.ts'
+import type { Shop } from './shop.ts'
+
+type Handler = (request: object, reply: object) => Promise<unknown>
+
+/** While `isDown` is set, no request arrives. */
+export const network = { isDown: false }
+
+/** Opens the admin in a new tab. */
+export async function connectAdmin(shop: Shop): Promise<void> {
+  const handlers = await collectHandlers(shop)
+
+  globalThis.fetch = async (url, { method, headers, body } = {}) => {
+    if (network.isDown) throw new TypeError('fetch failed')
+
+    const path = String(url).slice(1)
+    if (path.endsWith('/history')) return Response.json({ data: [], next: null, corrections: 0 })
+
+    const route = `${method} ${path.replace('/1', '/:number')}`
+    const handler = handlers.get(route) ?? assert.fail(`the admin sent ${route}`)
+    const send = (headers: unknown) =>
+      handler({ params: { number: 1 }, headers, body: JSON.parse(String(body ?? null)) }, { header: () => {} })
+
+    try {
+      const response = await send(headers)
+
+      // Changes name totals, so sending one again does nothing, even without its key.
+      const isChange = method !== 'GET' && path !== '/orders'
+      return Response.json(isChange ? await send({}) : response)
+    } catch (error) {
+      if (!(error instanceof BazaarError)) throw error
+      return Response.json(
+        { error: { ...error.details, reason: error.reason, message: error.message } },
+        { status: error.code },
+      )
+    }
+  }
+
+  // The admin's retries end by the shop's clock.
+  performance.now = shop.now
+  cachedOrders.value = new Map()
+  registerMessage.value = null
+  openAdmin()
+}
+
+async function collectHandlers(shop: Shop): Promise<Map<string, Handler>> {
+  const handlers = new Map<string, Handler>()
+  const collect = (method: string) => (path: string, _options: object, handler: Handler) =>
+    handlers.set(`${method} ${path}`, handler)
+  const app = { get: collect('GET'), post: collect('POST'), put: collect('PUT'), patch: collect('PATCH') }
+
+  let keyCount = 0
+  const deps = {
+    ...shop,
+    payments: shop,
+    store: { currency: 'EUR' },
+    access: { getCaller: () => ({}), hasPermission: () => true, requirePermission: () => {} },
+    buyers: { getMany: async () => new Map() },
+    withIdempotencyKey: ({ headers }, _reply, submit) => submit(headers['idempotency-key'] ?? `own-${keyCount++}`),
+    getCurrency: () => 'EUR',
+    getPriceDecimals: () => 2,
+  }
+  await orderRoutes(app as never, deps as never)
+  await paymentRoutes(app as never, deps as never)
+  return handlers
+}

@@ -1,0 +1,123 @@
+/** Compares what the shop shows and reports with the books. */
+import assert from 'node:assert/strict'
+import { hasOpenWithdrawal, type OrderDetails, type Payment, sumRefundsByPurpose } from '@bazaar/contract'
+import { exportPaymentsCsv } from '@bazaar/products'
+import { SalesTotals } from '../../../../apps/frontend/src/orders/sales-totals.ts'
+import { canRefund } from '../../../../packages/web/src/admin/orders/order-status.ts'
+import * as plan from '../../../../packages/web/src/admin/orders/refund-plan.ts'
+import { calculateCloseOut } from '../../../../packages/web/src/admin/register/cash.ts'
+import { separateEarlierSales } from '../../../../packages/web/src/admin/register/earlier-sales.ts'
+import type { Books } from './books.ts'
+import { sum, toCents } from './cents.ts'
+import type { Shop } from './shop.ts'
+
+/** Names each figure that differs. */
+function assertFigures(figures: Record<string, [actual: unknown, expected: unknown]>): void {
+  const wrong = Object.entries(figures).filter(([, [actual, expected]]) => actual !== expected)
+  assert.ok(wrong.length === 0, wrong.map(([name, values]) => `${name} is ${values.join(', not ')}`).join('; '))
+}
+
+export async function checkOrder(shop: Shop, books: Books, order: OrderDetails): Promise<void> {
+  const { stripe } = shop
+  const { shipping, goodwill } = sumRefundsByPurpose(order, books.issued / 100)
+  const fees = books.sale.paid - sum(books.sale.lines.map(({ total }) => total))
+  const owing = await shop.queries.execute({ owed: true, limit: 1 })
+
+  assertFigures({
+    'paid out by Stripe': [stripe.sum('succeeded'), books.stripe.succeeded],
+    'pending at Stripe': [stripe.sum('pending'), books.stripe.pending],
+    'paying back more than was paid': [books.left < 0, false],
+    'refunding shipping twice': [toCents(sumRefundsByPurpose(order, Infinity).shipping) > Math.max(0, fees), false],
+    refunded: [toCents(order.refunded), books.refunded],
+    refundable: [toCents(plan.getRefundableAmount(order)), books.left],
+    due: [toCents(plan.getOutstandingRefund(order)), books.due],
+    'listed as owed': [owing.orders.length > 0, books.due > 0],
+    failed: [toCents(plan.getFailedRefundAmount(order)), books.failed],
+    unconfirmed: [toCents(order.payment?.unconfirmedRefund?.amount), books.unconfirmed?.cents ?? 0],
+    'refunded shipping': [toCents(shipping), books.countPurpose('shipping')],
+    goodwill: [toCents(goodwill), books.countPurpose('goodwill')],
+    'shipping as staff meant it': [toCents(shipping), books.meant?.shipping ?? toCents(shipping)],
+    'goodwill as staff meant it': [toCents(goodwill), books.meant?.goodwill ?? toCents(goodwill)],
+    'offering a refund': [canRefund(order), books.canRefund],
+    canceled: [order.state === 'cancelled', books.isCanceled],
+    withdrawn: [hasOpenWithdrawal(order), books.isWithdrawalOpen],
+  })
+}
+
+const readSales = (shop: Shop, soldFrom: string, soldTo: string) =>
+  shop.queries.execute({ soldFrom, soldTo, payments: true })
+
+/** Adds up January and February, since a refund counts in the month in which it's made. */
+export async function checkReports(shop: Shop, books: Books): Promise<void> {
+  const months = [await readSales(shop, '2026-01-01', '2026-01-31'), await readSales(shop, '2026-02-01', '2026-02-28')]
+  const totals = new SalesTotals()
+  for (const month of months) totals.add(month)
+  const report = totals.summarize()
+
+  const { paid, tax = 0 } = books.sale
+  const keptTax = tax - Math.round((tax * books.refunded) / paid)
+  assertFigures({
+    "the report's payments": [toCents(report.charged), paid],
+    "the report's refunds": [toCents(report.refunded), books.refunded],
+    "the report's chargebacks": [toCents(report.chargedBack), books.stripe.lost],
+    "the report's tax": [toCents(report.tax), keptTax],
+    "the report's units": [
+      sum(report.data.map(({ sold, returned }) => sold - returned)),
+      sum([...books.kept.values()]),
+    ],
+  })
+
+  const payments = months.flatMap(month => month.payments)
+  checkPaymentsFile(payments, books, keptTax)
+  checkCloseOuts(payments, books)
+}
+
+function checkPaymentsFile(payments: readonly Payment[], books: Books, keptTax: number): void {
+  const [header, ...rows] = exportPaymentsCsv(payments, 'Europe/Berlin')
+    .trim()
+    .split(/\r?\n/)
+    .map(row => row.replaceAll(/"[^"]*"/g, '').split(','))
+  const sumColumn = (name: string, some = rows) => sum(some.map(row => toCents(Number(row[header.indexOf(name)] ?? 0))))
+
+  const rowsByMethod = Map.groupBy(rows, row => row[header.indexOf('payment')])
+  const byMethod = Object.fromEntries([...rowsByMethod].map(([method, some]) => [method, sumColumn('amount', some)]))
+  assert.deepEqual(byMethod, books.sumByMethod(), `the file's totals by method are ${JSON.stringify(byMethod)}`)
+
+  const { paid, postage = 0 } = books.sale
+  const kept = paid - books.refunded - books.stripe.lost
+  const maxPostage = Math.max(0, postage - books.countPurpose('shipping', books.refunded))
+  assertFigures({
+    "the file's tax": [sumColumn('tax'), keptTax],
+    "the file's added tax": [sumColumn('Tax'), books.sale.isTaxAdded ? keptTax : 0],
+    "the file's shipping": [sumColumn('Post'), Math.max(0, Math.min(sumColumn('Post'), kept, maxPostage))],
+    "the file's discount after a full refund": [kept === 0 ? sumColumn('Discount') : 0, 0],
+  })
+}
+
+/** Every step is in the morning, when the date in UTC is the shop's. */
+const toDate = (time: number | string) => new Date(time).toISOString().slice(0, 10)
+
+function checkCloseOuts(payments: readonly Payment[], { till, sale }: Books): void {
+  for (const date of new Set([...payments, ...till].map(({ at }) => toDate(at)))) {
+    const { sameDay, earlier } = separateEarlierSales(payments.filter(({ at }) => toDate(at) === date))
+    const { methods, total, other } = calculateCloseOut(sameDay)
+
+    const entries = till.filter(({ at }) => toDate(at) === date)
+    const sumEntries = (matches: (entry: (typeof till)[0]) => boolean) =>
+      sum(entries.filter(matches).map(({ cents }) => cents))
+    const late = sumEntries(({ isFromEarlierDay }) => isFromEarlierDay === true)
+    const [cash, card] = ['cash', 'card'].map(name =>
+      sumEntries(entry => entry.method === name && !entry.isFromEarlierDay),
+    )
+    assertFigures({
+      [`cash on ${date}`]: [toCents(methods[0].total), cash],
+      [`card on ${date}`]: [toCents(methods[1].total), card],
+      [`the total on ${date}`]: [toCents(total), cash + card],
+      [`earlier sales on ${date}`]: [sum(earlier.map(({ amount }) => toCents(amount))), late],
+      [`other methods on ${date}`]: [
+        toCents(other.amount),
+        sale.isOnline ? 0 : sumEntries(() => true) - cash - card - late,
+      ],
+    })
+  }
+}

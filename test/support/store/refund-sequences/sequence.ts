@@ -1,0 +1,64 @@
+import '../../../../packages/web/test/fixtures/browser-globals.ts'
+import { syncServerClock } from '../../../../packages/web/src/shared/clock.ts'
+import { Random } from '../../../simulation/random.ts'
+import { connectAdmin } from './admin-connection.ts'
+import { checkOrder, checkReports } from './checks.ts'
+import { outsideEvents } from './outside-events.ts'
+import { pickCart, sales, stockUp } from './sales.ts'
+import { createShop, dayMs } from './shop.ts'
+import { staffActions } from './staff-actions.ts'
+import type { Step } from './step.ts'
+
+const actions = { ...staffActions, ...outsideEvents }
+const stepsPerSequence = 16
+const shortPauseMs = 10 * 60 * 1000
+const stripeAnswers = { succeeded: 6, pending: 3, failed: 1, rejected: 1, unconfirmed: 3 }
+
+/** Stripe's payments have the most states, so they get more turns. */
+const saleTurns = Object.keys(sales).flatMap(name => Array(name.startsWith('online') ? 4 : 1).fill(name))
+
+export const salesAndActions = [...Object.keys(sales), ...Object.keys(actions)]
+
+/** Sells a random cart, and checks the order after each random action. Adds the cases that it reaches to `trail`. */
+export async function runSequence(seed: number, trail: string[]): Promise<void> {
+  const random = new Random(seed)
+  const note = (name: string) => void trail.push(name)
+  const shop = await createShop()
+  const cart = pickCart(random)
+  await connectAdmin(shop)
+  await stockUp(shop, cart)
+  syncServerClock(shop.now())
+
+  const saleName = saleTurns[seed % saleTurns.length]
+  note(saleName)
+  shop.stripe.answer = random.pickWeighted(stripeAnswers)
+  const books = await sales[saleName]({ shop, random, cart })
+
+  const settleAndCheck = async () => {
+    books.settle(shop.stripe.answer)
+    await shop.settle()
+    const order = await shop.readOrder()
+    await checkOrder(shop, books, order)
+    return order
+  }
+
+  let order = await settleAndCheck()
+  let earlierOrder = order
+  for (let count = 0; count < stepsPerSequence; count++) {
+    shop.passTime(random.chance(0.5) ? dayMs : shortPauseMs)
+    syncServerClock(shop.now())
+    shop.stripe.answer = random.pickWeighted(stripeAnswers)
+
+    const step: Step = { shop, books, random, order, earlierOrder, note }
+    const possible = Object.entries(actions).filter(([, { isPossible }]) => isPossible(step))
+    if (possible.length === 0) continue
+
+    const name = random.pickWeighted(Object.fromEntries(possible.map(([name, { weight = 1 }]) => [name, weight])))
+    note(name)
+    await actions[name].run(step)
+    earlierOrder = order
+    order = await settleAndCheck()
+  }
+
+  await checkReports(shop, books)
+}

@@ -1,0 +1,71 @@
+import { BazaarError } from '@bazaar/contract'
+import { toOrderDetails } from '../../../../apps/frontend/src/orders/order-details.ts'
+import { Refunds } from '../../../../apps/frontend/src/store/payments/refunds.ts'
+import { Settler } from '../../../../apps/frontend/src/store/payments/settler.ts'
+import { StoreOrders } from '../../../../apps/frontend/src/store/payments/store-orders.ts'
+import { OrderReader } from '../../../../apps/order/src/order-reader.ts'
+import { createTestShop } from '../../../../apps/order/test/test-shop.ts'
+import { StripePayment } from './stripe-payment.ts'
+
+export const dayMs = 24 * 60 * 60 * 1000
+
+/** Longer than the frontend waits for a refund, and than the admin retries a request. */
+const pauseMs = 30_000
+
+export type Shop = Awaited<ReturnType<typeof createShop>>
+
+/** An order log and the frontend's payment code, for one order. It's the morning of January 25, 2026. */
+export async function createShop(maxFormat = 8) {
+  const { log, ledger, execute, wallTime, wallClock, formatPolicy } = await createTestShop({}, maxFormat as never)
+  wallTime.start = Date.UTC(2026, 0, 25, 8)
+  const passTime = (ms: number) => {
+    wallTime.start += ms
+  }
+
+  const submit = async command => {
+    const [result] = await execute(JSON.parse(JSON.stringify(command)))
+    if (result.error) throw new BazaarError(result.error.reason, result.error.message, null, result.error)
+    return result
+  }
+  const reader = new OrderReader(log, ledger, formatPolicy)
+  const commands = { submit }
+  const queries = { execute: query => reader.read(query) }
+
+  const stripe = new StripePayment()
+  const orders = new StoreOrders({ commands, queries } as never)
+  const basics = { account: { stripe, currency: 'EUR' }, orders, now: wallClock }
+  const checkoutImport = { save: async () => {} }
+  const settler = new Settler({ ...basics, checkoutImport, isJobRunner: () => true, onSettled: () => {} } as never)
+
+  /** Does the job runner's work. One settlement sends at most one refund, and another may be waiting behind it. */
+  const settle = async () => {
+    const order = await settler.settle(1)
+    if (order?.payment.refundAttempt) await settler.settle(1)
+  }
+
+  // The job runner is another server, which works while a request for a refund waits.
+  const setTimer = (wake: () => void) => {
+    passTime(pauseMs)
+    void settle().finally(wake)
+  }
+  const clock = { now: wallClock, setTimer, clearTimer: () => {} }
+  const refunds = new Refunds({ ...basics, settler, clock, isJobRunner: () => false } as never)
+
+  let keyCount = 0
+  const run = command => submit({ key: `api-${keyCount++}`, ...command })
+
+  return {
+    ledger,
+    commands,
+    queries,
+    stripe,
+    orders,
+    settler,
+    refunds,
+    settle,
+    now: wallClock,
+    passTime,
+    run,
+    readOrder: async () => toOrderDetails(await queries.execute({ number: 1, withKey: true }), true, 'EUR'),
+  }
+}
