@@ -21,12 +21,15 @@ export async function connectAdmin(shop: Shop): Promise<void> {
     if (network.isDown) throw new TypeError('fetch failed')
 
     const path = String(url).slice(1)
-    if (path.endsWith('/history')) return Response.json({ data: [], next: null, corrections: 0 })
+
+    // The stock plays no part here, so every list of products or of their changes is empty.
+    if (path.startsWith('/products')) return Response.json({ data: [], next: null, corrections: 0 })
 
     const route = `${method} ${path.replace('/1', '/:number')}`
-    const handler = handlers.get(route) ?? assert.fail(`the admin sent ${route}`)
-    const send = (headers: unknown) =>
-      handler({ params: { number: 1 }, headers, body: JSON.parse(String(body ?? null)) }, { header: () => {} })
+    const send = (headers: unknown) => {
+      const handler = handlers.get(route) ?? assert.fail(`the admin sent ${route}`)
+      return handler({ params: { number: 1 }, headers, body: JSON.parse(String(body ?? null)) }, { header: () => {} })
+    }
 
     try {
       const response = await send(headers)
@@ -35,11 +38,7 @@ export async function connectAdmin(shop: Shop): Promise<void> {
       const isChange = method !== 'GET' && path !== '/orders'
       return Response.json(isChange ? await send({}) : response)
     } catch (error) {
-      if (!(error instanceof BazaarError)) throw error
-      return Response.json(
-        { error: { ...error.details, reason: error.reason, message: error.message } },
-        { status: error.code },
-      )
+      return toErrorResponse(error)
     }
   }
 
@@ -48,6 +47,15 @@ export async function connectAdmin(shop: Shop): Promise<void> {
   cachedOrders.value = new Map()
   registerMessage.value = null
   openAdmin()
+}
+
+/** The admin would retry an unexpected failure without end, so it gets that as a rejection. */
+function toErrorResponse(error: Error): Response {
+  const isExpected = error instanceof BazaarError && (error.code < 500 || error.reason === 'PAYMENT_DOWN')
+  if (!isExpected) return Response.json({ error: { reason: 'INTERNAL', message: error.stack } }, { status: 400 })
+
+  const { details, reason, message, code } = error
+  return Response.json({ error: { ...details, reason, message } }, { status: code })
 }
 
 async function collectHandlers(shop: Shop): Promise<Map<string, Handler>> {
