@@ -103,14 +103,18 @@ export function findProductTable(
 
         const hasNameColumn = columns.title.length + columns.sku.length > 0
         if (hasNameColumn && columns.price.length > 0) {
-          const allRows = readTopRows(sheet, maxInspectedRows).topRows.slice(index + 1)
+          const inspected = readTopRows(sheet, maxInspectedRows)
+          const allRows = inspected.topRows.slice(index + 1)
           assertKnownLayout(cells, allRows)
           mapYesNoColumns(cells, allRows, mapping)
 
           const fileColumns = describeColumns(cells, columns, allRows)
           assertOverridesExist(fileColumns, overrides)
           const isThirdPartyExport = hasThirdPartyColumns(fileColumns)
-          const rows = iterateRows(sheet, {
+
+          // Parsing the file again would take as much time and memory again.
+          const isComplete = inspected.readError === null && inspected.topRows.length < maxInspectedRows
+          const rows = iterateRows(isComplete ? { ...sheet, rows: () => inspected.topRows } : sheet, {
             index,
             cells,
             columns,
