@@ -116,6 +116,7 @@ async function exportAndPlan(source: Shop, target: ExportTarget, destination: Sh
   const csv = exportProductsCsv(source.products, target, decimalSeparator, { listings: source.listings, shopUrl })
   const file = readProducts(await openProductFile(Buffer.from(csv), 'export.csv'), { includeDrafts: true })
   assert.equal(file.isThirdPartyExport, target !== 'spreadsheet')
+  assert.deepEqual(file.warnings, [])
 
   const options = { counted: true, removeOthers: true, fileListings: file.listings, shopListings: destination.listings }
   return { notes: file.notes, ...planImport(file.products, destination.products, options) }

@@ -156,6 +156,8 @@ t.test('an unused column that could hide products gets a warning, and makes no d
     ['Visas i webbutik', 'Nej', 'Nej', 'Ja'],
     ['Widoczny', 'Tak', 'Tak', 'Nie'],
     ['Widoczny', '1', '0'],
+    ['Show online', '0', '1', '2'],
+    ['Archived', 'Yes', 'since May', 'since June'],
     ['Statut', 'En ligne', 'Brouillon'],
   ] as [string, ...string[]][]) {
     t.strictSame([await findWarnings(heading, ...cells), await findDrafts(heading, ...cells)], [heading, ''])
@@ -171,25 +173,29 @@ t.test('an unused column that could hide products gets a warning, and makes no d
 t.test("a column that can't hide anything gets no warning", async t => {
   for (const [headings, ...cells] of [
     ['Attribute 1 visible', '1', '0'],
-    ['Taxable', 'Yes', 'Yes'],
+    ['Returnable', 'Yes', 'Yes'],
+    ['Taxable', 'Yes', 'No'],
+    ['Gender', 'F', 'M'],
+    ['Status', 'In stock', 'OK'],
     ['Weight', '0', '0.00'],
     ['Reorder point', '0', '1', '5'],
     ['Brand', 'Acme', 'Apex'],
     ['Visible to shoppers', '', ''],
-    ['Show online;Vegan', 'Yes;Yes', 'Yes;No'],
-    ['Visibility;Vegan', 'both;Yes', 'search;No'],
-    ['Archived;Vegan', 'No;Yes', 'Yes;No'],
+    ['Show online;Widoczny', 'Yes;Yes', 'Yes;No'],
+    ['Visibility;Widoczny', 'both;Yes', 'search;No'],
+    ['Archived;Widoczny', 'No;Yes', 'Yes;No'],
   ] as [string, ...string[]][]) {
     t.equal(await findWarnings(headings, ...cells), '', headings)
   }
 
-  const lines = ['Name,Price,Vegan', 'Tea,2,Yes', 'Milk,2,No']
-  t.strictSame((await read(lines, { savedMappings: [['Vegan', 'not used']] })).warnings, [], 'the owner has decided')
+  const lines = ['Name,Price,Widoczny', 'Tea,2,Yes', 'Milk,2,No']
+  t.strictSame((await read(lines, { savedMappings: [['Widoczny', 'not used']] })).warnings, [], 'the owner has decided')
 })
 
 t.test('a status hides a product by its words, and an unclear one gets a warning', async t => {
   t.equal(await findDrafts('Status', 'aktiv', 'inaktiv', 'Disabled', 'Not for sale'), 'BCD')
   t.equal(await findWarnings('Status', 'aktiv', 'inaktiv', 'Coming Soon', ''), 'Status,C')
+  t.equal(await findWarnings('Status', 'Online & offline', 'Active (hidden)'), 'Status,A,B', 'both at once')
   t.equal(await findWarnings('Show online', 'x', ''), 'Show online,B')
 })
 

@@ -12,6 +12,9 @@ import {
   readYesOrNo,
 } from './yes-no-columns.ts'
 
+/** What a handmade list's status column says about a product that is for sale. */
+const inStockPattern = /^(?:in stock|low stock|on sale|ok|auf lager|lieferbar|en stock)$/i
+
 /** Returns a column's cells in the rows that go on sale. */
 type CellSource = (column: number) => string[]
 
@@ -56,7 +59,7 @@ function warnOfUnclearCells(table: ProductTable, rows: readonly SelectedRow[], g
   const notes = [...columns.published, ...columns.visibility, ...getShowingColumns(table)].flatMap(column => {
     const cells = getCells(column)
     const values = [...new Set(cells)].filter(text => text !== '')
-    const unclear = new Set(values.filter(text => readStatus(text) === null))
+    const unclear = new Set(values.filter(text => readStatus(text) === null && !inStockPattern.test(text)))
 
     // Beside check marks, an empty cell may mean no.
     if (values.some(text => readYesOrNo(text) === true)) unclear.add('')

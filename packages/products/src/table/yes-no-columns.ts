@@ -35,12 +35,18 @@ const vocabulary = {
 
 type WordKind = keyof typeof vocabulary | 'unknown'
 
+const isNegative = (kind: WordKind) => kind === 'hide' || kind === 'not'
+
 const kindsByWord = new Map(
   Object.entries(vocabulary).flatMap(([kind, words]) => words.split(/\s+/).map(word => [word, kind as WordKind])),
 )
 
 /** Headings about an attribute, or about a marketplace, say nothing about the owner's own store. */
 const otherSubjectPattern = /attribu|atribut|eigenschaft|merkmal|amazon|ebay|facebook|google|instagram|tiktok/i
+
+/** The usual yes/no columns of handmade lists. */
+const propertyPattern =
+  /^(?:tax(?:able|ed)?|vat|mwst|vegan|vegetarian|gluten.?free|organic|bio|gift.?wrap|featured|fragile|handmade)\W*$/i
 
 /** What WooCommerce and PrestaShop write for a product that their store shows. */
 const shownPattern = /^(?:active|visible|catalog|search|both|everywhere)$/i
@@ -108,6 +114,10 @@ export function readStatus(cell: string): boolean | null {
   const answer = readYesOrNo(cell)
   if (answer !== null || /\d/.test(cell)) return answer
 
+  // `Online & offline` and `Active (hidden)` say both.
+  const [first, ...others] = classifyWords(cell)
+  if ((first === 'show' || first === 'online') && others.some(isNegative)) return null
+
   if (readVisibilityHeading(cell)?.isNegated) return false
   return isAboutShowingOnline(cell) || null
 }
@@ -129,10 +139,16 @@ function isYesNoColumn(cells: readonly string[], read = readYesOrNo): boolean {
 export function couldHideProducts(heading: string, cells: readonly string[]): boolean {
   const values = [...new Set(cells)]
   if (otherSubjectPattern.test(heading) || values.every(text => text === '')) return false
-  if (!isYesNoColumn(cells, readStatus)) return false
+
+  // Under `Show online`, one no is enough, whatever the other cells hold.
+  const question = readVisibilityHeading(heading)
+  if (question !== null && values.some(text => readYesOrNo(text) === question.isNegated)) return true
+
+  // Beside `M`, the initials `S` and `F` are a size and a gender.
+  if (propertyPattern.test(heading) || values.includes('M') || !isYesNoColumn(cells, readStatus)) return false
 
   const kinds = classifyWords(heading)
-  if (values.every(text => readStatus(text) === true)) return kinds.includes('hide') || kinds.includes('not')
+  if (values.every(text => readStatus(text) === true)) return kinds.some(isNegative)
 
   // Nothing but zeros is more likely a weight or a cost.
   return values.some(text => !/^[0.,]*$/.test(text)) || kinds.includes('show')
