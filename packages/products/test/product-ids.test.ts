@@ -65,6 +65,7 @@ t.test('a variation finds the product that an older release named after its titl
   t.same(await getPlan([sumUp, red, blue], { name: 'Mug' }), ['Mug → Mug - Red', 'Mug - Blue'])
   t.same(await getPlan([sumUp, blue, red], { name: 'Mug', title: 'Mug - Red' }), ['Mug - Blue'])
   t.same(await getPlan([sumUp, red, 'Mug,,9,3,,b,2'], { name: 'Mug' }), ['Mug - Red'])
+  t.same(await getPlan([sumUp, red, 'Mug,,30,3,,b,2'], { name: 'Mug', title: 'Mug - Red' }), ['Mug - b → Mug'])
   t.same(await getPlan([sumUp, 'Mug,Blue,9,3,,b,2', red], { name: 'Mug' }, { name: 'Mug - b', title: 'Mug' }), [
     'Mug - b → Mug - Blue',
     'Mug → Mug - Red',
@@ -139,6 +140,18 @@ t.test("a new product at the top doesn't take an older one's SKU", async t => {
 
 t.test('variant IDs keep a product together', async t => {
   t.same(describeListings(await read(sumUp, 'Mug,Red,9,3,,a,1', 'Mug,Blue,9,3,,a,2')), ['Mug | Option: Red,Blue'])
+})
+
+t.test("an unknown export's namesakes with different product IDs keep their names, and get a note", async t => {
+  const rows = ['Mug,Red,9,1,a', 'Mug,Blue,9,2,a', 'Mug,Green,12,3,b']
+  const file = await read('Name,Color,Price,Variant id,Product id', ...rows)
+  t.match(file.products, [{ name: 'Mug - Red' }, { name: 'Mug - Blue' }, { name: 'Mug - Green' }])
+  t.match(file.notes.at(-1), /another ID .*: row 4 \("Mug - Green"\)$/)
+  t.notMatch(
+    (await read('Name,Color,Price,Shelf,ID', ...rows)).notes.join(),
+    /another ID/,
+    "these may be variants' IDs",
+  )
 })
 
 t.test('a repeated SKU is an error in a handmade list, or with the same ID', async t => {

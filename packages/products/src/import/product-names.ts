@@ -35,10 +35,16 @@ export function findShopNames(
     ),
   )
 
-  // A product whose title has gained options is already some variant's.
   const unclaimed = new Set(
     shopProducts
       .filter(({ name, title = name, sku }) => !sku && !titles.has(name) && name.startsWith(title))
+      .map(({ name }) => name),
+  )
+
+  // A product whose title has gained options is already some variant's.
+  const claimed = new Set(
+    shopProducts
+      .filter(({ name, title }) => title?.startsWith(`${name} - `) && titles.has(title) && !shopNames.has(title))
       .map(({ name }) => name),
   )
 
@@ -46,7 +52,7 @@ export function findShopNames(
   for (const listing of fileListings) {
     const { handle, format } = listing
 
-    for (const { name, values, formerNames = [] } of listing.variants.filter(
+    for (const { name, values, sharedName, formerNames = [] } of listing.variants.filter(
       ({ sharedName }) => !sharedName || format !== 'shopify',
     )) {
       const title = titles.get(name) ?? name
@@ -72,6 +78,8 @@ export function findShopNames(
         names.set(name, formerName)
         unmentioned.delete(key)
         unclaimed.delete(formerName)
+      } else if (sharedName !== undefined && claimed.has(name)) {
+        names.set(name, sharedName.own)
       }
     }
   }

@@ -4,6 +4,7 @@ import { parseWholeNumber, toSingleLine } from '../model/cell-values.ts'
 import { phrase } from '../model/phrase.ts'
 import type { ImportedListing, ImportedVariant } from '../model/types.ts'
 import type { ImportedProduct, ImportNote } from '../model/validation.ts'
+import { hasVariantIds } from '../table/export-ids.ts'
 import { getBaseTitle, getOptionColumns, isVariationRow, type RowGroup } from '../table/groups.ts'
 import { listingColumns } from '../table/headers.ts'
 import type { SelectedRow } from '../table/select-rows.ts'
@@ -64,6 +65,7 @@ class ListingReader {
     const rows = validRows.toSorted((a, b) => getPosition(a) - getPosition(b))
 
     const title = this.#readTitle(group, rows)
+    this.#noteOtherProductIds(group, rows)
     const details = this.#details.read(group, rows)
     const options = this.#options.read(
       group,
@@ -125,6 +127,16 @@ class ListingReader {
     if (hasLostItsProduct) this.remarks.add(phrase("variants whose main product row isn't in the file"), head, name)
 
     return this.remarks.shorten(toSingleLine(title) || productTitle, maxNameLength, head)
+  }
+
+  /** Separating these rows would rename those without a SKU, whose names have options only beside a namesake. */
+  #noteOtherProductIds({ handle, head }: RowGroup, rows: readonly ValidRow[]): void {
+    const { format, headers } = this.#table
+    const others = rows.filter(({ row }) => row.get('id') !== '' && row.get('id') !== head.get('id'))
+    if (others.length === 0 || format !== 'spreadsheet' || handle !== '' || !hasVariantIds(headers)) return
+
+    const label = phrase('made a variant of a product with the same name but another ID (rename one to separate them)')
+    for (const { row, title } of others) this.remarks.add(label, row, title)
   }
 
   /** Moves the variants that a listing can't hold into further listings, so that all of them stay on sale. */

@@ -36,6 +36,11 @@ export function mapExportIds(
   return isExport && columns.id.length > 0
 }
 
+/** Whether the variants' IDs have a column of their own, which leaves the other IDs to the products. */
+export function hasVariantIds(headers: readonly string[]): boolean {
+  return headers.some(header => variantIdPattern.test(normalizeHeader(header)) && /\bid\b|_id/i.test(header))
+}
+
 /** A handmade list may have PrestaShop's header for the price and a status, but hardly its other columns too. */
 function isFromPrestaShop(names: readonly string[], { columns }: HeaderMapping): boolean {
   const hasItsOrder = columns.title[0] === 2 && columns.sku[0] === 3 && columns.category[0] === 4
