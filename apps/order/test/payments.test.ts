@@ -319,6 +319,27 @@ t.test('reports book each change on its own day', async t => {
   )
 })
 
+t.test('after a chargeback, the replacement of a failed refund reverses no adjustment a second time', async t => {
+  const { pay, change, readSales } = await createShop()
+  const extras = [{ title: 'Shipping', price: 5 }]
+  const payment = { ...paid, amount: 82.97, tax: undefined, lineTotals: [77.97] }
+  await pay({ payment, change: { state: 'placed', extras } })
+  await change({ lines: [{ name: 'Tux', returned: 1 }] })
+  await pay({ payment, refunded: 25.99 })
+  for (const refunded of [25.99, 0, 25.99]) await pay({ payment: { ...payment, chargedBack: 56.98 }, refunded })
+
+  const { payments = [] } = await readSales(1)
+  t.strictSame(
+    payments.slice(1).map(({ amount, reversedExtras }) => [amount, reversedExtras]),
+    [
+      [-25.99, undefined],
+      [-56.98, [{ title: 'Shipping', price: -5 }]],
+      [25.99, undefined],
+      [-25.99, undefined],
+    ],
+  )
+})
+
 t.test('a late payment is booked, and owed until it is refunded', async t => {
   const { pay, read, listOwed, readSales } = await createShop()
   await pay({ payment: paid, change: { state: 'cancelled' } })

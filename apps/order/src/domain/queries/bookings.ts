@@ -51,7 +51,7 @@ function bookRefund(entry: OrderLogEvent, previous: OrderAmounts): Booking | nul
   if (amount === 0 && tax === undefined) return null
 
   // If this entry also has a chargeback, that gets its own booking.
-  const afterRefund = { refunded: entry.refunded, payment: previous.payment, refundedLines: getRefundedLines(entry) }
+  const afterRefund = { refunded: entry.refunded, payment: previous.payment, refundedLines: entry.lines }
   const reversedExtras = reverseAdjustments(entry, amount, previous, afterRefund)
   const booking = { account: 'refunded', amount, extras: entry.extras ?? [], reversedExtras, tax } as const
   return amount < 0 ? booking : { ...booking, kind: amount > 0 ? 'failed refund' : 'tax correction' }
@@ -63,15 +63,10 @@ function bookChargeback(entry: OrderLogEvent, previous: OrderAmounts): Booking |
   if (amount === 0) return null
 
   const kind = amount < 0 ? 'chargeback' : 'reversed chargeback'
-  const refundedLines = refunded === previous.refunded ? previous.refundedLines : getRefundedLines(entry)
+  const refundedLines = refunded === previous.refunded ? previous.refundedLines : entry.lines
   const before = { refunded, payment: previous.payment, refundedLines }
   const reversedExtras = reverseAdjustments(entry, amount, before, { ...before, payment })
   return { account: 'chargedBack', kind, amount, extras, reversedExtras }
-}
-
-/** Once every refund has failed, the order counts as never refunded, which is also how later entries will see it. */
-function getRefundedLines({ refunded, lines }: OrderLogEvent): OrderAmounts['refundedLines'] {
-  return refunded ? lines : undefined
 }
 
 /** The part of `amount` that reverses each of the order's adjustments. Undefined if it reverses none. */

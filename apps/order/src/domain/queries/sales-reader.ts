@@ -196,18 +196,19 @@ function extractBookings(entry: OrderLogEvent, ledger: Ledger): Booking[] {
   return listBookings(entry, { ...previous, refundedLines: findLastRefund(previous, ledger)?.lines })
 }
 
-/** Follows an order's entries back to the one that set its refunded total. Null if nothing is refunded. */
+/**
+ * Follows an order's entries back to the one that set its refunded total, which a failed refund may have set to 0.
+ * Null if the seller has had all of the money at any time since.
+ */
 function findLastRefund(entry: OrderLogEvent, ledger: Ledger): OrderLogEvent | null {
-  if (!entry.refunded) return null
-
   let current = entry
-  while (current.before !== undefined) {
-    const earlier = ledger.readEntry(current.before)
-    if (earlier.type !== 'order' || earlier.refunded !== current.refunded) break
+  while (current.refunded || current.payment?.chargedBack) {
+    const earlier = current.before === undefined ? null : ledger.readEntry(current.before)
+    if (earlier?.type !== 'order' || (earlier.refunded ?? 0) !== (current.refunded ?? 0)) return current
     current = earlier
   }
 
-  return current
+  return null
 }
 
 function toSimplePayment({ number, name, price, quantity }: Omit<Order, 'type'>): Omit<Payment, 'at'> {
