@@ -250,6 +250,19 @@ t.test("money that went back after a withdrawal isn't suggested again for the it
   t.strictSame([suggest({}), suggest({}, true), suggest({ paidBackBeforeWithdrawal: 20 })], [0.98, 9.36, 20.98])
 })
 
+t.test(
+  "shipping that went back after a withdrawal isn't taken off the items, whatever was refunded before",
+  async t => {
+    const suggest = (from: number) => {
+      const payment = { withdrawnAt: '2027-03-17T10:00:00.000Z', paidBackBeforeWithdrawal: 5 }
+      const order = createOrder(payment, { refunded: 9, refundPurposes: [{ purpose: 'shipping', from, to: from + 4 }] })
+      return suggestRefundAmount(order, { quantities: oneRecord, includesShipping: false })
+    }
+    t.equal(suggest(5), 20.98)
+    t.equal(suggest(0), 16.98, 'if the shipping came first, the later refund was for the items')
+  },
+)
+
 t.test('if a refund is rejected after its return was recorded, the seller is told both', async t => {
   const data = createOrder()
   mockApi({ data }, { data }, createFailure('WRONG_STATE'), { data: createOrder({ dispute: {} }) })

@@ -143,7 +143,9 @@ export class Books {
 
     const promised = this.issued + this.owed
     const onTop = this.countPurpose('shipping', promised) + this.countPurpose('goodwill', promised)
-    const accountedFor = Math.max(this.withdrawal.paidBackBefore, this.#valueReturned() + onTop - this.waived)
+    const { paidBackBefore } = this.withdrawal
+    const onTopSince = this.#purposes.subarray(paidBackBefore, promised).filter(Boolean).length
+    const accountedFor = Math.max(paidBackBefore + onTopSince, this.#valueReturned() + onTop - this.waived)
     return Math.max(0, promised + this.stripe.lost - accountedFor)
   }
 

@@ -74,9 +74,12 @@ function getAdvance(order: OrderDetails): number {
 
   const { chargedBack = 0, paidBackBeforeWithdrawal = 0 } = order.payment ?? {}
   const promised = sumAmounts([sumIssuedRefunds(order), getOwedAmount(order)])
-  const { shipping, goodwill } = sumRefundsByPurpose(order, promised)
-  const explained = sumAmounts([calculateReturnedValue(order), shipping, goodwill, -(order.waived ?? 0)])
-  return Math.max(0, sumAmounts([promised, chargedBack, -Math.max(explained, paidBackBeforeWithdrawal)]))
+  const sumOnTop = (total: number) => sumAmounts(Object.values(sumRefundsByPurpose(order, total)))
+
+  // Shipping and goodwill come on top of the items, before the withdrawal and after it.
+  const forReturns = sumAmounts([calculateReturnedValue(order), -(order.waived ?? 0)])
+  const earlier = sumAmounts([paidBackBeforeWithdrawal, -sumOnTop(Math.min(paidBackBeforeWithdrawal, promised))])
+  return Math.max(0, sumAmounts([promised, chargedBack, -sumOnTop(promised), -Math.max(forReturns, earlier)]))
 }
 
 /** What can be refunded beyond the items: shipping with its tax, and any other fees. */
