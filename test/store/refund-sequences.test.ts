@@ -6,6 +6,9 @@ import t from 'tap'
 import { isSoak } from '../support/soak.ts'
 import { runSequence, salesAndActions } from '../support/store/refund-sequences/sequence.ts'
 
+/** A long sequence seldom leaves any money to the voiding at its end, so each also runs in a short form. */
+const stepCounts = [3, 16]
+
 /** The sequences must reach these, besides every kind of sale and action. */
 const cases = [
   ...['the same method', 'cash', 'card', 'other'].flatMap(method => [
@@ -29,6 +32,11 @@ const cases = [
   'a refund fails while another is unconfirmed',
   'a dispute is won',
   'a dispute is lost',
+  ...['test order', 'practice sale'].flatMap(kind => [
+    `void a partly refunded ${kind}`,
+    `void a ${kind} refunded by another method`,
+  ]),
+  'void a test order while a refund is unconfirmed',
 ]
 
 t.test("the order, the reports, the CSV and Close out agree with the test's books to the cent", async t => {
@@ -37,11 +45,13 @@ t.test("the order, the reports, the CSV and Close out agree with the test's book
   const reached = new Set<string>()
 
   for (const seed of SEED ? [Number(SEED)] : Array(isSoak ? 1000 : 80).keys()) {
-    const trail: string[] = []
-    await runSequence(seed, trail).catch(error =>
-      failures.push(`seed ${seed}: ${error.message} (${trail.join(' > ')})`),
-    )
-    for (const name of trail) reached.add(name)
+    for (const stepCount of stepCounts) {
+      const trail: string[] = []
+      await runSequence(seed, stepCount, trail).catch(error =>
+        failures.push(`seed ${seed}: ${error.message} (${trail.join(' > ')})`),
+      )
+      for (const name of trail) reached.add(name)
+    }
   }
 
   t.strictSame(failures, [])

@@ -13,8 +13,9 @@ type Handler = (request: object, reply: object) => Promise<unknown>
 /** While `isDown` is set, no request arrives. */
 export const network = { isDown: false }
 
-/** Opens the admin in a new tab. */
-export async function connectAdmin(shop: Shop): Promise<void> {
+/** Opens the admin in a new tab. The list that it returns collects unexpected failures, which the admin may ignore. */
+export async function connectAdmin(shop: Shop): Promise<Error[]> {
+  const unexpectedFailures: Error[] = []
   const handlers = await collectHandlers(shop)
 
   globalThis.fetch = async (url, { method, headers, body } = {}) => {
@@ -22,8 +23,9 @@ export async function connectAdmin(shop: Shop): Promise<void> {
 
     const path = String(url).slice(1)
 
-    // The stock plays no part here, so every list of products or of their changes is empty.
-    if (path.startsWith('/products')) return Response.json({ data: [], next: null, corrections: 0 })
+    // Stock and alerts play no part here.
+    const isEmptyList = method === 'GET' && (path.startsWith('/products') || path === '/alerts')
+    if (isEmptyList) return Response.json({ data: [], next: null, corrections: 0 })
 
     const route = `${method} ${path.replace('/1', '/:number')}`
     const send = (headers: unknown) => {
@@ -38,6 +40,7 @@ export async function connectAdmin(shop: Shop): Promise<void> {
       const isChange = method !== 'GET' && path !== '/orders'
       return Response.json(isChange ? await send({}) : response)
     } catch (error) {
+      if (!isExpected(error)) unexpectedFailures.push(error)
       return toErrorResponse(error)
     }
   }
@@ -47,12 +50,15 @@ export async function connectAdmin(shop: Shop): Promise<void> {
   cachedOrders.value = new Map()
   registerMessage.value = null
   openAdmin()
+  return unexpectedFailures
 }
+
+const isExpected = (error: Error): error is BazaarError =>
+  error instanceof BazaarError && (error.code < 500 || error.reason === 'PAYMENT_DOWN')
 
 /** The admin would retry an unexpected failure without end, so it gets that as a rejection. */
 function toErrorResponse(error: Error): Response {
-  const isExpected = error instanceof BazaarError && (error.code < 500 || error.reason === 'PAYMENT_DOWN')
-  if (!isExpected) return Response.json({ error: { reason: 'INTERNAL', message: error.stack } }, { status: 400 })
+  if (!isExpected(error)) return Response.json({ error: { reason: 'INTERNAL', message: error.stack } }, { status: 400 })
 
   const { details, reason, message, code } = error
   return Response.json({ error: { ...details, reason, message } }, { status: code })

@@ -72,6 +72,24 @@ export async function checkReports(shop: Shop, books: Books): Promise<void> {
   checkCloseOuts(payments, books)
 }
 
+/** A void order owes nothing, and is in no report, CSV or Close out. */
+export async function checkVoidOrder(shop: Shop, books: Books): Promise<void> {
+  const order = await shop.readOrder()
+  const owing = await shop.queries.execute({ owed: true, limit: 1 })
+  const { sales, payments, refunded, chargedBack, tax } = await readSales(shop, '2026-01-01', '2026-02-28')
+
+  assertFigures({
+    'paid out by Stripe after voiding': [shop.stripe.sum('succeeded'), books.stripe.succeeded],
+    'due after voiding': [plan.getOwedAmount(order), 0],
+    'listed as owed after voiding': [owing.orders.length, 0],
+    'offering a refund after voiding': [canRefund(order), false],
+    'the rows after voiding': [sales.length + payments.length, 0],
+    "the report's refunds after voiding": [refunded, 0],
+    "the report's chargebacks after voiding": [chargedBack, 0],
+    "the report's tax after voiding": [tax, 0],
+  })
+}
+
 function checkPaymentsFile(payments: readonly Payment[], books: Books, keptTax: number): void {
   const [header, ...rows] = exportPaymentsCsv(payments, 'Europe/Berlin')
     .trim()

@@ -1,4 +1,5 @@
 import '../../../../packages/web/test/fixtures/browser-globals.ts'
+import assert from 'node:assert/strict'
 import { syncServerClock } from '../../../../packages/web/src/shared/clock.ts'
 import { Random } from '../../../simulation/random.ts'
 import { connectAdmin } from './admin-connection.ts'
@@ -8,9 +9,9 @@ import { pickCart, sales, stockUp } from './sales.ts'
 import { createShop, dayMs } from './shop.ts'
 import { staffActions } from './staff-actions.ts'
 import type { Step } from './step.ts'
+import { voidAndCheck } from './voiding.ts'
 
 const actions = { ...staffActions, ...outsideEvents }
-const stepsPerSequence = 16
 const shortPauseMs = 10 * 60 * 1000
 const stripeAnswers = { succeeded: 6, pending: 3, failed: 1, rejected: 1, unconfirmed: 3 }
 
@@ -20,12 +21,12 @@ const saleTurns = Object.keys(sales).flatMap(name => Array(name.startsWith('onli
 export const salesAndActions = [...Object.keys(sales), ...Object.keys(actions)]
 
 /** Sells a random cart, and checks the order after each random action. Adds the cases that it reaches to `trail`. */
-export async function runSequence(seed: number, trail: string[]): Promise<void> {
+export async function runSequence(seed: number, stepCount: number, trail: string[]): Promise<void> {
   const random = new Random(seed)
   const note = (name: string) => void trail.push(name)
   const shop = await createShop()
   const cart = pickCart(random)
-  await connectAdmin(shop)
+  const unexpectedFailures = await connectAdmin(shop)
   await stockUp(shop, cart)
   syncServerClock(shop.now())
 
@@ -44,7 +45,7 @@ export async function runSequence(seed: number, trail: string[]): Promise<void> 
 
   let order = await settleAndCheck()
   let earlierOrder = order
-  for (let count = 0; count < stepsPerSequence; count++) {
+  for (let count = 0; count < stepCount; count++) {
     shop.passTime(random.chance(0.5) ? dayMs : shortPauseMs)
     syncServerClock(shop.now())
     shop.stripe.answer = random.pickWeighted(stripeAnswers)
@@ -61,4 +62,6 @@ export async function runSequence(seed: number, trail: string[]): Promise<void> 
   }
 
   await checkReports(shop, books)
+  await voidAndCheck({ shop, books, order, note })
+  assert.deepEqual(unexpectedFailures, [], `the admin's requests failed: ${unexpectedFailures}`)
 }

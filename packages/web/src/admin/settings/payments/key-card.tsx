@@ -13,8 +13,9 @@ import { getFormValues, saveDrafts } from '../form/drafts.ts'
 import { showFirstError } from '../form/save-bar.tsx'
 import { loadStoreSettings, type OwnerSettings, type SectionProps, saveStoreSettings } from '../form/store-settings.ts'
 import { explainStripeRejection } from '../form/stripe-errors.ts'
-import { PracticeSales, voidPracticeSales } from './practice-sales.tsx'
+import { PracticeSales } from './practice-sales.tsx'
 import { ShortStockNotice } from './short-stock-notice.tsx'
+import { voidPracticeSales } from './void-practice-sales.ts'
 
 export type StripeMode = 'test' | 'live'
 

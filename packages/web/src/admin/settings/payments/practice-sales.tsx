@@ -1,18 +1,14 @@
 /** The Register takes real money in test mode too, so only the owner can tell which of its sales were practice. */
 import type { OrderDetails } from '@bazaar/contract'
-import { isVoidPracticeSale, voidPracticeSaleData } from '@bazaar/contract/api/order-status'
-import { apiGet, requestConcurrently } from '../../../shared/api.ts'
+import { isVoidPracticeSale } from '@bazaar/contract/api/order-status'
+import { apiGet } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { useAsyncData } from '../../../shared/ui/hooks.ts'
-import { planCancellation } from '../../orders/cancel-order.ts'
-import { cacheOrders, loadOrder } from '../../orders/order-cache.ts'
 import { isRegisterOrder } from '../../orders/order-helpers.ts'
-import { sendOrderUpdate } from '../../orders/order-updates.ts'
 import { hasBeenCharged } from '../../orders/refund-plan.ts'
 import { formatCurrency, formatDateTime } from '../../state/format.ts'
 import { Checkbox } from '../../ui/form.tsx'
 import { Notice } from '../../ui/layout.tsx'
-import { showToast } from '../../ui/toast-state.ts'
 
 /** How many of the newest orders are searched for Register sales. */
 const maxSearchedOrders = 200
@@ -54,16 +50,3 @@ export function PracticeSales({ since, selected, onChange }: PracticeSalesProps)
     </>
   )
 }
-
-/** Cancels and refunds each sale, and then takes it out of the reports. It's safe to repeat after a failure. */
-export const voidPracticeSales = (numbers: readonly number[]): Promise<void> =>
-  requestConcurrently(numbers, async number => {
-    let order: OrderDetails = await loadOrder(number)
-    if (order.state !== 'cancelled') {
-      const { change, warning } = await planCancellation(order)
-      order = await sendOrderUpdate(order, change)
-      if (warning !== null) showToast(warning)
-    }
-    if ((order.refunded ?? 0) < order.total) order = await sendOrderUpdate(order, { refunded: order.total })
-    cacheOrders([await sendOrderUpdate(order, { data: voidPracticeSaleData })])
-  })
