@@ -3,10 +3,12 @@ import { join } from 'node:path'
 import { CloudAssembly } from 'aws-cdk-lib/cx-api'
 import t from 'tap'
 import { createTempDirectory } from '../../test/support/temp-directory.ts'
-import { FakeAccount } from './fake-account.ts'
+import { FakeAccount, snapshotId, volumeId, zone } from './fake-account.ts'
 
 const { synthesizeApp } = await import('../lib/deploy/cdk-app.ts')
+const { readCdkContext } = await import('../lib/context-file.ts')
 const accountId = '123456789012'
+const otherVolume = { dataVolume: 'vol-0000000a', zone: 'us-east-1e' }
 
 function createAccount() {
   const account = new FakeAccount()
@@ -14,13 +16,33 @@ function createAccount() {
   return account
 }
 
-/** Runs the app as `npx cdk` does. Returns the template, and the errors that keep the CDK from deploying it. */
-async function synthesize({ isDeploying = true, hasCredentials = true, context = {} } = {}) {
+/** Makes the stack's instance a terminated one. Its volume and `otherVolume` remain. */
+function terminateInstance(account: FakeAccount): void {
+  const volumes = [
+    { VolumeId: volumeId, AvailabilityZone: zone, State: 'available' },
+    { VolumeId: otherVolume.dataVolume, AvailabilityZone: otherVolume.zone, State: 'available' },
+  ]
+  account.responses.DescribeInstances = {}
+  account.responses.DescribeVolumes = () => {
+    const request = JSON.stringify(account.requests.DescribeVolumes)
+    return { Volumes: volumes.filter(({ VolumeId }) => request.includes(VolumeId)) }
+  }
+}
+
+/** Runs the app as the CDK does. Returns the template, and the errors that keep the CDK from deploying it. */
+async function synthesize({ isDeploying = true, hasCredentials = true, context = {}, startedBy = 'npx' } = {}) {
+  // Validation takes most of the time, and template.test.ts covers it.
+  process.env.CDK_VALIDATION = 'false'
   process.env.CDK_OUTDIR = createTempDirectory()
-  process.env.CDK_CONTEXT_JSON = JSON.stringify({ ami: 'ami-00000001', ...context })
-  const launcher = { contextKeys: Object.keys(context), isDeploying }
+  process.env.CDK_CONTEXT_JSON = JSON.stringify({ ami: 'ami-00000001', ...readCdkContext(), ...context })
+  const launcher = startedBy === 'npx' ? { contextKeys: Object.keys(context), isDeploying } : null
   const account = hasCredentials ? accountId : undefined
-  const directory = await synthesizeApp({ account, region: 'us-east-1', isStandalone: true, launcher })
+  const directory = await synthesizeApp({
+    account,
+    region: 'us-east-1',
+    isStandalone: startedBy !== 'bazaar',
+    launcher,
+  })
 
   const [{ messages, templateFile }] = new CloudAssembly(directory).stacks
   const errors = messages.filter(({ level }) => level === 'error').map(({ entry }) => entry.data)
@@ -81,4 +103,108 @@ t.test("a deployment warns if the remembered repository isn't origin, until it i
   t.match(account.output, warning)
   await account.run('update')
   t.match(account.output, warning)
+})
+
+t.test('a running shop refuses another volume, also after a rollback', async t => {
+  for (const outputs of [{}, { DataVolumeZone: zone }, { DataVolumeZone: zone, Generation: '2' }]) {
+    const account = createAccount()
+    account.addStack({ outputs })
+    account.responses.DescribeStacks.Stacks[0].StackStatus = 'UPDATE_ROLLBACK_COMPLETE'
+    const refusal = /i-1 keeps its data volume vol-00000001: .* vol-0000000a instead, run bazaar deploy destroy/
+    t.match((await synthesize({ context: otherVolume })).errors, refusal)
+
+    t.equal(await account.run('--data-volume', otherVolume.dataVolume, '--zone', otherVolume.zone), 1)
+    t.match(account.output, refusal)
+    t.strictSame([account.changes, account.context], [[], {}])
+  }
+})
+
+t.test("naming the instance's own volume doesn't replace the instance", async t => {
+  createAccount().addStack()
+  const { errors, template } = await synthesize({ context: { dataVolume: volumeId, zone } })
+  t.equal(errors, '')
+  t.notMatch(template, zone)
+  t.match(template, '"AWS::EC2::Volume"')
+})
+
+t.test('a saved volume is ignored while the stack exists, even without its instance', async t => {
+  for (const [outputs, isTerminated, corrected] of [
+    [{}, false, { dataVolume: '', zone: '' }],
+    [{ DataVolumeZone: zone }, false, { dataVolume: volumeId, zone }],
+    [{}, true, { dataVolume: '', zone: '' }],
+  ] as const) {
+    const account = createAccount()
+    account.addStack({ outputs })
+    account.context = { ...otherVolume }
+    if (isTerminated) terminateInstance(account)
+
+    for (const startedBy of ['npx', 'global cdk']) {
+      const { errors, template } = await synthesize({ startedBy })
+      t.equal(errors, '', startedBy)
+      t.notMatch(template, otherVolume.dataVolume, startedBy)
+    }
+
+    t.equal(await account.run(), 0, account.output)
+    t.match(account.output, `orders: on ${volumeId}`)
+    t.hasStrict(account.context, corrected)
+  }
+})
+
+t.test("a stack from a release without the zone's output keeps its reused volume", async t => {
+  const account = createAccount()
+  const { template } = await synthesize({ context: { dataVolume: volumeId, zone } })
+  account.addStack()
+  account.responses.GetTemplate = { TemplateBody: template }
+  t.match((await synthesize()).template, volumeId)
+})
+
+t.test('a new stack gets the saved volume', async t => {
+  const account = createAccount()
+  account.context = { ...otherVolume }
+  for (const startedBy of ['npx', 'global cdk']) t.match((await synthesize({ startedBy })).template, 'vol-0000000a')
+
+  t.equal(await account.run(), 0)
+  t.match(account.requests.cdk, 'dataVolume=vol-0000000a')
+})
+
+t.test('a terminated instance is replaced on a named or restored volume, if that exists', async t => {
+  const account = createAccount()
+  account.addStack()
+  terminateInstance(account)
+  t.match((await synthesize({ context: otherVolume })).template, otherVolume.dataVolume)
+  const mistyped = { dataVolume: 'vol-0000000b', zone }
+  t.match((await synthesize({ context: mistyped })).errors, /has no usable volume vol-0000000b/)
+
+  account.responses.CreateVolume = { VolumeId: otherVolume.dataVolume }
+  t.equal(await account.run('restore', snapshotId), 0, account.output)
+  t.match((await synthesize({ startedBy: 'bazaar' })).template, otherVolume.dataVolume)
+
+  for (const name of ['DescribeVolumes', 'DescribeInstances']) {
+    account.responses[name] = new Error(`${name} was throttled`)
+    t.match((await synthesize({ context: otherVolume })).errors, `${name} was throttled`)
+  }
+})
+
+t.test('the instance type is checked in the zone of the instance or its volume', async t => {
+  const account = createAccount()
+  account.responses.DescribeInstanceTypeOfferings = () => {
+    const [, location] = account.requests.DescribeInstanceTypeOfferings.Filters
+    return { InstanceTypeOfferings: location?.Name === 'location' && location.Values[0] === zone ? [] : [{}] }
+  }
+  const assertRefused = async (situation: string) => {
+    const refusal = /us-east-1a does not offer t3\.large.*t2\.micro$/m
+    t.match((await synthesize({ context: { instanceType: 't3.large' } })).errors, refusal, situation)
+    t.equal(await account.run('--instance-type', 't3.large'), 1, situation)
+    t.match(account.output, refusal, situation)
+  }
+
+  t.equal((await synthesize()).errors, '', 'EC2 chooses the zone for a new volume')
+  account.context = { dataVolume: volumeId, zone }
+  await assertRefused('a reused volume')
+
+  account.context = {}
+  account.addStack()
+  await assertRefused('an existing instance')
+  terminateInstance(account)
+  await assertRefused("a terminated instance's volume")
 })
