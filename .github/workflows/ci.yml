@@ -21,7 +21,8 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the test of upgrades begins with an earlier commit
-      - run: git config --global --add safe.directory '*'
+      # The runner owns the checkout. The setting is system-wide because some tests have their own HOME.
+      - run: git config --system --add safe.directory '*'
       - run: bash .ci/run
 
   # The README's two commands, on the oldest Node.js that it names and on the one that Bazaar is developed with.

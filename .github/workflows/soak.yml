@@ -19,5 +19,6 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # the tests of upgrades begin with earlier commits
-      - run: git config --global --add safe.directory '*'
+      # The runner owns the checkout. The setting is system-wide because some tests have their own HOME.
+      - run: git config --system --add safe.directory '*'
       - run: bash .ci/run --soak
