@@ -8,7 +8,7 @@ import { FrontendClient } from '@bazaar/client'
 import { startCluster } from '@bazaar/cluster'
 import { localFilePath, readKeyPair, readKeyPairOrSaved, saveKeyPair } from '@bazaar/data-directory'
 import t from 'tap'
-import { RemoteConnection } from '../../packages/lab/src/workload/remote-connection.ts'
+import { HttpConnection } from '../../packages/lab/src/workload/http-connection.ts'
 import { createSelfSignedCertificate, opensslSkipReason } from '../support/certificate.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { TestShop } from '../support/test-shop.ts'
@@ -52,7 +52,7 @@ t.test(
       t.strictSame([...new Set(statusCodes)], [200], host)
     }
 
-    const connection = new RemoteConnection(cluster.url)
+    const connection = new HttpConnection(cluster.url)
     t.teardown(() => connection.close())
     const request = { method: 'GET', path: '/orders/1', token: cluster.adminToken } as const
     const getStatus = async () => {

@@ -1,6 +1,6 @@
 import dns from 'node:dns'
 import type { Test } from 'tap'
-import { type Connection, HttpConnection, type HttpResponse } from '../src/workload/http-connection.ts'
+import { HttpConnection, type HttpResponse } from '../src/workload/http-connection.ts'
 
 /** Resolves every host name to this machine, once `onLookup` calls back. */
 export function mockDns(t: Test, onLookup: (onFound: () => void) => void): void {
@@ -15,5 +15,5 @@ export function openConnection(t: Test, url: string, timeoutMs?: number): HttpCo
   return connection
 }
 
-export const send = (connection: Connection, path: string): Promise<HttpResponse | Error> =>
+export const send = (connection: HttpConnection, path: string): Promise<HttpResponse | Error> =>
   connection.send({ method: 'GET', path }).catch(error => error)

@@ -15,11 +15,10 @@ import {
   LoadGenerator,
 } from '../src/bench/load-generator.ts'
 import { cpuTickMs, readCpuTimeMs } from '../src/bench/system-info.ts'
-import { createCheckoutClient, createClientOn, type Shopper } from '../src/workload/checkout-client.ts'
+import { createCheckoutClient, type Shopper } from '../src/workload/checkout-client.ts'
 import { withCleanup } from '../src/workload/cleanup.ts'
 import { Experiment, type ExperimentOptions } from '../src/workload/experiment.ts'
 import { createClosedLoopPacer, createOpenLoopPacer, type RunLength } from '../src/workload/pacing.ts'
-import { RemoteConnection } from '../src/workload/remote-connection.ts'
 import { createSeededRandom } from '../src/workload/seeded-random.ts'
 import { StallDetector } from '../src/workload/stall-detector.ts'
 import { LatencyRecorder, summarizeLatencies } from '../src/workload/statistics.ts'
@@ -414,34 +413,12 @@ t.test('a connection sends the request and reads the status, cache status, and b
   })
 
   const request = { method: 'POST', path: '/orders', json: '{"a":1}', key: 'k-1' } as const
-  const connection = openConnection(t, url)
+  const connection = openConnection(t, `${url}/store`)
   const response = await connection.send(request)
   t.strictSame([response.status, response.cacheStatus], [201, 'bazaar; hit'])
 
-  const seen = { method: 'POST', url: '/orders', key: 'k-1', type: 'application/json', body: '{"a":1}' }
+  const seen = { method: 'POST', url: '/store/orders', key: 'k-1', type: 'application/json', body: '{"a":1}' }
   t.strictSame(JSON.parse(response.body), seen)
-})
-
-t.test('a fragmented response is reassembled, whether it has a content length or is chunked', async t => {
-  const body = 'Größe: 5 €'
-  const responses = [
-    `Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
-    `Transfer-Encoding: chunked\r\n\r\n7;a=b\r\nGröße\r\n7\r\n: 5 €\r\n0\r\nTrailer: x\r\n\r\n`,
-  ]
-  const server = createServer(socket => {
-    socket.on('data', async request => {
-      const response = Buffer.from(`HTTP/1.1 200 OK\r\n${responses[Number(request.toString('latin1', 5, 6))]}`)
-      for (const byte of response) {
-        socket.write(Buffer.of(byte))
-        await new Promise(resolve => setImmediate(resolve))
-      }
-    })
-  }).listen(0, '127.0.0.1')
-
-  t.teardown(() => server.close())
-  await once(server, 'listening')
-  const connection = openConnection(t, `http://127.0.0.1:${(server.address() as AddressInfo).port}`)
-  for (const path of ['/0', '/1', '/0', '/1']) t.match(await send(connection, path), { status: 200, body }, path)
 })
 
 t.test('a broken connection reports why, and the next request reconnects', async t => {
@@ -451,8 +428,6 @@ t.test('a broken connection reports why, and the next request reconnects', async
       request.socket.destroy()
     } else if (request.url === '/half') {
       response.writeHead(200, { 'content-length': 9 }).write('x', () => response.destroy())
-    } else if (request.url === '/long') {
-      response.end('x'.repeat(2 ** 21))
     } else {
       closed = once(request.socket, 'close')
       response.end('fine', () => request.socket.end())
@@ -460,10 +435,9 @@ t.test('a broken connection reports why, and the next request reconnects', async
   })
 
   const connection = openConnection(t, url)
-  const message = 'GET /reset: the server closed the connection'
+  const message = 'GET /reset: other side closed'
   t.match(await send(connection, '/reset'), { name: 'ConnectionError', message })
-  t.match(await send(connection, '/half'), { message: 'GET /half: the server closed the connection' })
-  t.match(await send(connection, '/long'), { message: 'GET /long: the response is larger than 1048576 bytes' })
+  t.match(await send(connection, '/half'), { message: 'GET /half: other side closed' })
   t.match(await send(connection, '/fine'), { status: 200, body: 'fine' })
 
   await closed
@@ -476,9 +450,6 @@ t.test('a broken connection reports why, and the next request reconnects', async
   t.match(await send(openConnection(t, `http://${address}`), '/'), {
     message: `GET /: connect ECONNREFUSED ${address}`,
   })
-
-  send(connection, '/')
-  t.throws(() => connection.send({ method: 'GET', path: '/' }), { message: /in flight/ })
 })
 
 t.test('a response that never starts or never ends times out', async t => {
@@ -543,7 +514,7 @@ t.test('an existing shop may have 15,000 products, and a proxy that closes each 
   })
 })
 
-t.test("a remote connection reports a proxy's rejection or silence, and never retries", async t => {
+t.test("the client reports a proxy's rejection or silence, and never retries", async t => {
   const paths: unknown[] = []
   const url = await serve(t, (request, response) => {
     paths.push(request.url)
@@ -551,7 +522,7 @@ t.test("a remote connection reports a proxy's rejection or silence, and never re
     if (request.url === '/orders/2') request.socket.destroy()
     if (request.url === '/orders/3') response.writeHead(200).write('{')
   })
-  const shopper = createClientOn(new RemoteConnection(url, 1000))
+  const shopper = createCheckoutClient(url, undefined, 1000)
   t.teardown(shopper.close)
 
   await t.rejects(shopper.findOrder(1), { name: 'ConnectionError', status: 429, retryAfterMs: 7000 })

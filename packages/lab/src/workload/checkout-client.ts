@@ -9,25 +9,21 @@ import {
   type Product,
   toAsciiJson,
 } from '@bazaar/contract'
-import { type Connection, HttpConnection, type HttpRequest } from './http-connection.ts'
+import { HttpConnection, type HttpRequest } from './http-connection.ts'
 
 export type CheckoutCommand = Command & { type: 'buy' | 'sell' | 'order' | 'change' }
 
-export type CheckoutClient = ReturnType<typeof createClientOn>
+export type CheckoutClient = ReturnType<typeof createCheckoutClient>
 
-/** The part of the API client that benchmarks use. None of these methods needs the admin token. */
+/** The part of the API client that benchmarks use. In an open shop, none of these methods needs a token. */
 export type Shopper = Pick<CheckoutClient, 'products' | 'lookUp' | 'order' | 'findOrder' | 'cacheSize'>
-
-/** Creates an API client with its own connection to a server that the caller has started. */
-export function createCheckoutClient(url: string, token?: string, timeoutMs?: number): CheckoutClient {
-  return createClientOn(new HttpConnection(url, timeoutMs), token)
-}
 
 /**
  * Creates an API client that never retries, so each measured time covers exactly one request. It throws `BazaarError`
  * for the shop's error responses, and `ConnectionError` if there is no response or another server's.
  */
-export function createClientOn(connection: Connection, token?: string) {
+export function createCheckoutClient(url: string, token?: string, timeoutMs?: number) {
+  const connection = new HttpConnection(url, timeoutMs)
   const send = async <Data>(
     method: HttpRequest['method'],
     path: string,
@@ -89,7 +85,7 @@ export async function orderOneUnit(shopper: Shopper, name: string, key: string):
 const formatOrder = ({ type, quantity, name }: Pick<Order, 'type' | 'quantity' | 'name'>): string =>
   `${type} ${quantity} ${name}`
 
-async function fetchData<Data>(connection: Connection, request: HttpRequest) {
+async function fetchData<Data>(connection: HttpConnection, request: HttpRequest) {
   const { status, body: text, cacheStatus, retryAfterMs } = await connection.send(request)
   let body: { data?: Data } | null = null
   try {

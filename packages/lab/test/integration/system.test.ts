@@ -17,8 +17,7 @@ import {
   readProcessTreeCpuTimeMs,
 } from '../../src/bench/system-info.ts'
 import { canInjectSyscallErrors, injectSyscallErrors } from '../../src/chaos/fault-injector.ts'
-import { RemoteConnection } from '../../src/workload/remote-connection.ts'
-import { mockDns, send } from '../connections.ts'
+import { mockDns, openConnection, send } from '../connections.ts'
 
 // These parts of the lab need OpenSSL, strace, or Linux's /proc.
 
@@ -28,7 +27,7 @@ const subject = ['-subj', '/CN=shop.test', '-addext', 'subjectAltName=DNS:shop.t
 const keys = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
 const openssl = spawnSync('openssl', ['req', '-x509', ...keys, ...subject, '-keyout', files.key, '-out', files.cert])
 
-t.test('a remote connection supports TLS', { skip: openssl.status !== 0 && 'no openssl' }, async t => {
+t.test('a connection supports TLS', { skip: openssl.status !== 0 && 'no openssl' }, async t => {
   const [key, cert] = [files.key, files.cert].map(file => readFileSync(file, 'utf8')) as [string, string]
   const server = createHttpsServer({ key, cert }, (_, response) => response.end('fine')).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
@@ -36,26 +35,20 @@ t.test('a remote connection supports TLS', { skip: openssl.status !== 0 && 'no o
 
   const { port } = server.address() as AddressInfo
   const url = `https://shop.test:${port}`
-  const openConnection = (url: string): RemoteConnection => {
-    const connection = new RemoteConnection(url)
-    t.teardown(() => connection.close())
-    return connection
-  }
 
   mockDns(t, onFound => setImmediate(onFound))
   t.match(
-    await send(openConnection(`https://127.0.0.1:${port}`), '/'),
+    await send(openConnection(t, `https://127.0.0.1:${port}`), '/'),
     { status: 200 },
     "a local server's certificate is not verified",
   )
-  t.match(await send(openConnection(url), '/'), { message: /^GET \/: self-signed certificate/ }, "a remote server's is")
+  t.match(await send(openConnection(t, url), '/'), { message: /^GET \/: self-signed certificate/ }, "a remote server's is")
 
   const trusted = getCACertificates()
   t.teardown(() => setDefaultCACertificates(trusted))
   setDefaultCACertificates([...trusted, cert])
-  const connection = openConnection(url)
+  const connection = openConnection(t, url)
   for (let attempt = 0; attempt < 2; attempt += 1) t.match(await send(connection, '/'), { status: 200, body: 'fine' })
-  connection.close()
 })
 
 const strace = canInjectSyscallErrors()

@@ -2,10 +2,8 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { progress } from '@bazaar/cli/terminal'
 import { ConnectionError, type Order, type Product, shopSettings } from '@bazaar/contract'
-import { createCheckoutClient, createClientOn, type Shopper } from '../../workload/checkout-client.ts'
+import { createCheckoutClient, type Shopper } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
-import { getConnectionTarget } from '../../workload/http-connection.ts'
-import { RemoteConnection } from '../../workload/remote-connection.ts'
 import { type LatencySummary, summarizeLatencies } from '../../workload/statistics.ts'
 import { startTestCluster } from '../../workload/test-cluster.ts'
 import type { BenchOptions, CacheMode } from '../bench-options.ts'
@@ -28,9 +26,7 @@ export async function openBenchmarkTarget(
   const cacheSize = cache === 'off' ? 0 : cacheEntries
   const url = options.url ?? (await startTestCluster({ cache: cacheSize, preload }, cleanup)).url
 
-  const shoppers = Array.from({ length: clients }, () =>
-    options.url === null ? createCheckoutClient(url) : createClientOn(new RemoteConnection(url)),
-  )
+  const shoppers = Array.from({ length: clients }, () => createCheckoutClient(url))
   for (const { close } of shoppers) cleanup.add(close)
   const shopper = shoppers[0] as Shopper
 
@@ -57,7 +53,10 @@ export async function openBenchmarkTarget(
 
 /** Measures the network round-trip time in ms by timing several TCP handshakes. */
 export async function measureNetworkLatency(url: string): Promise<LatencySummary> {
-  const { host, port } = getConnectionTarget(new URL(url))
+  const { protocol, hostname, port: explicitPort } = new URL(url)
+  const host = hostname.replace(/^\[(.*)\]$/, '$1')
+  const port = Number(explicitPort || (protocol === 'https:' ? 443 : 80))
+
   const samples: number[] = []
   while (samples.length < latencySampleCount) {
     let startedAt = performance.now()
