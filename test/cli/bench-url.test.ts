@@ -97,7 +97,7 @@ async function startCaddyWithHttps(t: Test, shopUrl: string): Promise<string> {
   return url
 }
 
-/** By default, 24 requests change the stock, and the warm-up sends about 1,500. */
+/** By default, 24 requests add stock, and the warm-up sends about 1,500. */
 const requestsBeforeMeasuring = 1_800
 
 t.test('a shop that falls silent ends the run within 90 s, and its extra stock is listed', { timeout }, async t => {
@@ -118,7 +118,7 @@ t.test('a shop that falls silent ends the run within 90 s, and its extra stock i
   t.match(stdout, /: no response within 15 s\n.*\n[\d,]+ orders couldn't be read\nthe stock couldn't be restored\n/s)
   t.notMatch(stdout, /acknowledgment|NaN/)
   t.match(stderr, /^bazaar: couldn't restore the stock: POST \/orders: no response within 15 s\n/)
-  t.match(stderr, /\n {2}Tux: 999,\d{3} (to [\d,]+ )?extra, 100 before the benchmark\n/)
+  t.match(stderr, /\n {2}Tux: \d{2,3} (to \d+ )?extra, 100 before the benchmark\n/)
 })
 
 t.test('the stock is restored behind a limit of 60 requests in each minute', { timeout }, async t => {
@@ -193,6 +193,6 @@ t.test('a second Ctrl-C exits at once, and lists the extra stock', { timeout }, 
 
   t.match(await bench.result, {
     status: 1,
-    stderr: /the benchmark was stopped\n {2}\w+: 1,000,000 extra, 100 before .*\n {2}\w+: 0 to 1,000,000 extra, /,
+    stderr: /the benchmark was stopped\n {2}\w+: \d+ extra, 100 before .*\n {2}\w+: 0 to \d+ extra, /,
   })
 })

@@ -99,7 +99,8 @@ t.test("bench buys nothing from a shop that doesn't accept returns, but can meas
   const shop = await startShop(t, { products: [lamp] })
   const benchArgs = ['bench', '--url', shop.url, '--iterations', '20']
 
-  const problem = "it doesn't accept returns, so the benchmark would buy its products for real"
+  const problem =
+    "it doesn't accept returns unless BAZAAR_TOKEN has the stock permission, so the benchmark would buy its products for real"
   const message = `bazaar: can't benchmark ${shop.url}: ${problem}. Use --p 0 to measure only lookups\n`
   t.strictSame(await runBazaar(benchArgs), { status: 1, stdout: '', stderr: message })
 

@@ -115,6 +115,7 @@ t.test('options are parsed, and each error names the option, the rule, and the v
     ratePerSecond: 100,
   })
   t.match(parseBenchOptions({ ...baseArgs, url: 'http://shop.example:8080/' }), { url: 'http://shop.example:8080' })
+  t.equal(parseBenchOptions({ url: 'https://u:p@shop.example/store/' }).url, 'https://shop.example/store')
 
   const invalidArgs: [Partial<BenchArguments>, RegExp][] = [
     [{ p: '0,1.2' }, /--p must be a number 0\.\.1, got "1\.2"/],
@@ -126,8 +127,8 @@ t.test('options are parsed, and each error names the option, the rule, and the v
     [{ seconds: '0' }, /--seconds must be a number 0\.1\.\.3600, got "0"/],
     [{ rate: '-1' }, /--rate must be a number/],
     [{ cache: 'maybe' }, /--cache must be one of on, off, both, got "maybe"/],
-    [{ url: 'ftp://x' }, /--url must be an http or https URL without a path, got "ftp:\/\/x"/],
-    [{ url: 'http://u:p@x/shop?a=b' }, /--url must be an http or https URL without a path, user name or password$/],
+    [{ url: 'ftp://x' }, /^--url is invalid: the shop's URL must be like https:/],
+    [{ url: 'http://u:p@x/shop?a=b' }, /^--url is invalid: the shop's URL can't have a query or fragment$/],
     [{ json: '' }, /--json cannot be written: the file name is empty/],
     [{ json: `${directory}/new/` }, /--json cannot be written: ENOENT: no such directory/],
     [{ json: `${directory}/a`, csv: `${directory}/./a` }, /each output needs its own file, got .*\/a twice/],
@@ -204,11 +205,50 @@ t.test('an existing shop keeps its stock, because purchases are either returned 
   t.match(withReturns, { result: { runs: [{ soldOut: 0 }, { soldOut: 0, refused: 0 }] }, stock: lowStock })
   t.ok(withReturns.orders > 100)
 
-  const message = /^can't benchmark http:\/\/shop: it doesn't accept returns, .* Use --p 0 to measure only lookups$/
+  const message = /^can't benchmark http:\/\/shop: it doesn't accept returns .* Use --p 0 to measure only lookups$/
   t.match(await measure('0,0.8', false), { result: { name: 'ConnectionError', message }, orders: 0, stock: lowStock })
   const lookups = await measure('0', false)
   t.ok(benchmarkPassed(lookups.result as BenchmarkResult))
   t.match(lookups, { result: { runs: [{ iterations: 400 }] }, orders: 0, stock: lowStock })
+})
+
+t.test('the token comes from BAZAAR_TOKEN, and only with --url', async t => {
+  t.equal(parseBenchOptions({ url: 'http://x' }, { BAZAAR_TOKEN: 'secret\n' }).token, 'secret')
+  t.equal(parseBenchOptions({ url: 'http://x' }, { BAZAAR_TOKEN: '', ADMIN_TOKEN: 'secret' }).token, undefined)
+  t.equal(parseBenchOptions({}, { BAZAAR_TOKEN: 'secret' }).token, undefined)
+})
+
+/** Benchmarks a shop without stock, where each request takes 1 ms. Counts the units that it added and ordered. */
+async function benchmarkEmptyShop(t: Test, args: BenchArguments) {
+  let now = 0
+  t.intercept(performance, 'now', { value: () => now })
+  const delayMs = () => {
+    now += 1
+    return 0
+  }
+
+  const shop = new FakeShop({ products: defaultProducts.map(product => ({ ...product, quantity: 0 })), delayMs })
+  const options = parseBenchOptions({ url: 'http://x', p: '0,0.3,1', ...args })
+  const { runs, warmUp } = await runBenchmark(options, cache => shop.createTarget(cache, options.clients))
+
+  return {
+    added: shop.orders.reduce((sum, { type, quantity }) => sum + (type === 'sell' ? quantity : 0), 0),
+    ordered: runs.reduce((sum, { order }) => sum + order.count, warmUp.orders),
+    missed: runs.reduce((sum, { soldOut, refused }) => sum + soldOut + refused, 0),
+  }
+}
+
+for (const args of [{ iterations: '33' }, { iterations: '33', rate: '100000' }]) {
+  t.test(`an existing shop gets exactly the stock that is ordered with ${JSON.stringify(args)}`, async t => {
+    const { added, ordered, missed } = await benchmarkEmptyShop(t, args)
+    t.strictSame([added, missed], [ordered, 0])
+  })
+}
+
+t.test("a timed run's stock follows from the warm-up's pace", async t => {
+  const { added, ordered, missed } = await benchmarkEmptyShop(t, { seconds: '2', clients: '1' })
+  t.equal(missed, 0)
+  t.ok(added > 2 * ordered && added < 4 * ordered, `${added} units for ${ordered} orders`)
 })
 
 t.test('errors, mismatched orders, and wrong stock fail the benchmark', async t => {

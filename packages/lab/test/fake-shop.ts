@@ -64,6 +64,7 @@ export class FakeShop {
       initialProducts: await shopper.products(),
       orders: [],
       network: summarizeLatencies([0.1]),
+      findOrderObstacle: async () => null,
     }
   }
 

@@ -8,6 +8,7 @@ type Proxy = (forward: () => Promise<Order>, request: OrderRequest) => Promise<O
 const limits = { delayMs: 1, timeoutMs: 50, rateLimitedTimeoutMs: 60_000 }
 const patientLimits = { ...limits, timeoutMs: 60_000 }
 const cleanup = { add: () => {}, shouldWaitForWork: false }
+const tenOfEach = defaultProducts.flatMap(({ name }) => Array<string>(10).fill(name))
 const buyTux = { name: 'Tux', quantity: 1, type: 'buy' } as const
 
 const proxyError = (status?: number, retryAfterMs?: number): Error =>
@@ -27,7 +28,7 @@ async function setUp(t: Test, retryLimits = patientLimits) {
   const network: { proxy: Proxy } = { proxy: forward => forward() }
   const order = (request: OrderRequest, key: string) =>
     (faults.shift() ?? network.proxy)(() => target.shopper.order(request, key), request)
-  const stock = new TemporaryStock({ ...target, shoppers: [{ ...target.shopper, order }] }, retryLimits)
+  const stock = new TemporaryStock({ ...target, shoppers: [{ ...target.shopper, order }] }, cleanup, retryLimits)
   const printed = t.capture(console, 'error')
 
   return { shop, stock, faults, network, getOutput: () => printed().map(({ args }) => args[0]) }
@@ -38,8 +39,8 @@ t.test('each adjustment is applied once, whichever error precedes its response',
   const errors = [proxyError(429), proxyError(502), proxyError(408), new BazaarError('NO_QUORUM', 'no leader')]
 
   faults.push(loseResponse, ...errors.map(rejectWith))
-  t.ok(await stock.add(cleanup))
-  t.equal(shop.stock.get('Tux')?.quantity, 1_001_000)
+  t.ok(await stock.add(tenOfEach))
+  t.equal(shop.stock.get('Tux')?.quantity, 1_010)
 
   faults.push(loseResponse, ...errors.map(rejectWith))
   t.equal(await stock.restore(), 'restored')
@@ -47,9 +48,19 @@ t.test('each adjustment is applied once, whichever error precedes its response',
   t.strictSame(stock.target.orders, shop.orders)
 })
 
+t.test('stock that is left over counts toward the next addition', async t => {
+  const { shop, stock } = await setUp(t)
+  await stock.add(['Tux', 'Tux', 'Whale'])
+  await stock.add(['Tux', 'Whale', 'Tux'], ['Tux'])
+
+  const added = shop.orders.map(({ name, quantity }) => `${quantity} ${name}`)
+  t.strictSame(added, ['2 Tux', '1 Whale', '1 Tux'])
+  t.equal(await stock.restore(), 'restored')
+})
+
 t.test('a measured order is not retried, but settled by its key before the stock is restored', async t => {
   const { shop, stock, faults } = await setUp(t)
-  await stock.add(cleanup)
+  await stock.add(tenOfEach)
 
   faults.push(loseResponse, rejectWith(proxyError(504)), rejectWith(proxyError(429)))
   for (const key of ['placed', 'lost', 'limited']) await t.rejects(stock.target.shopper.order(buyTux, key))
@@ -58,12 +69,12 @@ t.test('a measured order is not retried, but settled by its key before the stock
   faults.push(rejectWith(proxyError(429)))
   t.equal(await stock.restore(), 'restored')
   t.strictSame([...shop.stock.values()], defaultProducts)
-  t.match(shop.orders.slice(3, 6), [buyTux, buyTux, { quantity: 999_998 }], 'a rate-limited order is not sent again')
+  t.match(shop.orders.slice(3, 6), [buyTux, buyTux, { quantity: 8 }], 'a rate-limited order is not sent again')
 })
 
 t.test('a rate limit may outlast the usual timeout, and its Retry-After is followed', async t => {
   const { stock, faults } = await setUp(t, limits)
-  await stock.add(cleanup)
+  await stock.add(tenOfEach)
 
   const limited = rejectWith(proxyError(429, limits.timeoutMs))
   faults.push(limited, limited, limited)
@@ -74,16 +85,16 @@ t.test('a rate limit may outlast the usual timeout, and its Retry-After is follo
 
 t.test("without progress, each product's surplus is printed once, with a way to remove it", async t => {
   const { stock, network, getOutput } = await setUp(t, limits)
-  await stock.add(cleanup)
+  await stock.add(tenOfEach)
 
   network.proxy = rejectWith(proxyError(502))
   await t.rejects(stock.target.shopper.order(buyTux, 'unanswered'))
   t.strictSame([await stock.restore(), await stock.restore()], ['unreachable', 'unreachable'])
   t.strictSame(getOutput(), [
     `bazaar: couldn't restore the stock: status 502
-  Tux: 999,999 to 1,000,000 extra, 1,000 before the benchmark
-  Whale: 1,000,000 extra, 1,000 before the benchmark
-  Elephant: 1,000,000 extra, 1,000 before the benchmark
+  Tux: 9 to 10 extra, 1,000 before the benchmark
+  Whale: 10 extra, 1,000 before the benchmark
+  Elephant: 10 extra, 1,000 before the benchmark
 Check each product's stock, and remove the extra units in the admin, or with the owner's token:
   curl http://shop.test/products/NAME/stock -H "Authorization: Bearer $TOKEN" -d '{"quantity":-UNITS}'`,
   ])
@@ -91,17 +102,17 @@ Check each product's stock, and remove the extra units in the admin, or with the
 
 t.test("a rejected adjustment doesn't keep the other products from being restored", async t => {
   const { shop, stock, faults, getOutput } = await setUp(t)
-  await stock.add(cleanup)
+  await stock.add(tenOfEach)
   faults.push(rejectWith(proxyError(403)))
 
   t.equal(await stock.restore(), 'rejected')
   t.strictSame([...shop.stock.values()].slice(1), defaultProducts.slice(1))
-  t.match(getOutput(), [/: status 403\n {2}Tux: 1,000,000 extra, .*\nCheck/])
+  t.match(getOutput(), [/: status 403\n {2}Tux: 10 extra, .*\nCheck/])
 })
 
 t.test('if customers buy more than the real stock, the rest is removed, and the shortage is reported', async t => {
   const { shop, stock, getOutput } = await setUp(t)
-  await stock.add(cleanup)
+  await stock.add(tenOfEach)
   await shop.shopper().order({ ...buyTux, quantity: 1_002 }, 'a customer')
   await shop.shopper().order({ name: 'Whale', quantity: 5 }, 'another customer')
 
@@ -116,7 +127,7 @@ t.test('if customers buy more than the real stock, the rest is removed, and the 
 t.test('stock that was added without a response is removed too', async t => {
   const { shop, stock, network } = await setUp(t, limits)
   network.proxy = loseResponse
-  await t.rejects(stock.add(cleanup), { name: 'ConnectionError', message: /^couldn't add stock for the benchmark: / })
+  await t.rejects(stock.add(tenOfEach), { name: 'ConnectionError', message: /^couldn't add stock for the benchmark: / })
 
   network.proxy = forward => forward()
   t.equal(await stock.restore(), 'restored')

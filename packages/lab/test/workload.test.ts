@@ -514,6 +514,31 @@ t.test('an existing shop may have 15,000 products, and a proxy that closes each 
   })
 })
 
+t.test('a token is sent with a warning if it goes to another host over plain HTTP', async t => {
+  const events: unknown[] = []
+  const url = await serve(t, (request, response) => {
+    events.push(request.headers.authorization)
+    response.end(JSON.stringify({ data: defaultProducts }))
+  })
+  mockDns(t, onFound => setImmediate(onFound))
+  t.capture(console, 'error', (message: string) => void events.push(message))
+
+  const connect = async (url: string, BAZAAR_TOKEN?: string) => {
+    const options = parseBenchOptions({ url }, { BAZAAR_TOKEN })
+    await withCleanup(cleanup => openBenchmarkTarget('deployed', options, cleanup))
+    return events.splice(0)
+  }
+
+  const remoteUrl = url.replace('127.0.0.1', 'shop.test')
+  const warning = 'bazaar: sending BAZAAR_TOKEN over plain HTTP; prefer https://'
+  t.strictSame(await connect(remoteUrl, 'secret'), [warning, 'Bearer secret'])
+  t.strictSame(await connect(url, 'secret'), ['Bearer secret'])
+  t.strictSame(await connect(remoteUrl), [undefined])
+
+  await t.rejects(connect(remoteUrl.replace('http:', 'https:'), 'secret'), { message: /doesn't support TLS$/ })
+  t.strictSame(events, [])
+})
+
 t.test("the client reports a proxy's rejection or silence, and never retries", async t => {
   const paths: unknown[] = []
   const url = await serve(t, (request, response) => {

@@ -21,7 +21,7 @@ export const benchCommand = defineCommand({
   },
   args: benchArguments,
   run: async ({ args }) => {
-    const options = parseBenchOptions(args)
+    const options = parseBenchOptions(args, process.env)
     const { evaluationFile, plotFile } = options
 
     // The plotting packages are loaded first, so that a missing one is reported before the measurement starts.

@@ -61,6 +61,12 @@ export function createCheckoutClient(url: string, token?: string, timeoutMs?: nu
       return replicas.some(replica => replica.role === 'leader' && replica.format >= 2)
     },
     hasReservations: async () => (await send<OrderDetails[]>('GET', '/orders?state=held&limit=1')).length > 0,
+    /** A classroom demo and an older release have no such route, and no online store. */
+    async hasOnlineStore(): Promise<boolean> {
+      const store = await send<{ state: string }>('GET', '/store').catch(nullOnReason('ROUTE_NOT_FOUND'))
+      return store !== null && store.state !== 'none'
+    },
+    hasOrdersPermission: async () => (await send('GET', '/orders?limit=1').catch(nullOnReason('FORBIDDEN'))) !== null,
     /** How many products the frontend cache can hold, or undefined if the response doesn't say. */
     cacheSize: async () => (await send<ClusterStatus>('GET', '/cluster')).frontend?.cache?.entriesMax,
     close: () => connection.close(),

@@ -22,6 +22,8 @@ export interface ExperimentOptions {
   stallDetector: StallDetector
 }
 
+type Client = { shopper: Shopper; random: SeededRandom }
+
 const maxErrorMessages = 5
 
 /** How long a client waits after an error, so that it doesn't flood a shop that is down. */
@@ -51,16 +53,19 @@ export class Experiment {
   readonly #cache = { hits: 0, misses: 0 }
   readonly #errorMessages: string[] = []
   readonly #options: ExperimentOptions
-  readonly #clients: { shopper: Shopper; random: SeededRandom }[]
+  readonly #clients: Client[]
   #elapsedMs = 0
 
   constructor(shoppers: readonly Shopper[], options: ExperimentOptions) {
-    const sharedRandom = options.ratePerSecond === null ? null : createSeededRandom(options.seed)
     this.#options = options
-    this.#clients = shoppers.map((shopper, index) => ({
-      shopper,
-      random: sharedRandom ?? createSeededRandom(options.seed, index),
-    }))
+    this.#clients = this.#assignRandoms(shoppers)
+  }
+
+  /** Predicts the product of each order in every client's first `iterations`, without running them. */
+  *predictOrders(iterations: number): Generator<string> {
+    const { products, p } = this.#options
+    const shoppers = this.#clients.map(({ shopper }) => shopper)
+    for (const { random } of this.#assignRandoms(shoppers)) yield* drawOrders(random, products, p, iterations)
   }
 
   /** The latencies of whole iterations, with one entry for each call of `run`. */
@@ -104,6 +109,12 @@ export class Experiment {
 
   readonly #isStopped = (): boolean => this.#options.stallDetector.hasStalled || isInterrupted()
 
+  #assignRandoms(shoppers: readonly Shopper[]): Client[] {
+    const { ratePerSecond, seed } = this.#options
+    const sharedRandom = ratePerSecond === null ? null : createSeededRandom(seed)
+    return shoppers.map((shopper, index) => ({ shopper, random: sharedRandom ?? createSeededRandom(seed, index) }))
+  }
+
   async #runClosedLoop(length: RunLength, startedAt: number): Promise<void> {
     const clients = this.#clients.map(async ({ shopper, random }) => {
       await this.#runClient(shopper, createClosedLoopPacer(length, startedAt), random)
@@ -137,9 +148,7 @@ export class Experiment {
       const startedAt = await pace()
       if (startedAt === null || this.#isStopped()) return
 
-      // Both random numbers are drawn up front, so that errors and timing can't change the sequence for a given seed.
-      const name = random.pick(this.#options.products)
-      const wantsToOrder = random.next() < this.#options.p
+      const { name, wantsToOrder } = drawIteration(random, this.#options.products, this.#options.p)
 
       try {
         await this.#runIteration(shopper, startedAt, name, wantsToOrder)
@@ -187,5 +196,23 @@ export class Experiment {
 
     this.#counts.givenUp = true
     this.#errorMessages.push(`no successful response for ${stallDetector.timeoutMs / 1000} s, so the run was aborted`)
+  }
+}
+
+/** Both random numbers are drawn up front, so that errors and timing can't change the sequence for a given seed. */
+export function drawIteration(random: SeededRandom, products: readonly string[], p: number) {
+  return { name: random.pick(products), wantsToOrder: random.next() < p }
+}
+
+/** Yields the product of each of the next `iterations` that places an order. */
+export function* drawOrders(
+  random: SeededRandom,
+  products: readonly string[],
+  p: number,
+  iterations: number,
+): Generator<string> {
+  for (let iteration = 0; iteration < iterations; iteration += 1) {
+    const { name, wantsToOrder } = drawIteration(random, products, p)
+    if (wantsToOrder) yield name
   }
 }

@@ -42,7 +42,11 @@ t.test('a connection supports TLS', { skip: openssl.status !== 0 && 'no openssl'
     { status: 200 },
     "a local server's certificate is not verified",
   )
-  t.match(await send(openConnection(t, url), '/'), { message: /^GET \/: self-signed certificate/ }, "a remote server's is")
+  t.match(
+    await send(openConnection(t, url), '/'),
+    { message: /^GET \/: self-signed certificate/ },
+    "a remote server's is",
+  )
 
   const trusted = getCACertificates()
   t.teardown(() => setDefaultCACertificates(trusted))

@@ -1,8 +1,9 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { progress } from '@bazaar/cli/terminal'
-import { ConnectionError, type Order, type Product, shopSettings } from '@bazaar/contract'
-import { createCheckoutClient, type Shopper } from '../../workload/checkout-client.ts'
+import { isLocalMachineAddress } from '@bazaar/client'
+import { BazaarError, ConnectionError, type Order, type Product, shopSettings } from '@bazaar/contract'
+import { type CheckoutClient, createCheckoutClient, type Shopper } from '../../workload/checkout-client.ts'
 import type { CleanupStack } from '../../workload/cleanup.ts'
 import { type LatencySummary, summarizeLatencies } from '../../workload/statistics.ts'
 import { startTestCluster } from '../../workload/test-cluster.ts'
@@ -22,18 +23,21 @@ export async function openBenchmarkTarget(
   cacheEntries: number = shopSettings.cache.defaultValue,
 ) {
   progress.startStage('connecting to the shop', null)
-  const { preload, clients } = options
+  const { preload, clients, token } = options
   const cacheSize = cache === 'off' ? 0 : cacheEntries
   const url = options.url ?? (await startTestCluster({ cache: cacheSize, preload }, cleanup)).url
 
-  const shoppers = Array.from({ length: clients }, () => createCheckoutClient(url))
-  for (const { close } of shoppers) cleanup.add(close)
-  const shopper = shoppers[0] as Shopper
+  if (token !== undefined && url.startsWith('http:') && !isLocalMachineAddress(new URL(url).hostname)) {
+    progress.clear()
+    console.error('bazaar: sending BAZAAR_TOKEN over plain HTTP; prefer https://')
+  }
 
-  const failWith = ({ message }: Error): never => {
-    // Few users would understand OpenSSL's message about a server without TLS.
-    const reason = message.includes('SSL routines') ? "the server doesn't support TLS" : message
-    throw new ConnectionError(`can't benchmark ${url}: ${reason}`)
+  const shoppers = Array.from({ length: clients }, () => createCheckoutClient(url, token))
+  for (const { close } of shoppers) cleanup.add(close)
+  const shopper = shoppers[0] as CheckoutClient
+
+  const failWith = (error: Error): never => {
+    throw new ConnectionError(`can't benchmark ${url}: ${explainError(error)}`)
   }
 
   const initialProducts: readonly Product[] = await shopper.products().catch(failWith)
@@ -43,12 +47,28 @@ export async function openBenchmarkTarget(
   return {
     url,
     cache,
-    shopper,
+    shopper: shopper as Shopper,
     shoppers: shoppers as Shopper[],
     initialProducts,
     orders,
     network: await measureNetworkLatency(url),
+    /** Returns why the benchmark must not order with its token, or null. Without a token, the shop itself refuses. */
+    findOrderObstacle: async () => (token === undefined ? null : findOrderObstacle(shopper).catch(failWith)),
   }
+}
+
+function explainError(error: Error): string {
+  if (error instanceof BazaarError && error.reason === 'UNAUTHORIZED') return "BAZAAR_TOKEN isn't a token of this shop"
+
+  // Few users would understand OpenSSL's message about a server without TLS.
+  return error.message.includes('SSL routines') ? "the server doesn't support TLS" : error.message
+}
+
+async function findOrderObstacle(client: CheckoutClient): Promise<string | null> {
+  if (await client.hasOnlineStore()) return 'it has an online store, whose customers could buy the extra stock'
+
+  // A token that can only add stock couldn't remove it again.
+  return (await client.hasOrdersPermission()) ? null : 'BAZAAR_TOKEN lacks the orders permission'
 }
 
 /** Measures the network round-trip time in ms by timing several TCP handshakes. */

@@ -15,6 +15,7 @@ import { TemporaryStock } from './temporary-stock.ts'
 
 export type BenchmarkResult = Awaited<ReturnType<typeof measureAndVerify>>
 export type BenchmarkRun = ReturnType<Experiment['getResult']> & { p: number; cache: CacheMode; clients: number }
+type WarmUpPace = { iterationMs: number; lookupMs: number; orderMs: number }
 type Session = Awaited<ReturnType<typeof startSession>>
 
 /** Total warm-up iterations for a new test shop. Until V8 has compiled the code, requests take twice as long. */
@@ -23,6 +24,9 @@ const testShopWarmUpIterations = 20_000
 /** Warm-up iterations per client for an existing shop (--url), which is already running and needs only a few. */
 const deployedWarmUpIterations = 200
 const maxWarmUpSeconds = 10
+
+/** A timed run (--url) gets stock for this many times the warm-up's pace, because it runs faster once V8 is warm. */
+const maxSpeedup = 3
 
 /** The benchmark is aborted after this long without a successful response. 30 s is enough to survive a shop restart. */
 const stallTimeoutsMs = { warmUp: 1_000, run: 30_000 }
@@ -54,12 +58,12 @@ export function runBenchmark(
 
 async function measureAndVerify(sessions: readonly Session[], options: BenchOptions) {
   const { url, seed, ratePerSecond, preload, cacheModes, clients } = options
-  const { iterationMs, ...warmUp } = await warmUpShops(sessions, options)
+  const { pace, ...warmUp } = await warmUpShops(sessions, options)
 
   // CPU contention can't be measured with a local --url, because that shop would count as another program.
   const isLocalUrl = url !== null && isLocalMachineAddress(new URL(url).hostname)
   const getContention = isLocalUrl ? null : monitorCpuContention()
-  const groups = await measure(sessions, options, iterationMs)
+  const groups = await measure(sessions, options, pace)
   const runs = groups.flat().map(({ p, cache, experiment }) => ({ p, cache, clients, ...experiment.getResult() }))
 
   const disturbance = getContention?.() ?? null
@@ -107,6 +111,10 @@ async function warmUpShops(sessions: readonly Session[], { url, probabilities, c
   )
 
   const iterations = url === null ? Math.ceil(testShopWarmUpIterations / clients) : deployedWarmUpIterations
+  for (const [index, session] of sessions.entries()) {
+    await session.addStock((experiments[index] as Experiment).predictOrders(iterations))
+  }
+
   progress.startStage('warming up', iterations * clients * sessions.length)
   await runInSlices([experiments], { iterations, seconds: maxWarmUpSeconds }, minSlicesForCi95)
 
@@ -120,15 +128,20 @@ async function warmUpShops(sessions: readonly Session[], { url, probabilities, c
     errors,
     errorMessages,
   }))
-  return { ...sumFields(counts), iterationMs: Math.max(...results.map(result => result.lookupAndOrder.mean ?? 0)) }
+  const getSlowestMs = (kind: 'lookupAndOrder' | 'lookup' | 'order'): number =>
+    Math.max(...results.map(result => result[kind].mean ?? 0))
+  const pace = {
+    iterationMs: getSlowestMs('lookupAndOrder'),
+    lookupMs: getSlowestMs('lookup'),
+    orderMs: getSlowestMs('order'),
+  }
+
+  return { ...sumFields(counts), pace }
 }
 
 /** Measures every shop at every order probability. Returns one group for each probability. */
-async function measure(
-  sessions: readonly Session[],
-  { probabilities, runLength, ratePerSecond, clients }: BenchOptions,
-  iterationMs: number,
-) {
+async function measure(sessions: readonly Session[], options: BenchOptions, pace: WarmUpPace) {
+  const { probabilities, runLength, ratePerSecond, clients } = options
   const groups = probabilities.map(p =>
     sessions.map(({ cache, createExperiment, stallDetector }) => ({
       p,
@@ -137,18 +150,34 @@ async function measure(
     })),
   )
 
+  for (const { cache, addStock, products } of sessions) {
+    const runs = groups.flat().filter(run => run.cache === cache)
+    const orderedNames = runs.map(({ p, experiment }) => experiment.predictOrders(estimateIterations(p, options, pace)))
+
+    // A timed run may outrun the estimate and order any product, so the shop must accept a return of each.
+    await addStock(...orderedNames, Number.isFinite(runLength.seconds) ? products : [])
+  }
+
   const runCount = groups.flat().length
   if (Number.isFinite(runLength.seconds)) progress.startTimedStage('measuring', runCount * runLength.seconds)
   else progress.startStage('measuring', runCount * runLength.iterations * clients)
 
   // At a fixed rate, a run stays in one piece, because each pause would let an overloaded shop clear its backlog.
-  const sliceCount = ratePerSecond === null ? countSlices(runLength, iterationMs) : 1
+  const sliceCount = ratePerSecond === null ? countSlices(runLength, pace.iterationMs) : 1
   const experiments = groups.map(group => group.map(({ experiment }) => experiment))
   await runInSlices(experiments, runLength, sliceCount).catch(error => {
     if (!isInterrupted()) throw error
   })
 
   return groups
+}
+
+/** How many iterations a client can get through at the order probability `p`. */
+function estimateIterations(p: number, options: BenchOptions, { lookupMs, orderMs }: WarmUpPace): number {
+  const { runLength, ratePerSecond, clients } = options
+  const perSecond = ratePerSecond === null ? (maxSpeedup * 1000) / (lookupMs + p * orderMs) : ratePerSecond / clients
+
+  return Math.min(runLength.iterations, Math.ceil(runLength.seconds * perSecond))
 }
 
 function estimateSaving(cached: Experiment, uncached: Experiment): Estimate {
@@ -160,11 +189,19 @@ function estimateSaving(cached: Experiment, uncached: Experiment): Estimate {
 async function startSession(target: BenchmarkTarget, options: BenchOptions, cleanup: CleanupStack) {
   const { url, probabilities, seed } = options
   const placesOrders = probabilities.some(p => p > 0)
-  const temporaryStock = url !== null && placesOrders ? new TemporaryStock(target) : null
-  if (temporaryStock !== null && !(await temporaryStock.add(cleanup))) {
-    throw new ConnectionError(
-      `can't benchmark ${url}: it doesn't accept returns, so the benchmark would buy its products for real. ` +
-        'Use --p 0 to measure only lookups',
+  const temporaryStock = url !== null && placesOrders ? new TemporaryStock(target, cleanup) : null
+  const refuse = (reason: string): never => {
+    throw new ConnectionError(`can't benchmark ${url}: ${reason}. Use --p 0 to measure only lookups`)
+  }
+
+  const obstacle = placesOrders ? await target.findOrderObstacle() : null
+  if (obstacle !== null) refuse(obstacle)
+
+  const addStock = async (...orderedNames: Iterable<string>[]): Promise<void> => {
+    if (temporaryStock === null || (await temporaryStock.add(...orderedNames))) return
+    refuse(
+      "it doesn't accept returns unless BAZAAR_TOKEN has the stock permission, " +
+        'so the benchmark would buy its products for real',
     )
   }
 
@@ -182,7 +219,8 @@ async function startSession(target: BenchmarkTarget, options: BenchOptions, clea
     return { verified, stock, leftExtraStock: outcome !== 'restored' }
   }
 
-  return { ...target, createExperiment, check, stallDetector: new StallDetector(stallTimeoutsMs.run) }
+  const stallDetector = new StallDetector(stallTimeoutsMs.run)
+  return { ...target, products, addStock, createExperiment, check, stallDetector }
 }
 
 async function checkStock({ shopper, initialProducts, orders }: BenchmarkTarget) {

@@ -11,6 +11,7 @@ import {
 import { ConnectionError } from '@bazaar/contract'
 import { orderOneUnit, type Shopper } from '../../workload/checkout-client.ts'
 import { withCleanup } from '../../workload/cleanup.ts'
+import { drawIteration, drawOrders } from '../../workload/experiment.ts'
 import { createSeededRandom } from '../../workload/seeded-random.ts'
 import type { BenchOptions } from '../bench-options.ts'
 import { createLabReport, type LabReport } from '../report.ts'
@@ -43,8 +44,12 @@ export function runCacheReplacement(options: BenchOptions): Promise<CacheReplace
     if (options.url === null) return traceCacheReplacement(target, runLength.iterations, orderProbability, seed)
 
     // In an existing shop (--url), test orders are placed only if the stock can be restored afterward.
-    const stock = new TemporaryStock(target)
-    const p = (await stock.add(cleanup)) ? orderProbability : 0
+    const stock = new TemporaryStock(target, cleanup)
+    const products = target.initialProducts.map(({ name }) => name)
+    const orderedNames = drawOrders(createSeededRandom(seed), products, orderProbability, runLength.iterations)
+    const canOrder = (await target.findOrderObstacle()) === null && (await stock.add(orderedNames))
+
+    const p = canOrder ? orderProbability : 0
     const trace = await traceCacheReplacement(stock.target, runLength.iterations, p, seed)
     if ((await stock.restore()) !== 'restored') throw new ConnectionError("the stock couldn't be restored")
     return trace
@@ -72,7 +77,7 @@ export async function traceCacheReplacement(
 
   const steps: CacheReplacementStep[] = []
   for (let lookup = 0; lookup < lookupCount && !isInterrupted(); lookup += 1) {
-    const name = random.pick(products)
+    const { name, wantsToOrder } = drawIteration(random, products, p)
     const { hit, product } = await shopper.lookUp(name)
     if (hit === null) {
       throw new ConnectionError("can't tell cache hits from misses: the responses have no Cache-Status header")
@@ -82,7 +87,7 @@ export async function traceCacheReplacement(
     steps.push({ name, event: hit ? 'hit' : 'miss', expected: wasCached ? 'hit' : 'miss', ...cacheState })
     progress.increment()
 
-    const shouldOrder = random.next() < p && product.quantity > 0
+    const shouldOrder = wantsToOrder && product.quantity > 0
     const order = shouldOrder ? await orderOneUnit(shopper, name, randomUUID()) : null
     if (order === null) continue
 

@@ -21,23 +21,33 @@ export class TemporaryStock {
   readonly #limits: typeof stockRetryLimits
   #outcome: Promise<RestoreOutcome> | null = null
 
-  constructor(target: BenchmarkTarget, limits = stockRetryLimits) {
+  /** `cleanup` restores the stock at the latest. */
+  constructor(target: BenchmarkTarget, cleanup: CleanupStack, limits = stockRetryLimits) {
     const shoppers = target.shoppers.map(shopper => this.#ledger.track(shopper))
     this.target = { ...target, shoppers, shopper: shoppers[0] as Shopper }
     this.#limits = limits
-  }
 
-  /** Adds the stock, which `cleanup` restores at the latest. Returns false if restocking requires a token. */
-  async add(cleanup: CleanupStack): Promise<boolean> {
     // On Ctrl-C, pending orders must finish first. Otherwise they would change the stock after it has been restored.
     cleanup.shouldWaitForWork = true
     cleanup.add(() => this.restore())
     process.on('exit', this.#reportEarlyExit)
-    progress.startStage('adding stock', this.target.initialProducts.length)
+  }
 
+  /**
+   * Makes sure that there is an extra unit for each time that a product is named. It adds no more, because every unit
+   * stays in the shop's reports as a return and a sale. Returns false if the shop doesn't allow returns.
+   */
+  async add(...orderedNames: Iterable<string>[]): Promise<boolean> {
+    const needed = new Map<string, number>()
+    for (const names of orderedNames) {
+      for (const name of names) needed.set(name, (needed.get(name) ?? 0) + 1)
+    }
+
+    progress.startStage('adding stock', needed.size)
     try {
-      for (const { name } of this.target.initialProducts) {
-        await this.#place({ name, quantity: maxQuantity, type: 'sell' }, randomUUID(), isInterrupted)
+      for (const [name, units] of needed) {
+        const quantity = Math.min(units, maxQuantity) - this.#ledger.getSurplus(name)
+        if (quantity > 0) await this.#place({ name, quantity, type: 'sell' }, randomUUID(), isInterrupted)
         progress.increment()
       }
       return true

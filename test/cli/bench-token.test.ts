@@ -1,0 +1,48 @@
+import t from 'tap'
+import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
+import { TestShop } from '../support/test-shop.ts'
+import '../support/build.ts'
+
+const { args, environment } = storeOptions(await startStripe(t))
+const shop = new TestShop(t, { args: [...args, '--orders', 'token'], environment })
+await shop.up()
+
+function bench(token: string, ...options: string[]) {
+  shop.environment.BAZAAR_TOKEN = token
+  return shop.run('bench', '--url', shop.url, '--iterations', '20', ...options)
+}
+
+const fetchLatestOrder = () => shop.requestOrThrow('GET', '/orders?limit=1')
+const fetchStock = () => shop.requestOrThrow('GET', '/products')
+const createToken = async (name: string, may: string[]): Promise<string> =>
+  (await shop.requestOrThrow('POST', '/tokens', { name, may })).token
+
+t.test('a token that is wrong or lacks a permission changes nothing', async t => {
+  const cases: [token: string, message: RegExp][] = [
+    ['wrong', /BAZAAR_TOKEN isn't a token of this shop/],
+    [await createToken('stock', ['stock']), /BAZAAR_TOKEN lacks the orders permission/],
+    [await createToken('orders', ['orders']), /unless BAZAAR_TOKEN has the stock permission/],
+  ]
+
+  for (const [token, stderr] of cases) t.match(await bench(token), { status: 1, stderr })
+  t.strictSame(await fetchLatestOrder(), [])
+})
+
+t.test('a token lets bench order from a closed shop', async t => {
+  const token = await createToken('bench', ['orders', 'stock'])
+  const stock = await fetchStock()
+
+  t.match(await bench(token), { status: 0, stdout: /all checks passed\n$/, stderr: /^$/ })
+  t.match(await bench(token, '--replacement'), { status: 0, stdout: /^\w+ .*×/m })
+  t.strictSame(await fetchStock(), stock)
+})
+
+t.test("even the owner's token orders nothing from a shop with an online store", async t => {
+  await openStore(shop)
+  const latestOrder = await fetchLatestOrder()
+
+  t.match(await bench(shop.adminToken), { status: 1, stderr: /it has an online store, .* Use --p 0 / })
+  t.match(await bench(shop.adminToken, '--p', '0'), { status: 0 })
+  t.match(await bench(shop.adminToken, '--replacement'), { status: 0 })
+  t.strictSame(await fetchLatestOrder(), latestOrder)
+})
