@@ -220,8 +220,11 @@ t.test('the token comes from BAZAAR_TOKEN, and only with --url', async t => {
 
 /** Benchmarks a shop without stock, where each request takes 1 ms. Counts the units that it added and ordered. */
 async function benchmarkEmptyShop(t: Test, args: BenchArguments) {
+  // `t.intercept` records a stack trace for each call, which is too slow for thousands of iterations.
   let now = 0
-  t.intercept(performance, 'now', { value: () => now })
+  performance.now = () => now
+  t.teardown(() => Reflect.deleteProperty(performance, 'now'))
+
   const delayMs = () => {
     now += 1
     return 0
