@@ -69,9 +69,26 @@ const instance: DeployedInstance = {
   ...{ httpUrl: null, url: null, commit: '', volume: null },
 }
 
+t.test("a commit without an installer needs this checkout's, which must be pushed", async t => {
+  const older = commitWithFormat(null)
+  mkdirSync(join(repository, 'infra/instance'), { recursive: true })
+  writeFileSync(join(repository, 'infra/instance/install.sh'), '')
+  const newer = commitWithFormat(null)
+  const unpushed = 'f'.repeat(40)
+  const check = (commit: string, fallback: string | null) => checkCommit({ url, key: null }, commit, fallback)
+
+  t.equal(await check(newer, unpushed), `${newer.slice(0, 12)} is in ${url}`)
+  t.equal(
+    await check(older, newer),
+    `${older.slice(0, 12)} is in ${url}, and uses the installer of ${newer.slice(0, 12)}`,
+  )
+  await t.rejects(check(older, unpushed), { message: /has no installer .* can't fetch commit f{40} .* Is it pushed/ })
+  await t.rejects(check(older, null), { message: /has no installer .* isn't committed/ })
+})
+
 t.test("a private repository isn't mistaken for a public one because of the user's own credentials", async t => {
   const commit = commitWithFormat(null)
-  t.match(await checkCommit({ url, key: null }, commit), `${commit.slice(0, 12)} is in ${url}`)
+  t.match(await checkCommit({ url, key: null }, commit, null), `${commit.slice(0, 12)} is in ${url}`)
   const authorizations: (string | undefined)[] = []
   const port = await listen(t, ({ headers }, response) => {
     authorizations.push(headers.authorization)
@@ -90,13 +107,13 @@ t.test("a private repository isn't mistaken for a public one because of the user
 
   for (const name of ['mine', 'other']) {
     const expectedError = { message: /can't fetch commit .* without a key\. .* needs --repository-key\./ }
-    await t.rejects(checkCommit({ url: `${privateUrl}/${name}`, key: null }, commit), expectedError, name)
+    await t.rejects(checkCommit({ url: `${privateUrl}/${name}`, key: null }, commit, null), expectedError, name)
   }
 
   t.ok(authorizations.length > 0)
   t.same(new Set(authorizations), new Set([undefined]), 'no key was tried')
 
-  const checkWithKey = (key: string) => checkCommit({ url: `${privateUrl}/other`, key }, commit)
+  const checkWithKey = (key: string) => checkCommit({ url: `${privateUrl}/other`, key }, commit, null)
   await t.rejects(checkWithKey('token'), { message: /with the key\. .*does the key have read access/ })
   await t.rejects(checkWithKey('robot:to:ken'), { message: /with the key/ })
 
@@ -106,7 +123,7 @@ t.test("a private repository isn't mistaken for a public one because of the user
   t.same(credentials, new Set(['', 'x-access-token:token', 'robot:to:ken']))
   await t.rejects(checkWithKey('-----BEGIN OPENSSH PRIVATE KEY-----'), { message: /deploy key needs an SSH address/ })
 
-  const overSsh = checkCommit({ url: 'git@127.0.0.1:other', key: 'token' }, commit)
+  const overSsh = checkCommit({ url: 'git@127.0.0.1:other', key: 'token' }, commit, null)
   await t.rejects(overSsh, { message: /a token needs an HTTPS URL/ })
 })
 

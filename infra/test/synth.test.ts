@@ -2,7 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { extractUserData, type Template } from '../../test/support/deploy/template.ts'
+import {
+  extractScript,
+  extractUserData,
+  synthesizeTemplate,
+  type Template,
+} from '../../test/support/deploy/template.ts'
 import { createTempDirectory } from '../../test/support/temp-directory.ts'
 import { generateSignInCode } from '../lib/sign-in.ts'
 import { repositoryRoot } from './mock-aws.ts'
@@ -25,7 +30,6 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
   const synth = [
     'node_modules/.bin/cdk',
     'synth',
-    '--quiet',
     '--output',
     tempDir,
     '-c',
@@ -34,7 +38,7 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
 
   const offline = spawnSync('unshare', ['--net', 'true']).status === 0 ? ['unshare', '--net', '--'] : []
   const [program = '', ...args] = [...offline, ...synth]
-  const { status, stderr } = spawnSync(program, args, {
+  const { status, stdout, stderr } = spawnSync(program, args, {
     cwd: join(repositoryRoot, 'infra'),
     env: { ...env, HOME: home },
     encoding: 'utf8',
@@ -47,14 +51,25 @@ t.test('cdk synth works offline without credentials, and its output passes cfn-l
     { Type: 'AWS::EC2::Image::Id', Description: 'Ubuntu 24.04 for amd64; looked up when there are credentials' },
   ])
 
+  const source = readFileSync(join(repositoryRoot, 'infra/lib/user-data.sh'), 'utf8')
+  const indentation = /^( +)set -uo pipefail$/m.exec(stdout)?.[1] ?? ''
+  t.ok(stdout.includes(source.replaceAll(/^(?=.)/gm, indentation)), 'the script is printed line by line')
+
   lint(t, 'cfn-lint', [file])
+  lintUserData(t, template)
+})
+
+t.test('the user data for a private repository passes shellcheck', async t => {
+  const context = { repository: 'git@git.example:shop', repositoryKey: '/bazaar/key', instanceProfile: 'Profile' }
+  lintUserData(t, await synthesizeTemplate({ ...context, registry: 'https://npm.example' }, createTempDirectory()))
+})
+
+function lintUserData(t: Test, template: Template): void {
   const script = join(tempDir, 'user-data.sh')
-  const [, shell = ''] =
-    /\n(#!\/bin\/bash\n[\s\S]*?)\n--\+AWS/.exec(extractUserData(template, 'https://signal.example')) ?? []
-  writeFileSync(script, shell)
+  writeFileSync(script, extractScript(extractUserData(template, 'https://signal.example')))
   lint(t, 'bash', ['-n', script])
   lint(t, 'shellcheck', [script])
-})
+}
 
 function lint(t: Test, program: string, args: string[]): void {
   const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' })

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { type ContextKey, parseDeployOptions } from '@bazaar/cli/deploy'
 import { App, Aspects } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
@@ -42,8 +43,9 @@ const baseContext: Context = {
 
 function buildSettings(context: Context) {
   const registry = 'https://packages.example'
+  const installerCommit = 'b'.repeat(40)
   const repositories = { repository: null, privateRepository: null }
-  const defaults = { account: undefined, region: undefined, ...repositories, commit: null, registry }
+  const defaults = { account: undefined, region: undefined, ...repositories, commit: null, installerCommit, registry }
   return parseStackSettings(key => ({ ...baseContext, ...context })[key as ContextKey], defaults)
 }
 
@@ -136,15 +138,6 @@ t.test('the instance is a t2.micro that requires IMDSv2, with an encrypted disk 
   t.same(getOnlyResource(template, 'AWS::EC2::EIP').Properties.InstanceId, instance)
 })
 
-t.test('each step may take twice as long as it does on a t3.micro without CPU credits', async t => {
-  const userData = getUserData(getTemplate())
-  const neededSeconds = { download_timeout: 80, build_timeout: 170, ready_timeout: 52 }
-
-  for (const [name, seconds] of Object.entries(neededSeconds)) {
-    t.ok(Number(new RegExp(`\\b${name}=(\\d+)`).exec(userData)?.[1]) >= 2 * seconds, name)
-  }
-})
-
 t.test('only burstable instance types get a credit specification', async t => {
   const credits = (instanceType: string) =>
     getOnlyResource(getTemplate({ instanceType }), 'AWS::EC2::Instance').Properties.CreditSpecification
@@ -214,14 +207,33 @@ t.test('`deploy login` makes the template that the next deployment makes, and wa
   }
 })
 
-t.test('the user data fits, runs on every boot, and starts with the settings', async t => {
+t.test('the default user data is under 8 KB, and has the script exactly as it is in the source', async t => {
+  const text = renderUserData({ ...buildSettings({}), signIn: createSignInDigest() }, 's'.repeat(550))
+  t.ok(Buffer.byteLength(text) < 8000, `${Buffer.byteLength(text)} bytes`)
+  t.ok(getUserData(getTemplate()).includes(readFileSync(new URL('../lib/user-data.sh', import.meta.url), 'utf8')))
+})
+
+t.test("user data that EC2 would reject can't be deployed, and the error names the longest setting", async t => {
+  const findSizeErrors = (context: Context) =>
+    Annotations.fromStack(createStack(context)).findError('*', Match.stringLikeRegexp('user data'))
+  const spareBytes = maxUserDataBytes - Buffer.byteLength(renderUserData(buildSettings({}), ''))
+  const withSpareBytes = (bytes: number) => ({ repository: baseContext.repository + 'r'.repeat(spareBytes - bytes) })
+
+  t.same(findSizeErrors(withSpareBytes(1000)), [])
+  t.match(
+    findSizeErrors(withSpareBytes(549)),
+    [{ entry: { data: /but EC2 accepts only 16384: shorten your settings, starting with REPOSITORY, which takes/ } }],
+    'no room for a real signal URL',
+  )
+})
+
+t.test('the user data runs on every boot, and starts with the settings', async t => {
   const text = getUserData(getTemplate({ cache: 'off', replicas: '5', domain: 'shop.example', rateLimit: '20' }))
-  t.ok(Buffer.byteLength(text) < maxUserDataBytes, `${Buffer.byteLength(text)} bytes`)
   t.match(text, /^[\n\x20-\x7e]*$/, 'plain ASCII, because its parts declare no transfer encoding')
   t.match(text, /cloud_final_modules:\n- \[scripts-user, always\]/)
   t.match(
     text,
-    /#!\/bin\/bash\nreadonly REPOSITORY='https:\/\/example.com\/bazaar.git'\nreadonly REPOSITORY_KEY=''\nreadonly COMMIT='a{40}'\n/,
+    /#!\/bin\/bash\nreadonly REPOSITORY='https:\/\/example.com\/bazaar.git'\nreadonly REPOSITORY_KEY=''\nreadonly COMMIT='a{40}'\nreadonly FALLBACK_COMMIT='b{40}'\n/,
   )
   t.match(
     text,
@@ -229,7 +241,7 @@ t.test('the user data fits, runs on every boot, and starts with the settings', a
   )
 })
 
-t.test('the user data also fits with every setting at a long value', async t => {
+t.test('the user data fits with a repository key and every setting at a long value', async t => {
   const parameterName = `/${'p'.repeat(99)}`
   const settings = buildSettings({
     repository: `https://example.com/${'r'.repeat(200)}`,

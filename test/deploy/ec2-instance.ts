@@ -48,22 +48,19 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   await instance.create()
 
   const firstCommit = await repository.head()
-  const context = { repository: 'file:///srv/bazaar', commit: firstCommit, registry: mockAwsUrl, port: String(port) }
   const cdkOutput = join(directory, 'cdk.out')
-  const httpTemplate = await synthesizeTemplate(context, cdkOutput)
-  const httpsTemplate = image.hasCaddy
-    ? await synthesizeTemplate({ ...context, domain, orders: 'open' }, cdkOutput)
-    : httpTemplate
+  const https: Record<string, string> = image.hasCaddy ? { domain, orders: 'open' } : {}
 
-  /** Returns the user data that deploys a commit. It differs from the first commit's only in the commit id. */
-  const getUserData = (commit: string, template = httpTemplate) =>
-    extractUserData(template, signalUrl + firstCommit).replaceAll(firstCommit, commit)
+  const getUserData = async (commit: string, context: Record<string, string> = {}) => {
+    const defaults = { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl, port: String(port) }
+    return extractUserData(await synthesizeTemplate({ ...defaults, ...context }, cdkOutput), signalUrl + commit)
+  }
+  const firstUserData = await getUserData(firstCommit)
 
-  /** Points user data at a private repository, whose key is in the named parameter. */
-  const withPrivateRepository = (userData: string, parameter: keyof typeof secrets, url: string) =>
-    userData
-      .replace("REPOSITORY='file:///srv/bazaar'", `REPOSITORY='${url}'`)
-      .replace("REPOSITORY_KEY=''", `REPOSITORY_KEY='${parameter}'`)
+  /** Returns the settings for a private repository, whose key is in the named parameter. */
+  const withKey = (repository: string, repositoryKey: keyof typeof secrets) => {
+    return { ...https, repository, repositoryKey, instanceProfile: 'LabInstanceProfile' }
+  }
 
   const findFilesContaining = (secret: string) => {
     const directories = '/var/log /run /etc /root /tmp /opt/bazaar /var/lib/cloud'
@@ -120,7 +117,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
 
   await step('a new instance takes orders after its first boot, and signals success', async t => {
     const startedAt = performance.now()
-    const signal = await instance.boot(getUserData(firstCommit))
+    const signal = await instance.boot(firstUserData)
     const elapsedMs = performance.now() - startedAt
 
     t.match(signal, successSignal(firstCommit))
@@ -139,7 +136,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
 
     sessionToken = responses.find(({ data }) => data).data.token
     t.match(await requestAsDeployer('/sessions'), { data: [{ name: null }] })
-    t.notMatch(JSON.stringify(httpTemplate) + instance.console(), signInCode.code)
+    t.notMatch(readFileSync(join(cdkOutput, 'Bazaar.template.json')) + instance.console(), signInCode.code)
   })
 
   await step('every process runs unprivileged, and only the frontend may bind a low port', async t => {
@@ -214,7 +211,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     await instance.stop()
     const restoreDisk = await instance.disk.failReads()
     t.match(
-      await instance.boot(getUserData(firstCommit)),
+      await instance.boot(firstUserData),
       failureSignal(/^step known_volume failed: .*reading \/dev\/xvdf: Input\/output error.*not formatted/s),
     )
 
@@ -224,7 +221,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
 
     instance.disk.corruptSuperblock()
     t.match(
-      await instance.boot(getUserData(firstCommit)),
+      await instance.boot(firstUserData),
       failureSignal(/^step known_volume failed: .*neither blank .* not formatted.*e2fsck -fy \/dev\/xvdf may/s),
     )
 
@@ -235,7 +232,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   let secondCommit = ''
   await step('deploying another commit to the same instance keeps every order and turns on HTTPS', async t => {
     secondCommit = await repository.appendAndCommit('README.md', '\n')
-    const userData = withPrivateRepository(getUserData(secondCommit, httpsTemplate), 'token', privateRepositoryUrl)
+    const userData = await getUserData(secondCommit, withKey(privateRepositoryUrl, 'token'))
 
     await instance.stop()
     t.match(await instance.boot(userData), successSignal(secondCommit))
@@ -282,6 +279,19 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     t.match(output, /^ready, with \d+ products$/m, '`deploy check` still works over plain HTTP')
   }
 
+  await step('if the repository is unreachable, the deployment fails, and the previous commit sells', async t => {
+    const userData = await getUserData(await repository.appendAndCommit('README.md', '\n'), https)
+
+    await instance.stop()
+    await repository.whileUnreachable(async () => {
+      t.match(await instance.boot(userData), failureSignal(/^step code failed: .*not appear to be a git repository/s))
+    })
+
+    await waitUntilReady()
+    t.same(await fetchPlacedOrders(), placedOrders)
+    placedOrders.push(await placeOrder())
+  })
+
   await step('a bucket from the admin gets a backup, which restores as the guide describes', async t => {
     if (s3SkipReason) return void t.pass('backups', { skip: s3SkipReason })
 
@@ -321,7 +331,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     const bug = "if (process.argv.includes('check')) throw new Error('not taking orders')\n"
     const brokenCommit = await repository.appendAndCommit('packages/cli/src/main.ts', bug)
     const sshUrl = 'root@127.0.0.1:/srv/bazaar'
-    const userData = withPrivateRepository(getUserData(brokenCommit, httpsTemplate), 'deploy-key', sshUrl)
+    const userData = await getUserData(brokenCommit, withKey(sshUrl, 'deploy-key'))
 
     const publicKey = readFileSync(`${deployKeyFile}.pub`, 'utf8').trim()
     await instance.exec('sh', '-c', `echo '${publicKey}' | install -D -m 600 /dev/stdin /root/.ssh/authorized_keys`)
@@ -338,7 +348,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
     const brokenCommit = await repository.appendAndCommit('apps/order/src/main.ts', '\nconst = oops\n')
 
     await instance.stop()
-    const signal = await instance.boot(getUserData(brokenCommit, httpsTemplate))
+    const signal = await instance.boot(await getUserData(brokenCommit, https))
     t.match(signal, failureSignal(/^step build failed: /))
     t.match(signal.Reason, /ERROR.*apps\/order\/src\/main\.ts/s)
 
@@ -349,7 +359,7 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
   await soakStep('a rollback reuses the old build, gets its port back, and keeps every order', async t => {
     await instance.stop()
     shopUrl = httpUrl
-    t.match(await instance.boot(getUserData(secondCommit)), successSignal(secondCommit))
+    t.match(await instance.boot(await getUserData(secondCommit)), successSignal(secondCommit))
 
     t.notMatch(instance.console(), /Lockfile is up to date/, "the dependencies aren't installed again")
     t.same(await fetchPlacedOrders(), placedOrders)
@@ -358,10 +368,11 @@ export async function testEc2Instance(t: Test, image: BaseImage, directory: stri
 
   await soakStep('a failed first deployment unmounts the volume, so that it can be detached', async t => {
     await instance.exec('sh', '-c', 'rm /opt/bazaar/builds/*/.succeeded')
-    const withFailingStep = getUserData(secondCommit).replace(' opening tidy)', ' opening false tidy)')
+    await repository.checkOut(secondCommit)
+    const brokenCommit = await repository.appendAndCommit('infra/instance/build.sh', 'tidy() { false; }\n')
 
     await instance.stop()
-    t.match(await instance.boot(withFailingStep), failureSignal(/^step false failed: /))
+    t.match(await instance.boot(await getUserData(brokenCommit)), failureSignal(/^step tidy failed: /))
     t.equal(await instance.exec('sh', '-c', 'findmnt --noheadings /var/lib/bazaar || true'), '')
   })
 

@@ -45,6 +45,9 @@ const networkErrorPattern =
 /** "Permission denied" doesn't count, because apt prints it in a harmless warning about its download sandbox. */
 const privilegeErrorPattern = /Operation not permitted/
 
+/** The last release whose user data has the installer in it. An image can build this commit too. */
+export const releaseWithoutInstaller = '09adacd8'
+
 /** Everything that a mock instance or server needs to boot and build the shop without a network. */
 export interface BaseImage {
   /** The directory with the freshly installed system. */
@@ -63,10 +66,7 @@ export async function buildBaseImage(directory: string): Promise<BaseImage> {
   const store = join(directory, 'store')
   const archives = join(directory, 'archives')
 
-  await finishAll([
-    installSystem(rootfs),
-    downloadArchives(archives).then(() => fillPnpmStore(store, join(directory, 'checkout'))),
-  ])
+  await finishAll([installSystem(rootfs), downloadPackages(archives, store, join(directory, 'checkout'))])
   writeFileSync(join(rootfs, 'etc/cloud/cloud.cfg.d/99-test.cfg'), cloudInitConfig)
 
   const cachedPackages = new Set(readdirSync(join(rootfs, 'var/cache/apt/archives')).map(file => file.split('_')[0]))
@@ -121,35 +121,42 @@ function getHostCodename(): string {
   return codename
 }
 
+/** Downloads what an instance needs to build this commit and the older one, using a temporary checkout. */
+async function downloadPackages(archives: string, store: string, checkout: string): Promise<void> {
+  mkdirSync(archives)
+  await runStep('git', ['clone', '--quiet', repoRoot, checkout])
+
+  const tools = new Set<string>()
+  for (const commit of ['HEAD', releaseWithoutInstaller]) {
+    await runStep('git', ['-C', checkout, 'checkout', '--quiet', '--force', commit])
+    for (const specifier of listToolchainSpecifiers(checkout)) tools.add(specifier)
+    await fillPnpmStore(store, checkout)
+  }
+
+  await runStep('npm', ['pack', '--loglevel=error', '--pack-destination', archives, ...tools])
+  rmSync(checkout, { recursive: true })
+}
+
 /** Returns `pnpm@VERSION` for the version that package.json pins. */
-function getPnpmSpecifier(): string {
-  const manifest = JSON.parse(readFileSync(join(repoRoot, 'package.json'), 'utf8')) as { packageManager: string }
+function getPnpmSpecifier(checkout: string): string {
+  const manifest = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as { packageManager: string }
   return manifest.packageManager.replace(/\+.*/, '')
 }
 
-function listToolchainSpecifiers(): string[] {
-  const lockfile = readFileSync(join(repoRoot, 'pnpm-lock.yaml'), 'utf8')
-  return toolchainPackages.map(name => {
+function listToolchainSpecifiers(checkout: string): string[] {
+  const lockfile = readFileSync(join(checkout, 'pnpm-lock.yaml'), 'utf8')
+  const pinned = toolchainPackages.map(name => {
     const version = new RegExp(`^  '?${name}@([0-9.]+)'?:$`, 'm').exec(lockfile)?.[1]
     return `${name}@${version}`
   })
+  return [...pinned, getPnpmSpecifier(checkout)]
 }
 
-async function downloadArchives(archives: string): Promise<void> {
-  mkdirSync(archives)
-  const specifiers = [...listToolchainSpecifiers(), getPnpmSpecifier()]
-  await runStep('npm', ['pack', '--loglevel=error', '--pack-destination', archives, ...specifiers])
-}
-
-/** Fills the store by running the same install as a server will, in a temporary checkout. */
+/** Fills the store by running the same install as a server will. */
 async function fillPnpmStore(store: string, checkout: string): Promise<void> {
-  await runStep('git', ['clone', '--quiet', repoRoot, checkout])
-
-  const pnpm = ['--yes', getPnpmSpecifier(), '--dir', checkout]
+  const pnpm = ['--yes', getPnpmSpecifier(checkout), '--dir', checkout]
   const install = ['install', '--frozen-lockfile', '--ignore-scripts']
   await runStep('npx', [...pnpm, ...install, ...pnpmFilters, '--store-dir', store])
-
-  rmSync(checkout, { recursive: true })
 }
 
 /** Like `run`, but kills the program and its children if it takes too long. */

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { repoRoot, run } from '../exec.ts'
 
@@ -45,6 +45,13 @@ export class TestRepository {
     writeFileSync(file, readFileSync(file, 'utf8') + text)
     await this.#git(...commitConfig, 'commit', '--quiet', '--all', '--message', `test: change ${path}`)
     return this.head()
+  }
+
+  /** Runs a function while nobody can fetch from the repository. */
+  async whileUnreachable(scenario: () => Promise<void>): Promise<void> {
+    const [path, hiddenPath] = [join(this.directory, '.git'), join(this.directory, '.hidden')]
+    renameSync(path, hiddenPath)
+    await scenario().finally(() => renameSync(hiddenPath, path))
   }
 
   #git(...args: string[]): Promise<string> {

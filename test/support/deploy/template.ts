@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { isExecutable, repoRoot, run } from '../exec.ts'
 import { mockAwsUrl } from './mock-aws-config.ts'
@@ -20,7 +20,11 @@ export interface Template {
 }
 
 /** Runs the CDK app as `cdk synth` would, without credentials, and returns the template. */
-export async function synthesizeTemplate(context: Record<string, string>, outputDirectory: string): Promise<Template> {
+export async function synthesizeTemplate(
+  context: Record<string, string>,
+  outputDirectory: string,
+  appDirectory = infraDirectory,
+): Promise<Template> {
   const env = {
     PATH: process.env.PATH,
     CDK_OUTDIR: outputDirectory,
@@ -29,9 +33,23 @@ export async function synthesizeTemplate(context: Record<string, string>, output
     CDK_VALIDATION: 'false',
     NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
   }
-  await run(process.execPath, ['bin/app.ts'], { cwd: infraDirectory, env })
+  await run(process.execPath, ['bin/app.ts'], { cwd: appDirectory, env })
 
   return JSON.parse(readFileSync(join(outputDirectory, 'Bazaar.template.json'), 'utf8')) as Template
+}
+
+/** Puts an earlier commit's CDK app into an empty directory, with this checkout's packages, and returns its path. */
+export async function checkOutApp(commit: string, directory: string): Promise<string> {
+  await run('sh', ['-c', `git archive ${commit} infra | tar -x -C "$0"`, directory], { cwd: repoRoot })
+  for (const path of ['node_modules', 'infra/node_modules']) symlinkSync(join(repoRoot, path), join(directory, path))
+  return join(directory, 'infra')
+}
+
+/** Returns the shell script in the user data. */
+export function extractScript(userData: string): string {
+  const script = /^#!\/bin\/bash\n.*?(?=^--\+AWS)/ms.exec(userData)?.[0]
+  if (script === undefined) throw new Error('the user data has no script')
+  return script
 }
 
 /** Returns the instance's user data, with `signalUrl` for the wait handle and the mock's URL for the AWS services. */
@@ -43,7 +61,12 @@ export function extractUserData({ Resources }: Template, signalUrl: string): str
   const [separator, parts] = UserData['Fn::Base64']['Fn::Join']
   const script = parts.map(part => (typeof part === 'string' ? part : signalUrl)).join(separator)
 
-  const awsUrls = /metadata=\S+ parameter_store=\S+/
-  if (!awsUrls.test(script)) throw new Error("can't find the AWS URLs in the user data")
-  return script.replace(awsUrls, `metadata=${mockAwsUrl} parameter_store=${mockAwsUrl}`)
+  return useMockAws(script, mockAwsUrl)
+}
+
+/** Replaces the URLs of the metadata service and Parameter Store. Older releases use the lowercase names. */
+export function useMockAws(userData: string, url: string): string {
+  const awsUrls = /(METADATA_URL|metadata)=\S+ (SSM_URL|parameter_store)=\S+/
+  if (!awsUrls.test(userData)) throw new Error("can't find the AWS URLs in the user data")
+  return userData.replace(awsUrls, `$1=${url} $2=${url}`)
 }

@@ -1,0 +1,75 @@
+import { join } from 'node:path'
+import type { Test } from 'tap'
+import { type BaseImage, releaseWithoutInstaller } from '../support/deploy/base-image.ts'
+import { mockAwsUrl } from '../support/deploy/mock-aws-config.ts'
+import { MockEc2Instance, signalUrl } from '../support/deploy/mock-ec2-instance.ts'
+import { TestRepository } from '../support/deploy/repository.ts'
+import { checkOutApp, extractUserData, synthesizeTemplate } from '../support/deploy/template.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
+import { waitFor } from '../support/wait.ts'
+
+/** Moves one instance between an older release's user data, which has the installer in it, and today's. */
+export async function testEc2Upgrade(t: Test, image: BaseImage, directory: string): Promise<void> {
+  const repository = new TestRepository(join(directory, 'repository'))
+  const instance = new MockEc2Instance(directory, image, repository.directory, {})
+  t.teardown(() => instance.destroy())
+  await repository.create()
+  await instance.create()
+
+  const newCommit = await repository.head()
+  await repository.checkOut(releaseWithoutInstaller)
+  const oldCommit = await repository.head()
+  const otherOldCommit = await repository.appendAndCommit('README.md', '\n')
+
+  const getUserData = async (commit: string, appDirectory?: string) => {
+    const context = { repository: 'file:///srv/bazaar', commit, registry: mockAwsUrl }
+    const template = await synthesizeTemplate(context, join(directory, 'cdk.out'), appDirectory)
+    // The installer under test may be uncommitted, so that only the test repository has it.
+    const fallback = `FALLBACK_COMMIT='${newCommit}'`
+    return extractUserData(template, signalUrl + commit).replace(/FALLBACK_COMMIT='\w*'/, fallback)
+  }
+  const oldUserData = await getUserData(oldCommit, await checkOutApp(oldCommit, createTempDirectory()))
+  const borrowingUserData = await getUserData(otherOldCommit)
+
+  const request = async (path: string, ...args: string[]) => {
+    const curl = ['curl', '-sS', '--fail-with-body', '--max-time', '120']
+    return JSON.parse(await instance.execInNetwork(...curl, ...args, `http://127.0.0.1${path}`)).data
+  }
+
+  const placedOrders: { number: number }[] = []
+  const isLogFormatUnlocked = async () => !(await instance.exec('ls', '/var/lib/bazaar')).includes('keep-format')
+
+  /** Checks that the boot succeeds, and that the commit then runs, has every earlier order, and takes a new one. */
+  const checkBoot = async (t: Test, userData: string, commit: string) => {
+    await instance.stop()
+    t.match(await instance.boot(userData), { Status: 'SUCCESS', Reason: `commit ${commit} is taking orders` })
+    t.match(await instance.exec('systemctl', 'show', '--property=ExecStart', 'bazaar-order-1'), `/builds/${commit}/`)
+    await waitFor('the log format is unlocked', isLogFormatUnlocked)
+
+    for (const order of placedOrders) t.same(await request(`/orders/${order.number}`), order)
+    const { number } = await request('/orders', '-d', JSON.stringify({ name: 'Whale', quantity: 2 }))
+    t.equal(number, placedOrders.length + 1)
+    placedOrders.push(await request(`/orders/${number}`))
+  }
+
+  const step = (title: string, scenario: (t: Test) => Promise<void>) =>
+    t.test(title, t.passing() ? {} : { skip: 'an earlier step failed' }, scenario)
+
+  await step("the older release's user data sets up the instance", t => checkBoot(t, oldUserData, oldCommit))
+
+  await step("today's user data takes it over with its orders", async t => {
+    await checkBoot(t, await getUserData(newCommit), newCommit)
+  })
+
+  await step('a rollback to the older user data keeps the orders, and needs no repository', t =>
+    repository.whileUnreachable(() => checkBoot(t, oldUserData, oldCommit)),
+  )
+
+  await step("a commit that has no installer is built with today's", t =>
+    checkBoot(t, borrowingUserData, otherOldCommit),
+  )
+
+  await step('that commit starts again while the repository is unreachable', t =>
+    repository.whileUnreachable(() => checkBoot(t, borrowingUserData, otherOldCommit)),
+  )
+}
