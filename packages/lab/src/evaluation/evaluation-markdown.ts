@@ -153,9 +153,10 @@ function renderBaselines({ loads, parts, seconds, disturbance }: LimitsResult): 
 
   return [
     'An order goes from the frontend to the leader, on to a follower, and back, and both replicas sync it to disk at ' +
-      `the same time. With one client, a disk sync takes ${formatPercent(parts.disk / median(order1.bazaar))} of the ` +
-      "median order's time. The rest goes to HTTP, the messages between the processes, and the shop's own code. With " +
-      'five clients, the frontend also waits up to 2 ms for a batch to fill.',
+      "the same time. The order waits for both syncs. With one client, the leader's sync takes " +
+      `${formatPercent(parts.disk / median(order1.bazaar))} of an order's time, by the leader's own clock. The rest ` +
+      "goes to any further wait for the follower, HTTP, the messages between the processes, and the shop's own code. " +
+      'With five clients, the frontend also waits up to 2 ms for a batch to fill.',
     '`./bin/bazaar bench --limits` prints the breakdown, and compares Bazaar with two minimal servers. "Bare ' +
       'Fastify" accepts the same requests but stores nothing. The "bare chain" makes the same hops and syncs as ' +
       'Bazaar, but has no order log, stock, idempotency keys, or elections. Each workload runs for ' +

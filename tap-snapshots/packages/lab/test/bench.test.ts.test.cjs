@@ -167,7 +167,7 @@ The PostgreSQL service has no cache, and Bazaar has one. At p = 0 there are no o
 
 ## Where an order's time goes
 
-An order goes from the frontend to the leader, on to a follower, and back, and both replicas sync it to disk at the same time. With one client, a disk sync takes 17% of the median order's time. The rest goes to HTTP, the messages between the processes, and the shop's own code. With five clients, the frontend also waits up to 2 ms for a batch to fill.
+An order goes from the frontend to the leader, on to a follower, and back, and both replicas sync it to disk at the same time. The order waits for both syncs. With one client, the leader's sync takes 17% of an order's time, by the leader's own clock. The rest goes to any further wait for the follower, HTTP, the messages between the processes, and the shop's own code. With five clients, the frontend also waits up to 2 ms for a batch to fill.
 
 \`./bin/bazaar bench --limits\` prints the breakdown, and compares Bazaar with two minimal servers. "Bare Fastify" accepts the same requests but stores nothing. The "bare chain" makes the same hops and syncs as Bazaar, but has no order log, stock, idempotency keys, or elections. Each workload runs for 5 s after a warm-up, in alternating time slices.
 
@@ -242,7 +242,7 @@ public HTTP        a bare Fastify POST                                          
 frontend           total − public HTTP − an order sent directly to the leader         0.300    25%
 leader call        a round trip to the leader that stores nothing                     0.100     8%
 validate, respond  one of 100 retried orders in such a call                           0.050     4%
-disk               writing and syncing one line in a preallocated file                0.200    17%
+disk               total × the share of the time that the leader spends in syncs      0.200    17%
 replicate, apply   an order sent directly to the leader − call, validation, and disk  0.150    13%
 total              an order sent through the frontend                                  1.20   100%
 

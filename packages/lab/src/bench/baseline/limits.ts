@@ -17,8 +17,8 @@ import {
   startShopUnderTest,
 } from '../load-generator.ts'
 import { getSystemInfo, monitorCpuContention } from '../system-info.ts'
-import { createRingWriter } from './helpers.ts'
 import { startBaselineServer } from './start-server.ts'
+import { measureSyncShare } from './sync-share.ts'
 
 export type LimitsResult = Awaited<ReturnType<typeof runLimitsBenchmark>>
 
@@ -64,14 +64,18 @@ export function runLimitsBenchmark({ seconds, seed }: BenchOptions) {
       chain: runner.add(createMixedLoad(chain, ['Tux'], seed)),
     }
 
-    const { append, computeBreakdown } = await addLeaderProbes(bazaar, runner, cleanup)
+    const leader = new OrderClient(socketPath(bazaar.cluster.data, await bazaar.cluster.leader()))
+    cleanup.add(() => leader.close())
+    const { append, computeBreakdown } = addLeaderProbes(bazaar, leader, runner)
+
     const getContention = monitorCpuContention()
     await runner.measure(seconds)
+    const syncShare = await measureSyncShare(leader, bazaar.createOrderLoad(1, bazaar.products), seconds)
 
     return {
       loads,
       lookupAndOrder5,
-      parts: computeBreakdown(median(loads.order1.bazaar), median(loads.order1.bare)),
+      parts: computeBreakdown(median(loads.order1.bazaar), median(loads.order1.bare), syncShare),
       append,
       /** `acknowledged` is how many orders the shop confirmed, and `counted` is how many its leader has stored. */
       orders: { acknowledged: bazaar.getSentOrderCount(), counted: await bazaar.countOrders() },
@@ -118,13 +122,11 @@ const retryBatchSize = 101
 const samplePayload = Buffer.alloc(200, 'x')
 
 /** Adds benchmarks that call the leader directly or only write to its disk, to find out where an order's time goes. */
-async function addLeaderProbes(
+function addLeaderProbes(
   { cluster, products, nextKey, getSentOrderCount }: ShopUnderTest,
+  leader: OrderClient,
   runner: InterleavedRunner,
-  cleanup: CleanupStack,
 ) {
-  const leader = new OrderClient(socketPath(cluster.data, await cluster.leader()))
-  cleanup.add(() => leader.close())
   const addProbe = (work: () => unknown) => runner.add(new LoadGenerator([work]))
 
   let lastOrder: Command
@@ -138,9 +140,6 @@ async function addLeaderProbes(
   const singleRetry = addProbe(() => leader.execute([lastOrder]))
   const retryBatch = addProbe(() => leader.execute(Array(retryBatchSize).fill(lastOrder)))
 
-  const writeRing = createRingWriter(join(cluster.data, 'probe.ring'))
-  const ringWrite = addProbe(() => writeRing(samplePayload))
-
   const logFd = openSync(join(cluster.data, 'probe.log'), 'w')
   const append = addProbe(() => {
     writeSync(logFd, samplePayload)
@@ -148,10 +147,10 @@ async function addLeaderProbes(
   })
 
   /** Splits an order's latency into its phases, in ms. The keys are members of the JSON report. */
-  const computeBreakdown = (orderMs: number, httpMs: number) => {
+  const computeBreakdown = (orderMs: number, httpMs: number, syncShare: number) => {
     const validationMs = (median(retryBatch) - median(singleRetry)) / (retryBatchSize - 1)
     const leaderCallMs = median(singleRetry) - validationMs
-    const diskMs = median(ringWrite)
+    const diskMs = orderMs * syncShare
 
     return {
       publicHttp: httpMs,
