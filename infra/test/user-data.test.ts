@@ -142,6 +142,15 @@ t.test('a complete build and the installer that it borrowed are never fetched ag
   t.match(await instance.boot(older, { fallback }), { signal: { Status: 'SUCCESS' } })
 })
 
+t.test("without a fallback, a commit that has no installer doesn't get the repository's newest", async t => {
+  const instance = await createInstance(t)
+  const older = instance.commit(null)
+  instance.commit()
+
+  const expected = { Status: 'FAILURE', Reason: /^step code failed: .*the commit has no installer/s }
+  t.match((await instance.boot(older)).signal, expected)
+})
+
 t.test('a failed first deployment unmounts its volume, but a later one keeps the shop running', async t => {
   const instance = await createInstance(t)
   const [broken, working] = [instance.commit('opening() { false; }'), instance.commit()]
