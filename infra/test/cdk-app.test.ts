@@ -185,6 +185,25 @@ t.test('a terminated instance is replaced on a named or restored volume, if that
   }
 })
 
+t.test('a global cdk takes a named volume whose zone is also the saved one', async t => {
+  const account = createAccount()
+  account.addStack()
+  terminateInstance(account)
+  account.context = { dataVolume: 'vol-0000000b', zone: otherVolume.zone }
+
+  t.match((await synthesize({ startedBy: 'global cdk', context: otherVolume })).template, otherVolume.dataVolume)
+})
+
+t.test('clearing the volume option keeps a reused volume', async t => {
+  const account = createAccount()
+  const { template } = await synthesize({ context: { dataVolume: volumeId, zone } })
+  account.addStack()
+  account.responses.GetTemplate = { TemplateBody: template }
+
+  t.match((await synthesize({ context: { dataVolume: '' } })).template, volumeId)
+  t.equal(await account.run('--data-volume', ''), 0, account.output)
+})
+
 t.test('the instance type is checked in the zone of the instance or its volume', async t => {
   const account = createAccount()
   account.responses.DescribeInstanceTypeOfferings = () => {
