@@ -248,6 +248,11 @@ for (const args of [{ iterations: '33' }, { iterations: '33', rate: '100000' }])
   })
 }
 
+t.test("a rate that the shop can't reach adds no more stock than its pace would use", async t => {
+  const { added } = await benchmarkEmptyShop(t, { seconds: '0.1', clients: '1', rate: '100000' })
+  t.ok(added < 1000, `${added} units`)
+})
+
 t.test("a timed run's stock follows from the warm-up's pace", async t => {
   const { added, ordered, missed } = await benchmarkEmptyShop(t, { seconds: '2', clients: '1' })
   t.equal(missed, 0)

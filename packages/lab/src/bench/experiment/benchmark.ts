@@ -175,7 +175,8 @@ async function measure(sessions: readonly Session[], options: BenchOptions, pace
 /** How many iterations a client can get through at the order probability `p`. */
 function estimateIterations(p: number, options: BenchOptions, { lookupMs, orderMs }: WarmUpPace): number {
   const { runLength, ratePerSecond, clients } = options
-  const perSecond = ratePerSecond === null ? (maxSpeedup * 1000) / (lookupMs + p * orderMs) : ratePerSecond / clients
+  const maxPerSecond = (maxSpeedup * 1000) / (lookupMs + p * orderMs)
+  const perSecond = Math.min(maxPerSecond, (ratePerSecond ?? Infinity) / clients)
 
   return Math.min(runLength.iterations, Math.ceil(runLength.seconds * perSecond))
 }
