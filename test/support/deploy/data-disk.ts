@@ -26,6 +26,12 @@ export class DataDisk {
     return new DataDisk(device.trim(), image)
   }
 
+  /** Returns the file system's label, or '' if the disk has no readable one. */
+  async readLabel(): Promise<string> {
+    const args = ['--probe', '--match-tag', 'LABEL', '--output', 'value', this.device]
+    return (await run('blkid', args).catch(() => '')).trim()
+  }
+
   corruptSuperblock(): void {
     const fd = openSync(this.device, 'r+')
     const byte = Buffer.alloc(1)

@@ -107,9 +107,14 @@ export class MockEc2Instance {
     writeFileSync(this.#path('user-data'), userData)
     this.#signals.length = 0
 
+    // A container has no udev, which makes a disk available by its label.
+    const label = await this.disk.readLabel()
+    const devicePaths = ['/dev/xvdf', ...(label === '' ? [] : [`/dev/disk/by-label/${label}`])]
+    const diskOptions = devicePaths.map(path => `--bind=${this.disk.device}:${path}`)
+
     this.#container.boot({
       networkPid: this.#mockAws?.pid,
-      nspawnOptions: [`--bind=${this.disk.device}:/dev/xvdf`, `--bind-ro=${this.#repository}:/srv/bazaar`],
+      nspawnOptions: [...diskOptions, `--bind-ro=${this.#repository}:/srv/bazaar`],
       cgroup: this.memoryLimit?.prepareCgroup(),
     })
 
