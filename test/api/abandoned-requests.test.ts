@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { CatalogClient, LeaderTracker, OrderClient } from '@bazaar/client'
 import { type Command, encodeLogLine, type ProductLookup, systemClock } from '@bazaar/contract'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { buildCatalogApp } from '../../apps/catalog/src/app.ts'
 import { Catalog } from '../../apps/catalog/src/catalog.ts'
 import { ChangeFeed } from '../../apps/catalog/src/change-feed.ts'
@@ -56,7 +56,8 @@ t.test('the catalog drops lookups that the frontend abandoned, and responds to t
   t.strictSame(await results, Array(lookupCount).fill(null), 'every lookup finds that the product does not exist')
 })
 
-t.test('while the order log is stalled, the frontend waits instead of sending its orders again', async t => {
+/** Serves a real replica, which leads on a log in memory. */
+async function startLeader(t: Test) {
   const socket = join(createTempDirectory(), 'order-1.sock')
   const log = new MemoryLog()
   const replica = await buildReplica({
@@ -71,18 +72,39 @@ t.test('while the order log is stalled, the frontend waits instead of sending it
   })
   t.teardown(() => replica.backgroundJobs.stop())
 
-  let receivedCount = 0
-  const execute = replica.sequencer.execute.bind(replica.sequencer)
-  replica.sequencer.execute = (commands, callerGone) => {
-    receivedCount += commands.filter(({ type }) => type === 'buy' || type === 'product').length
-    return execute(commands, callerGone)
-  }
-
   const app = buildOrderApp('order-1', replica, { missingCount: 0 })
   await app.listen({ path: socket })
   log.becomeLeader()
 
-  const replicas = new Map([['order-1', new OrderClient(socket)]])
+  const client = new OrderClient(socket)
+  t.teardown(async () => {
+    await client.close()
+    await app.close()
+  })
+
+  return { log, replica, client }
+}
+
+t.test('a leader refuses a call that the frontend abandoned in an earlier term', async t => {
+  const { log, client } = await startLeader(t)
+  const { term } = log.leadership
+  const command: Command = { type: 'product', key: 'product', name: 'Tux', price: 3, quantity: 2 }
+
+  await t.rejects(client.execute([command], { term: term - 1 }), { reason: 'NOT_LEADER' })
+  t.match(await client.execute([command], { term }), [{ product: { name: 'Tux', quantity: 2 } }])
+})
+
+t.test('while the order log is stalled, the frontend waits instead of sending its orders again', async t => {
+  const { log, replica, client } = await startLeader(t)
+
+  let receivedCount = 0
+  const execute = replica.sequencer.execute.bind(replica.sequencer)
+  replica.sequencer.execute = (commands, ...rest) => {
+    receivedCount += commands.filter(({ type }) => type === 'buy' || type === 'product').length
+    return execute(commands, ...rest)
+  }
+
+  const replicas = new Map([['order-1', client]])
   let pollCount = 0
   const follower = {
     async status() {
@@ -90,10 +112,6 @@ t.test('while the order log is stalled, the frontend waits instead of sending it
       return { ...replica.getStatus(), name: 'order-2', role: 'follower' }
     },
   }
-  t.teardown(async () => {
-    await replicas.get('order-1')?.close()
-    await app.close()
-  })
 
   const leader = new LeaderTracker(new Map([...replicas, ['order-2', follower]]), systemClock)
   const orders = new CommandSender({

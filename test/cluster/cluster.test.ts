@@ -35,6 +35,15 @@ t.test('a leader that was replaced while it was paused rejoins the cluster', asy
   await assertConsistent(t, orders)
 })
 
+t.test('an order that is sold out is told so, although a paused leader still has it', async t => {
+  await buy('Fox')
+  const pausedLeader = await cluster.pause('leader')
+  await t.rejects(buy('Fox', 1_000_000), { reason: 'OUT_OF_STOCK' })
+
+  await cluster.resume(pausedLeader)
+  await waitForStableRoles()
+})
+
 t.test('a replica whose directory was deleted recovers every order', async t => {
   const [follower] = await findFollowers()
   await cluster.kill(follower, { keepDown: true })

@@ -266,7 +266,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     slow: true,
     replicaClient: client => ({
       ...client,
-      execute: commands => client.execute(commands, { timeoutMs: 250 }),
+      execute: (commands, options) => client.execute(commands, { ...options, timeoutMs: 250 }),
       query: query => client.query(query, { timeoutMs: 250 }),
     }),
   },

@@ -132,7 +132,7 @@ export async function startOrderProcess(options: OrderProcessOptions): Promise<v
   const HistoryReader = bug.HistoryReader ?? StockHistoryReader
   const history = new HistoryReader(log, ledger)
   const service = {
-    execute: sequencer.execute.bind(sequencer),
+    execute: (commands: readonly Command[], term?: number) => sequencer.execute(commands, undefined, term),
     query: <Query extends OrderQuery>(query: Query) => reader.read(query) as Promise<OrderQueryResult<Query>>,
     status,
     log: (after: number, sink: object, whileLeader?: boolean) =>

@@ -30,8 +30,8 @@ export type ReplicaClient = ReturnType<typeof createReplicaClient>
 /** Simulates the `OrderClient` that the process `caller` uses to reach the replica `name`. */
 export function createReplicaClient({ orderRpc, logStreams }: World, caller: ProcessInstance, name: string) {
   return {
-    execute: (commands: readonly Command[], options?: RequestOptions): Promise<CommandResult[]> =>
-      orderRpc.call(caller, name, getChannelTimeoutMs(options), service => service.execute(commands)),
+    execute: (commands: readonly Command[], options?: RequestOptions & { term?: number }): Promise<CommandResult[]> =>
+      orderRpc.call(caller, name, getChannelTimeoutMs(options), service => service.execute(commands, options?.term)),
     query: <Query extends OrderQuery>(query: Query, options?: RequestOptions): Promise<OrderQueryResult<Query>> =>
       orderRpc.call(caller, name, getChannelTimeoutMs(options), service => service.query(query)),
     status: (options?: RequestOptions & StatusOptions): Promise<ReplicaStatus> =>

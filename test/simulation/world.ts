@@ -26,7 +26,7 @@ import { WallClocks } from './wall-clocks.ts'
 
 /** The API that an order replica offers to other processes. */
 interface OrderService {
-  execute(commands: readonly Command[]): Promise<CommandResult[]>
+  execute(commands: readonly Command[], term?: number): Promise<CommandResult[]>
   query<Query extends OrderQuery>(query: Query): Promise<OrderQueryResult<Query>>
   status(confirm?: boolean): Promise<ReplicaStatus>
   log(after: number, sink: Sink, whileLeader?: boolean): void

@@ -37,10 +37,13 @@ export class CatalogCommandSender {
       }
 
       try {
-        return await this.#leaderTracker.watch(leaderName, replica.execute(commands))
+        return await this.#leaderTracker.watch(
+          leaderName,
+          replica.execute(commands, { term: this.#leaderTracker.term }),
+        )
       } catch (error) {
         rethrowUnexpected(error)
-        this.#leaderTracker.reportFailure(leaderName, error)
+        this.#leaderTracker.reportFailure(leaderName)
         if (attempt === maxAttempts) throw error
       }
     }

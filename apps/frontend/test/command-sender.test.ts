@@ -237,7 +237,7 @@ tap.test('each order in a batch gets its own result', async t => {
   ])
 })
 
-tap.test('the leader hint from a follower is followed', async t => {
+tap.test('an order reaches the new leader when the old one has stepped down', async t => {
   const { cluster, orders, leader } = await setUpSender(t)
   await orders.submit(buy())
   t.equal(leader.name, 'order-3')
@@ -248,7 +248,15 @@ tap.test('the leader hint from a follower is followed', async t => {
   t.equal(leader.name, 'order-1')
 })
 
-tap.test('a wrong leader hint does not cause a loop', async t => {
+tap.test('an order reaches a leader that was elected again, with its new term', async t => {
+  const { cluster, orders } = await setUpSender(t)
+  await orders.submit(buy())
+
+  cluster.term += 2
+  t.equal((await orders.submit(buy())).order?.number, 2)
+})
+
+tap.test('followers that name each other as the leader cause no endless loop', async t => {
   const { cluster, orders } = await setUpSender(t, { orderDeadlineMs: 300 })
   await orders.submit(buy())
   cluster.leader = null
@@ -352,8 +360,12 @@ tap.test('an order is retried after NO_QUORUM or INTERNAL', async t => {
 tap.test('an order is retried on the new leader when the old one was deposed', async t => {
   const lineItems: string[] = []
 
-  const replica = (name: string, role: string, result: unknown) => ({
-    status: async () => ({ name, role, term: 1 }),
+  const replica = (name: string, term: number, result: unknown) => ({
+    // Each call ends a term.
+    status: async () => {
+      const currentTerm = lineItems.length + 1
+      return { name, role: term === currentTerm ? 'leader' : 'follower', leader: null, term: currentTerm }
+    },
     execute: async () => {
       lineItems.push(name)
       return [result]
@@ -361,8 +373,8 @@ tap.test('an order is retried on the new leader when the old one was deposed', a
   })
 
   const replicas = new Map([
-    ['order-1', replica('order-1', 'leader', new BazaarError('NOT_LEADER', 'deposed', 'order-2').toBody())],
-    ['order-2', replica('order-2', 'follower', { index: 7 })],
+    ['order-1', replica('order-1', 1, new BazaarError('NOT_LEADER', 'deposed', 'order-2').toBody())],
+    ['order-2', replica('order-2', 2, { index: 7 })],
   ]) as unknown as ReplicaClients<'execute' | 'status'>
   const leader = new LeaderTracker(replicas, systemClock)
   const orders = new CommandSender({ replicas, leader, clock: systemClock, onResult: () => {} })
@@ -437,23 +449,24 @@ tap.test('a rejection reaches the client only if no earlier attempt can take eff
   const abandoned = new AbandonedCallError('NOT_LEADER', 'no longer the leader')
   const unknownField = new BazaarError('INVALID', 'unknown field')
 
-  // The first attempt goes to order-1. Without a next leader, this server has become a standby.
-  const cases: [first: Error, nextLeader: string | null, second: object, reason: string][] = [
+  // The first attempt is sent in term 5. Without a next term, this server has become a standby.
+  const cases: [first: Error, nextTerm: number | null, second: object, reason: string][] = [
     [refused, null, {}, 'STANDBY'],
     [lost, null, {}, 'NO_QUORUM'],
     [deposed, null, {}, 'NO_QUORUM'],
-    [refused, 'order-1', soldOut, 'OUT_OF_STOCK'],
-    [deposed, 'order-1', soldOut, 'OUT_OF_STOCK'],
-    [lost, 'order-2', soldOut, 'OUT_OF_STOCK'],
-    [lost, 'order-1', soldOut, 'NO_QUORUM'],
-    [abandoned, 'order-2', soldOut, 'NO_QUORUM'],
-    [lost, 'order-1', changed, 'CHANGED'],
-    [refused, 'order-2', unknownField, 'UPGRADING'],
-    [lost, 'order-2', unknownField, 'NO_QUORUM'],
+    [refused, 5, soldOut, 'OUT_OF_STOCK'],
+    [deposed, 5, soldOut, 'OUT_OF_STOCK'],
+    [lost, 6, soldOut, 'OUT_OF_STOCK'],
+    [lost, 5, soldOut, 'NO_QUORUM'],
+    [abandoned, 6, soldOut, 'OUT_OF_STOCK'],
+    [abandoned, 5, soldOut, 'NO_QUORUM'],
+    [lost, 5, changed, 'CHANGED'],
+    [refused, 6, unknownField, 'UPGRADING'],
+    [lost, 6, unknownField, 'NO_QUORUM'],
   ]
 
-  for (const [first, nextLeader, second, reason] of cases) {
-    const leaderNames = ['order-1', nextLeader]
+  for (const [first, nextTerm, second, reason] of cases) {
+    const terms = [5, nextTerm]
     const responses = [first, second]
     const execute = async () => {
       const response = responses.shift()
@@ -461,12 +474,16 @@ tap.test('a rejection reaches the client only if no earlier attempt can take eff
       return [response]
     }
     const leader = {
-      isRemote: nextLeader === null,
-      find: async () => leaderNames.shift(),
+      isRemote: nextTerm === null,
+      term: null as number | null | undefined,
+      async find() {
+        this.term = terms.shift()
+        return this.term === null ? null : 'order-1'
+      },
       watch: (_name: string, response: unknown) => response,
       reportFailure() {},
     }
-    const replicas = new Map(['order-1', 'order-2'].map(name => [name, { execute }]))
+    const replicas = new Map([['order-1', { execute }]])
     const orders = new CommandSender({ replicas, leader, clock: systemClock, onResult() {} } as never)
     await t.rejects(orders.submit({ type: 'skip', key: 'key', number: 1 }), { reason }, `${first.message}: ${reason}`)
   }

@@ -1,19 +1,14 @@
 import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
-import { BazaarError, type Command, OrderFilters, type OrderQuery, systemClock } from '@bazaar/contract'
+import { BazaarError, type Command, type OrderQuery, systemClock } from '@bazaar/contract'
 import t from 'tap'
 import { CommandSender } from '../src/orders/command-sender.ts'
-import { submitToAnyLeader } from '../src/orders/older-leader.ts'
 import { OrderQueries } from '../src/orders/queries.ts'
 import { StoreOrders } from '../src/store/payments/store-orders.ts'
 
-const storedOrders = [
-  { number: 1, state: 'cancelled', paid: 0, key: 'store cart', data: { page: 'cs_live_1' } },
-  { number: 2, state: 'placed', paid: 1, key: 'sale', refunded: 5 },
-  { number: 3, state: 'placed', paid: 1, key: 'another sale' },
-]
+const storedOrder = { number: 1, state: 'cancelled', paid: 0, key: 'store cart', data: { page: 'cs_live_1' } }
 
-/** A leader of the previous release, which rejects every request that has a member it doesn't know. */
-function createDeps(unknownPattern = /ifCorrections|tracking|abandoned|refunded|orderCounts|future|2000000/) {
+/** A leader of an older release, which rejects every request that has a member it doesn't know. */
+function createDeps(unknownPattern = /ifCorrections|tracking|abandoned|orderCounts|2000000/) {
   const validate = (request: unknown) => {
     const [unknownMember] = unknownPattern.exec(JSON.stringify(request)) ?? []
     if (unknownMember !== undefined) throw new BazaarError('INVALID', `unknown member ${unknownMember}`)
@@ -23,11 +18,11 @@ function createDeps(unknownPattern = /ifCorrections|tracking|abandoned|refunded|
     status: async () => ({ name: 'order-1', role: 'leader', leader: 'order-1', term: 1 }),
     execute: async (commands: Command[]) => {
       validate(commands)
-      return commands.map(({ type }) => (type === 'payment' ? { index: 1, record: storedOrders[0] } : { index: 1 }))
+      return commands.map(({ type }) => (type === 'payment' ? { index: 1, record: storedOrder } : { index: 1 }))
     },
     query: async (query: OrderQuery) => {
       validate(query)
-      return { orders: storedOrders, next: null }
+      return { orders: [storedOrder], next: null }
     },
   }
 
@@ -62,44 +57,28 @@ t.test('a price above the old limit waits for the upgrade, wherever a command ha
   await Promise.all(rejections)
 })
 
-t.test('the order list keeps its filters, and the counts wait for the upgrade', async t => {
-  const queries = new OrderQueries(createDeps())
-  const list = async (filters: { abandoned?: boolean; refunded?: true }) =>
-    (await queries.execute({ limit: 10, ...filters })).orders.map(({ number }) => number)
+t.test('a command that no release would take gets a 400, and fails nothing else in its batch', async t => {
+  const sender = new CommandSender({ ...createDeps(/-1/), onResult: () => {} })
+  const buy = (key: string, quantity: number) => sender.submit({ type: 'buy', key, name: 'Tux', quantity })
 
-  t.strictSame(await list({ abandoned: false }), [2, 3])
-  t.strictSame(await list({ refunded: true }), [2])
-  await t.rejects(queries.execute({ orderCounts: true }), { reason: 'UPGRADING' })
+  const fulfilled = { status: 'fulfilled' }
+  const outcomes = await Promise.allSettled([buy('a', 2), buy('b', 2), buy('c', -1), buy('d', 2)])
+  t.match(outcomes, [fulfilled, fulfilled, { reason: { reason: 'INVALID' } }, fulfilled])
 })
 
-t.test('a filter that is added later waits for the upgrade', async t => {
-  const { properties } = OrderFilters
-  t.intercept(OrderFilters, 'properties', { value: { ...properties, future: properties.owed } })
-  const queries = new OrderQueries(createDeps())
-
-  for (const filters of [{ future: true }, { future: false, abandoned: false }]) {
-    await t.rejects(queries.execute({ limit: 10, ...filters }), { reason: 'UPGRADING' })
-  }
-})
-
-t.test('the orders that are owed a refund wait for the upgrade only if the leader lacks that filter', async t => {
-  const query = { limit: 10, owed: true, abandoned: false } as const
-  t.has(await new OrderQueries(createDeps()).execute(query), { orders: [{ number: 2 }, { number: 3 }] })
-
-  const queries = new OrderQueries(createDeps(/owed|abandoned/))
-  await t.rejects(queries.execute(query), { reason: 'UPGRADING' })
-  await t.rejects(queries.execute({ limit: 10, owed: true }), { reason: 'UPGRADING' })
-})
-
-t.test('a stock correction reaches an older leader without its precondition', async t => {
+t.test('a stock count waits for the upgrade instead of losing its precondition', async t => {
   const sender = new CommandSender({ ...createDeps(), onResult: () => {} })
-  const count = { type: 'stock', key: 'a', name: 'Tux', quantity: 1, ifCorrections: 0 } as const
-  const requests = [
-    submitToAnyLeader(count, command => sender.submit(command)),
-    sender.submit({ type: 'buy', key: 'b', name: 'Tux', quantity: 1 }),
-  ]
+  const count = { type: 'stock', key: 'a', name: 'Tux', quantity: 2, ifCorrections: 0 } as const
+  await t.rejects(sender.submit(count), { reason: 'UPGRADING' })
+})
 
-  t.same(await Promise.all(requests), [{ index: 1 }, { index: 1 }])
+t.test("a query that the leader rejects waits for the upgrade if it's valid, and otherwise gets a 400", async t => {
+  const queries = new OrderQueries(createDeps())
+
+  await t.resolves(queries.execute({ limit: 10, owed: true }))
+  await t.rejects(queries.execute({ limit: 10, abandoned: false, state: undefined }), { reason: 'UPGRADING' })
+  await t.rejects(queries.execute({ orderCounts: true }), { reason: 'UPGRADING' })
+  await t.rejects(queries.execute({ limit: 0, abandoned: false }), { reason: 'INVALID' })
 })
 
 t.test('a refund reaches an older leader without its `request`, but never without an amount', async t => {

@@ -209,3 +209,25 @@ t.test('a thousand concurrent orders get consecutive numbers and never oversell'
     numbers,
   )
 })
+
+t.test("a late call from an earlier term isn't executed, although the same replica leads again", async t => {
+  const { log, sequencer } = await createShop(1)
+  const { term } = log.leadership
+
+  t.match(await describeRejection(sequencer.execute([buy('late')], undefined, term - 1)), /^NOT_LEADER /)
+  t.same((await sequencer.execute([buy('current')], undefined, term)).map(summarize), [1], 'the unit is still there')
+})
+
+t.test('a queued call ends with its term, although the same replica leads the next one', async t => {
+  const { log, sequencer, execute } = await createShop(2)
+  log.isPaused = true
+  const running = execute([buy('running')])
+  const queued = describeRejection(sequencer.execute([buy('queued')], undefined, log.leadership.term))
+
+  log.leadership = { ...log.leadership, term: log.leadership.term + 1 }
+  log.onLeadershipChange(log.leadership)
+  log.resume()
+
+  await running
+  t.match(await queued, /^NOT_LEADER /)
+})

@@ -98,7 +98,7 @@ t.test('the leader is found again after a restored database has set the term bac
   t.equal(await tracker.find(1000), 'a')
 
   term = 3
-  tracker.reportFailure('a', new ConnectionError('restarted'))
+  tracker.reportFailure('a')
   const search = tracker.find(1000)
   await clock.advance(2000)
   t.equal(await search, 'a')
@@ -225,7 +225,7 @@ t.test("a leader from an old term isn't trusted, and a partitioned candidate doe
   }
 
   t.equal(await find(1000), 'order-2')
-  tracker.reportFailure('order-2', new ConnectionError('closed'))
+  tracker.reportFailure('order-2')
   term = 4
   t.equal(await find(1000), null)
 
@@ -233,23 +233,21 @@ t.test("a leader from an old term isn't trusted, and a partitioned candidate doe
   t.equal(await find(1000), 'order-2')
 })
 
-t.test("only the current leader's failure counts, and hints at itself or an unknown replica are ignored", async t => {
+t.test("only the current leader's failure starts a search, which also finds the leader's term", async t => {
+  let [leader, term] = ['order-3', 4]
   const names = ['order-1', 'order-2', 'order-3']
   const replicas = mockReplicas(
-    Object.fromEntries(names.map(name => [name, async () => buildStatus(name, 1, 'order-3')])),
+    Object.fromEntries(names.map(name => [name, async () => buildStatus(name, term, leader)])),
   )
   const tracker = new LeaderTracker(replicas, new FakeClock())
-  const hint = (name: string) => new BazaarError('NOT_LEADER', 'somebody else leads', name)
-  t.equal(await tracker.find(1000), 'order-3')
+  const find = async () => [await tracker.find(1000), tracker.term]
+  t.same(await find(), ['order-3', 4])
 
-  tracker.reportFailure('order-1', hint('order-2'))
-  t.equal(tracker.name, 'order-3', 'the failure of another replica is ignored')
-  for (const ignoredHint of ['order-3', 'order-9']) {
-    tracker.reportFailure('order-3', hint(ignoredHint))
-    t.equal(tracker.name, null, ignoredHint)
-    t.equal(await tracker.find(1000), 'order-3')
-  }
+  leader = 'order-2'
+  term = 6
+  tracker.reportFailure('order-1')
+  t.same(await find(), ['order-3', 4])
 
-  tracker.reportFailure('order-3', hint('order-2'))
-  t.equal(tracker.name, 'order-2', 'a usable hint is followed immediately')
+  tracker.reportFailure('order-3')
+  t.same(await find(), ['order-2', 6])
 })

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { toUnknownOutcome } from '@bazaar/client'
 import type { Cluster, SupervisorStatus } from '@bazaar/cluster'
 import { BazaarError, type LogEntry } from '@bazaar/contract'
 import { checkLinearizability, checkMonotonicReads, type LookupOperation, type ShopCall } from '@bazaar/lab'
@@ -580,12 +579,6 @@ t.test('a dead frontend excuses only broken connections, and a full disk only re
   t.notOk(isExcused('query', refused, 1500), 'reads keep working')
   t.notOk(isExcused('order', reset, 1500), 'and no connection breaks')
   t.notOk(isExcused('order', new BazaarError('INTERNAL', 'oops'), 1500))
-
-  const unconfirmed = toUnknownOutcome(new BazaarError('OUT_OF_STOCK', 'sold out')) as Error
-  history.faults.push({ ...leaderKill, fault: 'pause', processNames: ['order-1'], endedAt: 4000 })
-  t.ok(isExcused('order', unconfirmed, 3000), 'a frozen leader still has the first attempt')
-  t.notOk(isExcused('order', unconfirmed, 5000), 'without a fault')
-  t.notOk(isExcused('order', new BazaarError('NO_QUORUM', 'no majority responded'), 3000), 'a timeout')
 })
 
 t.test('the report of a successful run passes and matches its snapshot', async t => {

@@ -24,7 +24,7 @@ export const callDrainTimeoutMs = 1000
  * Handles a call from another process. A thrown error is sent to the caller. `signal` aborts if the caller
  * disconnects.
  */
-export type CallHandler = (payload: unknown, signal: AbortSignal) => Promise<unknown>
+export type CallHandler = (payload: unknown, signal: AbortSignal, term?: number) => Promise<unknown>
 
 export interface CallRoute {
   readonly kind: RpcEndpoint
@@ -98,13 +98,13 @@ export class CallServer {
 
   async #handleCall(
     socket: Duplex,
-    { id, call }: RpcRequest<unknown>,
+    { id, term, call }: RpcRequest<unknown>,
     execute: CallHandler,
     signal: AbortSignal,
   ): Promise<void> {
     this.#addCallsInFlight(socket, 1)
 
-    const response = await execute(call, signal).then(
+    const response = await execute(call, signal, term).then(
       (result): RpcResponse<unknown> => ({ id, result }),
       (error): RpcResponse<unknown> => ({ id, ...this.#toErrorBody(error) }),
     )

@@ -17,6 +17,11 @@ import { RecordsClient } from './records-client.ts'
 /** A client for each order replica, by name. `Methods` lists only what the caller needs, to keep mocks small. */
 export type ReplicaClients<Methods extends keyof OrderClient> = ReadonlyMap<string, Pick<OrderClient, Methods>>
 
+interface CommandOptions extends Pick<RequestOptions, 'timeoutMs'> {
+  /** The term that the replica is known to lead. In any other term, it rejects the batch with `NOT_LEADER`. */
+  term?: number
+}
+
 interface LogOptions {
   idleMs?: number
   signal?: AbortSignal
@@ -46,8 +51,8 @@ export class OrderClient {
    *
    * @throws BazaarError `NOT_LEADER`, `OVERLOADED` or `INVALID` if the replica rejects the whole batch
    */
-  execute(commands: readonly Command[], options?: Pick<RequestOptions, 'timeoutMs'>): Promise<CommandResult[]> {
-    return this.#commands.call(commands, options?.timeoutMs)
+  execute(commands: readonly Command[], options?: CommandOptions): Promise<CommandResult[]> {
+    return this.#commands.call(commands, options?.timeoutMs, options?.term)
   }
 
   /**

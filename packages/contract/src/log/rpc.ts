@@ -48,6 +48,8 @@ export const maxRpcMessageBytes = (maxCommandsPerRequest + 1) * 4096
 
 export interface RpcRequest<Call> {
   id: number
+  /** For commands: the only term in which the leader may execute them. Releases up to 09adacd8 ignore it. */
+  term?: number
   call: Call
 }
 

@@ -1,4 +1,3 @@
-import { isUnconfirmedRejection } from '@bazaar/client'
 import { BazaarError, type OrderDetails } from '@bazaar/contract'
 import type { LookupOperation, ShopCall } from '../consistency/shop-call.ts'
 import type { InjectedFault } from './fault-injector.ts'
@@ -28,7 +27,7 @@ export class ChaosHistory {
   requests = 0
   /** How many requests failed with no injected fault to explain it. Rejections such as OUT_OF_STOCK don't count. */
   failed = 0
-  /** How many requests had to be retried for one of the reasons that `recordFailure` expects. */
+  /** How many requests had to be retried for a good reason: the frontend was down, or the disk was full. */
   retried = 0
   readonly failures: string[] = []
 
@@ -38,18 +37,14 @@ export class ChaosHistory {
   }
 
   /**
-   * Counts a failed request. Only three failures are expected: a lost connection while the frontend is down, status
-   * 503 for an order while the disk is full, and a rejection that isn't final because a former leader still has the
-   * order. Clients must not notice any other fault.
+   * Counts a failed request. Only two failures are expected: a lost connection while the frontend is down, and status
+   * 503 for an order while the disk is full. Clients must not notice any other fault.
    */
   recordFailure(kind: ChaosRequestKind, request: unknown, error: unknown, invoked: number): void {
     const activeFaults = this.faults.filter(({ endedAt }) => endedAt + graceMs >= invoked)
     const isDiskFull = kind === 'order' && activeFaults.some(({ fault }) => fault === 'enospc')
-    const mayChangeLeader = kind === 'order' && activeFaults.length > 0
     const isExpected =
-      error instanceof BazaarError
-        ? (isDiskFull && error.code === 503) || (mayChangeLeader && isUnconfirmedRejection(error))
-        : activeFaults.some(killsFrontend)
+      error instanceof BazaarError ? error.code === 503 && isDiskFull : activeFaults.some(killsFrontend)
     if (isExpected) {
       this.retried += 1
       return

@@ -58,7 +58,7 @@ function buildChecks(result: ChaosResult): Check[] {
       result: `${formatCount(requests - failed - retried)} completed, ${failed} failed`,
       passed: failed === 0,
     },
-    { name: '  retried', result: `${retried}, because of a dead frontend, a full disk or a new leader`, passed: true },
+    { name: '  retried', result: `${retried}, while the frontend was down or the disk was full`, passed: true },
     {
       name: 'orders',
       result: `${formatCount(acknowledged.length)} acknowledged: ${lost} lost, ${wrong} wrong, ${duplicated} duplicated`,
@@ -177,7 +177,7 @@ function formatConclusion(result: ChaosResult): string {
   const retryNote =
     retried === 0
       ? ''
-      : ` ${pluralize(retried, 'request')} had to be retried because of a dead frontend, a full disk or a new leader.`
+      : ` ${pluralize(retried, 'request')} had to be retried while the frontend was down or the disk was full.`
   const replicaAnswer = areReplicasIdentical(result)
     ? `Yes: all ${sha256.length} files have the same SHA-256.`
     : `No: the ${sha256.length} files have ${new Set(sha256).size} different SHA-256 hashes.`

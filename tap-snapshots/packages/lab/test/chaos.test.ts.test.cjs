@@ -19,14 +19,14 @@ all                2             61.4   212   212                1.50  1.50
 Time to the next acknowledged order after 1 leader kill: p50 58.2, p99 58.2, max 58.2 ms
 
 check            result
-───────────────────────────────────────────────────────────────────────────────────
-requests         1,196 completed, 1 failed                                   FAILED
-  retried        3, because of a dead frontend, a full disk or a new leader  ok
-orders           2 acknowledged: 1 lost, 0 wrong, 0 duplicated               FAILED
-stock            11 units shown, 12 in the log, wrong for 1 product          FAILED
-replicas         3 logs, differ                                              FAILED
-linearizable     0 orders, changes, and order queries                        FAILED
-monotonic reads  0 lookups                                                   ok
+────────────────────────────────────────────────────────────────────────────
+requests         1,196 completed, 1 failed                            FAILED
+  retried        3, while the frontend was down or the disk was full  ok
+orders           2 acknowledged: 1 lost, 0 wrong, 0 duplicated        FAILED
+stock            11 units shown, 12 in the log, wrong for 1 product   FAILED
+replicas         3 logs, differ                                       FAILED
+linearizable     0 orders, changes, and order queries                 FAILED
+monotonic reads  0 lookups                                            ok
 
 lookup of Tux: BazaarError: no quorum after 10001 ms
 lost: order 3, key c
@@ -35,7 +35,7 @@ order-2: cdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcd
 order-3: abababababababababababababababababababababababababababababababab
 Tux: order 3 was never there
 
-Can the clients notice the failures? Yes: 1 of 1,200 requests failed. 3 requests had to be retried because of a dead frontend, a full disk or a new leader.
+Can the clients notice the failures? Yes: 1 of 1,200 requests failed. 3 requests had to be retried while the frontend was down or the disk was full.
 Do all the order service replicas end up with the same database file? No: the 3 files have 2 different SHA-256 hashes.
 
 to reproduce, rerun with --seed 7
@@ -56,16 +56,16 @@ all                2             61.4   212   212                1.50  1.50
 Time to the next acknowledged order after 1 leader kill: p50 58.2, p99 58.2, max 58.2 ms
 
 check            result
-───────────────────────────────────────────────────────────────────────────────
-requests         1,197 completed, 0 failed                                   ok
-  retried        3, because of a dead frontend, a full disk or a new leader  ok
-orders           2 acknowledged: 0 lost, 0 wrong, 0 duplicated               ok
-stock            12 units shown, 12 in the log                               ok
-replicas         3 logs, sha256 abababababababab…                            ok
-linearizable     0 orders, changes, and order queries                        ok
-monotonic reads  0 lookups                                                   ok
+────────────────────────────────────────────────────────────────────────
+requests         1,197 completed, 0 failed                            ok
+  retried        3, while the frontend was down or the disk was full  ok
+orders           2 acknowledged: 0 lost, 0 wrong, 0 duplicated        ok
+stock            12 units shown, 12 in the log                        ok
+replicas         3 logs, sha256 abababababababab…                     ok
+linearizable     0 orders, changes, and order queries                 ok
+monotonic reads  0 lookups                                            ok
 
-Can the clients notice the failures? No: none of 1,200 requests failed; the longest wait for an order was 212 ms. 3 requests had to be retried because of a dead frontend, a full disk or a new leader.
+Can the clients notice the failures? No: none of 1,200 requests failed; the longest wait for an order was 212 ms. 3 requests had to be retried while the frontend was down or the disk was full.
 Do all the order service replicas end up with the same database file? Yes: all 3 files have the same SHA-256.
 
 all checks passed
