@@ -22,6 +22,7 @@ const faultWeights = {
   delayResponse: 0.5,
   repeatRequest: 1,
   noQuorum: 1,
+  internalError: 0.5,
   rateLimit: 1,
 }
 
@@ -72,6 +73,9 @@ class FaultyProxy {
       case 'noQuorum':
         this.#delayedRequests.push(forward)
         return fail(new BazaarError('NO_QUORUM', 'no leader'))
+      case 'internalError':
+        await forward()
+        return fail(new BazaarError('INTERNAL', 'failed after saving'))
       case 'rateLimit':
         return fail(new BazaarError('TOO_MANY_REQUESTS', 'slow down'))
       default: {
@@ -102,9 +106,8 @@ class FaultyProxy {
 type Outcome = 'success' | 'rejection' | 'unknown'
 
 function toOutcome(error: unknown): Outcome {
-  if (error instanceof ConnectionError) return 'unknown'
-  if (error instanceof BazaarError) return error.reason === 'NO_QUORUM' ? 'unknown' : 'rejection'
-  throw error
+  if (!(error instanceof BazaarError || error instanceof ConnectionError)) throw error
+  return error.isOutcomeUnknown === false ? 'rejection' : 'unknown'
 }
 
 /** Makes one call that takes one unit. */
@@ -128,21 +131,24 @@ async function runSeed(seed: number) {
   return { seed, outcome: await outcome, taken: await proxy.countUnitsTaken(), faults: proxy.faults }
 }
 
-t.test('whatever the network does, a success happened exactly once, and a rejection never', async t => {
-  const runs: Awaited<ReturnType<typeof runSeed>>[] = []
-  while (runs.length < seedCount) {
-    const seeds = Array.from({ length: concurrentSeeds }, (_, index) => runs.length + index)
-    runs.push(...(await Promise.all(seeds.map(runSeed))))
-  }
+t.test(
+  'whatever the network does, a success happened exactly once, and an error with a known outcome never',
+  async t => {
+    const runs: Awaited<ReturnType<typeof runSeed>>[] = []
+    while (runs.length < seedCount) {
+      const seeds = Array.from({ length: concurrentSeeds }, (_, index) => runs.length + index)
+      runs.push(...(await Promise.all(seeds.map(runSeed))))
+    }
 
-  const allowedUnits: Record<Outcome, number[]> = { success: [1], rejection: [0], unknown: [0, 1] }
-  t.strictSame(
-    runs.filter(({ outcome, taken }) => !allowedUnits[outcome].includes(taken)),
-    [],
-  )
-  t.strictSame(
-    new Set(runs.map(({ outcome, taken }) => `${outcome} ${taken}`)),
-    new Set(['success 1', 'rejection 0', 'unknown 0', 'unknown 1']),
-    'the seeds reach every outcome',
-  )
-})
+    const allowedUnits: Record<Outcome, number[]> = { success: [1], rejection: [0], unknown: [0, 1] }
+    t.strictSame(
+      runs.filter(({ outcome, taken }) => !allowedUnits[outcome].includes(taken)),
+      [],
+    )
+    t.strictSame(
+      new Set(runs.map(({ outcome, taken }) => `${outcome} ${taken}`)),
+      new Set(['success 1', 'rejection 0', 'unknown 0', 'unknown 1']),
+      'the seeds reach every outcome',
+    )
+  },
+)

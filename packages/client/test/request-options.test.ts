@@ -197,6 +197,7 @@ const undefinedOptions = { key: undefined, token: undefined, timeoutMs: undefine
 
 const optionStyles: Record<string, CallOptions> = {
   'key and token': { key: 'K', token: 'T', headers: customHeaders },
+  'idempotencyKey and token': { idempotencyKey: 'K', key: undefined, token: 'T', headers: customHeaders },
   headers: { headers: { ...customHeaders, 'idempotency-key': 'K', authorization: 'Bearer T' } },
   'uppercase headers': { headers: { 'X-Custom': 'custom', 'Idempotency-Key': 'K', AUTHORIZATION: 'Bearer T' } },
   'headers with undefined options': {
@@ -342,7 +343,7 @@ t.test('a change can be conditional on the version of an order', async t => {
   }
 })
 
-t.test("by default, a call uses the client's token, and each change gets a new key", async t => {
+t.test("a call uses the client's token unless its own is empty, and each change gets a new key", async t => {
   const keys: unknown[] = []
   for (const [clientName, shop] of Object.entries(clients)) {
     for (const [method, call] of Object.entries(methods)) {
@@ -352,11 +353,8 @@ t.test("by default, a call uses the client's token, and each change gets a new k
         assert.match(String(key), isKeyed ? /^[0-9a-f-]{36}$/ : /^undefined$/, `${method} of ${clientName}`)
 
         if (isKeyed) keys.push(key)
-        assert.equal(
-          token,
-          clientName === 'a client with a token' ? 'Bearer own' : undefined,
-          `${method} of ${clientName}`,
-        )
+        const hasToken = clientName === 'a client with a token' && (options as MaybeOptions)?.token !== ''
+        assert.equal(token, hasToken ? 'Bearer own' : undefined, `${method} of ${clientName}`)
       }
     }
   }

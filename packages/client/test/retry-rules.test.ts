@@ -62,10 +62,67 @@ t.test('after an unknown outcome, no rejection of a write is final', async t => 
     for (const reason of ['OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'OVERLOADED', 'STANDBY'] as const) {
       const { shop, keys } = await startMockShop(t, unknown, fail(reason, {}, longWait))
       const error = await shop.placeOrder(order).catch(error => error)
-      t.match(error, { name: 'ConnectionError', cause: { reason } })
+      t.match(error, { name: 'ConnectionError', cause: { reason }, isOutcomeUnknown: true })
+      t.match(error.message, `got ${reason}: ${reason} (the change may have happened`)
       t.strictSame(keys, [error.idempotencyKey, error.idempotencyKey])
     }
   }
+})
+
+t.test("a write's outcome is unknown unless its error proves that nothing happened, and a read's never is", async t => {
+  const unknown = ['INTERNAL', 'NO_QUORUM', 'OVERLOADED', 'PAYMENT_DOWN'] as const
+  const known = ['INVALID', 'OUT_OF_STOCK', 'TOO_MANY_REQUESTS', 'STANDBY', 'UPGRADING'] as const
+  const badGateway: RequestListener = (_, response) => response.writeHead(502, longWait).end('Bad Gateway')
+  const cases = [
+    ...unknown.map(reason => ({ handler: fail(reason, {}, longWait), reason, isOutcomeUnknown: true })),
+    ...known.map(reason => ({ handler: fail(reason, {}, longWait), reason, isOutcomeUnknown: false })),
+    { handler: badGateway, reason: undefined, isOutcomeUnknown: true },
+  ]
+
+  for (const { handler, reason, isOutcomeUnknown } of cases) {
+    const { shop } = await startMockShop(t, handler, handler, handler)
+    for (const write of [() => shop.placeOrder(order), () => shop.setOrderNote(7, 'Gift')]) {
+      const error = await write().catch(error => error)
+      t.strictSame([error.reason, error.isOutcomeUnknown], [reason, isOutcomeUnknown])
+      t.equal(error.message.includes('may have happened'), isOutcomeUnknown)
+      if (reason) t.strictSame(Object.keys(error.toBody().error), ['code', 'reason', 'message'])
+    }
+    t.equal((await shop.getStore().catch(error => error)).isOutcomeUnknown, false)
+  }
+})
+
+t.test('through fetch, a refused connection changed nothing, but a reset one may have', async t => {
+  for (const [code, isOutcomeUnknown] of Object.entries({ ECONNREFUSED: false, ECONNRESET: true })) {
+    const failure = new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) })
+    const shop = new BazaarClient('http://127.0.0.1:1', { fetch: () => Promise.reject(failure), timeoutMs: 20 })
+    const error = await shop.placeOrder(order).catch(error => error)
+    t.strictSame([error.name, error.isOutcomeUnknown], ['ConnectionError', isOutcomeUnknown])
+  }
+})
+
+t.test("an aborted write's outcome is unknown, even if the reason is another call's rejection", async t => {
+  for (const reason of [new Error('stop'), new BazaarError('INVALID', 'stop')]) {
+    const controller = new AbortController()
+    const { shop } = await startMockShop(t, () => controller.abort(reason))
+    const error = await shop.placeOrder(order, { signal: controller.signal }).catch(error => error)
+    t.equal(error, reason)
+    t.strictSame([error.message, error.isOutcomeUnknown], ['stop', true])
+  }
+})
+
+t.test('a rejection that may follow a cancellation has an unknown outcome', async t => {
+  const soldOut = fail('OUT_OF_STOCK')
+  const rejection = { reason: 'UNAUTHORIZED', isOutcomeUnknown: true }
+  const canceled = await startMockShop(t, soldOut, succeed({ state: 'cancelled' }), fail('UNAUTHORIZED'))
+  await t.rejects(canceled.shop.markOrderPaid(7, {}, { withOrder: true }), rejection)
+
+  const late = await startMockShop(t, soldOut, drop, fail('WRONG_STATE', { state: 'held' }), fail('UNAUTHORIZED'))
+  await t.rejects(late.shop.markOrderPaid(7), rejection)
+
+  const { shop } = await startMockShop(t, fail('UNAUTHORIZED'), fail('INVALID'), fail('INVALID'))
+  await t.rejects(shop.markOrderPaid(7), { isOutcomeUnknown: false })
+  await t.rejects(shop.refundOrder(7, { total: 5 }), { isOutcomeUnknown: false })
+  await t.rejects(shop.refundOrder(7, { total: 5, cancel: true }), { reason: 'INVALID', isOutcomeUnknown: true })
 })
 
 t.test("a 429 doesn't hide that the next attempt got no response", async t => {

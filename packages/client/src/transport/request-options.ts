@@ -2,8 +2,8 @@ export interface RequestOptions {
   /** How long the call may take, including retries, up to the last byte of the response. */
   timeoutMs?: number | undefined
   /**
-   * Aborts the request. The call then throws the signal's reason, which gets a write's `idempotencyKey` unless several
-   * writes share the signal.
+   * Aborts the request. The call then throws the signal's reason, which gets a write's `isOutcomeUnknown`, and its
+   * `idempotencyKey` unless several writes share the signal.
    */
   signal?: AbortSignal | undefined
   headers?: Record<string, string> | undefined
@@ -12,7 +12,9 @@ export interface RequestOptions {
 export interface CallOptions extends RequestOptions {
   /** The idempotency key. The shop applies an order or stock change once per key and token. Random by default. */
   key?: string | undefined
-  /** Overrides the client's token. */
+  /** Another name for `key`, which wins if you pass both. */
+  idempotencyKey?: string | undefined
+  /** Overrides the client's token. With an empty string, the call sends none. */
   token?: string | undefined
   /** The `version` that the order or listing had when you read it. If it's outdated, the call fails with `CHANGED`. */
   ifMatch?: string | undefined
@@ -48,7 +50,7 @@ export function mergeRequestOptions(...sources: readonly (string | CallOptions |
 
   for (const source of sources) {
     const callOptions: CallOptions = typeof source === 'string' ? { token: source } : (source ?? {})
-    const { key, token, ifMatch, headers: customHeaders, ...rest } = callOptions
+    const { idempotencyKey, key = idempotencyKey, token, ifMatch, headers: customHeaders, ...rest } = callOptions
     for (const [name, value] of Object.entries(rest)) {
       if (value !== undefined) options[name] = value
     }
@@ -57,6 +59,8 @@ export function mergeRequestOptions(...sources: readonly (string | CallOptions |
     if (ifMatch !== undefined) headers['if-match'] = ifMatch
     // A token that was read from a file ends with a newline.
     if (token) headers.authorization = `Bearer ${token.trim()}`
+    // The empty header replaces the client's own, and `Requester` leaves it out.
+    if (token === '') headers.authorization = ''
 
     for (const [name, value] of Object.entries(customHeaders ?? {})) {
       if (value !== undefined) headers[name.toLowerCase()] = value

@@ -124,21 +124,19 @@ export class StripeError extends BazaarError {
   readonly stripeCode: string
   /** Stripe's own explanation. */
   readonly detail: string
+  /** Whether Stripe may have carried out the request, or may still do so. */
+  override readonly isOutcomeUnknown: boolean
 
   constructor(status: number | null, stripeCode: string, detail: string) {
     super('PAYMENT_DOWN', status === null ? `Stripe isn't responding: ${detail}` : `Stripe says: ${detail}`)
     this.status = status
     this.stripeCode = stripeCode
     this.detail = detail
+    this.isOutcomeUnknown = status === null || status >= 500
   }
 
   /** Whether Stripe has looked at the request and won't carry it out, so that repeating it is pointless. */
   get isRejection(): boolean {
     return [400, 402, 404].includes(this.status ?? 0) && this.stripeCode !== 'idempotency_error'
-  }
-
-  /** Whether Stripe may have carried out the request, or may still do so. */
-  get isOutcomeUnknown(): boolean {
-    return this.status === null || this.status >= 500
   }
 }
