@@ -199,6 +199,18 @@ t.test("a server that can't reach the records rejects only the sessions that it 
   t.strictSame([await use('new'), await signIn('new')], ['NO_QUORUM', 'NO_QUORUM'])
 })
 
+t.test("a server that hasn't loaded the records doesn't call an unknown session or link invalid", async t => {
+  const { first } = await startServers()
+  const { use, signIn } = await serveSessions(first)
+  const known = await first.sessions.redeemInvitation(await first.sessions.createInvitation(ownerLink), 'key')
+
+  Object.assign(first.shared, { isLoaded: false })
+  t.strictSame([await use(known), await use('new'), await signIn('new')], [undefined, 'NO_QUORUM', 'NO_QUORUM'])
+
+  Object.assign(first.shared, { isLoaded: true })
+  t.strictSame([await use('new'), await signIn('new')], ['UNAUTHORIZED', 'UNAUTHORIZED'])
+})
+
 t.test('a single server, or a routine link, never causes the first record', async t => {
   const link = { of: hashToken('owner'), name: null, until: Date.now() + 3_600_000 }
   const { records, first } = await startServers()
