@@ -1,12 +1,15 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import {
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
   readlinkSync,
   realpathSync,
   renameSync,
+  rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
@@ -19,6 +22,7 @@ import { socketPath } from '@bazaar/data-directory'
 import t from 'tap'
 import { buyOneUnit } from '../support/buyers.ts'
 import { S3Server, s3SkipReason } from '../support/s3-server.ts'
+import { createTempDirectory } from '../support/temp-directory.ts'
 import { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -72,6 +76,32 @@ t.test('up rejects a --backup-to that cannot work', async t => {
   }
 })
 
+const otherDisk = '/dev/shm'
+const hasOtherDisk = existsSync(otherDisk) && statSync(otherDisk).dev !== statSync(shop.directory).dev
+
+t.test(
+  "the status says when a backup is on the data's own disk",
+  { skip: !hasOtherDisk && 'needs a second file system' },
+  async t => {
+    const ownShop = new TestShop(t, { environment: shop.environment })
+    const mountPoint = join(ownShop.directory, 'backups')
+    const waitForBackup = () =>
+      waitFor('the backup', async () => {
+        const [destination] = (await ownShop.request('GET', '/backups')).data.destinations
+        return !destination.isRunning && destination
+      })
+
+    await ownShop.up('--backup-to', mountPoint)
+    t.match(await waitForBackup(), { isOnDataDisk: true, lastError: null, backups: { length: 1 } })
+
+    // Mounting takes root, so a link leads to the other disk.
+    rmSync(mountPoint, { recursive: true })
+    symlinkSync(createTempDirectory({ parent: otherDisk }), mountPoint)
+    await ownShop.request('POST', '/backups/run')
+    t.match(await waitForBackup(), { isOnDataDisk: false, lastError: null })
+  },
+)
+
 t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
   const s3 = await S3Server.start()
   t.teardown(() => s3.stop())
@@ -112,6 +142,7 @@ t.test('a shop backs up by itself', { skip: s3SkipReason }, async t => {
     const saved = await save({})
     t.match(saved.data.destinations[0], { source: 'admin', location: 's3://shop-backups/shop', isRunning: true })
     const [stored] = await waitUntilIdle()
+    t.equal(stored?.isOnDataDisk, false)
     t.same(listBucket(), [stored?.backups[0]?.name])
 
     const backup = readFileSync(join(s3.bucketDirectory, 'shop', ...listBucket()), 'utf8')

@@ -6,6 +6,17 @@ import { TestShop } from '../support/test-shop.ts'
 
 const browser = await launchBrowser()
 
+t.test("the admin warns of backups on the data's own disk", async t => {
+  const shop = new TestShop(t, { environment: { BAZAAR_REPLICAS: '1' } })
+  await shop.up('--backup-to', 'backups')
+
+  const page = await openPage(t, browser, `${shop.url}/shop#token=${shop.adminToken}`)
+  await page.getByRole('link', { name: 'Settings' }).first().press('Enter')
+  await page.getByRole('link', { name: 'Backups', exact: true }).press('Enter')
+  await page.getByText('The last backup is on the same disk').waitFor()
+  t.equal(await page.locator('.backup-destination').getByText('Needs attention').count(), 1)
+})
+
 t.test('the owner sets up a bucket, downloads a backup, and removes the bucket', { skip: s3SkipReason }, async t => {
   const s3 = await S3Server.start()
   t.teardown(() => s3.stop())

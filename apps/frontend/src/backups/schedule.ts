@@ -33,6 +33,8 @@ export interface DestinationProgress {
   /** When the attempts started that may have left a backup which isn't in `backups`, here or on another disk. */
   readonly unverifiedTimes?: readonly number[]
   readonly foreignBackups?: readonly BackupListEntry[]
+  /** Whether the last verified backup went to the disk of the data directory. */
+  readonly isOnDataDisk?: boolean
 }
 
 export const initialProgress: DestinationProgress = {
@@ -79,7 +81,7 @@ function listUnverifiedTimes({ state, changedAt, unverifiedTimes = [] }: Destina
 }
 
 export function finishAttempt(progress: DestinationProgress, result: StoreResult, now: number): DestinationProgress {
-  const { backups, foreignBackups, foundTimes, cleanupProblem } = result
+  const { backups, foreignBackups, foundTimes, cleanupProblem, isOnDataDisk = false } = result
   const failure = cleanupProblem && failAttempt(progress, cleanupProblem, now).failure
 
   // A backup that isn't there may be on a disk that comes back. Names have whole seconds.
@@ -96,6 +98,7 @@ export function finishAttempt(progress: DestinationProgress, result: StoreResult
     failure,
     backups,
     foreignBackups,
+    isOnDataDisk,
     unverifiedTimes: [...absentTimes, ...result.unverifiedTimes],
   }
 }

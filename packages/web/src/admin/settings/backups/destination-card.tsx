@@ -19,11 +19,16 @@ interface DestinationCardProps {
 }
 
 export function DestinationCard({ destination, onEdit }: DestinationCardProps) {
-  const { location, bucket, lastError, nextAt, isRunning, backups } = destination
+  const { location, bucket, lastError, nextAt, isRunning, isOnDataDisk, backups } = destination
 
   return (
     <>
       {lastError && <FailureNotice failure={lastError} />}
+      {isOnDataDisk && (
+        <Notice title={t('The last backup is on the same disk as the shop’s data')}>
+          {t('If that disk fails, you lose both. Check that the backup disk is mounted, then start a backup.')}
+        </Notice>
+      )}
       <Card
         isList
         class="backup-destination"
@@ -62,9 +67,9 @@ const FailureNotice = ({ failure: { cause, message, at } }: { failure: BackupFai
   </Notice>
 )
 
-function StateBadge({ isRunning, lastError, lastSuccessAt }: BackupDestinationStatus) {
+function StateBadge({ isRunning, isOnDataDisk, lastError, lastSuccessAt }: BackupDestinationStatus) {
   if (isRunning) return <Badge tone="todo">{t('Backing up…')}</Badge>
-  if (lastError !== null) return <Badge tone="warn">{t('Needs attention')}</Badge>
+  if (lastError !== null || isOnDataDisk) return <Badge tone="warn">{t('Needs attention')}</Badge>
   return lastSuccessAt === null ? null : <Badge tone="open">{t('Verified')}</Badge>
 }
 
