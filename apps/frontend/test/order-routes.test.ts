@@ -439,7 +439,7 @@ tap.test('prices are limited to the decimals of the currency, and names to the m
     [1_000_001, 400],
     [19.99, 200],
     [19.999, 400],
-    [0.1 + 0.2, 400],
+    [0.1 + 0.2, 200],
   ] as const) {
     t.equal((await owner.put('/products/Fox', { price })).statusCode, status, `${price}`)
   }
@@ -466,6 +466,12 @@ tap.test('prices are limited to the decimals of the currency, and names to the m
   })
   t.equal((await whole.owner.put('/products/Fox', { price: 99_999_999 })).statusCode, 200)
   t.equal((await whole.owner.put('/products/Fox', { price: 100_000_000 })).statusCode, 400)
+})
+
+tap.test('a stock change of 0 is told that it must be another number', async t => {
+  const { owner } = await shop(t)
+  const { error } = (await owner.post('/products/Kite/stock', { quantity: 0 })).json()
+  t.equal(error.message, 'quantity must be a whole number -1000000..1000000 other than 0, got 0')
 })
 
 tap.test('in a bulk update, each product is rejected individually, whatever its name is', async t => {

@@ -9,8 +9,10 @@ const now = Date.UTC(2027, 0, 1)
 /** Each member overrides a default. `settled` is what the settler changes in the payment afterward. */
 type Scenario = Partial<RefundRequest & Record<'order' | 'payment' | 'account' | 'settled' | 'orders', object>>
 
+type OnError = (error: Error) => void
+
 /** Requests a refund of an order for which 20 were paid. Returns what was written, and the error's reason. */
-async function refund({ order, payment, account, settled, orders, ...request }: Scenario) {
+async function refund({ order, payment, account, settled, orders, ...request }: Scenario, onError?: OnError) {
   const clock = new FakeClock()
   const current = {
     number: 7,
@@ -42,6 +44,7 @@ async function refund({ order, payment, account, settled, orders, ...request }: 
     .request({ number: 7, total: 20, cancel: false, release: false, by: 'support', ...request })
     .catch(error => {
       result.reason = error.reason ?? error.message
+      onError?.(error)
     })
   await clock.advance(20_000)
   await finished
@@ -62,6 +65,27 @@ t.test("a refund that isn't allowed is rejected before anything is written", asy
     'without an API key': [{ account: { stripe: null } }, 'STORE_CLOSED'],
   }
   for (const [name, [scenario, reason]] of Object.entries(cases)) t.strictSame(await refund(scenario), { reason }, name)
+})
+
+t.test('a total means its cent, but identifies a retry as it was sent, as in older releases', async t => {
+  const request = { total: 0.1 + 0.2, shipping: 0, goodwill: 0, key: 'refund-1' }
+  const description = '0.30000000000000004 0 0 false false'
+
+  const first = await refund(request)
+  t.equal(first.update?.payment.refundRequest?.total, 0.3)
+  t.equal(first.update?.request, description)
+
+  const retry = await refund({ ...request, payment: { refunded: 0.3 } })
+  t.equal(retry.update?.payment.refundRequest, undefined, 'nothing is left to refund')
+  t.equal(retry.update?.request, description)
+})
+
+t.test('if Stripe refuses a refund, the error says whether the order stays canceled', async t => {
+  const settled = { failedRefund: { reason: 'declined' } }
+  const messages: string[] = []
+  for (const cancel of [false, true]) await refund({ cancel, settled }, ({ message }) => messages.push(message))
+
+  t.strictSame(messages, ['the refund failed: declined', 'the refund failed, but the order stays canceled: declined'])
 })
 
 t.test('everything that the shop still has can be refunded', async t => {

@@ -1,4 +1,4 @@
-import { BazaarError } from '@bazaar/contract'
+import { BazaarError, snapAmount } from '@bazaar/contract'
 import { Ajv, type ValidateFunction } from 'ajv'
 import type { Static, TSchema } from 'typebox'
 
@@ -6,8 +6,8 @@ import type { Static, TSchema } from 'typebox'
 const maxShownCharacters = 80
 
 /**
- * The JSON schema validator. It fills in defaults and doesn't coerce types. It neither checks the schemas nor optimizes
- * its generated code, so that processes start faster.
+ * The JSON schema validator. It fills in defaults, snaps amounts, and doesn't coerce types. It neither checks the
+ * schemas nor optimizes its generated code, so that processes start faster.
  */
 const ajv = new Ajv({
   useDefaults: true,
@@ -16,6 +16,19 @@ const ajv = new Ajv({
   validateSchema: false,
   meta: false,
   code: { optimize: false },
+})
+
+// An amount is snapped before its range is checked, so that 0.3 - 0.1 - 0.2 counts as 0 and not as negative.
+ajv.addKeyword({
+  keyword: 'isAmount',
+  type: 'number',
+  before: 'maximum',
+  schema: false,
+  modifying: true,
+  validate: (amount: number, context?: Parameters<ValidateFunction>[1]) => {
+    if (context?.parentData) context.parentData[context.parentDataProperty] = snapAmount(amount)
+    return true
+  },
 })
 
 /**

@@ -38,12 +38,16 @@ export const Name = Type.String({
 export const Quantity = Type.Integer({ minimum: 1, maximum: maxQuantity })
 
 /** A price in the shop's currency, such as 25.99. The frontend applies the currency's own limit, `getMaxPrice`. */
-export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99] })
+export const Price = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99], isAmount: true })
 
-/** The total of an order's refunds. Its limit is the order's total, which can exceed any price. */
+/** A price that is compared with a stored one. It isn't snapped, since the stored one may have the same error. */
+export const RawPrice = Type.Number({ minimum: 0, maximum: maxWholePrice, examples: [25.99] })
+
+/** The total of an order's refunds through Stripe. It stays as it was sent, because it identifies a retry. */
 export const RefundTotal = Type.Number({ minimum: 0 })
 
-const Amount = Type.Number({ minimum: 0 })
+/** Its limit is the order's total, which can exceed any price. */
+const Amount = Type.Number({ minimum: 0, isAmount: true })
 
 /** What a request can say about the money that it adds to an order's refunds. The rest counts toward returns. */
 export const refundPurposeFields = {
@@ -139,7 +143,7 @@ export const Extra = strictObject(
       'What the amount is for.',
     ),
     price: member(
-      Type.Number({ minimum: -maxWholePrice, maximum: maxWholePrice }),
+      Type.Number({ minimum: -maxWholePrice, maximum: maxWholePrice, isAmount: true }),
       'The amount. A discount is negative.',
     ),
   },
@@ -190,7 +194,7 @@ export const OrderRequest = strictObject(
     name: member(Name, "The product's SKU."),
     quantity: member(Quantity, 'The number of units.'),
     type: optional(Side, '`buy` is the default. `sell` records a return without an original order.'),
-    price: optional(Price, 'The unit price that you expect. The request fails if it differs.'),
+    price: optional(RawPrice, 'The unit price that you expect. The request fails if it differs.'),
     hold: optional(Hold, 'Reserves the items for this many seconds instead of selling them.'),
     packed: optional(Packed, 'False lists the order as one to ship, once it is paid.'),
     ...orderMetadata,
@@ -204,7 +208,7 @@ export const LineRequest = strictObject(
   {
     name: member(Name, "The product's SKU."),
     quantity: member(Quantity, 'The number of units.'),
-    price: optional(Price, 'The unit price that you expect. The request fails if it differs.'),
+    price: optional(RawPrice, 'The unit price that you expect. The request fails if it differs.'),
   },
   { title: 'LineRequest' },
 )
@@ -240,7 +244,7 @@ const ChangedLine = strictObject({
   name: member(Name, "The product's SKU."),
   returned: optional(UnitCount, 'In a paid order: the total of returned units.'),
   quantity: optional(UnitCount, 'In a reserved order: the new number of units.'),
-  price: optional(Price, 'The unit price that you expect. The request fails if it differs.'),
+  price: optional(RawPrice, 'The unit price that you expect. The request fails if it differs.'),
 })
 
 /** The body of `PATCH /orders/:number`. Omitted fields don't change. */
@@ -257,7 +261,7 @@ export const OrderChange = strictObject(
     ),
     restock: optional(Type.Boolean(), "False if returned units shouldn't go back into stock."),
     extras: optional(Extras, 'Replaces all adjustments, such as shipping, of an unpaid order.'),
-    refunded: optional(RefundTotal, 'The total refunded so far, not an increment. It moves no money.'),
+    refunded: optional(Amount, 'The total refunded so far, not an increment. It moves no money.'),
     refundMethod: optional(RefundMethod, 'How you paid the increase in `refunded`. Reports book it under this method.'),
     ...refundPurposeFields,
     waived: optional(Amount, 'The total that is settled without a refund, as in an exchange. Lower it to undo that.'),
@@ -414,7 +418,12 @@ export const NamedProductRequest = strictObject(
 export type NamedProductRequest = Static<typeof NamedProductRequest>
 
 /** How many units to add to the stock, or to remove if negative. */
-export const StockChange = Type.Integer({ minimum: -maxQuantity, maximum: maxQuantity, not: { const: 0 } })
+export const StockChange = Type.Integer({
+  minimum: -maxQuantity,
+  maximum: maxQuantity,
+  not: { const: 0 },
+  expected: `a whole number -${maxQuantity}..${maxQuantity} other than 0`,
+})
 
 export const Reason = Type.String({
   pattern: `^[^\\p{Cc}\\p{Cs}]{1,${maxReasonLength}}$`,

@@ -26,6 +26,25 @@ export function sumAmounts(amounts: readonly number[]): number {
   return sumLineItems(lines, () => 1)
 }
 
+/** No currency's unit has more decimal places. */
+const maxCurrencyDecimals = 4
+
+/** A sum's floating-point error grows with its size. A small difference keeps the error of its larger operands. */
+const maxRelativeError = 1e-13
+const maxAbsoluteError = 10 ** -maxDecimals / 2
+
+/** Whether only floating-point error separates two amounts, such as 62.4 and 43.2 + 19.2. */
+export function isSameAmount(a: number, b: number): boolean {
+  return Math.abs(a - b) <= Math.max(maxAbsoluteError, maxRelativeError * Math.min(Math.abs(a), Math.abs(b)))
+}
+
+/** Removes floating-point error from an amount in any currency, and leaves every other value as it is. */
+export function snapAmount(amount: number): number {
+  // Adding 0 turns -0 into 0.
+  const rounded = Number(amount.toFixed(maxCurrencyDecimals)) + 0
+  return isSameAmount(amount, rounded) ? rounded : amount
+}
+
 interface PricedOrder {
   lines: readonly OrderLine[]
   extras?: readonly Extra[]

@@ -1,11 +1,11 @@
 import Type, { type Static } from 'typebox'
-import { Name, Price, Quantity, strictObject } from '../api/api.ts'
+import { Name, Quantity, RawPrice, strictObject } from '../api/api.ts'
 import { maxQuantity } from '../api/limits.ts'
 
 /** A product in the file given to `bazaar up --products`. Without `quantity`, it gets the default stock. */
 export const SeedProduct = strictObject({
   name: Name,
-  price: Price,
+  price: RawPrice,
   quantity: Type.Optional(Type.Integer({ minimum: 0, maximum: maxQuantity })),
   title: Type.Optional(Name),
   sku: Type.Optional(Name),

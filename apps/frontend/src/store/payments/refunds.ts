@@ -5,6 +5,7 @@ import {
   type PaymentUpdate,
   type RefundParts,
   sleep,
+  snapAmount,
   sumAmounts,
   sumIssuedRefunds,
 } from '@bazaar/contract'
@@ -47,17 +48,21 @@ export class Refunds {
   }
 
   /** Resolves with the order once Stripe has accepted the refund. Repeating a request is safe. */
-  async request(request: RefundRequest): Promise<StoreOrder> {
+  async request(sent: RefundRequest): Promise<StoreOrder> {
+    // Older releases describe a request by its total as it was sent, and a retry may reach another release.
+    const description = describeRequest(sent)
+    const request = { ...sent, total: snapAmount(sent.total) }
+
     const { account, settler } = this.#deps
     const { number, by, key } = request
     let isDone = false
 
     const createUpdate = (current: StoreOrder): PaymentUpdate | null => {
       isDone = this.#isDone(current, request)
-      if (!isDone) return this.#createRequestUpdate(current, request)
+      if (!isDone) return { ...this.#createRequestUpdate(current, request), request: key && description }
 
       // This changes nothing, but the leader rejects it if the key belongs to another request.
-      return key === undefined ? null : { payment: current.payment, request: describeRequest(request) }
+      return key === undefined ? null : { payment: current.payment, request: description }
     }
 
     const order = await settler.update(number, createUpdate, by, key)
@@ -77,7 +82,10 @@ export class Refunds {
     }
 
     const { failedRefund } = finished.payment
-    if (failedRefund !== undefined) throw new BazaarError('INVALID', `the refund failed: ${failedRefund.reason}`)
+    if (failedRefund !== undefined) {
+      const outcome = request.cancel ? 'the refund failed, but the order stays canceled' : 'the refund failed'
+      throw new BazaarError('INVALID', `${outcome}: ${failedRefund.reason}`)
+    }
 
     // The shop may have learned of a lost dispute only just now, when it read the payment from Stripe.
     this.#assertNotChargedBack(finished, request.total)
@@ -94,7 +102,7 @@ export class Refunds {
 
   #createRequestUpdate(order: StoreOrder, request: RefundRequest): PaymentUpdate {
     const { payment, state, packed } = order
-    const { total, cancel, release, by, key } = request
+    const { total, cancel, release, by } = request
     this.#validate(order, request)
 
     // A total that another request asked for just before isn't lowered.
@@ -117,7 +125,6 @@ export class Refunds {
       },
       change: cancel && state !== 'cancelled' ? { state: 'cancelled', restock: packed !== true } : undefined,
       refundPurposes: addRefundPurposes(order, total, request),
-      request: key && describeRequest(request),
     }
   }
 
