@@ -2,6 +2,7 @@ import { LeaderTracker, type ReplicaClients } from '@bazaar/client'
 import { BazaarError, type Command, type OrderQuery, systemClock } from '@bazaar/contract'
 import t from 'tap'
 import { CommandSender } from '../src/orders/command-sender.ts'
+import { submitToAnyLeader } from '../src/orders/older-leader.ts'
 import { OrderQueries } from '../src/orders/queries.ts'
 import { StoreOrders } from '../src/store/payments/store-orders.ts'
 
@@ -101,4 +102,22 @@ t.test('a refund reaches an older leader without its `request`, but never withou
     ),
   )
   t.strictSame(await Promise.all(outcomes), ['accepted', 'accepted', 'UPGRADING', 'UPGRADING', 'accepted'])
+})
+
+t.test('a cart that keeps its prices reaches an older leader only at the current ones', async t => {
+  const sender = new CommandSender({ ...createDeps(/keepPrices/), onResult: () => {} })
+  const sell = (price: number, quantity = 1) =>
+    submitToAnyLeader(
+      { type: 'order', key: 'a', lines: [{ name: 'Tux', quantity, price }], keepPrices: true },
+      async sent => {
+        const result = await sender.submit(sent)
+        if (price !== 25) throw new BazaarError('PRICE_CHANGED', 'Tux now costs 25')
+        if (quantity > 1) throw new BazaarError('OUT_OF_STOCK', 'Tux: 1 in stock')
+        return result
+      },
+    )
+
+  await t.resolves(sell(25))
+  await t.rejects(sell(20), { reason: 'UPGRADING' })
+  await t.rejects(sell(25, 2), { reason: 'OUT_OF_STOCK' })
 })

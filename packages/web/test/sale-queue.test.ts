@@ -106,12 +106,24 @@ t.test('a rejected sale waits for staff without holding up the next one', async 
   )
 })
 
-t.test('after a price change, staff can record the amount that was paid', async t => {
-  const sale = await sellMug(createFailure('PRICE_CHANGED', { prices: [{ name: 'MUG', price: 10 }] }))
-  const { requests, headers } = mockApi(recorded)
-  await retrySale(sale)
-  t.hasStrict(requests[0][1], { lines: [{ price: 10 }], extras: [{ price: -1.9 }] })
-  t.strictSame(listKeys(headers), [sale.key])
+t.test('a sale that an earlier release queued, rejected, or adjusted is recorded at the amount paid', async t => {
+  const rejection = { reason: 'PRICE_CHANGED', message: '', details: { prices: [{ name: 'MUG', price: 10 }] } }
+  const adjusted = { ...body, lines: [{ ...body.lines[0], price: 10 }], extras: [{ title: 'Difference', price: -1.9 }] }
+
+  for (const stored of [{ body }, { body, rejection }, { body: adjusted }]) {
+    const sale = { key: 'page-1', by: 'anna', soldAtMs: Date.now(), total: 8.1, payment: 'cash', ...stored }
+    localStorage.setItem(`${getStorageKey('sale')} page-1`, JSON.stringify(sale))
+    const { requests, headers } = mockApi(recorded)
+    await (stored.rejection ? retrySale(loadSales()[0]) : sendQueuedSales())
+    t.strictSame(requests, [['POST /orders', { ...stored.body, keepPrices: true }]])
+    t.strictSame([listKeys(headers), loadSales()], [['page-1'], []])
+  }
+})
+
+t.test('a sale waits for the upgrade of an older leader or server without a decision', async t => {
+  await sellMug(createFailure('UPGRADING', {}, 503))
+  await sellMug(createFailure('INVALID', { message: 'body has an unknown member keepPrices' }, 400))
+  t.strictSame(loadSales().map(needsDecision), [false, false])
 })
 
 t.test('a sale whose key may have expired is sent only when staff say so', async t => {
@@ -211,17 +223,6 @@ t.test("a reservation is paid in the version that was seen, until staff take ove
     headers.map(sent => sent['if-match']),
     ['"1"', undefined],
   )
-})
-
-t.test('a price difference covers every unit, and only the products whose price changed', async t => {
-  registerCart.value = new Map([
-    ['2027', 1],
-    ['MUG', 2],
-  ])
-  const sale = await sellMug(createFailure('PRICE_CHANGED', { prices: [{ name: 'MUG', price: 8 }] }))
-  const { requests } = mockApi(recorded)
-  await retrySale(sale)
-  t.hasStrict(requests[0][1], { lines: [{ price: 20 }, { price: 8 }], extras: [{ price: 0.3 }] })
 })
 
 t.test('a rejected sale stays in doubt only if an earlier attempt may have been processed', async t => {

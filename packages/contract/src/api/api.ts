@@ -218,6 +218,10 @@ export type LineRequest = Static<typeof LineRequest>
 export const BasketRequest = strictObject(
   {
     lines: member(Type.Array(LineRequest, { minItems: 1, maxItems: maxLines }), 'The line items.'),
+    keepPrices: optional(
+      Type.Boolean(),
+      "Charges each line's `price`, which is then required, even if the product's price differs.",
+    ),
     extras: optional(Extras, 'Adjustments, such as shipping or a discount.'),
     hold: optional(Hold, 'Reserves the items for this many seconds instead of selling them.'),
     packed: optional(Packed, 'False lists the order as one to ship, once it is paid.'),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { submitCancellation } from '../../../../packages/web/src/admin/orders/cancel-order.ts'
 import { updateOrderIfUnchanged } from '../../../../packages/web/src/admin/orders/order-updates.ts'
 import { createPayLaterOrder, registerCart, reserveCart } from '../../../../packages/web/src/admin/register/cart.ts'
-import { retrySale, sendQueuedSales } from '../../../../packages/web/src/admin/register/sale-queue.ts'
+import { sendQueuedSales } from '../../../../packages/web/src/admin/register/sale-queue.ts'
 import { queuedSales } from '../../../../packages/web/src/admin/register/sale-storage.ts'
 import { completeSale, payReservation } from '../../../../packages/web/src/admin/register/sales.ts'
 import { indexByName, products } from '../../../../packages/web/src/admin/state/shop-state.ts'
@@ -139,15 +139,13 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
     await completeSale(method)
     network.isDown = false
 
-    const repriced = cart.with(0, { ...cart[0], price: cart[0].price + random.pick([-100, 100]) })
+    const newPrice = cart[0].price + random.pick([-100, 100])
     shop.passTime(dayMs)
-    await shop.run({ type: 'put', name: repriced[0].name, price: repriced[0].price / 100 })
+    await shop.run({ type: 'put', name: cart[0].name, price: newPrice / 100 })
     await sendQueuedSales()
-    await retrySale(queuedSales.value[0])
     assert.deepEqual(queuedSales.value, [])
 
-    // The order has the new prices. Outside the online store, an adjustment doesn't change what a return is worth.
-    const books = new Books({ ...atListPrices(repriced, method), paid: atListPrices(cart, method).paid }, shop.now)
+    const books = new Books(atListPrices(cart, method), shop.now)
     books.till[0].isFromEarlierDay = true
     return books
   },

@@ -3,7 +3,7 @@ import { t } from '../../shared/i18n.ts'
 import { formatInteger } from '../state/format.ts'
 import { getProductTitle, products } from '../state/shop-state.ts'
 import { getAvailableUnits } from './available-stock.ts'
-import { registerCart } from './cart.ts'
+import { getCartPrice, registerCart } from './cart.ts'
 import { maxQueuedSales } from './sale-queue.ts'
 import { queuedSales } from './sale-storage.ts'
 
@@ -12,13 +12,14 @@ export type CartLine = {
   units: number
   available: number
   price: number
+  usualPrice: number
   perCustomer: number | undefined
 }
 
 export function summarizeCart(): { lines: CartLine[]; total: number; count: number } {
   const lines = Array.from(registerCart.value, ([name, units]): CartLine => {
-    const { price = 0, perCustomer } = products.value.get(name) ?? {}
-    return { name, units, available: getAvailableUnits(name), price, perCustomer }
+    const { price: usualPrice = 0, perCustomer } = products.value.get(name) ?? {}
+    return { name, units, available: getAvailableUnits(name), price: getCartPrice(name) ?? 0, usualPrice, perCustomer }
   })
   const total = sumLineItems(lines, ({ units }) => units)
   const count = lines.reduce((sum, { units }) => sum + units, 0)
