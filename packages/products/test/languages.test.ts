@@ -129,6 +129,83 @@ t.test('abbreviated German and French headers are recognized, and the price with
   }
 })
 
+t.test('"name of the product" is the title in every language, and a bare TTC is the price', async t => {
+  const titles = `Name of the article, Name of the product, Name des Artikels, Name des Produkts, Nom de l'article,
+    Nom de l’article, Nombre del artículo, Nombre del producto, Nome dell'articolo, Nome del prodotto, Nome do artigo,
+    Nome do produto, Naam van het artikel, Naam van het product`
+
+  for (const title of titles.split(/,\s+/)) {
+    const { products } = await read(`${title};Prix HT;TTC\nTux;10,00;12,00\n`)
+    t.strictSame(products, [{ name: 'Tux', price: 12 }], title)
+  }
+  t.match((await read('Nom;Prix;Qté;TTC\nTux;12;3;36\n')).products, [{ price: 12 }], 'a plain price wins')
+})
+
+t.test("WooCommerce's backorders are recognized in every language", async t => {
+  const headings: Record<keyof typeof wooCommerce, string> = {
+    English: 'Backorders allowed?',
+    German: 'Lieferrückstande erlaubt?',
+    Spanish: '¿Permitir reservas de productos agotados?',
+    French: 'Autoriser les commandes de produits en rupture ?',
+    Italian: 'Abilita gli ordini arretrati?',
+    Dutch: 'Nabestellingen toestaan?',
+    'Portuguese of Brazil': 'São permitidas encomendas?',
+    'Portuguese of Portugal': 'Permitir encomendas pendentes?',
+  }
+
+  for (const [language, heading] of Object.entries(headings)) {
+    const others = wooCommerce[language as keyof typeof wooCommerce]
+    const { notes } = await read(`${others},${heading}\nsimple,TEA,Tea,1,,,1,4,,7,,,notify\n`)
+    t.match(notes, [/^sold without a stock limit before.*"TEA"$/], language)
+  }
+})
+
+t.test("a currency that can't be the shop's gets a note", async t => {
+  const cases = [
+    ['SEK', 'Price', '24 USD', 'USD'],
+    ['SEK', 'Price', '$24', '$'],
+    ['SEK', 'Price (usd)', '24', 'usd'],
+    ['SEK', 'Preis in EUR', '24', 'EUR'],
+    ['SEK', 'Price €', '24', '€'],
+    ['SEK', 'Price;Currency', '24;NOK', 'NOK'],
+    ['CAD', 'Price', '24.00 USD', 'USD'],
+    ['CAD', 'Price', 'US$24', 'US$'],
+    ['CAD', 'Price', 'C$24'],
+    ['CAD', 'Price', '$24'],
+    ['TWD', 'Price', 'NT$24'],
+    ['BRL', 'Price', 'R$ 24'],
+    ['CHF', 'Price', 'Fr. 24.-'],
+    ['SEK', 'Price (SEK)', '24 kr'],
+    ['EUR', 'Prix TTC', '24 Euro'],
+    ['', 'Price', '24 USD'],
+  ] as const
+
+  for (const [currency, heading, cell, other] of cases) {
+    const file = await openProductFile(Buffer.from(`Name;${heading}\nTux;${cell}\nMug;${cell}\n`), 'list.csv')
+    const { products, notes } = readProducts(file, { currency })
+    const note = `prices are imported as ${currency} without conversion, but the file names another currency: "${other}"`
+    t.strictSame([products[0]?.price, notes], [24, other ? [note] : []], `${heading}: ${cell} in ${currency}`)
+  }
+})
+
+t.test('a price column without tax gets a note, even if the owner chose it', async t => {
+  const hasNote = async (heading: string) => {
+    const file = await openProductFile(Buffer.from(`Name;${heading}\nTux;10\n`), 'list.csv')
+    const { notes } = readProducts(file, { overrides: new Map([[heading, 'price']]) })
+    return notes.some(note => note.endsWith(`without tax: "${heading}"`))
+  }
+
+  const without = `Price (tax excl.), Price ex VAT, Net price, Prix HT, Prix H.T., Prix hors taxes, Nettopreis,
+    Preis ohne MwSt., Preis (exkl. USt), Precio sin IVA, Prezzo (tasse escl.), Preço sem IVA, Prijs excl. btw`
+  for (const heading of without.split(/,\s+/)) t.ok(await hasNote(heading), heading)
+  for (const heading of ['Price', 'Price (tax incl.)', 'Prix net TTC', 'Internet price']) {
+    t.notOk(await hasNote(heading), heading)
+  }
+
+  t.match((await read('Nom;Prix HT\nTux;10\n')).notes, [/without tax: "Prix HT"$/])
+  t.notMatch((await read('Nom;Prix HT;Prix TTC\nTux;10;12\n')).notes.join(), 'without tax')
+})
+
 t.test('a column mapping is reused for later files', async t => {
   const first = mergeColumnMappings([], new Map([['Netto', 'price'] as const, ['Akcja', 'sale price'] as const]))
   const remembered = mergeColumnMappings(first, new Map([['Brutto', 'price'] as const]))

@@ -92,6 +92,22 @@ function toSeparator(text: string | undefined): DecimalSeparator | null {
   return text === '.' || text === ',' ? text : null
 }
 
+/** Whether `name`, such as `USD`, `US$` or `€`, is a currency that can't be the one with the ISO code `currency`. */
+export function isOtherCurrency(name: string, currency: string): boolean {
+  const symbol = findCurrencySymbol(name)
+  if (!symbol) return false
+  if (/^[a-z]{3}$/i.test(name) && currencyCodes.has(name.toUpperCase())) return name.toUpperCase() !== currency
+
+  const ownSymbol = findCurrencySymbol(currency)
+  const [, letters] = /^([a-z]+)\$$/i.exec(name) ?? []
+  if (letters === undefined || ownSymbol !== '$') return symbol !== ownSymbol
+
+  // Many currencies share the dollar sign. The letters in `US$` or `A$` are usually the start of the code.
+  return !currency.startsWith(letters.toUpperCase()) && name !== getSymbol(currency, 'symbol')
+}
+
+export const currencyCodes: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'))
+
 /** Informal currency names, each with its currency symbol. */
 const informalCurrencyNames = { euro: '€', fr: 'CHF', sfr: 'CHF', руб: '₽' }
 
@@ -102,7 +118,7 @@ let symbolsByName: Map<string, string> | null = null
 function findCurrencySymbol(text: string): string | null {
   if (text === '') return ''
   symbolsByName ??= new Map([
-    ...Intl.supportedValuesOf('currency').flatMap(listCurrencyNames),
+    ...[...currencyCodes].flatMap(listCurrencyNames),
     ...Object.entries(informalCurrencyNames),
   ])
   const name = text.toLowerCase().replace(/\.$/, '')
@@ -112,7 +128,11 @@ function findCurrencySymbol(text: string): string | null {
 }
 
 function listCurrencyNames(currency: string): [string, string][] {
-  const format = new Intl.NumberFormat('en', { style: 'currency', currency, currencyDisplay: 'narrowSymbol' })
-  const symbol = format.formatToParts(0).find(({ type }) => type === 'currency')?.value ?? currency
+  const symbol = getSymbol(currency, 'narrowSymbol')
   return [currency, symbol].map(name => [name.toLowerCase(), symbol])
+}
+
+function getSymbol(currency: string, currencyDisplay: 'symbol' | 'narrowSymbol'): string {
+  const format = new Intl.NumberFormat('en', { style: 'currency', currency, currencyDisplay })
+  return format.formatToParts(0).find(({ type }) => type === 'currency')?.value ?? currency
 }

@@ -101,11 +101,16 @@ export const headerAliases = {
     'vkbrutto bruttovk verkaufspreisbrutto preisbrutto prixdeventettc prixunitairettc pvttc pvp',
     'regularprice regularerpreis normalerpreis tarifregulier precionormal prezzodilistino reguliereprijs preconormal',
     'price variantprice unitprice sellingprice salesprice retailprice listprice preis einzelpreis stuckpreis verkaufspreis vk vkpreis prix prixunitaire prixdevente precio preciounitario preciodeventa prezzo prezzounitario prezzodivendita preco precounitario prijs stukprijs verkoopprijs',
+    // Beside a plain price, a bare `TTC` may be a total or a yes or no.
+    'ttc',
     'pricetaxexcl pricetaxexcluded prixht montantht precioimpexcl prezzotasseescl vknetto prixdeventeht',
   ],
   available: ['availability'],
   tracked: [],
-  backorders: ['variantinventorypolicy continuesellingwhenoutofstock backordersallowed?'],
+  backorders: [
+    'variantinventorypolicy continuesellingwhenoutofstock backordersallowed?',
+    'lieferruckstandeerlaubt? ruckstandeerlaubt? permitirreservasdeproductosagotados? autoriserlescommandesdeproduitsenrupture? abilitagliordiniarretrati? nabestellingentoestaan? saopermitidasencomendas? permitirencomendaspendentes?',
+  ],
   quantity: [
     'quantity qty stock instock onhand stocklevel stockquantity units menge anzahl bestand lager lagerbestand stuck stuckzahl quantite enstock cantidad existencias inventario quantita giacenza magazzino quantidade estoque aantal voorraad variantinventoryqty inventoryquantity quantityonhand qtyavailable quantiteenmain cantidadalamano verfugbaremenge vorhandenemenge',
     'qte',
@@ -113,6 +118,7 @@ export const headerAliases = {
   title: [
     'name productname articlename itemname productnaam artikelnaam produktname artikelname naam nom nomduproduit nombre nome',
     'title producttitle bezeichnung artikelbezeichnung produktbezeichnung designation libelle titre titel titulo titolo',
+    'nameofthearticle nameoftheproduct namedesartikels namedesprodukts namedesproduktes nomdelarticle nombredelarticulo nombredelproducto nomedellarticolo nomedelprodotto nomearticolo nomeprodotto nomedoartigo nomedoproduto naamvanhetartikel naamvanhetproduct',
     'product article item produkt artikel produit producto articulo prodotto articolo produto artigo',
   ],
 } satisfies Record<string, readonly string[]>
