@@ -15,6 +15,8 @@ const loginReplyCodes = [530, 534, 535, 538]
 
 // Providers use 550 for a daily limit and for a wrong sender too, so only the text tells these from a bad recipient.
 const recipientPattern = /\b[45]\.(1\.[1-36]|2\.[123])\b/
+const unknownUserPattern = /\b5\.1\.1\b|no such user|user unknown|unknown user/i
+const policyPattern = /\b5\.7\.\d+\b/
 const limitPatterns = [
   /\b5\.4\.5\b|ratelimit|too many (messages|e?mails)|sender throttled|sending rate exceeded/i,
   /\b(daily|hourly|sending|rate|submission)\b.{0,30}(limit|quota)/i,
@@ -23,7 +25,7 @@ const loginPattern =
   /auth\w* (is )?required|not authenticated|relay(ing)? (access )?(denied|not permitted)|unable to relay/i
 const senderPatterns = [
   /\b5\.1\.[78]\b|sender (address )?(is )?(rejected|not|denied|verify)|SendAsDenied|not verified|from address/i,
-  /sending (is |has been )?(paused|suspended|disabled)|OutboundSpam|client host/i,
+  /(sending|outgoing mail( from)?) +(is |has been )?(paused|suspended|disabled)|OutboundSpam|client host/i,
 ]
 const tryLaterPatterns = [
   /\b(later|tomorrow|temporarily)\b|temporary (\w+ )?(failure|error|problem)/i,
@@ -87,7 +89,10 @@ function findReason({ code, command, responseCode, response = '' }: SmtpError): 
   if (isAboutAccount(loginPattern)) return 'login-failed'
   if (command === 'MAIL FROM' || isAboutAccount(...senderPatterns)) return 'sender-rejected'
   if (tryLaterPatterns.some(pattern => pattern.test(reply))) return 'deferred'
-  if (command === 'RCPT TO') return 'recipient-rejected'
+  if (unknownUserPattern.test(reply) && (isAboutRecipient || command === 'RCPT TO')) return 'recipient-rejected'
+
+  // Servers often apply their rules about the account only once they have a recipient (RFC 3463, 3.8).
+  if (command === 'RCPT TO') return policyPattern.test(reply) ? 'deferred' : 'recipient-rejected'
 
   // The server has accepted the address by now. Any other refusal may be the account's, which the seller can fix.
   return sizePattern.test(reply) || contentPattern.test(reply) ? 'message-rejected' : 'deferred'
