@@ -190,6 +190,32 @@ t.test('the seller gets further orders as one digest, and no alert twice', async
   t.equal(subjects.filter(subject => /Withdrawal/.test(subject)).length, 1)
 })
 
+t.test('a confirmation is repeated to a corrected address, and a cancellation follows it there', async t => {
+  const { number } = await buy(store, stripe, cart, { email: 'wrong@example.org' })
+  const resend = (body?: object) => store.request('POST', `/orders/${number}/emails/resend`, body)
+  await waitForOutbox(number, 'confirmation sent')
+
+  await store.requestOrThrow('PUT', `/orders/${number}/address`, { email: 'right@example.org' })
+  t.equal((await resend()).data.length, 1)
+  t.match(await resend({ kind: 'shipped' }), { status: 409 })
+  await resend({ kind: 'confirmation' })
+  await waitForEmail('right@example.org', /confirmed/)
+
+  await store.requestOrThrow('PATCH', `/orders/${number}`, { state: 'cancelled' })
+  await waitForEmail('right@example.org', /was canceled/)
+  await waitForOutbox(number, 'confirmation sent, confirmation sent, canceled sent')
+  t.match(await resend({ kind: 'confirmation' }), { status: 409, error: { message: 'no longer true' } })
+})
+
+t.test('an order that is canceled with a refund gets only the email about the refund', async t => {
+  const { number } = await buy(store, stripe, cart, { email: 'refund@example.org' })
+  await waitForOutbox(number, 'confirmation sent')
+
+  await store.refund(number, { total: 10, cancel: true })
+  await waitForOutbox(number, 'confirmation sent, refunded sent')
+  t.match((await waitForEmail('refund@example.org', /refund/)).text, 'The order is canceled.')
+})
+
 t.test('the seller hears of an outage while it lasts', async t => {
   await store.runOrThrow('kill', 'order-1', '--hold')
 

@@ -8,6 +8,7 @@ import {
   observeAlerts,
 } from '../src/store/email/outbox/alert-notices.ts'
 import { type BuyerEmailInput, createBuyerEmail } from '../src/store/email/templates/buyer-emails.ts'
+import { EmailComposer, type EmailComposerDeps } from '../src/store/email/templates/composer.ts'
 import { type EmailBrand, renderEmail } from '../src/store/email/templates/layout.ts'
 import { createSampleBuyer, createSampleOrder } from '../src/store/email/templates/sample-order.ts'
 import { defaultSettings, newStoreSettings } from '../src/store/storage/stored-settings.ts'
@@ -161,6 +162,30 @@ t.test("an email has the store's readable accent and header image, and links to 
 t.test("the tracking link has the destination if the carrier needs it, like the order page's", async t => {
   const shipped = { ...order, tracking: { carrier: 'PostNL', code: '3SABCD1234567' } }
   t.match(render({ kind: 'shipped', order: shipped }).text, '3SABCD1234567-DE-10115')
+})
+
+t.test('a cancellation email promises a refund only for a pending debit', async t => {
+  const debit = { ...order, payment: { ...order.payment, status: 'processing' as const } }
+
+  t.match(render({ kind: 'canceled' }).text, /We canceled order #1001.*T-Shirt/s)
+  t.notMatch(render({ kind: 'canceled' }).text, 'refund')
+  t.match(render({ kind: 'canceled', order: debit }).text, 'we’ll refund it')
+})
+
+t.test("the seller's digest neither lists nor counts canceled orders", async t => {
+  const composer = new EmailComposer({
+    account: { settings: defaultSettings, currency: 'EUR' },
+    orders: {
+      findWithPayment: async (number: number) => ({ ...order, number, state: number % 2 ? 'placed' : 'cancelled' }),
+    },
+    brandImages: { read: async () => null },
+    publicUrl: {},
+  } as unknown as EmailComposerDeps)
+  const digest = await composer.composeNewOrders(Array.from({ length: 120 }, (_, index) => index + 1))
+
+  t.match(digest, { subject: '60 new orders', text: /#1 .*#3 .*And 10 more/s })
+  t.notMatch(digest?.text, '#2 ')
+  t.equal(await composer.composeNewOrders([2]), null)
 })
 
 t.test('a new kind of alert is due at once, more of one kind wait, and none is repeated', async t => {

@@ -1,8 +1,8 @@
-import { type OrderLogEvent, type OrderPayment, PositionMap, toLoggedOrder } from '@bazaar/contract'
+import { type OrderLogEvent, type OrderPayment, PositionMap, recordPaths, toLoggedOrder } from '@bazaar/contract'
 import t from 'tap'
-import { addEmails, createQueuedEmail, isOutdated } from '../src/store/email/outbox/email-rules.ts'
+import { addEmails, createQueuedEmail, isOutdated, repeatEmail } from '../src/store/email/outbox/email-rules.ts'
 import { EventFollower, type EventFollowerDeps } from '../src/store/email/outbox/event-follower.ts'
-import { Outbox } from '../src/store/email/outbox/outbox.ts'
+import { Outbox, type OutboxEmail } from '../src/store/email/outbox/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox/outbox-records.ts'
 import type { StoreOrder } from '../src/store/payments/settlement-types.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
@@ -13,6 +13,7 @@ const reserve: Step = { state: 'held', payment: { status: 'open' } }
 const pay: Step = { change: { state: 'placed' }, payment: { refunded: 0 } }
 const ship: Step = { change: { packed: true }, packed: true, toPack: [-1], payment: { refunded: 0 } }
 const undo: Step = { change: { packed: false }, toPack: [1] }
+const cancel: Step = { state: 'cancelled', change: { state: 'cancelled' }, paid: 1 }
 const withPayment = (payment: Partial<OrderPayment>): Step => ({ payment })
 
 const openOutbox = (records = new FakeRecords()) => new Outbox(new OutboxRecords(records))
@@ -54,7 +55,10 @@ async function follow(
   })
 
   const emails = (await outbox.list(1)).filter(({ kind }) => kind !== 'new-order')
-  return emails.map(({ kind, refund }) => (refund ? `${kind} ${refund.amount}` : kind))
+  return emails.map(({ kind, refund, awaitsRefund }) => {
+    if (awaitsRefund) return `${kind} waits`
+    return refund ? `${kind} ${refund.amount}` : kind
+  })
 }
 
 t.test('each step of an order is queued once', async t => {
@@ -124,6 +128,69 @@ t.test("an order's past isn't mailed after an upgrade or a rebuild, except an un
 
   t.strictSame(await follow([reserve, pay], 2, openOutbox(), true), ['confirmation'])
   t.strictSame(await follow([reserve, pay], 2), [], 'email was off when the order was paid')
+})
+
+t.test('a cancellation is queued for a buyer who has other emails', async t => {
+  const debit: Step = { state: 'held', payment: { status: 'processing' } }
+  const unpaid: Step = { ...cancel, paid: 0 }
+  const inCash: Step = { ...cancel, refunded: 5, payment: { refunded: 0, refundedOutside: 5 } }
+
+  t.strictSame(await follow([reserve, pay, cancel, { ...cancel, change: {} }]), ['confirmation', 'canceled'])
+  t.strictSame(await follow([reserve, pay, inCash]), ['confirmation', 'canceled'])
+  t.strictSame(await follow([reserve, debit, { ...unpaid, payment: debit.payment ?? {} }]), ['received', 'canceled'])
+  t.strictSame(await follow([reserve, pay, { ...cancel, payment: { emailStatus: 'sent' } }], 2), ['canceled'])
+
+  t.strictSame(await follow([reserve, pay, cancel], 2), [], 'never emailed')
+  t.strictSame(await follow([reserve, pay, { ...cancel, payment: { isVoid: true } }]), ['confirmation'])
+  t.strictSame(await follow([reserve, debit, { ...unpaid, payment: { status: 'unpaid' } }]), [
+    'received',
+    'payment-failed',
+  ])
+})
+
+t.test("a cancellation waits for a refund's email, and goes out only if the refund fails", async t => {
+  const requested: Step = { ...cancel, payment: { refunded: 0, refundRequest: { total: 5 } } }
+  const later = (payment: Partial<OrderPayment>): Step => ({ ...cancel, change: {}, payment })
+  const pending = [reserve, pay, requested, later({ refunded: 0, pendingRefunds: 5 })]
+
+  t.strictSame(await follow(pending), ['confirmation', 'canceled waits'])
+  t.strictSame(await follow([...pending, later({ refunded: 5 })]), ['confirmation', 'refunded 5'])
+  t.strictSame(await follow([...pending, later({ refunded: 0, failedRefundCount: 1 })]), ['confirmation', 'canceled'])
+  t.strictSame(await follow([reserve, pay, { ...cancel, payment: { refunded: 5 } }]), ['confirmation', 'refunded 5'])
+})
+
+t.test("a cancellation that an older release passed over isn't mailed, but one before a restart is", async t => {
+  const followAfter = async (cancellationPosition: string | undefined, ...startIndexes: number[]) => {
+    const records = new FakeRecords()
+    await follow([reserve, pay], 0, openOutbox(records))
+    await records.write([{ path: recordPaths.emailCancellationPosition, value: cancellationPosition }])
+
+    let emails: string[] = []
+    for (const index of startIndexes) emails = await follow([reserve, pay, cancel], index, openOutbox(records), true)
+    return emails
+  }
+
+  t.strictSame(await followAfter(undefined, 3, 3), ['confirmation'], 'an upgrade, and then a restart')
+  t.strictSame(await followAfter('1', 3), ['confirmation'], 'an upgrade after a rollback')
+  t.strictSame(await followAfter(undefined, 2), ['confirmation', 'canceled'], 'canceled after the upgrade')
+  t.strictSame(await followAfter('2', 3), ['confirmation', 'canceled'], 'a restart')
+})
+
+t.test("an older release sees no cancellation or repeat, and its writes don't lose them", async t => {
+  const records = new FakeRecords()
+  const confirmation: OutboxEmail = { ...createQueuedEmail('confirmation', 0), status: 'sent' }
+  const emails = [...repeatEmail([confirmation], 'confirmation', 1), createQueuedEmail('canceled', 2)]
+  await openOutbox(records).update([{ number: 1, edit: () => emails }])
+
+  const path = `${recordPaths.emailOutbox}00000000`
+  t.match(records.list(recordPaths.emailOutbox), { length: 1, 0: { path, value: '{}' } })
+  t.strictSame(JSON.parse(String(records.bodies.get(path))), { 1: [confirmation] })
+
+  const refunded: OutboxEmail = { ...createQueuedEmail('refunded', 3), status: 'sent' }
+  await records.write([{ path, value: '{}', body: Buffer.from(JSON.stringify({ 1: [confirmation, refunded] })) }])
+  t.strictSame(await Array.fromAsync(openOutbox(records).scan(({ hasBuyerEmails }) => hasBuyerEmails)), [
+    { number: 1, emails: [...emails, refunded] },
+  ])
 })
 
 t.test('the next job runner goes on from the saved position', async t => {

@@ -6,8 +6,8 @@ import { getProblemAlerts, listFailureAlerts } from '../src/store/email/delivery
 import { Mailer, retryBackoff } from '../src/store/email/delivery/mailer.ts'
 import { verifyMailAccount } from '../src/store/email/delivery/smtp.ts'
 import { quoteSmtpError } from '../src/store/email/delivery/smtp-errors.ts'
-import { createQueuedEmail } from '../src/store/email/outbox/email-rules.ts'
-import { Outbox } from '../src/store/email/outbox/outbox.ts'
+import { createQueuedEmail, repeatEmail } from '../src/store/email/outbox/email-rules.ts'
+import { Outbox, type OutboxEmail } from '../src/store/email/outbox/outbox.ts'
 import { OutboxRecords } from '../src/store/email/outbox/outbox-records.ts'
 import { createSampleOrder } from '../src/store/email/templates/sample-order.ts'
 import { defaultSettings } from '../src/store/storage/stored-settings.ts'
@@ -30,13 +30,14 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
     server.stop()
   })
 
+  const order = createSampleOrder('confirmation', defaultSettings, 'EUR', 0)
   const sender = new BuyerSender({
     ...common,
     outbox,
     mailer,
     composer: { composeForBuyer: async () => ({ subject: 'Confirmed', text: 'Thanks', html: '', images: [] }) },
     buyers: { get: async (number: number) => ({ buyer: { email: `${number}@example.org` } }) },
-    orders: { findWithPayment: async () => createSampleOrder('confirmation', defaultSettings, 'EUR', 0) },
+    orders: { findWithPayment: async () => order },
     settler: { update: async () => null },
     isJobRunner: () => true,
     isClockTrusted: () => isClockTrusted,
@@ -57,8 +58,40 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
 
   const listAlerts = () => listFailureAlerts(outbox, { getMany: async () => new Map() }, now())
 
-  return { server, records, outbox, mailer, runRounds, listAlerts }
+  return { server, order, records, outbox, mailer, runRounds, listAlerts }
 }
+
+t.test('a repeated confirmation goes out once, with a Message-ID of its own', async t => {
+  const { server, order, outbox, runRounds } = await setUp(t, 1)
+  const repeat = () => outbox.update([{ number: 1, edit: emails => repeatEmail(emails, 'confirmation', 1) }])
+
+  await repeat()
+  t.equal(await runRounds(2), 'sent', 'it was still queued')
+
+  order.payment.emailStatus = 'sent'
+  await repeat()
+  await repeat()
+  t.equal(await runRounds(2), 'sent sent')
+  t.equal(new Set(server.emails.map(({ messageId }) => messageId)).size, 2)
+})
+
+t.test('a cancellation goes only to a buyer who got an email, and whom no other email tells', async t => {
+  const confirmation: OutboxEmail = { ...createQueuedEmail('confirmation', 0), status: 'sent' }
+  const canceled = createQueuedEmail('canceled', 1)
+  const send = async (emails: OutboxEmail[], status: 'paid' | 'unpaid' = 'paid') => {
+    const { order, outbox, runRounds } = await setUp(t, 1)
+    Object.assign(order, { state: 'cancelled', payment: { ...order.payment, status } })
+    await outbox.update([{ number: 1, edit: () => emails }])
+    await runRounds(3)
+    return (await outbox.list(1)).map(({ kind, status }) => `${kind} ${status}`).join(', ')
+  }
+
+  t.equal(await send([confirmation, canceled]), 'confirmation sent, canceled sent')
+  t.equal(await send([confirmation, { ...canceled, awaitsRefund: true }]), 'confirmation sent, canceled queued')
+  t.equal(await send([createQueuedEmail('confirmation', 0), canceled]), '')
+  t.equal(await send([createQueuedEmail('refunded', 0), canceled]), 'refunded sent')
+  t.equal(await send([confirmation, canceled], 'unpaid'), 'confirmation sent', 'the debit has failed since')
+})
 
 t.test('a daily limit keeps the emails queued, and only one probes after each pause', async t => {
   const { server, mailer, runRounds } = await setUp(t, 4)

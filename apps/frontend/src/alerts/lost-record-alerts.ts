@@ -36,6 +36,7 @@ const causesByPrefix: readonly (readonly [string, Cause])[] = [
   [recordPaths.backupBucket, 'bucket'],
   [recordPaths.webhooks, 'webhook'],
   [recordPaths.emailOutbox, 'emails'],
+  [recordPaths.emailExtraOutbox, 'emails'],
 ]
 
 const selfReplacingCauses: readonly Cause[] = ['buyers', 'emails', 'other']

@@ -93,6 +93,10 @@ export const recordPaths = {
   emailOutbox: 'store/email/outbox/',
   /** Value: the position of the last order event whose emails are in the outbox. */
   emailPosition: 'store/email/position',
+  /** Like `emailOutbox`, for cancellation emails and repeats, which older releases can't send and mustn't see. */
+  emailExtraOutbox: 'store/email/extra-outbox/',
+  /** Value: like `emailPosition`, for cancellations. It falls behind while an older release handles the events. */
+  emailCancellationPosition: 'store/email/cancellation-position',
   /** Body: what the seller has been emailed about, and when. */
   emailNotices: 'store/email/notices',
   /** Value: what is currently wrong with sending email. */

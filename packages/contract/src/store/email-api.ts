@@ -49,6 +49,12 @@ export const TestEmailResult = Type.Object({
 
 export type TestEmailResult = Static<typeof TestEmailResult>
 
+export const ResendRequest = Type.Object({
+  kind: optional(Type.Enum(emailKinds), 'Also repeats the latest email of this kind, even if it was sent.'),
+})
+
+export type ResendRequest = Static<typeof ResendRequest>
+
 export const ResendResult = Type.Object({
   orders: member(Type.Integer({ minimum: 0, examples: [2] }), 'How many orders had a failed email.'),
 })

@@ -8,6 +8,7 @@ export const emailKinds = [
   'shipped',
   'pickup',
   'refunded',
+  'canceled',
   'withdrawal',
 ] as const
 

@@ -10,11 +10,19 @@ import type {
 } from '@bazaar/contract'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { type ApiRequestError, apiGet, apiPoll, catchApiError, startPolling } from '../../shared/api.ts'
+import {
+  type ApiRequestError,
+  apiGet,
+  apiPoll,
+  catchApiError,
+  requestWithRetry,
+  startPolling,
+} from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog, DialogActions } from '../ui/dialog.tsx'
+import { showToast } from '../ui/toast-state.ts'
 import { ActionError } from './order-dialog.tsx'
 import { isOnlineOrder } from './order-helpers.ts'
 import { formatEventTime } from './order-labels.tsx'
@@ -30,6 +38,7 @@ const emailNames: Record<EmailKind, string> = {
   shipped: t('Shipping confirmation'),
   pickup: t('Ready for pickup'),
   refunded: t('Refund confirmation'),
+  canceled: t('Order cancellation'),
   withdrawal: t('Withdrawal received'),
 }
 
@@ -122,7 +131,12 @@ export function TimelineSection({ order, emails, history, error }: TimelineProps
           .reverse()}
       </ol>
       {previewKind && (
-        <EmailPreviewDialog number={order.number} kind={previewKind} onClose={() => setPreviewKind(null)} />
+        <EmailPreviewDialog
+          number={order.number}
+          kind={previewKind}
+          wasSent={emails.findLast(({ kind }) => kind === previewKind)?.status === 'sent'}
+          onClose={() => setPreviewKind(null)}
+        />
       )}
     </section>
   )
@@ -148,17 +162,32 @@ function renderEmailLine(line: string): ComponentChildren {
   )
 }
 
-function EmailPreviewDialog({ number, kind, onClose }: { number: number; kind: EmailKind; onClose: () => void }) {
+interface EmailPreviewProps {
+  number: number
+  kind: EmailKind
+  wasSent: boolean
+  onClose: () => void
+}
+
+function EmailPreviewDialog({ number, kind, wasSent, onClose }: EmailPreviewProps) {
   const [preview, setPreview] = useState<EmailPreview | null>(null)
-  const { run, error } = useAction()
+  const { run, isBusy, error } = useAction()
   useEffect(() => void run(async () => setPreview(await fetchData(`/orders/${number}/emails/${kind}`))), [])
+
+  const sendAgain = async () => {
+    await requestWithRetry('POST', `/orders/${number}/emails/resend`, { body: { kind } })
+    showToast(t('The email will be sent again.'))
+    onClose()
+  }
 
   return (
     <Dialog title={emailNames[kind]} onClose={onClose} isWide>
-      <ActionError error={error} />
       {preview && <b>{preview.subject}</b>}
       {preview && <p class="user-text">{preview.text.split('\n').map(renderEmailLine)}</p>}
-      <DialogActions onCancel={onClose} />
+      <ActionError error={error} />
+      <DialogActions onCancel={onClose}>
+        {wasSent && <Button disabled={isBusy} onClick={() => run(sendAgain)} label={t('Send again')} />}
+      </DialogActions>
     </Dialog>
   )
 }

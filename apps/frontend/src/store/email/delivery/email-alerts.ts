@@ -17,6 +17,7 @@ const emailNames: Record<EmailKind, string> = {
   shipped: 'shipping email',
   pickup: 'pickup email',
   refunded: 'refund email',
+  canceled: 'cancellation email',
   withdrawal: 'withdrawal receipt',
 }
 

@@ -125,7 +125,9 @@ export class EmailJob {
 
     const ended = new AbortController()
     const signal = AbortSignal.any([jobSignal, ended.signal])
-    const unsubscribe = shared.records.subscribe(recordPaths.emailOutbox, () => void this.#buyerRound.run())
+    const subscriptions = [recordPaths.emailOutbox, recordPaths.emailExtraOutbox].map(prefix =>
+      shared.records.subscribe(prefix, () => void this.#buyerRound.run()),
+    )
     this.#isSending = true
 
     const tasks = [
@@ -136,7 +138,7 @@ export class EmailJob {
       await Promise.race(tasks)
     } finally {
       this.#isSending = false
-      unsubscribe()
+      for (const unsubscribe of subscriptions) unsubscribe()
       ended.abort()
       await Promise.allSettled(tasks)
     }

@@ -1,4 +1,5 @@
 import {
+  type EmailKind,
   getOrderPayment,
   isSaleEvent,
   listWithdrawals,
@@ -75,6 +76,15 @@ export function addEmails(emails: readonly OutboxEmail[], added: readonly Outbox
   return [...emails, ...added.filter(({ id }) => !emails.some(email => email.id === id))]
 }
 
+/** Queues a copy of the latest email of a kind if that was sent. Its own ID keeps mail programs from hiding it. */
+export function repeatEmail(emails: readonly OutboxEmail[], kind: EmailKind, now: number): readonly OutboxEmail[] {
+  const latest = emails.findLast(email => email.kind === kind)
+  if (latest?.status !== 'sent') return emails
+
+  const id = `${kind}-repeat-${emails.filter(email => email.kind === kind).length}`
+  return addEmails(emails, [{ ...latest, ...createQueuedEmail(kind, now, id), isResend: true, isRepeat: true }])
+}
+
 export function cancelShippingEmail(emails: readonly OutboxEmail[]): OutboxEmail[] {
   return emails.filter(email => !isShippingEmail(email) || email.status === 'sent')
 }
@@ -95,7 +105,7 @@ export function isOutdated(email: OutboxEmail, { state, packed, payment, data }:
 
   switch (email.kind) {
     case 'received':
-      return state === 'cancelled'
+      return state === 'cancelled' || (email.isRepeat === true && payment.status !== 'processing')
     case 'confirmation':
       return state !== 'placed'
     case 'shipped':

@@ -1,6 +1,7 @@
 import { type LogEntry, type OrderLogEvent, type PositionMap, toLoggedOrder } from '@bazaar/contract'
 import type { OrderEventReader } from '../../../events/order-event-reader.ts'
 import { type StoreOrders, withPayment } from '../../payments/store-orders.ts'
+import { isCanceledAfterCheckout, updateCancellationEmail } from './cancellation-email.ts'
 import {
   addEmails,
   cancelFailedRefundEmails,
@@ -40,21 +41,28 @@ export class EventFollower {
    */
   async run(firstIndex: number, signal: AbortSignal, { isUpgrade = false } = {}): Promise<void> {
     const { outbox, orderEvents, positions } = this.#deps
-    const { position } = outbox
+    const { position, cancellationPosition } = outbox
     let savedIndex = position === null ? firstIndex : positions.toIndex(position)
 
+    // An older release passes over cancellations without saving its position, so they come up again after the upgrade.
+    const isOwnPosition = position !== null && cancellationPosition !== null && cancellationPosition >= position
+    const cancellationIndex = isOwnPosition ? positions.toIndex(cancellationPosition) : firstIndex
+    const save = (edits: readonly OutboxEdit[], index: number) =>
+      outbox.update(edits, positions.toPosition(index), positions.toPosition(Math.max(index, cancellationIndex)))
+
     const unsent = position === null && isUpgrade ? await this.#findUnsentConfirmations() : []
-    await outbox.update(unsent, position === null ? positions.toPosition(savedIndex) : undefined)
+    await (isOwnPosition ? outbox.update([]) : save(unsent, savedIndex))
 
     for await (const { changes, lastIndex } of orderEvents.readAfter(savedIndex, signal)) {
       const edits: OutboxEdit[] = []
-      for (const { entry } of changes) edits.push(...(await this.#toEdits(entry, signal)))
+      for (const { entry } of changes)
+        edits.push(...(await this.#toEdits(entry, entry.index > cancellationIndex, signal)))
 
       // An aborted read of a previous entry may have hidden an email.
       if (signal.aborted) return
       if (edits.length === 0 && lastIndex - savedIndex < maxUnsavedEntries) continue
 
-      await outbox.update(edits, positions.toPosition(lastIndex))
+      await save(edits, lastIndex)
       savedIndex = lastIndex
     }
   }
@@ -74,7 +82,7 @@ export class EventFollower {
     return edits
   }
 
-  async #toEdits(entry: LogEntry, signal: AbortSignal): Promise<OutboxEdit[]> {
+  async #toEdits(entry: LogEntry, isAfterUpgrade: boolean, signal: AbortSignal): Promise<OutboxEdit[]> {
     const order = withPayment(toLoggedOrder(entry))
     if (entry.type !== 'order' || order === null) return []
 
@@ -83,9 +91,16 @@ export class EventFollower {
 
     const previous = needsPreviousEntry(order.payment) ? await this.#readPreviousEntry(entry, signal) : null
     const added = findNewEmails({ entry, order, previous })
-    if (added.length === 0 && !order.payment.failedRefundCount) return []
+    const edits: OutboxEdit[] = []
 
-    return [{ number, edit: emails => addEmails(cancelFailedRefundEmails(emails, order), added) }]
+    if (isAfterUpgrade && isCanceledAfterCheckout(order)) {
+      edits.push({ number, edit: emails => updateCancellationEmail(emails, { entry, order }, added) })
+    }
+    if (added.length > 0 || order.payment.failedRefundCount) {
+      edits.push({ number, edit: emails => addEmails(cancelFailedRefundEmails(emails, order), added) })
+    }
+
+    return edits
   }
 
   async #readPreviousEntry({ number, before }: OrderLogEvent, signal: AbortSignal): Promise<OrderLogEvent | null> {

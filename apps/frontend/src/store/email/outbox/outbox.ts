@@ -1,10 +1,10 @@
 import { type EmailFailureReason, type EmailKind, type OrderEmail, recordPaths } from '@bazaar/contract'
-import type { OutboxRecords } from './outbox-records.ts'
+import type { OutboxRecords, Transaction } from './outbox-records.ts'
 
 /** Orders share a record, because every server keeps each record's path and value in memory, but not its body. */
 const ordersPerShard = 100
 
-/** The most shards in one write, which keeps it well below the size limit. */
+/** The most shards in one write, which keeps it well below the size limit. Each has up to two records. */
 const maxShardsPerWrite = 20
 
 /** One email about an order. It holds no personal data: the address is looked up when the email is sent. */
@@ -18,8 +18,12 @@ export interface OutboxEmail {
   readonly at: number
   /** For a refund: its amount, and the sum of the order's refunds up to this one. */
   readonly refund?: { readonly amount: number; readonly total: number }
-  /** Set if staff queued it again after a failure. */
+  /** Set if staff queued it again. */
   readonly isResend?: true
+  /** Set if it's a copy of an email that was sent. */
+  readonly isRepeat?: true
+  /** Set on a cancellation email while a refund is underway, whose own email would take its place. */
+  readonly awaitsRefund?: true | undefined
   readonly failure?: EmailFailure | undefined
 }
 
@@ -42,6 +46,11 @@ export interface OrderWithEmails {
 
 type Shard = Readonly<Record<string, readonly OutboxEmail[]>>
 
+/** The part of a shard in `recordPaths.emailExtraOutbox`. `index` is an email's place among all of its order's. */
+type ExtraShard = Readonly<Record<string, readonly { index: number; email: OutboxEmail }[]>>
+
+const shardPrefixes = [recordPaths.emailOutbox, recordPaths.emailExtraOutbox]
+
 /** A shard's value. It tells whether the body is worth reading. */
 export interface ShardSummary {
   readonly hasBuyerEmails?: boolean
@@ -62,44 +71,46 @@ export class Outbox {
     return this.#records.getValue(recordPaths.emailPosition)
   }
 
+  /** Only cancellations after this position get an email. Null if no release that sends those has run yet. */
+  get cancellationPosition(): number | null {
+    return this.#records.getValue(recordPaths.emailCancellationPosition)
+  }
+
   async list(number: number): Promise<readonly OutboxEmail[]> {
-    return (await this.#records.readBody<Shard>(getShardPath(number)))?.[number] ?? []
+    return (await readShard(this.#records, getShardId(number)))[number] ?? []
   }
 
   /** Yields the orders of all shards that match, oldest first. */
   async *scan(matches: (summary: ShardSummary) => boolean | undefined): AsyncGenerator<OrderWithEmails> {
-    const paths = this.#records
-      .listPaths(recordPaths.emailOutbox)
-      .filter(path => matches(this.#records.getValue(path) ?? {}))
-      .sort()
+    const ids = shardPrefixes.flatMap(prefix =>
+      this.#records
+        .listPaths(prefix)
+        .filter(path => matches(this.#records.getValue(path) ?? {}))
+        .map(path => path.slice(prefix.length)),
+    )
 
-    for (const path of paths) {
-      const shard = (await this.#records.readBody<Shard>(path)) ?? {}
+    for (const id of new Set(ids.sort())) {
+      const shard = await readShard(this.#records, id)
       for (const [number, emails] of Object.entries(shard)) yield { number: Number(number), emails }
     }
   }
 
-  /** Saves the edits, and `position` together with the last of them, so that no event is ever skipped. */
-  async update(edits: readonly OutboxEdit[], position?: number): Promise<void> {
-    const editsByPath = new Map<string, OutboxEdit[]>()
-    for (const edit of edits) {
-      const path = getShardPath(edit.number)
-      editsByPath.set(path, [...(editsByPath.get(path) ?? []), edit])
-    }
-
-    const remaining = [...editsByPath]
+  /** Saves the edits, and the positions together with the last of them, so that no event is ever skipped. */
+  async update(edits: readonly OutboxEdit[], position?: number, cancellationPosition = position): Promise<void> {
+    const remaining = [...Map.groupBy(edits, ({ number }) => getShardId(number))]
     do {
       const batch = remaining.splice(0, maxShardsPerWrite)
 
       await this.#records.transact(async transaction => {
-        for (const [path, shardEdits] of batch) {
-          const shard = (await transaction.readBody<Shard>(path)) ?? {}
+        for (const [id, shardEdits] of batch) {
+          const shard = await readShard(transaction, id)
           const edited = applyEdits(shard, shardEdits)
-          if (edited !== shard) transaction.write(path, { body: edited, value: summarize(edited) })
+          if (edited !== shard) writeShard(transaction, id, shard, edited)
         }
+        if (remaining.length > 0 || position === undefined) return
 
-        const isLastBatch = remaining.length === 0
-        if (isLastBatch && position !== undefined) transaction.write(recordPaths.emailPosition, { value: position })
+        transaction.write(recordPaths.emailPosition, { value: position })
+        transaction.write(recordPaths.emailCancellationPosition, { value: cancellationPosition })
       })
     } while (remaining.length > 0)
   }
@@ -110,8 +121,8 @@ export class Outbox {
   }
 }
 
-export function isQueuedForBuyer({ kind, status }: OutboxEmail): boolean {
-  return status === 'queued' && kind !== 'new-order'
+export function isQueuedForBuyer({ kind, status, awaitsRefund }: OutboxEmail): boolean {
+  return status === 'queued' && kind !== 'new-order' && !awaitsRefund
 }
 
 export function isQueuedForSeller({ kind, status }: OutboxEmail): boolean {
@@ -119,8 +130,52 @@ export function isQueuedForSeller({ kind, status }: OutboxEmail): boolean {
 }
 
 /** The padding makes the paths sort like the orders. */
-function getShardPath(number: number): string {
-  return recordPaths.emailOutbox + String(Math.floor(number / ordersPerShard)).padStart(8, '0')
+function getShardId(number: number): string {
+  return String(Math.floor(number / ordersPerShard)).padStart(8, '0')
+}
+
+async function readShard(records: Pick<Transaction, 'readBody'>, id: string): Promise<Shard> {
+  const main = (await records.readBody<Shard>(recordPaths.emailOutbox + id)) ?? {}
+  const extra = await records.readBody<ExtraShard>(recordPaths.emailExtraOutbox + id)
+  if (extra === null) return main
+
+  const shard = { ...main }
+  for (const [number, entries] of Object.entries(extra)) {
+    for (const { index, email } of entries) shard[number] = (shard[number] ?? []).toSpliced(index, 0, email)
+  }
+
+  return shard
+}
+
+/** Writes only the records that change. */
+function writeShard(transaction: Transaction, id: string, before: Shard, after: Shard): void {
+  const [old, { main, extra }] = [splitShard(before), splitShard(after)]
+
+  if (!isSameJson(main, old.main)) {
+    transaction.write(recordPaths.emailOutbox + id, { body: main, value: summarize(Object.values(main).flat()) })
+  }
+  if (!isSameJson(extra, old.extra)) {
+    const emails = Object.values(extra).flatMap(entries => entries.map(({ email }) => email))
+    transaction.write(recordPaths.emailExtraOutbox + id, { body: extra, value: summarize(emails) })
+  }
+}
+
+/** An older release would get stuck on a cancellation email, and record a repeat as sent without sending it. */
+function splitShard(shard: Shard): { main: Shard; extra: ExtraShard } {
+  const isExtra = ({ kind, isRepeat }: OutboxEmail) => kind === 'canceled' || isRepeat
+  const main: Record<string, Shard[string]> = {}
+  const extra: Record<string, ExtraShard[string]> = {}
+
+  for (const [number, emails] of Object.entries(shard)) {
+    main[number] = emails.filter(email => !isExtra(email))
+    if (emails.some(isExtra)) extra[number] = emails.flatMap((email, index) => (isExtra(email) ? { index, email } : []))
+  }
+
+  return { main, extra }
+}
+
+function isSameJson(a: unknown, b: unknown): boolean {
+  return JSON.stringify(a) === JSON.stringify(b)
 }
 
 /** Returns `shard` itself if nothing changes. */
@@ -129,14 +184,13 @@ function applyEdits(shard: Shard, edits: readonly OutboxEdit[]): Shard {
   for (const { number, edit } of edits) {
     const emails = result[number] ?? []
     const edited = edit(emails)
-    if (JSON.stringify(edited) !== JSON.stringify(emails)) result = { ...result, [number]: edited }
+    if (!isSameJson(edited, emails)) result = { ...result, [number]: edited }
   }
 
   return result
 }
 
-function summarize(shard: Shard): ShardSummary {
-  const emails = Object.values(shard).flat()
+function summarize(emails: readonly OutboxEmail[]): ShardSummary {
   const failureTimes = emails.filter(({ status }) => status === 'failed').map(({ at }) => at)
 
   return {

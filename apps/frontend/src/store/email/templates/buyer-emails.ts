@@ -68,6 +68,7 @@ const bodies: Record<EmailKind, (context: Context) => Block[]> = {
     ...describeDelivery(context),
   ],
   refunded: context => [...describeRefund(context), ...linkToOrder(context)],
+  canceled: context => [...linkToOrder(context), listItems(context, context.wording.labels.orderSummary, true)],
   withdrawal: context => [
     ...listWithdrawnItems(context),
     { type: 'paragraph', text: context.wording.withdrawalNextSteps },
@@ -130,6 +131,7 @@ function introduce({
     refundAmount: formatMoney(refund?.amount ?? payment.refunded ?? 0),
     withdrawalTime: withdrawnAt.toLocaleString(language, { dateStyle: 'long', timeStyle: 'long', timeZone }),
     isPartlyWithdrawn: isPartlyWithdrawn(payment),
+    isDebitPending: payment.status === 'processing',
   })
 
   return [{ type: 'paragraph', text: `${wording.greeting(name)}\n${intro}` }]

@@ -53,17 +53,18 @@ export class EmailComposer {
     return this.#render(document, await brandImages.read('header'))
   }
 
-  /** Returns null if all of the orders have been archived, or voided as test orders. */
+  /** Returns null if all of the orders have been archived, canceled, or voided as test orders. */
   async composeNewOrders(numbers: readonly number[]): Promise<RenderedEmail | null> {
     const { account, orders, publicUrl } = this.#deps
     const listed: StoreOrder[] = []
-    let count = numbers.length
+    let count = 0
 
     for (const number of numbers) {
       const order = await orders.findWithPayment(number)
-      if (order === null || order.payment.isVoid) count--
-      else listed.push(order)
-      if (listed.length === maxDigestRows) break
+      if (order === null || order.state === 'cancelled' || order.payment.isVoid) continue
+
+      count++
+      if (listed.length < maxDigestRows) listed.push(order)
     }
 
     if (count === 0) return null

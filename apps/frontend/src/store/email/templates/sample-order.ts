@@ -16,7 +16,7 @@ export function createSampleOrder(
 
   return {
     number: 1001,
-    state: kind === 'payment-failed' ? 'cancelled' : 'placed',
+    state: kind === 'payment-failed' || kind === 'canceled' ? 'cancelled' : 'placed',
     key: '',
     index: 0,
     until: 0,

@@ -128,6 +128,7 @@ const buyerEmails: Readonly<Record<EmailKind, { title: string; hint: string }>> 
   shipped: { title: t('Order shipped'), hint: t('With the tracking link') },
   pickup: { title: t('Ready for pickup'), hint: t('With the pickup location and hours') },
   refunded: { title: t('Refund'), hint: t('With the amount') },
+  canceled: { title: t('Order cancellation'), hint: t('Unless a refund email says so') },
   withdrawal: { title: t('Withdrawal received'), hint: t('With the date and time') },
 }
 

@@ -32,6 +32,11 @@ export const germanWording: Wording = {
       intro: ({ number, refundAmount }) =>
         `wir haben Ihnen ${refundAmount} für die Bestellung Nr. ${number} auf Ihr ursprüngliches Zahlungsmittel erstattet. Die Gutschrift kann bis zu 10 Werktage dauern.`,
     },
+    canceled: {
+      heading: 'Ihre Bestellung wurde storniert',
+      intro: ({ number, orderDate, isDebitPending }) =>
+        `wir haben Ihre Bestellung Nr. ${number} vom ${orderDate} storniert.${isDebitPending ? ' Falls Ihre Bank die Zahlung noch ausführt, erstatten wir Ihnen den Betrag.' : ''}`,
+    },
     withdrawal: {
       heading: 'Ihr Widerruf ist eingegangen',
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>

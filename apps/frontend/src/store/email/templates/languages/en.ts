@@ -30,6 +30,11 @@ export const englishWording: Wording = {
       intro: ({ number, refundAmount }) =>
         `We refunded ${refundAmount} for order #${number} to your original payment method. It can take up to 10 business days to appear.`,
     },
+    canceled: {
+      heading: 'Your order was canceled',
+      intro: ({ number, orderDate, isDebitPending }) =>
+        `We canceled order #${number}, placed on ${orderDate}.${isDebitPending ? ' If your bank still completes the payment, we’ll refund it.' : ''}`,
+    },
     withdrawal: {
       heading: 'We received your withdrawal',
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>

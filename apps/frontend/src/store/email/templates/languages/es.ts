@@ -29,6 +29,11 @@ export const spanishWording: Wording = {
       intro: ({ number, refundAmount }) =>
         `Hemos reembolsado ${refundAmount} del pedido n.º ${number} a tu método de pago original. Puede tardar hasta 10 días hábiles en aparecer.`,
     },
+    canceled: {
+      heading: 'Hemos cancelado tu pedido',
+      intro: ({ number, orderDate, isDebitPending }) =>
+        `Hemos cancelado el pedido n.º ${number} del ${orderDate}.${isDebitPending ? ' Si tu banco llega a completar el pago, te lo reembolsaremos.' : ''}`,
+    },
     withdrawal: {
       heading: 'Hemos recibido tu desistimiento',
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>

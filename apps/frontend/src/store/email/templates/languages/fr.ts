@@ -31,6 +31,11 @@ export const frenchWording: Wording = {
       intro: ({ number, refundAmount }) =>
         `Nous avons remboursé ${refundAmount} pour la commande n° ${number} sur votre moyen de paiement initial. Le montant peut mettre jusqu’à 10 jours ouvrés à apparaître.`,
     },
+    canceled: {
+      heading: 'Votre commande a été annulée',
+      intro: ({ number, orderDate, isDebitPending }) =>
+        `Nous avons annulé la commande n° ${number} du ${orderDate}.${isDebitPending ? ' Si votre banque effectue tout de même le paiement, nous vous le rembourserons.' : ''}`,
+    },
     withdrawal: {
       heading: 'Nous avons reçu votre rétractation',
       intro: ({ number, storeName, withdrawalTime, isPartlyWithdrawn }) =>

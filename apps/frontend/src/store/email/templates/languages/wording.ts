@@ -8,6 +8,7 @@ interface EmailFacts {
   readonly refundAmount: string
   readonly withdrawalTime: string
   readonly isPartlyWithdrawn: boolean
+  readonly isDebitPending: boolean
 }
 
 /** The emails to buyers in one language. */
