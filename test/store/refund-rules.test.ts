@@ -55,6 +55,17 @@ t.test('a refund that fails while another is unconfirmed is still owed, whatever
   }
 })
 
+t.test('after a failed refund and a chargeback, the alert and the order name the same amount', async t => {
+  const { shop, stripe, read, settle, requestRefund } = await createSale()
+  await requestRefund(76.5)
+  stripe.refunds[0].status = 'failed'
+  stripe.disputes.push({ status: 'lost', amount: 2000 })
+  await settle()
+
+  t.match(getOrderAlerts(read(), shop.now()), [{ cause: 'failed', amount: 66.5 }])
+  t.equal(plan.getFailedRefundAmount(await shop.readOrder()), 66.5)
+})
+
 t.test('after a failed refund of shipping and a smaller one, shipping is refunded only once', async t => {
   // The items are selected along with the shipping, or returned after it.
   for (const [total, units] of [

@@ -1,7 +1,7 @@
 import {
   type Command,
   type CommandResult,
-  calculateRefundDue,
+  calculateRefundBalance,
   decodeLogLine,
   getOrderPayment,
   isBookkeepingEvent,
@@ -266,14 +266,15 @@ t.test('a return owes its share of what the line cost', async t => {
   const { pay, change, read, listOwed } = await createShop()
   await pay(placement)
   await change({ lines: [{ name: 'Tux', returned: 1 }] })
-  t.equal(calculateRefundDue(read()), 25.67)
+  t.equal(calculateRefundBalance(read()).due, 25.67)
   t.strictSame(await listOwed(), [1])
 
   await pay({ payment: { ...paid, pendingRefunds: 20, chargedBack: 5 }, refunded: 0.67 })
   t.strictSame(await listOwed(), [])
 
   const owe = (returned: number, payment: Partial<OrderPayment>) =>
-    calculateRefundDue({ state: 'placed', lines: [{ name: 'Tux', quantity: 3, price: 400, returned }], payment })
+    calculateRefundBalance({ state: 'placed', lines: [{ name: 'Tux', quantity: 3, price: 400, returned }], payment })
+      .due
   t.strictSame(
     [1, 2, 3].map(returned => owe(returned, { lineTotals: [1000] })),
     [333.33, 666.67, 1000],
@@ -343,7 +344,7 @@ t.test('after a chargeback, the replacement of a failed refund reverses no adjus
 t.test('a late payment is booked, and owed until it is refunded', async t => {
   const { pay, read, listOwed, readSales } = await createShop()
   await pay({ payment: paid, change: { state: 'cancelled' } })
-  t.equal(calculateRefundDue(read()), 77.01)
+  t.equal(calculateRefundBalance(read()).due, 77.01)
   t.strictSame(await listOwed(), [1])
 
   await pay({ payment: paid, refunded: 77.01 })

@@ -21,7 +21,10 @@ function testRule(name: string, rule: (order: never) => unknown, cases: Case[]):
   })
 }
 
-testRule('the refund due is what was paid for the returns, less what was paid back', money.calculateRefundDue, [
+const getBalance = (part: 'refundable' | 'due' | 'failed') => (order: never) =>
+  money.calculateRefundBalance(order)[part]
+
+testRule('the refund due is what was paid for the returns, less what was paid back', getBalance('due'), [
   [0, {}],
   [10, withReturns(1)],
   [6.67, withReturns(1), { lineTotals: [20] }],
@@ -45,9 +48,21 @@ testRule('a refund includes its share of the tax, and never more than all of it'
   [0, { refunded: 10 }, { tax: 5 }],
 ])
 
-testRule('a full refund pays what is left of the charge', status.calculateUnrefundedAmount, [
+testRule('a full refund pays what is left of the charge', getBalance('refundable'), [
   [18, { refunded: 1 }, { amount: 25, pendingRefunds: 2, chargedBack: 4 }],
   [0, { refunded: 30 }, { chargedBack: 30 }],
+])
+
+const failure = { failedRefund: { total: 25 } }
+testRule('a failed refund owes what is missing, as far as it can still be refunded', getBalance('failed'), [
+  [0, {}],
+  [25, {}, failure],
+  [15, { refunded: 10 }, failure],
+  [20, {}, { ...failure, chargedBack: 10 }],
+  [0, {}, { ...failure, chargedBack: 25 }],
+  [21, {}, { ...failure, refundAttempt: { amount: 4 } }],
+  [21, {}, { ...failure, unconfirmedRefund: { amount: 4 } }],
+  [0, {}, { ...failure, isVoid: true }],
 ])
 
 testRule('an unshipped order is on hold while its money is in doubt', status.getHoldReason, [

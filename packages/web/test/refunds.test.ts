@@ -49,6 +49,7 @@ function createOrder(payment: object = {}, overrides: Partial<OrderDetails> = {}
     expiresAt: null,
     packed: true,
     lines: [{ name: 'LP', quantity: 3, price: 24, returned: 0 }],
+    extras: Object.entries({ Post: 8, Discount: -12, Tax: 3.33 }).map(([title, price]) => ({ title, price })),
     total: 71.33,
     refund: 0,
     refunded: 0,
@@ -239,7 +240,10 @@ t.test("a refund by hand isn't confirmed if someone else's has already reached i
 })
 
 t.test("canceling an order doesn't make due what was marked as settled", async t => {
-  t.equal(getDueAfterCancellation(createOrder({}, { payment: undefined, total: 72, refunded: 2, waived: 24 })), 46)
+  t.equal(
+    getDueAfterCancellation(createOrder({}, { payment: undefined, extras: [], total: 72, refunded: 2, waived: 24 })),
+    46,
+  )
 })
 
 t.test("money that went back after a withdrawal isn't suggested again for the items", async t => {

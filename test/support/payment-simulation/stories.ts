@@ -1,7 +1,7 @@
 import {
   BazaarError,
   type CheckoutResponse,
-  calculateRefundDue,
+  calculateRefundBalance,
   type LoggedOrder,
   type OrderChange,
   sumAmounts,
@@ -130,10 +130,10 @@ async function returnItem(world: World, session: Session): Promise<void> {
   })
 
   const order = world.shop.ledger.findOrderByStripeId(session.id)
-  if (order === null || calculateRefundDue(order) === 0) return
+  if (order === null || calculateRefundBalance(order).due === 0) return
 
   world.count('returns')
-  const total = sumAmounts([order.refunded ?? 0, order.payment?.pendingRefunds ?? 0, calculateRefundDue(order)])
+  const total = sumAmounts([order.refunded ?? 0, order.payment?.pendingRefunds ?? 0, calculateRefundBalance(order).due])
   await requestRefund(world, order, total, false)
 }
 

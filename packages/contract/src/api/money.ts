@@ -1,5 +1,5 @@
 import type { Extra, OrderDetails, OrderLine, RefundPurpose } from './api.ts'
-import type { OrderPayment } from './order-payment.ts'
+import type { OrderPayment, PaymentDetails } from './order-payment.ts'
 
 /** What a store can say about the tax on its prices. */
 export const taxNotes = ['included', 'excluded', 'not-charged', 'small-business-de', 'custom', 'none'] as const
@@ -58,7 +58,7 @@ export function calculateOrderTotal({ lines, extras = [] }: PricedOrder): number
 }
 
 type PaymentAmounts = Pick<
-  OrderPayment,
+  OrderPayment & Pick<PaymentDetails, 'unconfirmedRefund'>,
   | 'isVoid'
   | 'amount'
   | 'decimals'
@@ -68,6 +68,9 @@ type PaymentAmounts = Pick<
   | 'refundedOutside'
   | 'pendingRefunds'
   | 'chargedBack'
+  | 'failedRefund'
+  | 'refundAttempt'
+  | 'unconfirmedRefund'
 >
 
 interface RefundableOrder extends PricedOrder, Pick<OrderDetails, 'state' | 'refunded' | 'refundPurposes' | 'waived'> {
@@ -116,19 +119,38 @@ export function sumRefundsByPurpose(
   return sums
 }
 
-/** The refund still owed for a paid order. To preview an unsaved return, pass its value as `pendingReturn`. */
-export function calculateRefundDue(order: RefundableOrder, pendingReturn = 0): number {
-  const returnedValue =
-    order.state === 'cancelled' ? Number.POSITIVE_INFINITY : calculateReturnedValue(order) + pendingReturn
-  if (returnedValue === 0 || order.payment?.isVoid) return 0
+interface RefundBalance {
+  /** What a full refund would still pay the customer. */
+  readonly refundable: number
+  /** What the customer is still owed for returns, or for a cancellation. */
+  readonly due: number
+  /** What a failed refund should have paid, less whatever has been sent since. It may overlap with `due`. */
+  readonly failed: number
+}
 
-  const { amount = calculateOrderTotal(order), chargedBack = 0 } = order.payment ?? {}
+export const emptyRefundBalance: RefundBalance = { refundable: 0, due: 0, failed: 0 }
+
+/** What is left to pay back on an order. The caller must know that the order was charged. */
+export function calculateRefundBalance(order: RefundableOrder): RefundBalance {
+  const payment = order.payment ?? {}
+  if (payment.isVoid) return emptyRefundBalance
+
+  const { amount = calculateOrderTotal(order), chargedBack = 0, failedRefund } = payment
   const issued = sumIssuedRefunds(order)
-  const { shipping, goodwill } = sumRefundsByPurpose(order, issued)
+  const getUnpaid = (total: number): number => Math.max(0, sumAmounts([Math.min(total, amount), -issued, -chargedBack]))
+  const refundable = getUnpaid(amount)
 
-  // After a discount or other refunds, the returned items may be worth more than is left of the payment.
-  const deserved = Math.min(sumAmounts([Math.min(returnedValue, amount), shipping, goodwill]), amount)
-  return Math.max(0, sumAmounts([deserved, -issued, -chargedBack, -(order.waived ?? 0)]))
+  // Shipping and goodwill come on top of the returned items.
+  const { shipping, goodwill } = sumRefundsByPurpose(order, issued)
+  const returnedValue = order.state === 'cancelled' ? amount : calculateReturnedValue(order)
+  const deserved = returnedValue === 0 ? 0 : sumAmounts([returnedValue, shipping, goodwill])
+  const due = Math.max(0, sumAmounts([getUnpaid(deserved), -(order.waived ?? 0)]))
+  if (failedRefund === undefined || getUnpaid(failedRefund.total) === 0) return { refundable, due, failed: 0 }
+
+  // A refund that Stripe has yet to confirm hasn't failed.
+  const unconfirmed = (payment.refundAttempt ?? payment.unconfirmedRefund)?.amount ?? 0
+  const missing = Math.min(sumAmounts([failedRefund.total, -issued]), refundable)
+  return { refundable, due, failed: Math.max(0, sumAmounts([missing, -unconfirmed])) }
 }
 
 /** The tax in an order's refunds. A chargeback doesn't lower the tax. */

@@ -1,5 +1,5 @@
 import type { Extra, OrderDetails, OrderLine, OrderState } from './api.ts'
-import { calculateOrderTotal, calculateRefundDue, sumAmounts, sumIssuedRefunds } from './money.ts'
+import { calculateOrderTotal, calculateRefundBalance, sumAmounts, sumIssuedRefunds } from './money.ts'
 import type { OrderPayment, PaymentDetails, Withdrawal } from './order-payment.ts'
 import type { Payment } from './product-history.ts'
 
@@ -89,7 +89,7 @@ export function hasOpenWithdrawal(order: StatusOrder): boolean {
 
   const isRefundedSince = paidBack > (payment.paidBackBeforeWithdrawal ?? 0)
   const hasReturns = lines.some(line => line.returned > 0)
-  return !(isRefundedSince && hasReturns && calculateRefundDue(order) === 0)
+  return !(isRefundedSince && hasReturns && calculateRefundBalance(order).due === 0)
 }
 
 type WithdrawalFields = Pick<OrderPayment, 'withdrawnAt' | 'withdrawals'> | null | undefined
@@ -111,11 +111,6 @@ export const withdrawalRefundMs = 14 * 24 * 60 * 60 * 1000
 /** When the 14 days for the refund began, in ms since 1970. NaN if that is unknown. */
 export function getRefundPeriodStart(payment: WithdrawalFields): number {
   return Date.parse(listWithdrawals(payment).find(({ isSettled }) => !isSettled)?.at ?? '')
-}
-
-/** What a full refund would still pay the buyer. */
-export function calculateUnrefundedAmount(order: StatusOrder): number {
-  return Math.max(0, sumAmounts([getChargedAmount(order), -sumPaidBack(order)]))
 }
 
 /** What the buyer got back or is about to: refunds, pending refunds and lost disputes. */

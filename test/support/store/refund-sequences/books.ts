@@ -106,7 +106,7 @@ export class Books {
   }
 
   get failed(): number {
-    return Math.max(0, Math.min(this.left, this.#totalWithFailed - this.issued))
+    return Math.max(0, Math.min(this.left, this.#totalWithFailed - this.issued) - (this.unconfirmed?.cents ?? 0))
   }
 
   get owed(): number {

@@ -1,13 +1,11 @@
 import {
   type Alert,
-  calculateUnrefundedAmount,
+  calculateRefundBalance,
   getRefundPeriodStart,
   hasLatePaymentNotice,
   hasOpenMismatch,
   hasOpenWithdrawal,
   isPartlyWithdrawn,
-  sumAmounts,
-  sumIssuedRefunds,
   withdrawalRefundMs,
 } from '@bazaar/contract'
 import { isRefundAttemptStale } from './refund-settlement.ts'
@@ -36,12 +34,11 @@ export function getOrderAlerts(order: StoreOrder, now: number, checkedAt = now):
 
   if (dispute !== undefined) add('dispute', dispute.since, describeDispute(order, dispute))
 
-  // Staff may have paid the buyer another way, and recorded that in `refunded`. An unconfirmed refund hasn't failed.
-  const refunded = sumAmounts([sumIssuedRefunds(order), refundAttempt?.amount ?? 0])
-  if (failedRefund !== undefined && refunded < failedRefund.total) {
+  const { failed } = calculateRefundBalance(order)
+  if (failedRefund !== undefined && failed > 0) {
     add('refund-failed', failedRefund.since, {
       cause: 'failed',
-      amount: sumAmounts([failedRefund.total, -refunded]),
+      amount: failed,
       detail: failedRefund.reason,
       message: `A refund for order ${number} failed (${failedRefund.reason}). Refund it again, or pay the customer another way.`,
     })
@@ -83,7 +80,7 @@ function describeWithdrawal(order: StoreOrder, withdrawnAt: number): Omit<Alert,
   const problem = `The customer withdrew from order ${number}${packed ? ', which has shipped' : ''}.`
   const cause = packed ? 'shipped' : 'unshipped'
 
-  const amount = calculateUnrefundedAmount(order)
+  const amount = calculateRefundBalance(order).refundable
   const fix = `Refund it by ${deadline.slice(0, 10)}, or mark the withdrawal as resolved.`
   return { cause, amount, deadline, message: `${problem} ${fix}` }
 }

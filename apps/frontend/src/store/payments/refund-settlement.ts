@@ -1,4 +1,5 @@
 import {
+  calculateRefundBalance,
   type OrderPayment,
   type PaymentUpdate,
   refundRetryWindowMs,
@@ -31,8 +32,6 @@ export function syncRefunds(
   const { refundAttempt } = order.payment
   const isAttemptAnswered = refunds.some(({ attemptId }) => attemptId === refundAttempt?.id)
   const failedRefund = findNewFailure(order.payment, refunds, currency, now) ?? order.payment.failedRefund
-  const returnedToBuyer = outside + succeeded + pending + chargedBack
-  const isFailureResolved = returnedToBuyer >= Math.min(toMinorUnits(failedRefund?.total ?? 0, currency), session.total)
 
   const payment: OrderPayment = {
     ...order.payment,
@@ -47,9 +46,13 @@ export function syncRefunds(
       respondBy: openDispute.respondBy,
     },
     refundAttempt: isAttemptAnswered ? undefined : refundAttempt,
-    failedRefund: isFailureResolved ? undefined : failedRefund,
+    failedRefund,
     failedRefundCount: refunds.filter(({ status }) => status === 'failed').length || undefined,
   }
+
+  // Only money that surely reached the buyer ends a failure. A total that staff recorded may be a copy of Stripe's.
+  const confirmed = { ...order, refunded: 0, payment: { ...payment, refundAttempt: undefined } }
+  if (calculateRefundBalance(confirmed).failed === 0) payment.failedRefund = undefined
 
   const refunded = getOrderRefunded(order, refunds, currency)
   const isFullyReturned = session.total > 0 && outside + succeeded + chargedBack >= session.total
@@ -132,7 +135,8 @@ export function decideRefund(order: StoreOrder, context: SettlementContext): Set
 
   const { total, by } = refundRequest
   const withoutRequest = { ...payment, refundRequest: undefined }
-  const amount = getRefundableAmount(order, total, currency)
+  const missing = Math.min(sumAmounts([total, -sumIssuedRefunds(order)]), calculateRefundBalance(order).refundable)
+  const amount = fromMinorUnits(toMinorUnits(missing, currency), currency)
   if (amount <= 0) return { type: 'update', update: { payment: withoutRequest }, by }
 
   if (payment.dispute !== undefined) {
@@ -160,15 +164,6 @@ export function createRefundRejectedUpdate(
   const total = Math.max(fromMinorUnits(sumMinorUnits(amounts, currency), currency), payment.failedRefund?.total ?? 0)
 
   return { payment: { ...payment, refundAttempt: undefined, failedRefund: { total, reason, since: now } } }
-}
-
-/** What is left to refund so that the refunds add up to `total`. The buyer never gets more than they paid. */
-function getRefundableAmount(order: StoreOrder, total: number, currency: string): number {
-  const { amount = 0, chargedBack = 0 } = order.payment
-  const limit = toMinorUnits(amount, currency) - toMinorUnits(chargedBack, currency)
-  const alreadySent = toMinorUnits(sumIssuedRefunds(order), currency)
-
-  return fromMinorUnits(Math.min(toMinorUnits(total, currency), limit) - alreadySent, currency)
 }
 
 function sumMinorUnits(amounts: readonly (number | undefined)[], currency: string): number {

@@ -2,6 +2,7 @@ import { toUnknownOutcome } from '@bazaar/client'
 import {
   addRefundPurposes,
   BazaarError,
+  calculateRefundBalance,
   type PaymentUpdate,
   type RefundParts,
   sleep,
@@ -159,8 +160,8 @@ export class Refunds {
   /** What the buyer's bank has taken back can't be refunded too, so the refunds could never reach `total`. */
   #assertNotChargedBack(order: StoreOrder, total: number): void {
     const { number, state, payment } = order
-    const { amount = 0, chargedBack = 0 } = payment
-    const limit = Math.max(sumAmounts([amount, -chargedBack]), sumIssuedRefunds(order))
+    const { chargedBack = 0 } = payment
+    const limit = sumAmounts([sumIssuedRefunds(order), calculateRefundBalance(order).refundable])
     if (chargedBack === 0 || total <= limit) return
 
     const reason = `the customer's bank returned ${chargedBack} after a lost dispute, so total must be at most ${limit}`

@@ -1,8 +1,9 @@
 /** Works out what a refund amounts to, and what it does to the order. */
 import type { OrderChange, OrderDetails, RefundMethod, RefundParts } from '@bazaar/contract'
 import {
-  calculateRefundDue,
+  calculateRefundBalance,
   calculateReturnedValue,
+  emptyRefundBalance,
   sumAmounts,
   sumIssuedRefunds,
   sumRefundsByPurpose,
@@ -17,10 +18,12 @@ export interface RefundSelection {
   readonly includesShipping: boolean
 }
 
-/** Returns the refund that is still due. */
-export function getOutstandingRefund(order: OrderDetails): number {
-  return hasBeenCharged(order) ? calculateRefundDue(order) : 0
-}
+const getRefundBalance = (order: OrderDetails) =>
+  hasBeenCharged(order) && order.type !== 'sell' ? calculateRefundBalance(order) : emptyRefundBalance
+
+export const getRefundableAmount = (order: OrderDetails): number => getRefundBalance(order).refundable
+export const getOutstandingRefund = (order: OrderDetails): number => getRefundBalance(order).due
+export const getFailedRefundAmount = (order: OrderDetails): number => getRefundBalance(order).failed
 
 /** What the order will show as due once it's canceled. That leaves out whatever was marked as settled. */
 export const getDueAfterCancellation = (order: OrderDetails): number =>
@@ -32,19 +35,6 @@ export function hasBeenCharged(order: OrderDetails): boolean {
 
   // Stripe may also have charged for an order that was never placed, because the payment came too late.
   return wasPaid || order.payment?.amount !== undefined
-}
-
-export function getRefundableAmount(order: OrderDetails): number {
-  if (!hasBeenCharged(order) || order.type === 'sell' || order.payment?.isVoid) return 0
-
-  const { amount = order.total, chargedBack = 0 } = order.payment ?? {}
-  return Math.max(0, sumAmounts([amount, -sumIssuedRefunds(order), -chargedBack]))
-}
-
-/** What a failed refund should have paid, less whatever the customer has received since. */
-export function getFailedRefundAmount(order: OrderDetails): number {
-  const missing = sumAmounts([order.payment?.failedRefund?.total ?? 0, -sumIssuedRefunds(order)])
-  return Math.min(Math.max(0, missing), getRefundableAmount(order))
 }
 
 /** What the customer should get even if no further item is returned. */
