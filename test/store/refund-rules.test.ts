@@ -1,18 +1,19 @@
 /** Single cases of refunds, in the same shop as the random sequences. */
-import { getOrderETag } from '@bazaar/contract'
+import { BazaarError, getOrderETag } from '@bazaar/contract'
 import t from 'tap'
 import { getOrderAlerts } from '../../apps/frontend/src/store/payments/order-alerts.ts'
 import * as plan from '../../packages/web/src/admin/orders/refund-plan.ts'
 import { sum, toCents } from '../support/store/refund-sequences/cents.ts'
-import { createShop, dayMs } from '../support/store/refund-sequences/shop.ts'
+import { createShop, dayMs, type Shop } from '../support/store/refund-sequences/shop.ts'
 import type { StripeAnswer } from '../support/store/refund-sequences/stripe-payment.ts'
 
 /** Three items at 25.99, less 7.97, plus 7.00 of tax on them, and 9.50 for shipping. They're paid and shipped. */
-async function createSale(maxFormat = 8) {
+async function createSale(maxFormat = 8, prepare = (_shop: Shop) => {}) {
   const shop = await createShop(maxFormat)
+  prepare(shop)
   const { stripe } = shop
   Object.assign(stripe.session, { status: 'paid', total: 8650, discount: 797, tax: 700 })
-  stripe.lines.push({ name: 'Tux', quantity: 3, total: 7700, isTaxIncluded: false })
+  stripe.lines.push({ name: 'Tux', quantity: 3, total: 7700, tax: 700, isTaxIncluded: false })
 
   const read = () => shop.ledger.record(1)
   const change = change => shop.run({ type: 'change', number: 1, change })
@@ -117,6 +118,66 @@ t.test('a refund names at most its own amount, and only what is due can be settl
   await change({ waived: 5.67 })
   t.equal(shop.ledger.format, 7)
   t.strictSame((await shop.queries.execute({ owed: true, limit: 1 })).orders, [])
+})
+
+t.test('a return after its refund corrects the tax and the adjustments on the day of the return', async t => {
+  const { shop, change, requestRefund } = await createSale(9)
+  await requestRefund(25.67)
+  shop.passTime(dayMs)
+  await change({ lines: [{ name: 'Tux', returned: 1 }] })
+
+  const readDay = (date: string) => shop.queries.execute({ soldFrom: date, soldTo: date, payments: true })
+  t.hasStrict((await readDay('2026-01-25')).payments, [{ tax: 7 }, { amount: -25.67, tax: -2.08 }])
+  const reversedExtras = Object.entries({ Post: 2.82, Discount: 0.28, Tax: -0.25 }).map(([title, price]) => ({
+    title,
+    price,
+  }))
+  t.hasStrict((await readDay('2026-01-26')).payments, [
+    { kind: 'tax correction', amount: 0, tax: -0.25, reversedExtras },
+  ])
+})
+
+t.test('line taxes are logged with the payment or never, and no update changes them', async t => {
+  for (const [maxFormat, lineTaxes, format] of [
+    [9, [7], 9],
+    [8, undefined, 6],
+  ] as const) {
+    const { shop, read, update, settle } = await createSale(maxFormat)
+    shop.formatLimit.maxVersion = 9
+    await settle()
+    for (const sent of [[1], undefined]) {
+      await update({ payment: { ...read().payment, lineTaxes: sent, emailStatus: `sent ${sent}` } })
+      t.strictSame([read().payment.tax, read().payment.lineTaxes, shop.ledger.format], [7, lineTaxes, format])
+    }
+  }
+})
+
+/** Like a leader from before format 9, whose rejection of an unknown member the frontend reports as UPGRADING. */
+function rejectLineTaxes({ commands }: Shop): void {
+  const { submit } = commands
+  commands.submit = async command => {
+    if (JSON.stringify(command).includes('lineTaxes')) throw new BazaarError('UPGRADING', 'an older release leads')
+    return submit(command)
+  }
+}
+
+t.test('a payment is logged or rebuilt without its line taxes if the leader or the format is too old', async t => {
+  const payment = { sessionId: 'cs_2', status: 'paid' as const, isTest: false, amount: 12, tax: 2, lineTaxes: [2] }
+  const lost = { reference: '2', lines: [{ name: 'Mug', quantity: 1, price: 12 }], extras: [], payment }
+
+  for (const [maxFormat, prepare, isLogged] of [
+    [9, undefined, true],
+    [8, undefined, false],
+    [9, rejectLineTaxes, false],
+  ] as const) {
+    const { shop, read } = await createSale(maxFormat, prepare)
+    await shop.run({ type: 'product', name: 'Mug', price: 12, quantity: 1 })
+    const rebuilt = await shop.orders.rebuild(lost)
+
+    t.strictSame([read().payment.amount, rebuilt.payment.amount], [86.5, 12])
+    t.strictSame([read().payment.lineTaxes, rebuilt.payment.lineTaxes], isLogged ? [[7], [2]] : [undefined, undefined])
+    t.equal((await shop.orders.rebuild(lost)).index, rebuilt.index, 'a retry writes nothing')
+  }
 })
 
 const inCash = refunded => ({ refunded, refundMethod: 'cash' })

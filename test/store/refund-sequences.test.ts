@@ -30,6 +30,7 @@ const cases = [
   'Undo at the Register succeeds',
   'Undo at the Register is refused',
   'a refund fails while another is unconfirmed',
+  'a tax correction',
   'a dispute is won',
   'a dispute is lost',
   ...['test order', 'practice sale'].flatMap(kind => [

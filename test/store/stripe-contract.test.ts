@@ -64,7 +64,7 @@ t.test('a session keeps its metadata, and has Managed Payments off', async t => 
   t.equal(stored.allow_promotion_codes, true)
 
   t.strictSame(await gateway.readPayment(session.id, true).then(payment => payment?.lines), [
-    { name: 'POSTER', title: 'Poster', quantity: 2, unitPrice: 1200, total: 2400, isTaxIncluded: true },
+    { name: 'POSTER', title: 'Poster', quantity: 2, unitPrice: 1200, total: 2400, tax: 0, isTaxIncluded: true },
   ])
 })
 

@@ -19,7 +19,7 @@ const context: SettlementContext = {
 
 // The order is for two mugs at 10.00, and 5.00 for shipping.
 const shipping = { title: 'Mail', price: 5 }
-const mugs = { name: 'mug', title: 'Mug', quantity: 2, unitPrice: 1000, total: 2000, isTaxIncluded: true }
+const mugs = { name: 'mug', title: 'Mug', quantity: 2, unitPrice: 1000, total: 2000, tax: 0, isTaxIncluded: true }
 const open: OrderPayment = { sessionId: 'cs_live_1', status: 'open', isTest: false, deadline: now + 1 }
 const charged: OrderPayment = { ...open, status: 'paid', intentId: 'pi_1', amount: 25, currency: 'EUR', decimals: 2 }
 const synced: OrderPayment = { ...charged, refunded: 0 }
@@ -198,12 +198,20 @@ testRows("Stripe's amounts", [
     createSnapshot({ total: 2167, discount: 333 }, { lines: [{ ...mugs, total: 1667 }] }),
     update({ ...charged, amount: 21.67, lineTotals: [16.67] }, place({ title: 'Discount', price: -3.33 })),
   ],
-  ['inclusive tax is only stored', held, createSnapshot({ tax: 399 }), update({ ...charged, tax: 3.99 }, place())],
+  [
+    'inclusive tax is only stored',
+    held,
+    createSnapshot({ tax: 399 }, { lines: [{ ...mugs, tax: 319 }] }),
+    update({ ...charged, tax: 3.99, lineTaxes: [3.19] }, place()),
+  ],
   [
     'exclusive tax is an adjustment',
     held,
-    createSnapshot({ total: 2706, tax: 206 }, { lines: [{ ...mugs, total: 2165, isTaxIncluded: false }] }),
-    update({ ...charged, amount: 27.06, tax: 2.06, lineTotals: [21.65] }, place({ title: 'Tax', price: 2.06 })),
+    createSnapshot({ total: 2706, tax: 206 }, { lines: [{ ...mugs, total: 2165, tax: 165, isTaxIncluded: false }] }),
+    update(
+      { ...charged, amount: 27.06, tax: 2.06, lineTotals: [21.65], lineTaxes: [1.65] },
+      place({ title: 'Tax', price: 2.06 }),
+    ),
   ],
   [
     'a free order is placed',

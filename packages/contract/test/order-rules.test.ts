@@ -1,6 +1,7 @@
 import t from 'tap'
 import * as money from '../src/api/money.ts'
 import * as status from '../src/api/order-status.ts'
+import { calculateRefundedTax } from '../src/api/refund-shares.ts'
 import { getOrderPayment, isPaymentActive } from '../src/log/payment-state.ts'
 
 const withdrawnAt = '2026-01-01T00:00:00.000Z'
@@ -41,11 +42,34 @@ testRule('the returns of a void order are worth nothing', money.calculateReturne
   [0, withReturns(1), { isVoid: true }],
 ])
 
-testRule('a refund includes its share of the tax, and never more than all of it', money.calculateRefundedTax, [
+testRule('a refund includes its share of the tax, and never more than all of it', calculateRefundedTax, [
   [1.67, { refunded: 10 }, { amount: 30, tax: 5 }],
   [5, { refunded: 31 }, { amount: 30, tax: 5 }],
   [0, {}, { amount: 30, tax: 5, chargedBack: 30 }],
   [0, { refunded: 10 }, { tax: 5 }],
+])
+
+/** An untaxed class for 100, two mugs for 40 plus 8 of tax, and shipping for 10 plus 1. */
+const mixed = { amount: 159, tax: 9, lineTotals: [100, 48], lineTaxes: [0, 8] }
+const afterRefund = (refunded: number, classes: number, mugs: number, shipping = 0) => ({
+  refunded,
+  refundPurposes: [{ purpose: 'shipping', from: 0, to: shipping }],
+  lines: [
+    { name: 'Class', price: 100, quantity: 1, returned: classes },
+    { name: 'Mug', price: 20, quantity: 2, returned: mugs },
+  ],
+})
+
+testRule('with line taxes, a refund has the tax of what it pays for', calculateRefundedTax, [
+  [0, afterRefund(100, 1, 0), mixed],
+  [4, afterRefund(24, 0, 1), mixed],
+  [2, afterRefund(12, 0, 1), mixed],
+  [1, afterRefund(11, 0, 1, 11), mixed],
+  [3, afterRefund(53, 0, 0), mixed],
+  [4.5, afterRefund(129.5, 1, 0), mixed],
+  [5, afterRefund(35, 0, 1, 35), mixed],
+  [9, afterRefund(170, 1, 0), mixed],
+  [0, afterRefund(0, 0, 2), { ...mixed, chargedBack: 159 }],
 ])
 
 testRule('a full refund pays what is left of the charge', getBalance('refundable'), [

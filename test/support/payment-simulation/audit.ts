@@ -1,5 +1,6 @@
 import { type Alert, isRefundDue, recordPaths, wasPaid } from '@bazaar/contract'
 import type { Session } from '../mocks/stripe-api/types.ts'
+import { reverse } from '../store/refund-sequences/reversals.ts'
 import { dayMs, hourMs } from './durations.ts'
 import { productNames } from './shop-state.ts'
 import { startTime, type World } from './world.ts'
@@ -37,7 +38,17 @@ export function readStripeAmounts(world: World): GrossAmounts {
   const getRefunded = (session: Session) => stripe.sumRefunds(session.payment_intent, 'succeeded')
   const getRemainingTax = (session: Session) => {
     const tax = session.total_details.amount_tax
-    return tax === 0 ? 0 : tax - Math.round((tax * getRefunded(session)) / session.amount_total)
+    const lines = stripe.mock
+      .listItems(session.id)
+      .map(item => ({
+        name: item.metadata.name ?? '',
+        quantity: item.quantity,
+        total: item.amount_total,
+        tax: item.amount_tax,
+      }))
+    const orderLines = world.shop.ledger.findOrderByStripeId(session.id)?.lines ?? []
+    const returned = new Map(orderLines.map(({ name, returned }) => [name, returned]))
+    return tax - reverse({ lines, paid: session.amount_total, tax }, returned, getRefunded(session)).tax
   }
 
   return {

@@ -64,6 +64,7 @@ type PaymentAmounts = Pick<
   | 'decimals'
   | 'tax'
   | 'lineTotals'
+  | 'lineTaxes'
   | 'refunded'
   | 'refundedOutside'
   | 'pendingRefunds'
@@ -73,7 +74,9 @@ type PaymentAmounts = Pick<
   | 'unconfirmedRefund'
 >
 
-interface RefundableOrder extends PricedOrder, Pick<OrderDetails, 'state' | 'refunded' | 'refundPurposes' | 'waived'> {
+export interface RefundableOrder
+  extends PricedOrder,
+    Pick<OrderDetails, 'state' | 'refunded' | 'refundPurposes' | 'waived'> {
   payment?: PaymentAmounts | null
 }
 
@@ -153,59 +156,23 @@ export function calculateRefundBalance(order: RefundableOrder): RefundBalance {
   return { refundable, due, failed: Math.max(0, sumAmounts([missing, -unconfirmed])) }
 }
 
-/** The tax in an order's refunds. A chargeback doesn't lower the tax. */
-export function calculateRefundedTax({ refunded = 0, payment }: Pick<RefundableOrder, 'refunded' | 'payment'>): number {
-  if (!payment?.tax || !payment.amount) return 0
-
-  const scale = getPaymentScale(payment)
-  const charged = Math.round(payment.amount * scale)
-  return prorate(payment.tax, Math.min(Math.round(refunded * scale), charged), charged, scale)
-}
-
-/**
- * How much of each adjustment an order's refunds and chargebacks have paid back. Money without a purpose
- * counts toward the returned items first (or all items, if none were returned), along with their share of any
- * discount. What exceeds them counts toward fees such as shipping.
- */
-export function calculateReversedAdjustments(order: Omit<RefundableOrder, 'state'>): Extra[] {
-  const { extras = [], refunded = 0, payment } = order
-  const scale = extras.map(({ price }) => price).reduce(refineScale, getPaymentScale(payment ?? {}))
-  const toMinorUnits = (amount: number) => Math.round(amount * scale)
-
-  const isStripeTax = ({ title, price }: Extra) => title === 'Tax' && price === payment?.tax
-  const isFee = (extra: Extra) => extra.price > 0 && !isStripeTax(extra)
-  const fees = toMinorUnits(sumAmounts(extras.filter(isFee).map(({ price }) => price)))
-  const total = toMinorUnits(calculateOrderTotal(order))
-  const paidBack = Math.min(total, toMinorUnits(refunded) + toMinorUnits(payment?.chargedBack ?? 0))
-
-  // A discount can exceed the items' price, and then pays for part of the fees.
-  const itemsTotal = Math.max(0, total - fees)
-  const returnedValue = Math.min(toMinorUnits(calculateReturnedValue(order)) || itemsTotal, itemsTotal)
-  const { shipping, goodwill } = sumRefundsByPurpose(order, refunded)
-  const forItems = Math.min(returnedValue + toMinorUnits(goodwill), itemsTotal)
-  const feesPaidBack = Math.min(Math.max(toMinorUnits(shipping), paidBack - forItems), total - itemsTotal)
-
-  const getShare = (extra: Extra): number => {
-    if (isStripeTax(extra)) return calculateRefundedTax(order)
-    if (isFee(extra) || itemsTotal === 0) return prorate(extra.price, feesPaidBack, total - itemsTotal, scale)
-    return prorate(extra.price, paidBack - feesPaidBack, itemsTotal, scale)
-  }
-
-  return extras.map(extra => ({ title: extra.title, price: getShare(extra) }))
-}
-
 /** The share `part / whole` of an amount, rounded to whole minor units. `part` and `whole` are integers. */
-function prorate(amount: number, part: number, whole: number, scale: number): number {
+export function prorate(amount: number, part: number, whole: number, scale: number): number {
   return part === 0 ? 0 : Math.round((Math.round(amount * scale) * part) / whole) / scale
 }
 
 /** How many minor units make one unit of the payment's currency. Cents, unless the payment shows otherwise. */
-function getPaymentScale({ decimals = defaultDecimals, amount = 0, tax = 0, lineTotals = [] }: PaymentAmounts): number {
+export function getPaymentScale({
+  decimals = defaultDecimals,
+  amount = 0,
+  tax = 0,
+  lineTotals = [],
+}: PaymentAmounts): number {
   return [amount, tax, ...lineTotals].reduce(refineScale, 10 ** decimals)
 }
 
 /** Raises a power of ten until it turns the price into a whole number. */
-function refineScale(initialScale: number, price: number): number {
+export function refineScale(initialScale: number, price: number): number {
   let scale = initialScale
   while (!isExactAtScale(price, scale) && scale < 10 ** maxDecimals) scale *= 10
   return scale

@@ -10,6 +10,9 @@ export const refundLogFormat = 7
 /** The first log format that stores how staff paid a refund. */
 export const refundMethodLogFormat = 8
 
+/** The first log format that stores the tax of each order line. */
+export const lineTaxLogFormat = 9
+
 const strict = { additionalProperties: false }
 const Amount = Type.Number({ minimum: 0 })
 
@@ -75,6 +78,8 @@ export const OrderPayment = Type.Object(
     lineTotals: Type.Optional(
       Type.Array(Amount, { description: 'What each order line cost in the end, after discounts and with tax.' }),
     ),
+    /** The tax in each line's total. The rest of `tax` is on shipping. Logged along with `amount`, or never. */
+    lineTaxes: Type.Optional(Type.Array(Amount)),
     refunded: Type.Optional(Type.Number({ minimum: 0, description: 'The sum of the refunds that have succeeded.' })),
     refundedOutside: optional(Amount, 'What staff are known to have paid back without Stripe.'),
     pendingRefunds: optional(Amount, 'The sum of the refunds that Stripe is still processing.'),
@@ -141,6 +146,7 @@ const {
   refundRequest: _request,
   refundAttempt: _attempt,
   failedRefundCount: _count,
+  lineTaxes: _lineTaxes,
   ...shared
 } = OrderPayment.properties
 

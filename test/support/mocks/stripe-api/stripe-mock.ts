@@ -119,6 +119,10 @@ export class StripeMock implements Settings {
     return this.#control(id, store => store.objects.get(id) as Found)
   }
 
+  listItems(sessionId: string): Cart['items'] {
+    return this.#control(sessionId, store => store.getCart(sessionId).items)
+  }
+
   /** Returns all objects of one type: those of test mode, then those of live mode, each newest first. */
   all<Type extends ObjectType>(type: Type): ObjectTypes[Type][] {
     return structuredClone(this.#modes.flatMap(({ store }) => store.all(type)))

@@ -1,22 +1,19 @@
 /** What an order's money should be, in cents. This uses none of the product's code. */
 import { sum } from './cents.ts'
+import { reverse, type TaxedSale } from './reversals.ts'
 import type { StripeAnswer } from './stripe-payment.ts'
 
 /** Units by SKU. */
 export type Units = ReadonlyMap<string, number>
 
-export interface Sale {
-  /** `total` is what the customer paid for all units of the line. */
-  readonly lines: readonly { name: string; quantity: number; total: number }[]
-  readonly paid: number
+export interface Sale extends TaxedSale {
   /** Stripe's payment ID, `cash`, `card`, an integration's own word, or empty if nobody said. */
   readonly method: string
   readonly isOnline?: boolean
-  readonly tax?: number
-  /** Whether the tax came on top of the prices. */
-  readonly isTaxAdded?: boolean
-  /** The shipping rate, before any tax on top of it. */
-  readonly postage?: number
+  /** Whether the log could store the tax of each line. */
+  readonly hasLineTaxes?: boolean
+  /** Reports list a late payment as one amount, without its adjustments. */
+  readonly isLate?: boolean
   /** False if the order is waiting to be shipped, and undefined if it needs no shipping. */
   readonly isShipped?: boolean | undefined
 }
@@ -238,6 +235,16 @@ export class Books {
   #forgetFailure(refundTotal: number): void {
     if (refundTotal < this.#totalWithFailed) this.#isFailureDropped = true
     this.#totalWithFailed = 0
+  }
+
+  /** The tax that the seller still has. A chargeback doesn't lower it. */
+  get keptTax(): number {
+    const { tax = 0, paid, hasLineTaxes } = this.sale
+    return tax - (hasLineTaxes ? this.reverse(this.refunded).tax : Math.round((tax * this.refunded) / paid))
+  }
+
+  reverse(cents: number): ReturnType<typeof reverse> {
+    return reverse(this.sale, this.returned, cents, this.countPurpose('shipping', this.refunded))
   }
 
   /** What the seller has kept, by payment method. */

@@ -47,6 +47,13 @@ export async function checkOrder(shop: Shop, books: Books, order: OrderDetails):
 const readSales = (shop: Shop, soldFrom: string, soldTo: string) =>
   shop.queries.execute({ soldFrom, soldTo, payments: true })
 
+/** Each step must book its own tax, so that it counts on the right day. Returns the rows so far. */
+export async function checkTaxSoFar(shop: Shop, books: Books): Promise<readonly Payment[]> {
+  const { payments, tax } = await readSales(shop, '2026-01-01', '2026-02-28')
+  assertFigures({ 'the tax so far': [toCents(tax), books.keptTax] })
+  return payments
+}
+
 /** Adds up January and February, since a refund counts in the month in which it's made. */
 export async function checkReports(shop: Shop, books: Books): Promise<void> {
   const months = [await readSales(shop, '2026-01-01', '2026-01-31'), await readSales(shop, '2026-02-01', '2026-02-28')]
@@ -54,13 +61,11 @@ export async function checkReports(shop: Shop, books: Books): Promise<void> {
   for (const month of months) totals.add(month)
   const report = totals.summarize()
 
-  const { paid, tax = 0 } = books.sale
-  const keptTax = tax - Math.round((tax * books.refunded) / paid)
   assertFigures({
-    "the report's payments": [toCents(report.charged), paid],
+    "the report's payments": [toCents(report.charged), books.sale.paid],
     "the report's refunds": [toCents(report.refunded), books.refunded],
     "the report's chargebacks": [toCents(report.chargedBack), books.stripe.lost],
-    "the report's tax": [toCents(report.tax), keptTax],
+    "the report's tax": [toCents(report.tax), books.keptTax],
     "the report's units": [
       sum(report.data.map(({ sold, returned }) => sold - returned)),
       sum([...books.kept.values()]),
@@ -68,7 +73,7 @@ export async function checkReports(shop: Shop, books: Books): Promise<void> {
   })
 
   const payments = months.flatMap(month => month.payments)
-  checkPaymentsFile(payments, books, keptTax)
+  checkPaymentsFile(payments, books)
   checkCloseOuts(payments, books)
 }
 
@@ -90,7 +95,7 @@ export async function checkVoidOrder(shop: Shop, books: Books): Promise<void> {
   })
 }
 
-function checkPaymentsFile(payments: readonly Payment[], books: Books, keptTax: number): void {
+function checkPaymentsFile(payments: readonly Payment[], books: Books): void {
   const [header, ...rows] = exportPaymentsCsv(payments, 'Europe/Berlin')
     .trim()
     .split(/\r?\n/)
@@ -101,12 +106,25 @@ function checkPaymentsFile(payments: readonly Payment[], books: Books, keptTax: 
   const byMethod = Object.fromEntries([...rowsByMethod].map(([method, some]) => [method, sumColumn('amount', some)]))
   assert.deepEqual(byMethod, books.sumByMethod(), `the file's totals by method are ${JSON.stringify(byMethod)}`)
 
-  const { paid, postage = 0 } = books.sale
-  const kept = paid - books.refunded - books.stripe.lost
-  const maxPostage = Math.max(0, postage - books.countPurpose('shipping', books.refunded))
+  const { keptTax } = books
+  const { paid, postage = 0, isTaxAdded, isLate, hasLineTaxes } = books.sale
   assertFigures({
     "the file's tax": [sumColumn('tax'), keptTax],
-    "the file's added tax": [sumColumn('Tax'), books.sale.isTaxAdded ? keptTax : 0],
+    "the file's added tax": [sumColumn('Tax'), isTaxAdded && !isLate ? keptTax : 0],
+  })
+
+  const kept = paid - books.refunded - books.stripe.lost
+  if (hasLineTaxes && !isLate) {
+    const reversed = books.reverse(paid - kept)
+    assertFigures({
+      "the file's shipping": [sumColumn('Post'), postage - reversed.postage],
+      "the file's discount": [sumColumn('Discount'), reversed.discount - books.reverse(paid).discount],
+    })
+    return
+  }
+
+  const maxPostage = Math.max(0, postage - books.countPurpose('shipping', books.refunded))
+  assertFigures({
     "the file's shipping": [sumColumn('Post'), Math.max(0, Math.min(sumColumn('Post'), kept, maxPostage))],
     "the file's discount after a full refund": [kept === 0 ? sumColumn('Discount') : 0, 0],
   })

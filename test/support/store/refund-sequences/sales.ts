@@ -17,7 +17,7 @@ import { dayMs, type Shop } from './shop.ts'
 type CartLine = { name: string; quantity: number; price: number; taxRate: number }
 type Setting = { shop: Shop; random: Random; cart: readonly CartLine[] }
 
-const taxRates = { Book: 0.04, Shirt: 0.21, Coffee: 0.1 }
+const taxRates = { Coffee: 0.1, Class: 0, Shirt: 0.21 }
 const shippingTaxRate = 0.21
 const stock = 10
 
@@ -55,7 +55,7 @@ async function openCheckout(shop: Shop, cart: readonly CartLine[], checkout: Che
   const lines = cart.map(({ name, quantity, price, taxRate }) => {
     const discount = Math.round((checkout.discount * quantity * price) / subtotal)
     const isTaxIncluded = taxMode === 'included'
-    return { name, quantity, discount, isTaxIncluded, ...charge(quantity * price - discount, taxRate) }
+    return { name, quantity, price, discount, isTaxIncluded, ...charge(quantity * price - discount, taxRate) }
   })
   const charges = [...lines, { discount: 0, ...charge(postage, shippingTaxRate) }]
   const [total, tax, discount] = ['total', 'tax', 'discount'].map(name => sum(charges.map(item => item[name])))
@@ -76,6 +76,7 @@ async function openCheckout(shop: Shop, cart: readonly CartLine[], checkout: Che
     isOnline: true,
     tax,
     isTaxAdded: taxMode === 'added',
+    hasLineTaxes: tax > 0,
     postage,
     isShipped,
   }
@@ -105,12 +106,19 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
   'online with tax added': payOnline('added'),
   'online with tax included': payOnline('included'),
 
+  async 'with tax, while the log format is kept'(setting) {
+    const { shop, random, cart } = setting
+    const sale = await openCheckout(shop, cart, pickCheckout(setting, random.pick(['added', 'included'] as const)))
+    shop.formatLimit.maxVersion--
+    await setSessionStatus(shop, 'paid')
+    shop.formatLimit.maxVersion++
+    return new Books({ ...sale, hasLineTaxes: false }, shop.now)
+  },
+
   async 'a bank debit that clears after Cancel order'(setting) {
     const { shop, cart } = setting
     const sale = await openCheckout(shop, cart, pickCheckout(setting))
-
-    // Reports list a late payment as one amount, without its adjustments.
-    const books = new Books({ ...sale, isTaxAdded: false }, shop.now)
+    const books = new Books({ ...sale, isLate: true }, shop.now)
     await setSessionStatus(shop, 'processing')
     await submitCancellation(await shop.readOrder(), true)
     await setSessionStatus(shop, 'paid')

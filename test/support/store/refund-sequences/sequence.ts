@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { syncServerClock } from '../../../../packages/web/src/shared/clock.ts'
 import { Random } from '../../../simulation/random.ts'
 import { connectAdmin } from './admin-connection.ts'
-import { checkOrder, checkReports } from './checks.ts'
+import { checkOrder, checkReports, checkTaxSoFar } from './checks.ts'
 import { outsideEvents } from './outside-events.ts'
 import { pickCart, sales, stockUp } from './sales.ts'
 import { createShop, dayMs } from './shop.ts'
@@ -40,6 +40,9 @@ export async function runSequence(seed: number, stepCount: number, trail: string
     await shop.settle()
     const order = await shop.readOrder()
     await checkOrder(shop, books, order)
+
+    const payments = books.sale.tax ? await checkTaxSoFar(shop, books) : []
+    if (payments.at(-1)?.kind === 'tax correction') note('a tax correction')
     return order
   }
 

@@ -1,3 +1,4 @@
+import { newestFormat } from '@bazaar/client'
 import { BazaarError } from '@bazaar/contract'
 import { toOrderDetails } from '../../../../apps/frontend/src/orders/order-details.ts'
 import { Refunds } from '../../../../apps/frontend/src/store/payments/refunds.ts'
@@ -15,8 +16,11 @@ const pauseMs = 30_000
 export type Shop = Awaited<ReturnType<typeof createShop>>
 
 /** An order log and the frontend's payment code, for one order. It's the morning of January 25, 2026. */
-export async function createShop(maxFormat = 8) {
-  const { log, ledger, execute, wallTime, wallClock, formatPolicy } = await createTestShop({}, maxFormat as never)
+export async function createShop(maxFormat = newestFormat) {
+  const { log, ledger, execute, wallTime, wallClock, formatPolicy, formatLimit } = await createTestShop(
+    {},
+    maxFormat as never,
+  )
   wallTime.start = Date.UTC(2026, 0, 25, 8)
   const passTime = (ms: number) => {
     wallTime.start += ms
@@ -56,6 +60,7 @@ export async function createShop(maxFormat = 8) {
 
   return {
     ledger,
+    formatLimit,
     commands,
     queries,
     stripe,

@@ -8,7 +8,7 @@ export type StripeAnswer = 'succeeded' | 'pending' | 'failed' | 'rejected' | 'un
 export class StripePayment {
   readonly isTest = false
   readonly session = { status: 'open', intentId: 'pi_1', total: 0, discount: 0, tax: 0, metadata: { order: '1' } }
-  readonly lines: { name: string; quantity: number; total: number; isTaxIncluded: boolean }[] = []
+  readonly lines: { name: string; quantity: number; total: number; tax: number; isTaxIncluded: boolean }[] = []
   readonly refunds: { status: string; amount: number; attemptId: string | null }[] = []
   readonly disputes: { status: string; amount: number; reason?: string; createdAt?: number }[] = []
   answer: StripeAnswer = 'succeeded'

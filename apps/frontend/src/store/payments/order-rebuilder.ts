@@ -7,7 +7,7 @@ import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
 import { fromMinorUnits } from './amounts.ts'
 import type { PaymentBasics } from './basics.ts'
 import { requireStripe } from './payment-account.ts'
-import { bookAdjustments, debitReservationSeconds, describeCharge, getLineTotals } from './settlement.ts'
+import { bookAdjustments, debitReservationSeconds, describeCharge, describeLines } from './settlement.ts'
 import type { Settler } from './settler.ts'
 import { isRejection, type RebuiltOrder } from './store-orders.ts'
 
@@ -191,7 +191,7 @@ function toRebuiltOrder(snapshot: PaymentSnapshot, currency: string, now: number
     payment: {
       ...payment,
       ...describeCharge(session, currency),
-      lineTotals: getLineTotals({ lines }, snapshot, currency),
+      ...describeLines({ lines }, snapshot, currency),
     },
   }
 }

@@ -7,7 +7,7 @@ import {
   type PaymentUpdate,
   wasPaid,
 } from '@bazaar/contract'
-import type { CheckoutSession, PaymentSnapshot } from '../stripe/types.ts'
+import type { CheckoutSession, PaymentSnapshot, SessionLine } from '../stripe/types.ts'
 import { fromMinorUnits, getOrderAmount, toMinorUnits } from './amounts.ts'
 import { decideRefund, syncRefunds } from './refund-settlement.ts'
 import type { SettlementAction, SettlementContext, StoreOrder } from './settlement-types.ts'
@@ -95,8 +95,7 @@ function recordPayment(order: StoreOrder, snapshot: PaymentSnapshot, context: Se
   const message = 'It was paid, but its items had been released, so the shop refunds it. Check that it has not shipped.'
   const refund = amount > 0 ? { refundRequest: { total: amount }, mismatch: { message, since: context.now } } : {}
   const change = order.state === 'cancelled' ? undefined : { state: 'cancelled' as const }
-  const lineTotals = getLineTotals(order, snapshot, context.currency)
-  return { payment: { ...payment, lineTotals, ...refund }, change }
+  return { payment: { ...payment, ...describeLines(order, snapshot, context.currency), ...refund }, change }
 }
 
 /** The members of a payment that a paid session determines. */
@@ -143,7 +142,7 @@ function markAsPaid(
     change: { state: 'placed', extras },
     payment: {
       ...payment,
-      lineTotals: getLineTotals(order, snapshot, currency),
+      ...describeLines(order, snapshot, currency),
       mismatch: difference === 0 ? payment.mismatch : { message, since: now },
     },
   }
@@ -165,21 +164,27 @@ export function bookAdjustments(
   return { extras: [...(order.extras ?? []), ...adjustments], difference: fromMinorUnits(difference, currency) }
 }
 
-/** Undefined if the session's lines aren't the order's, or if they all cost their list price. */
-export function getLineTotals(
+/** Each line's tax and, unless all cost their list price, its total. Empty if the session has other lines. */
+export function describeLines(
   order: Pick<LoggedOrder, 'lines'>,
   snapshot: PaymentSnapshot,
   currency: string,
-): number[] | undefined {
-  const totals: number[] = []
+): Pick<OrderPayment, 'lineTotals' | 'lineTaxes'> {
+  const lines: SessionLine[] = []
   for (const { name, quantity } of order.lines) {
     const line = snapshot.lines.find(candidate => candidate.name === name && candidate.quantity === quantity)
-    if (line === undefined) return undefined
-    totals.push(line.total)
+    if (line === undefined) return {}
+    lines.push(line)
   }
 
+  const totals = lines.map(({ total }) => total)
   const listTotals = order.lines.map(({ price, quantity }) => toMinorUnits(price, currency) * quantity)
-  return isDeepStrictEqual(totals, listTotals) ? undefined : totals.map(total => fromMinorUnits(total, currency))
+  return {
+    lineTotals: isDeepStrictEqual(totals, listTotals)
+      ? undefined
+      : totals.map(total => fromMinorUnits(total, currency)),
+    lineTaxes: snapshot.session.tax > 0 ? lines.map(({ tax }) => fromMinorUnits(tax, currency)) : undefined,
+  }
 }
 
 /** Compares as JSON, in which a member that is undefined is the same as one that is missing. */

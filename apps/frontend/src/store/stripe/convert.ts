@@ -118,6 +118,7 @@ export function toSessionLine(item: Stripe.LineItem): SessionLine {
     quantity: item.quantity ?? 0,
     unitPrice: item.price?.unit_amount ?? 0,
     total: item.amount_total,
+    tax: item.amount_tax,
     isTaxIncluded: item.price?.tax_behavior !== 'exclusive',
   }
 }

@@ -53,6 +53,8 @@ export interface SessionLine {
   readonly unitPrice: number
   /** After discounts, and with tax. */
   readonly total: number
+  /** The tax in `total`. */
+  readonly tax: number
   readonly isTaxIncluded: boolean
 }
 

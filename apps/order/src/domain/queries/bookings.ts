@@ -3,9 +3,11 @@ import {
   calculateRefundedTax,
   calculateReversedAdjustments,
   type Extra,
+  hasLineTaxes,
   isSaleEvent,
   type OrderLogEvent,
   type Payment,
+  type RefundedOrder,
   sumAmounts,
   wasPaid,
 } from '@bazaar/contract'
@@ -20,14 +22,21 @@ export interface Booking extends Pick<Payment, 'amount' | 'kind' | 'tax' | 'reve
   readonly extras: readonly Extra[]
 }
 
-interface OrderAmounts extends Pick<OrderLogEvent, 'refunded' | 'payment'> {
+interface OrderAmounts extends Partial<Pick<OrderLogEvent, 'lines' | 'refunded' | 'refundPurposes' | 'payment'>> {
   /** The order's lines when it was last refunded, which show what had been returned by then. */
   readonly refundedLines?: OrderLogEvent['lines'] | undefined
 }
 
+type Step = readonly [before: RefundedOrder, after: RefundedOrder]
+
 /** The money that a log entry moves. `previous` is the order before that entry, or empty for a new order. */
 export function listBookings(entry: OrderLogEvent, previous: OrderAmounts): Booking[] {
-  const bookings = [bookCharge(entry, previous), bookRefund(entry, previous), bookChargeback(entry, previous)]
+  const bookings = [bookCharge(entry, previous)]
+  if ([entry, previous].some(({ refunded, payment }) => refunded || payment?.chargedBack)) {
+    const { refund, chargeback } = splitEntry(entry, previous)
+    bookings.push(bookRefund(entry, refund), bookChargeback(entry, chargeback))
+  }
+
   return bookings.filter(booking => booking !== null)
 }
 
@@ -45,44 +54,53 @@ function bookCharge(entry: OrderLogEvent, previous: OrderAmounts): Booking | nul
   return tax === undefined ? null : { account: 'charged', kind: 'tax correction', amount: 0, extras: [], tax }
 }
 
-function bookRefund(entry: OrderLogEvent, previous: OrderAmounts): Booking | null {
-  const amount = entry.change?.refunded === undefined ? 0 : subtract(previous.refunded, entry.refunded)
-  const tax = subtract(calculateRefundedTax(previous), calculateRefundedTax(entry)) || undefined
-  if (amount === 0 && tax === undefined) return null
+/** The order's versions around the entry's refund and around its chargeback, since each gets its own booking. */
+function splitEntry(entry: OrderLogEvent, previous: OrderAmounts): Record<'refund' | 'chargeback', Step> {
+  const { refunded, payment, refundPurposes, lines = entry.lines } = previous
+  if (hasLineTaxes(entry)) {
+    const between = { ...entry, payment: { ...entry.payment, chargedBack: payment?.chargedBack } }
+    return { refund: [{ ...between, refunded, refundPurposes, lines }, between], chargeback: [between, entry] }
+  }
 
-  // If this entry also has a chargeback, that gets its own booking.
-  const afterRefund = { refunded: entry.refunded, payment: previous.payment, refundedLines: entry.lines }
-  const reversedExtras = reverseAdjustments(entry, amount, previous, afterRefund)
+  // Without line taxes, a return counts only from the next refund on.
+  const refundedLines = previous.refundedLines ?? entry.lines.map(line => ({ ...line, returned: 0 }))
+  const current = { ...entry, lines: entry.refunded === refunded ? refundedLines : entry.lines }
+  return {
+    refund: [
+      { ...entry, refunded, payment, lines: refundedLines },
+      { ...entry, payment },
+    ],
+    chargeback: [{ ...current, payment }, current],
+  }
+}
+
+/** A return can change what earlier refunds paid for. That moves no money, and is booked as a tax correction. */
+function bookRefund(entry: OrderLogEvent, step: Step): Booking | null {
+  const [before] = step
+  const amount = entry.change?.refunded === undefined ? 0 : subtract(before.refunded, entry.refunded)
+  const tax = subtract(calculateRefundedTax(before), calculateRefundedTax(entry)) || undefined
+  const reversedExtras = amount !== 0 || hasLineTaxes(entry) ? reverseAdjustments(entry, amount, step) : undefined
+  if (amount === 0 && tax === undefined && reversedExtras === undefined) return null
+
   const booking = { account: 'refunded', amount, extras: entry.extras ?? [], reversedExtras, tax } as const
   return amount < 0 ? booking : { ...booking, kind: amount > 0 ? 'failed refund' : 'tax correction' }
 }
 
-function bookChargeback(entry: OrderLogEvent, previous: OrderAmounts): Booking | null {
-  const { payment, refunded, extras = [] } = entry
-  const amount = subtract(previous.payment?.chargedBack, payment?.chargedBack)
+function bookChargeback(entry: OrderLogEvent, step: Step): Booking | null {
+  const [before] = step
+  const amount = subtract(before.payment?.chargedBack, entry.payment?.chargedBack)
   if (amount === 0) return null
 
   const kind = amount < 0 ? 'chargeback' : 'reversed chargeback'
-  const refundedLines = refunded === previous.refunded ? previous.refundedLines : entry.lines
-  const before = { refunded, payment: previous.payment, refundedLines }
-  const reversedExtras = reverseAdjustments(entry, amount, before, { ...before, payment })
-  return { account: 'chargedBack', kind, amount, extras, reversedExtras }
+  const reversedExtras = reverseAdjustments(entry, amount, step)
+  return { account: 'chargedBack', kind, amount, extras: entry.extras ?? [], reversedExtras }
 }
 
 /** The part of `amount` that reverses each of the order's adjustments. Undefined if it reverses none. */
-function reverseAdjustments(
-  entry: OrderLogEvent,
-  amount: number,
-  before: OrderAmounts,
-  after: OrderAmounts,
-): Extra[] | undefined {
-  if (amount === 0) return undefined
-  if (!wasPaid(entry)) return [{ title: latePaymentTitle, price: amount }]
+function reverseAdjustments(entry: OrderLogEvent, amount: number, step: Step): Extra[] | undefined {
+  if (!wasPaid(entry)) return amount === 0 ? undefined : [{ title: latePaymentTitle, price: amount }]
 
-  const unreturnedLines = entry.lines.map(line => ({ ...line, returned: 0 }))
-  const [reversedBefore = [], reversedAfter = []] = [before, after].map(({ refunded, payment, refundedLines }) =>
-    calculateReversedAdjustments({ ...entry, refunded, payment, lines: refundedLines ?? unreturnedLines }),
-  )
+  const [reversedBefore = [], reversedAfter = []] = step.map(calculateReversedAdjustments)
   const changes = reversedAfter
     .map(({ title, price }, index) => ({ title, price: subtract(reversedBefore[index]?.price, price) }))
     .filter(({ price }) => price !== 0)
