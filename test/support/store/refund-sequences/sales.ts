@@ -2,7 +2,13 @@
 import assert from 'node:assert/strict'
 import { submitCancellation } from '../../../../packages/web/src/admin/orders/cancel-order.ts'
 import { updateOrderIfUnchanged } from '../../../../packages/web/src/admin/orders/order-updates.ts'
-import { createPayLaterOrder, registerCart, reserveCart } from '../../../../packages/web/src/admin/register/cart.ts'
+import {
+  createPayLaterOrder,
+  emptyCart,
+  registerCart,
+  reserveCart,
+  setCartPrice,
+} from '../../../../packages/web/src/admin/register/cart.ts'
 import { sendQueuedSales } from '../../../../packages/web/src/admin/register/sale-queue.ts'
 import { queuedSales } from '../../../../packages/web/src/admin/register/sale-storage.ts'
 import { completeSale, payReservation } from '../../../../packages/web/src/admin/register/sales.ts'
@@ -32,6 +38,7 @@ export async function stockUp(shop: Shop, cart: readonly CartLine[]): Promise<vo
   const listed = cart.map(({ name, price }) => ({ name, price: price / 100, quantity: stock }))
   for (const product of listed) await shop.run({ type: 'product', ...product })
   products.value = indexByName(listed)
+  emptyCart()
   registerCart.value = new Map(cart.map(({ name, quantity }) => [name, quantity]))
 }
 
@@ -101,6 +108,18 @@ const payOnline = (tax: Checkout['tax']) => async (setting: Setting) => {
 
 const pickTillMethod = (random: Random) => random.pick(['cash', 'card'] as const)
 
+/** Lowers or raises the prices of some products in the Register's cart, at least one. Returns the new cart. */
+function changePrices({ random, cart }: Setting): CartLine[] {
+  const surely = random.pick(cart)
+  return cart.map(line => {
+    if (line !== surely && random.chance(0.5)) return line
+
+    const price = line.price + random.pick([-1, 1]) * (1 + random.nextInt(line.price - 1))
+    setCartPrice(line.name, price / 100)
+    return { ...line, price }
+  })
+}
+
 export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
   'online without tax': payOnline('none'),
   'online with tax added': payOnline('added'),
@@ -135,19 +154,23 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
     return new Books({ ...atListPrices(cart, '', postage), isOnline: true, postage, isShipped }, shop.now)
   },
 
-  async 'at the Register'({ shop, random, cart }) {
+  async 'at the Register'(setting) {
+    const { shop, random } = setting
+    const cart = changePrices(setting)
     const method = pickTillMethod(random)
     await completeSale(method)
     return new Books(atListPrices(cart, method), shop.now)
   },
 
-  async 'at the Register offline, before a price change'({ shop, random, cart }) {
+  async 'at the Register offline, before a price change'(setting) {
+    const { shop, random } = setting
+    const cart = changePrices(setting)
     const method = pickTillMethod(random)
     network.isDown = true
     await completeSale(method)
     network.isDown = false
 
-    const newPrice = cart[0].price + random.pick([-100, 100])
+    const newPrice = setting.cart[0].price + random.pick([-100, 100])
     shop.passTime(dayMs)
     await shop.run({ type: 'put', name: cart[0].name, price: newPrice / 100 })
     await sendQueuedSales()
@@ -158,14 +181,18 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
     return books
   },
 
-  async 'reserved at the Register'({ shop, random, cart }) {
+  async 'reserved at the Register'(setting) {
+    const { shop, random } = setting
+    const cart = changePrices(setting)
     const method = pickTillMethod(random)
     await reserveCart()
     await payReservation(await shop.readOrder(), method)
     return new Books(atListPrices(cart, method), shop.now)
   },
 
-  async 'Pay later, and Mark as paid'({ shop, random, cart }) {
+  async 'Pay later, and Mark as paid'(setting) {
+    const { shop, random } = setting
+    const cart = changePrices(setting)
     const payment = random.pick(['cash', 'card', ''])
     await createPayLaterOrder({ name: '', note: '', days: 7 })
     shop.passTime(dayMs)
