@@ -185,7 +185,9 @@ t.test('a bounced email is sent again to the corrected address', async t => {
   await panel.getByRole('button', { name: 'Order confirmation' }).click()
   t.match(await dialog.locator('p').textContent(), 'Night Trains LP')
   t.notMatch(await dialog.locator('p').textContent(), 'http', 'links are shortened')
-  await confirm('Close')
+
+  await confirm('Send again')
+  await waitFor('the repeat', () => smtp.listEmailsTo('ines@example.org').length === 2)
 })
 
 t.test('an order is corrected, shipped and erased, and its note survives order events', async t => {

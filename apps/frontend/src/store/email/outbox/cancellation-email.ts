@@ -36,7 +36,7 @@ export function updateCancellationEmail(
   return emails.map(email => (email.awaitsRefund ? { ...email, awaitsRefund: undefined, at: entry.at } : email))
 }
 
-/** Whether `email` is a cancellation that the buyer needn't get. That is only known once the earlier emails are done. */
+/** Whether `email` is a cancellation that the buyer needn't get. That depends on how the earlier emails went. */
 export function isNeedlessCancellation(
   email: OutboxEmail,
   emails: readonly OutboxEmail[],
