@@ -204,13 +204,11 @@ t.test('when two customers want the last unit, one pays and the other continues 
   const firstSession = await waitForStripe(first)
 
   await getButton(second, 'Order and pay €55.40').click()
-  await waitForAlert(second, '“Poster” is')
+  await waitForAlert(second, '“Poster” is in other customers’ carts.')
   await getButton(second, 'Continue with what’s available').click()
   await getButton(second, 'Order and pay €38.90').waitFor()
 
-  await waitFor('the reserved unit to show', async () => {
-    return (await store.requestAsBuyer('GET', '/page/cart?name=PO-01')).data[0].inCarts === 1
-  })
+  t.equal((await store.requestAsBuyer('GET', '/page/cart?name=PO-01')).data[0].inCarts, 1)
   await addByLink(second, 'PO-01')
   await waitForAlert(second, '“Poster” is in other customers’ carts.')
 

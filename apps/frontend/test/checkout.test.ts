@@ -66,6 +66,7 @@ function setUpCheckout(overrides: Overrides = {}) {
     sessions: new SessionCache(account as never),
     settler: { closeSession },
     health: { observeCheckout() {} },
+    activeOrders: { addCart() {} },
     limits: {
       admit: () => ({ orderNumber: null }),
       attach: () => steps.push('count'),

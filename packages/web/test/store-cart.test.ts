@@ -21,6 +21,7 @@ import {
   updateCartItem,
 } from '../src/storefront/checkout/cart-items.ts'
 import { cartSubtotal, cartTotal, selectedDelivery } from '../src/storefront/checkout/cart-totals.ts'
+import { describeShortage } from '../src/storefront/checkout/checkout-errors.ts'
 import { getShippingNote } from '../src/storefront/pages/shipping-note.ts'
 import { storefrontInfo } from '../src/storefront/state/store-info.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
@@ -197,6 +198,12 @@ t.test('a rejected checkout updates the prices and stock, without counting reser
     await beginCheckout()
     t.hasStrict(cartLines.value, [{ quantity: stock, item: { price: 9, available: stock === 3 ? 1 : 0 } }])
   }
+})
+
+t.test('whoever loses the race for the last units is told that they are in other carts', async t => {
+  mockApi(createFailure('OUT_OF_STOCK', { short: [{ name: 'MUG', stock: 0 }] }))
+  await beginCheckout()
+  t.match(reducedLines.value.map(describeShortage), ['“Mug” is in other customers’ carts.'])
 })
 
 t.test('a checkout that was already paid leads to its order, and a closed one is forgotten', async t => {

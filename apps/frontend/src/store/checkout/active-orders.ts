@@ -18,6 +18,10 @@ export class ActiveOrders {
   #refreshedAtIndex = -1
   /** The orders for which `isPaymentActive` held at the last refresh. */
   all: readonly LoggedOrder[] = []
+  /** The orders that reserve items. Unlike `all`, this has the ones that this server has opened since. */
+  carts: readonly LoggedOrder[] = []
+  /** The carts that the latest refresh may have started too early to find. */
+  #newCarts: LoggedOrder[] = []
 
   constructor(deps: ActiveOrdersDeps) {
     this.#deps = deps
@@ -27,10 +31,16 @@ export class ActiveOrders {
     return this.all.flatMap(order => withPayment(order) ?? [])
   }
 
+  /** The stock drops at once, so without this, the last unit would look sold out until the next refresh. */
+  addCart(order: LoggedOrder, replacedNumber?: number): void {
+    this.#newCarts.push(order)
+    this.carts = listCarts([...this.carts.filter(({ number }) => number !== replacedNumber), order])
+  }
+
   /** How many units are in unpaid carts, by product name. */
   countReservedUnits(): Map<string, number> {
     const units = new Map<string, number>()
-    for (const { lines } of this.all.filter(({ state }) => state === 'held')) {
+    for (const { lines } of this.carts) {
       for (const { name, quantity } of lines) units.set(name, (units.get(name) ?? 0) + quantity)
     }
 
@@ -43,7 +53,7 @@ export class ActiveOrders {
 
   /** Spares an idle shop the query, which wakes every replica. `logIndex` is how far the order log is known to go. */
   async refreshIfChanged(logIndex: number): Promise<void> {
-    const isIdle = this.all.length === 0 && this.#deps.limits.tickets.length === 0
+    const isIdle = this.all.length + this.carts.length === 0 && this.#deps.limits.tickets.length === 0
     if (isIdle && logIndex === this.#refreshedAtIndex) return
 
     await this.refresh()
@@ -56,9 +66,11 @@ export class ActiveOrders {
     // A ticket whose order is created during the query may be missing from the result, so it waits for the next round.
     const tickets = limits.tickets.filter(({ orderNumber }) => orderNumber !== null)
 
+    this.#newCarts = []
     const activeOrders: LoggedOrder[] = []
     for await (const order of orders.listActive()) activeOrders.push(order)
     this.all = activeOrders
+    this.carts = listCarts([...this.#newCarts, ...activeOrders])
 
     const unpaidOrders = new Map(activeOrders.filter(isUnpaidCart).map(order => [order.number, order]))
     for (const ticket of tickets) await this.#updateTicket(ticket, unpaidOrders.get(ticket.orderNumber as number))
@@ -81,6 +93,12 @@ export class ActiveOrders {
     if (isAbandoned) limits.abandon(ticket)
     else limits.release(ticket)
   }
+}
+
+/** Of several versions of an order, the last one counts. */
+function listCarts(orders: readonly LoggedOrder[]): LoggedOrder[] {
+  const ordersByNumber = new Map(orders.map(order => [order.number, order]))
+  return [...ordersByNumber.values()].filter(({ state }) => state === 'held')
 }
 
 function isUnpaidCart(order: LoggedOrder): boolean {

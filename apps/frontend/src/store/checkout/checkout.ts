@@ -30,6 +30,7 @@ import type { Settler } from '../payments/settler.ts'
 import { type Cart, ignoreRejection, type StoreOrders, withPayment } from '../payments/store-orders.ts'
 import type { StripeHealth } from '../payments/stripe-health.ts'
 import { type CheckoutSession, type SessionRequest, StripeError } from '../stripe/types.ts'
+import type { ActiveOrders } from './active-orders.ts'
 import { createTerms } from './order-terms.ts'
 import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
 import type { SessionCache } from './session-cache.ts'
@@ -93,6 +94,7 @@ export interface CheckoutDeps extends PaymentBasics<'positions'> {
   readonly orders: StoreOrders
   readonly settler: Settler
   readonly health: StripeHealth
+  readonly activeOrders: Pick<ActiveOrders, 'addCart'>
   readonly limits: ReservationLimits
   readonly sessions: SessionCache
   readonly cache: Pick<ProductCache, 'getProduct'>
@@ -225,7 +227,7 @@ export class Checkout {
   }
 
   async #reserve(cart: Cart, previous: StoreOrder | null, ticket: CartTicket | null): Promise<LoggedOrder> {
-    const { orders, limits } = this.#deps
+    const { orders, activeOrders, limits } = this.#deps
 
     try {
       const closed = previous && (await this.#closePrevious(previous))
@@ -234,6 +236,7 @@ export class Checkout {
       const canceling = closed && this.#cancelPrevious(closed)
       const [order] = await Promise.all([orders.reserve(cart), canceling])
 
+      activeOrders.addCart(order, closed?.number)
       if (ticket !== null) limits.attach(ticket, order.number)
       return order
     } catch (error) {

@@ -5,8 +5,8 @@ import { PublicListings } from './public-listings.ts'
 export interface LiveListingsDeps {
   readonly directory: Pick<ListingDirectory, 'index' | 'revision'>
   readonly mirror: CatalogMirror
-  /** `all` is replaced whenever the orders change. */
-  readonly activeOrders: { readonly all: object; countReservedUnits(): Map<string, number> }
+  /** `carts` is replaced whenever the orders change. */
+  readonly activeOrders: { readonly carts: object; countReservedUnits(): Map<string, number> }
 }
 
 /** Keeps `PublicListings` up to date. Changes are only noted, and the next request that reads works them in once. */
@@ -80,7 +80,7 @@ export class LiveListings {
 
   #countCarts(): void {
     const { activeOrders } = this.#deps
-    if (activeOrders.all === this.#countedOrders) return
+    if (activeOrders.carts === this.#countedOrders) return
 
     const before = this.#unitsInCarts
     const after = activeOrders.countReservedUnits()
@@ -88,7 +88,7 @@ export class LiveListings {
       if (before.get(name) !== after.get(name)) this.#changedSkus.add(name)
     }
 
-    this.#countedOrders = activeOrders.all
+    this.#countedOrders = activeOrders.carts
     this.#unitsInCarts = after
   }
 }

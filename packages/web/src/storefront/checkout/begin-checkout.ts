@@ -13,7 +13,7 @@ import { language, t } from '../../shared/i18n.ts'
 import { reloadStorefrontInfo } from '../state/live-data.ts'
 import { toStoreUrl } from '../state/store-info.ts'
 import { cart, clearCheckoutSession, countUnits, readStoredCart, type StoredCart, updateCart } from './cart.ts'
-import { loadCartItems, orderableLines, updateCartItem } from './cart-items.ts'
+import { cartItems, loadCartItems, orderableLines, updateCartItem } from './cart-items.ts'
 import { cartCountry, cartTotal, selectedDelivery } from './cart-totals.ts'
 import { describeCheckoutError } from './checkout-errors.ts'
 
@@ -142,6 +142,10 @@ function applyReportedChanges({ prices = [], short = [] }: ApiRequestError['deta
     // The reported stock includes the units reserved for this customer. Anyone can buy the rest.
     const reserved = Math.min(countUnits(cart.value.kept, name), stock)
     updateCart({ kept: { ...cart.value.kept, [name]: reserved } })
-    updateCartItem(name, { available: stock - reserved })
+
+    // Units that were there a moment ago have gone to a faster customer, who can't have paid yet.
+    const { available: before = 0, inCarts = 0 } = cartItems.value.get(name) ?? {}
+    const available = stock - reserved
+    updateCartItem(name, { available, inCarts: inCarts + Math.max(0, before - available) })
   }
 }

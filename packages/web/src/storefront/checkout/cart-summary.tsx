@@ -92,6 +92,16 @@ function OrderButton() {
 }
 
 function ReduceButton() {
+  // Reserved items may come back, so the next step is to wait, and not to empty the cart.
+  const isWaiting = orderableLines.value.length === 0 && reducedLines.value.some(({ item }) => item?.inCarts)
+  if (isWaiting) {
+    return (
+      <button type="button" class="button primary large" disabled>
+        {t('Reserved for now')}
+      </button>
+    )
+  }
+
   return (
     <button type="button" class="button primary large" onClick={reduceToAvailable}>
       {orderableLines.value.length > 0 ? t('Continue with what’s available') : t('Empty cart')}
