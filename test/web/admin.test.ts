@@ -117,7 +117,7 @@ t.test('a rejected order names the product that ran out and says that no stock w
 
   const alert = page.getByRole('alert')
   await alert.waitFor()
-  t.equal(await alert.textContent(), 'Whale is sold out.No stock was taken.')
+  t.equal(await alert.textContent(), 'Whale: none available.No stock was taken.')
   t.equal(await stockLabel(page, 'Chess').textContent(), '100')
 
   await page.getByRole('button', { name: 'Remove Whale' }).click()

@@ -1,10 +1,11 @@
 import { startCluster } from '@bazaar/cluster'
 import type { OrderDetails } from '@bazaar/contract'
-import type { Page } from 'playwright-core'
+import type { Locator, Page } from 'playwright-core'
 import t from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { useMiddayTimeZone } from '../support/time-zone.ts'
+import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
 useMiddayTimeZone()
@@ -36,7 +37,7 @@ t.test('of five offline sales in a closed tab, four are recorded once, and the s
 
   const [page, otherPage] = await Promise.all([openRegister(), openRegister()])
   for (const tab of [page, otherPage]) {
-    await getUndecided(tab).getByText('Whale is sold out.').waitFor()
+    await getUndecided(tab).getByText('Whale: none available.').waitFor()
     await tab.getByText('Not confirmed yet').waitFor({ state: 'hidden' })
   }
   const cashSales = (await listOrders()).filter(({ data }) => data?.payment === 'cash')
@@ -51,23 +52,16 @@ t.test('of five offline sales in a closed tab, four are recorded once, and the s
   await Promise.all([page.close(), otherPage.close()])
 })
 
-t.test('a sale whose price changed meanwhile is recorded at the amount paid, or discarded', async t => {
+t.test('a sale whose price changed meanwhile is recorded at the price that was charged', async t => {
   const page = await openRegister()
   await context.setOffline(true)
-  for (const method of ['Cash', 'Card']) {
-    await click(page, 'Add Kite')
-    await click(page, method)
-  }
+  await click(page, 'Add Kite')
+  await click(page, 'Card')
   await callApi('PUT', '/products/Kite', { price: 15 })
   await context.setOffline(false)
-  await page.getByText('2 sales need your decision.').waitFor()
-  await click(page, 'Record €12.00')
   await page.getByText('Order #7 is paid: €12.00').waitFor()
 
-  await click(page, 'Discard')
-  await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click()
-  await getUndecided(page).waitFor({ state: 'hidden' })
-  t.equal((await listOrders()).length, 7)
+  t.has(await callApi('GET', '/orders/7'), { total: 12, lines: [{ price: 12 }] })
   await page.close()
 })
 
@@ -148,6 +142,92 @@ t.test("Close out lists an earlier day's sale separately, and the order shows it
   await page.evaluate(`location.hash = 'orders/${number}'`)
   await page.getByText(/^Sold at: .*June 1\d, 2025, \d+:\d\d/).waitFor()
 })
+
+t.test('a one-off that was sold offline and online names the order, and canceling it frees the piece', async t => {
+  await callApi('PUT', '/products/Jar', { price: 240, quantity: 1 })
+  const page = await openRegister()
+  await click(page, 'Add Jar')
+  await context.setOffline(true)
+  await click(page, 'Cash')
+  const online = await callApi<OrderDetails>('POST', '/orders', {
+    lines: [{ name: 'Jar', quantity: 1 }],
+    packed: false,
+  })
+  await context.setOffline(false)
+  await getUndecided(page)
+    .getByRole('link', { name: `#${online.number}` })
+    .waitFor()
+  await page.locator('.keys li', { hasText: 'Jar' }).getByText('Sold out').waitFor()
+
+  await callApi('PATCH', `/orders/${online.number}`, { state: 'cancelled' })
+  await click(page, 'Record €240.00')
+  await page.getByText(/is paid: €240.00/).waitFor()
+  t.has(await callApi('GET', '/products/Jar'), { quantity: 0 })
+  await page.close()
+})
+
+t.test('a sale that the shop rejected can be discarded', async t => {
+  await callApi('PUT', '/products/Bowl', { price: 30, quantity: 1 })
+  const page = await openRegister()
+  await click(page, 'Add Bowl')
+  await context.setOffline(true)
+  await click(page, 'Cash')
+  await callApi('POST', '/orders', { name: 'Bowl', quantity: 1 })
+  await context.setOffline(false)
+  await getUndecided(page).getByText('correct the stock first').waitFor()
+
+  await click(page, 'Discard')
+  await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click()
+  await getUndecided(page).waitFor({ state: 'hidden' })
+  t.notOk((await listOrders()).some(({ total, data }) => total === 30 && data?.payment === 'cash'))
+  await page.close()
+})
+
+for (const [name, width, height] of [
+  ['Upright vase', 375, 667],
+  ['Sideways vase', 667, 375],
+  ['Wide vase', 932, 430],
+] as const) {
+  t.test(`at ${width} × ${height}, a changed price, the total, and a reservation are in view`, async t => {
+    await callApi('PUT', `/products/${name}`, { price: 116, quantity: 1 })
+    const page = await openRegister()
+    await page.setViewportSize({ width, height })
+    const sale = page.getByRole('region', { name: 'Current sale' })
+    await click(page, `Add ${name}`)
+    await page.evaluate('scrollTo(0, 200)')
+    t.ok(await isInView(getSaleBar(page).getByText('€116.00')))
+
+    await getSaleBar(page).click()
+    await click(page, `€116.00, change the price of ${name}`)
+    for (const price of ['50000000.00', '110']) {
+      await page.getByLabel('Price per item').fill(price)
+      await click(page, 'Set price')
+      if (price !== '110') await page.getByText('The highest price is').waitFor()
+    }
+    await page.getByRole('dialog').waitFor({ state: 'hidden' })
+    t.ok(await isInView(sale.getByText('usually €116.00')))
+    t.ok(await isInView(sale.locator('.total').getByText('€110.00')))
+    t.same(await findAccessibilityViolations(page), [])
+
+    await page.evaluate('scrollTo(0, document.body.scrollHeight)')
+    await click(page, 'Reserve for 15 minutes')
+    await waitFor('the reservation to be in view', () => isInView(page.getByRole('heading', { name: /is reserved/ })))
+    await page.locator('.keys li', { hasText: name }).getByText('Reserved').waitFor()
+
+    await click(page, 'Paid in cash')
+    await sale.getByText(/is paid: €110.00/).waitFor()
+    t.ok(await isInView(sale.getByText(/is paid: €110.00/)))
+    await page.close()
+  })
+}
+
+/** Whether the element's center is on the screen, with nothing in front of it. */
+function isInView(locator: Locator): Promise<boolean> {
+  return locator.evaluate(element => {
+    const { x, y, width, height } = element.getBoundingClientRect()
+    return element.contains(element.ownerDocument.elementFromPoint(x + width / 2, y + height / 2))
+  })
+}
 
 async function openRegister(): Promise<Page> {
   const page = await context.newPage()

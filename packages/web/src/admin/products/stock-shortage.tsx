@@ -1,10 +1,10 @@
 /** A count can find fewer units than open orders need. The server keeps those orders' units in the stock. */
 import type { OrderDetails } from '@bazaar/contract'
 import { useEffect, useState } from 'preact/hooks'
-import { apiGet, apiGetAll } from '../../shared/api.ts'
+import { apiGet } from '../../shared/api.ts'
 import { t } from '../../shared/i18n.ts'
 import { useAction } from '../../shared/ui/hooks.ts'
-import { maxPageSize } from '../orders/order-cache.ts'
+import { fetchOpenOrders } from '../orders/open-orders.ts'
 import { getUnreturnedLines } from '../orders/order-helpers.ts'
 import { formatInteger } from '../state/format.ts'
 import { getProductPath, saveStockCount } from '../state/product-api.ts'
@@ -66,13 +66,4 @@ export function ShortageNotices({ shortages }: { shortages: ReadonlyMap<string, 
       </Notice>
     )
   })
-}
-
-async function fetchOpenOrders(): Promise<OrderDetails[]> {
-  const fetchOrders = (filter: string) => apiGetAll(`/orders?${filter}&limit=${maxPageSize}`)
-
-  // Reservations are read first, so that one that is paid in between isn't missed.
-  const orders = [...(await fetchOrders('state=held')), ...(await fetchOrders('packed=false'))]
-  const ordersByNumber = new Map(orders.map(order => [order.number, order]))
-  return [...ordersByNumber.values()].sort((a, b) => a.number - b.number)
 }

@@ -14,6 +14,7 @@ import { getErrorMessages } from '../ui/error-messages.ts'
 import { Notice, SumRow } from '../ui/layout.tsx'
 import { canRecordSales, isFromOtherUser, isTooOld, needsDecision, retrySale } from './sale-queue.ts'
 import { hasUnstoredSales, type QueuedSale, queuedSales, removeSale } from './sale-storage.ts'
+import { ShortageAdvice } from './shortage-advice.tsx'
 
 const formatTotal = (sales: readonly QueuedSale[]): string => formatCurrency(sumAmounts(sales.map(sale => sale.total)))
 
@@ -90,6 +91,7 @@ export const UndecidedSales = () => (
 function UndecidedSale({ sale }: { sale: QueuedSale }) {
   const [isDiscarding, setDiscarding] = useState(false)
   const total = formatCurrency(sale.total)
+  const shortages = sale.rejection?.details.short
 
   return (
     <section class="card padded stack reservation" aria-label={t('Unconfirmed sale')}>
@@ -105,7 +107,10 @@ function UndecidedSale({ sale }: { sale: QueuedSale }) {
           {sale.by !== null && ` · ${sale.by}`}
         </small>
       </p>
-      <Notice>{explainProblem(sale).join(' ')}</Notice>
+      <Notice>
+        {explainProblem(sale).join(' ')}
+        {shortages && <ShortageAdvice names={shortages.map(({ name }) => name)} />}
+      </Notice>
       <div class="row wrap">
         <Button variant="primary" onClick={() => retrySale(sale)} label={t('Record {total}', { total })} />
         <Button onClick={() => setDiscarding(true)} label={t('Discard')} />
@@ -127,7 +132,6 @@ function explainProblem(sale: QueuedSale): string[] {
   if (sale.rejection !== undefined) {
     const { reason, message, details, status } = sale.rejection
     sentences.push(...getErrorMessages(new ApiRequestError(reason, message, details, status)))
-    if (details.short) sentences.push(t('If you handed over the items, correct the stock, and then record the sale.'))
   } else if (isTooOld(sale)) {
     sentences.push(t('This sale is too old to be sent automatically.'))
   } else {

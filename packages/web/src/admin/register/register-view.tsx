@@ -27,6 +27,7 @@ import { CloseOutDialog } from './close-out-dialog.tsx'
 import { UndecidedSales } from './queued-sales.tsx'
 import { Reservations } from './reservations.tsx'
 import { queuedSales } from './sale-storage.ts'
+import { useUnavailableLabels } from './unavailable-labels.ts'
 
 /** A product with this many units or fewer is shown as low on stock. */
 const lowStockThreshold = 5
@@ -84,6 +85,7 @@ function ProductPicker() {
   const [query, setQuery] = useState('')
   const matches = useProductSearch(products.value, query)
   const [visibleProducts, showMoreButton] = useShowMore(matches, query)
+  const labels = useUnavailableLabels(visibleProducts)
 
   // Enter adds the only match, so a sale needs no pointer.
   const addOnlyMatch = ({ key }: KeyboardEvent) => {
@@ -101,7 +103,7 @@ function ProductPicker() {
       {matches.length === 0 && <EmptyState text={describeEmptyList(query)} />}
       <ul class="keys">
         {visibleProducts.map(product => (
-          <ProductTile key={product.name} product={product} />
+          <ProductTile key={product.name} product={product} label={labels.get(product.name)} />
         ))}
       </ul>
       {showMoreButton}
@@ -117,8 +119,11 @@ function describeEmptyList(query: string): string {
   return query === '' ? t('There are no products to sell yet.') : t('No products match your search.')
 }
 
+/** `label` replaces the stock count. */
+type ProductTileProps = { product: Product; label: string | undefined }
+
 /** A sold-out product keeps its place, so that no other tile moves under the pointer. */
-function ProductTile({ product: { name, title = name, price } }: { product: Product }) {
+function ProductTile({ product: { name, title = name, price }, label }: ProductTileProps) {
   const detailsId = useId()
   const quantity = getAvailableUnits(name)
   const cartQuantity = getCartQuantity(name)
@@ -131,7 +136,7 @@ function ProductTile({ product: { name, title = name, price } }: { product: Prod
       <small id={detailsId} class="row wrap between">
         <span class="money">{formatCurrency(price)}</span>{' '}
         <span class={quantity <= lowStockThreshold ? 'stock low' : 'stock'}>
-          {quantity === 0 ? t('Sold out') : t('<b>{units}</b> left', { units: formatInteger(quantity) })}
+          {quantity === 0 && label ? label : t('<b>{units}</b> left', { units: formatInteger(quantity) })}
         </span>
       </small>
       <button

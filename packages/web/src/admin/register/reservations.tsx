@@ -1,4 +1,5 @@
 import type { OrderDetails } from '@bazaar/contract'
+import { useEffect, useRef } from 'preact/hooks'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { formatCountdown, formatCurrency } from '../state/format.ts'
@@ -8,6 +9,7 @@ import {
   dismissReservation,
   formatLines,
   isRegisterBusy,
+  newReservationNumber,
   registerReservations,
   renewReservation,
 } from './cart.ts'
@@ -26,11 +28,23 @@ function ReservationCard({ order }: { order: OrderDetails }) {
   const remainingMs = Date.parse(order.expiresAt ?? '') - serverNow.value
   const isExpired = order.state === 'expired' || remainingMs <= 0
   const isBusy = isRegisterBusy.value
+  const isNew = newReservationNumber.value === number
+  const headingRef = useRef<HTMLHeadingElement>(null)
+
+  // On a phone, the card appears above the products, which may be far off the screen.
+  useEffect(() => {
+    if (!isNew) return
+    headingRef.current?.focus({ preventScroll: true })
+    headingRef.current?.closest('section')?.scrollIntoView({ block: 'center' })
+    newReservationNumber.value = null
+  }, [isNew])
 
   return (
     <section class="card padded stack reservation" aria-label={t('Order #{number}', { number })}>
       <div class="row between">
-        <h2>{isExpired ? t('Order #{number} expired', { number }) : t('Order #{number} is reserved', { number })}</h2>
+        <h2 ref={headingRef} tabIndex={-1}>
+          {isExpired ? t('Order #{number} expired', { number }) : t('Order #{number} is reserved', { number })}
+        </h2>
         <b class="money" role="timer">
           {formatCountdown(remainingMs)}
         </b>

@@ -1,0 +1,37 @@
+import type { Product } from '@bazaar/contract'
+import { useEffect, useState } from 'preact/hooks'
+import { t } from '../../shared/i18n.ts'
+import { fetchReservedOrders } from '../orders/open-orders.ts'
+import { reloadOnChange } from '../state/changes.ts'
+import { userCan } from '../state/shop-state.ts'
+
+const minReloadIntervalMs = 2000
+
+/**
+ * Says of each product without available units whether it's sold out or only reserved. Only the orders tell, so a
+ * product has no label until they've loaded, and none for guests.
+ */
+export function useUnavailableLabels(products: readonly Product[]): ReadonlyMap<string, string> {
+  const [labels, setLabels] = useState<ReadonlyMap<string, string>>(new Map())
+  const names = userCan('orders') ? products.filter(({ quantity }) => quantity === 0).map(({ name }) => name) : []
+
+  useEffect(() => {
+    // A product that is back in stock loses its label, which may be wrong the next time that it runs out.
+    setLabels(previous => new Map([...previous].filter(([name]) => names.includes(name))))
+    if (names.length === 0) return
+
+    let isCurrent = true
+    const stop = reloadOnChange(minReloadIntervalMs, async () => {
+      const lines = (await fetchReservedOrders()).flatMap(order => order.lines)
+      const reserved = new Set(lines.filter(({ quantity }) => quantity > 0).map(({ name }) => name))
+      if (isCurrent) setLabels(new Map(names.map(name => [name, reserved.has(name) ? t('Reserved') : t('Sold out')])))
+    })
+
+    return () => {
+      isCurrent = false
+      stop()
+    }
+  }, [names.join('\n')])
+
+  return labels
+}
