@@ -283,6 +283,12 @@ t.test('a return owes its share of what the line cost', async t => {
   t.equal(owe(1, { lineTotals: [1.001] }), 0.334, 'dinars')
 })
 
+t.test("the leader accepts a payment at once if the log's format can't hold its line taxes", async t => {
+  const { pay, read, ledger } = await createShop()
+  await pay({ ...placement, payment: { ...paid, lineTaxes: [7.01] } })
+  t.strictSame([read().state, read().payment?.lineTaxes, ledger.format], ['placed', undefined, 6])
+})
+
 t.test('reports book each change on its own day', async t => {
   const { pay, nextDay, readSales } = await createShop()
   await pay(placement)
