@@ -174,6 +174,8 @@ t.test("a currency that can't be the shop's gets a note", async t => {
     ['CAD', 'Price', '$24'],
     ['TWD', 'Price', 'NT$24'],
     ['BRL', 'Price', 'R$ 24'],
+    ['INR', 'Price', 'Rs. 24'],
+    ['USD', 'Price', 'Rs. 24', 'Rs'],
     ['CHF', 'Price', 'Fr. 24.-'],
     ['SEK', 'Price (SEK)', '24 kr'],
     ['EUR', 'Prix TTC', '24 Euro'],
@@ -196,9 +198,16 @@ t.test('a price column without tax gets a note, even if the owner chose it', asy
   }
 
   const without = `Price (tax excl.), Price ex VAT, Net price, Prix HT, Prix H.T., Prix hors taxes, Nettopreis,
-    Preis ohne MwSt., Preis (exkl. USt), Precio sin IVA, Prezzo (tasse escl.), Preço sem IVA, Prijs excl. btw`
+    Preis ohne MwSt., Preis (exkl. USt), Precio sin IVA, Prezzo (tasse escl.), Preço sem IVA, Prijs excl. btw,
+    PrixHT, PrecioImpExcl, Precio (+IVA), Price (plus VAT), Price (VAT not included), Precio (IVA no incluido)`
   for (const heading of without.split(/,\s+/)) t.ok(await hasNote(heading), heading)
-  for (const heading of ['Price', 'Price (tax incl.)', 'Prix net TTC', 'Internet price']) {
+  for (const heading of [
+    'Price',
+    'Price (tax incl.)',
+    'Prix net TTC',
+    'Internet price',
+    'Preis (inkl. MwSt., zzgl. Versand)',
+  ]) {
     t.notOk(await hasNote(heading), heading)
   }
 

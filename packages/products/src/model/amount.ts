@@ -98,6 +98,9 @@ export function isOtherCurrency(name: string, currency: string): boolean {
   if (!symbol) return false
   if (/^[a-z]{3}$/i.test(name) && currencyCodes.has(name.toUpperCase())) return name.toUpperCase() !== currency
 
+  // India's rupee has a sign of its own, but is often written like the other rupees.
+  if (currency === 'INR' && symbol === 'Rs') return false
+
   const ownSymbol = findCurrencySymbol(currency)
   const [, letters] = /^([a-z]+)\$$/i.exec(name) ?? []
   if (letters === undefined || ownSymbol !== '$') return symbol !== ownSymbol
