@@ -121,3 +121,26 @@ t.test('a cart that keeps its prices reaches an older leader only at the current
   await t.rejects(sell(20), { reason: 'UPGRADING' })
   await t.rejects(sell(25, 2), { reason: 'OUT_OF_STOCK' })
 })
+
+t.test('a payment with line taxes is logged if an older leader takes over between two attempts', async t => {
+  const payment = { sessionId: 'cs_live_1', status: 'paid' as const, isTest: false, lineTaxes: [2] }
+  const pay = (rejection?: BazaarError) => {
+    const deps = createDeps(/lineTaxes/)
+    const replica = deps.replicas.get('order-1')
+    const { execute } = replica
+    replica.execute = async () => {
+      replica.execute = execute
+      throw new BazaarError('NOT_LEADER', 'the newer leader stepped down')
+    }
+
+    const sender = new CommandSender({ ...deps, onResult: () => {} })
+    return submitToAnyLeader({ type: 'payment', key: 'a', number: 1, ifIndex: 1, update: { payment } }, async sent => {
+      const result = await sender.submit(sent)
+      if (rejection !== undefined) throw rejection
+      return result
+    })
+  }
+
+  await t.resolves(pay())
+  await t.rejects(pay(new BazaarError('OUT_OF_STOCK', 'Tux')), { reason: 'NO_QUORUM' }, 'the first may still be logged')
+})
