@@ -119,10 +119,11 @@ t.test('a rejection that may follow a cancellation has an unknown outcome', asyn
   const late = await startMockShop(t, soldOut, drop, fail('WRONG_STATE', { state: 'held' }), fail('UNAUTHORIZED'))
   await t.rejects(late.shop.markOrderPaid(7), rejection)
 
-  const { shop } = await startMockShop(t, fail('UNAUTHORIZED'), fail('INVALID'), fail('INVALID'))
+  const { shop } = await startMockShop(t, fail('UNAUTHORIZED'), fail('INVALID'), fail('INVALID'), fail('INVALID'))
   await t.rejects(shop.markOrderPaid(7), { isOutcomeUnknown: false })
   await t.rejects(shop.refundOrder(7, { total: 5 }), { isOutcomeUnknown: false })
   await t.rejects(shop.refundOrder(7, { total: 5, cancel: true }), { reason: 'INVALID', isOutcomeUnknown: true })
+  await t.rejects(shop.refundOrder(7, { total: 5, release: true }), { reason: 'INVALID', isOutcomeUnknown: true })
 })
 
 t.test("a 429 doesn't hide that the next attempt got no response", async t => {
