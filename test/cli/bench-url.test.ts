@@ -118,7 +118,7 @@ t.test('a shop that falls silent ends the run within 90 s, and its extra stock i
   t.match(stdout, /: no response within 15 s\n.*\n[\d,]+ orders couldn't be read\nthe stock couldn't be restored\n/s)
   t.notMatch(stdout, /acknowledgment|NaN/)
   t.match(stderr, /^bazaar: couldn't restore the stock: POST \/orders: no response within 15 s\n/)
-  t.match(stderr, /\n {2}Tux: \d{2,3} (to \d+ )?extra, 100 before the benchmark\n/)
+  t.match(stderr, /\n {2}Tux: (\d+ to )?\d{2,3} extra, 100 before the benchmark\n/)
 })
 
 t.test('the stock is restored behind a limit of 60 requests in each minute', { timeout }, async t => {

@@ -36,12 +36,14 @@ export function createCheckoutClient(url: string, token?: string, timeoutMs?: nu
 
   return {
     products: () => send<Product[]>('GET', '/products'),
-    /** `hit` is whether the frontend cache had the product, or null if the response doesn't say. */
+    /**
+     * Sends no token, because a staff member's lookup bypasses the cache. `hit` is whether the cache had the product,
+     * or null if the response doesn't say.
+     */
     async lookUp(name: string): Promise<{ product: Product; hit: boolean | null }> {
       const { data, cacheStatus } = await fetchData<Product>(connection, {
         method: 'GET',
         path: buildProductPath(name),
-        token,
       })
       return { product: data, hit: cacheStatus === '' ? null : /;\s*hit\b/.test(cacheStatus) }
     },
