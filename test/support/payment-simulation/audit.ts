@@ -38,14 +38,12 @@ export function readStripeAmounts(world: World): GrossAmounts {
   const getRefunded = (session: Session) => stripe.sumRefunds(session.payment_intent, 'succeeded')
   const getRemainingTax = (session: Session) => {
     const tax = session.total_details.amount_tax
-    const lines = stripe.mock
-      .listItems(session.id)
-      .map(item => ({
-        name: item.metadata.name ?? '',
-        quantity: item.quantity,
-        total: item.amount_total,
-        tax: item.amount_tax,
-      }))
+    const lines = stripe.mock.listItems(session.id).map(item => ({
+      name: item.metadata.name ?? '',
+      quantity: item.quantity,
+      total: item.amount_total,
+      tax: item.amount_tax,
+    }))
     const orderLines = world.shop.ledger.findOrderByStripeId(session.id)?.lines ?? []
     const returned = new Map(orderLines.map(({ name, returned }) => [name, returned]))
     return tax - reverse({ lines, paid: session.amount_total, tax }, returned, getRefunded(session)).tax
