@@ -166,6 +166,21 @@ t.test('a one-off that was sold offline and online names the order, and cancelin
   await page.close()
 })
 
+t.test('the product list calls a reserved one-off sold out only once it is paid', async t => {
+  await callApi('PUT', '/products/Urn', { price: 90, quantity: 1 })
+  const lines = [{ name: 'Urn', quantity: 1 }]
+  const { number } = await callApi<OrderDetails>('POST', '/orders', { lines, hold: 600 })
+  const page = await openRegister()
+  await page.evaluate(`location.hash = 'products'`)
+  const availability = page.locator('.catalog tr', { hasText: 'Urn' }).locator('.availability')
+  await availability.getByText('Reserved').waitFor()
+  t.notMatch(await availability.textContent(), 'Sold out')
+
+  await callApi('PATCH', `/orders/${number}`, { state: 'placed' })
+  await availability.getByText('Sold out').waitFor()
+  await page.close()
+})
+
 t.test('a sale that the shop rejected can be discarded', async t => {
   await callApi('PUT', '/products/Bowl', { price: 30, quantity: 1 })
   const page = await openRegister()

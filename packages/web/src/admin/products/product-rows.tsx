@@ -25,10 +25,13 @@ export const lowStockDays = 10
 /** From this many units down, the list says how many are left, as the store does. */
 const fewUnits = 5
 
-type RowProps = { group: ProductGroup; isSearching: boolean; getDaysOfStock: (sku: Product) => number }
+/** From `useUnavailableLabels`. */
+type Labels = ReadonlyMap<string, string>
+
+type RowProps = { group: ProductGroup; isSearching: boolean; getDaysOfStock: (sku: Product) => number; labels: Labels }
 
 /** A product's row. One with variants opens into a row for each, and does so by itself during a search. */
-export function ProductRows({ group, isSearching, getDaysOfStock }: RowProps) {
+export function ProductRows({ group, isSearching, getDaysOfStock, labels }: RowProps) {
   const [isToggled, setToggled] = useState<boolean | null>(null)
   const { listing, skus } = group
   const [first] = skus
@@ -40,7 +43,7 @@ export function ProductRows({ group, isSearching, getDaysOfStock }: RowProps) {
         <TitleCells group={group}>
           <small>{getDisplayedSku(first)}</small>
         </TitleCells>
-        <QuickEditCells sku={first} daysOfStock={getDaysOfStock(first)} />
+        <QuickEditCells sku={first} daysOfStock={getDaysOfStock(first)} labels={labels} />
       </tr>
     )
   }
@@ -59,7 +62,7 @@ export function ProductRows({ group, isSearching, getDaysOfStock }: RowProps) {
             {t('{count} variants', { count: skus.length })}
           </Button>
         </TitleCells>
-        <td class="availability">{describeAvailability(skus, Math.min(...skus.map(getDaysOfStock)))}</td>
+        <td class="availability">{describeAvailability(skus, Math.min(...skus.map(getDaysOfStock)), labels)}</td>
         <TotalCells skus={skus} />
       </tr>
       {isOpen &&
@@ -70,7 +73,7 @@ export function ProductRows({ group, isSearching, getDaysOfStock }: RowProps) {
               {label} <small>{getDisplayedSku(sku)}</small>
             </td>
             <td class="category" />
-            <QuickEditCells sku={sku} daysOfStock={getDaysOfStock(sku)} />
+            <QuickEditCells sku={sku} daysOfStock={getDaysOfStock(sku)} labels={labels} />
           </tr>
         ))}
     </>
@@ -120,10 +123,10 @@ const TitleCells = ({ group: { key, title, listing }, children }: Slots<'childre
   </>
 )
 
-const QuickEditCells = ({ sku, daysOfStock }: { sku: Product; daysOfStock: number }) => (
+const QuickEditCells = ({ sku, daysOfStock, labels }: { sku: Product; daysOfStock: number; labels: Labels }) => (
   <>
     <td class="availability">
-      <SaveStatus name={sku.name}>{describeAvailability([sku], daysOfStock)}</SaveStatus>
+      <SaveStatus name={sku.name}>{describeAvailability([sku], daysOfStock, labels)}</SaveStatus>
     </td>
     <td class="num stock" data-label={t('Stock')}>
       <InlineEditField product={sku} field="onShelf" />
@@ -151,11 +154,17 @@ function TotalCells({ skus }: { skus: readonly Product[] }) {
   )
 }
 
-function describeAvailability(skus: readonly Product[], daysOfStock: number) {
+function describeAvailability(skus: readonly Product[], daysOfStock: number, labels: Labels) {
   const available = skus.reduce((sum, { quantity }) => sum + quantity, 0)
-  const soldOutCount = skus.filter(({ quantity }) => quantity === 0).length
+  const countLabeled = (label: string) => skus.filter(({ name }) => labels.get(name) === label).length
+  const soldOutCount = countLabeled(t('Sold out'))
 
-  if (available === 0) return <b>{t('Sold out')}</b>
+  if (available === 0) {
+    if (soldOutCount === skus.length) return <b>{t('Sold out')}</b>
+    return (
+      <b>{countLabeled(t('Reserved')) > 0 ? t('Reserved') : t('{units} available', { units: formatInteger(0) })}</b>
+    )
+  }
   if (available <= fewUnits) return <b>{t('Only {count} left', { count: available })}</b>
   if (soldOutCount > 0) return t('{count} variants sold out', { count: soldOutCount })
   if (daysOfStock <= lowStockDays) return t('Sells out in about {count} days', { count: Math.max(1, daysOfStock) })

@@ -3,6 +3,7 @@ import { useEffect, useId, useState } from 'preact/hooks'
 import { t } from '../../shared/i18n.ts'
 import { useShowMore } from '../../shared/ui/components.tsx'
 import { SignInForm } from '../frame/sign-in.tsx'
+import { useUnavailableLabels } from '../products/unavailable-labels.ts'
 import { formatCurrency, formatInteger } from '../state/format.ts'
 import { buildHref } from '../state/router.ts'
 import {
@@ -27,7 +28,6 @@ import { CloseOutDialog } from './close-out-dialog.tsx'
 import { UndecidedSales } from './queued-sales.tsx'
 import { Reservations } from './reservations.tsx'
 import { queuedSales } from './sale-storage.ts'
-import { useUnavailableLabels } from './unavailable-labels.ts'
 
 /** A product with this many units or fewer is shown as low on stock. */
 const lowStockThreshold = 5
