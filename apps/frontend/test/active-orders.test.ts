@@ -1,5 +1,7 @@
+import { storeKeyPrefix } from '@bazaar/contract'
 import t from 'tap'
 import { ActiveOrders, type ActiveOrdersDeps } from '../src/store/checkout/active-orders.ts'
+import { StoreOrders, type StoreOrdersDeps } from '../src/store/payments/store-orders.ts'
 
 t.test('the unfinished orders are read again unless there are none and the log is unchanged', async t => {
   const state = { orders: [] as object[], queryCount: 0, isDown: false }
@@ -8,7 +10,8 @@ t.test('the unfinished orders are read again unless there are none and the log i
     if (state.isDown) throw new Error('no leader')
     yield* state.orders
   }
-  const active = new ActiveOrders({ orders: { listActive }, limits: { tickets: [] } } as unknown as ActiveOrdersDeps)
+  const orders = { listActive, listReserved: () => [] }
+  const active = new ActiveOrders({ orders, limits: { tickets: [] } } as unknown as ActiveOrdersDeps)
 
   await active.refreshIfChanged(5)
   await active.refreshIfChanged(5)
@@ -50,4 +53,41 @@ t.test('a new cart counts at once, only once, and despite a refresh that started
   logged = []
   await active.refresh()
   t.equal(countJars(), undefined)
+})
+
+t.test('reservations from outside the store count, at little cost to an idle or a busy shop', async t => {
+  const reserve = (number: number, key: string, quantity = 1) => ({
+    number,
+    key,
+    state: 'held',
+    lines: [{ name: 'JAR', quantity }],
+  })
+  let carts: object[] = []
+  let others = [reserve(1, 'register'), reserve(2, 'exchange', -1)]
+  const queryCounts = { active: 0, reserved: 0 }
+  async function execute({ state }: { state?: string }) {
+    queryCounts[state === 'held' ? 'reserved' : 'active']++
+    return { orders: state === 'held' ? [...others, ...carts] : carts, next: null }
+  }
+  const orders = new StoreOrders({ queries: { execute } } as unknown as StoreOrdersDeps)
+  const active = new ActiveOrders({ orders, limits: { tickets: [] } } as unknown as ActiveOrdersDeps)
+  const countJars = () => active.countReservedUnits().get('JAR')
+
+  await active.refreshIfChanged(1)
+  await active.refreshIfChanged(1)
+  t.equal(countJars(), 1)
+  t.same(queryCounts, { active: 1, reserved: 1 }, 'the shop stays idle')
+  t.same([active.all, active.carts], [[], []])
+
+  carts = Array.from({ length: 200 }, (_, index) => reserve(index + 3, storeKeyPrefix + index))
+  for (let logIndex = 2; logIndex <= 13; logIndex++) await active.refreshIfChanged(logIndex)
+  t.equal(countJars(), 201)
+  t.same(queryCounts, { active: 13, reserved: 3 }, 'a flash sale rarely reads its carts twice')
+
+  carts = []
+  await active.refreshIfChanged(14)
+  t.equal(countJars(), 1)
+  others = []
+  await active.refreshIfChanged(14)
+  t.equal(countJars(), undefined, 'a skipped read is made up for')
 })

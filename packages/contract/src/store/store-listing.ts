@@ -11,7 +11,7 @@ import { StoreResponse } from './store-settings.ts'
 export const ListingStock = Type.Object(
   {
     available: member(Type.Integer(), 'Units that can be ordered now.'),
-    inCarts: Type.Integer({ description: 'Units that are reserved for customers who are paying right now.' }),
+    inCarts: Type.Integer({ description: 'Units reserved by unpaid orders, in the online store or elsewhere.' }),
     price: Type.Number({
       description: 'The lowest price of a variant. Sold-out variants count only if all are sold out.',
     }),

@@ -1,8 +1,12 @@
-import { CoalescedCall, type LoggedOrder, normalizeProductName, wasPaid } from '@bazaar/contract'
+import { CoalescedCall, isPaymentActive, type LoggedOrder, normalizeProductName, wasPaid } from '@bazaar/contract'
 import type { ProductCache } from '../../products/cache.ts'
 import type { StoreOrder } from '../payments/settlement-types.ts'
 import { type StoreOrders, withPayment } from '../payments/store-orders.ts'
 import type { CartTicket, ReservationLimits } from './reservation-limits.ts'
+
+/** The list of reserved orders repeats every cart, so with more carts than this, some refreshes skip it. */
+const manyCarts = 100
+const maxSkippedRefreshes = 9
 
 export interface ActiveOrdersDeps {
   readonly orders: StoreOrders
@@ -18,10 +22,14 @@ export class ActiveOrders {
   #refreshedAtIndex = -1
   /** The orders for which `isPaymentActive` held at the last refresh. */
   all: readonly LoggedOrder[] = []
-  /** The orders that reserve items. Unlike `all`, this has the ones that this server has opened since. */
+  /** The store's orders that reserve items. Unlike `all`, this has the ones that this server has opened since. */
   carts: readonly LoggedOrder[] = []
   /** The carts that the latest refresh may have started too early to find. */
   #newCarts: LoggedOrder[] = []
+  /** The reserved orders that `carts` lacks, such as the Register's. They can last days in an idle shop. */
+  #otherReservations: readonly LoggedOrder[] = []
+  #otherReservationsIndex = -1
+  #skippedRefreshes = 0
 
   constructor(deps: ActiveOrdersDeps) {
     this.#deps = deps
@@ -37,11 +45,12 @@ export class ActiveOrders {
     this.carts = listCarts([...this.carts.filter(({ number }) => number !== replacedNumber), order])
   }
 
-  /** How many units are in unpaid carts, by product name. */
+  /** How many units are reserved, by product name. */
   countReservedUnits(): Map<string, number> {
     const units = new Map<string, number>()
-    for (const { lines } of this.carts) {
-      for (const { name, quantity } of lines) units.set(name, (units.get(name) ?? 0) + quantity)
+    for (const { lines } of listCarts([...this.#otherReservations, ...this.carts])) {
+      // A returned item has a negative quantity, and reserves nothing.
+      for (const { name, quantity } of lines) units.set(name, (units.get(name) ?? 0) + Math.max(0, quantity))
     }
 
     return units
@@ -54,10 +63,24 @@ export class ActiveOrders {
   /** Spares an idle shop the query, which wakes every replica. `logIndex` is how far the order log is known to go. */
   async refreshIfChanged(logIndex: number): Promise<void> {
     const isIdle = this.all.length + this.carts.length === 0 && this.#deps.limits.tickets.length === 0
-    if (isIdle && logIndex === this.#refreshedAtIndex) return
+    if (logIndex !== this.#otherReservationsIndex) await this.#refreshOtherReservations(logIndex)
+    else if (isIdle && logIndex === this.#refreshedAtIndex) return
 
     await this.refresh()
     this.#refreshedAtIndex = logIndex
+  }
+
+  async #refreshOtherReservations(logIndex: number): Promise<void> {
+    if (this.carts.length > manyCarts && this.#skippedRefreshes++ < maxSkippedRefreshes) return
+
+    const reservations: LoggedOrder[] = []
+    for await (const order of this.#deps.orders.listReserved()) {
+      if (!isPaymentActive(order)) reservations.push(order)
+    }
+
+    this.#otherReservations = reservations
+    this.#otherReservationsIndex = logIndex
+    this.#skippedRefreshes = 0
   }
 
   async #refresh(): Promise<void> {

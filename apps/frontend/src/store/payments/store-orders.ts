@@ -37,6 +37,8 @@ export interface Cart {
 
 export type RebuiltOrder = Omit<Extract<Command, { type: 'rebuild' }>, 'type' | 'key'>
 
+type ListQuery = { storeOrders: 'active' | 'all'; since: number; count: number } | { state: 'held'; limit: number }
+
 export interface StoreOrdersDeps {
   readonly commands: Pick<CommandSender, 'submit'>
   readonly queries: Pick<OrderQueries, 'execute'>
@@ -127,17 +129,22 @@ export class StoreOrders {
 
   /** The orders for which `isPaymentActive` holds, oldest first. */
   listActive(): AsyncGenerator<LoggedOrder> {
-    return this.#list('active', 0)
+    return this.#list({ storeOrders: 'active', since: 0, count: ordersPerPage })
+  }
+
+  /** Every order that reserves items, including those that weren't placed in the online store. */
+  listReserved(): AsyncGenerator<LoggedOrder> {
+    return this.#list({ state: 'held', limit: ordersPerPage })
   }
 
   /** The orders that were created at or after `since` (in ms since 1970), oldest first. */
   listSince(since: number): AsyncGenerator<LoggedOrder> {
-    return this.#list('all', since)
+    return this.#list({ storeOrders: 'all', since, count: ordersPerPage })
   }
 
-  async *#list(storeOrders: 'active' | 'all', since: number): AsyncGenerator<LoggedOrder> {
+  async *#list(query: ListQuery): AsyncGenerator<LoggedOrder> {
     for (let after: number | null = 0; after !== null; ) {
-      const page: OrderPage = await this.#deps.queries.execute({ storeOrders, since, after, count: ordersPerPage })
+      const page: OrderPage = await this.#deps.queries.execute({ ...query, after })
       yield* page.orders
       after = page.next
     }
