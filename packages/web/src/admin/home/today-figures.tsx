@@ -105,13 +105,16 @@ function describeAge(paidAt: string): string {
 function describeStock(): Figure {
   const quantities = [...products.value.values()].map(({ quantity }) => quantity)
   const low = quantities.filter(quantity => quantity > 0 && quantity <= lowStockUnits).length
-  const soldOut = quantities.filter(quantity => quantity === 0).length
+  // Some of these may only be reserved.
+  const unavailable = quantities.filter(quantity => quantity === 0).length
 
   return {
     label: t('Low stock'),
     value: areProductsLoaded.value ? formatInteger(low) : unknown,
     hint:
-      soldOut > 0 ? t('{count} sold out', { count: soldOut }) : t('{count} or fewer left', { count: lowStockUnits }),
+      unavailable > 0
+        ? t('{count} unavailable', { count: unavailable })
+        : t('{count} or fewer left', { count: lowStockUnits }),
     href: userCan('stock') ? buildHref('products') : undefined,
   }
 }
