@@ -4,6 +4,7 @@ import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl } from '../src/auth/access-control.ts'
 import { readFrontendConfig } from '../src/config.ts'
 import { parseIdempotencyKey } from '../src/http/idempotency-key.ts'
+import { shopTime } from './fixtures/fake-cluster.ts'
 import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts, startFrontend } from './fixtures/frontend.ts'
 
 tap.test('clients from every edition of the course work unchanged', async t => {
@@ -22,10 +23,10 @@ tap.test('clients from every edition of the course work unchanged', async t => {
   const bought = await post('/orders', { name: 'Tux', quantity: 2, type: 'buy' })
   const order = {
     ...{ number: 1, name: 'Tux', type: 'buy', quantity: 2, price: 25.99 },
-    ...{ state: 'placed', createdAt: '2026-01-01T00:00:00.000Z', expiresAt: null },
+    ...{ state: 'placed', createdAt: shopTime, expiresAt: null },
     lines: [{ name: 'Tux', quantity: 2, price: 25.99, returned: 0 }],
-    ...{ paidAt: '2026-01-01T00:00:00.000Z', updatedAt: '2026-01-01T00:00:00.000Z' },
-    ...{ total: 51.98, refund: 0, refunded: 0, currency: null },
+    ...{ paidAt: shopTime, updatedAt: shopTime },
+    ...{ total: 51.98, refund: 0, refunded: 0, currency: 'CHF' },
   }
   t.same(bought.json(), { data: { ...order, order_number: 1, transaction_number: 1 } })
   t.equal((await post('/orders', { name: 'Tux', quantity: 1, type: 'sell' })).json().data.transaction_number, 2)
@@ -437,7 +438,7 @@ tap.test('the cluster status reflects the state of each process', async t => {
   await get('/products/Tux')
   t.match((await get('/cluster')).json().data, {
     leader: 'order-3',
-    term: 1,
+    term: 7,
     replicas: [{ name: 'order-1', role: 'follower', lag: 0 }, { name: 'order-2' }, { name: 'order-3', role: 'leader' }],
     catalogs: [{ name: 'catalog-1', role: 'catalog', lag: 0 }],
     frontend: {

@@ -271,7 +271,7 @@ t.test('browsing follows the change feed', async t => {
   catalog.put('L', { price: 12 })
   catalog.put('pin', { quantity: 0 })
   t.strictSame(browse(), ['shirt', 'cap', 'pin'], 'what is sold out comes last')
-  t.match(listings.browse().tiles[0], { available: 11, price: 10, maxPrice: 12, variantCount: 3 })
+  t.match(listings.browse().tiles[0], { available: 11, price: 10.95, maxPrice: 12, variantCount: 3 })
   t.equal(catalog.listCount, 1, 'the catalog is read only once')
 
   for (const name of ['S', 'M']) catalog.put(name, { quantity: 0 })
@@ -394,7 +394,7 @@ t.test("the store's product list is built again only after a change", async t =>
   const { id } = await server.listings.editor.create({ ...withSizes('Shirt', 'S', 'M'), description: 'It’s "soft"' })
   catalog.deactivate('L')
 
-  const stock = { price: 10, quantity: 5, inBaskets: 0 }
+  const stock = { price: 10.95, quantity: 5, inBaskets: 0 }
   const shirt = { ...stock, text: 'It’s "soft"', link: 'p/shirt' }
   const { data, now, ...rest } = await readList(list)
   t.strictSame(rest, { state: 'open', isSameInGzip: true })

@@ -34,7 +34,7 @@ tap.test('metrics from all processes are merged, and an unresponsive process is 
   const tokenLabels = 'process="frontend-1",http_request_method="GET",http_route="/tokens"'
   const lookupLabels = 'process="frontend-1",http_request_method="GET",http_route="/products/:name"'
   for (const line of [
-    'bazaar_term{process="order-3"} 1',
+    'bazaar_term{process="order-3"} 7',
     'bazaar_log_lag{process="order-1"} 0',
     `bazaar_catalog_applied_index{process="catalog-1"} ${cluster.index}`,
     'bazaar_cache_hits_total{process="frontend-1"} 1',

@@ -1,11 +1,11 @@
 import tap from 'tap'
 import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl } from '../src/auth/access-control.ts'
+import { shopTime } from './fixtures/fake-cluster.ts'
 import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts } from './fixtures/frontend.ts'
 
 const price = 25.99
-const started = Date.UTC(2026, 0, 1)
-const date = (seconds: number): string => new Date(started + 1000 * seconds).toISOString()
+const date = (seconds: number): string => new Date(Date.parse(shopTime) + 1000 * seconds).toISOString()
 const tux = (quantity: number, returned = 0) => ({ name: 'Tux', quantity, price, returned })
 
 /** Returns the order in a response, after checking that its version matches the ETag. */
@@ -42,7 +42,7 @@ tap.test('a cart can be reserved, paid, partly returned, and read as one order',
   const order = {
     ...{ number: 1, state: 'held', createdAt: date(0), expiresAt: date(900), key: 'cart-8812' },
     lines: [tux(2), { name: 'Kite', quantity: 1, price: 12, returned: 0 }],
-    ...{ paidAt: null, updatedAt: date(0), total: 63.98, refund: 0, refunded: 0, currency: null },
+    ...{ paidAt: null, updatedAt: date(0), total: 63.98, refund: 0, refunded: 0, currency: 'CHF' },
   }
 
   for (const time of ['first', 'second']) {
@@ -83,11 +83,11 @@ tap.test('an order can be paid with adjustments, shipped, and refunded', async t
   const late = { ...ownerHeaders, 'if-match': paid.json().data.version }
   t.equal((await patch('/orders/1', { state: 'cancelled' }, late)).statusCode, 412, 'it was packed meanwhile')
   t.match((await owner.patch('/orders/1', { refunded: 20.79 })).json().data, { refunded: 20.79, refund: 0 })
-  t.match((await owner.get(`/sales?from=${date(0).slice(0, 10)}`)).json(), {
+  t.match((await owner.get('/sales?from=2026-07-01')).json(), {
     ...{ total: 51.98, charged: 51.68, refunded: 20.79, chargedBack: 0, tax: 0, otherExtras: 0 },
     extras: extras.map(({ title, price }) => ({ title, total: price })),
   })
-  t.match((await owner.get('/sales?from=2026-01-01T00:00+01:00')).json(), { total: 51.98 }, 'from then until now')
+  t.match((await owner.get('/sales?from=2026-07-01T00:00+02:00')).json(), { total: 51.98 }, 'from then until now')
 
   const cents = await owner.patch('/orders/1', { refunded: 20.791 })
   t.match(cents.json(), { error: { message: 'refunded must have at most 2 decimals, got 20.791' } })
@@ -103,7 +103,7 @@ tap.test('a single-product order can also be reserved', async t => {
   const { owner } = await shop(t)
   const held = await owner.post('/orders', { name: 'Tux', quantity: 1, type: 'buy', hold: 60 }, 'k')
   const order = { number: 1, state: 'held', createdAt: date(0), expiresAt: date(60), key: 'k', lines: [tux(1)] }
-  const money = { total: 25.99, refund: 0, refunded: 0, currency: null }
+  const money = { total: 25.99, refund: 0, refunded: 0, currency: 'CHF' }
   t.same(readOrder(held), { ...order, ...money, paidAt: null, updatedAt: date(0) })
 })
 
@@ -184,13 +184,13 @@ tap.test('the owner sees the private fields of an order, and If-Match guards cha
   for (const query of [
     'reference=WEB-8812',
     'customer=c_481&product=Tux',
-    'from=2026-01-01&to=2026-01-01',
-    'from=2026-01-01T01:00+01:00&to=2026-01-01',
+    'from=2026-07-01&to=2026-07-01',
+    'from=2026-07-01T00:30+02:00&to=2026-07-01',
   ]) {
     t.match((await owner.get(`/orders?${query}`)).json(), { data: [{ number: 1 }], next: null }, query)
   }
 
-  t.same((await owner.get('/orders?to=2025-12-31')).json(), { data: [], next: null })
+  t.same((await owner.get('/orders?to=2026-06-30')).json(), { data: [], next: null }, "that is only UTC's date")
   t.equal((await get('/orders?reference=WEB-8812')).statusCode, 401)
 })
 

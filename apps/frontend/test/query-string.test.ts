@@ -11,7 +11,7 @@ const read = async (path: string) => (await get(path, ownerHeaders)).json()
 const listNumbers = async (query: string) =>
   (await read(`/orders?${query}`)).data?.map(({ number }: { number: number }) => number)
 
-// Both orders are placed at midnight UTC on January 1, 2026. The first is refunded, and the second waits to be packed.
+// Both orders are placed at 22:30:07.050 UTC on June 30, 2026. The first is refunded, and the second waits to be packed.
 await post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], reference: 'WEB-8812' }, ownerHeaders)
 await patch('/orders/1', { refunded: 5 }, ownerHeaders)
 await post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], packed: false }, ownerHeaders)
@@ -75,17 +75,17 @@ t.test('a parameter can be a decimal, and repeated text is cleaned like single t
 })
 
 t.test('times are read as standard libraries write them, with the plus sign escaped or not', async t => {
-  // Each is in the first second after the orders. The result is in the form that older leaders read.
+  // Each is at most a second after the orders. The result is in the form that older leaders read.
   const times = [
-    ['Python isoformat', '2026-01-01T01:00:00.123456+01:00', '2026-01-01T01:00:00.123+01:00'],
-    ['Python str', '2026-01-01 01:00:00.123456+01:00', '2026-01-01T01:00:00.123+01:00'],
-    ['Go RFC3339Nano', '2026-01-01T00:00:00.123456789Z', '2026-01-01T00:00:00.123Z'],
-    ['Java ZonedDateTime', '2026-01-01T01:00:00.120+01:00[Europe/Paris]', '2026-01-01T01:00:00.120+01:00'],
-    ['Ruby iso8601', '2025-12-31T19:00:00.5-05:00', '2025-12-31T19:00:00.5-05:00'],
-    ['PHP DATE_ISO8601', '2026-01-01T05:30:01+0530', '2026-01-01T05:30:01+05:30'],
-    ['C# round trip', '2026-01-01T01:00:00.9999999+01:00', '2026-01-01T01:00:00.999+01:00'],
-    ['Rust to_rfc3339', '2026-01-01T00:00:00.123456789+00:00', '2026-01-01T00:00:00.123+00:00'],
-    ['lowercase', '2026-01-01t00:00:01z', '2026-01-01T00:00:01Z'],
+    ['Python isoformat', '2026-07-01T00:30:07.123456+02:00', '2026-07-01T00:30:07.123+02:00'],
+    ['Python str', '2026-07-01 00:30:07.123456+02:00', '2026-07-01T00:30:07.123+02:00'],
+    ['Go RFC3339Nano', '2026-06-30T22:30:07.123456789Z', '2026-06-30T22:30:07.123Z'],
+    ['Java ZonedDateTime', '2026-07-01T00:30:07.120+02:00[Europe/Paris]', '2026-07-01T00:30:07.120+02:00'],
+    ['Ruby iso8601', '2026-06-30T17:30:07.5-05:00', '2026-06-30T17:30:07.5-05:00'],
+    ['PHP DATE_ISO8601', '2026-07-01T04:00:08+0530', '2026-07-01T04:00:08+05:30'],
+    ['C# round trip', '2026-07-01T00:30:07.9999999+02:00', '2026-07-01T00:30:07.999+02:00'],
+    ['Rust to_rfc3339', '2026-06-30T22:30:07.123456789+00:00', '2026-06-30T22:30:07.123+00:00'],
+    ['lowercase', '2026-06-30t22:30:08z', '2026-06-30T22:30:08Z'],
   ] as const
 
   for (const [source, time, normalized] of times) {

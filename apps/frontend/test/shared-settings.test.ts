@@ -266,7 +266,8 @@ t.test('only the oldest tombstones beyond the limit are deleted, and never a tok
 
   const writes = t.capture(records, 'write')
   await new TokenSync(first.shared, first.dataDirectory).push()
-  t.strictSame(writes.args(), [[[{ path: `${recordPaths.tokens}old-0`, ifVersion: 2 }]]])
+  const path = `${recordPaths.tokens}old-0`
+  t.strictSame(writes.args(), [[[{ path, ifVersion: records.get(path)?.version }]]])
 })
 
 t.test('--orders overrides the record, unless it was only inherited from another node', async t => {

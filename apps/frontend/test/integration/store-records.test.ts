@@ -39,7 +39,8 @@ const waitForImport = (dataDirectory: string) => waitFor('the import', () => !ex
 
 t.test('two servers share one store', async t => {
   const log = new FakeRecordLog()
-  const [first, second] = await Promise.all([start(t, log), start(t, log, { number: 2 })])
+  const startWithoutCurrency = (number: number) => start(t, log, { number, currencyOption: '' })
+  const [first, second] = await Promise.all([startWithoutCurrency(1), startWithoutCurrency(2)])
 
   await first.editor.change({ oldIsGone: true })
   await first.images.removePicture('LP')

@@ -25,8 +25,26 @@ t.test('an email account that is saved before the Stripe API key opens no store,
   await editor.change({ mail: { ...account, password } })
   t.strictSame([store.state, store.stripe, store.mailAccount?.password], ['none', null, password])
 
-  await editor.change({ currency: 'EUR', key })
+  await editor.change({ key })
   t.strictSame([store.state, store.mailAccount?.password], ['open', password])
+})
+
+t.test("--currency is a new store's currency, but doesn't change that of an existing one", async t => {
+  const log = new FakeRecordLog()
+  const first = await start(t, log, { currencyOption: 'JPY' })
+  await t.rejects(first.editor.change({ currency: 'EUR', key }), { message: 'currency must stay JPY, got EUR' })
+  await first.editor.change({ key })
+
+  const second = await start(t, log, { number: 2, currencyOption: 'CHF' })
+  t.equal(second.store.currency, 'JPY')
+})
+
+t.test("without --currency, a store can't open until it has a currency", async t => {
+  const { store, editor } = await start(t, new FakeRecordLog(), { currencyOption: '' })
+  await t.rejects(editor.change({ key }), { message: /^currency is missing/ })
+
+  await editor.change({ currency: 'EUR', key })
+  t.strictSame([store.state, store.currency], ['open', 'EUR'])
 })
 
 t.test('the saved email password is kept for the same host, and never offered to another', async t => {
@@ -48,7 +66,7 @@ t.test('the saved email password is kept for the same host, and never offered to
 t.test("an email account doesn't replace a Stripe API key that another owner's token can unlock", async t => {
   const log = new FakeRecordLog()
   const first = await start(t, log)
-  await first.editor.change({ currency: 'EUR', key })
+  await first.editor.change({ key })
 
   const second = await start(t, log, { number: 2, ownerToken: 'another-owner-token' })
   await t.rejects(second.editor.change({ mail: { ...account, password } }), { message: /^key is missing/ })
@@ -80,7 +98,7 @@ t.test('every server serves the newest logo under a new URL, and a logo alone op
 
 t.test("a new store leaves tax and the EU's rules open, and one from an older release keeps both", async t => {
   const { store, editor } = await start(t, new FakeRecordLog())
-  await editor.change({ currency: 'USD', key, stripeTax: null })
+  await editor.change({ key, stripeTax: null })
   t.has(store.settings, { euRules: null, isTaxChosen: false })
 
   await editor.change({ hasVAT: true })

@@ -19,6 +19,9 @@ const shirt = makeStoreListing('shirt', {
   ],
 })
 
+/** Only then do a request's headers decide the shop's URL. */
+const withoutPublicUrl = { publicUrl: '' }
+
 const makeListings = (count: number) => Array.from({ length: count }, (_, index) => makeStoreListing(`item-${index}`))
 const readVisibleText = (html: string) => html.replace(/<(script|style).*?<\/\1>/gs, '').replace(/<[^>]*>/g, '')
 const readSchema = (html: string) => JSON.parse(/ld\+json">(.*?)<\/script>/.exec(html)?.[1] ?? '')
@@ -39,11 +42,11 @@ t.test('a product page has its content, link preview, and structured data', asyn
   const { body, headers } = await serveStorefront(t, sources)('/p/shirt?fbclid=1')
 
   t.match(body, '<title>Tour T-Shirt – Night Trains</title>')
-  t.match(body, '<link rel="canonical" href="http://shop.test/p/shirt">')
-  t.match(body, '<meta property="og:image" content="http://shop.test/images/shirt">')
+  t.match(body, '<link rel="canonical" href="https://trains.example/north/p/shirt">')
+  t.match(body, '<meta property="og:image" content="https://trains.example/north/images/shirt-photo">')
   t.match(body, '<meta property="og:description" content="Heavy cotton. See the size chart.">')
   t.match(body, '<strong>cotton</strong>')
-  t.match(readVisibleText(body), /T-Shirt€25\.00.*Select Size.*Example Band GbR.*Withdraw from contract/)
+  t.match(readVisibleText(body), /T-Shirt€25\.50.*Select Size.*Example Band GbR.*Withdraw from contract/)
   t.notMatch(body, 'name="add"', 'no size is preselected')
   t.notMatch(body, 'secret-mark')
 
@@ -57,7 +60,7 @@ t.test('a product page has its content, link preview, and structured data', asyn
         name: 'Tour T-Shirt - S',
         sku: 'TS-S',
         size: 'S',
-        offers: { price: 25, priceCurrency: 'EUR', availability: /\/InStock$/, url: /p\/shirt\?option1=S$/ },
+        offers: { price: 25.5, priceCurrency: 'EUR', availability: /\/InStock$/, url: /p\/shirt\?option1=S$/ },
       },
       {},
       {},
@@ -67,7 +70,7 @@ t.test('a product page has its content, link preview, and structured data', asyn
 
   const lamp = makeStoreListing('lamp', { variants: [makeVariant('Desk lamp 2')] })
   const lampPage = await serveStorefront(t, makeStorefrontSources([lamp]))('/p/lamp')
-  t.hasStrict(readSchema(lampPage.body), { '@type': 'Product', sku: 'Desk-lamp-2', offers: { price: 25 } })
+  t.hasStrict(readSchema(lampPage.body), { '@type': 'Product', sku: 'Desk-lamp-2', offers: { price: 25.5 } })
 
   const style = /<style>(.*)<\/style>/s.exec(body)?.[1] ?? ''
   t.match(headers['content-security-policy'], `style-src 'sha256-${hash('sha256', style, 'base64')}'`)
@@ -127,7 +130,7 @@ t.test('the home page has 24 tiles, whatever the size of the catalog', async t =
   t.ok(large.body.length - body.length < 10)
   t.equal(body.match(/fetchpriority="high"/g)?.length, 1)
   t.equal(body.match(/loading="lazy"/g)?.length, 22)
-  t.match(body, 'srcset="images/item-0/thumbnail 600w, images/item-0 1600w"')
+  t.match(body, 'srcset="images/item-0-photo/thumbnail 600w, images/item-0-photo 1600w"')
   t.match(body, 'rel="next" href="./?page=2"')
   t.match((await get('/?page=13')).body, 'href="p/item-299"')
   t.equal((await get('/?page=14')).statusCode, 404)
@@ -158,7 +161,7 @@ t.test('text from the seller and from visitors stays text', async t => {
 
   const sources = makeStorefrontSources([listing, ...makeListings(12)])
   Object.assign(sources.store.settings, { name: text, text, pages: [{ title: 'Terms', text }] })
-  const get = serveStorefront(t, sources)
+  const get = serveStorefront(t, sources, withoutPublicUrl)
 
   for (const url of ['/', '/p/odd', '/c/odd', '/policies/terms', `/search?q=${encodeURIComponent(text)}`]) {
     const { body, statusCode } = await get(url, { host: 'shop.test"><img src=x>' })
@@ -170,16 +173,16 @@ t.test('text from the seller and from visitors stays text', async t => {
 })
 
 t.test("one request's host and language don't show in another's page", async t => {
-  const get = serveStorefront(t, makeStorefrontSources([shirt]))
+  const get = serveStorefront(t, makeStorefrontSources([shirt]), withoutPublicUrl)
 
-  t.match((await get('/p/shirt', { host: 'forged.test', 'accept-language': 'de-AT' })).body, /forged\.test.*25,00/s)
+  t.match((await get('/p/shirt', { host: 'forged.test', 'accept-language': 'de-AT' })).body, /forged\.test.*25,50/s)
   t.notMatch((await get('/p/shirt')).body, /forged|Warenkorb/)
   t.match((await get('/p/shirt?lang=de')).body, 'href="cart?lang=de"')
   t.match((await get('/p/shirt', { 'accept-language': 'de' })).body, 'href="cart"')
 })
 
 t.test('pages work under a path prefix', async t => {
-  const get = serveStorefront(t, makeStorefrontSources([shirt]))
+  const get = serveStorefront(t, makeStorefrontSources([shirt]), withoutPublicUrl)
 
   t.match((await get('/')).body, '<base href="./">')
   t.match((await get('/p/shirt/')).body, '<base href="../../">')
