@@ -52,42 +52,45 @@ async function createShop(stock: Readonly<Record<string, number>>, format?: 1 | 
   return { ...shop, run, getStock }
 }
 
+const getErrorReason = (decision: Decision) => (decision.type === 'refuse' ? decision.error.reason : decision.type)
+const getOrderNumber = (decision: Decision) =>
+  decision.type === 'accept' ? decision.result.order?.number : decision.type
+
 t.test('the processor decides on each command based on the earlier ones in its batch', async t => {
+  const { ledger } = await createTestShop({ Tux: 10 }, 1)
+  const processor = new CommandProcessor(ledger, 0)
+
+  t.equal(getOrderNumber(processor.process(buy('a', 6))), 1)
+  t.equal(getErrorReason(processor.process(buy('b', 6))), 'OUT_OF_STOCK', 'counts what the batch has accepted')
+  t.equal(getOrderNumber(processor.process({ type: 'sell', key: 'c', name: 'Tux', quantity: 3 })), 2)
+  t.equal(getOrderNumber(processor.process(buy('b', 6))), 3, 'a key that was rejected can be used again')
+  t.equal(processor.process(buy('a', 6)).type, 'join', 'a repeated key joins the earlier command')
+  t.equal(getErrorReason(processor.process(buy('a', 5))), 'KEY_REUSED')
+  t.equal(getErrorReason(processor.process(buy('d', 1, 'Nix'))), 'PRODUCT_NOT_FOUND')
+})
+
+t.test('a batch knows what has been applied, and nothing of an abandoned batch', async t => {
   const { ledger, execute } = await createTestShop({ Tux: 10 }, 1)
+  await execute(buy('a', 6))
   let processor = new CommandProcessor(ledger, 0)
+  t.equal(getOrderNumber(processor.process(buy('e', 3))), 2, 'the next batch continues from the applied state')
 
-  const order = (key: string, quantity: number, type: 'buy' | 'sell' = 'buy'): Command => ({
-    type,
-    key,
-    name: 'Tux',
-    quantity,
-  })
-
-  const getErrorReason = (decision: Decision) => (decision.type === 'refuse' ? decision.error.reason : decision.type)
-  const getOrderNumber = (decision: Decision) =>
-    decision.type === 'accept' ? decision.result.order?.number : decision.type
-
-  t.equal(getOrderNumber(processor.process(order('a', 6))), 1)
-  t.equal(getErrorReason(processor.process(order('b', 6))), 'OUT_OF_STOCK', 'counts what the batch has accepted')
-  t.equal(getOrderNumber(processor.process(order('c', 3, 'sell'))), 2)
-  t.equal(getOrderNumber(processor.process(order('b', 6))), 3, 'a key that was rejected can be used again')
-  t.equal(processor.process(order('a', 6)).type, 'join', 'a repeated key joins the earlier command')
-  t.equal(getErrorReason(processor.process(order('a', 5))), 'KEY_REUSED')
-  t.equal(getErrorReason(processor.process({ ...order('d', 1), name: 'Nix' } as Command)), 'PRODUCT_NOT_FOUND')
-
-  await execute(order('a', 6))
-  processor = new CommandProcessor(ledger, 0)
-  t.equal(getOrderNumber(processor.process(order('e', 3))), 2, 'the next batch continues from the applied state')
-
-  const repeated = processor.process(order('a', 6))
+  const repeated = processor.process(buy('a', 6))
   t.same(repeated.type === 'confirm' && repeated.result, {
     index: 4,
     order: { number: 1, name: 'Tux', type: 'buy', quantity: 6, price: 25.99 },
   })
-  t.equal(getErrorReason(processor.process(order('a', 7))), 'KEY_REUSED', 'knows a key that is in the log')
+  t.equal(getErrorReason(processor.process(buy('a', 7))), 'KEY_REUSED', 'knows a key that is in the log')
 
   processor = new CommandProcessor(ledger, 0)
-  t.equal(getOrderNumber(processor.process(order('f', 3))), 2, 'what was not applied is forgotten')
+  t.equal(getOrderNumber(processor.process(buy('f', 3))), 2, 'what was not applied is forgotten')
+})
+
+t.test('product commands see the stock and prices of their batch', async t => {
+  const { ledger, execute } = await createTestShop({ Tux: 10 }, 1)
+  await execute(buy('a', 6))
+  const processor = new CommandProcessor(ledger, 0)
+  processor.process(buy('f', 3))
 
   t.equal(
     processor.process({ type: 'restock', key: 'r', name: 'Tux', quantity: 100 }).type,
@@ -101,9 +104,12 @@ t.test('the processor decides on each command based on the earlier ones in its b
   )
 
   const reprice = processor.process({ type: 'product', key: 'p', name: 'Tux', price: 1 })
-  t.same(reprice.type === 'accept' && reprice.result, { index: 5, product: { name: 'Tux', price: 1, quantity: 1 } })
+  t.same(reprice.type === 'accept' && reprice.result, {
+    index: 5,
+    product: { name: 'Tux', price: 1, quantity: 10 - 6 - 3 },
+  })
   t.equal(getErrorReason(processor.process({ type: 'product', key: 'p', name: 'Tux', price: 2 })), 'KEY_REUSED')
-  t.equal(getOrderNumber(processor.process(order('g', 1))), 3, 'the last one in stock')
+  t.equal(getOrderNumber(processor.process(buy('g', 1))), 3, 'the last one in stock')
 
   const restock = processor.process({ type: 'restock', key: 'q', name: 'Tux', quantity: 100 })
   t.same(restock.type === 'accept' && restock.result.product, { name: 'Tux', price: 1, quantity: 100 })

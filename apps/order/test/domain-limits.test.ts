@@ -14,10 +14,14 @@ import { processProductCommand } from '../src/domain/commands/product-commands.t
 import { maxTotalRecordBytes } from '../src/domain/commands/record-commands.ts'
 import { listOrders, listStoreOrders } from '../src/domain/queries/order-list.ts'
 import { readSales } from '../src/domain/queries/sales-reader.ts'
+import { StockHistoryReader } from '../src/domain/queries/stock-history-reader.ts'
+import { entriesPerBlock } from '../src/domain/state/product-bloom-index.ts'
 import { estimateRecordBytes } from '../src/domain/state/record-table.ts'
+import { OrderReader } from '../src/order-reader.ts'
 import { runToEnd } from './run-to-end.ts'
 import { createTestShop, testPrice } from './test-shop.ts'
 
+const zone = 'Europe/Berlin'
 const tux = (quantity = 1) => ({ name: 'Tux', quantity, price: testPrice })
 const order = (fields = {}) => ({ type: 'order', lines: [tux()], ...fields })
 const change = (change: object, fields = {}) => ({ type: 'change', number: 1, change, ...fields })
@@ -27,6 +31,8 @@ const payment = { sessionId: 'cs_a', status: 'paid', isTest: false }
 
 async function createShop(stock: Record<string, number> = { Tux: 2 * maxQuantity }, format: 5 | 6 = 6) {
   const shop = await createTestShop(stock, format)
+  // In the shop's time zone, it is already January 1.
+  shop.wallTime.start = Date.parse('2025-12-31T23:30Z')
   let keyCount = 0
 
   /** Runs the commands as one batch, and lists their outcomes, as in "ok INVALID". */
@@ -197,7 +203,7 @@ t.test("the clock is corrected only with today's date, and only if the log is ah
   t.equal(await correct('2026-01-01'), 'ok')
 
   wallTime.start--
-  t.equal(await correct('2026-01-02'), 'INVALID')
+  t.equal(await correct('2025-12-31'), 'INVALID')
   t.equal(ledger.appliedIndex, appliedIndex)
   await correct('2026-01-01')
   t.ok(ledger.appliedIndex > appliedIndex)
@@ -253,13 +259,13 @@ t.test('an order keeps the title under which it was placed', async t => {
 
 t.test('lists and reports are exact at midnight and at their cursors', async t => {
   const { run, ledger, log, wallTime } = await createShop()
-  const midnight = Date.UTC(2026, 0, 2)
+  const midnight = Date.parse('2026-01-02T00:00+01:00')
   for (const offsetMs of [-1, 0, 1]) {
     wallTime.start = midnight + offsetMs
     await run(order({ key: `store ${offsetMs}`, customer: 'a', packed: false }))
   }
 
-  const list = (query: object) => listOrders(ledger, { limit: 9, ...query }, 'UTC').orders.map(({ number }) => number)
+  const list = (query: object) => listOrders(ledger, { limit: 9, ...query }, zone).orders.map(({ number }) => number)
   t.strictSame([list({ to: '2026-01-01' }), list({ from: '2026-01-02' })], [[1], [2, 3]])
   for (const filter of [{}, { customer: 'a' }, { packed: false }]) {
     t.strictSame([list({ ...filter, after: 2 }), list({ ...filter, before: 2 })], [[3], [1]])
@@ -270,18 +276,67 @@ t.test('lists and reports are exact at midnight and at their cursors', async t =
   t.strictSame([countStoreOrders(midnight + 1, 0), countStoreOrders(0, 1)], [1, 2])
 
   const countSold = (day: string) =>
-    runToEnd(readSales(log, ledger, 'UTC', { soldFrom: day, soldTo: day })).sales[0]?.sold
+    runToEnd(readSales(log, ledger, zone, { soldFrom: day, soldTo: day })).sales[0]?.sold
   t.strictSame(['2026-01-01', '2026-01-02'].map(countSold), [1, 2])
 })
 
 t.test('a page reads a limited part of the log, and the next one continues exactly there', async t => {
   const { run, ledger, log } = await createShop()
   for (let batch = 0; batch < 3; batch++) await run(...Array(667).fill({ type: 'buy', ...tux() }))
-  t.strictSame(listOrders(ledger, { limit: 1, product: 'Fox' }, 'UTC'), { orders: [], next: 2000 })
+  t.strictSame(listOrders(ledger, { limit: 1, product: 'Fox' }, zone), { orders: [], next: 2000 })
 
   const query = { soldFrom: '2026-01-01', soldTo: '2026-01-01', payments: true }
-  const first = runToEnd(readSales(log, ledger, 'UTC', query))
-  const second = runToEnd(readSales(log, ledger, 'UTC', { ...query, after: first.next as string }))
+  const first = runToEnd(readSales(log, ledger, zone, query))
+  const second = runToEnd(readSales(log, ledger, zone, { ...query, after: first.next as string }))
   t.equal(second.payments?.length, 512)
   t.equal(second.payments?.[0]?.order, Number(first.payments?.length) + 1)
+})
+
+t.test('reports and stock histories continue across a stretch of the log that is longer than a page', async t => {
+  const { run, ledger, log } = await createShop({ Tux: 10 })
+  const skipBlocks = (count: number) => log.propose(Array(count * entriesPerBlock).fill(null))
+  await run(order({ lines: [tux(2)] }))
+  await skipBlocks(256)
+  await run(order({ lines: [tux(3)] }))
+
+  const soldByPage: unknown[] = []
+  for (let after: string | null | undefined; after !== null; ) {
+    const page = runToEnd(readSales(log, ledger, zone, { soldFrom: '2026-01-01', soldTo: '2026-01-01', after }))
+    soldByPage.push(page.sales[0]?.sold ?? 0)
+    after = page.next
+  }
+  t.strictSame(soldByPage, [2, 0, 0, 0, 3], 'a page of a report has 64 blocks')
+
+  // As in a shop where every block mentions the product.
+  ledger.bloomIndex.mightContain = () => true
+  const history = new StockHistoryReader(log, ledger)
+  const first = history.read('Tux', 9)
+  const second = history.read('Tux', 9, first?.next as string)
+  const stockByPage = [first, second].map(page => page?.changes.map(({ quantity }) => quantity))
+  t.strictSame([stockByPage, second?.next], [[[5], [8, 10]], null], 'a page of a history has 256 blocks')
+})
+
+t.test('a search stops after 200,000 orders without a match, and says where to continue', async t => {
+  const ledger = { lastOrderNumber: 200_001, getOrderState: () => 'placed' } as never
+  const query = { limit: 1, state: 'cancelled' } as const
+  t.strictSame(listOrders(ledger, query, zone), { orders: [], next: 200_000 })
+  t.strictSame(listOrders(ledger, { ...query, after: 200_000 }, zone), { orders: [], next: null })
+})
+
+t.test('a report lists the 1,000 largest adjustments, and sums up the rest', async t => {
+  const { run, ledger, log } = await createShop()
+  const fees = Array.from({ length: 1002 }, (_, index) => ({ title: `Fee ${index}`, price: index + 1 }))
+  await run(...fees.map(fee => order({ extras: [fee] })))
+
+  const report = runToEnd(readSales(log, ledger, zone, { soldFrom: '2026-01-01', soldTo: '2026-01-01' }))
+  t.strictSame([report.extras.length, report.otherExtras], [1000, fees[0].price + fees[1].price])
+})
+
+t.test("an order's history has its newest 100 entries", async t => {
+  const { run, ledger, log } = await createShop()
+  await run(order(), ...Array.from({ length: 100 }, (_, index) => change({ data: { step: `${index + 1}` } })))
+
+  const history = await new OrderReader(log, ledger).read({ historyOf: 1 })
+  const steps = history.map(({ change }) => change?.data?.step)
+  t.strictSame([steps.length, steps[0], steps.at(-1)], [100, '100', '1'])
 })

@@ -40,7 +40,7 @@ function applyLines(ledger: Ledger, lines: readonly string[]): void {
   while (line.next()) ledger.apply(line)
 }
 
-t.test('the ledger tracks stock, orders and idempotency keys', async t => {
+t.test('the ledger tracks stock and orders', async t => {
   const stock: LogEvent = { type: 'stock', name: 'Tux', quantity: 5, key: 's' }
   const { ledger, add } = createLedger([null, tux, buy(1, 4, 'a'), stock])
   t.same(
@@ -64,13 +64,25 @@ t.test('the ledger tracks stock, orders and idempotency keys', async t => {
     { price: 9, quantity: 11, isInactive: false },
     'reprices a known product and leaves its stock',
   )
-  t.equal(ledger.findEntryByKey('a')?.index, 3)
-  t.equal(ledger.findEntryByKey('"')?.index, 5)
-  t.equal(ledger.findEntryByKey('c'), null)
+})
 
+t.test('the ledger finds an entry by its idempotency key', async t => {
+  const { ledger } = createLedger([null, tux, buy(1, 4, 'a'), buy(2, 1, '"')])
+  t.equal(ledger.findEntryByKey('a')?.index, 3)
+  t.equal(ledger.findEntryByKey('"')?.index, 4)
+  t.equal(ledger.findEntryByKey('c'), null)
+})
+
+t.test('the ledger knows when the shop has been seeded', async t => {
+  const { ledger, add } = createLedger([null, tux])
+  t.equal(ledger.isSeeded, false)
   add({ type: 'seeded', key: 'seed' })
   t.equal(ledger.isSeeded, true)
-  t.throws(() => add(buy(5, 1, 'gap')), /no gaps/, 'crashes on a gap in the order numbers')
+})
+
+t.test('the ledger crashes on a gap in the order numbers', async t => {
+  const { add } = createLedger([null, tux, buy(1, 4, 'a')])
+  t.throws(() => add(buy(3, 1, 'gap')), /no gaps/)
 })
 
 t.test('keys and products with colliding hashes are told apart', async t => {

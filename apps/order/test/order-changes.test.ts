@@ -74,16 +74,23 @@ t.test('an order with a refund due is listed until it is fully refunded', async 
   t.same(await find({ owed: true }), [3, 6])
 })
 
-t.test('an order can be found by reference and customer in every state', async t => {
-  const { order, change, find, ledger, reader, clock, executeOne } = await createShop({ Tux: 99 })
+const metadata = { reference: 'WEB-"8812"', customer: 'c_ä😀', data: { channel: 'web', coupon: 'XMAS' } }
+
+t.test('the first order with metadata upgrades the log format', async t => {
+  const { order, ledger, executeOne } = await createShop({ Tux: 99 })
   await executeOne({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
   t.equal(ledger.format, 2, 'the log stays readable for older releases')
 
   const lines = [{ name: 'Tux', quantity: 1 }]
-  const metadata = { reference: 'WEB-"8812"', customer: 'c_ä😀', data: { channel: 'web', coupon: 'XMAS' } }
   t.match(await order(lines, { ...metadata, hold: 60 }), { record: { number: 2, ...metadata } })
   t.same([ledger.format, ledger.timeline.zone], [3, 'Europe/Berlin'])
+})
 
+t.test('an order can be found by its reference and its customer, exactly or fuzzily', async t => {
+  const { order, find } = await createShop({ Tux: 99 })
+  const lines = [{ name: 'Tux', quantity: 1 }]
+  await order(lines)
+  await order(lines, { ...metadata, hold: 60 })
   for (let number = 3; number <= 40; number++) {
     await order(lines, { reference: `WEB-${number}`, customer: `c_${number % 2}`, key: `\\ ${number}` })
   }
@@ -99,6 +106,13 @@ t.test('an order can be found by reference and customer in every state', async t
   t.same(await find({ reference: '8812', alike: true }), [2], 'a fuzzy search finds a reference by its number')
   t.same(await find({ reference: '8812' }), [])
   t.same([await find({ reference: 'c_1' }), await find({ customer: 'WEB-7' })], [[], []], 'the fields are separate')
+})
+
+t.test('an order keeps its metadata, and can be found, in every state', async t => {
+  const { order, change, find, ledger, reader, clock } = await createShop({ Tux: 99 })
+  const lines = [{ name: 'Tux', quantity: 1 }]
+  await order(lines)
+  await order(lines, { ...metadata, hold: 60 })
 
   await clock.advance(30 * second)
   await change(2, { data: { coupon: null, 'parcel no.': '7' } })
@@ -342,9 +356,12 @@ t.test('orders in an old log format still report when they were paid', async t =
   )
 })
 
-t.test('a purchase limit holds across any number of concurrent orders', async t => {
-  const { executeOne, order, change, clock, execute, ledger, log, getStock } = await createShop({ Ticket: 99, Tux: 9 })
-  const tickets = (quantity: number) => [{ name: 'Ticket', quantity }]
+const tickets = (quantity: number) => [{ name: 'Ticket', quantity }]
+
+/** Orders 1 and 2 precede a limit of two tickets. Then one customer tries 100 times, and gets orders 3 and 4. */
+async function createLimitedShop() {
+  const shop = await createShop({ Ticket: 99, Tux: 9 })
+  const { executeOne, order, execute } = shop
   await order(tickets(3), { customer: 'early', hold: 60 })
   await order(tickets(2), { customer: 'early' })
   await executeOne({ type: 'product', key: 'limit', name: 'Ticket', price: testPrice, perCustomer: 2 })
@@ -358,19 +375,35 @@ t.test('a purchase limit holds across any number of concurrent orders', async t 
       ...(index % 2 === 0 && { hold: 60 }),
     }
   })
-  const results = await execute(...tabs)
+
+  return { ...shop, results: await execute(...tabs) }
+}
+
+t.test('a purchase limit holds across any number of concurrent orders', async t => {
+  const { results, order, executeOne } = await createLimitedShop()
   t.equal(results.filter(({ error }) => error === undefined).length, 2)
   t.match(results.at(-1), rejection('CUSTOMER_LIMIT', { code: 409, name: 'Ticket', left: 0 }))
   t.match(await order(tickets(3), { customer: 'bob' }), rejection('CUSTOMER_LIMIT', { left: 2 }))
   t.match(await order(tickets(1)), rejection('INVALID', { message: /^customer is missing: Ticket/ }))
   t.match(await executeOne({ type: 'buy', key: 'plain', name: 'Ticket', quantity: 1 }), rejection('INVALID'))
   t.match(await order([{ name: 'Tux', quantity: 5 }]), { record: { number: 5 } }, 'other products are not limited')
+})
 
+t.test('a purchase limit ignores earlier orders, and ends when it is removed', async t => {
+  const { order, change, executeOne } = await createLimitedShop()
   t.match(await change(1, { state: 'cancelled' }), { record: { state: 'cancelled' } })
   t.match(await order(tickets(2), { customer: 'early' }), { record: {} }, 'orders from before the limit do not count')
   await change(2, { lines: [{ name: 'Ticket', returned: 2 }] })
   t.match(await order(tickets(1), { customer: 'early' }), rejection('CUSTOMER_LIMIT'), 'and neither do their returns')
 
+  await executeOne({ type: 'product', key: 'free', name: 'Ticket', price: testPrice, perCustomer: null })
+  t.match(await order(tickets(50)), { record: {} })
+})
+
+t.test('expiries and returns free up a purchase limit, also in a rebuilt ledger', async t => {
+  const { order, change, clock, execute, ledger, log } = await createLimitedShop()
+  await change(1, { state: 'cancelled' })
+  await order(tickets(2), { customer: 'early' })
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 3 })
   t.match(await order(tickets(1), { customer: 'ann' }), { record: {} }, 'the reservation has expired')
@@ -391,10 +424,6 @@ t.test('a purchase limit holds across any number of concurrent orders', async t 
       customer,
     )
   }
-
-  await executeOne({ type: 'product', key: 'free', name: 'Ticket', price: testPrice, perCustomer: null })
-  t.match(await order(tickets(50)), { record: {} })
-  t.same(getStock().Tux, 4)
 })
 
 t.test('a late retry does not undo a later change', async t => {

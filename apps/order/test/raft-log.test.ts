@@ -15,6 +15,7 @@ import { checkpointIntervalMs, maxQueuedMessages, RaftLog } from '../src/raft-lo
 import { StateFile, type StoredReplicaState } from '../src/raft-log/recovery.ts'
 import { Ticker } from '../src/raft-log/ticker.ts'
 import type { Transport } from '../src/raft-log/transport.ts'
+import { VoteHistory } from '../src/raft-log/vote-history.ts'
 import { createFaultyFile, diskFullError } from './faulty-file.ts'
 import { MemoryFile } from './memory-file.ts'
 import { createFaultyDisk, hasVote, members, type StateAdapter, startMember } from './raft-member.ts'
@@ -290,7 +291,7 @@ t.test('messages that arrive while a vote is being saved are queued, up to a lim
 
   const countResponses = () => sent.filter(({ type }) => type === 'preVoteResponse').length
   await waitFor('the rest to be answered', () => countResponses() > 0)
-  t.ok(countResponses() <= maxQueuedMessages, `${countResponses()} answered`)
+  t.equal(countResponses(), maxQueuedMessages)
   await member.stop()
 })
 
@@ -423,6 +424,63 @@ t.test('a leader with a full disk gives way after a while, and catches up once i
   t.same([leader.log.isStalled, leader.file.size, leader.failures], [false, followers[0]?.file.size, []])
 })
 
+t.test('a replica whose full disk has been freed can be elected, and commits again', async t => {
+  const { clock, leader, followers, propose } = await startMemoryCluster()
+  const [freed, behind] = followers as [typeof leader, typeof leader]
+  freed.file.isFull = true
+  void propose('a')
+  await clock.advance(1000)
+  t.notOk(freed.log.isWritable)
+  freed.file.isFull = false
+  await clock.advance(1000)
+
+  // The other follower misses an entry, so only the freed replica can win.
+  const { onMessage } = behind.transport
+  behind.transport.onMessage = () => {}
+  const proposal = propose('b')
+  await clock.advance(100)
+  const lastIndex = await proposal
+  await leader.log.stop()
+  behind.transport.onMessage = onMessage
+  await clock.advance(5000)
+  t.ok(freed.log.leadership.isLeader)
+
+  const next = freed.log.propose([encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 2, key: 'c' })])
+  await clock.advance(1000)
+  t.equal(await next, lastIndex + 2, "it follows the new term's first entry")
+  t.equal(behind.log.appliedIndex, lastIndex + 2)
+})
+
+t.test('the vote history has the newest 20 responses, with the reason for each rejection', async t => {
+  t.capture(Date, 'now', () => 1234)
+  const history = new VoteHistory(id => `order-${id}`)
+  const record = (type: string, term: number, sent: object[], isUpToDate = true) =>
+    history.record({ type, term, from: 3, to: 1 } as Message, sent as Message[], {
+      isCandidateUpToDate: () => isUpToDate,
+    })
+  for (let term = 1; term <= 17; term++) record('voteRequest', term, [{ type: 'voteResponse', granted: true }])
+  record('voteRequest', 18, [{ type: 'voteResponse', granted: false }])
+  record('voteRequest', 19, [{ type: 'voteResponse', granted: false }], false)
+  record('voteRequest', 20, [])
+  record('preVoteRequest', 21, [{ type: 'preVoteResponse', granted: false }])
+  record('appendRequest', 22, [])
+
+  const vote = { at: 1234, candidate: 'order-3', isFirstRound: false, granted: false }
+  t.strictSame(history.votes[0], { ...vote, term: 2, granted: true })
+  t.strictSame(history.votes.slice(16), [
+    { ...vote, term: 18, why: 'voted already' },
+    { ...vote, term: 19, why: 'lacks entries' },
+    { ...vote, term: 20, why: 'has a leader' },
+    { ...vote, term: 21, isFirstRound: true, why: 'has a leader' },
+  ])
+})
+
+t.test("a follower's vote history has the election that its leader won", async t => {
+  const { leader, followers } = await startMemoryCluster()
+  const { term } = leader.log.leadership
+  t.has(followers[0]?.log.voteHistory.votes.at(-1), { term, candidate: `${leader.id}`, granted: true })
+})
+
 t.test("a leader with a full disk stays if its peers couldn't replace it, and commits once there is space", async t => {
   for (const fullCount of [1, 2]) {
     const { clock, leader, followers, propose } = await startMemoryCluster()
@@ -471,6 +529,10 @@ t.test("a leader stays if a shared disk fills up between its peers' checkpoints 
   replicas.forEach(fill)
   await clock.advance(15_000)
   t.ok(leader.log.leadership.isLeader, 'no other replica could save a vote')
+
+  for (const { stateFile } of replicas) stateFile.save = StateFile.prototype.save
+  await clock.advance(2 * checkpointIntervalMs)
+  for (const { log, disk } of replicas) t.strictSame([log.isStalled, disk.state?.commitIndex], [false, 2])
 })
 
 t.test("a follower that can't save its state is stalled, until a save succeeds under load", async t => {

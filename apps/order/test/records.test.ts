@@ -145,6 +145,10 @@ t.test('a write that no majority has stored fails with the cause, and its body i
   await clock.advance(1000)
   t.equal(await read(), undefined)
   t.equal(local.files.size, 0)
+
+  third.beforeAccess = async () => {}
+  await write('two')
+  t.equal(await read(), 'two', 'one peer that is back is enough')
 })
 
 t.test('a write fails if the local disk does, or if its term has ended', async t => {
@@ -228,6 +232,11 @@ t.test('a failed write keeps a live body, and a full disk fetches no missing one
   bodies.start()
   await clock.advance(1000)
   t.equal(reads.calls.length, 0)
+
+  reads.restore()
+  local.freeBytes = 2 ** 30
+  await clock.advance(3000)
+  t.strictSame([local.files, bodies.missingCount], [second.files, 0], 'until there is room')
 })
 
 t.test('a replica fetches a body that never reached it, once the entry arrives', async t => {

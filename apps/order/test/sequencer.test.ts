@@ -168,6 +168,10 @@ t.test('commands are rejected when the queue or the disk is full', async t => {
   await Promise.all([first, ...many])
   log.isWritable = false
   t.match(await describeRejection(execute([buy('z')])), /^OVERLOADED .*disk is full/)
+
+  log.isWritable = true
+  const results = await sequencer.execute([{ type: 'stock', key: 'z', name: 'Tux', quantity: 2 }])
+  t.match(results, [{ product: { quantity: 2 } }], 'until the disk has room again')
 })
 
 t.test('a batch of large orders ends early, and the next batch continues', async t => {
