@@ -12,7 +12,8 @@ import { buildLogLine, FakeCluster, linesToBuffer } from './fake-cluster.ts'
 
 const never = new Promise(() => {})
 
-const seedCommand: Command = { type: 'product', key: 'seed Tux', name: 'Tux', price: 25.99, quantity: 1000 }
+const initialStock = 1000
+const seedCommand: Command = { type: 'product', key: 'seed Tux', name: 'Tux', price: 25.99, quantity: initialStock }
 
 /** Starts a cluster with one product, and a follower that reads its log. */
 async function startFollower(t: Test, prepare: (cluster: FakeCluster) => void = () => {}) {
@@ -45,12 +46,12 @@ t.test('the follower streams from the leader, however the lines are chunked', as
     for (let count = 0; count < 50; count += 1) cluster.buy('Tux')
   })
   await waitFor('ready', () => catalog.isReady && isCaughtUp())
-  t.equal(getQuantity(), 950)
+  t.equal(getQuantity(), initialStock - 50)
   await waitFor('the leader is followed', () => follower.following === 'order-3')
 
   for (let count = 0; count < 50; count += 1) cluster.buy('Tux')
   await waitFor('all applied', isCaughtUp)
-  t.equal(getQuantity(), 900)
+  t.equal(getQuantity(), initialStock - 2 * 50)
 })
 
 t.test('when the leader is killed, the follower switches to any replica and then to the new leader', async t => {
@@ -103,7 +104,7 @@ t.test('a corrupt line is not applied, and the follower switches to another repl
 
   cluster.buy('Tux')
   await waitFor('all applied', isCaughtUp)
-  t.equal(getQuantity(), 998)
+  t.equal(getQuantity(), initialStock - 2)
   t.match(warnings, [/^order-3: checksum mismatch in log line/])
 })
 
@@ -137,15 +138,16 @@ t.test('a different log that is already longer is detected by the last applied l
   cluster.elect('order-3')
   cluster.execute({ ...seedCommand, key: 'other', quantity: 500 })
   while (cluster.lines.length < length + 30) cluster.buy('Tux', `new-${cluster.lines.length}`)
-  const bought = cluster.lines.length - 2
-  await waitFor('the new log is applied', () => isCaughtUp() && getQuantity() === 500 - bought)
+  // Every line but the term's first entry and the product is a purchase.
+  const boughtCount = cluster.lines.length - 2
+  await waitFor('the new log is applied', () => isCaughtUp() && getQuantity() === 500 - boughtCount)
   t.match(warnings.join(), /differs from the one that was applied/)
 })
 
 /** Starts a follower that has applied the log up to index 3, against a single scripted leader. */
 function followScriptedLeader(t: Test, status: () => Promise<unknown>, log: (after: number) => Promise<unknown>) {
   const catalog = new Catalog(new ProductStore(), new ChangeFeed(systemClock), systemClock)
-  const apply = (...indexes: number[]) => catalog.apply(noops(...indexes))
+  const apply = (...indexes: number[]) => catalog.apply(buildNoopLines(...indexes))
   apply(1, 2, 3)
   const replicas = new Map([['order-1', { status, log }]]) as unknown as ReplicaClients<'log' | 'status'>
   const warnings: string[] = []
@@ -155,7 +157,8 @@ function followScriptedLeader(t: Test, status: () => Promise<unknown>, log: (aft
   return { catalog, apply, run: follower.run(), warnings }
 }
 
-const noops = (...indexes: number[]) => linesToBuffer(indexes.map(index => buildLogLine(index, 1, { type: 'noop' })))
+const buildNoopLines = (...indexes: number[]) =>
+  linesToBuffer(indexes.map(index => buildLogLine(index, 1, { type: 'noop' })))
 const leaderStatus = { name: 'order-1', leader: 'order-1', role: 'leader', term: 1, lastIndex: 3, commitIndex: 3 }
 
 t.test('a stream that was requested before a reset is discarded', async t => {
@@ -165,7 +168,7 @@ t.test('a stream that was requested before a reset is discarded', async t => {
   const { catalog, run } = followScriptedLeader(t, async () => leaderStatus, log)
   await waitFor('the log is requested', () => requestedIndexes.length === 1)
   catalog.reset()
-  open([noops(3)])
+  open([buildNoopLines(3)])
   await Promise.race([run, waitFor('it is requested again', () => requestedIndexes.length === 2)])
   t.strictSame(requestedIndexes, [2, 0])
 })
@@ -214,7 +217,7 @@ t.test('after all replicas were down, the follower resumes where it left off', a
   await cluster.stop()
   await waitFor('no replica is followed', () => follower.following === null)
 
-  const applied = catalog.products.appliedIndex
+  const appliedIndex = catalog.products.appliedIndex
   t.ok(catalog.isReady, 'the catalog still serves what it has')
   cluster.buy('Tux')
   for (const replica of cluster.replicas) replica.requestedAfterIndexes.length = 0
@@ -223,7 +226,7 @@ t.test('after all replicas were down, the follower resumes where it left off', a
 
   // The follower may read from another replica before it finds the leader, and then asks the leader for later lines.
   const requestedIndexes = cluster.replicas.flatMap(replica => replica.requestedAfterIndexes)
-  t.equal(Math.min(...requestedIndexes), applied - 1, 'starting with the last applied line')
+  t.equal(Math.min(...requestedIndexes), appliedIndex - 1, 'starting with the last applied line')
 })
 
 t.test('the follower backs off from replicas that end every stream immediately', async t => {
@@ -242,15 +245,15 @@ t.test('the follower backs off from replicas that end every stream immediately',
 t.test('commands go to whichever replica is the leader', async t => {
   const { cluster } = await startFollower(t)
   const commands = new CatalogCommandSender(cluster.clients(), systemClock)
-  const stock = (key: string): Command => ({ type: 'stock', key, name: 'Tux', quantity: 1 })
-  t.match(await commands.execute([stock('1')]), [{ index: 3 }])
+  const addStock = (key: string): Command => ({ type: 'stock', key, name: 'Tux', quantity: 1 })
+  t.match(await commands.execute([addStock('1')]), [{ index: 3 }])
 
   await cluster.replica('order-3').stop()
   cluster.elect('order-2')
-  t.match(await commands.execute([stock('2')]), [{ index: 5 }])
+  t.match(await commands.execute([addStock('2')]), [{ index: 5 }])
 
   cluster.leader = null
-  await t.rejects(commands.execute([stock('3')]), { name: 'BazaarError', reason: 'NO_QUORUM' })
+  await t.rejects(commands.execute([addStock('3')]), { name: 'BazaarError', reason: 'NO_QUORUM' })
 })
 
 t.test('the sender gives up on a leader that keeps rejecting commands', async t => {
