@@ -345,3 +345,38 @@ t.test(
       await t.rejects(new DirectoryDestination(path).list(), /ELOOP/)
   },
 )
+
+t.test('bodies are read ahead by 8 MiB, newest first, and the rest is written at the end', async t => {
+  const ids = ['1-1', '1-2', '1-3']
+  const steps: string[] = []
+  const records = {
+    getUpdates: async () => ({
+      index: 9,
+      isSnapshot: true,
+      records: ids.map((id, version) => ({ path: id, version, body: { ...logo.body, id } })),
+      deletedPaths: [],
+    }),
+    async readSaltedBody({ id }: { id: string }) {
+      steps.push(`read ${id}`)
+      return Buffer.alloc(4 * 2 ** 20)
+    },
+  }
+
+  await copyBodies([{ records } as never], 9, { writeBody: async id => void steps.push(`write ${id}`) })
+  t.strictSame(steps, ['read 1-3', 'read 1-2', 'write 1-3', 'write 1-2', 'read 1-1', 'write 1-1'])
+})
+
+t.test('a backup gives up on a body that is replaced in each of 100 rounds', async t => {
+  let index = 0
+  const records = {
+    async getUpdates() {
+      index++
+      const body = { ...logo.body, id: `1-${index}` }
+      return { index, isSnapshot: true, records: [{ ...logo, body }], deletedPaths: [] }
+    },
+    readSaltedBody: async () => null,
+  }
+
+  await t.rejects(copyBodies([{ records } as never], 1, { writeBody: async () => {} }), { reason: 'OVERLOADED' })
+  t.equal(index, 100)
+})

@@ -1,8 +1,10 @@
 import { readdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
+import fs from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { S3Client } from '@aws-sdk/client-s3'
-import { encodeLogEvent, encodeLogLine } from '@bazaar/contract'
+import { BazaarError, encodeLogEvent, encodeLogLine } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { DestinationError } from '../src/destinations/destination.ts'
@@ -11,7 +13,9 @@ import { DirectoryDestination } from '../src/destinations/directory-destination.
 import { openDestination } from '../src/destinations/open-destination.ts'
 import { type BackupOutput, BackupWriter } from '../src/format/backup-file.ts'
 import { BackupLog } from '../src/format/backup-log.ts'
+import { UnusableBackupError } from '../src/format/errors.ts'
 import { guardFreeSpace } from '../src/worker/disk-guard.ts'
+import { describeBackupProblem } from '../src/worker/problems.ts'
 import { storeBackup } from '../src/worker/store-backup.ts'
 
 const shopId = '0123456789ab'
@@ -24,7 +28,12 @@ const existingNames = [
   'notes.txt',
 ]
 
-const series = { shopId, startedAt: Date.now(), verifiedNames: existingNames, unverifiedTimes: [] }
+const series = {
+  shopId,
+  startedAt: Date.parse('2021-03-01T23:59:59.900Z'),
+  verifiedNames: existingNames,
+  unverifiedTimes: [],
+}
 
 function setUp(t: Test) {
   const directory = t.testdir(Object.fromEntries(existingNames.map(name => [name, 'earlier'])))
@@ -47,7 +56,7 @@ t.test("a verified backup replaces the shop's expired ones and the remains of a 
 
   const { backups, cleanupProblem } = await storeBackup(destination, series, produce)
   const names = backups.map(({ name }) => name)
-  t.match(names, [/-000005-/, nameBackup(4), nameBackup(3), nameBackup(1)])
+  t.match(names, [/-000005-20210301T235959Z/, nameBackup(4), nameBackup(3), nameBackup(1)])
   t.same(list(), [...names, nameBackup(2, 'ffffffffffff'), 'notes.txt'].sort())
   t.equal(cleanupProblem, null)
 })
@@ -114,6 +123,11 @@ t.test('a backup that fails midway leaves the destination as it was', async t =>
 
   await t.rejects(storeBackup(destination, series, failMidway), /the replicas are gone/)
   t.same(list(), existingNames.toSorted())
+  t.match(
+    (await storeBackup(destination, series, produce)).backups[0]?.name,
+    /-000005-/,
+    'the next one takes its number',
+  )
 })
 
 t.test('a destination that forbids deleting keeps the new backup, and the problem is reported', async t => {
@@ -132,6 +146,78 @@ t.test("a backup stops before it takes the disk's last free space", async t => {
 
   const output = guardFreeSpace(directory, async () => t.fail('nothing is written') as never)
   await t.rejects(output(asLargeAsTheDisk), { problem: 'full' })
+})
+
+t.test('a disk that fills up during a backup is noticed within 1 MiB, and takes a backup once it is freed', async t => {
+  const mebibyte = 2 ** 20
+  // In blocks of 1 MiB. A disk of this size keeps 50 of them free, and a write needs one more than its own size.
+  const disk = { bsize: mebibyte, blocks: 1000, bavail: 52 }
+  const { restore } = t.capture(fs, 'statfs', async () => disk)
+  syncBuiltinESMExports()
+  t.teardown(() => {
+    restore()
+    syncBuiltinESMExports()
+  })
+  let writeCount = 0
+  const openOutput = () => guardFreeSpace('/backups', async () => void writeCount++)
+  const chunk = Buffer.alloc(mebibyte / 2)
+
+  const output = openOutput()
+  await output(chunk)
+  disk.bavail = 51
+  await output(chunk)
+  await t.rejects(output(chunk), { problem: 'full' })
+  t.equal(writeCount, 2)
+
+  disk.bavail = 52
+  await openOutput()(chunk)
+  t.equal(writeCount, 3)
+})
+
+t.test('a result lists the newest 100 backups of each kind, with their times and sizes', async t => {
+  const { destination } = setUp(t)
+  const files = Array.from({ length: 202 }, (_, index) => ({
+    name: `bazaar-${shopId}-${String(index + 10).padStart(6, '0')}-20200101T230000Z.jsonl`,
+    bytes: 1000 + index,
+  }))
+  const [own, foreign] = [files.slice(0, 101), files.slice(101)]
+  destination.list = async () => files
+  destination.delete = () => Promise.reject(new DestinationError('no-permission', 'no permission to delete'))
+  const result = await storeBackup(destination, { ...series, verifiedNames: own.map(({ name }) => name) }, produce)
+
+  const listNewest = (stored: typeof files) =>
+    stored
+      .slice(1)
+      .reverse()
+      .map(({ name, bytes }) => ({ name, madeAt: '2020-01-01T23:00:00.000Z', size: bytes }))
+  t.strictSame([result.backups, result.foreignBackups], [listNewest(own), listNewest(foreign)])
+  t.strictSame(result.foundTimes, Array(files.length).fill(Date.parse('2020-01-01T23:00Z')))
+})
+
+t.test('each kind of error gets its own cause, which differs between a bucket and a directory', async t => {
+  const cases: [error: Error, inBucket: string, inDirectory?: string][] = [
+    [new DestinationError('private-address', 'no'), 'private-address', 'not-writable'],
+    [new DestinationError('unreachable', 'no'), 'unreachable', 'not-writable'],
+    [new DestinationError('wrong-key', 'no'), 'credentials-rejected', 'not-writable'],
+    [new DestinationError('missing-bucket', 'no'), 'bucket-missing', 'not-writable'],
+    [new DestinationError('no-permission', 'no'), 'access-denied', 'not-writable'],
+    [new DestinationError('wrong-region', 'no'), 'other', 'not-writable'],
+    [new DestinationError('full', 'no'), 'disk-full'],
+    [new UnusableBackupError('no; nothing was restored'), 'damaged'],
+    [new BazaarError('NO_QUORUM', 'no'), 'shop-unavailable'],
+    [new Error('no'), 'other'],
+  ]
+  for (const [error, inBucket, inDirectory = inBucket] of cases) {
+    const problems = [false, true].map(isDirectory => describeBackupProblem(error, { isDirectory }))
+    t.has(
+      problems,
+      [
+        { cause: inBucket, detail: 'no' },
+        { cause: inDirectory, detail: 'no' },
+      ],
+      inBucket,
+    )
+  }
 })
 
 /** A bucket whose requests never leave the process. `respond` gets each command's name and input. */
@@ -204,4 +290,20 @@ t.test("a bucket lists every page, keeps to its own files, and doesn't hide a fa
   await t.resolves(bucket.delete('gone'))
   await t.rejects(bucket.delete('kept'), { name: 'DestinationError' })
   await t.rejects(bucket.delete('../other'), { problem: 'invalid-settings' })
+})
+
+t.test("a bucket's listing may have 100 pages, and is an error if it has more", async t => {
+  let pageCount = 100
+  const bucket = await openBucket(t, (_name, { Prefix, ContinuationToken = '1' }) => {
+    const page = Number(ContinuationToken)
+    return {
+      Contents: [{ Key: `${Prefix}${page}` }],
+      IsTruncated: page < pageCount,
+      NextContinuationToken: `${page + 1}`,
+    }
+  })
+  t.equal((await bucket.list()).length, pageCount)
+
+  pageCount++
+  await t.rejects(bucket.list(), /has too many files/)
 })
