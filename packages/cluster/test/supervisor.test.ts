@@ -1,21 +1,25 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { closeSync, existsSync, linkSync, openSync, readFileSync, statSync } from 'node:fs'
+import { closeSync, existsSync, linkSync, mkdirSync, openSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
+import { syncBuiltinESMExports } from 'node:module'
 import { connect, createServer } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import timers from 'node:timers/promises'
 import { socketPath } from '@bazaar/data-directory'
 import * as fc from 'fast-check'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { getModelRuns } from '../../../test/support/model-runs.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { flushPromises } from '../../contract/test/fake-clock.ts'
 import { type ClusterControl, createLocalControl, startTimeoutMs } from '../src/control.ts'
 import { connectCluster, withRestartLock } from '../src/control-client.ts'
 import { startControlServer } from '../src/control-server.ts'
-import { nodeControlSocketName } from '../src/data-directory.ts'
+import { nodeControlSocketName, replicaLogPath } from '../src/data-directory.ts'
 import { throwUnknownProcess } from '../src/errors.ts'
+import { watchLeader } from '../src/leader-watcher.ts'
 import { maxUntimelyPings, watchLink } from '../src/link-watch.ts'
+import { guardAgainstLostLog } from '../src/lost-log-guard.ts'
 import {
   ManagedProcess,
   minStableUptimeMs,
@@ -206,7 +210,7 @@ t.test('a start succeeds once the process responds, and fails if it is held down
   })
 })
 
-t.test('a full log file is rotated, and the last error is tracked', async t => {
+t.test('a full log file is rotated, and a closed one gets no more output', async t => {
   const path = join(createTempDirectory(), 'order-1.log')
   const earlier = new ProcessOutput(path)
   earlier.write(Buffer.alloc(maxLogFileBytes - 1, 'a'))
@@ -215,6 +219,27 @@ t.test('a full log file is rotated, and the last error is tracked', async t => {
   const log = new ProcessOutput(path)
   log.write(Buffer.from('b\n\n'))
   t.equal(readFileSync(path, 'utf8'), 'b\n\n')
+  t.equal(readFileSync(`${path}.1`).length, maxLogFileBytes - 1)
+  t.equal(statSync(path).mode & 0o777, 0o600)
+
+  log.close()
+  const next = openSync(`${path}.next`, 'a')
+  log.write(Buffer.from('too late'))
+  closeSync(next)
+  t.equal(readFileSync(`${path}.next`, 'utf8'), '', "late output isn't written to a reused descriptor")
+})
+
+function openProcessOutput(t: Test): ProcessOutput {
+  const log = new ProcessOutput(join(createTempDirectory(), 'order-1.log'))
+  t.teardown(() => log.close())
+  return log
+}
+
+const writeJsonLine = (log: ProcessOutput, line: object) => log.write(Buffer.from(`${JSON.stringify(line)}\n`))
+
+t.test("a process's last error is found in plain text and in JSON lines", async t => {
+  const log = openProcessOutput(t)
+  log.write(Buffer.from('b\n\n'))
   t.equal(log.lastError, 'b')
 
   log.write(
@@ -223,22 +248,28 @@ t.test('a full log file is rotated, and the last error is tracked', async t => {
   log.write(Buffer.from('\nNode.js v24.0.0\n'))
   t.equal(log.lastError, 'Error: no module x')
 
-  const writeJsonLine = (line: object) => log.write(Buffer.from(`${JSON.stringify(line)}\n`))
-  writeJsonLine({ level: 60, name: 'order-1', msg: 'cannot continue: Error: fdatasync: EIO\n    at a (b)' })
-  writeJsonLine({ level: 30, name: 'order-1', msg: 'nothing wrong' })
+  writeJsonLine(log, { level: 60, name: 'order-1', msg: 'cannot continue: Error: fdatasync: EIO\n    at a (b)' })
+  writeJsonLine(log, { level: 30, name: 'order-1', msg: 'nothing wrong' })
   t.equal(log.lastError, 'cannot continue: Error: fdatasync: EIO', 'a service logs JSON')
 
-  writeJsonLine({ level: 40, msg: 'a warning' })
+  writeJsonLine(log, { level: 40, msg: 'a warning' })
   t.equal(log.lastError, 'a warning')
   log.write(Buffer.from(`Error: first\nUncaught Error: ${'x'.repeat(600)}\nand so on\n`))
-  t.equal(log.lastError, `Uncaught Error: ${'x'.repeat(484)}`, 'the last error, shortened')
+  t.equal(log.lastError, `Uncaught Error: ${'x'.repeat(500 - 'Uncaught Error: '.length)}`, 'the last error, shortened')
 
-  writeJsonLine({
+  writeJsonLine(log, {
     level: 60,
     err: { type: 'RangeError', message: 'too far', stack: 'RangeError: too far' },
     msg: 'too far',
   })
   t.equal(log.lastError, 'RangeError: too far')
+
+  writeJsonLine(log, { level: 40, requestId: 'a', msg: 'a rejected request' })
+  t.equal(log.lastError, 'RangeError: too far', "a client's mistake is no error of the process")
+})
+
+t.test('an unfinished JSON line waits for its rest, up to a limit, and until the process restarts', async t => {
+  const log = openProcessOutput(t)
   for (const chunk of ['{"level":60,"msg":"in two', ' pieces"}\n{"level":30,"msg":"x"}\n']) {
     log.write(Buffer.from(chunk))
   }
@@ -248,21 +279,13 @@ t.test('a full log file is rotated, and the last error is tracked', async t => {
   t.equal(log.lastError, '"}', "an overlong line isn't buffered")
 
   log.clearLastError()
-  writeJsonLine({ level: 30, msg: 'listening' })
+  writeJsonLine(log, { level: 30, msg: 'listening' })
   t.equal(log.lastError, '', "the previous process's error is cleared")
 
   log.write(Buffer.from('{"level":60,"msg":"cut o'))
   log.clearLastError()
   log.write(Buffer.from('Error: of the next\n'))
   t.equal(log.lastError, 'Error: of the next', 'its partial line is cleared, too')
-  t.equal(readFileSync(`${path}.1`).length, maxLogFileBytes - 1)
-  t.equal(statSync(path).mode & 0o777, 0o600)
-
-  log.close()
-  const next = openSync(`${path}.next`, 'a')
-  log.write(Buffer.from('too late'))
-  closeSync(next)
-  t.equal(readFileSync(`${path}.next`, 'utf8'), '', "late output isn't written to a reused descriptor")
 })
 
 t.test('the control socket forwards actions and reports errors', async t => {
@@ -323,6 +346,15 @@ t.test('the control socket forwards actions and reports errors', async t => {
   }
 
   t.equal(calls.length, 3, 'unknown routes have no effect')
+  await server.close()
+})
+
+t.test('one supervisor has the control socket, until it closes or its socket is stale', async t => {
+  const dataDir = createTempDirectory()
+  const path = socketPath(dataDir, 'supervisor')
+  const client = connectCluster(dataDir)
+  const server = await startControlServer(dataDir)
+  server.serve({ status: async () => ({ processes: [] }) } as never)
 
   await t.rejects(startControlServer(dataDir), { reason: 'ALREADY_RUNNING', message: /a shop is already running in/ })
   t.ok(await client.status(), 'the first is still there')
@@ -417,4 +449,60 @@ t.test('a node is silent after four missed pings, and its link is dead if none i
     await clock.advance(maxUntimelyPings * 100)
     t.same(events, ['false at 1400', 'true at 1600', `dead at ${1000 + maxUntimelyPings * 100}`])
   })
+})
+
+t.test('replicas are held back while none has the order log, and may start once it is back', async t => {
+  const dataDir = createTempDirectory()
+  const replicas = [
+    { name: 'order-1', state: 'down' },
+    { name: 'order-2', state: 'paused' },
+  ] as ManagedProcess[]
+  guardAgainstLostLog(dataDir, replicas)
+  const findProblem = () => replicas[0].findStartProblem()
+  t.equal(findProblem(), null, 'a running replica still has its deleted log open')
+
+  replicas[1].state = 'down'
+  t.match(findProblem(), /^no replica has the order log anymore/)
+
+  const logPath = replicaLogPath(dataDir, 'order-2')
+  mkdirSync(dirname(logPath))
+  writeFileSync(logPath, '')
+  t.match(findProblem(), /^no replica/, 'an empty log is no log')
+  writeFileSync(logPath, 'an entry')
+  t.equal(findProblem(), null)
+})
+
+t.test('each new leader is reported once, and polls become rare until a process changes', async t => {
+  const replica = { pid: 7, state: 'up' }
+  const supervisor = { isStopping: false, processes: [replica] }
+  let tick = 0
+  const { restore } = t.capture(timers, 'setTimeout', async () => {
+    tick++
+    if (tick === 40) replica.pid++
+    supervisor.isStopping = tick === 42
+  })
+  syncBuiltinESMExports()
+
+  const polledTicks: number[] = []
+  const status = async () => {
+    polledTicks.push(tick)
+    const leader = tick < 40 ? 'order-3' : [null, 'order-1'][tick - 40]
+    return {
+      leader,
+      processes: [
+        { name: 'order-1', term: 5 },
+        { name: 'order-3', term: 4 },
+      ],
+    }
+  }
+  const notices: SupervisorNotice[] = []
+  await watchLeader(supervisor as never, { status } as never, notice => notices.push(notice))
+  restore()
+  syncBuiltinESMExports()
+
+  t.strictSame(polledTicks, [...Array(20).keys(), 30, 40, 41], 'the first 20 ticks, and then every 15th')
+  t.strictSame(notices, [
+    { type: 'leader', name: 'order-3', term: 4 },
+    { type: 'leader', name: 'order-1', term: 5 },
+  ])
 })
