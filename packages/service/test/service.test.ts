@@ -1,5 +1,6 @@
-import { once } from 'node:events'
+import { EventEmitter, once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
+import { PassThrough } from 'node:stream'
 import { BazaarError, OrderRequest } from '@bazaar/contract'
 import {
   buildService,
@@ -15,6 +16,10 @@ import type { InjectOptions } from 'fastify'
 import t from 'tap'
 import Type from 'typebox'
 import { waitFor } from '../../../test/support/wait.ts'
+import { flushPromises } from '../../contract/test/fake-clock.ts'
+import { PendingRequestTracker } from '../src/client-limits.ts'
+import { FairScheduler } from '../src/fair-scheduler.ts'
+import { ReadThrottle } from '../src/read-throttle.ts'
 
 function buildShop() {
   const app = buildService({ name: 'shop-1' })
@@ -356,4 +361,77 @@ t.test('createValidator applies the same rules, and truncates long values in mes
   t.throws(() => validate([{ price: -1 }]), { message: '0.price must be at least 0, got -1' })
   t.throws(() => validate([{}]), { message: '0.price is missing: it must be at least 0' })
   t.throws(() => validate('x'.repeat(500)), { message: /^the file must be an array.*, got "x{79}…$/ })
+})
+
+/** Sends one request per connection and finishes its response. Returns the connections. */
+function serveRequests(scheduler: FairScheduler, method: string, count: number): PassThrough[] {
+  return Array.from({ length: count }, () => {
+    const [socket, response] = [new PassThrough(), new EventEmitter()]
+    scheduler.onRequest({ method, socket } as never, response as never)
+    response.emit('finish')
+    return socket
+  })
+}
+
+const countPaused = (sockets: PassThrough[]) => sockets.filter(socket => socket.isPaused()).length
+
+t.test('from the 256th request of a turn, connections are paused, and then resume 16 at a time', async t => {
+  const scheduler = new FairScheduler(() => true)
+  t.equal(countPaused(serveRequests(scheduler, 'GET', 255)), 0)
+  const sockets = serveRequests(scheduler, 'GET', 17)
+  t.equal(countPaused(sockets), 17)
+
+  await flushPromises()
+  t.strictSame([countPaused(sockets), sockets.at(-1)?.isPaused()], [1, true])
+  await flushPromises()
+  t.equal(countPaused([...sockets, ...serveRequests(scheduler, 'GET', 1)]), 0)
+})
+
+t.test('without capacity, only writers are paused, and they resume once there is some', async t => {
+  t.capture(performance, 'now', () => 5000)
+  let hasCapacity = false
+  const scheduler = new FairScheduler(() => hasCapacity)
+  const writers = serveRequests(scheduler, 'POST', 2)
+  const readers = ['GET', 'HEAD'].flatMap(method => serveRequests(scheduler, method, 1))
+  t.strictSame([countPaused(writers), countPaused(readers)], [2, 0])
+
+  hasCapacity = true
+  await Promise.all(writers.map(socket => new Promise(resolve => socket.once('resume', resolve))))
+  t.equal(countPaused(writers), 0)
+})
+
+t.test('4,096 pipelined requests may queue, and a response or a closed connection makes room', async t => {
+  const tracker = new PendingRequestTracker()
+  const [flooder, other] = [new PassThrough(), new PassThrough()]
+  for (const socket of [flooder, other]) tracker.onConnection(socket as never)
+  const handled: EventEmitter[] = []
+  const add = (socket: PassThrough) => {
+    const response = Object.assign(new EventEmitter(), { req: { complete: true } })
+    return tracker.add({ socket } as never, response as never, () => handled.push(response))
+  }
+  const countAccepted = (socket: PassThrough) => Array.from({ length: 5000 }, () => add(socket)).filter(Boolean).length
+
+  t.strictSame([countAccepted(flooder), handled.length], [1 + 4096, 1], 'the first is in progress')
+  t.equal(countAccepted(other), 1, "a request that needn't queue is still handled")
+
+  handled[0]?.emit('finish')
+  await flushPromises()
+  t.strictSame([countAccepted(other), handled.length], [1, 3])
+  flooder.emit('close')
+  t.equal(countAccepted(other), 4096 - 1)
+})
+
+t.test('of more than 512 throttled connections with unparsed requests, the oldest is closed', async t => {
+  const throttle = new ReadThrottle(() => false)
+  throttle.activate()
+  const sockets = Array.from({ length: 513 }, () => new PassThrough())
+  for (const socket of sockets) {
+    throttle.onConnection(socket as never)
+    socket.emit('data', Buffer.from('GET / HTTP/1.1\r\n\r\n'))
+  }
+
+  t.strictSame(
+    sockets.flatMap((socket, index) => (socket.destroyed ? index : [])),
+    [0],
+  )
 })
