@@ -373,12 +373,23 @@ tap.test('in a shop that requires tokens, selling requires the stock permission 
   t.same(await Promise.all(signs.map(sign => order('buy', sign))), [401, 200, 403, 403, 200])
 })
 
-tap.test('a sign-in link works once, and its session ends with its token', async t => {
-  const { app, get, post, cluster } = await setUpShopWithTokens(t, {})
+/** Adds helpers for sign-in links to a shop with tokens. `beginSession` returns the new session's headers. */
+async function setUpSignIn(t: Parameters<typeof setUpFrontend>[0]) {
+  const shop = await setUpShopWithTokens(t, {})
+  const { post } = shop
   const invite = async (body: object) => (await post('/invitations', body, ownerHeaders)).json().data
   const signIn = (code: string, key: string) =>
     post('/sessions', { code, device: 'a phone' }, { 'idempotency-key': key })
+  const beginSession = async (body: object) => {
+    const { token } = (await signIn((await invite(body)).code, 'key')).json().data
+    return { authorization: `Bearer ${token}` }
+  }
 
+  return { ...shop, invite, signIn, beginSession }
+}
+
+tap.test('a sign-in link lasts a day, and begins one session with the permissions of its token', async t => {
+  const { get, cluster, invite, signIn } = await setUpSignIn(t)
   const beforeInviteMs = Date.now()
   const { code, until } = await invite({ name: 'anna', may: ['orders'] })
   const validFromMs = Date.parse(until) - 86_400_000
@@ -399,9 +410,12 @@ tap.test('a sign-in link works once, and its session ends with its token', async
   t.equal((await get('/orders', anna)).statusCode, 200)
   t.match((await get('/page/shop', anna)).json().data, { by: 'anna', may: ['orders', 'read'], session: String })
   t.notMatch(readFileSync(join(cluster.dataDirectory, 'sessions.json'), 'utf8'), new RegExp(`${token}|${code}`))
+})
 
-  const ownerSession = (await signIn((await invite({})).code, 'owner')).json().data
-  const owner = { authorization: `Bearer ${ownerSession.token}` }
+tap.test('signing out ends one session, and leaves the others', async t => {
+  const { app, get, beginSession } = await setUpSignIn(t)
+  const anna = await beginSession({ name: 'anna', may: ['orders'] })
+  const owner = await beginSession({})
   t.match((await get('/sessions', owner)).json().data, [{ name: 'anna', device: 'a phone' }, { name: null }])
 
   const signOut = (id: string, headers: object) => app.inject({ method: 'DELETE', url: `/sessions/${id}`, headers })
@@ -411,10 +425,15 @@ tap.test('a sign-in link works once, and its session ends with its token', async
   t.equal((await get('/orders', anna)).statusCode, 200)
   t.equal((await signOut(id, ownerHeaders)).statusCode, 200)
   t.match((await get('/orders', anna)).json(), { error: { reason: 'UNAUTHORIZED', ended: /^20/ } })
+})
 
-  const newSession = (await signIn((await invite({ name: 'Anna' })).code, 'again')).json().data
+tap.test("a token's sessions end with it", async t => {
+  const { app, get, post, invite, beginSession } = await setUpSignIn(t)
+  await invite({ name: 'anna', may: ['orders'] })
+  const anna = await beginSession({ name: 'Anna' })
+
   await app.inject({ method: 'DELETE', url: '/tokens/anna', headers: ownerHeaders })
-  t.match((await get('/products', { authorization: `Bearer ${newSession.token}` })).json(), { error: { ended: /^20/ } })
+  t.match((await get('/products', anna)).json(), { error: { ended: /^20/ } })
   t.match((await post('/invitations', { name: 'anna' }, ownerHeaders)).json(), { error: { reason: 'TOKEN_NOT_FOUND' } })
 })
 

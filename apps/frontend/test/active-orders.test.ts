@@ -81,8 +81,9 @@ t.test('reservations from outside the store count, at little cost to an idle or 
 
   carts = Array.from({ length: 200 }, (_, index) => reserve(index + 3, storeKeyPrefix + index))
   for (let logIndex = 2; logIndex <= 13; logIndex++) await active.refreshIfChanged(logIndex)
-  t.equal(countJars(), 201)
-  t.same(queryCounts, { active: 13, reserved: 3 }, 'a flash sale rarely reads its carts twice')
+  t.equal(countJars(), carts.length + 1)
+  // Of these 12 refreshes, only the first and the eleventh read the reservations.
+  t.same(queryCounts, { active: 1 + 12, reserved: 1 + 2 }, 'a flash sale rarely reads its carts twice')
 
   carts = []
   await active.refreshIfChanged(14)
@@ -90,4 +91,26 @@ t.test('reservations from outside the store count, at little cost to an idle or 
   others = []
   await active.refreshIfChanged(14)
   t.equal(countJars(), undefined, 'a skipped read is made up for')
+})
+
+t.test("each list of the store's orders goes on to the last page, even past an empty one", async t => {
+  const pagesByCursor = { 0: { orders: [1, 2], next: 2 }, 2: { orders: [], next: 7 }, 7: { orders: [8], next: null } }
+  const queries: object[] = []
+  const execute = async query => {
+    queries.push(query)
+    return pagesByCursor[query.after]
+  }
+  const orders = new StoreOrders({ queries: { execute } })
+
+  for (const [list, query] of [
+    [orders.listActive(), { storeOrders: 'active', since: 0, count: 500 }],
+    [orders.listSince(1234), { storeOrders: 'all', since: 1234, count: 500 }],
+    [orders.listReserved(), { state: 'held', limit: 500 }],
+  ]) {
+    t.strictSame(await Array.fromAsync(list), [1, 2, 8])
+    t.strictSame(
+      queries.splice(0),
+      [0, 2, 7].map(after => ({ ...query, after })),
+    )
+  }
 })

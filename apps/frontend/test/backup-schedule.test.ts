@@ -1,4 +1,7 @@
 import t from 'tap'
+import { BackupSystem } from '../src/backups/backup-system.ts'
+import { BackupDestinations } from '../src/backups/destinations.ts'
+import { BackupProgressRecord } from '../src/backups/progress-record.ts'
 import {
   type DestinationProgress,
   failAttempt,
@@ -7,6 +10,7 @@ import {
   initialProgress,
   startAttempt,
 } from '../src/backups/schedule.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
 
 const minuteMs = 60_000
 const problem = { cause: 'unreachable', message: 'no answer', detail: '' } as const
@@ -110,4 +114,42 @@ t.test('the backups on a disk that is away are remembered until it returns, and 
   t.strictSame(backUp(3000, [], []), [1000, 2000], 'the second disk')
   t.strictSame(backUp(4000, [3000], []), [1000, 2000])
   t.strictSame(backUp(5000, [1000, 2000], [2000]), [4000], 'the first disk again')
+})
+
+t.test('only the newest 700 unfinished attempts are remembered', async t => {
+  const times = Array.from({ length: 700 }, (_, index) => index * 1000)
+  const { unverifiedTimes } = startAttempt({ ...initialProgress, unverifiedTimes: times }, 700_000, 'UTC')
+  t.strictSame(unverifiedTimes, [...times.slice(1), 700_000])
+})
+
+const createSharedState = () => ({
+  isLoaded: true,
+  records: new FakeRecords(),
+  pause: { createLocationWrites: () => [] },
+  vault: {},
+})
+
+t.test('beyond 12 destinations, the one that has gone longest without a change is forgotten', async t => {
+  const record = new BackupProgressRecord(createSharedState())
+  const keys = Array.from({ length: 13 }, (_, index) => `disk ${index}`)
+  for (const key of [...keys.slice(0, 12), 'disk 0', 'disk 12']) {
+    await record.update(key, progress => ({ ...progress, attempts: progress.attempts + 1 }))
+  }
+
+  const attempts = await Promise.all(keys.map(async key => (await record.get(key)).attempts))
+  t.strictSame(attempts, [2, 0, ...Array(11).fill(1)])
+})
+
+t.test("the alert about another copy's backups names the newest ten, and dates from the oldest", async t => {
+  t.capture(BackupDestinations.prototype, 'list', async () => [{ key: 'disk', location: '/backups', target: {} }])
+  const shared = createSharedState()
+  const system = new BackupSystem({ shared, now: () => 0 })
+  const listAlerts = async (names: string) => {
+    const foreignBackups = [...names].map((name, index) => ({ name, madeAt: `2026-01-${30 - index}`, size: 1 }))
+    await new BackupProgressRecord(shared).update('disk', progress => ({ ...progress, foreignBackups }))
+    return (await system.listAlerts()).map(({ kind, since, detail }) => [kind, since, detail])
+  }
+
+  t.strictSame(await listAlerts('abcdefghij'), [['backup-conflict', '2026-01-21', 'a, b, c, d, e, f, g, h, i, j']])
+  t.strictSame(await listAlerts('abcdefghijk'), [['backup-conflict', '2026-01-20', 'a, b, c, d, e, f, g, h, i, j, …']])
 })

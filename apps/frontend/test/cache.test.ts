@@ -93,8 +93,8 @@ tap.test(
   },
 )
 
-tap.test('a local order result with the stock is cached like a lookup, unless newer data is known', async t => {
-  const { cache, catalog, look } = setUpCache()
+tap.test('a local order result with the stock is cached like a lookup, and outlasts late messages', async t => {
+  const { cache } = setUpCache()
   cache.applyCommandResult(buyTux, bought(11, 6))
   t.equal(cache.get('Tux'), json(tux(6)))
 
@@ -110,14 +110,22 @@ tap.test('a local order result with the stock is cached like a lookup, unless ne
 
   cache.applyCommandResult({ type: 'stock', key: 'k', name: 'Tux', quantity: 5 }, { index: 14, product: tux(9) })
   t.equal(cache.get('Tux'), json(tux(9)))
+})
+
+tap.test('a local order result is not cached once a later change is known', async t => {
+  const { cache, catalog, look } = setUpCache()
+  cache.applyCommandResult(buyTux, bought(13, 9))
   cache.onChange({ index: 15, name: 'Tux' })
   cache.applyCommandResult(buyTux, bought(14, 8))
   t.equal(cache.get('Tux'), undefined, 'another client changed it later')
 
   void look()
   t.equal(catalog.lastRequest('Tux').index, 15)
-  catalog.lastRequest('Tux').respond({ index: 15, data: tux(7) })
-  await flushPromises()
+})
+
+tap.test('a local order result is cached only if the change feed has covered everything since', async t => {
+  const { cache, fill } = setUpCache()
+  await fill(15, tux(7))
   cache.onFeedDisconnected()
   cache.applyCommandResult(buyTux, bought(16, 6))
   t.equal(cache.size, 0, 'nothing is cached without a feed')
@@ -172,10 +180,10 @@ tap.test('lookups stay current when there are too many products to track individ
   const { cache, catalog, look } = setUpCache()
   for (let index = 1; index <= 5000; index++) cache.onChange({ index: 100 + index, name: `P${index}` })
   void look('P1')
-  t.ok((catalog.lastRequest('P1').index ?? 0) > 100 + 4000)
+  t.equal(catalog.lastRequest('P1').index, 100 + 4097, 'the index of the first product that did not fit')
 
   void look('P5000')
-  t.equal(catalog.lastRequest('P5000').index, 5100)
+  t.equal(catalog.lastRequest('P5000').index, 100 + 5000)
 })
 
 tap.test('when tracking overflows, the common index is the newest one that was tracked', async t => {
@@ -187,7 +195,7 @@ tap.test('when tracking overflows, the common index is the newest one that was t
   catalog.lastRequest(null).respondWithList({ index: 60, data: [] })
   await list
   void look('P4096')
-  t.equal(catalog.lastRequest('P4096').index, 4196, 'even after an older list')
+  t.equal(catalog.lastRequest('P4096').index, 100 + 4096, 'even after an older list')
 })
 
 tap.test('a rejected order also evicts the product', async t => {
@@ -369,38 +377,38 @@ tap.test('a response that was served but not cached still rules out older ones',
 tap.test('a cache miss does not wait for the catalog when an order result included the stock', async t => {
   const { cache, catalog, fill, look } = setUpCache({ maxEntries: 1 })
 
-  const missed = () => {
+  const startMiss = () => {
     const result = look()
-    return { answer: result, catalog: catalog.lastRequest('Tux') }
+    return { answer: result, request: catalog.lastRequest('Tux') }
   }
 
-  const others = () => fill(10, { ...tux(1), name: 'Fox' })
+  const evictTux = () => fill(10, { ...tux(1), name: 'Fox' })
   cache.applyCommandResult(buyTux, bought(12, 6))
-  await others()
-  const behind = missed()
-  t.equal(behind.catalog.index, 10)
+  await evictTux()
+  const behind = startMiss()
+  t.equal(behind.request.index, 10)
 
-  behind.catalog.respond({ index: 11, data: tux(7) })
+  behind.request.respond({ index: 11, data: tux(7) })
   t.equal(await behind.answer, json(tux(6)), 'the order is newer than the catalog')
   t.equal(cache.get('Tux'), json(tux(6)), 'and is cached')
 
-  await others()
-  const unknown = missed()
-  unknown.catalog.respond({ index: 11, data: null })
+  await evictTux()
+  const unknown = startMiss()
+  unknown.request.respond({ index: 11, data: null })
   t.equal(await unknown.answer, json(tux(6)), 'the catalog does not know the product yet')
 
-  await others()
-  const ahead = missed()
-  ahead.catalog.respond({ index: 13, data: tux(5) })
+  await evictTux()
+  const ahead = startMiss()
+  ahead.request.respond({ index: 13, data: tux(5) })
   t.equal(await ahead.answer, json(tux(5)), 'the catalog is newer than the order')
 
-  await others()
-  const overtaken = missed()
+  await evictTux()
+  const overtaken = startMiss()
   cache.onChange({ index: 15, name: 'Tux' })
-  overtaken.catalog.respond({ index: 11, data: tux(7) })
+  overtaken.request.respond({ index: 11, data: tux(7) })
   t.equal(await overtaken.answer, json(tux(5)), 'a concurrent change does not make it older')
   t.equal(cache.get('Tux'), undefined, 'and nothing is cached')
-  t.equal(missed().catalog.index, 15, 'only a catalog knows that state')
+  t.equal(startMiss().request.index, 15, 'only a catalog knows that state')
 })
 
 tap.test('a list requests the highest seen index, refreshes the cache, and overtakes pending fetches', async t => {
@@ -528,7 +536,7 @@ tap.test('the change feed fails over to another catalog when it breaks', async t
     onFeedDisconnected: () => received.push(['down']),
   }
   const signal = controller.signal
-  const over = consumeChangeFeed({ catalogs, clock, listeners: [listener], feedTimeoutMs: 500, signal })
+  const consuming = consumeChangeFeed({ catalogs, clock, listeners: [listener], feedTimeoutMs: 500, signal })
   await flushPromises()
   catalogs[0].push({ index: 4 }, { index: 5, name: 'Tux' })
   await flushPromises()
@@ -547,7 +555,7 @@ tap.test('the change feed fails over to another catalog when it breaks', async t
   catalogs[1].push({ index: 7 })
   await flushPromises()
   controller.abort()
-  await over
+  await consuming
   t.same(received, [
     ['up', { index: 4 }],
     ['feed', { index: 5, name: 'Tux' }],
@@ -574,17 +582,17 @@ tap.test('a restarted frontend serves no lookups until it knows what was acknowl
 
   catalog.lastRequest('Tux').respond({ index: 31, data: tux(5) })
   await result
-  const again = new ProductCache(new CatalogPool([catalog], clock), clock)
-  again.open(30)
+  const restarted = new ProductCache(new CatalogPool([catalog], clock), clock)
+  restarted.open(30)
 
-  const list = again.getListJson()
+  const list = restarted.getListJson()
   await flushPromises()
   t.equal(catalog.lastRequest(null).index, 30, 'a list is no older')
 
   catalog.lastRequest(null).respondWithList({ index: 30, data: [] })
   await list
-  const never = new ProductCache(new CatalogPool([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
-  const rejected = t.rejects(never.getListJson(), { name: 'BazaarError', reason: 'NO_QUORUM' })
+  const unopened = new ProductCache(new CatalogPool([catalog], clock, { lookupDeadlineMs: 1000 }), clock)
+  const rejected = t.rejects(unopened.getListJson(), { name: 'BazaarError', reason: 'NO_QUORUM' })
   await clock.advance(1100)
   await rejected
 })
@@ -615,12 +623,16 @@ tap.test('a lookup fails over to the next catalog until its deadline', async t =
     message: /no catalog responded within 1 s/,
   })
 
-  for (let passed = 0; passed < 1100; passed += 5) {
+  for (let elapsedMs = 0; elapsedMs < 1100; elapsedMs += 5) {
     await clock.advance(5)
     for (const { requests } of catalogs) requests.at(-1)?.fail(new ConnectionError('killed'))
   }
 
   await rejected
+
+  const retry = cache.fetch('Whale')
+  for (const { requests } of catalogs) requests.at(-1)?.respond({ index: 1, data: named('Whale', 2) })
+  t.equal(await retry, json(named('Whale', 2)), 'the catalogs are back')
 })
 
 tap.test('each catalog is tried once without delay, and a late failure does not affect other lookups', async t => {

@@ -22,7 +22,7 @@ import { maxPendingOrderQueries, OrderQueries } from '../src/orders/queries.ts'
 import { FakeCluster } from './fixtures/fake-cluster.ts'
 
 let keyCount = 0
-const order = (number: number) => ({ number, withKey: false })
+const findOrder = (number: number) => ({ number, withKey: false })
 const buy = (quantity = 1, name = 'Tux'): Command => ({ type: 'buy', key: `key-${keyCount++}`, name, quantity })
 
 async function setUpSender(t: Test, limits: Partial<OrderLimits> = {}) {
@@ -116,6 +116,8 @@ tap.test('a batch always fits in a request, even with the longest product names'
   ])
 
   await Promise.allSettled(small)
+
+  // A request has at most 2,048 lines, which is 20 carts of 100.
   t.same(
     cluster.batches.slice(0, 3).map(({ length }) => length),
     [1, 20, 20],
@@ -146,69 +148,80 @@ tap.test('clients that reorder immediately end up in the same batch', async t =>
   )
 })
 
-tap.test('a batch waits briefly for returning clients, backs off, and never delays a single client', async t => {
+/** Creates a batch window whose timers fire only when the test calls `expireWindow`. */
+function setUpBatchWindow() {
   const timers: { callback: () => void; delayMs: number }[] = []
-  let ended = 0
+  const timeouts = { count: 0 }
   const clock: Clock = {
     now: () => 0,
     setTimer: (callback, delayMs) => timers.push({ callback, delayMs }),
     clearTimer: () => timers.pop(),
   }
-  const batchWindow = new BatchWindow(clock, () => ended++)
+  const batchWindow = new BatchWindow(clock, () => timeouts.count++)
+
+  return { batchWindow, timers, timeouts, expireWindow: () => timers.pop()?.callback() }
+}
+
+tap.test("a single client's batch doesn't wait, and neither does one of more than 64 commands", async t => {
+  const { batchWindow, timers } = setUpBatchWindow()
   batchWindow.open(1, 0)
-  t.notOk(batchWindow.shouldWait(1), 'a single client')
+  t.notOk(batchWindow.shouldWait(1))
 
   batchWindow.open(1, 64)
   batchWindow.open(65, 0)
-  t.same(timers, [], 'a large batch')
+  t.same(timers, [])
+})
 
+tap.test('a batch waits until the returning clients have joined the queued ones', async t => {
+  const { batchWindow, timers } = setUpBatchWindow()
   batchWindow.open(2, 1)
+  batchWindow.open(5, 0)
+  t.equal(timers.length, 1, 'only one window is open at a time')
+
   t.same(
-    [0, 1, 2, 3].map(waiting => batchWindow.shouldWait(waiting)),
+    [0, 1, 2, 3].map(queuedCount => batchWindow.shouldWait(queuedCount)),
     [true, true, true, false],
   )
   t.same(timers, [], 'all expected commands have arrived')
+  t.notOk(batchWindow.shouldWait(1), 'and the window is closed')
+})
 
-  const windowDurations = [2, 20, 21, 64].map(completedCount => {
+tap.test('a batch waits 0.1 ms for each expected command, but at least 2 ms', async t => {
+  const { batchWindow, timers } = setUpBatchWindow()
+  const delaysMs = [2, 20, 21, 64].map(completedCount => {
     batchWindow.open(completedCount, 0)
     const [timer] = timers
     batchWindow.shouldWait(completedCount)
     return timer?.delayMs
   })
-  t.same(windowDurations, [2, 2, 21 * 0.1, 6.4], 'ms')
-  t.notOk(batchWindow.shouldWait(1), 'and the window is closed')
 
-  batchWindow.open(2, 0)
-  batchWindow.open(3, 0)
-  t.equal(timers.length, 1, 'only one window is open at a time')
+  t.same(delaysMs, [2, 2, 21 * 0.1, 64 * 0.1])
+})
 
-  batchWindow.shouldWait(2)
-
-  const countBatchesUntilNextWindow = () => {
-    for (let batches = 1; ; batches++) {
+tap.test("while clients don't return in time, more and more batches are sent without waiting", async t => {
+  const { batchWindow, timeouts, expireWindow } = setUpBatchWindow()
+  const countSkippedWindows = () => {
+    for (let count = 0; ; count++) {
       batchWindow.open(2, 0)
-      if (batchWindow.shouldWait(1)) return batches
+      if (batchWindow.shouldWait(1)) return count
     }
   }
 
-  const leave = () => timers.pop()?.callback()
-  const batches = Array.from({ length: 9 }, () => {
-    const count = countBatchesUntilNextWindow()
-    leave()
+  for (const expected of [0, 1, 2, 4, 8, 16, 32, 64, 64]) {
+    t.equal(countSkippedWindows(), expected)
+    expireWindow()
     t.notOk(batchWindow.shouldWait(0), 'the time is up')
-    return count
-  })
-  t.same(batches, [1, 2, 3, 5, 9, 17, 33, 65, 65], 'the window backs off when clients do not return')
-  t.equal(ended, 9)
+  }
+  t.equal(timeouts.count, 9)
 
-  for (const expected of [65, 1, 1]) {
-    t.equal(countBatchesUntilNextWindow(), expected, 'until they come back')
+  for (const expected of [64, 0, 0]) {
+    t.equal(countSkippedWindows(), expected, 'until they come back')
     t.notOk(batchWindow.shouldWait(2))
   }
 
   batchWindow.open(2, 0)
-  leave()
-  t.equal(countBatchesUntilNextWindow(), 2, 'and then the backoff resets')
+  expireWindow()
+  t.equal(countSkippedWindows(), 1, 'and then the backoff resets')
 })
 
 tap.test('each order in a batch gets its own result', async t => {
@@ -336,38 +349,43 @@ tap.test('an order that may have been placed is retried after OVERLOADED until i
   t.equal(attempts, 4)
 })
 
-tap.test('without a majority, orders are rejected at their deadline instead of hanging', async t => {
+tap.test('without a majority, orders are rejected at their deadline, until the replicas are back', async t => {
   const { cluster, orders, queries } = await setUpSender(t, { orderDeadlineMs: 150 })
   for (const name of ['order-1', 'order-2', 'order-3']) cluster.peer(name).kill()
 
-  const results = await Promise.allSettled([orders.submit(buy()), orders.submit(buy()), queries.execute(order(1))])
+  const results = await Promise.allSettled([orders.submit(buy()), orders.submit(buy()), queries.execute(findOrder(1))])
   t.match(results, Array(3).fill({ status: 'rejected', reason: { reason: 'NO_QUORUM', message: /within 0\.15 s/ } }))
   t.equal(orders.pendingCount, 0)
+
+  for (const name of ['order-1', 'order-2', 'order-3']) await cluster.peer(name).start()
+  const command = buy()
+  await waitFor('an order to meet its short deadline', () => orders.submit(command).catch(() => null))
+  t.equal(cluster.orders, 1, 'the rejected orders are not placed later')
 })
 
 tap.test('an order is retried after NO_QUORUM or INTERNAL', async t => {
   const { cluster, orders } = await setUpSender(t)
   const rejections = ['NO_QUORUM', 'INTERNAL', 'NO_QUORUM'] as const
-  let lineItems = 0
+  let attempts = 0
   cluster.beforeResponse = async () => {
-    const rejection = rejections[lineItems++]
+    const rejection = rejections[attempts++]
     if (rejection !== undefined) throw new BazaarError(rejection, 'not now')
   }
   t.equal((await orders.submit(buy())).order?.number, 1)
-  t.equal(lineItems, 4)
+  t.equal(attempts, 4)
 })
 
 tap.test('an order is retried on the new leader when the old one was deposed', async t => {
-  const lineItems: string[] = []
+  const calledReplicas: string[] = []
 
   const replica = (name: string, term: number, result: unknown) => ({
     // Each call ends a term.
     status: async () => {
-      const currentTerm = lineItems.length + 1
+      const currentTerm = calledReplicas.length + 1
       return { name, role: term === currentTerm ? 'leader' : 'follower', leader: null, term: currentTerm }
     },
     execute: async () => {
-      lineItems.push(name)
+      calledReplicas.push(name)
       return [result]
     },
   })
@@ -379,7 +397,7 @@ tap.test('an order is retried on the new leader when the old one was deposed', a
   const leader = new LeaderTracker(replicas, systemClock)
   const orders = new CommandSender({ replicas, leader, clock: systemClock, onResult: () => {} })
   t.match(await orders.submit(buy()), { index: 7 })
-  t.same(lineItems, ['order-1', 'order-2'])
+  t.same(calledReplicas, ['order-1', 'order-2'])
 })
 
 tap.test('OVERLOADED is passed to the client, whether from the leader or from the queue', async t => {
@@ -398,6 +416,9 @@ tap.test('OVERLOADED is passed to the client, whether from the leader or from th
     throw new BazaarError('OVERLOADED', 'too much')
   }
   await t.rejects(orders.submit(buy()), { name: 'BazaarError', reason: 'OVERLOADED', message: 'too much' })
+
+  cluster.beforeResponse = async () => {}
+  t.equal((await orders.submit(buy())).order?.number, 3, 'the leader takes orders again')
 })
 
 tap.test('an OVERLOADED error from a query is passed to the client', async t => {
@@ -405,7 +426,7 @@ tap.test('an OVERLOADED error from a query is passed to the client', async t => 
   const failing = { query: () => Promise.reject(new BazaarError('OVERLOADED', 'too much')) }
   const replicas = new Map([['order-3', failing]]) as unknown as ReplicaClients<'query'>
   const queries = new OrderQueries({ replicas, leader, clock: systemClock })
-  await t.rejects(queries.execute(order(1)), { reason: 'OVERLOADED', message: 'too much' })
+  await t.rejects(queries.execute(findOrder(1)), { reason: 'OVERLOADED', message: 'too much' })
 })
 
 tap.test('the number of pending queries is bounded', async t => {
@@ -413,31 +434,31 @@ tap.test('the number of pending queries is bounded', async t => {
   const { promise: held, resolve: release } = Promise.withResolvers<null>()
   const replicas = new Map([['order-3', { query: () => held }]]) as unknown as ReplicaClients<'query'>
   const queries = new OrderQueries({ replicas, leader, clock: systemClock })
-  const lineItems = Array.from({ length: maxPendingOrderQueries }, () => queries.execute(order(1)))
-  await t.rejects(queries.execute(order(1)), {
+  const pendingQueries = Array.from({ length: maxPendingOrderQueries }, () => queries.execute(findOrder(1)))
+  await t.rejects(queries.execute(findOrder(1)), {
     reason: 'OVERLOADED',
     message: `${maxPendingOrderQueries} order queries are already waiting`,
   })
 
   release(null)
-  await Promise.all(lineItems)
-  t.equal(await queries.execute(order(1)), null)
+  await Promise.all(pendingQueries)
+  t.equal(await queries.execute(findOrder(1)), null)
 })
 
 tap.test('orders are read from the leader, and only the leader can report one as missing', async t => {
   const { cluster, orders, queries } = await setUpSender(t)
   await orders.submit(buy())
-  t.match(await queries.execute(order(1)), { number: 1, name: 'Tux' })
-  t.equal(await queries.execute(order(2)), null)
+  t.match(await queries.execute(findOrder(1)), { number: 1, name: 'Tux' })
+  t.equal(await queries.execute(findOrder(2)), null)
 
   cluster.peer('order-3').kill()
-  const pendingQuery = queries.execute(order(1))
+  const pendingQuery = queries.execute(findOrder(1))
   setTimeout(() => {
     cluster.leader = 'order-2'
     cluster.term++
   }, 20)
   t.match(await pendingQuery, { number: 1 })
-  t.equal(await queries.execute(order(2)), null)
+  t.equal(await queries.execute(findOrder(2)), null)
 })
 
 tap.test('a rejection reaches the client only if no earlier attempt can take effect', async t => {

@@ -80,26 +80,32 @@ t.test("dates are in the shop's time zone and the buyer's language, and a test o
   }
 })
 
-t.test('the tax wording follows what Stripe charged, then the settings', async t => {
+t.test('tax that Stripe adds to the price is a line of its own, and replaces the note on VAT', async t => {
   const taxed = { ...order, extras: [{ title: 'Tax', price: 2 }], payment: { ...order.payment, amount: 27, tax: 2 } }
 
-  t.match(render({}).text, 'Prices include VAT.')
-  t.match(render({ settings: { ...defaultSettings, hasVAT: false } }).text, 'No VAT is charged.')
   t.match(render({ order: taxed }).text, 'Tax: €2.00\nTotal: €27.00')
   t.notMatch(render({ order: taxed }).text, 'VAT')
   t.match(render({ kind: 'received', settings: { ...defaultSettings, stripeTax: 'exclusive' } }).text, 'Plus the tax')
+})
 
-  const smallBusiness = { ...defaultSettings, taxNote: 'small-business-de' } as const
-  const withIncludedTax = { ...order, payment: { ...order.payment, amount: 25, tax: 4 } }
+const smallBusiness = { ...defaultSettings, taxNote: 'small-business-de' } as const
+
+t.test('without tax from Stripe, the tax wording follows the settings', async t => {
+  t.match(render({}).text, 'Prices include VAT.')
+  t.match(render({ settings: { ...defaultSettings, hasVAT: false } }).text, 'No VAT is charged.')
   t.match(render({ settings: smallBusiness }).text, '§ 19 UStG')
+  t.match(render({ settings: { ...defaultSettings, taxNote: 'custom', taxText: '<GST>' } }).html, '&#60;GST&#62;')
+  t.notMatch(render({ settings: { ...defaultSettings, taxNote: 'none' } }).text, 'VAT')
+})
+
+t.test('tax that Stripe found in the price is named, whatever the settings say', async t => {
+  const withIncludedTax = { ...order, payment: { ...order.payment, amount: 25, tax: 4 } }
   t.match(render({ settings: smallBusiness, order: withIncludedTax }).text, 'Includes €4.00 tax.')
 
   const inclusive = { ...defaultSettings, stripeTax: 'inclusive' } as const
   const custom = { ...inclusive, taxNote: 'custom', taxText: 'VAT ID ES1.' } as const
   t.match(render({ settings: custom, order: withIncludedTax }).text, 'Includes €4.00 tax. VAT ID ES1.')
   t.notMatch(render({ settings: inclusive }).text, 'VAT', 'Stripe Tax found none')
-  t.match(render({ settings: { ...defaultSettings, taxNote: 'custom', taxText: '<GST>' } }).html, '&#60;GST&#62;')
-  t.notMatch(render({ settings: { ...defaultSettings, taxNote: 'none' } }).text, 'VAT')
 })
 
 t.test('a new dollar store mentions neither VAT nor withdrawal, and says USD to a Canadian', async t => {

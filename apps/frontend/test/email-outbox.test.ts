@@ -1,5 +1,6 @@
 import { type OrderLogEvent, type OrderPayment, PositionMap, recordPaths, toLoggedOrder } from '@bazaar/contract'
 import t from 'tap'
+import { listFailureAlerts } from '../src/store/email/delivery/email-alerts.ts'
 import { addEmails, createQueuedEmail, isOutdated, repeatEmail } from '../src/store/email/outbox/email-rules.ts'
 import { EventFollower, type EventFollowerDeps } from '../src/store/email/outbox/event-follower.ts'
 import { Outbox, type OutboxEmail } from '../src/store/email/outbox/outbox.ts'
@@ -227,4 +228,51 @@ t.test('5,000 orders take 50 records, with values of a few bytes', async t => {
 
   t.equal(records.list('').length, 50)
   t.ok(records.list('').every(({ value = '' }) => value.length < 50))
+})
+
+t.test('emails that take several writes move the position only with the last one', async t => {
+  const records = new FakeRecords()
+  const writes = t.capture(records, 'write', records.write)
+
+  // Each of these orders is in a record of its own, and one write takes 20 of those.
+  await openOutbox(records).update(
+    Array.from({ length: 21 }, (_, index) => queueConfirmation(index * 100)),
+    7,
+  )
+  const [first, ...later] = writes.args().map(([entry]) => entry.map(({ path }) => path))
+
+  t.equal(first.length, 20)
+  t.strictSame(later, [
+    [`${recordPaths.emailOutbox}00000020`, recordPaths.emailPosition, recordPaths.emailCancellationPosition],
+  ])
+})
+
+t.test('without emails, the position is saved after every 10,000 log entries', async t => {
+  const outbox = openOutbox()
+  const savedPositions: (number | null)[] = []
+  async function* readAfter() {
+    for (const lastIndex of [9_999, 10_000, 19_999, 20_000]) {
+      yield { changes: [], lastIndex }
+      savedPositions.push(outbox.position)
+    }
+  }
+
+  await new EventFollower({ outbox, positions: new PositionMap(), orderEvents: { readAfter } }).run(
+    0,
+    new AbortController().signal,
+  )
+  t.strictSame(savedPositions, [0, 10_000, 10_000, 20_000])
+})
+
+t.test('the oldest 200 orders with a failed email have an alert, not counting erased buyers', async t => {
+  const outbox = openOutbox()
+  const failed = { ...createQueuedEmail('confirmation', 0), status: 'failed', failure: { reason: 'no-address' } }
+  const numbers = Array.from({ length: 202 }, (_, index) => index + 1)
+  await outbox.update(numbers.map(number => ({ number, edit: () => [failed] })))
+
+  const alerts = await listFailureAlerts(outbox, { getMany: async () => new Map([[1, { isErased: true }]]) }, 0)
+  t.strictSame(
+    alerts.map(({ order }) => order),
+    numbers.slice(1, 201),
+  )
 })

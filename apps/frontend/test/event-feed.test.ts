@@ -62,3 +62,54 @@ t.test("an older release's cursor may have skipped events, so they are all read 
     t.strictSame([await poll(), await poll()], [['newest', 'skipped'], ['newest']])
   }
 })
+
+/** Creates a feed whose events are in `pages`, newest first. While `state.isDown`, no payment can be settled. */
+function setUpPagedFeed(pages: string[][]) {
+  const records = new FakeRecords()
+  const state = { isDown: false, pageReads: 0, settled: [] as string[] }
+  async function* listEventPages() {
+    for (const page of pages) {
+      state.pageReads++
+      yield page.map(id => ({ id, intentId: id, createdAt: dayMs }))
+    }
+  }
+
+  const feed = new StripeEventFeed({
+    account: { stripe: { keyId: 'key', listEventPages } },
+    orders: { findByStripeId: async (number: string) => ({ number }) },
+    settler: {
+      settle: async (id: string) => (state.isDown ? Promise.reject(new Error('down')) : state.settled.push(id)),
+    },
+    records,
+    now: () => 0,
+    warn() {},
+  })
+  return { feed, state, getSaved: () => JSON.parse(records.get(recordPaths.stripeFeed)?.value ?? 'null') }
+}
+
+t.test('a poll reads pages of events until one has nothing new', async t => {
+  const pages = [['c'], ['b'], ['a']]
+  const { feed, state } = setUpPagedFeed(pages)
+  await feed.drain()
+  t.strictSame([state.settled.splice(0), state.pageReads], [['c', 'b', 'a'], 3])
+
+  pages.splice(0, 1, ['f', 'e'], ['d', 'c'])
+  state.pageReads = 0
+  await feed.drain()
+  t.strictSame([state.settled, state.pageReads], [['f', 'e', 'd'], 3])
+})
+
+t.test('up to 500 failed payments wait for a retry, more keep the cursor in place, and none is lost', async t => {
+  for (const count of [500, 501]) {
+    const ids = Array.from({ length: count }, (_, index) => `pi_${index}`)
+    const { feed, state, getSaved } = setUpPagedFeed([ids])
+    state.isDown = true
+    await feed.drain()
+    t.equal(getSaved()?.retries.length, count === 500 ? 500 : undefined)
+
+    state.isDown = false
+    await feed.drain()
+    t.equal(state.settled.toSorted().join(), ids.toSorted().join())
+    t.strictSame(getSaved(), { cursor: dayMs, retries: [], keyId: 'key', isStripeTime: true })
+  }
+})

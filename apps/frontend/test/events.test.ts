@@ -6,19 +6,21 @@ import tap from 'tap'
 import { FakeClock, flushPromises } from '../../../packages/contract/test/fake-clock.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { EventBroadcaster, maxEventSubscribers, maxSubscriberBufferBytes } from '../src/events/broadcaster.ts'
+import { MissedEventLoader } from '../src/events/missed-events.ts'
+import { readOrderEventPage } from '../src/events/order-event-responses.ts'
 import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
-tap.test('the event stream reports product and cluster changes', async t => {
+tap.test('the event stream reports product and cluster changes, and limits its subscribers', async t => {
   const { cluster, app, internalApp, post } = await setUpFrontend(t, { http: { trustProxy: ['127.0.0.0/8'] } })
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
   let text = ''
-  let open = 0
+  let openCount = 0
 
   const listen = (headers = {}) => {
     const clientRequest = request({ port, path: '/events', agent: false, headers }, response => {
       t.equal(response.headers['content-type'], 'text/event-stream')
-      open++
+      openCount++
       response.setEncoding('utf8').on('data', chunk => {
         text += chunk
       })
@@ -53,20 +55,20 @@ tap.test('the event stream reports product and cluster changes', async t => {
   const getRejection = async (address: string) =>
     (await app.inject({ url: '/events', headers: { 'x-forwarded-for': address } })).json().error
   for (let count = 1; count < maxEventSubscribers / 2; count++) listen()
-  await waitFor('half of the slots', () => open === maxEventSubscribers / 2)
+  await waitFor('half of the slots', () => openCount === maxEventSubscribers / 2)
   t.match(await getRejection('127.0.0.1'), { code: 503, reason: 'OVERLOADED', message: /from this IP address/ })
 
   for (let count = 0; count < maxEventSubscribers / 4; count++) listen({ 'x-forwarded-for': '192.0.2.1' })
-  await waitFor('the places of strangers', () => open === (maxEventSubscribers * 3) / 4)
+  await waitFor('the slots for anonymous clients', () => openCount === (maxEventSubscribers * 3) / 4)
   t.match(await getRejection('192.0.2.2'), { code: 503, reason: 'OVERLOADED' })
 
   for (let count = 0; count < maxEventSubscribers / 4; count++) listen(ownerHeaders)
-  await waitFor('those of the owner', () => open === maxEventSubscribers)
+  await waitFor("the owner's slots", () => openCount === maxEventSubscribers)
 
   // This happens long before a heartbeat would reveal it.
   reader.destroy()
-  const left = `bazaar_event_subscribers ${maxEventSubscribers - 1}\n`
-  await waitFor('one reader to have left', async () => (await internalApp.inject('/metrics')).body.includes(left))
+  const gaugeLine = `bazaar_event_subscribers ${maxEventSubscribers - 1}\n`
+  await waitFor('one reader to have left', async () => (await internalApp.inject('/metrics')).body.includes(gaugeLine))
 })
 
 tap.test('a request pipelined after an event stream is not executed', async t => {
@@ -102,83 +104,83 @@ function setUpBroadcaster(clock = new FakeClock()) {
 
   const events = new EventBroadcaster({ clock, changedSince, positions: new PositionMap() })
 
-  /** The events that a subscriber received, without the SSE framing. */
-  const reader = (writableLength = 0) => {
+  /** Stands in for a subscriber's response, which has `writableLength` unsent bytes. */
+  const createSink = (writableLength = 0) => {
     const written: string[] = []
     const sink = {
       written,
       writableLength,
-      isCut: false,
+      isDestroyed: false,
       write: (text: string | Uint8Array) => written.push(Buffer.from(text as string).toString()) > 0,
       destroy: () => {
-        sink.isCut = true
+        sink.isDestroyed = true
       },
       once: () => {},
-      told: () => [...written.join('').matchAll(/^id: (\d+)\nevent: product/gm)].map(([, id]) => Number(id)),
+      listEventIds: () => [...written.join('').matchAll(/^id: (\d+)\nevent: product/gm)].map(([, id]) => Number(id)),
     }
 
     return sink
   }
 
-  return { clock, events, reads, reader }
+  return { clock, events, reads, createSink }
 }
 
 const tux = (index: number): CatalogChange => ({ index, name: 'Tux', price: 1, quantity: index })
 
 tap.test('a slow subscriber is disconnected without affecting the others', async t => {
-  const { clock, events, reader } = setUpBroadcaster()
-  const slow = reader(maxSubscriberBufferBytes + 1)
-  const fast = reader(maxSubscriberBufferBytes)
+  const { clock, events, createSink } = setUpBroadcaster()
+  const slow = createSink(maxSubscriberBufferBytes + 1)
+  const fast = createSink(maxSubscriberBufferBytes)
   await events.subscribe(slow)
   await events.subscribe(fast)
   events.onChange(tux(3))
   await clock.advance(0)
   events.sendHeartbeat()
   events.onChange({ index: 4 })
-  t.same([slow.isCut, fast.isCut, events.subscriberCount], [true, false, 1])
+  t.same([slow.isDestroyed, fast.isDestroyed, events.subscriberCount], [true, false, 1])
 
   const expectedEvent = 'id: 3\nevent: product\ndata: {"name":"Tux","index":3,"price":1,"quantity":3}\n\n'
   t.same(fast.written, ['retry: 1000\n\n', 'id: 0\n\n', expectedEvent, ':\n\n'])
   t.same(slow.written, ['retry: 1000\n\n', 'id: 0\n\n'])
 
   events.close()
-  const late = reader()
+  const late = createSink()
   await events.subscribe(late)
   t.same(
-    [late.isCut, events.subscriberCount],
+    [late.isDestroyed, events.subscriberCount],
     [true, 0],
     'a browser that comes back does not keep the frontend from stopping',
   )
 })
 
 tap.test('a burst of changes is coalesced into the latest state of each product', async t => {
-  const { clock, events, reader } = setUpBroadcaster()
-  const sink = reader()
+  const { clock, events, createSink } = setUpBroadcaster()
+  const sink = createSink()
   await events.subscribe(sink)
   events.onChange(tux(1))
   await clock.advance(0)
-  t.same(sink.told(), [1], 'the first change is sent immediately')
+  t.same(sink.listEventIds(), [1], 'the first change is sent immediately')
 
   for (let index = 2; index <= 100; index++)
     events.onChange(index % 10 === 0 ? { ...tux(index), name: 'Fox' } : tux(index))
   await clock.advance(100)
-  t.same(sink.told(), [1])
+  t.same(sink.listEventIds(), [1])
 
   await clock.advance(100)
-  t.same(sink.told(), [1, 99, 100])
+  t.same(sink.listEventIds(), [1, 99, 100])
   await clock.advance(1000)
   events.onChange(tux(101))
   await clock.advance(0)
-  t.same(sink.told(), [1, 99, 100, 101])
+  t.same(sink.listEventIds(), [1, 99, 100, 101])
   events.close()
 })
 
 tap.test(
   'when changes exceed the broadcast limit, each product gets a turn and a resuming client misses nothing',
   async t => {
-    const { clock, events, reader } = setUpBroadcaster()
-    const readers = Array.from({ length: 256 }, () => reader())
-    for (const sink of readers) await events.subscribe(sink)
+    const { clock, events, createSink } = setUpBroadcaster()
+    const sinks = Array.from({ length: 256 }, () => createSink())
+    for (const sink of sinks) await events.subscribe(sink)
     const names = Array.from({ length: 1000 }, (_, i) => `P${i}`)
     let index = 0
     const latest = new Map<string, number>()
@@ -189,7 +191,7 @@ tap.test(
     }
 
     for (const name of names) change(name)
-    const written = readers[0]?.written as string[]
+    const written = sinks[0]?.written as string[]
     const quantities = new Map<string, number>()
     let lastEventId = 0
 
@@ -215,10 +217,10 @@ tap.test(
 )
 
 tap.test('a resuming subscriber gets every product that has changed since', async t => {
-  const { clock, events, reads, reader } = setUpBroadcaster()
-  await events.subscribe(reader())
-  const back = reader()
-  const subscribed = events.subscribe(back, 7)
+  const { clock, events, reads, createSink } = setUpBroadcaster()
+  await events.subscribe(createSink())
+  const resumed = createSink()
+  const subscribed = events.subscribe(resumed, 7)
   t.equal(reads[0]?.index, 7)
 
   // The catalog has responded, but the next change overtakes its response.
@@ -230,17 +232,17 @@ tap.test('a resuming subscriber gets every product that has changed since', asyn
 
   reads[1]?.resolve({ index: 11, data: [tux(11)] })
   await subscribed
-  t.same(back.told(), [9, 11])
+  t.same(resumed.listEventIds(), [9, 11])
 
   events.onChange(tux(12))
   await clock.advance(200)
-  t.same(back.told(), [9, 11, 12])
+  t.same(resumed.listEventIds(), [9, 11, 12])
   events.close()
 })
 
 tap.test('changes made while the change feed is down are sent when it reconnects', async t => {
-  const { clock, events, reads, reader } = setUpBroadcaster()
-  const sink = reader()
+  const { clock, events, reads, createSink } = setUpBroadcaster()
+  const sink = createSink()
   await events.subscribe(sink)
   events.onFeedConnected({ index: 5 })
   t.equal(reads.length, 0, 'nothing was sent before the first feed')
@@ -252,7 +254,7 @@ tap.test('changes made while the change feed is down are sent when it reconnects
   reads[0]?.resolve({ index: 9, data: [tux(8)] })
   await flushPromises()
   await clock.advance(0)
-  t.same(sink.told(), [8])
+  t.same(sink.listEventIds(), [8])
   events.close()
 })
 
@@ -291,4 +293,70 @@ tap.test('a subscriber that starts at 0 gets every product and can resume after 
 
   const orders = await read('/events?orders', ownerHeaders, 'id: ')
   t.match(orders, /^id: \d+\n\n$/m, 'a client that disconnects before the first order misses nothing')
+})
+
+/** Each product has changed once, and the last change is at `count`. `reads` has the index of each catalog read. */
+function setUpMissedEvents(count: number) {
+  const changes = Array.from({ length: count }, (_, offset) => ({ ...tux(offset + 1), name: `P${offset}` }))
+  const reads: number[] = []
+  const changedSince = async (index: number) => {
+    reads.push(index)
+    return { index: count, data: changes.slice(index) }
+  }
+
+  return { loader: new MissedEventLoader({ changedSince, positions: new PositionMap() }), reads }
+}
+
+tap.test('subscribers that missed over 2,000 entries share a snapshot, until that is as far behind', async t => {
+  const { loader, reads } = setUpMissedEvents(3)
+  await loader.load(2, 2 + 2000)
+  await loader.load(2, 2 + 2001)
+  await loader.load(1, 3 + 2000)
+  t.strictSame(reads, [2, 0])
+
+  await loader.load(1, 3 + 2001)
+  t.strictSame(reads, [2, 0, 0])
+})
+
+tap.test('missed events come in chunks, without the chunks that the subscriber already has', async t => {
+  const { loader } = setUpMissedEvents(1000)
+  const { chunks } = await loader.load(0, 1000)
+  const ids = chunks.map(({ bytes }) =>
+    String(bytes)
+      .match(/(?<=^id: )\d+/gm)
+      .map(Number),
+  )
+
+  t.equal(chunks.length, 2, 'about 85 KB, in chunks of 64 KiB')
+  t.equal(ids.join(), Array.from({ length: 1000 }, (_, offset) => offset + 1).join())
+  t.strictSame(
+    chunks.map(({ lastIndex }) => lastIndex),
+    ids.map(chunkIds => chunkIds.at(-1)),
+  )
+
+  const { lastIndex } = chunks[0]
+  const countChunksAfter = async (index: number) => (await loader.load(index, 3000)).chunks.length
+  t.strictSame([await countChunksAfter(lastIndex - 1), await countChunksAfter(lastIndex)], [2, 1])
+})
+
+tap.test('a page of order events ends at its limit or at the end of the log, and says where to go on', async t => {
+  const positions = { toPosition: (index: number) => 100 + index }
+  const toChange = (index: number) => ({ event: { position: positions.toPosition(index) } })
+  const batches = [
+    { changes: [2, 3].map(toChange), lastIndex: 4 },
+    { changes: [5, 6].map(toChange), lastIndex: 7 },
+  ]
+  const readPage = async (afterIndex: number, lastIndex: number, limit: number) => {
+    const { data, next } = await readOrderEventPage(
+      { readAfter: () => batches },
+      { afterIndex, lastIndex, limit },
+      positions,
+    )
+    return [data.map(({ position }) => position), next]
+  }
+
+  t.strictSame(await readPage(1, 7, 3), [[102, 103, 105], 105])
+  t.strictSame(await readPage(1, 7, 5), [[102, 103, 105, 106], 107])
+  t.strictSame(await readPage(7, 7, 5), [[], 107])
+  await t.rejects(readPage(1, 8, 5), { reason: 'NO_QUORUM' }, "a log that breaks off doesn't look complete")
 })

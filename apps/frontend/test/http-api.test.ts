@@ -4,6 +4,7 @@ import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl } from '../src/auth/access-control.ts'
 import { readFrontendConfig } from '../src/config.ts'
 import { parseIdempotencyKey } from '../src/http/idempotency-key.ts'
+import { OrderQueries } from '../src/orders/queries.ts'
 import { shopTime } from './fixtures/fake-cluster.ts'
 import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts, startFrontend } from './fixtures/frontend.ts'
 
@@ -248,10 +249,15 @@ tap.test('a body is parsed as JSON regardless of content type, except from a cro
     return Number((await socket.toArray()).join('').slice(9, 12))
   }
 
-  const json = ['application/json', 'application/json; charset=utf8', 'Application/JSON;Charset="latin1"']
-  const simple = ['application/x-www-form-urlencoded', 'text/plain; charset=ISO-8859-1', 'text/plain;application/json']
-  const broken = ['json', '', 'application/json, text/plain']
-  for (const type of [...json, ...simple, ...broken]) t.equal(await order(`Content-Type: ${type}`), 200, type)
+  const jsonTypes = ['application/json', 'application/json; charset=utf8', 'Application/JSON;Charset="latin1"']
+  const simpleTypes = [
+    'application/x-www-form-urlencoded',
+    'text/plain; charset=ISO-8859-1',
+    'text/plain;application/json',
+  ]
+  const brokenTypes = ['json', '', 'application/json, text/plain']
+  for (const type of [...jsonTypes, ...simpleTypes, ...brokenTypes])
+    t.equal(await order(`Content-Type: ${type}`), 200, type)
   t.equal(await order(), 200, 'no type')
 
   const sameOrigin = `Origin: http://127.0.0.1:${port}`
@@ -259,7 +265,8 @@ tap.test('a body is parsed as JSON regardless of content type, except from a cro
   for (const crossOrigin of ['Origin: https://shop.example', 'Origin: null', 'Origin: http://127.0.0.1:1']) {
     t.equal(await order(crossOrigin, 'Content-Type: application/json; charset=utf8'), 200, crossOrigin)
     t.equal(await order(crossOrigin), 415, `${crossOrigin}, no type`)
-    for (const type of [...simple, ...broken]) t.equal(await order(crossOrigin, `Content-Type: ${type}`), 415, type)
+    for (const type of [...simpleTypes, ...brokenTypes])
+      t.equal(await order(crossOrigin, `Content-Type: ${type}`), 415, type)
   }
 })
 
@@ -308,7 +315,7 @@ tap.test('an idempotency key is 1–255 visible characters', async t => {
 })
 
 tap.test('changing products requires a token', async t => {
-  const { app, get, post } = await setUpFrontend(t)
+  const { app } = await setUpFrontend(t)
   const put = (headers = {}) => app.inject({ method: 'PUT', url: '/products/Fox', headers, payload: { price: 9.5 } })
   for (const headers of [{}, { authorization: 'Bearer wrong' }, { authorization: 'Basic secret' }]) {
     const response = await put(headers)
@@ -318,9 +325,15 @@ tap.test('changing products requires a token', async t => {
 
   t.match((await put(ownerHeaders)).json(), { data: { name: 'Fox', price: 9.5, quantity: 0 } })
   t.equal((await put({ authorization: `bearer ${ownerToken}` })).statusCode, 200, 'RFC 9110, 11.1: in any case')
-  const added = () => post('/stocks/Fox/stock', { quantity: 50 }, { ...ownerHeaders, 'idempotency-key': 'more' })
-  t.match((await added()).json(), { data: { name: 'Fox', quantity: 50 } })
-  t.match((await added()).json(), { data: { quantity: 50 } }, 'a retry with the same key has no effect')
+})
+
+tap.test('stock is added once per idempotency key, and only by a valid change', async t => {
+  const { cluster, get, post } = await setUpFrontend(t)
+  await cluster.shop.execute({ type: 'product', key: 'new', name: 'Fox', price: 9.5, quantity: 0 })
+
+  const addStock = () => post('/stocks/Fox/stock', { quantity: 50 }, { ...ownerHeaders, 'idempotency-key': 'more' })
+  t.match((await addStock()).json(), { data: { name: 'Fox', quantity: 50 } })
+  t.match((await addStock()).json(), { data: { quantity: 50 } }, 'a retry with the same key has no effect')
   t.equal((await get('/products/Fox')).json().data.quantity, 50)
 
   for (const reason of ['', 'a\u0000', 'half \ud83d']) {
@@ -351,10 +364,39 @@ tap.test('products cannot be changed if the shop has no owner token', async t =>
   t.match(response.json(), { error: { code: 401, reason: 'UNAUTHORIZED' } })
 })
 
-tap.test('when the other processes are down, requests fail promptly with Retry-After', async t => {
+tap.test("a page of a product's history has 50 changes, however few the leader reads at a time", async t => {
+  const { cluster, get } = await setUpFrontend(t, {}, 4)
+  await cluster.shop.execute({ type: 'product', key: 'new', name: 'Kite', price: 1, quantity: 1 })
+  await cluster.shop.execute(
+    ...Array.from({ length: 50 }, (_, index) => ({
+      type: 'stock',
+      key: `delivery ${index}`,
+      name: 'Kite',
+      quantity: 1,
+    })),
+  )
+
+  const { execute } = OrderQueries.prototype
+  t.capture(OrderQueries.prototype, 'execute', function (query) {
+    return execute.call(this, 'changesOf' in query ? { ...query, count: Math.min(query.count, 30) } : query)
+  })
+  const readPage = async (query = '') => {
+    const { data, next } = (await get(`/products/Kite/history${query}`, ownerHeaders)).json()
+    return { quantities: data.map(({ quantity }) => quantity), next }
+  }
+
+  const { quantities, next } = await readPage()
+  t.strictSame(
+    quantities,
+    Array.from({ length: 50 }, (_, index) => 51 - index),
+  )
+  t.strictSame(await readPage(`?before=${next}`), { quantities: [1], next: null })
+})
+
+tap.test('when the other processes are down, requests fail promptly with Retry-After, until they are back', async t => {
   const { cluster, get, post } = await setUpFrontend(t, shortTimeouts)
   await get('/products/Tux')
-  for (const name of ['order-1', 'order-2', 'order-3', 'catalog-1']) cluster.peer(name).kill()
+  for (const peer of cluster.peers.values()) peer.kill()
   const responses = await Promise.all([
     post('/orders', { name: 'Tux', quantity: 1 }),
     get('/orders/1'),
@@ -378,6 +420,13 @@ tap.test('when the other processes are down, requests fail promptly with Retry-A
     replicas: Array(3).fill({ role: 'down' }),
     catalogs: [{ name: 'catalog-1', role: 'down' }],
   })
+
+  for (const peer of cluster.peers.values()) await peer.start()
+  const placeOrder = () => post('/orders', { name: 'Tux', quantity: 3 }, { 'idempotency-key': 'recovered' })
+  for (const send of [() => get('/ready'), placeOrder, () => get('/products')]) {
+    await waitFor('the shop to recover', async () => (await send()).statusCode === 200)
+  }
+  t.equal(cluster.orders, 1, 'the order that failed is not placed later')
 })
 
 tap.test('a shop that cannot take orders is not ready and reports why', async t => {
@@ -408,14 +457,27 @@ tap.test('a shop that cannot take orders is not ready and reports why', async t 
   t.equal(await readinessProblem(), null)
 })
 
-tap.test('a frontend that starts while orders cannot be stored reports why it is not ready', async t => {
+tap.test('a frontend that starts while orders cannot be stored reports why, and takes them once they can', async t => {
   const { cluster } = await setUpFrontend(t)
   cluster.leader = null
   cluster.replicasWithFullDisk.add('order-1').add('order-2')
   const later = startFrontend(t, cluster)
   const readinessProblem =
     /^too few order replicas .* majority: the disk of order-1 is full, the disk of order-2 is full$/
-  await waitFor('why', async () => readinessProblem.test((await later.publicApp.inject('/ready')).json().error.message))
+  await waitFor('the reason', async () =>
+    readinessProblem.test((await later.publicApp.inject('/ready')).json().error.message),
+  )
+
+  cluster.replicasWithFullDisk.clear()
+  cluster.leader = 'order-1'
+  cluster.term++
+  await waitFor('the frontend to be ready', async () => (await later.publicApp.inject('/ready')).statusCode === 200)
+  const response = await later.publicApp.inject({
+    method: 'POST',
+    url: '/orders',
+    payload: { name: 'Tux', quantity: 3 },
+  })
+  t.strictSame([response.statusCode, cluster.orders], [200, 1])
 })
 
 tap.test('lookups recover with the catalog, and the cache recovers with the change feed', async t => {
@@ -481,13 +543,17 @@ tap.test('a complete order gets a response, whatever follows it on the connectio
     .replace(body, 'no length\r\n')
   t.same(await getStatusCodes(chunked), ['400'], 'an incomplete request is not waited for')
   t.same(await getStatusCodes(completeRequest.replace('Tux', 'T\xffx'), true), ['400'], 'a name that is not UTF-8')
-  t.equal((await post('/orders', { name: 'Tux', quantity: 1 })).json().data.number, 6, 'all others were placed')
+  t.equal(
+    (await post('/orders', { name: 'Tux', quantity: 1 })).json().data.number,
+    6,
+    'the five with a 200 were placed',
+  )
 })
 
 tap.test('the configuration has defaults and reports invalid values', async t => {
   // During an upgrade, a supervisor from another release starts the frontend and lists the disabled settings.
-  const off = { BAZAAR_RATE_LIMIT: '0', BAZAAR_CORS: '', BAZAAR_TLS_CERT: '' }
-  const environment = { BAZAAR_NAME: 'frontend-1', BAZAAR_DATA: '/data', ...off }
+  const disabledSettings = { BAZAAR_RATE_LIMIT: '0', BAZAAR_CORS: '', BAZAAR_TLS_CERT: '' }
+  const environment = { BAZAAR_NAME: 'frontend-1', BAZAAR_DATA: '/data', ...disabledSettings }
   const defaults = { port: 8080, cache: 10_000, catalogs: 1, host: '127.0.0.1', rateLimit: 0, keyPair: null }
   t.match(readFrontendConfig(environment), defaults)
   t.throws(() => readFrontendConfig({ ...environment, BAZAAR_CACHE: 'many' }), {

@@ -40,11 +40,11 @@ tap.test('allowed origins can call the API and read every response', async t => 
     t.notMatch(other.headers, { 'access-control-allow-origin': /./ }, path)
   }
 
-  const first = { 'access-control-request-method': 'PATCH', 'access-control-request-headers': 'authorization' }
-  const allowed = await send('OPTIONS', '/orders/1', { origin, ...first })
+  const preflight = { 'access-control-request-method': 'PATCH', 'access-control-request-headers': 'authorization' }
+  const allowed = await send('OPTIONS', '/orders/1', { origin, ...preflight })
   t.match(allowed, { statusCode: 204, headers: { 'access-control-allow-methods': /PATCH/ } })
   t.match(allowed.headers['access-control-allow-headers'], /^Authorization/, 'a star does not stand for it')
-  t.equal((await send('OPTIONS', '/orders/1', { origin: 'https://other.example', ...first })).statusCode, 405)
+  t.equal((await send('OPTIONS', '/orders/1', { origin: 'https://other.example', ...preflight })).statusCode, 405)
 })
 
 tap.test('CORS is off by default', async t => {
@@ -79,13 +79,21 @@ tap.test('forwarded addresses are only accepted from trusted proxies', async t =
   t.equal((await get('/products/Tux', { 'x-forwarded-for': '2.2.2.2' })).statusCode, 429)
 })
 
-tap.test('the rate limiter uses bounded memory for any number of clients', async t => {
-  const limit = new RateLimiter(3)
-  const allowedCount = [0, 0, 0, 0, 200, 340, 340, 2000, 2000, 2000, 2000].map(now => limit.tryAcquire('a', now))
-  t.same(allowedCount, [true, true, true, false, false, true, false, true, true, true, false])
+tap.test('the rate limiter allows a burst of one second, and refills steadily', async t => {
+  const limiter = new RateLimiter(3)
 
-  for (let index = 0; index < 2 * maxRateLimitClients; index++) limit.tryAcquire(`${index}`, 0)
-  t.equal(limit.clientCount, maxRateLimitClients)
+  // At three requests per second, one is earned every 333 ms.
+  const outcomes = [0, 0, 0, 0, 200, 340, 340, 2000, 2000, 2000, 2000].map(now => limiter.tryAcquire('a', now))
+  t.same(outcomes, [true, true, true, false, false, true, false, true, true, true, false])
+})
+
+tap.test('the rate limiter uses bounded memory for any number of clients', async t => {
+  const limiter = new RateLimiter(3)
+  for (let index = 0; index < 2 * maxRateLimitClients; index++) limiter.tryAcquire(`${index}`, 0)
+  t.equal(limiter.clientCount, maxRateLimitClients)
+})
+
+tap.test('a client is its IPv4 address or its IPv6 network, however that is written', async t => {
   const [firstKey, ...otherKeys] = ['2001:db8::1', '2001:DB8:0:0:ffff::', '[2001:db8::2]:443'].map(getClientKey)
   t.same(otherKeys, [firstKey, firstKey], 'IPv6 addresses are grouped by network')
   t.not(getClientKey('2001:db8:0:1::1'), firstKey)
@@ -113,13 +121,13 @@ tap.test('on loopback, an unknown host name is rejected unless the owner allows 
 
 tap.test('an unknown host name is also rejected on the default port, regardless of earlier requests', async t => {
   const isAllowed = createHostValidator([])
-  const index = (localAddress: string, localPort: number) => ({ localAddress, localPort }) as Socket
-  t.equal(isAllowed('other.example', index('127.0.0.1', 80)), false)
-  t.equal(isAllowed('other.example', index('192.168.1.5', 80)), true, 'from the network')
-  t.equal(isAllowed('other.example', index('127.0.0.1', 80)), false, 'and then from this machine')
-  t.equal(createHostValidator([])('other.example', index('127.0.0.1', 8080)), true, 'a proxy names its own port')
+  const createSocket = (localAddress: string, localPort: number) => ({ localAddress, localPort }) as Socket
+  t.equal(isAllowed('other.example', createSocket('127.0.0.1', 80)), false)
+  t.equal(isAllowed('other.example', createSocket('192.168.1.5', 80)), true, 'from the network')
+  t.equal(isAllowed('other.example', createSocket('127.0.0.1', 80)), false, 'and then from this machine')
+  t.equal(createHostValidator([])('other.example', createSocket('127.0.0.1', 8080)), true, 'a proxy names its own port')
 
-  const secure = Object.assign(index('127.0.0.1', 443), { encrypted: true })
+  const secure = Object.assign(createSocket('127.0.0.1', 443), { encrypted: true })
   t.equal(isAllowed('other.example', secure), false)
   t.equal(isAllowed('localhost', secure), true)
 })
@@ -140,7 +148,7 @@ tap.test('one IP address cannot take all connections, unless it is a trusted pro
   const { port } = server.address() as AddressInfo
   const open = new Set<Socket>()
 
-  const come = async (address: string) => {
+  const connectFrom = async (address: string) => {
     clientAddress = address
     const socket = connect(port, '127.0.0.1')
     open.add(socket)
@@ -148,12 +156,12 @@ tap.test('one IP address cannot take all connections, unless it is a trusted pro
     await once(server, 'connection')
   }
 
-  for (let index = 0; index < 5; index++) await come('192.0.2.1')
+  for (let index = 0; index < 5; index++) await connectFrom('192.0.2.1')
   await waitFor('the last two are closed', () => open.size === 3)
-  await come('192.0.2.2')
+  await connectFrom('192.0.2.2')
   for (const socket of open) socket.destroy()
   await waitFor('all have left', () => open.size === 0)
-  for (let index = 0; index < 7; index++) await come('192.0.2.3')
+  for (let index = 0; index < 7; index++) await connectFrom('192.0.2.3')
   await waitFor('the last is closed', () => open.size === 6)
   for (const socket of open) socket.destroy()
 })

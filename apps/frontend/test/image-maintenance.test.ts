@@ -150,3 +150,20 @@ t.test('an image that was marked while the clock was ahead gets a new grace peri
   await sweepAfter(unusedImageGraceMs)
   t.notOk(images.describe(id))
 })
+
+t.test('more images than one log entry covers are all measured, marked and deleted', async t => {
+  const { log, records, listings, maintenance, sweepAfter } = await setUp(t)
+  const names = Array.from({ length: 51 }, (_, index) => `LP-${index}`)
+  await records.write(names.map(name => ({ path: getImagePath(getPictureId(name)), body: png })))
+  listings.push({ images: [], variants: names.map(name => ({ name })) })
+
+  await maintenance.measure()
+  await sweepAfter(0)
+  t.strictSame(
+    log.entries.slice(1).map(writes => writes.length),
+    [50, 1, 50, 1],
+  )
+
+  await sweepAfter(unusedImageGraceMs)
+  t.strictSame([...log.records.keys()], [])
+})

@@ -19,19 +19,20 @@ tap.test('downloads of old lists are aborted to make room for new ones', async t
   const tracker = new ListDownloadTracker()
   const aborted: number[] = []
 
-  const read = (list: Buffer, name: number) =>
+  const download = (list: Buffer, number: number) =>
     tracker.scheduleSend(
       list,
-      createResponse().once('close', () => aborted.push(name)),
+      createResponse().once('close', () => aborted.push(number)),
     )
 
+  // The limit of 48 MiB fits two of these.
   const [first, second, third] = [20, 20, 20].map(size => Buffer.alloc(size * 1024 * 1024)) as [Buffer, Buffer, Buffer]
-  for (const [name, list] of [first, first, second].entries()) await read(list, name)
+  for (const [number, list] of [first, first, second].entries()) await download(list, number)
   t.same(aborted, [])
 
-  await read(third, 3)
+  await download(third, 3)
   t.same(aborted, [0, 1])
-  await read(second, 4)
+  await download(second, 4)
   t.same(aborted, [0, 1], 'a list that is already being sent uses no extra memory')
 })
 
@@ -48,16 +49,16 @@ tap.test('an IP address can download a limited number of large lists and any num
   t.doesNotThrow(() => tracker.startDownload('a', createResponse()))
 })
 
-tap.test('a client that disconnects before its list is ready uses no memory', async t => {
+tap.test('a client that disconnects before its createList is ready uses no memory', async t => {
   const tracker = new ListDownloadTracker()
-  const list = () => Buffer.alloc(20 * 1024 * 1024)
+  const createList = () => Buffer.alloc(20 * 1024 * 1024)
   const reader = createResponse()
-  await tracker.scheduleSend(list(), reader)
+  await tracker.scheduleSend(createList(), reader)
 
-  for (let left = 0; left < 3; left++) {
+  for (let count = 0; count < 3; count++) {
     const disconnected = createResponse()
     disconnected.destroy()
-    await tracker.scheduleSend(list(), disconnected)
+    await tracker.scheduleSend(createList(), disconnected)
   }
 
   t.equal(reader.closed, false)

@@ -58,6 +58,14 @@ t.test('pages are full, and `next` gives no hidden listing away', async t => {
   t.strictSame(summarize(await editors.list({ limit: 2 })), { ids: ['a', 'b'], next: 'b' })
 })
 
+t.test('a page has 100 listings by default', async t => {
+  const ids = Array.from({ length: 101 }, (_, index) => `item-${100 + index}`)
+  const { customers } = await createShop(t, ids)
+
+  t.strictSame(summarize(await customers.list({})), { ids: ids.slice(0, 100), next: 'item-199' })
+  t.strictSame(summarize(await customers.list({ after: 'item-100' })), { ids: ids.slice(1), next: null })
+})
+
 t.test('customers see no trace of an inactive variant, and nothing that only serves editing', async t => {
   const { catalog, listings, images, customers, editors } = await createShop(t, ['red', 'secret'])
   await listings.editor.setSkuDescription('red', 'Bright')

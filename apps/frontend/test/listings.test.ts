@@ -10,6 +10,7 @@ import { createImage } from '../../../test/support/store/store-setup.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { compareOptionValues } from '../src/store/listings/size-order.ts'
+import { groupByTitle } from '../src/store/listings/title-groups.ts'
 import { encodeListEnding, StorefrontList } from '../src/store/storefront/storefront-list.ts'
 import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
 import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
@@ -112,7 +113,7 @@ t.test('a product is a listing of its own, with an id that never changes', async
 
   const [{ listings }, other] = await Promise.all([start(), start({ number: 2 })])
   const ids = names.map(name => listings.findBySku(name)?.id ?? '')
-  t.equal(listings.count, names.length + 3, 'a new store groups nothing by title')
+  t.equal(listings.count, names.length + Object.keys(shirts).length, 'a new store groups nothing by title')
   t.equal(new Set(ids).size, names.length)
   t.match(ids, ['mug', /^mug-\w{8}$/, /^a-b-\w{8}$/, 'a-b', /^product-\w{8}$/, /^product-/, 'constructor', /^proto-/])
 
@@ -271,7 +272,7 @@ t.test('browsing follows the change feed', async t => {
   catalog.put('L', { price: 12 })
   catalog.put('pin', { quantity: 0 })
   t.strictSame(browse(), ['shirt', 'cap', 'pin'], 'what is sold out comes last')
-  t.match(listings.browse().tiles[0], { available: 11, price: 10.95, maxPrice: 12, variantCount: 3 })
+  t.match(listings.browse().tiles[0], { available: 5 + 1 + 5, price: 10.95, maxPrice: 12, variantCount: 3 })
   t.equal(catalog.listCount, 1, 'the catalog is read only once')
 
   for (const name of ['S', 'M']) catalog.put(name, { quantity: 0 })
@@ -334,7 +335,8 @@ t.test('an older store keeps its groups, during and after the upgrade, and is gr
     second: 'Artist - Second Album',
     poster: 'Poster, signed',
   })
-  for (let index = 0; index < 600; index++) catalog.put(`Pair ${index >> 1}, ${index % 2}`)
+  const pairCount = 300
+  for (let index = 0; index < 2 * pairCount; index++) catalog.put(`Pair ${index >> 1}, ${index % 2}`)
 
   log.maxEntries = 0
   const dataDirectory = createOlderStore({ L: 'Cotton', S: 'Cotton', first: 'Debut', second: 'Sequel' }, 'L')
@@ -347,11 +349,11 @@ t.test('an older store keeps its groups, during and after the upgrade, and is gr
     variants: [{ image: null }, { image: { id: String } }],
     images: { length: 1 },
   })
-  t.equal(listings.count, 303)
+  t.equal(listings.count, pairCount + 3, 'the pairs, the shirt, the artist and the poster')
 
   log.maxEntries = Number.POSITIVE_INFINITY
   await waitFor('the groups', () => shared.records.get(recordPaths.listingState)?.value === 'grouped')
-  t.equal(listings.listSaved().length, 302)
+  t.equal(listings.listSaved().length, pairCount + 2, 'the poster is no group')
   t.strictSame(
     listings.all().map(({ id, title, image }) => [id, title, image?.id]),
     duringUpgrade.tiles.map(({ id, title, image }) => [id, title, image?.id]),
@@ -364,7 +366,7 @@ t.test('an older store keeps its groups, during and after the upgrade, and is gr
   const restarted = await start({ dataDirectory: createOlderStore({}, 'L') })
   await restarted.listings.editor.saveTitleGroups()
   t.match(await restarted.listings.get('second'), { title: 'Artist - Second Album', description: 'Sequel' })
-  t.equal(restarted.listings.count, 305)
+  t.equal(restarted.listings.count, pairCount + 5, 'the pairs, the shirt, two albums and two posters')
 })
 
 t.test('sizes and amounts are sorted as customers expect', async t => {
@@ -458,4 +460,70 @@ t.test("a saved listing that can't be read back isn't reported as unprocessed", 
   const { listings } = await createShop(t, shirts).start()
   listings.directory.describe = () => Promise.reject(new BazaarError('OVERLOADED', 'busy'))
   await t.rejects(listings.editor.create(withSizes('Shirt', 'S')), { reason: 'NO_QUORUM' })
+})
+
+const createNames = (count: number) => Array.from({ length: count }, (_, index) => `item-${100 + index}`)
+const withoutTitles = (names: string[]) => Object.fromEntries(names.map(name => [name, undefined]))
+
+t.test('browsing shows 24 listings per page', async t => {
+  const names = createNames(25)
+  const { listings } = await createShop(t, withoutTitles(names)).start()
+  const browse = (page: number) => {
+    const { tiles, ...counts } = listings.browse({ page })
+    return { ids: tiles.map(({ id }) => id), ...counts }
+  }
+
+  t.strictSame(browse(1), { ids: names.slice(0, 24), total: 25, page: 1, pageCount: 2 })
+  t.strictSame(browse(2), { ids: names.slice(24), total: 25, page: 2, pageCount: 2 })
+  t.strictSame(browse(3).ids, [])
+})
+
+t.test("a deleted or emptied listing's link follows only its first ten SKUs", async t => {
+  const names = createNames(11)
+  const { log, start } = createShop(t, withoutTitles(names))
+  const { editor } = (await start()).listings
+  await editor.create(withSizes('Shirt', ...names))
+  await editor.saveAll([{ id: 'tee', ...withSizes('Tee', ...names) }])
+  await editor.remove('tee')
+
+  for (const id of ['shirt', 'tee']) {
+    t.strictSame(JSON.parse(log.records.get(recordPaths.listings + id).value), { movedTo: names.slice(0, 10) }, id)
+  }
+})
+
+t.test('at most 32 listing changes wait for their turn', async t => {
+  const { editor } = (await createShop(t, { mug: 'Mug' }).start()).listings
+  const waiting = Promise.all(Array.from({ length: 32 }, () => editor.update('mug', {})))
+  await t.rejects(editor.update('mug', {}), { reason: 'OVERLOADED' })
+
+  await waiting
+  t.equal((await editor.update('mug', { title: 'Cup' })).title, 'Cup')
+})
+
+t.test("an older store's group is split after 250 variants, and a single product that is left stays out", async t => {
+  const countVariants = (count: number) => {
+    const products = createNames(count).map(name => ({ name, title: `Bead, ${name}` }))
+    return groupByTitle(products, () => false).map(({ id, variants }) => [id, variants.length, variants[0].name])
+  }
+
+  t.strictSame(countVariants(251), [['bead', 250, 'item-100']])
+  t.strictSame(countVariants(252), [
+    ['bead', 250, 'item-100'],
+    ['bead-2', 2, 'item-350'],
+  ])
+})
+
+t.test("an older store's descriptions are imported 15 at a time", async t => {
+  const names = createNames(16)
+  const texts = Object.fromEntries(names.map(name => [name, `About ${name}`]))
+  const { log, start } = createShop(t, withoutTitles(names))
+  const { descriptions } = await start({ dataDirectory: createOlderStore(texts, names[0]) })
+  await waitFor('the import', () => log.records.has(recordPaths.storeSettings))
+
+  const imports = log.entries.filter(([{ path }]) => path.startsWith(recordPaths.descriptions))
+  t.strictSame(
+    imports.map(writes => writes.length),
+    [15, 1],
+  )
+  t.strictSame(Object.fromEntries(names.map(name => [name, descriptions.get(name)])), texts)
 })

@@ -5,6 +5,7 @@ import { listLostRecordAlerts, lossNoticeMs } from '../src/alerts/lost-record-al
 import { BuyerDirectory } from '../src/orders/buyers/buyer-directory.ts'
 import { createSnapshotWrites } from '../src/store/storage/store-records.ts'
 import { FakeProductCatalog } from './fixtures/fake-product-catalog.ts'
+import { FakeRecords } from './fixtures/fake-records.ts'
 import { FakeRecordLog, startStoreServer } from './fixtures/store-servers.ts'
 
 async function createShop(t: Test) {
@@ -102,4 +103,21 @@ t.test('a store without its settings and secrets closes, and still knows its pay
   await shared.records.write(await createSnapshotWrites(shared, store.snapshot.versions, store.settings, secrets))
   await store.waitUntilLoaded()
   t.strictSame([store.exists, store.secrets, listAlerts()], [true, secrets, []])
+})
+
+t.test('the alert about a lost image names at most ten listings', async t => {
+  const records = new FakeRecords()
+  const path = `${recordPaths.imageUploads}photo`
+  await records.write([{ path: recordPaths.bodyLosses + path, value: '{"at":0}' }])
+  const useImageIn = async (titles: string) => {
+    const toWrite = title => ({
+      path: recordPaths.listings + title,
+      value: JSON.stringify({ title, images: ['photo'] }),
+    })
+    await records.write([...titles].map(toWrite))
+    return listLostRecordAlerts(records, 0).map(({ subject }) => subject)
+  }
+
+  t.strictSame(await useImageIn('ABCDEFGHIJ'), ['A, B, C, D, E, F, G, H, I, J'])
+  t.strictSame(await useImageIn('K'), ['A, B, C, D, E, F, G, H, I, J, …'])
 })

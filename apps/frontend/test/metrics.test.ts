@@ -5,7 +5,7 @@ import { BackupTracker } from '../src/cluster/backup-tracker.ts'
 import { registerMaintenanceMetrics } from '../src/cluster/metrics.ts'
 import { ownerHeaders, setUpFrontend } from './fixtures/frontend.ts'
 
-tap.test('metrics from all processes are merged, and an unresponsive process is reported as down', async t => {
+tap.test('metrics from all processes are merged, and a process counts as down while it is silent', async t => {
   const { cluster, app, get } = await setUpFrontend(t)
   await app.listen({ port: 0, host: '127.0.0.1' })
   const { port } = app.server.address() as { port: number }
@@ -55,6 +55,12 @@ tap.test('metrics from all processes are merged, and an unresponsive process is 
     processes.map(name => `bazaar_process_up{process="${name}"} ${/order-[23]|frontend/.test(name) ? 1 : 0}`),
   )
   t.same(first, second)
+
+  await cluster.peer('order-1').start()
+  cluster.peer('catalog-1').isPaused = false
+  const recovered = await fetchMetrics()
+  t.same(getUpSamples(recovered), getUpSamples(allLines))
+  t.ok(recovered.includes(`bazaar_term{process="order-1"} ${cluster.term}`))
 })
 
 tap.test("the backup metric counts another server's backup", async t => {

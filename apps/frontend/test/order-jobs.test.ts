@@ -1,6 +1,9 @@
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { CatchUp } from '../src/store/payments/catch-up.ts'
 import { OrderJobs } from '../src/store/payments/order-jobs.ts'
+import { OrderRebuilder } from '../src/store/payments/order-rebuilder.ts'
+import { Reconciler } from '../src/store/payments/reconciler.ts'
 import { TestOrders } from '../src/store/payments/test-orders.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
 
@@ -106,5 +109,103 @@ t.test('what a clock that was ahead has dated keeps no items reserved, and a pen
   t.strictSame(await runAfter(0), [], 'a server with another clock may be opening the session right now')
   t.strictSame([await runAfter(300_000), await runAfter(1)], [[], ['cancel 1']])
   orders.shift()
-  t.strictSame([await runAfter(599_998), await runAfter(1)], [[], ['settle 2']])
+
+  // The payment window of 900,000 ms counts from the first run, and 300,001 ms of it have passed.
+  t.strictSame([await runAfter(900_000 - 300_001 - 1), await runAfter(1)], [[], ['settle 2']])
+})
+
+const countTo = (count: number) => Array.from({ length: count }, (_, index) => index + 1)
+
+/** Creates a reconciler for paid orders with the numbers from 1, of which Stripe has the first `sessionCount`. */
+function setUpReconciler(orderCount: number, sessionCount: number) {
+  const orders = countTo(orderCount).map(number => ({
+    number,
+    key: 'store cart',
+    payment: { sessionId: `cs_${number}`, status: 'paid', isTest: false },
+  }))
+  const steps: string[] = []
+  function* listSessions() {
+    for (const number of countTo(sessionCount)) {
+      steps.push(`list ${number}`)
+      yield { id: `cs_${number}`, status: 'paid', refunded: 0 }
+    }
+  }
+
+  const reconciler = new Reconciler({
+    account: { currency: 'EUR', stripe: { isTest: false, listSessions, readPayment: async () => null } },
+    orders: {
+      listSince: () => orders,
+      findByStripeId: async id => orders.find(({ payment }) => payment.sessionId === id),
+    },
+    checkoutImport: { save: async ({ number }) => steps.push(`save ${number}`) },
+    catchUp: { run: async () => 0 },
+    feed: { drain() {} },
+    rebuilder: { lostSessionIds: [] },
+    records: new FakeRecords(),
+    now: () => 0,
+  })
+  return { reconciler, steps }
+}
+
+t.test('reconciliation saves missing buyers 100 at a time, and then the rest', async t => {
+  const { reconciler, steps } = setUpReconciler(101, 101)
+  const fullBatch = ['list', 'save'].flatMap(step => countTo(100).map(number => `${step} ${number}`))
+
+  t.strictSame(await reconciler.reconcile(), { checked: 101, updated: 0, rebuilt: 0 })
+  t.strictSame(steps, [...fullBatch, 'list 101', 'save 101'])
+})
+
+t.test('the first 200 paid orders that Stripe has no payment for have an alert', async t => {
+  const { reconciler } = setUpReconciler(202, 1)
+  await reconciler.reconcile()
+
+  t.strictSame(
+    reconciler.alerts.map(({ order }) => order),
+    countTo(201).slice(1),
+  )
+})
+
+t.test('200 lost payments are listed, and a full list holds back every product', async t => {
+  const readPayment = async (id: string) => ({
+    session: { id, status: 'paid', total: 100, refunded: 0, metadata: { shop: 'own' } },
+    lines: [{ name: null }],
+    disputes: [],
+  })
+  const rebuilder = new OrderRebuilder({
+    account: { currency: 'EUR', stripe: { readPayment }, isOwnShopTag: () => true },
+    orders: { findByStripeId: async () => null },
+    positions: { hasNewDataLoss: async () => false },
+    records: new FakeRecords(),
+    now: () => 0,
+  })
+  const ids = countTo(201).map(number => `cs_${number}`)
+
+  for (const id of ids.slice(0, 199)) await rebuilder.rebuild(id)
+  t.equal(rebuilder.isOwed('LP'), false)
+
+  for (const id of ids.slice(199)) await rebuilder.rebuild(id)
+  t.strictSame([rebuilder.lostSessionIds, rebuilder.isOwed('LP')], [ids.slice(0, 200), true])
+})
+
+t.test("before the audit's window, the search for lost payments ends at 100 foreign sessions in a row", async t => {
+  const auditStart = 1000
+  const countRebuilt = (foreignCount: number, createdAt: number) => {
+    const foreign = countTo(foreignCount).map(number => ({ id: `cs_${number}`, createdAt, metadata: {} }))
+    const own = { id: 'cs_own', createdAt, metadata: { shop: 'own' } }
+    const listUnexpandedSessions = (status: string) => (status === 'open' ? [] : [...foreign, own, ...foreign, own])
+
+    return new CatchUp({
+      account: { stripe: { listUnexpandedSessions } },
+      orders: { listActive: () => [], findByStripeId: async () => null },
+      rebuilder: { lostSessionIds: [], expectsOrder: session => session === own, rebuild: async () => true },
+      positions: { isLoaded: true },
+      testOrders: { voidIfDue() {} },
+      feed: { drain() {} },
+      getAuditStart: () => auditStart,
+    }).run()
+  }
+
+  t.equal(await countRebuilt(99, auditStart - 1), 2)
+  t.equal(await countRebuilt(100, auditStart - 1), 0)
+  t.equal(await countRebuilt(100, auditStart), 2)
 })

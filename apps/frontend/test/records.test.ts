@@ -178,6 +178,9 @@ t.test('a body is never older than the cache says', async t => {
 
   second.error = new ConnectionError('connection refused')
   await Promise.all([t.rejects(store.readBody('a'), { reason: 'NO_QUORUM' }), clock.advance(11_000)])
+
+  second.error = null
+  t.equal((await store.readBody('a'))?.bytes.toString(), 'v2', 'the current replica is back')
 })
 
 function setUpRunner(t: Test) {

@@ -6,6 +6,7 @@ import Fastify from 'fastify'
 import t, { type Test } from 'tap'
 import { waitFor } from '../../../test/support/wait.ts'
 import { salesRoutes } from '../src/orders/routes/sales.ts'
+import { SalesTotals } from '../src/orders/sales-totals.ts'
 
 const paymentsPerPage = 1000
 
@@ -58,6 +59,8 @@ t.test('one response has the payments and the totals of all pages', async t => {
     payments.map(({ order, country }: { order: number; country: string }) => `${order} ${country}`).join(),
     Array.from({ length: 3000 }, (_, order) => `${order} DE`).join(),
   )
+
+  // Each of the three pages sells 1,000 units at 0.10, and has one return, one refund and one adjustment of 0.10.
   t.has(totals, { total: 300, refund: 0.3, refunded: 0.3, charged: 300.3, extras: [{ title: 'Post', total: 0.3 }] })
   t.same(totals.data, [{ name: 'Tux', sold: 3000, returned: 3, total: 300, refund: 0.3 }])
 })
@@ -104,3 +107,18 @@ for (const query of ['', '&payments=true']) {
     t.equal(lastPage, 1)
   })
 }
+
+t.test('a report lists the 50 largest adjustments of all pages, and adds up the rest', async t => {
+  const coupons = Array.from({ length: 50 }, (_, index) => ({ title: `Coupon ${index}`, total: index - 100 }))
+  const totals = new SalesTotals()
+  totals.add({
+    sales: [],
+    extras: [...coupons, { title: 'Post', total: 40 }, { title: 'Tip', total: 3 }],
+    otherExtras: 1,
+  })
+  totals.add({ sales: [], extras: [{ title: 'Post', total: 70 }], otherExtras: 2 })
+
+  const { extras, otherExtras } = totals.summarize()
+  t.strictSame(extras, [{ title: 'Post', total: 40 + 70 }, ...coupons.slice(0, 49)])
+  t.equal(otherExtras, coupons[49].total + 3 + 1 + 2, 'the smallest coupon, the tip, and what the pages left unlisted')
+})

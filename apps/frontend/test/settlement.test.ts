@@ -195,7 +195,7 @@ testRows("Stripe's amounts", [
   [
     'a discount is an adjustment',
     held,
-    createSnapshot({ total: 2167, discount: 333 }, { lines: [{ ...mugs, total: 1667 }] }),
+    createSnapshot({ total: 2500 - 333, discount: 333 }, { lines: [{ ...mugs, total: 2000 - 333 }] }),
     update({ ...charged, amount: 21.67, lineTotals: [16.67] }, place({ title: 'Discount', price: -3.33 })),
   ],
   [
@@ -207,7 +207,10 @@ testRows("Stripe's amounts", [
   [
     'exclusive tax is an adjustment',
     held,
-    createSnapshot({ total: 2706, tax: 206 }, { lines: [{ ...mugs, total: 2165, tax: 165, isTaxIncluded: false }] }),
+    createSnapshot(
+      { total: 2500 + 206, tax: 206 },
+      { lines: [{ ...mugs, total: 2000 + 165, tax: 165, isTaxIncluded: false }] },
+    ),
     update(
       { ...charged, amount: 27.06, tax: 2.06, lineTotals: [21.65], lineTaxes: [1.65] },
       place({ title: 'Tax', price: 2.06 }),

@@ -8,6 +8,7 @@ import {
   readTokenChanges,
   readTokens,
   removeToken,
+  replaceTokens,
   rotateToken,
   type StoredWebhook,
   saveOrderAccessRequest,
@@ -194,9 +195,14 @@ t.test("a server that can't reach the records rejects only the sessions that it 
   await first.sessions.revoke(({ digest }) => digest === hashToken(ended))
   await first.access.publish()
 
+  const { refresh } = records
   records.refresh = () => Promise.reject(new BazaarError('NO_QUORUM', 'this node is cut off'))
   t.strictSame([await use(active), await use(ended)], [undefined, 'UNAUTHORIZED'])
   t.strictSame([await use('new'), await signIn('new')], ['NO_QUORUM', 'NO_QUORUM'])
+
+  records.refresh = refresh
+  const code = await first.sessions.createInvitation(ownerLink)
+  t.strictSame([await use('new'), await signIn(code)], ['UNAUTHORIZED', undefined], 'once it reaches them again')
 })
 
 t.test("a server that hasn't loaded the records doesn't call an unknown session or link invalid", async t => {
@@ -268,6 +274,48 @@ t.test('only the oldest tombstones beyond the limit are deleted, and never a tok
   await new TokenSync(first.shared, first.dataDirectory).push()
   const path = `${recordPaths.tokens}old-0`
   t.strictSame(writes.args(), [[[{ path, ifVersion: records.get(path)?.version }]]])
+})
+
+t.test('more tokens than fit in one log entry are all shared', async t => {
+  const records = new FakeRecords()
+  await records.write([{ path: recordPaths.location, value: 'directory 1' }])
+  const dataDirectory = createTempDirectory()
+  const tokens = Array.from({ length: 51 }, (_, index) => ({
+    name: `erp-${index}`,
+    may: ['read'],
+    digest: `${index}`,
+    since: 0,
+  }))
+  await replaceTokens(dataDirectory, () => tokens)
+
+  const writes = t.capture(records, 'write', records.write)
+  await new TokenSync({ records }, dataDirectory).push()
+  t.strictSame(
+    writes.args().map(([entry]) => entry.length),
+    [50, 1],
+  )
+  t.equal(records.list(recordPaths.tokens).length, tokens.length)
+})
+
+t.test('more sessions than are written or read at once all reach the other server', async t => {
+  const { records, first, second } = await startServers()
+  const secrets = Array.from({ length: 17 }, (_, index) => `secret ${index}`)
+  await first.sessions.update(file => {
+    file.hasChanged = true
+    for (const id of secrets) {
+      file.sessions.push({ id, digest: hashToken(id), of: hashToken('owner'), name: null, since: Date.now() })
+    }
+  })
+
+  const writes = t.capture(records, 'write', records.write)
+  await new SessionSync(first.shared, first.dataDirectory).push()
+  t.strictSame(
+    writes.args().map(([entry]) => entry.length),
+    [16, 1],
+  )
+
+  await second.access.refresh()
+  t.strictSame(secrets.filter(second.isValid), secrets)
 })
 
 t.test('--orders overrides the record, unless it was only inherited from another node', async t => {

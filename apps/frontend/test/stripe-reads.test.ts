@@ -88,6 +88,20 @@ t.test('only reads that reach the account count, even before they are saved', as
   t.notOk(allowance.hasSpareReads)
 })
 
+t.test('reads are saved 25 at a time', async t => {
+  const records = new FakeRecords()
+  const allowance = new ReadAllowance(records, () => 0)
+  const savedAfter: number[] = []
+
+  for (let readCount = 1; readCount <= 51; readCount++) {
+    const { index } = records
+    allowance.observeResponse('Events: Read', null)
+    await allowance.saveIfDue()
+    if (records.index > index) savedAfter.push(readCount)
+  }
+  t.strictSame(savedAfter, [25, 50])
+})
+
 t.test(
   'requests are spaced out, urgent ones go first, the longest backoff counts, and the queue is limited',
   async t => {
@@ -97,7 +111,9 @@ t.test(
     limiter.backOff(1000)
     limiter.backOff(10)
     await clock.advance(5000)
-    t.strictSame(await Promise.all(startTimes), [0, 1100, 1050])
+
+    // The first starts at once. The others follow the backoff, 50 ms apart.
+    t.strictSame(await Promise.all(startTimes), [0, 1000 + 2 * 50, 1000 + 50])
 
     for (let count = 0; count <= 5000; count++) void limiter.waitForTurn(false)
     await t.rejects(limiter.waitForTurn(true), { reason: 'OVERLOADED' })

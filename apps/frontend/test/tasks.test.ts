@@ -99,6 +99,8 @@ t.test('a task that follows changes runs after a change, a failure, or its due t
 
   change()
   await clock.advance(60_000)
+
+  // After the change come the retry pause, the 3 s that the third run asks for, and the shortest pause between runs.
   t.same(runTimes, [0, 10_000, 10_500, 13_500, 13_700], "a change during a run isn't lost")
 
   shutdown.abort()
@@ -145,6 +147,7 @@ t.test('a conflict is retried on fresh data, up to a limit, and other errors are
     retryOnConflict(source, () => Promise.reject(conflict)),
     { reason: 'OVERLOADED' },
   )
+  t.equal(refreshCount, 2 + 39, 'there are 40 attempts')
 })
 
 t.test("an unexpected error while a refund is sent is logged, and doesn't end the process", async t => {

@@ -139,3 +139,13 @@ await t.test('a locked webhook is listed, and left alone until its owner removes
   t.strictSame(mergeWebhooks(createCopy('a'), shared).locked, [], 'a server with a working copy can still call it')
   t.strictSame(share({ webhooks: [], removals: [{ id: 'a' }] }, shared).webhooks, [])
 })
+
+await t.test('a working copy keeps the newest 100 shared removals, and every one that is not shared yet', async t => {
+  const removals = Array.from({ length: 102 }, (_, index) => ({ id: `removed-${index}` }))
+  const merged = mergeWebhooks({ webhooks: [], removals }, { webhooks: [], removals: removals.slice(1) })
+
+  t.strictSame(
+    merged.removals.map(({ id }) => ({ id })),
+    removals.toSpliced(1, 1),
+  )
+})
