@@ -21,9 +21,9 @@ t.test('in a rush, the whole list is loaded at most four times a minute', async 
   let listLoads = 0
   globalThis.fetch = async url => {
     const { pathname, searchParams } = new URL(String(url), location.href)
-    if (pathname === '/page/changes')
+    if (pathname === '/north/page/changes')
       return Response.json({ data: { index: ++index, history: 0, restores: 1, buyerPages: [] } })
-    if (pathname === '/events/orders') {
+    if (pathname === '/north/events/orders') {
       return Response.json({ data: Array(Number(searchParams.get('limit'))).fill({}), next: index })
     }
 

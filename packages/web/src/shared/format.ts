@@ -1,6 +1,9 @@
 import { language } from './i18n.ts'
 
-const integerFormatter = new Intl.NumberFormat(language)
+/** By default, `Intl` puts a minus sign before -0, such as -3 × 0, and before anything that rounds to it. */
+const unsignedZero = { signDisplay: 'negative' } as const
+
+const integerFormatter = new Intl.NumberFormat(language, unsignedZero)
 
 export const formatInteger = (number: number): string => integerFormatter.format(Math.round(number))
 
@@ -21,7 +24,7 @@ export function getCurrencyFormatter(
 
   const twoDecimals = { minimumFractionDigits: 2, maximumFractionDigits: 2 }
   const options = currency === '' ? twoDecimals : ({ style: 'currency', currency, currencyDisplay } as const)
-  const formatter = new Intl.NumberFormat(language, options)
+  const formatter = new Intl.NumberFormat(language, { ...options, ...unsignedZero })
   currencyFormatters.set(key, formatter)
   return formatter
 }

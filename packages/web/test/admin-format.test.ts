@@ -1,0 +1,143 @@
+import './fixtures/browser-globals.ts'
+import t from 'tap'
+import { explainBackupFailure, findBucketErrors } from '../src/admin/settings/backups/backup-problems.ts'
+import { detectProvider } from '../src/admin/settings/backups/providers.ts'
+import { explainMailError } from '../src/admin/settings/email/mail-errors.ts'
+import {
+  formatCountdown,
+  formatCurrency,
+  formatDateTime,
+  formatElapsedTime,
+  formatLongDate,
+  formatPlainAmount,
+  formatShortDate,
+  formatSignedInteger,
+  getCurrencySymbol,
+  toShopDate,
+} from '../src/admin/state/format.ts'
+import { clusterStatus, shopTimeZone } from '../src/admin/state/shop-state.ts'
+import { listCountries } from '../src/admin/ui/addresses.ts'
+import { formatStorePrice, storefrontInfo } from '../src/storefront/state/store-info.ts'
+import { openAdmin } from './fixtures/admin.ts'
+
+t.beforeEach(() => openAdmin())
+
+t.test("a timestamp's date is the one in the shop's time zone", async t => {
+  const aroundMidnight = ['2026-12-20T10:59:59.999Z', '2026-12-20T11:00:00.000Z']
+  t.strictSame([...aroundMidnight, null].map(toShopDate), ['2026-12-20', '2026-12-21', ''])
+})
+
+t.test("a time includes its date unless it's from the shop's today", async t => {
+  t.match(formatDateTime('2026-12-20T11:05:00Z'), /^12:05\sAM$/)
+  t.match(formatDateTime('2026-12-20T10:55:00Z'), /^Dec 20\D+11:55\sPM$/)
+  t.equal(formatDateTime(null), '')
+})
+
+t.test("dates are named relative to the shop's today, and have a year only if it's another one", async t => {
+  t.strictSame(['2026-12-21', '2026-12-20', '2026-12-19', '2025-12-21', ''].map(formatLongDate), [
+    'Today, December 21',
+    'Yesterday, December 20',
+    'Saturday, December 19',
+    'Sunday, December 21, 2025',
+    'Date not recorded',
+  ])
+  t.strictSame(['2026-12-21', '2026-12-20', ''].map(formatShortDate), ['today', 'Sun, Dec 20', ''])
+})
+
+t.test("the time zone is the leader's chosen one, or else that of any replica that is up", async t => {
+  const chosenZone = { name: 'Asia/Tokyo', since: 5, before: 'UTC' }
+  const replicas = [{ role: 'down' }, { role: 'follower', zone: 'Europe/Berlin' }]
+
+  clusterStatus.value = { replicas: [...replicas, { role: 'leader', zone: 'UTC', chosenZone }] } as never
+  t.strictSame(shopTimeZone.value, chosenZone)
+  clusterStatus.value = { replicas } as never
+  t.equal(shopTimeZone.value, 'Europe/Berlin')
+})
+
+t.test("amounts have the symbol and the decimals of the shop's currency", async t => {
+  const format = (currency: string) => {
+    openAdmin({ currency })
+    return [formatCurrency(-1234.6), formatPlainAmount(-1234.6), getCurrencySymbol()]
+  }
+
+  t.strictSame(format('EUR'), ['−€1,234.60', '−1,234.60', '€'])
+  t.strictSame(format('JPY'), ['−¥1,235', '−1,235', '¥'])
+  t.strictSame(format(''), ['−1,234.60', '−1,234.60', ''])
+})
+
+t.test("zero never has a minus sign, even as a free product's shortfall or after rounding", async t => {
+  storefrontInfo.value = { currency: 'EUR' } as never
+
+  for (const amount of [-3 * 0, -0.004]) {
+    const formats = [formatPlainAmount, formatCurrency, formatStorePrice, formatSignedInteger]
+    t.strictSame(
+      formats.map(format => format(amount)),
+      ['0.00', '€0.00', '€0.00', '0'],
+    )
+  }
+  t.strictSame([-1, 0, 1200].map(formatSignedInteger), ['−1', '0', '+1,200'])
+})
+
+t.test('a longer duration is shown with less precision', async t => {
+  const durations = [9.94, 10, 99, 100, 9990, 10_000]
+  t.strictSame(durations.map(formatElapsedTime), ['9.9 ms', '10 ms', '99 ms', '0.10 s', '9.99 s', '10.0 s'])
+})
+
+t.test('a countdown has no leading zeros, and stops at zero', async t => {
+  const seconds = [3661, 870, 65, -1, Number.NaN]
+  t.strictSame(
+    seconds.map(count => formatCountdown(count * 1000)),
+    ['01:01:01', '14:30', '1:05', '0:00', '0:00'],
+  )
+})
+
+t.test('countries are listed by name, without groups or outdated codes', async t => {
+  const wanted = ['AT', 'CH', 'DE', 'EU', 'GB', 'UK', 'ZZ', 'AA']
+  t.strictSame(
+    listCountries().filter(code => wanted.includes(code)),
+    ['AT', 'DE', 'CH', 'GB'],
+  )
+})
+
+t.test("a mail server's error is explained at the field that most likely causes it", async t => {
+  for (const [report, field, message] of [
+    ['the account has reached its sending limit', 'from', /^This account has reached/],
+    ["it can't send from its address", 'from', /^mail\.example doesn’t let this account/],
+    ['the server rejected the recipient', 'from', /^mail\.example rejected your contact email/],
+    ['the shop is paused', 'from', /^This shop is paused/],
+    ['timeout; some hosting providers block this port', 'port', /^The connection to mail\.example timed out/],
+    ['connection failed: ENOTFOUND', 'host', /^There’s no mail server named mail\.example/],
+    ['535 over TLS', 'password', /didn’t accept the user name/],
+    ['connection has a self-signed certificate', 'port', /secure connection/],
+    ['ECONNREFUSED', 'host', /^Can’t reach mail\.example/],
+    ['It failed. Details: 554 spam', 'from', /reported a problem: 554 spam$/],
+  ] as const) {
+    const problem = explainMailError(report, 'mail.example')
+    t.match([problem.field, problem.message], [field, message], report)
+  }
+})
+
+t.test("a bucket's error is explained at the field that most likely causes it", async t => {
+  for (const [cause, report, field] of [
+    ['credentials-rejected', 'wrong secret access key', 'secretAccessKey'],
+    ['credentials-rejected', 'unknown key', 'accessKeyId'],
+    ['access-denied', '', 'accessKeyId'],
+    ['bucket-missing', '', 'bucket'],
+    ['disk-full', '', 'bucket'],
+    ['private-address', '', 'endpoint'],
+    ['unreachable', 'the region must be a code', 'endpoint'],
+  ]) {
+    t.strictSame(findBucketErrors(cause, report), { [field]: explainBackupFailure(cause) })
+  }
+
+  t.match(findBucketErrors('other', 'it is in another region'), { region: /^Enter the code/ })
+  t.equal(findBucketErrors('damaged', 'wrong checksum'), null)
+})
+
+t.test("a bucket's provider is recognized by its endpoint", async t => {
+  const endpoints = ['', 'https://s3.backblazeb2.com', 'https://a.r2.cloudflarestorage.com', 'https://s3.example']
+  t.strictSame(
+    endpoints.map(endpoint => detectProvider({ endpoint } as never)),
+    ['amazon', 'backblaze', 'cloudflare', 'other'],
+  )
+})
