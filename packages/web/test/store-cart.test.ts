@@ -229,3 +229,11 @@ t.test("a checkout that may have reserved items keeps its key while the store ca
     Array(4).fill(headers[0]?.['idempotency-key']),
   )
 })
+
+t.test("a large cart's products are loaded 25 at a time", async t => {
+  const items = Array.from({ length: 26 }, (_, index) => ({ ...mug, name: `MUG-${index + 1}` }))
+  const { requests } = mockApi(listItems(...items.slice(0, 25)), listItems(items[25]))
+
+  t.strictSame(await loadCartItems(items.map(({ name }) => name)), items)
+  t.match(requests.flat(), [/^GET \/page\/cart\?name=MUG-1&.*&name=MUG-25$/, /^GET \/page\/cart\?name=MUG-26$/])
+})
