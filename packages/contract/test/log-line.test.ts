@@ -60,7 +60,9 @@ t.test('a log line is encoded, decoded, and verified', async t => {
     t.same(decodeLogLine(line.trimEnd()), decodeLogLine(line), 'with its newline or without')
     t.same(verifyLine(line), { index: 12, term: 3 }, 'passes its own checksum')
   }
+})
 
+t.test("a line of any length up to the limit passes, and a longer one doesn't", async t => {
   const longest = encodeLogLine(
     2 ** 40,
     2 ** 40,
@@ -74,16 +76,20 @@ t.test('a log line is encoded, decoded, and verified', async t => {
   t.same(verifyLine(encodeWithKeyLength(roomForKey)), { index: 1, term: 1 })
   t.equal(verifyLine(encodeWithKeyLength(roomForKey + 1)), null, 'does not pass if it is')
 
-  const greatest = Number.MAX_SAFE_INTEGER
-  const last = encodeLogLine(greatest, greatest, encodeLogEvent(createBuyEvent(greatest, 1, 'k')))
-  t.same(verifyLine(last), { index: greatest, term: greatest }, 'the greatest numbers are read to the last digit')
-  t.match(decodeLogLine(last), { index: greatest, number: greatest })
-
   for (let length = 1; length <= 255; length++) {
     if (verifyLine(encodeWithKeyLength(length))?.index !== 1)
       t.fail(`a line with a key of ${length} characters did not pass`)
   }
+})
 
+t.test('a line can hold the greatest safe integers', async t => {
+  const greatest = Number.MAX_SAFE_INTEGER
+  const last = encodeLogLine(greatest, greatest, encodeLogEvent(createBuyEvent(greatest, 1, 'k')))
+  t.same(verifyLine(last), { index: greatest, term: greatest }, 'the greatest numbers are read to the last digit')
+  t.match(decodeLogLine(last), { index: greatest, number: greatest })
+})
+
+t.test('a line must begin with its index and its term', async t => {
   for (const frame of [
     '{"indeX":7,"term":1,',
     '["index":7,"term":1,',
@@ -98,7 +104,9 @@ t.test('a log line is encoded, decoded, and verified', async t => {
       `a line that begins with ${frame} does not pass, whatever its checksum`,
     )
   }
+})
 
+t.test('a damaged line never passes', async t => {
   const line = encodeLogLine(1, 1, encodeLogEvent(createBuyEvent(1, 1, 'k')))
   for (let offset = 0; offset < line.length; offset++) {
     for (let bit = 0; bit < 8; bit++) {
