@@ -1,9 +1,12 @@
+import { lstatSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { shopSettings } from '@bazaar/contract'
 import t from 'tap'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { serviceCommand } from '../src/commands/service.ts'
 import { upCommand } from '../src/commands/up.ts'
 import { renderSite } from '../src/systemd/caddy.ts'
+import { ConfigChanges } from '../src/systemd/config-changes.ts'
 import { parseEnvironmentFile, updateEnvironmentFile } from '../src/systemd/environment-file.ts'
 import {
   applySettingChanges,
@@ -109,4 +112,25 @@ t.test('a unit can be read back, and has every line of a unit without the newer 
 t.test("only reserved domains use Caddy's own authority", async t => {
   for (const domain of ['localhost', 'a.internal', 'a.home.arpa']) t.match(renderSite(domain, 8080), 'tls internal')
   for (const domain of ['example.com', 'a.contest']) t.notMatch(renderSite(domain, 8080), 'tls internal')
+})
+
+t.test('reverting an installation restores the files that it changed, and removes those that it added', async t => {
+  const directory = createTempDirectory()
+  const readFiles = () =>
+    Object.fromEntries(readdirSync(directory).map(name => [name, readFileSync(`${directory}/${name}`, 'utf8')]))
+  writeFileSync(`${directory}/config`, 'größe')
+  symlinkSync('config', `${directory}/link`)
+  const changes = new ConfigChanges()
+
+  await changes.write(`${directory}/config`, 'größe', 0o644)
+  t.ok(changes.isEmpty, 'the same text is no change')
+
+  changes.append(`${directory}/config`, ' and more')
+  await changes.write(`${directory}/link`, 'replaced', 0o644)
+  await changes.write(`${directory}/site`, 'added', 0o644)
+  t.strictSame(readFiles(), { config: 'replaced', link: 'replaced', site: 'added' })
+
+  await changes.revert()
+  t.strictSame(readFiles(), { config: 'größe', link: 'größe' })
+  t.ok(lstatSync(`${directory}/link`).isSymbolicLink())
 })
