@@ -1,6 +1,8 @@
 import t from 'tap'
+import { sumAdjustments } from '../src/api/adjustments.ts'
 import * as money from '../src/api/money.ts'
 import * as status from '../src/api/order-status.ts'
+import { addRefundPurposes } from '../src/api/refund-purposes.ts'
 import { calculateRefundedTax } from '../src/api/refund-shares.ts'
 import { getOrderPayment, isPaymentActive } from '../src/log/payment-state.ts'
 
@@ -204,4 +206,30 @@ t.test('amounts are exact to nine decimals, and are shown with two or three', as
 t.test('shipping costs extra from the second item on', async t => {
   const prices = [0, 1, 3].map(count => money.calculateShippingPrice({ price: 4.9, extraItemPrice: 0.1 }, count))
   t.strictSame(prices, [4.9, 4.9, 5.1])
+})
+
+t.test('the largest adjustments are listed, whatever their sign, and the others are summed', async t => {
+  const adjustments = [
+    { title: 'Post', total: 4 },
+    { title: 'Gift wrap', total: 5 },
+    { title: 'Discount', total: -9 },
+    { title: 'Post', total: 3 },
+  ]
+
+  t.strictSame(sumAdjustments(adjustments, 2, 0.5), {
+    extras: [
+      { title: 'Discount', total: -9 },
+      { title: 'Post', total: 7 },
+    ],
+    otherExtras: 5.5,
+  })
+})
+
+t.test('an order can have 40 refunds with a purpose, and no more', async t => {
+  const order = { refunded: 0, refundPurposes: [] }
+  const refundAsGoodwill = () => addRefundPurposes(order, order.refunded + 1, { goodwill: 1 })
+  for (; order.refunded < 40; order.refunded++) order.refundPurposes = refundAsGoodwill()
+
+  t.strictSame(order.refundPurposes.at(-1), { purpose: 'goodwill', from: 39, to: 40 })
+  t.throws(refundAsGoodwill, /at most 40 refunds/)
 })

@@ -435,7 +435,9 @@ t.test('reports show the inputs exactly, and how far a run fell short of its tar
   t.match(benchmarkJson(rare), { runs: [{ iterations: 1, perSecond: 0.4 }] })
   t.match(benchmarkText(rare), /^0 {2}on +0\.4 +83%/m)
   t.match(benchmarkText({ ...example, runs, ratePerSecond: 0.3 }), /at 0\.3 per second \(open loop\)/)
+})
 
+t.test("orders that couldn't be read back fail a benchmark", async t => {
   const unread = { orders: 1_133, mismatches: 0, unread: 2_000, examples: [] }
   t.match(benchmarkText({ ...example, verified: unread }), /1,133 orders read back, 0 differ, 2,000 could not be read/)
   t.strictSame(buildBenchmarkReport({ ...example, verified: unread }).failures, ["2,000 orders couldn't be read"])
@@ -489,7 +491,9 @@ t.test('the plot labels its axes with units, has a legend, and supports dark mod
   t.match(svg, /@media \(prefers-color-scheme:dark\)/)
   t.notMatch(svg, /NaN|undefined/)
   t.equal(svg, renderLinePlotSvg(buildBenchmarkPlot(example)), 'the same result gives the same file')
+})
 
+t.test("the plot rounds and truncates only the labels that wouldn't fit", async t => {
   const third = renderLinePlotSvg(buildBenchmarkPlot({ ...example, runs: [buildRun(1 / 3, 'on', 1, 1)] }))
   t.match(third, />0\.333<\/text>/, 'a label that would not fit is rounded')
   const rare = renderLinePlotSvg(buildBenchmarkPlot({ ...example, runs: [buildRun(0.00001, 'on', 1, 1)] }))
@@ -502,7 +506,10 @@ t.test('the plot labels its axes with units, has a legend, and supports dark mod
     />5 clients, 4,000 iterations, seed 1, bars: .* · 2 × Processor of Many Words &amp; Marks.*…<\/text>/,
     'a long subtitle is truncated',
   )
+})
 
+t.test('the plot renders as a PNG with its font', async t => {
+  const svg = renderLinePlotSvg(buildBenchmarkPlot(example))
   const png = (await loadPngRenderer())(svg)
   t.strictSame([...png.subarray(1, 4)], [...Buffer.from('PNG')])
   t.equal(png.readUInt32BE(16), 1520, 'twice the width of the drawing')

@@ -118,7 +118,7 @@ t.test('the experiment orders with the given probability, and its counts match t
   t.equal(result.lookupAndOrder.count, 80)
   t.equal(result.order.count, shop.orders.length)
   t.ok(result.order.count > 20 && result.order.count < 60, `${result.order.count} orders at p = 0.5`)
-  t.equal(result.cacheHitRatio, 77 / 80)
+  t.equal(result.cacheHitRatio, (80 - defaultProducts.length) / 80, "only each product's first lookup misses")
   t.equal(result.errors, 0)
 
   const verified = await verifyOrders(shoppers, result.acknowledged)

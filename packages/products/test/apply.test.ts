@@ -171,3 +171,19 @@ t.test('only unprocessed items are sent again, and each rejection names its own 
     [changes.slice(0, 300), [changes[1], changes[3]], changes.slice(300)],
   )
 })
+
+t.test('listings are saved 100 at a time, and the progress counts those that are done', async t => {
+  const { target, requests } = createTarget()
+  const listings = Array.from({ length: 101 }, (_, index) => planListing(`p${index}`))
+  const onProgress = t.captureFn(() => {})
+  await applyImport({ ...emptyPlan, listings }, target, { ...options, onProgress })
+
+  t.strictSame(
+    requests.map(({ body }) => body.listings.length),
+    [100, 1],
+  )
+  t.strictSame(onProgress.args().flat().slice(0, 2), [
+    { step: 'listings', done: 0, total: 101 },
+    { step: 'listings', done: 100, total: 101 },
+  ])
+})

@@ -179,11 +179,13 @@ t.test('a price list gives its products no options', async t => {
   t.strictSame([listings, notes], [[], ['not used: "Color"']])
 })
 
-t.test('what a listing has no room for gets a remark with its row, and the import goes on', async t => {
+t.test('a fourth option is combined with the third, with a remark', async t => {
   const options = await read('Name,Price,Size,Color,Material,Style\nTee,1,S,Red,Wool,Slim\nTee,1,M,Blue,Silk,Wide\n')
   t.strictSame(options.listings[0]?.options[2], { name: 'Material / Style', values: ['Wool / Slim', 'Silk / Wide'] })
   t.strictSame(options.notes, ['options combined because a product can have only 3: row 2 ("Material / Style")'])
+})
 
+t.test("an eleventh image and one that isn't on the web are skipped, with a remark", async t => {
   const urls = Array.from({ length: 11 }, (_, index) => image(index))
   const images = await read(`Name,Price,Images\nTee,1,${urls.join(' ')}\nMug,1,mug.jpg\nCap,1,file:///cap.jpg\n`)
   t.strictSame(
@@ -194,7 +196,9 @@ t.test('what a listing has no room for gets a remark with its row, and the impor
     `images skipped because a product can have only 10: row 2 ("${image(10)}")`,
     `images skipped because they aren't http or https URLs: row 3 ("mug.jpg"), row 4 ("file:///cap.jpg")`,
   ])
+})
 
+t.test('a listing continues as another product after 250 variants', async t => {
   const sizes = Array.from({ length: 251 }, (_, index) => `Ring,1,No. ${index}\n`)
   const variants = await read(`Name,Price,Size\n${sizes.join('')}`)
   t.strictSame(
@@ -205,11 +209,15 @@ t.test('what a listing has no room for gets a remark with its row, and the impor
     ],
   )
   t.match(variants.notes, [/^continued as another product .* 250 variants: row 252 /])
+})
 
+t.test('a description is shortened to its limit, with a remark', async t => {
   const long = await read(`Name,Price,Description\nBook,1,${'word '.repeat(5000)}\n`)
   t.equal(long.listings[0]?.description?.length, 20_000)
   t.match(long.notes, [/^shortened to 20000 characters: row 2 /])
+})
 
+t.test("values that don't fit a listing get a remark with their row, and the import goes on", async t => {
   const odd = await read(
     'SKU,Name,Price,Size,Color,Category,Position,Delivery\nA,Tee,1,S,Red,Tops,x,soon\nB,Tee,1,S,Red,Sale,,\nC,Tee,1,M,,,,\n',
   )

@@ -106,3 +106,14 @@ t.test('a sale with several tax codes shows the value of each', async t => {
   t.match(sale, /,"txcd_35010000 30.50, none 20.00"$/)
   t.match(refund, /,"txcd_35010000, none"$/, "a refund doesn't repeat the whole order's values")
 })
+
+t.test('only the 100 most frequent adjustments get a column', async t => {
+  const titles = Array.from({ length: 100 }, (_, index) => `Code ${100 + index}`)
+  const sale = (...titles: string[]) => ({
+    ...{ at: '2026-12-20T10:00:00.000Z', order: 7, lines: [], amount: 9 },
+    extras: titles.map(title => ({ title, price: -1 })),
+  })
+  const [headers] = exportPaymentsCsv([sale('Code 000', ...titles), sale(...titles)], 'UTC').split('\r\n')
+
+  t.strictSame(headers.match(/Code \d+/g), titles)
+})

@@ -1,8 +1,10 @@
 import './fixtures/browser-globals.ts'
+import { euCountries } from '@bazaar/contract/api/shipping-rules'
 import t from 'tap'
 import { explainBackupFailure, findBucketErrors } from '../src/admin/settings/backups/backup-problems.ts'
 import { detectProvider } from '../src/admin/settings/backups/providers.ts'
 import { explainMailError } from '../src/admin/settings/email/mail-errors.ts'
+import { allCountries, summarizeCountries } from '../src/admin/settings/shipping/countries.ts'
 import {
   formatCountdown,
   formatCurrency,
@@ -140,4 +142,20 @@ t.test("a bucket's provider is recognized by its endpoint", async t => {
     endpoints.map(endpoint => detectProvider({ endpoint } as never)),
     ['amazon', 'backblaze', 'cloudflare', 'other'],
   )
+})
+
+t.test('a summary names up to three countries, or three that are left out, and otherwise counts them', async t => {
+  const allExcept = (...codes: string[]) => allCountries.filter(code => !codes.includes(code))
+
+  for (const [codes, summary] of [
+    [['DE', 'AT', 'NZ'], 'Germany, Austria, New Zealand'],
+    [['DE', 'AT', 'NZ', 'CH'], 'Germany, Austria, and 2 more'],
+    [['DE', 'AT', 'FR', 'IT'], '4 EU countries'],
+    [euCountries, 'European Union'],
+    [allCountries, 'Worldwide'],
+    [allExcept('DE', 'AT', 'NZ'), 'Worldwide except Austria, Germany, New Zealand'],
+    [allExcept('DE', 'AT', 'NZ', 'CH'), `${allCountries.length - 4} countries`],
+  ]) {
+    t.equal(summarizeCountries(codes), summary)
+  }
 })

@@ -5,6 +5,7 @@ import { shopHealth } from '../src/admin/frame/shop-health.ts'
 import { describeAlert } from '../src/admin/home/alert-wording.ts'
 import { listAttentionItems } from '../src/admin/home/attention-items.ts'
 import { listSetupSteps, loadSetupProgress } from '../src/admin/home/setup-steps.ts'
+import { buildHref, route, startRouter } from '../src/admin/state/router.ts'
 import {
   clusterStatus,
   externalUrl,
@@ -201,5 +202,19 @@ t.test('setup counts the newest backup of any destination, and only a paid test 
   for (const status of ['paid', 'open']) {
     mockApi(backups, { data: [{}, { payment: { status } }] })
     t.strictSame(await loadSetupProgress(true), { hasTestOrder: status === 'paid', lastBackupAt: times[1] })
+  }
+})
+
+t.test("a URL's hash opens its view and item, even under the name that an earlier release used", async t => {
+  for (const [hash, ...expected] of [
+    ['#orders/7/refund', 'orders', '7', 'refund'],
+    [buildHref('products', 'a/b 5%'), 'products', 'a/b 5%', null],
+    ['#pack/', 'ship', null, null],
+    ['#people/ana', 'settings', 'staff', 'ana'],
+    ['#constructor/7', 'home', null, null],
+  ]) {
+    Object.assign(location, { hash })
+    startRouter()
+    t.strictSame([route.value.view, route.value.itemId, route.value.action], expected)
   }
 })

@@ -15,6 +15,7 @@ import {
   postponeOrder,
   previousPacker,
 } from '../src/admin/shipping/packing-claims.ts'
+import { selectedNumbers, setSelected, targetOrders } from '../src/admin/shipping/selection.ts'
 import { heldOrders, parcelOrders, pickupOrders } from '../src/admin/shipping/ship-orders.ts'
 import { nowMs, openAdmin } from './fixtures/admin.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
@@ -222,4 +223,17 @@ t.test("a change to any part of the recipient's name or address makes a printed 
   const fields = ['line1', 'line2', 'postal_code', 'city', 'state', 'country']
   const buyers = [{}, { name: 'x' }, ...fields.map(field => ({ address: { [field]: 'x' } }))]
   t.equal(new Set(buyers.map(buyer => getAddressChecksum(createOrder({ buyer })))).size, buyers.length)
+})
+
+t.test('slips cover all parcels only if none is selected, and never a selected one that went on hold', async t => {
+  const parcel = (number: number, details = payment) => createOrder({ number, packed: false, payment: details })
+  cacheFetchedOrders([parcel(1), parcel(2), parcel(3)])
+  selectedNumbers.value = new Set()
+  t.strictSame(toNumbers(targetOrders.value), [1, 2, 3])
+
+  setSelected([2, 3], true)
+  setSelected([3], false)
+  t.strictSame(toNumbers(targetOrders.value), [2])
+  cacheFetchedOrders([parcel(2, withdrawn)])
+  t.strictSame(targetOrders.value, [])
 })

@@ -22,6 +22,7 @@ import {
 } from '../src/storefront/checkout/cart-items.ts'
 import { cartSubtotal, cartTotal, selectedDelivery } from '../src/storefront/checkout/cart-totals.ts'
 import { describeShortage } from '../src/storefront/checkout/checkout-errors.ts'
+import { findLegacyRedirect } from '../src/storefront/legacy-urls.ts'
 import { getShippingNote } from '../src/storefront/pages/shipping-note.ts'
 import { storefrontInfo } from '../src/storefront/state/store-info.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
@@ -236,4 +237,24 @@ t.test("a large cart's products are loaded 25 at a time", async t => {
 
   t.strictSame(await loadCartItems(items.map(({ name }) => name)), items)
   t.match(requests.flat(), [/^GET \/page\/cart\?name=MUG-1&.*&name=MUG-25$/, /^GET \/page\/cart\?name=MUG-26$/])
+})
+
+t.test("the links in an older release's emails and bookmarks lead to today's pages", async t => {
+  storefrontInfo.value = { ...store, policies: [{ title: 'Legal notice', link: 'legal/1' }] } as never
+
+  for (const [page, search, hash, target] of [
+    ['product', '', '#basket', 'cart'],
+    ['home', '', '#page/Legal%20notice', 'legal/1'],
+    ['home', '', '#page/Impressum', 'legal/1'],
+    ['order', '?paid=cs_1', '#withdraw', 'withdraw?paid=cs_1'],
+    ['home', '?paid=cs_1', '', 'order?paid=cs_1'],
+    ['home', '', '#orders/7', 'shop#orders/7'],
+    ['product', '', '#orders/7', null],
+    ['home', '', '#shopping', null],
+    ['home', '', '', null],
+  ]) {
+    location.assign(`./${search}`)
+    Object.assign(location, { hash })
+    t.equal(findLegacyRedirect(page), target)
+  }
 })
