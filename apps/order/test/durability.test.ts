@@ -1,13 +1,15 @@
+import { spawnSync } from 'node:child_process'
 import fs, { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { encodeLogEvent, encodeLogLine } from '@bazaar/contract'
+import { decodeLogLine, encodeLogEvent, encodeLogLine, nextOrderNumberAfterDataLoss } from '@bazaar/contract'
 import type { Message } from '@bazaar/raft'
 import { unknownVote } from '@bazaar/raft'
 import t, { type Test } from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { SyncTracker } from '../../../test/support/sync-tracker.ts'
+import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { realDisk } from '../src/log/disk.ts'
 import { createLogEntry, LogFile, maxRingWriteBytes } from '../src/log/log-file.ts'
 import { LostEntryTracker } from '../src/postgres-log/lost-entries.ts'
@@ -352,4 +354,54 @@ t.test('entries that the database lost are synced in a file, and their order num
   Object.assign(end, { lastOrder: 3, position: 3 })
   const restored = JSON.parse(`{${(await tracker.getRecoveryPayloads()).at(-1)}}`)
   t.ok(restored.lastOrder > 4 && restored.position > 4)
+})
+
+t.test('recovery needs consent to lose orders, and then gives every replica the newest log and a vote', async t => {
+  const dataDirectory = createTempDirectory()
+  const options = { replicaCount: 3, stateMachine, getTimestamp: () => 'now', warn() {} }
+  const open = (id: number) => openReplicaFiles(join(dataDirectory, `order-${id}`), options)
+  const product = encodeLogEvent({ type: 'product', name: 'Tux', price: 5, quantity: 9, key: 'a' })
+  const order = encodeLogEvent({ type: 'buy', number: 1, name: 'Tux', price: 5, quantity: 2, key: 'b' })
+  // The first log is the longest, but the second has a later term. The third replica has lost everything.
+  const [older, newer] = [await open(1), await open(2)]
+  older.logFile.append([product, null, null, null].map((payload, index) => createLogEntry(index + 1, 1, payload)))
+  newer.logFile.append([createLogEntry(1, 1, product), createLogEntry(2, 2, order), createLogEntry(3, 2, null)])
+  await older.stateFile.save({ term: 7, voting: false, commitIndex: 1 })
+  await newer.stateFile.save({ term: 2, voting: true })
+  for (const { logFile } of [older, newer]) {
+    await logFile.flush()
+    logFile.close()
+  }
+  await (await openBodyDirectory(join(dataDirectory, 'order-2/bodies'))).write('1-1', Buffer.from('image'))
+  mkdirSync(join(dataDirectory, 'catalog-1'))
+  writeFileSync(join(dataDirectory, 'catalog-1/catalog.json'), '{}')
+
+  const program = join(import.meta.dirname, '../src/tools/recover-shop.ts')
+  const env = { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE }
+  const recover = (...flags: string[]) =>
+    spawnSync(process.execPath, [program, dataDirectory, '3', ...flags], { env, encoding: 'utf8' })
+  t.match(recover(), { status: 1, stderr: /1 of 3 are known to be complete.*--accept-loss/ })
+
+  const nextOrderNumber = nextOrderNumberAfterDataLoss(1)
+  t.strictSame(recover('--accept-loss').stdout.trim().split('\n'), [
+    'order-1: 0 orders, up to entry 4 (possibly incomplete), non-voting',
+    'order-2: 1 orders, up to entry 3, voting',
+    'order-3: an empty log, non-voting',
+    `recovered: every replica has the log with 1 orders and can vote; the next order gets number ${nextOrderNumber}`,
+  ])
+  t.strictSame(readdirSync(join(dataDirectory, 'catalog-1')), [])
+  t.equal(readdirSync(join(dataDirectory, 'order-1')).filter(name => name.includes('.replaced-')).length, 1)
+
+  // The new term is far above every saved one.
+  const term = 1_000_000 + 7
+  const logText = readFileSync(newer.logPath, 'latin1')
+  const lastEntry = decodeLogLine(logText.trim().split('\n').at(-1) as string)
+  t.has(lastEntry, { type: 'restored', term, lastOrder: nextOrderNumber - 1 })
+  for (const id of [1, 2, 3]) {
+    const { logPath, logFile, stateFile } = await open(id)
+    logFile.close()
+    t.equal(readFileSync(logPath, 'latin1'), logText)
+    t.strictSame(stateFile.state, { term, vote: null, voting: true, syncedBytes: logText.length, commitIndex: 0 })
+    t.equal(readFileSync(join(dataDirectory, `order-${id}/bodies/1-1`), 'utf8'), 'image')
+  }
 })

@@ -13,6 +13,7 @@ import { Random } from '../../../test/simulation/random.ts'
 import type { InternalCommand } from '../src/domain/commands/command-processor.ts'
 import { hashString } from '../src/domain/state/idempotency-key-index.ts'
 import { Ledger } from '../src/domain/state/ledger.ts'
+import { BitPackedColumn, Uint32Column } from '../src/util/columns.ts'
 import { createTestShop } from './test-shop.ts'
 
 /** A ledger that is fed from an array of log lines. */
@@ -307,5 +308,30 @@ t.test('among thousands of gaps, each order is found under its own number', asyn
   t.same(
     keys.flatMap((key, number) => (key === undefined ? [] : [[number, key]])),
     numbers.map(number => [number, `key ${number}`]),
+  )
+})
+
+t.test('columns keep their values beyond a chunk of 4,096 words, also after a truncation at its edge', async t => {
+  const column = new Uint32Column()
+  for (let index = 0; index < 4098; index++) column.push(index + 7)
+  t.strictSame(
+    [0, 4095, 4096, 4097].map(index => column.at(index) - 7),
+    [0, 4095, 4096, 4097],
+  )
+
+  for (const length of [4097, 4096]) {
+    column.truncate(length)
+    column.push(1)
+    t.strictSame([column.length, column.at(length - 1), column.at(length)], [length + 1, length - 1 + 7, 1])
+  }
+
+  const pairs = new BitPackedColumn(2)
+  const valuesPerChunk = (4096 * 32) / 2
+  pairs.set(valuesPerChunk - 1, 2)
+  pairs.set(valuesPerChunk, 3)
+  pairs.set(valuesPerChunk, 1)
+  t.strictSame(
+    [-2, -1, 0, 1, 16].map(offset => pairs.at(valuesPerChunk + offset)),
+    [0, 2, 1, 0, 0],
   )
 })

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process'
+import { fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { OrderClient } from '@bazaar/client'
 import { bodySaltBytes } from '@bazaar/contract'
@@ -73,6 +73,28 @@ t.test("a replica stores another replica's body, and says when it has none", asy
 
   await records.putBody('99-1', Buffer.from('salted'))
   t.strictSame(await records.getBody('99-1'), Buffer.from('salted'))
+})
+
+t.test("the backup worker stores a verified backup of the replica in the owner's directory", async t => {
+  const backupTo = createTempDirectory()
+  const worker = fork(join(import.meta.dirname, '../../../packages/backup/src/worker/main.ts'), {
+    execArgv: [],
+    env: { NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE },
+  })
+  t.teardown(() => worker.kill('SIGKILL'))
+  const madeAt = '2021-03-01T23:59:59.000Z'
+  const series = { shopId: '0123456789ab', startedAt: Date.parse(madeAt), verifiedNames: [], unverifiedTimes: [] }
+  worker.send({ type: 'store', shop: { dataDirectory, replicaNames: ['order-1'] }, series, target: { backupTo } })
+
+  const [outcome] = await once(worker, 'message')
+  const [name = ''] = readdirSync(backupTo)
+  t.has(outcome, {
+    result: { backups: [{ name, madeAt, size: statSync(join(backupTo, name)).size }], isOnDataDisk: true },
+  })
+  t.match(readFileSync(join(backupTo, name), 'utf8'), '"name":"Tux"')
+
+  worker.disconnect()
+  t.strictSame(await once(worker, 'exit'), [null, 'SIGKILL'], "it doesn't outlive the frontend")
 })
 
 t.test('a replica saves its progress and exits when its supervisor is gone', async t => {
