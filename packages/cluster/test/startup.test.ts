@@ -160,6 +160,39 @@ t.test('the topology names every process and gives each its environment', async 
   )
 })
 
+t.test("a node's topology has only its own processes, and passes on settings that aren't the defaults", async t => {
+  const changed = { database: 'postgres:///shop', timeZone: 'Asia/Tokyo', logLevel: 'debug', stock: 7, restock: 0 }
+  const [order, catalog, frontend] = buildTopology({ ...defaultClusterSettings, ...changed }, '/data', 2)
+  const common = {
+    BAZAAR_DATA: '/data',
+    BAZAAR_REPLICAS: '3',
+    BAZAAR_LOG_LEVEL: 'debug',
+    BAZAAR_ON_MACHINES: '1',
+    NODE_OPTIONS: '--max-semi-space-size=2 --max-old-space-size=192',
+    MALLOC_ARENA_MAX: '1',
+  }
+
+  t.strictSame(order?.env, {
+    ...common,
+    BAZAAR_NAME: 'order-2',
+    BAZAAR_DATABASE: 'postgres:///shop',
+    BAZAAR_TIME_ZONE: 'Asia/Tokyo',
+  })
+  t.strictSame(catalog?.env, { ...common, BAZAAR_NAME: 'catalog-2', BAZAAR_STOCK: '7', BAZAAR_RESTOCK_MS: '0' })
+  t.has(frontend?.env, { BAZAAR_NAME: 'frontend-2', BAZAAR_OWN_PRODUCTS: '0' })
+})
+
+t.test('the frontend may control processes only in a demo or a classroom', async t => {
+  for (const [mode, expected] of [
+    [{}, [undefined, '0']],
+    [{ isDemo: true }, ['supervisor', '0']],
+    [{ isClassroom: true }, ['supervisor', '1']],
+  ]) {
+    const env = buildTopology({ ...defaultClusterSettings, ...mode }, '/data').at(-1)?.env
+    t.strictSame([env?.BAZAAR_SUPERVISOR, env?.BAZAAR_CLASS], expected)
+  }
+})
+
 t.test("a node joins one shop for good, and its data directory can't be another node's", async t => {
   const first = await setUpNode('a', { 'order-1/log.jsonl': 'orders' })
   const second = await setUpNode('b', { 'order-1/log.jsonl': 'other orders' })
