@@ -134,7 +134,7 @@ t.test('while the order log is stalled, the frontend waits instead of sending it
   log.resume()
 
   const numbers = (await Promise.all([...earlyOrders, ...lateOrders])).map(({ order }) => order?.number)
-  t.equal(new Set(numbers).size, 1500, 'every order is accepted exactly once')
-  t.equal(replica.ledger.orderCount, 1500)
-  t.equal(receivedCount, 1501, 'and was sent only once, like the product')
+  t.equal(new Set(numbers).size, numbers.length, 'every order is accepted exactly once')
+  t.equal(replica.ledger.orderCount, numbers.length)
+  t.equal(receivedCount, numbers.length + 1, 'and was sent only once, like the product')
 })

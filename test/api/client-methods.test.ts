@@ -37,6 +37,7 @@ t.teardown(() => client.close())
 
 const name = 'TS-RED/L'
 const lines = [{ name, quantity: 1 }]
+const contact = 'shop@example.org'
 const allTime = { from: '2020-01-01T00:00Z' }
 const listNames = (list: AsyncIterable<{ name: string }>) => Array.fromAsync(list, item => item.name)
 
@@ -44,7 +45,7 @@ async function readFirst<Item>(items: AsyncIterable<Item>): Promise<Item | undef
   for await (const item of items) return item
 }
 
-t.test('products and stock', async t => {
+t.test('products are saved, restocked and deactivated', async t => {
   t.match(await client.putProduct(name, { price: 20, quantity: 40 }), { name, quantity: 40 })
   t.match(await client.adjustStock(name, { quantity: 10 }), { quantity: 50 })
   t.match(await client.getProduct(name), { price: 20, quantity: 50 })
@@ -57,7 +58,9 @@ t.test('products and stock', async t => {
     [{ price: 5 }, { error: { reason: 'INVALID' } }],
   )
   await client.withdrawProduct('CAP')
+})
 
+t.test('products and their history are listed by filter and by page', async t => {
   t.same(await listNames(client.listProducts({ offSale: true })), ['CAP'])
   t.same(await listNames(client.listProducts({ name: [name, 'Tux'] })), [name, 'Tux'])
   t.same(await listNames(client.listProducts({ name: [] })), [])
@@ -68,7 +71,7 @@ t.test('products and stock', async t => {
   t.match(history, [{ quantity: 50 }, { quantity: 40 }])
 })
 
-t.test('orders, buyers and events', async t => {
+t.test('an order is paid, annotated and shipped, and its buyer is erased', async t => {
   const { number } = await client.placeOrder({ lines, hold: 900, packed: false })
   t.equal(await client.markOrderPaid(number), 'placed')
   t.match(await client.updateBuyer(number, { name: 'Example Buyer' }), { name: 'Example Buyer' })
@@ -80,7 +83,10 @@ t.test('orders, buyers and events', async t => {
   await client.eraseBuyer(number)
   t.equal(await client.getBuyer(number), null)
   t.match(await client.getSalesReport({ ...allTime, payments: true }), { total: 20, payments: { length: 1 } })
+})
 
+t.test("that order's changes are listed and streamed as events", async t => {
+  const [{ number }] = (await client.listOrders({ product: name })).data
   const events = await Array.fromAsync(client.listOrderEvents({ after: 0, limit: 1 }))
   t.match(
     events.filter(event => event.number === number),
@@ -102,13 +108,18 @@ t.test('a list of orders continues in the direction that it started in', async t
   t.same(await list({ search: 'Fox', after: numbers[0] }), numbers.slice(1))
 })
 
-t.test('checkout, refunds and emails', async t => {
-  const contact = 'shop@example.org'
+t.test('the store opens, and shows its products and stock', async t => {
   await client.updateStore({ ...storeSettings, key: liveKey, contactEmail: contact, mail: mailServer.account })
   t.match(await client.getStore(), { name: storeSettings.name, state: 'open' })
   t.ok((await client.getStoreProducts()).data.some(product => product.name === name))
-  t.match(JSON.stringify(await client.getStoreStock({ name: [name, 'Tux'] })), '[49,0,20]')
+  t.match(
+    JSON.stringify(await client.getStoreStock({ name: [name, 'Tux'] })),
+    '[49,0,20]',
+    '49 of 50 left, none in carts, at 20',
+  )
+})
 
+t.test('a checkout is paid, withdrawn from and refunded, and has emails', async t => {
   const { page, number } = await client.beginCheckout({ lines })
   stripe.pay(page)
   await waitFor('the payment', async () => (await client.getCheckout(page)).state === 'paid')
@@ -125,7 +136,7 @@ t.test('checkout, refunds and emails', async t => {
   t.same(await client.sendTestEmail(), { to: contact })
 })
 
-t.test('listings', async t => {
+t.test('a listing is created, changed and deleted', async t => {
   t.same(await client.setProductDescription(name, 'Cotton'), { name, text: 'Cotton' })
   const { id, version } = await client.createListing({ title: 'Shirt', variants: [{ name, values: [] }] })
   t.match(await client.updateListing(id, { category: 'Apparel' }, { ifMatch: String(version) }), {
@@ -138,7 +149,7 @@ t.test('listings', async t => {
   t.notMatch(await client.getListing(id), { title: 'Red shirt' })
 })
 
-t.test('images', async t => {
+t.test('each kind of image comes back as it was saved', async t => {
   const image = { bytes: createPng(800, 400, 'ff0000ff'), contentType: 'image/png' }
   const thumbnail = createPng(600, 300, 'ff0000ff')
   const { id } = await client.uploadImage(image.bytes)
@@ -161,7 +172,7 @@ t.test('images', async t => {
   }
 })
 
-t.test('tokens and sessions', async t => {
+t.test('a token is added, renewed, signed in with and removed', async t => {
   const first = await client.addToken({ name: 'erp', may: ['orders'] })
   t.match(await client.listTokens(), [{ name: 'erp', may: ['orders'] }])
   t.not((await client.renewToken('erp')).token, first.token)
@@ -176,7 +187,7 @@ t.test('tokens and sessions', async t => {
   t.same(await client.listTokens(), [])
 })
 
-t.test('backups and monitoring', async t => {
+t.test('backups are downloaded, started and configured', async t => {
   t.match(await text(await client.downloadBackup()), name)
   t.match(await client.recordBackup(), { lastAt: String })
   const status = { destinations: [{ source: 'option' }] }
@@ -185,7 +196,9 @@ t.test('backups and monitoring', async t => {
   t.match(await client.removeBackupBucket(), status)
   const bucket = { endpoint: shop.url, region: 'us-east-1', bucket: 'backups', accessKeyId: 'a', secretAccessKey: 'b' }
   await t.rejects(client.setBackupBucket(bucket), { details: { cause: 'private-address' } })
+})
 
+t.test('the shop reports its state, and takes a time zone', async t => {
   t.type(await client.listAlerts(), Array)
   t.match(await client.getCluster(), { leader: 'order-1' })
   t.match(await client.getMetrics(), /^# TYPE bazaar_/m)
@@ -193,7 +206,7 @@ t.test('backups and monitoring', async t => {
   t.same(await client.setClock({ timeZone: 'Europe/Berlin' }), { timeZone: 'Europe/Berlin' })
 })
 
-t.test('the deprecated methods keep their arguments and results', async t => {
+t.test('the deprecated methods for products keep their arguments and results', async t => {
   const token = shop.adminToken
   t.match(await client.putProduct('PIN', 2, token), { price: 2 })
   t.match(await client.addStock('PIN', 5, token), { quantity: 5 })
@@ -203,7 +216,10 @@ t.test('the deprecated methods keep their arguments and results', async t => {
   t.same(await client.products({ after: 'Tux', limit: 1 }), [await client.getProduct('Fox')])
   t.match(await client.productsOffSale(), [{ name: 'CAP' }])
   t.same(await client.productHistory('PIN'), await client.getProductHistory('PIN'))
+})
 
+t.test('the deprecated methods for orders keep their arguments and results', async t => {
+  const token = shop.adminToken
   const { number } = await client.order({ name: 'PIN', quantity: 1 }, 'pin-1')
   await client.setNote(number, 'Fragile')
   t.match(await client.getOrder(number), { name: 'PIN', note: 'Fragile' })
@@ -211,7 +227,9 @@ t.test('the deprecated methods keep their arguments and results', async t => {
   t.equal(await client.buyer(number), null)
   const cart = await client.orderBasket({ lines, hold: 900 }, token, 'cart-1')
   t.match(await client.paid(cart.number, {}, { withOrder: true }), { outcome: 'placed', order: { key: 'cart-1' } })
+})
 
+t.test('the deprecated methods for reports and monitoring keep their arguments and results', async t => {
   t.same((await client.sales(allTime)).data, (await client.getSalesReport(allTime)).data)
   t.match(await readFirst(client.orderEvents({ after: 0 })), { number: Number })
   t.match(await readFirst(client.stockEvents({ after: 0 })), { index: Number })

@@ -36,10 +36,10 @@ t.test("a new dollar store's pages mention neither VAT nor withdrawal", async t 
   t.notMatch(text, /VAT|withdraw/i)
 })
 
-t.test('a product page has its content, link preview, and structured data', async t => {
+t.test('a product page has its content and link preview', async t => {
   const sources = makeStorefrontSources([shirt])
   sources.store.settings.manufacturer = 'Example Band GbR'
-  const { body, headers } = await serveStorefront(t, sources)('/p/shirt?fbclid=1')
+  const { body } = await serveStorefront(t, sources)('/p/shirt?fbclid=1')
 
   t.match(body, '<title>Tour T-Shirt – Night Trains</title>')
   t.match(body, '<link rel="canonical" href="https://trains.example/north/p/shirt">')
@@ -49,6 +49,16 @@ t.test('a product page has its content, link preview, and structured data', asyn
   t.match(readVisibleText(body), /T-Shirt€25\.50.*Select Size.*Example Band GbR.*Withdraw from contract/)
   t.notMatch(body, 'name="add"', 'no size is preselected')
   t.notMatch(body, 'secret-mark')
+})
+
+t.test("a page's security policy allows its own styles", async t => {
+  const { body, headers } = await serveStorefront(t, makeStorefrontSources([shirt]))('/p/shirt')
+  const style = /<style>(.*)<\/style>/s.exec(body)?.[1] ?? ''
+  t.match(headers['content-security-policy'], `style-src 'sha256-${hash('sha256', style, 'base64')}'`)
+})
+
+t.test('a product page has structured data about its variants, or about its only SKU', async t => {
+  const { body } = await serveStorefront(t, makeStorefrontSources([shirt]))('/p/shirt')
 
   t.match(readSchema(body), {
     '@type': 'ProductGroup',
@@ -71,9 +81,6 @@ t.test('a product page has its content, link preview, and structured data', asyn
   const lamp = makeStoreListing('lamp', { variants: [makeVariant('Desk lamp 2')] })
   const lampPage = await serveStorefront(t, makeStorefrontSources([lamp]))('/p/lamp')
   t.hasStrict(readSchema(lampPage.body), { '@type': 'Product', sku: 'Desk-lamp-2', offers: { price: 25.5 } })
-
-  const style = /<style>(.*)<\/style>/s.exec(body)?.[1] ?? ''
-  t.match(headers['content-security-policy'], `style-src 'sha256-${hash('sha256', style, 'base64')}'`)
 })
 
 t.test('a link selects a variant, and the page says how many are left', async t => {
@@ -129,7 +136,7 @@ t.test('the home page has 24 tiles, whatever the size of the catalog', async t =
   t.equal(body.match(/class="tile"/g)?.length, 24)
   t.ok(large.body.length - body.length < 10)
   t.equal(body.match(/fetchpriority="high"/g)?.length, 1)
-  t.equal(body.match(/loading="lazy"/g)?.length, 22)
+  t.equal(body.match(/loading="lazy"/g)?.length, 24 - 2, 'all but the first two')
   t.match(body, 'srcset="images/item-0-photo/thumbnail 600w, images/item-0-photo 1600w"')
   t.match(body, 'rel="next" href="./?page=2"')
   t.match((await get('/?page=13')).body, 'href="p/item-299"')

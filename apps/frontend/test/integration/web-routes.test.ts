@@ -54,7 +54,13 @@ tap.test('the API docs page loads everything from this server', async t => {
   t.match(gunzipSync(rawPayload).toString(), 'rapi-doc')
 })
 
-tap.test('killing a process requires a supervisor, the owner token, and a same-origin request', async t => {
+tap.test('without a supervisor, the owner has no control of the processes', async t => {
+  const { get } = await setUpFrontend(t)
+  t.equal((await get('/page/processes', ownerHeaders)).statusCode, 404)
+  t.match((await get('/page/shop', ownerHeaders)).json(), { data: { isOwner: true, hasControl: false } })
+})
+
+tap.test('killing a process requires the owner token and a same-origin request', async t => {
   const directory = createTempDirectory()
   const requests: string[] = []
   const supervisor = createServer((request, response) => {
@@ -63,10 +69,6 @@ tap.test('killing a process requires a supervisor, the owner token, and a same-o
   })
   await once(supervisor.listen(join(directory, 's')), 'listening')
   t.teardown(() => supervisor.close())
-
-  const elsewhere = await setUpFrontend(t)
-  t.equal((await elsewhere.get('/page/processes', ownerHeaders)).statusCode, 404)
-  t.match((await elsewhere.get('/page/shop', ownerHeaders)).json(), { data: { isOwner: true, hasControl: false } })
 
   const { app, get } = await setUpFrontend(t, { supervisorSocket: join(directory, 's') })
   const controlProcess = (path: string, headers: object) =>
