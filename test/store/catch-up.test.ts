@@ -113,7 +113,7 @@ t.test('lost payments are found when the right key comes back, however old they 
   t.match(world.shop.listOrders('all'), [
     { number: 1101, reference: '1', state: 'placed' },
     { number: 1102, reference: '2', state: 'placed' },
-    { number: 1103, reference: '3', state: 'held', payment: { mismatch: { message: /1 × mug$/ } } },
+    { number: 1103, reference: '3', state: 'held', payment: { mismatch: { message: /1 × Enamel cup$/ } } },
   ])
   t.match(await listAlerts(), { length: 2 })
 })
