@@ -10,13 +10,13 @@ import { World } from '../support/payment-simulation/world.ts'
 
 // Single cases in the payment simulation's world, with one server whose periodic work runs only when a test says so.
 
-/** A shop with three mugs. */
+/** A shop with seven mugs. Each cart has two, so a fourth cart doesn't fit. */
 async function openShop() {
   const world = new World(1, 0, 'coarse')
   const { mock } = world.stripe
   mock.rule = null
   await world.shop.seed()
-  await world.shop.deliver('mug', 3)
+  await world.shop.deliver('mug', 7)
 
   const restart = () => {
     world.jobRunner?.kill()
@@ -30,7 +30,7 @@ async function openShop() {
   const tick = () => send(async () => world.jobRunner?.tick())
 
   const tryCheckout = (key: string, instead?: string) => {
-    const cart = { lines: [{ name: 'mug', quantity: 1 }], delivery: 'Mail', instead }
+    const cart = { lines: [{ name: 'mug', quantity: 2 }], delivery: 'Mail', instead }
     const buyer = { home: 'http://127.0.0.1/', clientAddress: '', network: '', language: 'en' as const }
     return send(({ checkout }) => checkout.begin({ key, ...cart, ...buyer }))
   }
@@ -113,7 +113,7 @@ t.test('lost payments are found when the right key comes back, however old they 
   t.match(world.shop.listOrders('all'), [
     { number: 1101, reference: '1', state: 'placed' },
     { number: 1102, reference: '2', state: 'placed' },
-    { number: 1103, reference: '3', state: 'held', payment: { mismatch: { message: /1 × Enamel cup$/ } } },
+    { number: 1103, reference: '3', state: 'held', payment: { mismatch: { message: /2 × Enamel cup$/ } } },
   ])
   t.match(await listAlerts(), { length: 2 })
 })
@@ -131,7 +131,7 @@ t.test('a lost payment is found although Stripe created its session shortly befo
 
   await goBackTo(snapshot)
   t.equal(await send(({ catchUp }) => catchUp.run()), 1)
-  t.equal(world.shop.getStock('mug'), 1)
+  t.equal(world.shop.getStock('mug'), 3)
 })
 
 t.test('a crash at any step of catching up hides no payment', async t => {
@@ -163,7 +163,7 @@ t.test("an order stays reserved with another account's key, and has an alert aft
   await world.clock.advance(2 * dayMs)
   await world.shop.expireReservations()
   await tick()
-  t.equal(world.shop.getStock('mug'), 2)
+  t.equal(world.shop.getStock('mug'), 5)
   t.match(await listAlerts(), [{ kind: 'payment-mismatch', cause: 'reserved-too-long', order: number }])
 
   await world.shop.submit({ type: 'change', key: 'staff', number, change: { state: 'cancelled' } })
@@ -215,6 +215,6 @@ for (const state of ['off', 'asleep']) {
     t.strictSame(await listAlerts(), [])
 
     await tick()
-    t.equal(world.shop.getStock('mug'), 3)
+    t.equal(world.shop.getStock('mug'), 7)
   })
 }
