@@ -10,6 +10,8 @@ import { World } from '../support/payment-simulation/world.ts'
 
 // Single cases in the payment simulation's world, with one server whose periodic work runs only when a test says so.
 
+const home = 'http://127.0.0.1/merch/?from=tour'
+
 /** A shop with seven mugs. Each cart has two, so a fourth cart doesn't fit. */
 async function openShop() {
   const world = new World(1, 0, 'coarse')
@@ -31,7 +33,7 @@ async function openShop() {
 
   const tryCheckout = (key: string, instead?: string) => {
     const cart = { lines: [{ name: 'mug', quantity: 2 }], delivery: 'Mail', instead }
-    const buyer = { home: 'http://127.0.0.1/', clientAddress: '', network: '', language: 'en' as const }
+    const buyer = { home, clientAddress: '', network: '', language: 'en' as const }
     return send(({ checkout }) => checkout.begin({ key, ...cart, ...buyer }))
   }
   const checkOut = async (key: string, instead?: string) => {
@@ -70,6 +72,12 @@ t.test('an ordinary start takes two reads, and leaves open checkouts alone', asy
     ['GET', 'GET', 'POST'],
   )
   t.equal(mock.get<Session>(page).status, 'open')
+})
+
+t.test("Stripe sends a buyer back to the storefront's whole URL", async t => {
+  const { mock, checkOut } = await openShop()
+  const { page } = await checkOut('cart')
+  t.hasStrict(mock.get<Session>(page), { success_url: `${home}&paid={CHECKOUT_SESSION_ID}`, cancel_url: home })
 })
 
 t.test("a buyer's retry gets the session that a crash kept from being logged", async t => {
