@@ -5,8 +5,9 @@ import { orderRoutes } from '../../../../apps/frontend/src/orders/routes/orders.
 import { paymentRoutes } from '../../../../apps/frontend/src/store/routes/payments.ts'
 import { cachedOrders } from '../../../../packages/web/src/admin/orders/order-cache.ts'
 import { registerMessage } from '../../../../packages/web/src/admin/register/cart.ts'
+import { clusterStatus } from '../../../../packages/web/src/admin/state/shop-state.ts'
 import { openAdmin } from '../../../../packages/web/test/fixtures/admin.ts'
-import type { Shop } from './shop.ts'
+import { type Shop, timeZone } from './shop.ts'
 
 type Handler = (request: object, reply: object) => Promise<unknown>
 
@@ -50,6 +51,7 @@ export async function connectAdmin(shop: Shop): Promise<Error[]> {
   cachedOrders.value = new Map()
   registerMessage.value = null
   openAdmin()
+  clusterStatus.value = { replicas: [{ role: 'leader', zone: timeZone }] } as never
   return unexpectedFailures
 }
 

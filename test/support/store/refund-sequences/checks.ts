@@ -9,7 +9,7 @@ import { calculateCloseOut } from '../../../../packages/web/src/admin/register/c
 import { separateEarlierSales } from '../../../../packages/web/src/admin/register/earlier-sales.ts'
 import type { Books } from './books.ts'
 import { sum, toCents } from './cents.ts'
-import type { Shop } from './shop.ts'
+import { type Shop, timeZone } from './shop.ts'
 
 /** Names each figure that differs. */
 function assertFigures(figures: Record<string, [actual: unknown, expected: unknown]>): void {
@@ -96,7 +96,7 @@ export async function checkVoidOrder(shop: Shop, books: Books): Promise<void> {
 }
 
 function checkPaymentsFile(payments: readonly Payment[], books: Books): void {
-  const [header, ...rows] = exportPaymentsCsv(payments, 'Europe/Berlin')
+  const [header, ...rows] = exportPaymentsCsv(payments, timeZone)
     .trim()
     .split(/\r?\n/)
     .map(row => row.replaceAll(/"[^"]*"/g, '').split(','))
@@ -130,8 +130,9 @@ function checkPaymentsFile(payments: readonly Payment[], books: Books): void {
   })
 }
 
-/** Every step is in the morning, when the date in UTC is the shop's. */
-const toDate = (time: number | string) => new Date(time).toISOString().slice(0, 10)
+/** Swedish dates have the ISO format. */
+const dateFormat = new Intl.DateTimeFormat('sv', { timeZone })
+const toDate = (time: number | string) => dateFormat.format(new Date(time))
 
 function checkCloseOuts(payments: readonly Payment[], { till, sale }: Books): void {
   for (const date of new Set([...payments, ...till].map(({ at }) => toDate(at)))) {

@@ -17,7 +17,7 @@ import type { Random } from '../../../simulation/random.ts'
 import { network } from './admin-connection.ts'
 import { Books, type Sale, stripeMethod } from './books.ts'
 import { sum } from './cents.ts'
-import { dayMs, type Shop } from './shop.ts'
+import { dayMs, hourMs, type Shop } from './shop.ts'
 
 /** `price` is in cents. */
 type CartLine = { name: string; quantity: number; price: number; taxRate: number }
@@ -166,12 +166,15 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
     const { shop, random } = setting
     const cart = changePrices(setting)
     const method = pickTillMethod(random)
+
+    // The sale is made and recorded on the same day in UTC, but on different days in the shop.
+    shop.passTime(2 * hourMs)
     network.isDown = true
     await completeSale(method)
     network.isDown = false
 
     const newPrice = setting.cart[0].price + random.pick([-100, 100])
-    shop.passTime(dayMs)
+    shop.passTime(22 * hourMs)
     await shop.run({ type: 'put', name: cart[0].name, price: newPrice / 100 })
     await sendQueuedSales()
     assert.deepEqual(queuedSales.value, [])

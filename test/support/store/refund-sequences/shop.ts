@@ -8,20 +8,26 @@ import { OrderReader } from '../../../../apps/order/src/order-reader.ts'
 import { createTestShop } from '../../../../apps/order/test/test-shop.ts'
 import { StripePayment } from './stripe-payment.ts'
 
-export const dayMs = 24 * 60 * 60 * 1000
+export const hourMs = 60 * 60 * 1000
+export const dayMs = 24 * hourMs
+export const timeZone = 'Europe/Berlin'
 
 /** Longer than the frontend waits for a refund, and than the admin retries a request. */
 const pauseMs = 30_000
 
 export type Shop = Awaited<ReturnType<typeof createShop>>
 
-/** An order log and the frontend's payment code, for one order. It's the morning of January 25, 2026. */
+/**
+ * An order log and the frontend's payment code, for one order. In the shop, January 25, 2026 has just begun, while
+ * it's still January 24 in UTC.
+ */
 export async function createShop(maxFormat = newestFormat) {
   const { log, ledger, execute, wallTime, wallClock, formatPolicy, formatLimit } = await createTestShop(
     {},
     maxFormat as never,
   )
-  wallTime.start = Date.UTC(2026, 0, 25, 8)
+  formatPolicy.zone = timeZone
+  wallTime.start = Date.parse('2026-01-25T00:10+01:00')
   const passTime = (ms: number) => {
     wallTime.start += ms
   }
