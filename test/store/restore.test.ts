@@ -46,8 +46,8 @@ t.test('a restored shop neither sells nor writes to Stripe until its owner confi
   await Promise.all([original.run('down'), unrelated.run('down'), restored.runOrThrow('restore', backupPath)])
   const requestCount = stripe.requests.length
 
-  // Whoever starts the copy may forget the original's options.
-  await restored.up()
+  // Whoever starts the copy may give it other options than the original had.
+  await restored.up('--currency', 'JPY')
   const { data: view } = await restored.requestAsBuyer('GET', '/store')
   t.match(view, { name: 'Night Trains', state: 'closed', currency: 'EUR' })
   t.match((await restored.request('PUT', '/store', { currency: 'USD' })).error.message, 'currency must stay EUR')
