@@ -25,7 +25,7 @@ await openStore(store, {
   ],
 })
 
-const { cart } = await store.addProduct({ quantity: 100 })
+const { title, cart } = await store.addProduct({ quantity: 100 })
 const mail = { ...server.account, user: 'band', password: 'first' }
 
 function advanceMinutes(minutes: number): void {
@@ -118,7 +118,7 @@ t.test('a buyer whose bank debit fails is told that the order is canceled', asyn
   stripe.finishDebit(page, false)
   await store.reconcile()
   await waitForOutbox(number, 'received sent, payment-failed sent')
-  t.match((await waitForEmail(to, /didn’t go through/)).text, /we canceled the order.*LP-1/s)
+  t.match((await waitForEmail(to, /didn’t go through/)).text, new RegExp(`we canceled the order.*${title}`, 's'))
 })
 
 t.test('a rejected address fails at once, and can be fixed and resent; a slow email holds up nothing', async t => {

@@ -52,7 +52,11 @@ t.test('a discount, tax and shipping agree with Stripe in the order, a return an
 
   await store.runOrThrow('sales', '--from', 'yesterday', '--payments', 'payments.csv')
   const rows = readFileSync(join(store.directory, 'payments.csv'), 'utf8').trim().split(/\r?\n/)
-  t.match(rows, [/,kind,tax,titles,country,/, /,71\.33,.*,3\.33,3 × .*,DE,/, /,-20\.98,.*,-0\.98,3 × /])
+  t.match(rows, [
+    /,kind,tax,titles,country,/,
+    /,71\.33,.*,3\.33,3 × Album \d+,DE,/,
+    /,-20\.98,.*,-0\.98,3 × Album \d+,/,
+  ])
   t.equal(rows.length, 3)
 })
 

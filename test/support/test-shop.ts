@@ -214,10 +214,11 @@ export class TestShop {
     return response?.status === 200
   }
 
-  /** Adds a product for one scenario. Returns its name, and a cart with one of it. */
-  async addProduct({ name = `LP-${++this.#productCount}`, price = 29, quantity = 1 } = {}) {
-    await this.requestOrThrow('PUT', `/products/${name}`, { price, quantity })
-    return { name, cart: { lines: [{ name, quantity: 1 }] } }
+  /** Adds a product for one scenario. Returns its name, its title, and a cart with one of it. */
+  async addProduct({ name = `LP-${this.#productCount + 1}`, price = 29, quantity = 1 } = {}) {
+    const title = `Album ${++this.#productCount}`
+    await this.requestOrThrow('PUT', `/products/${name}`, { title, price, quantity })
+    return { name, title, cart: { lines: [{ name, quantity: 1 }] } }
   }
 
   /** Returns a new token with the `orders` permission. */
