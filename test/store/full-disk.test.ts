@@ -65,4 +65,6 @@ t.test('an upload that would fill the disk is rejected, and orders go on', { ski
     await server.requestOrThrow('DELETE', `/products/POSTER-${index}/picture`)
   }
   await waitFor('deleted images to make room', async () => (await upload(storedCount)).status === 200)
+  t.ok(await servesImage(server, `POSTER-${storedCount}`, image), 'the image that was rejected is now served')
+  await t.resolves(placeOrder(), 'orders still succeed')
 })
