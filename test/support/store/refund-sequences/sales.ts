@@ -13,6 +13,7 @@ import { sendQueuedSales } from '../../../../packages/web/src/admin/register/sal
 import { queuedSales } from '../../../../packages/web/src/admin/register/sale-storage.ts'
 import { completeSale, payReservation } from '../../../../packages/web/src/admin/register/sales.ts'
 import { indexByName, products } from '../../../../packages/web/src/admin/state/shop-state.ts'
+import { syncServerClock } from '../../../../packages/web/src/shared/clock.ts'
 import type { Random } from '../../../simulation/random.ts'
 import { network } from './admin-connection.ts'
 import { Books, type Sale, stripeMethod } from './books.ts'
@@ -169,6 +170,7 @@ export const sales: Record<string, (setting: Setting) => Promise<Books>> = {
 
     // The sale is made and recorded on the same day in UTC, but on different days in the shop.
     shop.passTime(2 * hourMs)
+    syncServerClock(shop.now())
     network.isDown = true
     await completeSale(method)
     network.isDown = false
