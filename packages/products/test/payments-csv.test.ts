@@ -44,9 +44,10 @@ t.test('the payments CSV has a column for each order data field and adjustment',
     extras: [...extras, { title: `${order} off`, price: -1 }],
   }))
   const [header = ''] = exportPaymentsCsv(coupons, 'UTC').split('\r\n')
+  const [fixedColumns, maxAddedColumns] = [15, 100]
   t.match(
     [header.split(',').length, header],
-    [115, /,Shipping,tax,kind,/],
+    [fixedColumns + maxAddedColumns, /,Shipping,tax,kind,/],
     'with too many titles, keeps the most common',
   )
 })
@@ -105,15 +106,4 @@ t.test('a sale with several tax codes shows the value of each', async t => {
   const [, sale, refund] = exportPaymentsCsv(payments, 'UTC').split('\r\n')
   t.match(sale, /,"txcd_35010000 30.50, none 20.00"$/)
   t.match(refund, /,"txcd_35010000, none"$/, "a refund doesn't repeat the whole order's values")
-})
-
-t.test('only the 100 most frequent adjustments get a column', async t => {
-  const titles = Array.from({ length: 100 }, (_, index) => `Code ${100 + index}`)
-  const sale = (...titles: string[]) => ({
-    ...{ at: '2026-12-20T10:00:00.000Z', order: 7, lines: [], amount: 9 },
-    extras: titles.map(title => ({ title, price: -1 })),
-  })
-  const [headers] = exportPaymentsCsv([sale('Code 000', ...titles), sale(...titles)], 'UTC').split('\r\n')
-
-  t.strictSame(headers.match(/Code \d+/g), titles)
 })

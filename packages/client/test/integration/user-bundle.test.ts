@@ -1,8 +1,10 @@
 import '../../../../test/support/build.ts'
 import { execFileSync } from 'node:child_process'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import tap from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
+import * as source from '../../src/public.ts'
 
 const root = join(import.meta.dirname, '../../../..')
 const program = `
@@ -17,6 +19,15 @@ const program = `
     await shop.close()
     server.close()
   })`
+
+tap.test('the bundle has every export of the source, for both import and require', async t => {
+  const bundle = join(root, 'packages/client/bundle/public')
+  const names = ['BazaarClient', 'BazaarError', 'ConnectionError']
+
+  t.strictSame(Object.keys(source), names)
+  t.strictSame(Object.keys(createRequire(import.meta.url)(`${bundle}.cjs`)).sort(), names)
+  t.strictSame({ ...(await import(`${bundle}.js`)) }, { ...createRequire(import.meta.url)(`${bundle}.cjs`) })
+})
 
 tap.test('undici, which edge runtimes reject, loads only for a client without the fetch option', async t => {
   const program = `
