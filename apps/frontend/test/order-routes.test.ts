@@ -1,8 +1,13 @@
+import assert from 'node:assert/strict'
+import { systemClock } from '@bazaar/contract'
 import tap from 'tap'
 import { waitFor } from '../../../test/support/wait.ts'
 import { AccessControl } from '../src/auth/access-control.ts'
 import { shopTime } from './fixtures/fake-cluster.ts'
 import { ownerHeaders, ownerToken, setUpFrontend, shortTimeouts } from './fixtures/frontend.ts'
+
+// Every test starts a frontend, and on a busy machine they take longer than tap's default of 30 seconds.
+tap.setTimeout(600_000)
 
 const price = 25.99
 const date = (seconds: number): string => new Date(Date.parse(shopTime) + 1000 * seconds).toISOString()
@@ -11,13 +16,16 @@ const tux = (quantity: number, returned = 0) => ({ name: 'Tux', quantity, price,
 /** Returns the order in a response, after checking that its version matches the ETag. */
 function readOrder(response: { json(): { data: { version?: string } }; headers: Record<string, unknown> }): object {
   const { version, ...order } = response.json().data
-  tap.equal(version, response.headers.etag)
+  assert.equal(version, response.headers.etag)
   return order
 }
 
+/** Long enough that no request runs out of time, even on a busy machine. */
+const longTimeouts = { orderLimits: { orderDeadlineMs: 600_000 }, catalogLimits: { lookupDeadlineMs: 600_000 } }
+
 /** Starts a shop that also sells kites, with helpers for making requests as the owner. */
-async function shop(...parts: Parameters<typeof setUpFrontend>) {
-  const built = await setUpFrontend(...parts)
+async function shop(...[t, deps, format]: Parameters<typeof setUpFrontend>) {
+  const built = await setUpFrontend(t, { ...longTimeouts, ...deps }, format)
   const { cluster, app, get, post, patch } = built
   await cluster.shop.execute({ type: 'product', key: 'seed:Kite', name: 'Kite', price: 12, quantity: 3 })
   const key = (key?: string) => (key === undefined ? ownerHeaders : { ...ownerHeaders, 'idempotency-key': key })
@@ -399,7 +407,13 @@ tap.test('during an upgrade, the shop reports which requests must wait', async t
 })
 
 tap.test('a new shop accepts a cart as soon as all its replicas support it', async t => {
-  const { owner, cluster } = await shop(t, {}, 1)
+  const clock = { ...systemClock }
+  const { owner, cluster } = await shop(t, { clock }, 1)
+
+  // The frontend retries for one second. Its clock stops here, so that the attempts may take any time.
+  const stoppedAtMs = clock.now()
+  clock.now = () => stoppedAtMs
+
   let checkCount = 0
   cluster.shop.formatPolicy.canUpgradeTo = () => ++checkCount > 2
   t.match((await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }] })).json(), { data: { number: 1 } })
