@@ -17,7 +17,31 @@ const mailServer = await startMockSmtpServer()
 t.teardown(() => mailServer.stop())
 
 const shop = new TestShop(t, storeOptions(stripe))
-await shop.up('--replicas', '1', '--backup-to', 'backups')
+const publicUrl = 'https://trains.example/north'
+const otherSite = 'https://band.example'
+await shop.up(
+  ...['--replicas', '1', '--catalogs', '2', '--cache', '77', '--orders', 'token', '--backup-to', 'backups'],
+  ...['--public-url', publicUrl, '--cors', otherSite],
+)
+
+await t.test("the shop's flags reach its frontend", async t => {
+  t.hasStrict(await shop.requestOrThrow('GET', '/page/shop'), {
+    currency: 'EUR',
+    publicUrl,
+    ordersNeedToken: true,
+    hasControl: false,
+  })
+
+  const { replicas, catalogs, frontend } = await shop.requestOrThrow('GET', '/cluster')
+  t.strictSame(
+    [...replicas, ...catalogs, frontend].map(({ name }) => name),
+    ['order-1', 'catalog-1', 'catalog-2', 'frontend-1'],
+  )
+  t.equal(frontend.cache.entriesMax, 77)
+
+  const { headers } = await fetch(`${shop.url}/products/Tux`, { method: 'HEAD', headers: { origin: otherSite } })
+  t.equal(headers.get('access-control-allow-origin'), otherSite)
+})
 
 // From here on, only the client sends requests.
 const sentRequests = new Set<string>()

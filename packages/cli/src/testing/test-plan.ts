@@ -23,6 +23,7 @@ const unitTestPattern = /^(apps|packages)\/[^/]+\/test\/[^/]+$/
 
 /** The tests that the quick tier has besides the unit tests. None of them may need another program, or skip a test. */
 const quickFiles = [
+  'apps/frontend/test/integration/main.test.ts',
   'apps/frontend/test/integration/store-records.test.ts',
   'apps/frontend/test/integration/store-settings.test.ts',
   'apps/frontend/test/integration/storefront-pages.test.ts',
