@@ -23,7 +23,11 @@ for (const stream of [dev.stdout, dev.stderr]) {
   })
 }
 
-const waitForOutput = (pattern: RegExp) => waitFor(`${pattern} in the output`, () => pattern.exec(output))
+/** This only ends a hang. On a busy machine, a build takes minutes. */
+const buildTimeoutMs = 300_000
+
+const waitForOutput = (pattern: RegExp) =>
+  waitFor(`${pattern} in the output`, () => pattern.exec(output), buildTimeoutMs)
 await waitForOutput(/^building$/m)
 const [, url = '', code, dataDirectory = ''] = await waitForOutput(/^ready (\S+).*#code=(\S+).* data: +(\S+),/ms)
 const cluster = connectCluster(dataDirectory)
