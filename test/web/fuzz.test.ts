@@ -87,7 +87,10 @@ const isRunning = () => Date.now() < endsAtMs
 async function openView(page: Page, name: string): Promise<void> {
   // A dialog that was left open would block the navigation.
   if (await page.getByRole('dialog').isVisible()) await page.keyboard.press('Escape')
-  await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
+
+  // A section's link may end with a count. The link to a health warning may have its name in the middle.
+  const linkName = new RegExp(`^${name}( [\\d,]+)?$`)
+  await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: linkName }).click()
 }
 
 t.test('after random clicks and faults, the admin matches the shop and every change was intended', async t => {
