@@ -49,7 +49,7 @@ export const maxRpcMessageBytes = (maxCommandsPerRequest + 1) * 4096
 export interface RpcRequest<Call> {
   id: number
   /** For commands: the only term in which the leader may execute them. Releases up to 09adacd8 ignore it. */
-  term?: number
+  term?: number | undefined
   call: Call
 }
 
