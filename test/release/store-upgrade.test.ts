@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { BazaarClient } from '@bazaar/client'
 import type { SupervisorStatus } from '@bazaar/cluster'
 import t, { type Test } from 'tap'
 import { TestRepository } from '../support/deploy/repository.ts'
@@ -34,9 +35,6 @@ const buyerCount = isSoak ? 3 : 2
 /** The pause after each purchase. It keeps the shop below Stripe's rate limit, and leaves CPU time for the builds. */
 const buyerPauseMs = isSoak ? 300 : 800
 
-/** On a busy machine, a refund can outlast a stopping frontend's grace period, so only a soak refunds every order. */
-const isRefunded = (number: number) => isSoak || number % 5 === 0
-
 const hasHistory = spawnSync('git', ['cat-file', '-e', releaseWithoutStore], { cwd: repoRoot }).status === 0
 const skip = !hasHistory && 'needs the full Git history'
 
@@ -54,9 +52,13 @@ t.test(`a store on ${latestRelease} is upgraded and rolled back in one clone whi
   const releaseBuild = hashBuild(repoDirectory)
 
   const { image, tokens } = await setUpStore(server, receiver.url)
+
+  // A refund waits for Stripe, and can outlast a stopping frontend. The client then repeats it with its key.
+  const client = new BazaarClient(server.url, { token: server.adminToken })
+  t.teardown(() => client.close())
+
   const buyers = startBuyers(server, stripe, async ({ number }) => {
-    const headers = { 'idempotency-key': `r${number}` }
-    if (isRefunded(number)) await server.requestOrThrow('POST', `/orders/${number}/refund`, { total: 0.75 }, headers)
+    await client.refundOrder(number, { total: 0.75 }, { timeoutMs: 120_000 })
     await checkAccess(server, image, tokens)
   })
   t.teardown(buyers.stop)
@@ -111,7 +113,7 @@ t.test(`a store on ${latestRelease} is upgraded and rolled back in one clone whi
   await assertPaymentsRecorded(t, server, stripe, receiver.orderNumbers, buyers.checkouts)
   t.strictSame(
     stripe.all('refund').map(({ amount }) => amount),
-    buyers.checkouts.filter(({ number }) => isRefunded(number)).map(() => 75),
+    buyers.checkouts.map(() => 75),
     'each refund was paid once',
   )
 })
