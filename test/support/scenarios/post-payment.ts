@@ -252,26 +252,32 @@ async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promis
     }
   }
 
-  /** Every fifth customer cancels at about the time their order is packed, provided that it hasn't changed. */
-  const cancelOrders = async (): Promise<void> => {
-    for (const [index, { number, version }] of orders.entries()) {
-      if (index % 5 !== 0) continue
-
-      // Cancel zero to three orders ahead of the packers, so that some customers win the race and some lose it.
-      const headStart = (index / 5) % 4
-      await waitFor('the packers to get close to the order', () => packedBy.size + canceled.size >= index - headStart)
-
-      try {
-        await shop.changeOrder(number, { state: 'cancelled' }, { ifMatch: version as string })
-        canceled.add(number)
-      } catch (error) {
-        // A packer claimed the order first.
-        if (!isRejection(error, 412)) throw error
-      }
+  /** Cancels an order, provided that it hasn't changed. */
+  const cancel = async ({ number, version }: OrderDetails): Promise<void> => {
+    try {
+      await shop.changeOrder(number, { state: 'cancelled' }, { ifMatch: version as string })
+      canceled.add(number)
+    } catch (error) {
+      // A packer claimed the order first.
+      if (!isRejection(error, 412)) throw error
     }
   }
 
-  const canceling = cancelOrders()
+  /** Every fifth customer cancels zero to three orders ahead of the packers. Either side may win that race. */
+  const raceThePackers = async (): Promise<void> => {
+    for (const [index, order] of orders.entries()) {
+      if (index % 5 !== 0) continue
+
+      const headStart = (index / 5) % 4
+      await waitFor('the packers to get close to the order', () => packedBy.size + canceled.size >= index - headStart)
+      await cancel(order)
+    }
+  }
+
+  const [, earlyOrder, lateOrder] = orders as [OrderDetails, OrderDetails, OrderDetails]
+  await cancel(earlyOrder)
+
+  const canceling = raceThePackers()
   const packing = Promise.all([pack('anna'), pack('ben')])
   for (const share of [0.2, 0.5]) {
     await waitFor('more orders to be shipped', () => packedBy.size > share * count)
@@ -279,7 +285,9 @@ async function testTwoPackers(t: Test, { cluster, shop }: ShopWithClock): Promis
   }
 
   await Promise.all([packing, canceling])
-  t.ok(canceled.size > 0 && canceled.size < count / 5, 'some customers canceled in time, but not all')
+  await cancel(lateOrder)
+  t.ok(canceled.has(earlyOrder.number), 'a customer who is ahead of the packers can cancel')
+  t.notOk(canceled.has(lateOrder.number), "a customer whose order has shipped can't")
   t.equal(packedBy.size + canceled.size, count, `${packedBy.size} shipped, ${canceled.size} canceled`)
   t.same((await shop.listOrders({ packed: false })).data, [], 'no order is left to ship')
 
