@@ -1,5 +1,6 @@
 import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { toLocalDate } from '@bazaar/contract'
 import t from 'tap'
 import { refusal } from '../support/mocks/stripe-api/errors.ts'
 import { buy, checkOut, getBuyerOrder, tryCheckout } from '../support/store/buyer.ts'
@@ -28,7 +29,7 @@ function copyLogs(from: string, to: string): void {
 
 const ways = {
   'a restore': () => [],
-  'a restore with --since': () => ['--since', new Date().toISOString().slice(0, 10)],
+  'a restore with --since': () => ['--since', toLocalDate(Date.now(), store.environment.TZ)],
   'a restore that skips no numbers': (lastOrder: number) => ['--next-number', String(lastOrder + 1)],
 }
 

@@ -8,6 +8,7 @@ import { repoRoot } from './exec.ts'
 import { killIfRunning, listProcessTree } from './process-tree.ts'
 import { getStripeUrl } from './stripe-url.ts'
 import { createTempDirectory } from './temp-directory.ts'
+import { distantTimeZone } from './time-zone.ts'
 import { waitFor } from './wait.ts'
 
 /** The built clone under test. Set `TESTED_CLONE` to another clone to check that a test fails on an older release. */
@@ -76,7 +77,7 @@ export class TestShop {
   /** The shop stops when `t` ends. A script that has no test passes null, and calls `stop` itself. */
   constructor(t: Test | null, { args = [], environment, repoDirectory = repoUnderTest }: ShopOptions = {}) {
     this.#args = args
-    this.environment = { BAZAAR_PORT: '0', ...environment }
+    this.environment = { BAZAAR_PORT: '0', TZ: process.env.TZ ?? distantTimeZone, ...environment }
     this.repoDirectory = repoDirectory
     t?.teardown(() => this.stop())
   }

@@ -7,3 +7,6 @@ export function useMiddayTimeZone(): void {
   const hoursBehind = new Date().getUTCHours() - 12
   process.env.TZ = `Etc/GMT${hoursBehind < 0 ? '' : '+'}${hoursBehind}`
 }
+
+/** A time zone whose date isn't UTC's right now, and stays the same for at least an hour. */
+export const distantTimeZone = new Date().getUTCHours() < 11 ? 'Etc/GMT+12' : 'Pacific/Kiritimati'

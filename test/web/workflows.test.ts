@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { browserErrors, findAccessibilityViolations, launchBrowser, openPage } from '../support/browser.ts'
 import { isSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
-import { useMiddayTimeZone } from '../support/time-zone.ts'
+import { distantTimeZone, useMiddayTimeZone } from '../support/time-zone.ts'
 import { waitFor } from '../support/wait.ts'
 import '../support/build.ts'
 
@@ -211,8 +211,8 @@ t.test('after a rush, the oldest 500 orders are shipped first', async t => {
 })
 
 t.test('“today” means the shop’s date in every time zone', async t => {
-  // The shop's date is the one in UTC, and this time zone is a day ahead of it or a day behind.
-  const timezoneId = new Date().getUTCHours() < 11 ? 'Etc/GMT+12' : 'Pacific/Kiritimati'
+  // The shop's date is the one in UTC.
+  const timezoneId = distantTimeZone
   const remotePage = await openPage(t, browser, `${cluster.url}/#token=${cluster.adminToken}`, { timezoneId })
   await openView('Orders', remotePage)
   await remotePage.getByRole('searchbox').fill('zoë-481 today')
