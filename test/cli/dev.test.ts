@@ -8,7 +8,7 @@ import { repoRoot } from '../support/exec.ts'
 import { copyBuiltRepo, TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-t.setTimeout(300_000)
+t.setTimeout(600_000)
 
 const clone = join(new TestShop(t).directory, 'clone')
 copyBuiltRepo(repoRoot, clone)

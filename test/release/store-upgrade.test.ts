@@ -109,7 +109,7 @@ t.test(`a store on ${latestRelease} is upgraded and rolled back in one clone whi
     t.strictSame(countNewCodeStarts(), [1, 1, 1])
   })
 
-  t.strictSame(await buyers.stop(), [], 'no request failed')
+  t.strictSame(await buyers.stop(), [], 'no request failed, apart from refunds that the client repeated')
   await assertPaymentsRecorded(t, server, stripe, receiver.orderNumbers, buyers.checkouts)
   t.strictSame(
     stripe.all('refund').map(({ amount }) => amount),
