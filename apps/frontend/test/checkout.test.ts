@@ -236,6 +236,21 @@ t.test("a customer's polling reads from Stripe every five seconds at most, and o
   await t.rejects(orders.find('pi_1'), { reason: 'ORDER_NOT_FOUND' }, "a payment's ID doesn't show the order")
 })
 
+t.test('the time of the last read is kept for the 10,000 sessions that were polled last', async t => {
+  const reads: number[] = []
+  const orders = new BuyerOrders({
+    account: {},
+    orders: { findByStripeId: async sessionId => ({ number: sessionId, payment: { sessionId, status: 'open' } }) },
+    settler: { settle: async number => void reads.push(number) },
+    now: () => 0,
+  })
+
+  for (let id = 1; id <= 10_001; id++) await orders.find(id)
+  await orders.find(2)
+  await orders.find(1)
+  t.strictSame(reads.slice(10_001), [1])
+})
+
 t.test("a withdrawal needs the buyer's email address and a paid order", async t => {
   const buyers = { get: async () => ({ buyer: { email: 'Buyer@example.com' } }) }
   const orders = new BuyerOrders({ ...setUpCheckout().deps, buyers, isBackfilled: () => true } as never)
@@ -254,4 +269,22 @@ t.test("a checkout that has reserved its items isn't reported as unprocessed", a
 
   const slow = setUpCheckout({ stripe: { createSession: () => new Promise(() => {}) } })
   await Promise.all([t.rejects(slow.begin(), { reason: 'NO_QUORUM' }), slow.deps.clock.advance(60_000)])
+})
+
+t.test('beyond 5,000 checkouts that are being opened, only a retry may wait, until they have ended', async t => {
+  const catchingUp = Promise.withResolvers<boolean>()
+  const catchUp = { isDone: true, waitUntilDone: () => catchingUp.promise }
+  const { begin } = setUpCheckout({ deps: { catchUp, clock: { setTimer() {}, clearTimer() {} } } })
+  const waiting = Array.from({ length: 5000 }, (_, index) => begin({ key: `${key} ${index}` }))
+  const retry = begin({ key: `${key} 0` })
+  const rejected = begin()
+
+  const failure = new Error('the catch-up has failed')
+  catchingUp.reject(failure)
+  const outcomes = await Promise.allSettled([...waiting, retry, rejected])
+  t.match(outcomes.pop().reason, { reason: 'OVERLOADED' })
+  t.ok(outcomes.every(({ reason }) => reason === failure))
+
+  catchUp.waitUntilDone = async () => true
+  t.equal((await begin()).page, 'cs_2')
 })

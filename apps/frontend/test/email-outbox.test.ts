@@ -276,3 +276,18 @@ t.test('the oldest 200 orders with a failed email have an alert, not counting er
     numbers.slice(1, 201),
   )
 })
+
+t.test("the outbox's bodies stay in memory, up to 3 MiB", async t => {
+  const bytes = Buffer.from('{}'.padEnd(1.5 * 1024 * 1024))
+  const reads: string[] = []
+  const records = new OutboxRecords({
+    get: () => ({ version: 7 }),
+    async readBody(path) {
+      reads.push(path)
+      return { version: 7, bytes }
+    },
+  })
+  for (const path of 'abacab') await records.readBody(path)
+
+  t.equal(reads.join(''), 'abcb')
+})

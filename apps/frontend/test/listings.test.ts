@@ -129,28 +129,52 @@ t.test('a product is a listing of its own, with an id that never changes', async
   t.match(await listings.get('constructor'), { title: 'Builder', description: 'Built', category: { slug: 'proto' } })
 })
 
-t.test('links survive merging, splitting, and deleting', async t => {
+/** Merges the listings of three sizes into one, whose id is `shirt`. `idOfM` is the id that one of them had before. */
+async function mergeShirts(t: Test) {
   const { catalog, start } = createShop(t, shirts)
   const { listings } = await start()
   const { editor } = listings
   const idOfM = listings.findBySku('M')?.id ?? ''
-
   const shirt = await editor.create(withSizes('Shirt', 'S', 'M', 'L'))
+
+  return { catalog, listings, editor, idOfM, shirt }
+}
+
+t.test("a merged listing's former id leads to it, but can't be used to change it", async t => {
+  const { listings, editor, idOfM } = await mergeShirts(t)
+
   t.match(await listings.get(idOfM), { id: 'shirt', options: [{ values: ['S', 'M', 'L'] }] })
-  t.same(await editor.create(withSizes('Shirt', 'S', 'M', 'L')), shirt, 'a retry creates nothing')
   await t.rejects(editor.update(idOfM, { title: 'Stale' }, 0), { reason: 'CHANGED' })
   await t.rejects(editor.update(idOfM, { title: 'Stale' }), { reason: 'PRODUCT_NOT_FOUND' })
+})
+
+t.test('a retried merge creates nothing', async t => {
+  const { editor, shirt } = await mergeShirts(t)
+  t.same(await editor.create(withSizes('Shirt', 'S', 'M', 'L')), shirt)
+})
+
+t.test("a listing that is split off gets its own id, and takes its size out of the other's options", async t => {
+  const { listings, editor } = await mergeShirts(t)
 
   t.equal((await editor.create(withSizes('Shirt', 'L'))).id, 'shirt-2')
   t.strictSame(listings.findSaved('S')?.options, [{ name: 'Size', values: ['S', 'M'] }])
+})
 
+t.test("an inactive SKU stays in its listing, but isn't offered", async t => {
+  const { catalog, listings } = await mergeShirts(t)
+  catalog.deactivate('S')
+
+  t.strictSame((await listings.get('shirt'))?.options, [{ name: 'Size', values: ['M', 'L'] }])
+  t.match(listings.findBySku('S'), { id: 'shirt', variant: null })
+})
+
+t.test("a listing's link follows its SKUs into another listing, and survives the deletion of that", async t => {
+  const { catalog, listings, editor, idOfM } = await mergeShirts(t)
+  await editor.create(withSizes('Shirt', 'L'))
   await editor.update('shirt-2', withSizes('Tee', 'S', 'M', 'L'))
   t.match(await listings.get('shirt'), { id: 'shirt-2', title: 'Tee' })
 
   catalog.deactivate('S')
-  t.strictSame((await listings.get('shirt-2'))?.options, [{ name: 'Size', values: ['M', 'L'] }])
-  t.match(listings.findBySku('S'), { id: 'shirt-2', variant: null })
-
   await editor.remove('shirt-2')
   t.equal(listings.count, 2)
   t.match(await listings.get('shirt-2'), { id: idOfM, title: 'Shirt, M' })

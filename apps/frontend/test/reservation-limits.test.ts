@@ -101,3 +101,17 @@ t.test('paying or replacing a cart causes no wait, but abandoning its replacemen
   limits.abandon(replacement)
   t.throws(() => admit(cartOf('LP')), { message: 'try again in 10 minutes' })
 })
+
+t.test('beyond 10,000 waiting periods, the oldest is forgotten', async t => {
+  const { clock, limits, admit } = setUp()
+  const tickets = Array.from({ length: 10_001 }, (_, index) => admit({ network: `net ${index}`, ...cartOf('LP') }))
+
+  clock.now = 15 * minuteMs
+  for (const ticket of tickets) {
+    ticket.soldOutProducts.add('LP')
+    limits.abandon(ticket)
+  }
+
+  t.ok(admit({ network: 'net 0', ...cartOf('LP') }))
+  t.throws(() => admit({ network: 'net 1', ...cartOf('LP') }), tooMany)
+})

@@ -122,3 +122,23 @@ t.test('a report lists the 50 largest adjustments of all pages, and adds up the 
   t.strictSame(extras, [{ title: 'Post', total: 40 + 70 }, ...coupons.slice(0, 49)])
   t.equal(otherExtras, coupons[49].total + 3 + 1 + 2, 'the smallest coupon, the tip, and what the pages left unlisted')
 })
+
+t.test('a report tracks the 10,000 largest adjustments between pages, and loses no money beyond them', async t => {
+  const fees = Array.from({ length: 9999 }, (_, index) => ({ title: `Fee ${index}`, total: 3 }))
+  const totals = new SalesTotals()
+  totals.add({ sales: [], extras: [...fees, { title: 'Post', total: 2 }, { title: 'Tip', total: 1 }] })
+  totals.add({
+    sales: [],
+    extras: [
+      { title: 'Post', total: 70 },
+      { title: 'Tip', total: 40 },
+    ],
+  })
+
+  const { extras, charged } = totals.summarize()
+  t.strictSame(extras.slice(0, 2), [
+    { title: 'Post', total: 2 + 70 },
+    { title: 'Tip', total: 40 },
+  ])
+  t.equal(charged, 9999 * 3 + 2 + 1 + 70 + 40)
+})

@@ -1,9 +1,12 @@
+import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { SessionCache } from '../src/store/checkout/session-cache.ts'
+import { settleConcurrently } from '../src/store/payments/concurrency.ts'
 import { getPollIntervalMs } from '../src/store/payments/event-feed.ts'
 import { ReadAllowance } from '../src/store/payments/read-allowance.ts'
 import { toCheckoutSession, toDispute, toRefund } from '../src/store/stripe/convert.ts'
+import { StripeGateway } from '../src/store/stripe/gateway.ts'
 import { StripeRateLimiter } from '../src/store/stripe/rate-limiter.ts'
 import { blankPersonalFields, StripeError } from '../src/store/stripe/types.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
@@ -166,4 +169,86 @@ t.test('a cached session has no personal data, and is read again only while it c
 
   await get('open')
   t.equal(readCount, 3)
+})
+
+t.test('the 2,000 sessions that were used last are cached, whether Stripe has them or not', async t => {
+  for (const isMissing of [false, true]) {
+    const reads: number[] = []
+    const readPayment = async id => {
+      reads.push(id)
+      return isMissing ? null : { session: { id, status: 'paid' } }
+    }
+    const cache = new SessionCache({ stripe: { isTest: true, readPayment } })
+    const get = sessionId => cache.get({ payment: { sessionId, isTest: true, status: 'paid' } })
+
+    for (let id = 1; id <= 2001; id++) await get(id)
+    await get(2)
+    await get(1)
+    t.strictSame(reads.slice(2001), [1], isMissing ? 'missing sessions' : 'paid sessions')
+  }
+})
+
+t.test('20 orders are settled at once, and the next one when there is room', async t => {
+  const numbers = Array.from({ length: 21 }, (_, index) => index + 1)
+  const started: number[] = []
+  const response = Promise.withResolvers<void>()
+  const settling = settleConcurrently(numbers, number => {
+    started.push(number)
+    return response.promise
+  })
+
+  await setImmediate()
+  t.strictSame(started, numbers.slice(0, 20))
+
+  response.resolve()
+  await settling
+  t.strictSame(started, numbers)
+})
+
+/** A gateway without a network, whose timers fire at once. `respond` returns the body for a request's URL. */
+function createGateway(respond: (url: URL) => object) {
+  const clock = { now: () => 0, setTimer: queueMicrotask, clearTimer() {} }
+  const fetch = async url => Response.json(respond(new URL(url)))
+  return new StripeGateway({ key: 'sk_test_1', url: 'http://127.0.0.1', clock, fetch })
+}
+
+/** Reads a payment whose charge has `count` refunds or disputes. Their amounts count up from 1, the oldest. */
+function readPaymentWith(count: number, kind: 'refunds' | 'disputes') {
+  const items = Array.from({ length: count }, (_, index) => ({ id: `id_${index}`, amount: count - index, status: '' }))
+  const toPage = (list, limit = 10) => ({ data: list.slice(0, limit), has_more: list.length > limit })
+  const charge = { id: 'ch_1', disputed: kind === 'disputes', refunds: toPage(kind === 'refunds' ? items : []) }
+  const session = { line_items: toPage([]), shipping_options: [], payment_intent: { latest_charge: charge } }
+
+  const gateway = createGateway(({ pathname, searchParams }) => {
+    if (pathname === '/v1/checkout/sessions/cs_1') return session
+    if (pathname !== `/v1/${kind}` || searchParams.get('charge') !== charge.id) return toPage([])
+
+    const start = items.findIndex(({ id }) => id === searchParams.get('starting_after')) + 1
+    return toPage(items.slice(start), Number(searchParams.get('limit')))
+  })
+  return gateway.readPayment('cs_1', false)
+}
+
+t.test("a payment is read with more refunds than fit on one of Stripe's pages, the oldest first", async t => {
+  const { refunds } = await readPaymentWith(101, 'refunds')
+  t.strictSame(
+    refunds.map(({ amount }) => amount),
+    Array.from({ length: 101 }, (_, index) => index + 1),
+  )
+})
+
+t.test("a payment is read with more disputes than fit on one of Stripe's pages, the newest first", async t => {
+  const { disputes } = await readPaymentWith(101, 'disputes')
+  t.strictSame(
+    disputes.map(({ amount }) => amount),
+    Array.from({ length: 101 }, (_, index) => 101 - index),
+  )
+})
+
+t.test('a list that never ends fails after 2,000 pages', async t => {
+  let readCount = 0
+  const gateway = createGateway(() => ({ data: [], has_more: ++readCount <= 2000 }))
+
+  await t.rejects(Array.fromAsync(gateway.listEventPages(0)), { stripeCode: 'list_too_long' })
+  t.equal(readCount, 2000)
 })
