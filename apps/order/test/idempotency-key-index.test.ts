@@ -70,3 +70,17 @@ t.test('a key is kept for at least a day, and not much longer', async t => {
     'after a quiet week',
   )
 })
+
+t.test('under a large limit, keys are evicted 131,072 log entries at a time', async t => {
+  const segment = 131_072
+  const index = new IdempotencyKeyIndex({ minEntries: segment + 1, maxEntries: segment + 1 }, 1)
+  const add = (entry: number) => index.add(entry, 0, `key-${entry}`)
+  const entries = [1, segment, segment + 1]
+  const listKept = () => entries.filter(entry => index.find(`key-${entry}`, found => found) === entry)
+
+  for (const entry of [...entries, 2 * segment + 1]) add(entry)
+  t.strictSame(listKept(), entries)
+
+  add(3 * segment + 1)
+  t.strictSame(listKept(), [segment + 1])
+})

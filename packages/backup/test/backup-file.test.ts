@@ -2,7 +2,14 @@ import { mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } 
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { gunzipSync } from 'node:zlib'
-import { BazaarError, encodeLogEvent, encodeLogLine, type RecordChange, recordPaths } from '@bazaar/contract'
+import {
+  BazaarError,
+  encodeLogEvent,
+  encodeLogLine,
+  type RecordChange,
+  recordPaths,
+  systemClock,
+} from '@bazaar/contract'
 import { addToken, hashBody, minBackupTokenLength, readTokens } from '@bazaar/data-directory'
 import t from 'tap'
 import { SyncTracker } from '../../../test/support/sync-tracker.ts'
@@ -379,4 +386,31 @@ t.test('a backup gives up on a body that is replaced in each of 100 rounds', asy
 
   await t.rejects(copyBodies([{ records } as never], 1, { writeBody: async () => {} }), { reason: 'OVERLOADED' })
   t.equal(index, 100)
+})
+
+t.test('a backup gives up on the log after 10 attempts in a row that yield no entry', async t => {
+  const [first, second] = createLog([logo])
+    .lines.toString()
+    .split(/(?<=\n)/)
+  const fail = (count: number) => Array(count).fill('')
+  const backUpFrom = (responses: string[]) => {
+    const log = async () => [Buffer.from(responses.shift())]
+    return backUp(createTempDirectory(), [{ ...createReplica([logo]), log }])
+  }
+
+  const { parts } = await backUpFrom([...fail(9), first, ...fail(9), second])
+  t.equal(parts.at(-1), first + second, 'an entry starts the count again')
+  await t.rejects(backUpFrom([first, ...fail(10), second]), /no replica could send the log after entry 1/)
+})
+
+t.test('a backup asks 40 times for records that are up to date', async t => {
+  t.capture(systemClock, 'setTimer', callback => queueMicrotask(callback))
+  const [lagging, current] = [createReplica([]).records, createReplica([logo]).records]
+  const copyAfter = (laggingResponses: number) => {
+    const getUpdates = () => (laggingResponses-- > 0 ? lagging : current).getUpdates()
+    return copyBodies([{ records: { ...current, getUpdates } } as never], 2, { writeBody: async () => {} })
+  }
+
+  t.equal((await copyAfter(39)).index, 2)
+  await t.rejects(copyAfter(40), { reason: 'NO_QUORUM', message: /no replica sent the shop's settings/ })
 })
