@@ -160,19 +160,19 @@ t.test('only a reserved order expires, and only when its time is up', async t =>
   }
 })
 
+const returnableLines = [
+  { name: 'Tux', quantity: 2, price: 25.99, returned: 1 },
+  { name: 'Kite', quantity: 3, price: 12, returned: 0 },
+  { name: 'Zoë', quantity: 1, price: 1, returned: 0 },
+]
+const partlyReturned = buildOrder('placed', { lines: returnableLines })
+
+const recordReturns = (...returns: [name: string, returned: number][]): string => {
+  const change = { lines: returns.map(([name, returned]) => ({ name, returned })) }
+  return summarize(() => changeOrder(partlyReturned, change, now, products))
+}
+
 t.test('a return states the total units returned, which never decreases', async t => {
-  const lines = [
-    { name: 'Tux', quantity: 2, price: 25.99, returned: 1 },
-    { name: 'Kite', quantity: 3, price: 12, returned: 0 },
-    { name: 'Zoë', quantity: 1, price: 1, returned: 0 },
-  ]
-  const placed = buildOrder('placed', { lines })
-
-  const recordReturns = (...returns: [name: string, returned: number][]): string => {
-    const change = { lines: returns.map(([name, returned]) => ({ name, returned })) }
-    return summarize(() => changeOrder(placed, change, now, products))
-  }
-
   t.equal(recordReturns(['Tux', 2], ['Kite', 2]), 'placed, returned 3, Tux 1, Kite 2')
   t.equal(
     recordReturns(['Tux', 1], ['Kite', 1]),
@@ -185,19 +185,24 @@ t.test('a return states the total units returned, which never decreases', async 
     recordReturns(['Tux', 0], ['Kite', 1]),
     'WRONG_STATE: order 7 already has 1 Tux returned, and that number cannot decrease',
   )
+})
+
+t.test('a return names each product of the order at most once, and no more units than were bought', async t => {
   t.equal(recordReturns(['Tux', 3]), 'INVALID: lines.returned must be 0..2 for Tux, got 3')
   t.equal(recordReturns(['Fox', 1]), 'INVALID: order 7 has no line for "Fox"')
   t.equal(recordReturns(['Tux', 1], ['Tux', 2]), 'INVALID: lines must name Tux only once')
   t.equal(recordReturns(['Zoë', 1], ['Zoe\u0308', 1]), 'INVALID: lines must name Zoë only once')
+})
 
-  const transition = changeOrder(placed, { lines: [{ name: 'Kite', returned: 3 }] }, now, products)
+t.test('a return or a cancellation restocks only the units that were not returned before', async t => {
+  const transition = changeOrder(partlyReturned, { lines: [{ name: 'Kite', returned: 3 }] }, now, products)
   t.same(transition?.lines, [
-    { ...lines[0], stock: 0 },
-    { ...lines[1], returned: 3, stock: 3 },
-    { ...lines[2], stock: 0 },
+    { ...returnableLines[0], stock: 0 },
+    { ...returnableLines[1], returned: 3, stock: 3 },
+    { ...returnableLines[2], stock: 0 },
   ])
   t.equal(
-    summarize(() => changeOrder(placed, cancel, now, products)),
+    summarize(() => changeOrder(partlyReturned, cancel, now, products)),
     'cancelled, Tux 1, Kite 3, Zoë 1',
     'units that were already returned are not restocked again',
   )

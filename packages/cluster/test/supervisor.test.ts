@@ -288,7 +288,8 @@ t.test('an unfinished JSON line waits for its rest, up to a limit, and until the
   t.equal(log.lastError, 'Error: of the next', 'its partial line is cleared, too')
 })
 
-t.test('the control socket forwards actions and reports errors', async t => {
+/** Serves a control socket that records kills and pauses, and fails to resume or start anything. */
+async function serveControl(t: Test) {
   const dataDir = createTempDirectory()
   const calls: unknown[] = []
   const control: ClusterControl = {
@@ -307,14 +308,30 @@ t.test('the control socket forwards actions and reports errors', async t => {
     },
   }
 
-  const client = connectCluster(dataDir)
-  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /no shop is running in/ })
   const server = await startControlServer(dataDir)
-  t.equal(statSync(socketPath(dataDir, 'supervisor')).mode & 0o777, 0o600)
-  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /still starting/ })
-
+  t.teardown(() => server.close())
   server.serve(control)
 
+  return { dataDir, calls, client: connectCluster(dataDir), path: socketPath(dataDir, 'supervisor') }
+}
+
+t.test("a client tells a shop that isn't running from one that is still starting", async t => {
+  const dataDir = createTempDirectory()
+  const client = connectCluster(dataDir)
+  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /no shop is running in/ })
+
+  const server = await startControlServer(dataDir)
+  t.teardown(() => server.close())
+  await t.rejects(client.status(), { reason: 'NOT_RUNNING', message: /still starting/ })
+})
+
+t.test('only its owner can use the control socket', async t => {
+  const { path } = await serveControl(t)
+  t.equal(statSync(path).mode & 0o777, 0o600)
+})
+
+t.test('the control socket forwards actions and their results', async t => {
+  const { dataDir, calls, client } = await serveControl(t)
   t.strictSame(await client.status(), { url: 'http://x', data: dataDir, leader: null, pid: 7, processes: [] })
   t.equal(await client.kill('leader', { keepDown: true }), 'leader')
   await client.kill('order-1')
@@ -324,14 +341,20 @@ t.test('the control socket forwards actions and reports errors', async t => {
     ['kill', 'order-1', { keepDown: false }],
     ['pause', 'a/b ?'],
   ])
+})
+
+t.test('the control socket reports unknown processes and unexpected errors', async t => {
+  const { client, path } = await serveControl(t)
   await t.rejects(client.resume('order-9'), { reason: 'UNKNOWN_PROCESS', message: /choose one of leader, order-1/ })
 
   const unexpectedError = await client.start('order-1').catch((error: Error) => error)
   t.match(unexpectedError, { name: 'Error', message: /responded to POST \/processes\/order-1\/start with 500: boom$/ })
-  const path = socketPath(dataDir, 'supervisor')
   const malformed = await sendProcessRequest(path, '/processes/%/resume', { method: 'POST', timeoutMs: 1000 })
   t.match(malformed, { status: 404, body: { error: { code: 404, reason: 'UNKNOWN_PROCESS', message: /named "%":/ } } })
+})
 
+t.test('an unknown route of the control socket is a 404 and has no effect', async t => {
+  const { calls, path } = await serveControl(t)
   for (const [method, route] of [
     ['GET', '/processes/order-1/kill'],
     ['POST', '/processes/order-1/status'],
@@ -345,8 +368,7 @@ t.test('the control socket forwards actions and reports errors', async t => {
     t.match(await sendProcessRequest(path, route, { method, timeoutMs: 1000 }), notFound, `${method} ${route}`)
   }
 
-  t.equal(calls.length, 3, 'unknown routes have no effect')
-  await server.close()
+  t.strictSame(calls, [])
 })
 
 t.test('one supervisor has the control socket, until it closes or its socket is stale', async t => {
