@@ -22,10 +22,27 @@ import {
 } from '../src/storefront/checkout/cart-items.ts'
 import { cartSubtotal, cartTotal, selectedDelivery } from '../src/storefront/checkout/cart-totals.ts'
 import { describeShortage } from '../src/storefront/checkout/checkout-errors.ts'
+import {
+  checkoutOrder,
+  checkPreviousCheckout,
+  isOrderMissing,
+  pollCheckoutOrder,
+  releasePreviousCheckout,
+  wasPaidTooLate,
+} from '../src/storefront/checkout/order-data.ts'
 import { findLegacyRedirect } from '../src/storefront/legacy-urls.ts'
 import { getShippingNote } from '../src/storefront/pages/shipping-note.ts'
-import { storefrontInfo } from '../src/storefront/state/store-info.ts'
+import { reloadStorefrontInfo, watchStock } from '../src/storefront/state/live-data.ts'
+import {
+  isUpcoming,
+  setPageData,
+  storefrontInfo,
+  storeState,
+  storeTime,
+  toStoreUrl,
+} from '../src/storefront/state/store-info.ts'
 import { createFailure, mockApi } from './fixtures/api.ts'
+import { showTab } from './fixtures/timers.ts'
 
 const mug = { name: 'MUG', title: 'Mug', price: 8, available: 5, inCarts: 0, limit: 10, delivery: 'ship', opens: null }
 const cap = { ...mug, name: 'CAP', title: 'Cap', price: 20, limit: 2 }
@@ -257,4 +274,107 @@ t.test("the links in an older release's emails and bookmarks lead to today's pag
     Object.assign(location, { hash })
     t.equal(findLegacyRedirect(page), target)
   }
+})
+
+const leftCheckout = { units: { MUG: 5 }, page: 'cs_1' }
+const describeOrder = (details: object) => ({ data: { lines: [{ name: 'MUG', quantity: 2 }], ...details } })
+
+t.test("a checkout that the customer left takes its items out of the cart only if it's paid or being paid", async t => {
+  for (const [response, ...expected] of [
+    [describeOrder({ state: 'unpaid' }), 5, 'cs_1'],
+    [describeOrder({ state: 'unpaid', isSlow: true }), 5 - 2, undefined],
+    [describeOrder({ state: 'paid' }), 5 - 2, undefined],
+    [describeOrder({ state: 'ended' }), 5, undefined],
+    [createFailure('ORDER_NOT_FOUND', {}, 404), 5, undefined],
+  ]) {
+    updateCart(leftCheckout)
+    mockApi(response)
+    await checkPreviousCheckout(false)
+    t.strictSame([readUnits().MUG, readStoredCart().page], expected)
+  }
+})
+
+t.test('a customer who has paid for the checkout that they left can be sent to its order', async t => {
+  Object.assign(location, { replace: location.assign })
+  updateCart(leftCheckout)
+  mockApi(describeOrder({ state: 'paid' }))
+  await checkPreviousCheckout(true)
+  t.equal(location.href, 'http://127.0.0.1/north/order?paid=cs_1')
+})
+
+t.test('a released checkout is checked again, even if the shop refuses to release it', async t => {
+  updateCart(leftCheckout)
+  const { requests } = mockApi(createFailure('WRONG_STATE'), describeOrder({ state: 'paid' }))
+  await releasePreviousCheckout('cs_1')
+  t.strictSame(requests.flat(), ['DELETE /page/checkout/cs_1', 'GET /checkout/cs_1'])
+  t.strictSame(readUnits(), { MUG: 5 - 2 })
+})
+
+t.test('an order link that was cut off counts as missing without a request', async t => {
+  const { requests } = mockApi()
+  await pollCheckoutOrder('cs_')
+  t.strictSame([isOrderMissing.value, requests], [true, []])
+})
+
+t.test('an order is polled every two seconds until its payment has an outcome, and then less often', async t => {
+  const wait = showTab(t)
+  updateCart(leftCheckout)
+  const { requests } = mockApi(describeOrder({ state: 'unpaid' }), describeOrder({ state: 'refunded' }))
+  void pollCheckoutOrder('cs_1')
+  await wait(2)
+  t.strictSame([checkoutOrder.value.state, wasPaidTooLate.value], ['refunded', true])
+
+  await wait(59)
+  t.equal(requests.length, 2)
+})
+
+t.test('a store opens at its launch time without asking the server', async t => {
+  const opens = '2026-12-21T09:00:00+13:00'
+  storefrontInfo.value = { ...store, state: 'soon', opens }
+  for (const [time, ...expected] of [
+    [Date.parse(opens) - 1, 'soon', true],
+    [Date.parse(opens), 'open', false],
+    [null, 'soon', true],
+  ]) {
+    storeTime.value = time
+    t.strictSame([storeState.value, isUpcoming(opens)], expected)
+  }
+})
+
+t.test("a link keeps its own query, and the visitor's language only if they chose one", async t => {
+  setPageData({ store, keepsLanguage: true })
+  t.equal(toStoreUrl('order?paid=cs_1', { q: 'a&b' }), 'order?paid=cs_1&lang=en&q=a%26b')
+  setPageData({ store, keepsLanguage: false })
+  t.equal(toStoreUrl(''), './')
+})
+
+t.test("reloading the store's settings keeps the images that the page shows", async t => {
+  storefrontInfo.value = { ...store, logo: 'old logo' }
+  mockApi({ data: { state: 'closed', logo: 'new logo', now: Date.now() } })
+  await reloadStorefrontInfo()
+  t.hasStrict(storefrontInfo.value, { state: 'closed', logo: 'old logo', currency: 'EUR' })
+})
+
+t.test('stock is polled with its ETag, and only a new response is reported', async t => {
+  const wait = showTab(t)
+  t.intercept(Math, 'random', { value: () => 0.5 })
+  const stock = { state: 'open', listings: [{ available: 3 }] }
+  const { headers } = mockApi(
+    Response.json({ data: stock }, { headers: { etag: '"7"' } }),
+    new Response(null, { status: 304 }),
+  )
+  const onChange = t.captureFn(() => {})
+  t.teardown(watchStock(new URLSearchParams({ listing: 'mug' }), onChange))
+  await wait(4)
+
+  t.strictSame(headers, [{}, { 'if-none-match': '"7"' }])
+  t.strictSame(onChange.args(), [[stock]])
+})
+
+t.test("the store's settings are reloaded when a stock poll reports another state", async t => {
+  const wait = showTab(t)
+  mockApi({ data: { state: 'closed' } }, { data: { state: 'closed', now: Date.now() } })
+  t.teardown(watchStock(new URLSearchParams({ listing: 'mug' }), () => {}))
+  await wait(0)
+  t.equal(storeState.value, 'closed')
 })

@@ -1,0 +1,242 @@
+import './fixtures/browser-globals.ts'
+import t, { type Test } from 'tap'
+import { alerts, refreshAlerts } from '../src/admin/state/alerts.ts'
+import { historyRevision, reloadOnChange } from '../src/admin/state/changes.ts'
+import {
+  archivedProducts,
+  archiveSku,
+  customListings,
+  findKnownSku,
+  listingCategories,
+  loadUnknownSkus,
+  restoreSku,
+  writeListing,
+} from '../src/admin/state/listing-state.ts'
+import {
+  applyProductChanges,
+  indexByName,
+  isSignedOut,
+  loadShopInfo,
+  pollOnHandStock,
+  products,
+  shopInfo,
+  signIn,
+  signOut,
+} from '../src/admin/state/shop-state.ts'
+import { isTestMode, loadStoreInfo, productImages, storeInfo } from '../src/admin/state/store-info.ts'
+import { accessToken, saveAccessToken } from '../src/shared/storage.ts'
+import { mug, nowMs, openAdmin } from './fixtures/admin.ts'
+import { createFailure, mockApi } from './fixtures/api.ts'
+import { showTab } from './fixtures/timers.ts'
+
+const diskAlert = { kind: 'disk' }
+const describeShop = (...may: string[]) => ({ data: { may, now: nowMs } })
+
+/** Leaves the next request open. Returns a function that responds to it. */
+function delayResponse() {
+  const { promise, resolve } = Promise.withResolvers()
+  globalThis.fetch = () => promise
+  return (body: object) => resolve(Response.json(body))
+}
+
+/** Signs in with a visible tab. The shop answers each poll for changes with the current `changes`. */
+function watchChanges(t: Test) {
+  const changes = { index: 40, history: 12, restores: 2 }
+  shopInfo.value = null
+  globalThis.fetch = async url => Response.json({ data: url === './page/changes' ? changes : [] })
+  const wait = showTab(t)
+  openAdmin()
+  return { changes, wait }
+}
+
+t.beforeEach(() => {
+  shopInfo.value = null
+  saveAccessToken(null)
+  openAdmin({ may: ['orders', 'stock'], by: 'ana' })
+  archivedProducts.value = new Map()
+})
+
+t.test("the last alerts stay while the shop doesn't respond", async t => {
+  mockApi({ data: [diskAlert] }, createFailure('NO_QUORUM', {}, 503))
+  await refreshAlerts()
+  await refreshAlerts()
+  t.strictSame(alerts.value, [diskAlert])
+})
+
+t.test("a user's alerts neither stay nor arrive once someone else has signed in", async t => {
+  mockApi({ data: [diskAlert] })
+  await refreshAlerts()
+  const respond = delayResponse()
+  const refresh = refreshAlerts()
+
+  openAdmin({ may: ['orders', 'stock'], by: 'ben' })
+  respond({ data: [diskAlert] })
+  await refresh
+  t.strictSame(alerts.value, [])
+})
+
+t.test("a guest doesn't ask for alerts", async t => {
+  const { requests } = mockApi()
+  openAdmin({ may: [] })
+  await refreshAlerts()
+  t.strictSame(requests, [])
+})
+
+t.test('a screen loads again only after the log has grown', async t => {
+  const { changes, wait } = watchChanges(t)
+  const load = t.captureFn(async () => {})
+  t.teardown(reloadOnChange(1000, load))
+  await wait(9)
+  t.equal(load.calls.length, 1)
+
+  changes.index++
+  await wait(9)
+  t.equal(load.calls.length, 2)
+})
+
+t.test('a screen whose load failed tries again without a change, but only after its interval', async t => {
+  const { wait } = watchChanges(t)
+  await wait(0)
+  const results = [false, true]
+  const load = t.captureFn(async () => results.shift())
+  t.teardown(reloadOnChange(5000, load))
+  await wait(4)
+  t.equal(load.calls.length, 1)
+
+  await wait(12)
+  t.equal(load.calls.length, 2)
+})
+
+t.test('a change to past sales is noticed within four seconds', async t => {
+  const { changes, wait } = watchChanges(t)
+  await wait(0)
+  changes.history = 15
+  await wait(4)
+  t.equal(historyRevision.value, 15)
+})
+
+t.test('the page reloads once after a restore, and not for earlier ones', async t => {
+  const reload = t.captureFn(() => {})
+  Object.assign(location, { reload })
+  const { changes, wait } = watchChanges(t)
+  await wait(5)
+  t.equal(reload.calls.length, 0)
+
+  changes.restores++
+  await wait(9)
+  t.equal(reload.calls.length, 1)
+})
+
+t.test('the stock on hand of changed products is fetched 100 at a time', async t => {
+  shopInfo.value = null
+  const wait = showTab(t)
+  const changed = Array.from({ length: 101 }, (_, index) => ({ name: `#${index + 1}`, price: 2.5, quantity: 3 }))
+  const { requests } = mockApi({ data: [] }, { data: [{ ...changed[100], onShelf: 8 }] })
+  applyProductChanges(changed)
+  t.teardown(pollOnHandStock())
+  await wait(3)
+
+  t.match(requests.flat(), [/^GET \/products\?name=%231&.*&name=%23100$/, /^GET \/products\?name=%23101$/])
+  t.strictSame([requests.length, products.value.get('#101').onShelf], [2, 8])
+})
+
+t.test('signing in saves only a token that the shop accepts', async t => {
+  mockApi(describeShop(), describeShop('stock'))
+  t.strictSame([await signIn('wrong'), accessToken.value], [false, null])
+  t.strictSame([await signIn('right'), accessToken.value, shopInfo.value.may], [true, 'right', ['stock']])
+})
+
+t.test('signing out ends the session, and continues as a guest', async t => {
+  openAdmin({ session: 's1' })
+  saveAccessToken('secret', true)
+  const { requests } = mockApi({ data: {} }, describeShop())
+  await signOut()
+
+  t.strictSame(requests.flat(), ['DELETE /sessions/this', 'GET /page/shop'])
+  t.strictSame([accessToken.value, shopInfo.value.may], [null, []])
+})
+
+t.test('a user whose token was revoked is marked as signed out, and keeps their screens', async t => {
+  saveAccessToken('revoked')
+  mockApi(describeShop())
+  await loadShopInfo()
+  t.strictSame([isSignedOut.value, shopInfo.value.may], [true, ['orders', 'stock']])
+})
+
+t.test("a slow response doesn't replace the store's newer settings", async t => {
+  const respond = delayResponse()
+  const slowLoad = loadStoreInfo()
+  mockApi({ data: { name: 'New' } })
+  await loadStoreInfo()
+
+  respond({ data: { name: 'Old' } })
+  await slowLoad
+  t.equal(storeInfo.value.name, 'New')
+})
+
+t.test('test mode needs a store with a test key', async t => {
+  for (const [info, expected] of [
+    [{ isTest: true, state: 'open' }, true],
+    [{ isTest: true, state: 'none' }, false],
+    [{ isTest: false, state: 'open' }, false],
+  ]) {
+    storeInfo.value = info
+    t.equal(isTestMode.value, expected)
+  }
+})
+
+t.test("a product shows its variant's image or else the cover, as a thumbnail if there is one", async t => {
+  const images = [
+    { id: 'a', url: 'cover', thumbnailUrl: 'small cover' },
+    { id: 'b', url: 'red' },
+  ]
+  customListings.value = [
+    { variants: [{ name: 'RED', image: 'b' }, { name: 'BLUE' }], images },
+    { variants: [{ name: 'MUG' }], images: [] },
+  ]
+  t.strictSame(Object.fromEntries(productImages.value), { RED: 'red', BLUE: 'small cover' })
+})
+
+t.test('each category is offered once, in alphabetical order', async t => {
+  customListings.value = ['Tea', null, 'Öl', 'bags', 'Tea'].map(category => ({ category, variants: [] }))
+  t.strictSame(listingCategories.value, ['bags', 'Öl', 'Tea'])
+})
+
+t.test('a listing is saved against the version that was read, and replaces its known copy', async t => {
+  const [tee, cap] = [
+    { id: 'tee', version: 7 },
+    { id: 'cap', version: 3 },
+  ]
+  const saved = { id: 'tee', version: 9 }
+  customListings.value = [tee, cap]
+  const { requests, headers } = mockApi({ data: saved })
+  await writeListing(tee, { title: 'Shirt' })
+
+  t.strictSame([requests, headers[0]['if-match']], [[['PUT /listings/tee', { title: 'Shirt' }]], '7'])
+  t.strictSame(customListings.value, [cap, saved])
+})
+
+t.test("a new listing isn't sent again after a response that leaves its outcome open", async t => {
+  const { requests } = mockApi(createFailure('NO_QUORUM', {}, 503))
+  await t.rejects(writeListing(null, { title: 'Shirt' }), { reason: 'NO_QUORUM' })
+  t.strictSame(requests, [['POST /listings', { title: 'Shirt' }]])
+})
+
+t.test("only those of a listing's SKUs are fetched that are neither active nor archived", async t => {
+  archivedProducts.value = indexByName([{ name: 'OLD' }])
+  const { requests } = mockApi({ data: [{ name: 'NEW', price: 2.5, quantity: 3 }] })
+  await loadUnknownSkus({ variants: ['MUG', 'OLD', 'NEW'].map(name => ({ name })) })
+
+  t.strictSame(requests.flat(), ['GET /products?name=NEW'])
+  t.hasStrict(findKnownSku('NEW'), { product: { price: 2.5 }, isActive: true })
+})
+
+t.test('an archived SKU keeps its latest stock, and is restored at its price', async t => {
+  const { requests } = mockApi({ data: {} }, { data: mug })
+  await archiveSku({ ...mug, quantity: 99 })
+  t.strictSame(findKnownSku('MUG'), { product: mug, isActive: false })
+
+  await restoreSku(mug)
+  t.strictSame([findKnownSku('MUG'), archivedProducts.value.size], [{ product: mug, isActive: true }, 0])
+  t.strictSame(requests, [['DELETE /products/MUG'], ['PUT /products/MUG', { price: mug.price }]])
+})
