@@ -8,13 +8,13 @@ const options = { shopListings: [], shouldDownloadImages: true }
 const planListing = (id: string, ...urls: string[]): PlannedListing => ({
   id,
   isNew: true,
-  title: id,
+  title: `Title of ${id}`,
   options: [],
-  variants: [{ name: id, values: [] }],
+  variants: [{ name: `SKU-${id}`, values: [] }],
   images: urls.map(url => ({ url })),
 })
 
-/** A shop that accepts everything, unless `respond` returns something else. An image's ID is its URL. */
+/** A shop that accepts everything, unless `respond` returns something else. An image's ID is `id of URL`. */
 function createTarget(respond: (request: ImportRequest) => object | undefined = () => undefined) {
   const requests: ImportRequest[] = []
   const downloads: string[] = []
@@ -23,12 +23,12 @@ function createTarget(respond: (request: ImportRequest) => object | undefined = 
     hasImage: async () => false,
     async storeImage(url) {
       downloads.push(url)
-      return url.includes('broken') ? { problem: 'not found' } : { id: url }
+      return url.includes('broken') ? { problem: 'not found' } : { id: `id of ${url}` }
     },
     async send(request) {
       requests.push(request)
       const { listings = [] } = (request.body ?? {}) as { listings?: unknown[] }
-      const data = request.method === 'GET' ? { version: 1, images: [], variants: [] } : listings.map(() => ({}))
+      const data = request.method === 'GET' ? { version: 7, images: [], variants: [] } : listings.map(() => ({}))
       return (respond(request) ?? { data }) as never
     },
   }
@@ -69,7 +69,7 @@ t.test('stopping keeps the images that have arrived', async t => {
     signal: stop.signal,
     onProgress: ({ step, done }) => step === 'images' && done === 1 && stop.abort(),
   })
-  t.strictSame((requests.at(-1) as { body: { images: string[] } }).body.images, ['front'])
+  t.strictSame((requests.at(-1) as { body: { images: string[] } }).body.images, ['id of front'])
 })
 
 t.test('old images stay if a replacement fails, even after a concurrent edit', async t => {
@@ -80,16 +80,17 @@ t.test('old images stay if a replacement fails, even after a concurrent edit', a
   })
 
   const result = await applyImport({ ...emptyPlan, listings: [planListing('a', 'front', 'broken')] }, target, options)
-  t.match(requests.at(-1), { ifMatch: '2', body: { images: ['front', 'old-2'] } })
+  t.match(requests.at(-1), { ifMatch: '2', body: { images: ['id of front', 'old-2'] } })
   t.strictSame(result, {
     rejections: [],
     imageCount: 1,
-    imageFailures: [{ url: 'broken', title: 'a', problem: 'not found' }],
+    imageFailures: [{ url: 'broken', title: 'Title of a', problem: 'not found' }],
   })
 })
 
 t.test("a draft's SKUs are never for sale without their draft", async t => {
-  const plan = { ...emptyPlan, changes: [{ name: 'a', price: 1 }], listings: [{ ...planListing('a'), isDraft: true }] }
+  const changes = [{ name: 'SKU-a', price: 2.5 }]
+  const plan = { ...emptyPlan, changes, listings: [{ ...planListing('a'), isDraft: true }] }
   const accepting = createTarget()
   await applyImport(plan, accepting.target, options)
   t.strictSame(
@@ -111,7 +112,7 @@ t.test('batches fit in a request, and one invalid listing rejects no other', asy
   const listings = Array.from({ length: 40 }, (_, index) => ({ ...planListing(`p${index}`), description }))
 
   const { rejections } = await applyImport({ ...emptyPlan, listings }, target, options)
-  t.strictSame(rejections, ['"p7": invalid'])
+  t.strictSame(rejections, ['"Title of p7": invalid'])
   t.ok(requests.every(({ body }) => Buffer.byteLength(JSON.stringify(body)) < 2 ** 20))
 })
 
@@ -125,7 +126,7 @@ t.test('a launch time is saved before its SKUs, and counts and removals come las
     method === 'DELETE' ? { error: { code: 409, message: 'still ordered' } } : undefined,
   )
   const plan = {
-    changes: [{ name: 'soon', price: 1 }],
+    changes: [{ name: 'SKU-soon', price: 2.5 }],
     counts: [{ name: 'a/b', counted: 4, seen: 7 }],
     gone: ['c?'],
     listings: [planListing('now'), { ...planListing('soon'), opens: '2030-01-01T00:00:00.000Z' }],
@@ -186,4 +187,33 @@ t.test('listings are saved 100 at a time, and the progress counts those that are
     { step: 'listings', done: 0, total: 101 },
     { step: 'listings', done: 100, total: 101 },
   ])
+})
+
+t.test('a product that the shop never processes is sent 60 times, and then reported', async t => {
+  t.intercept(globalThis, 'setTimeout', { value: (callback: () => void) => setImmediate(callback) })
+  const { target, requests } = createTarget(() => ({
+    data: [{ error: { code: 503, reason: 'STANDBY', message: 'on standby' } }],
+  }))
+
+  const { rejections } = await applyImport({ ...emptyPlan, changes: [{ name: 'MUG', price: 2.5 }] }, target, options)
+  t.strictSame([requests.length, rejections], [60, ['"MUG": on standby']])
+})
+
+t.test("a listing's images are reported as failed after five concurrent edits", async t => {
+  const { target, requests } = createTarget(({ ifMatch }) =>
+    ifMatch === undefined ? undefined : { error: { code: 412, message: 'changed' } },
+  )
+
+  const result = await applyImport({ ...emptyPlan, listings: [planListing('a', 'front')] }, target, options)
+  t.equal(requests.filter(({ ifMatch }) => ifMatch === '7').length, 5)
+  t.hasStrict(result, { imageCount: 0, imageFailures: [{ url: 'front', title: 'Title of a', problem: 'changed' }] })
+})
+
+t.test('if a new image and ten kept ones are too many, the last kept one is dropped', async t => {
+  const oldIds = Array.from({ length: 10 }, (_, index) => `old-${index}`)
+  const current = { version: 7, images: oldIds.map(id => ({ id })), variants: [] }
+  const { target, requests } = createTarget(({ method }) => (method === 'GET' ? { data: current } : undefined))
+
+  await applyImport({ ...emptyPlan, listings: [planListing('a', 'front', 'broken')] }, target, options)
+  t.strictSame(requests.at(-1).body.images, ['id of front', ...oldIds.slice(0, 9)])
 })

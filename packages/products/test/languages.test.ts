@@ -254,3 +254,9 @@ t.test("a WooCommerce export in an unknown language doesn't put drafts on sale",
   overrides.set('Опубликован', 'not used')
   t.equal((await readWith('1,simple,Чай,0,5\n')).products.length, 1, "the owner's choice wins")
 })
+
+t.test('only the newest 200 column mappings are kept', async t => {
+  const saved = Array.from({ length: 200 }, (_, age) => [`Price ${age}`, 'price'] as const)
+  const merged = mergeColumnMappings(saved, new Map([['Akcja', 'sale price']]))
+  t.strictSame(merged, [['Akcja', 'sale price'], ...saved.slice(0, 199)])
+})

@@ -9,9 +9,9 @@ import {
 } from '../src/index.ts'
 
 const products = [
-  { name: 'TEE-S', title: 'Tee - S', price: 20, quantity: 1 },
-  { name: 'TEE-M', title: 'Tee - M', price: 20, quantity: 1 },
-  { name: 'Old mug', sku: 'MUG', price: 9, quantity: 1 },
+  { name: 'TEE-S', title: 'Tee - S', price: 20, quantity: 4, onShelf: 6 },
+  { name: 'TEE-M', title: 'Tee - M', price: 22.5, quantity: 7 },
+  { name: 'Old mug', sku: 'MUG', price: 9, quantity: 2 },
 ]
 
 const details = {
@@ -19,11 +19,11 @@ const details = {
   category: null,
   isDraft: false,
   delivery: 'pickup',
-  position: 0,
-  manufacturer: '',
-  safety: '',
+  position: 3,
+  manufacturer: 'Acme',
+  safety: 'Keep away from fire',
   opens: null,
-  extraShipping: 0,
+  extraShipping: 1.5,
   taxCode: 'txcd_99999999',
 } as const
 
@@ -56,7 +56,7 @@ async function plan(text: string, options: ImportOptions = {}) {
 
 t.test('rows without options change the details of a listing, but not its variants or title', async t => {
   const { listings } = await plan(
-    'SKU,Price,Category,Description\nTEE-S,20,,\nTEE-M,20,Shirts,\nMUG,9,Kitchen,Soft\nNEW,1,Other,\n',
+    'SKU,Price,Category,Description\nTEE-S,20,,\nTEE-M,22.50,Shirts,\nMUG,9,Kitchen,Soft\nNEW,1,Other,\n',
   )
   t.strictSame(listings, [
     {
@@ -113,7 +113,7 @@ t.test("an unrelated product with a listing's ID gets another ID", async t => {
 })
 
 t.test('changing the listing column splits a listing', async t => {
-  const { listings } = await plan('SKU,Name,Price,Listing,Size\nTEE-M,Tee - M,20,tee-m,M\nTEE-S,Tee - S,20,tee,S\n')
+  const { listings } = await plan('SKU,Name,Price,Listing,Size\nTEE-M,Tee - M,22.50,tee-m,M\nTEE-S,Tee - S,20,tee,S\n')
   t.strictSame(
     listings.map(({ id, variants }) => [id, variants.map(({ name }) => name)]),
     [
@@ -125,7 +125,7 @@ t.test('changing the listing column splits a listing', async t => {
 
 t.test('images are downloaded once, and replace existing ones only on request', async t => {
   const url = 'https://cdn.example/1.jpg'
-  const file = `SKU,Name,Price,Size,Image\nTEE-S,Tee - S,20,S,${url}\nTEE-M,Tee - M,20,M,${url}\nMUG,Old mug,9,,${url}\n`
+  const file = `SKU,Name,Price,Size,Image\nTEE-S,Tee - S,20,S,${url}\nTEE-M,Tee - M,22.50,M,${url}\nMUG,Old mug,9,,${url}\n`
 
   const kept = await plan(file)
   t.strictSame(

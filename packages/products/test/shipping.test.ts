@@ -2,10 +2,10 @@ import t from 'tap'
 import { formatLabelsCsv, type LabelOrder, splitLabelFiles } from '../src/shipping/labels.ts'
 import { parseTrackingFile } from '../src/shipping/tracking-file.ts'
 
-const address = { line1: 'Gleisweg 9', line2: null, postal_code: '04229', city: 'Köln', state: null, country: 'DE' }
+const address = { line1: 'Gleisweg 9', line2: 'Hof 2', postal_code: '04229', city: 'Köln', state: 'NW', country: 'DE' }
 const buyer = { name: 'Müller, Zoë', email: 'zoe@example.org', phone: '+49 341 1234', address }
 const payment = { sessionId: 'cs_1', status: 'paid', isTest: false } as const
-const lines = [{ name: 'Tux', quantity: 1, price: 10, returned: 0 }]
+const lines = [{ name: 'Tux', quantity: 3, price: 10.5, returned: 0 }]
 const order: LabelOrder = { number: 7, state: 'placed', packed: false, lines, payment, buyer }
 
 const listLabelRows = (orders: LabelOrder[]) => formatLabelsCsv(orders).split('\r\n').slice(1, -1)
@@ -14,12 +14,12 @@ const dhlNumber = '00340434161094022115'
 
 t.test('a label keeps postal codes and phone numbers as they are, and disarms formulas', async t => {
   t.strictSame(listLabelRows([order]), [
-    '7,"Müller, Zoë",Gleisweg 9,,Köln,,04229,DE,Germany,zoe@example.org,+49 341 1234',
+    '7,"Müller, Zoë",Gleisweg 9,Hof 2,Köln,NW,04229,DE,Germany,zoe@example.org,+49 341 1234',
   ])
 
   const formulas = { name: '=1+1', email: '@SUM(A1)', phone: '+1+A1', address: { ...address, line1: '\t-A1\nB' } }
   t.strictSame(listLabelRows([{ ...order, buyer: formulas }]), [
-    "7,'=1+1,'-A1 B,,Köln,,04229,DE,Germany,'@SUM(A1),'+1+A1",
+    "7,'=1+1,'-A1 B,Hof 2,Köln,NW,04229,DE,Germany,'@SUM(A1),'+1+A1",
   ])
 })
 
@@ -28,16 +28,19 @@ t.test('orders on hold, for pickup, or without an address get no label', async t
     { ...order, state: 'held' },
     { ...order, payment: { ...payment, withdrawnAt: '2026-01-01T00:00:00Z' } },
     { ...order, payment: { ...payment, dispute: { reason: 'fraudulent', since: 1 } } },
-    { ...order, payment: { ...payment, pendingRefunds: 10 } },
+    { ...order, payment: { ...payment, pendingRefunds: 3 * 10.5 } },
     { ...order, payment: { ...payment, delivery: { title: 'At a concert', isPickup: true } } },
     { ...order, buyer: undefined },
   ]
   t.strictSame(listLabelRows(omitted), [])
+})
 
-  const files = splitLabelFiles([...omitted, ...Array.from({ length: 2001 }, () => order)])
+t.test('a file has 1,000 labels, and an order without one takes up no room', async t => {
+  const orders = Array.from({ length: 2001 }, (_, index) => ({ ...order, number: 101 + index }))
+  const files = splitLabelFiles([{ ...order, state: 'held' }, ...orders])
   t.strictSame(
-    files.map(file => file.length),
-    [1000, 1000, 1],
+    files.map(file => `${file[0].number} to ${file.at(-1).number}`),
+    ['101 to 1100', '1101 to 2100', '2101 to 2101'],
   )
 })
 
@@ -82,10 +85,19 @@ t.test('a row that could send a buyer the wrong number is left out, with its cau
 
   const pirateShip = 'Order ID,Tracking Number,Status,Tracking Status\n1,X1,Refunded,New\n2,X2,Purchased,Cancelled'
   t.match((await parse(pirateShip)).problems, [{ message: /1 was canceled/ }, { message: /2 was canceled/ }])
+})
 
+t.test('a tracking file without its columns, or with unbalanced quotation marks, is rejected', async t => {
   await t.rejects(parse('Name,Tracking Number\nZoë,1'), /no order numbers/)
   await t.rejects(parse('Order Number,Name\n1,Zoë'), /no tracking numbers/)
   await t.rejects(parse('Sipariş,Not,Takip\n1,"Cam\n",X1'), /no tracking numbers/, 'correct quotes are not blamed')
   await t.rejects(parse('Order Number,Tracking Number\n1,"X1'), /row 2: unbalanced quotation marks/)
   await t.rejects(parse('"Order Number,Tracking Number\n1,X1'), /row 1: unbalanced quotation marks/)
+})
+
+t.test('a tracking file may have 20,000 rows, including those with a problem', async t => {
+  const rows = Array.from({ length: 20_000 }, (_, index) => `${index + 1},X${index}`)
+  const text = ['Order,Tracking', ...rows].join('\n')
+  t.equal((await parse(text)).rows.length, 20_000)
+  await t.rejects(parse(`${text.replace('1,X0', '1,')}\n20001,Y1`), /more than 20,?000 rows/)
 })

@@ -3,7 +3,7 @@ import t from 'tap'
 import { parseTrackingFile } from '../src/shipping/tracking-file.ts'
 import { planTracking } from '../src/shipping/tracking-plan.ts'
 
-const lines = [{ name: 'Tux', quantity: 1, price: 10, returned: 0 }]
+const lines = [{ name: 'Tux', quantity: 3, price: 10.5, returned: 1 }]
 const createOrder = (number: number, fields: object = {}) =>
   ({ number, state: 'placed', packed: false, lines, ...fields }) as OrderWithBuyer
 
@@ -14,20 +14,20 @@ async function plan(rows: string, orders: Record<number, OrderWithBuyer>) {
 }
 
 t.test('pickup orders, repeated numbers, and a rebuilt order named twice are skipped', async t => {
-  const pickup = createOrder(3, { payment: { status: 'paid', delivery: { title: 'Pickup', isPickup: true } } })
-  const orders = { 1: createOrder(1), 2: createOrder(2), 3: pickup, 4: createOrder(9), 9: createOrder(9) }
-  const { shipped, skipped } = await plan('1,A1\n2,A1\n3,A3\n4,A4\n9,A9\n', orders)
+  const pickup = createOrder(63, { payment: { status: 'paid', delivery: { title: 'Pickup', isPickup: true } } })
+  const orders = { 41: createOrder(41), 32: createOrder(32), 63: pickup, 54: createOrder(79), 79: createOrder(79) }
+  const { shipped, skipped } = await plan('41,A1\n32,A1\n63,A3\n54,A4\n79,A9\n', orders)
 
-  t.same(shipped, [1, 9])
+  t.same(shipped, [41, 79])
   t.same(
     skipped.map(({ message }) => message),
-    ['This tracking number is already in row 2.', 'Order #3 is for pickup.', 'This order is already in row 5.'],
+    ['This tracking number is already in row 2.', 'Order #63 is for pickup.', 'This order is already in row 5.'],
   )
 })
 
 t.test('importing a file again ships nothing more', async t => {
-  const orders = { 1: createOrder(1, { packed: true, tracking: { carrier: '', number: 'A1' } }), 2: createOrder(2) }
-  const { shipped, skipped } = await plan('1,A1\n2,A1\n', orders)
+  const orders = { 41: createOrder(41, { packed: true, tracking: { carrier: '', number: 'A1' } }), 32: createOrder(32) }
+  const { shipped, skipped } = await plan('41,A1\n32,A1\n', orders)
 
   t.same(shipped, [])
   t.match(skipped, [
