@@ -6,7 +6,9 @@ import { addRefundPurposes } from '../src/api/refund-purposes.ts'
 import { calculateRefundedTax } from '../src/api/refund-shares.ts'
 import { getOrderPayment, isPaymentActive } from '../src/log/payment-state.ts'
 
-const withdrawnAt = '2026-01-01T00:00:00.000Z'
+const paidAt = '2025-12-19T08:15:00.000Z'
+const withdrawnAt = '2025-12-31T23:30:00.000Z'
+const later = '2026-01-03T10:45:00.000Z'
 const partial = { withdrawnAt, withdrawals: [{ at: withdrawnAt, isPartial: true }] }
 const withReturns = (returned: number) => ({ lines: [{ name: 'Tux', price: 10, quantity: 3, returned }] })
 const neverPaid = { state: 'cancelled', paid: 0 }
@@ -17,8 +19,16 @@ type Case = [expected: unknown, order: object, payment?: object]
 function testRule(name: string, rule: (order: never) => unknown, cases: Case[]): void {
   t.test(name, async t => {
     for (const [expected, fields, paymentFields] of cases) {
-      const payment = { sessionId: 'cs_a', status: 'paid', ...paymentFields }
-      const order = { key: 'store a', state: 'placed', packed: false, paid: 1, ...withReturns(0), payment, ...fields }
+      const payment = { sessionId: 'cs_b', status: 'paid', ...paymentFields }
+      const order = {
+        key: 'store a',
+        state: 'placed',
+        packed: false,
+        paid: Date.parse(paidAt),
+        ...withReturns(0),
+        payment,
+        ...fields,
+      }
       t.strictSame(rule(order as never), expected, JSON.stringify([fields, paymentFields]))
     }
   })
@@ -101,7 +111,7 @@ testRule('an unshipped order is on hold while its money is in doubt', status.get
   ['withdrawn', {}, partial],
   ['withdrawn', { ...withReturns(1), refunded: 10 }, { withdrawnAt }],
   [null, { ...withReturns(1), refunded: 10 }, partial],
-  [null, {}, { withdrawnAt, withdrawalResolvedAt: withdrawnAt }],
+  [null, {}, { withdrawnAt, withdrawalResolvedAt: later }],
   [null, { refunded: 29.99 }],
   ['refunding', { refunded: 30 }],
   ['refunding', {}, { refundRequest: { total: 30 } }],
@@ -137,7 +147,7 @@ testRule("only the store's unpaid carts count as abandoned", status.isAbandonedC
   [false, { ...neverPaid, payment: null, key: 'storefront' }],
   [false, neverPaid, { status: 'processing' }],
   [false, { state: 'cancelled', payment: null }],
-  [false, { ...neverPaid, paidAt: withdrawnAt, payment: null }],
+  [false, { ...neverPaid, paidAt, payment: null }],
   [false, { paid: 0, payment: null }],
 ])
 
@@ -147,7 +157,7 @@ testRule('a ready order awaits pickup until it is collected, returned or refunde
   [false, { packed: true }],
   [false, {}, pickup],
   [false, { packed: true, state: 'cancelled' }, pickup],
-  [false, { packed: true, data: { pickedUpAt: withdrawnAt } }, pickup],
+  [false, { packed: true, data: { pickedUpAt: later } }, pickup],
   [false, { packed: true, refunded: 30 }, pickup],
   [false, { packed: true, ...withReturns(3) }, pickup],
 ])
