@@ -2,7 +2,7 @@ import type { Command, CommandResult, OrderChange, OrderLogEvent, SalesReportPag
 import { calculateOrderTotal, decodeLogLine } from '@bazaar/contract'
 import t from 'tap'
 import { OrderReader } from '../src/order-reader.ts'
-import { createTestShop } from './test-shop.ts'
+import { createTestShop, secondPrice, startTime, testPrice } from './test-shop.ts'
 
 const second = 1000
 const shipping = { title: 'Shipping', price: 4.9 }
@@ -10,10 +10,10 @@ const discount = { title: '10 % off', price: -5.2 }
 const tux = (quantity: number) => [{ name: 'Tux', quantity }]
 const rejection = (reason: string, message: RegExp) => ({ error: { reason, message } })
 
-/** A shop whose log may be upgraded to format 4. Everything costs 25.99. */
+/** A shop whose log may be upgraded to format 4. A Tux costs 25.99. */
 async function createShop(stock: Readonly<Record<string, number>>) {
   const shop = await createTestShop(stock, 4)
-  const reader = new OrderReader(shop.log, shop.ledger)
+  const reader = new OrderReader(shop.log, shop.ledger, shop.formatPolicy)
   let keyCount = 0
   const executeOne = async (command: Command): Promise<CommandResult> =>
     (await shop.execute(command))[0] as CommandResult
@@ -85,8 +85,8 @@ t.test(
     t.match(sales, {
       extras: [{ title: '10 % off', total: -5.2 }],
       sales: [
-        { name: 'Tux', sold: 1 },
-        { name: 'Kite', sold: 1 },
+        { name: 'Tux', price: testPrice, sold: 1 },
+        { name: 'Kite', price: secondPrice, sold: 1 },
       ],
     })
 
@@ -104,7 +104,7 @@ t.test(
 
 t.test('the sales report lists each payment and refund, and they add up to its totals', async t => {
   const { order, change, execute, clock, reader } = await createShop({ Tux: 9 })
-  await execute({ type: 'buy', key: 'plain', name: 'Tux', quantity: 1 })
+  await execute({ type: 'buy', key: 'plain', name: 'Tux', quantity: 3 })
   await order({ hold: 600, extras: [shipping], reference: 'cart-7' })
   await order({ hold: 600 })
   await clock.advance(60 * second)
@@ -125,9 +125,9 @@ t.test('the sales report lists each payment and refund, and they add up to its t
     data: { payment: 'cash' },
   }
 
-  const cartPayment = { at: '2026-01-01T00:01:00.000Z', ...orderFields }
+  const cartPayment = { at: new Date(Date.parse(startTime) + 60 * second).toISOString(), ...orderFields }
   t.strictSame(payments, [
-    { at: '2026-01-01T00:00:00.000Z', order: 1, lines: soldTux(1), extras: [], amount: 25.99, data: undefined },
+    { at: startTime, order: 1, lines: soldTux(3), extras: [], amount: 77.97, data: undefined },
     { ...cartPayment, amount: 56.88 },
     { ...cartPayment, amount: -20.79 },
     { ...cartPayment, amount: -9.21 },
@@ -166,40 +166,69 @@ t.test('refunds may be recorded out of order, but never exceed the amount paid',
   t.match(await change(2, { refunded: 1 }), { error: { reason: 'WRONG_STATE' } }, 'nobody has paid')
 })
 
-t.test('a paid order stays on the to-ship list until it is shipped', async t => {
-  const { order, change, listToShip, executeOne, readLastEntry } = await createShop({ Tux: 99, Kite: 9 })
-  await executeOne({ type: 'buy', key: 'till', name: 'Tux', quantity: 1 })
-  await order({ hold: 60, packed: false, customer: 'ann' })
-  t.same(await listToShip({}), [], 'unpaid orders are not listed')
+t.test('an order joins the to-ship list when it is paid', async t => {
+  const { order, change, listToShip, readLastEntry } = await createShop({ Tux: 99 })
+  await order({ hold: 60, packed: false, lines: tux(3) })
+  t.same(await listToShip({}), [])
 
-  await change(2, { state: 'placed' })
-  t.same(readLastEntry().toPack, [2])
-  await order({ packed: false, lines: [{ name: 'Kite', quantity: 1 }] })
-  await order()
+  await change(1, { state: 'placed' })
+  t.same([readLastEntry().toPack, await listToShip({})], [[3], [1]])
+})
+
+/** Orders 2 (Ann's five Tux) and 3 (four Kites) wait to be shipped. Orders 1 and 4, two Tux each, need no shipping. */
+async function createShippingShop() {
+  const shop = await createShop({ Tux: 99, Kite: 9 })
+  await shop.executeOne({ type: 'buy', key: 'till', name: 'Tux', quantity: 2 })
+  await shop.order({ packed: false, customer: 'ann', lines: tux(5) })
+  await shop.order({ packed: false, lines: [{ name: 'Kite', quantity: 4 }] })
+  await shop.order()
+  return shop
+}
+
+t.test('the to-ship list can be paged and filtered', async t => {
+  const { listToShip } = await createShippingShop()
   t.same(await listToShip({}), [2, 3])
   t.same(
-    [await listToShip({ after: 2 }), await listToShip({ before: 3 }), await listToShip({ customer: 'ann' })],
+    [await listToShip({ after: 2 }), await listToShip({ before: 3 }), await listToShip({ limit: 1 })],
     [[3], [2], [2]],
   )
   t.same(
-    [await listToShip({ product: 'Kite' }), await listToShip({ state: 'held' }), await listToShip({ limit: 1 })],
+    [await listToShip({ product: 'Kite' }), await listToShip({ state: 'held' }), await listToShip({ customer: 'ann' })],
     [[3], [], [2]],
   )
+})
 
-  await change(2, { lines: [{ name: 'Tux', returned: 1 }] })
-  t.same(readLastEntry().toPack, [-1], 'a returned unit does not need to be shipped')
-  t.match(await change(2, { packed: true }, 'packed'), { record: { packed: true } })
-  t.same([readLastEntry().toPack, await listToShip({})], [[-1], [3]])
+t.test('shipping takes an order off the to-ship list, with the units that were not returned', async t => {
+  const { change, listToShip, readLastEntry } = await createShippingShop()
+  await change(2, { lines: [{ name: 'Tux', returned: 2 }] })
+  t.same(readLastEntry().toPack, [-2], 'returned units do not need to be shipped')
 
+  t.match(await change(2, { packed: true }), { record: { packed: true } })
+  t.same([readLastEntry().toPack, await listToShip({})], [[-(5 - 2)], [3]])
+})
+
+t.test('a late retry does not ship an order that was put back on the to-ship list', async t => {
+  const { change } = await createShippingShop()
+  await change(2, { packed: true }, 'packed')
   await change(2, { packed: false })
-  t.match(await change(2, { packed: true }, 'packed'), { record: { packed: false } }, 'a late retry changes nothing')
-  await change(3, { state: 'cancelled' })
-  t.match(await change(3, { packed: true }), { error: { reason: 'WRONG_STATE' } })
+  t.match(await change(2, { packed: true }, 'packed'), { record: { packed: false } })
+})
 
+t.test('a canceled order leaves the to-ship list and cannot be shipped', async t => {
+  const { change, listToShip } = await createShippingShop()
+  await change(3, { state: 'cancelled' })
+  t.same(await listToShip({}), [2])
+  t.match(await change(3, { packed: true }), { error: { reason: 'WRONG_STATE' } })
+})
+
+t.test('any paid order can be put on the to-ship list, and stays until it is fully returned', async t => {
+  const { change, listToShip } = await createShippingShop()
   await change(1, { packed: false })
-  t.same(await listToShip({}), [1, 2], 'any paid order can be put on the list')
   await change(1, { lines: [{ name: 'Tux', returned: 1 }] })
-  t.same(await listToShip({}), [2], 'a fully returned order is not listed')
+  t.same(await listToShip({}), [1, 2, 3])
+
+  await change(1, { lines: [{ name: 'Tux', returned: 2 }] })
+  t.same(await listToShip({}), [2, 3])
 })
 
 t.test('reserved units cannot be removed from stock, and the error says where to find their orders', async t => {

@@ -10,7 +10,7 @@ import {
 import t from 'tap'
 import type { Decision } from '../src/domain/commands/batch.ts'
 import { CommandProcessor } from '../src/domain/commands/command-processor.ts'
-import { createTestShop, testPrice } from './test-shop.ts'
+import { createTestShop, secondPrice, testPrice } from './test-shop.ts'
 
 const second = 1000
 
@@ -152,12 +152,12 @@ t.test('a result has the order and the affected products as the command left the
         paid: 0,
         lines: [
           { name: 'Tux', quantity: 2, price: testPrice, returned: 0 },
-          { name: 'Kite', quantity: 1, price: testPrice, returned: 0 },
+          { name: 'Kite', quantity: 1, price: secondPrice, returned: 0 },
         ],
       },
       products: [
         { name: 'Tux', price: testPrice, quantity: 3 },
-        { name: 'Kite', price: testPrice, quantity: 4 },
+        { name: 'Kite', price: secondPrice, quantity: 4 },
       ],
     },
     {
@@ -182,7 +182,7 @@ t.test('a customer is never charged a price that they did not see', async t => {
   const { execute, run, getStock } = await createShop({ Tux: 5, Kite: 5 })
   const lines = [
     { name: 'Tux', quantity: 1, price: 20 },
-    { name: 'Kite', quantity: 1, price: testPrice },
+    { name: 'Kite', quantity: 1, price: secondPrice },
   ]
   const message = 'Tux now costs 25.99: nothing was ordered'
   const rejection = {
@@ -192,7 +192,7 @@ t.test('a customer is never charged a price that they did not see', async t => {
   t.match(await execute({ type: 'buy', key: 'a', name: 'Tux', quantity: 1, price: 20 }), [rejection])
   t.same(getStock(), { Tux: 5, Kite: 5 })
 
-  const correctLines = lines.map(line => ({ ...line, price: testPrice }))
+  const correctLines = lines.map(line => (line.name === 'Tux' ? { ...line, price: testPrice } : line))
   t.same(await run({ type: 'order', key: 'a', lines: correctLines }), ['1 placed Tux Kite'])
   t.same(await run({ type: 'order', key: 'a', lines }), ['1 placed Tux Kite'], 'the price is only a precondition')
   t.same(await run({ type: 'sell', key: 'b', name: 'Tux', quantity: 1, price: testPrice }), ['2 bought'])
@@ -351,10 +351,17 @@ t.test('a single-product order can be changed like any other, and keeps its orig
   ])
 })
 
-t.test('an inactive product cannot be ordered, and keeps its stock', async t => {
-  const { clock, execute, run, getStock } = await createShop({ Tux: 9, Kite: 9 })
-  await run(cart('a', ['2 Tux', '1 Kite'], 60), buy('b', 1), cart('c', ['1 Tux']))
-  const deactivate: Command = { type: 'withdraw', key: 'off', name: 'Tux' }
+const deactivate: Command = { type: 'withdraw', key: 'off', name: 'Tux' }
+
+/** Of 9 Tux, order 1 reserves 2 for a minute, and orders 2 and 3 have bought one each. */
+async function createShopWithOrders() {
+  const shop = await createShop({ Tux: 9, Kite: 9 })
+  await shop.run(cart('a', ['2 Tux', '1 Kite'], 60), buy('b', 1), cart('c', ['1 Tux']))
+  return shop
+}
+
+t.test('an inactive product cannot be ordered, and is not listed', async t => {
+  const { execute, run, getStock } = await createShopWithOrders()
   const gone = { name: 'Tux', price: testPrice, quantity: 5 }
   t.match(await execute(deactivate, buy('d', 1)), [{ gone }, { error: { reason: 'PRODUCT_NOT_FOUND' } }])
   t.match(await execute(deactivate), [{ gone }], 'a retry gets the same result')
@@ -363,6 +370,11 @@ t.test('an inactive product cannot be ordered, and keeps its stock', async t => 
     'PRODUCT_NOT_FOUND',
   ])
   t.same(getStock(), { Kite: 8 })
+})
+
+t.test('an inactive product gets its units back, but sells them only once it is saved again', async t => {
+  const { clock, execute, run, getStock } = await createShopWithOrders()
+  await execute(deactivate)
   t.match(await execute(change('f', 2, { state: 'cancelled' })), [
     { record: { state: 'cancelled' }, products: { length: 0 } },
   ])
@@ -401,7 +413,7 @@ t.test('a price that older releases reject waits for the end of an upgrade', asy
 })
 
 t.test('while a rollback is possible, nothing is logged that the older release cannot read', async t => {
-  const { log, ledger, formatLimit, wallClock, run, execute } = await createShop({ Tux: 9 }, 1)
+  const { log, run, execute } = await createShop({ Tux: 9 }, 1)
   const entryCount = log.proposedLines.length
   const newerCommands: Command[] = [
     cart('a', ['1 Tux']),
@@ -424,7 +436,11 @@ t.test('while a rollback is possible, nothing is logged that the older release c
     '"type":"buy","number":1,"name":"Tux","quantity":2,"price":25.99,"key":"a"',
     '"type":"stock","name":"Tux","quantity":1,"key":"s"',
   ])
+})
 
+t.test('once a rollback is ruled out, the first entry that needs the newer format upgrades the log', async t => {
+  const { log, ledger, formatLimit, wallClock, run, execute } = await createShop({ Tux: 9 }, 1)
+  await run(buy('a', 2))
   formatLimit.maxVersion = 2
   t.same(await run(cart('c', ['9 Tux'])), ['OUT_OF_STOCK'])
   t.equal(ledger.format, 1, 'a rejected command does not upgrade the format')

@@ -33,8 +33,6 @@ const payment = { sessionId: 'cs_a', status: 'paid', isTest: false }
 
 async function createShop(stock: Record<string, number> = { Tux: 2 * maxQuantity }, format: 5 | 6 = 6) {
   const shop = await createTestShop(stock, format)
-  // In the shop's time zone, it is already January 1.
-  shop.wallTime.start = Date.parse('2025-12-31T23:30Z')
   let keyCount = 0
 
   /** Runs the commands as one batch, and lists their outcomes, as in "ok INVALID". */

@@ -2,10 +2,16 @@ import { newestFormat } from '@bazaar/client'
 import { BazaarError, encodeLogLine, LineCursor } from '@bazaar/contract'
 import type { Leadership, LogStatus, ReplicatedLog } from '../src/log/replicated-log.ts'
 
+/** The term of the first leader. It's far from the small numbers that tests use for indexes and orders. */
+export const firstTerm = 41
+
+/** Few enough that most reads need several batches. */
+const linesPerBatch = 5
+
 /** An in-memory log with a single member. A test can delay commits and take leadership away. */
 export class MemoryLog implements ReplicatedLog {
   readonly isDatabaseBacked = false
-  leadership: Leadership = { isLeader: false, leader: null, term: 0 }
+  leadership: Leadership = { isLeader: false, leader: null, term: firstTerm - 1 }
   isWritable = true
   maxSupportedFormat = newestFormat
   readonly assumedFormats = {}
@@ -14,6 +20,8 @@ export class MemoryLog implements ReplicatedLog {
   /** Commits and barriers wait while this is true. */
   isPaused = false
   readonly #lines: string[] = []
+  #isReadingBatch = false
+  #lastBatch: Buffer | null = null
   #waiters: { index: number; resolve: () => void; reject: (error: Error) => void }[] = []
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadershipChange: (leadership: Leadership) => void = () => {}
@@ -63,11 +71,17 @@ export class MemoryLog implements ReplicatedLog {
   }
 
   getBatchEnd(from: number, to: number): number {
-    return Math.min(to, from + 399)
+    this.#isReadingBatch = true
+    return Math.min(to, from + linesPerBatch - 1)
   }
 
+  /** A batch that was sized with `getBatchEnd` is overwritten by the next read, as in a log that reuses its buffer. */
   readLines(from: number, to: number): Buffer {
-    return Buffer.from(this.#lines.slice(from - 1, to).join(''), 'latin1')
+    const lines = Buffer.from(this.#lines.slice(from - 1, to).join(''), 'latin1')
+    this.#lastBatch?.fill('#')
+    this.#lastBatch = this.#isReadingBatch ? lines : null
+    this.#isReadingBatch = false
+    return lines
   }
 
   #append(payload: string | null): void {

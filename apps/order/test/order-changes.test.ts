@@ -19,7 +19,7 @@ type Change = (Command & { type: 'change' })['change']
 /** A shop whose log may be upgraded to format 3. */
 async function createShop(stock: Readonly<Record<string, number>>) {
   const shop = await createTestShop(stock, 3)
-  const reader = new OrderReader(shop.log, shop.ledger)
+  const reader = new OrderReader(shop.log, shop.ledger, shop.formatPolicy)
   let keyCount = 0
   const executeOne = async (command: Command): Promise<CommandResult> =>
     (await shop.execute(command))[0] as CommandResult
@@ -86,7 +86,8 @@ t.test('the first order with metadata upgrades the log format', async t => {
   t.same([ledger.format, ledger.timeline.zone], [3, 'Europe/Berlin'])
 })
 
-t.test('an order can be found by its reference and its customer, exactly or fuzzily', async t => {
+/** Order 2 has `metadata`. Orders 3 to 40 have references like `WEB-3`, and belong to `c_1` and `c_0` in turn. */
+async function createSearchableShop() {
   const { order, find } = await createShop({ Tux: 99 })
   const lines = [{ name: 'Tux', quantity: 1 }]
   await order(lines)
@@ -95,17 +96,26 @@ t.test('an order can be found by its reference and its customer, exactly or fuzz
     await order(lines, { reference: `WEB-${number}`, customer: `c_${number % 2}`, key: `\\ ${number}` })
   }
 
+  return { find }
+}
+
+t.test('an order can be found by its reference and its customer', async t => {
+  const { find } = await createSearchableShop()
   t.same(await find({ reference: metadata.reference }), [2])
   t.same(await find({ customer: metadata.customer }), [2])
   t.same(await find({ customer: 'c_0', after: 30 }), [32, 34, 36, 38, 40])
   t.same(await find({ customer: 'c_1', before: 9 }), [7, 5, 3])
   t.same(await find({ customer: 'c_1', reference: 'WEB-7' }), [7])
+  t.same([await find({ reference: 'c_1' }), await find({ customer: 'WEB-7' })], [[], []], 'the fields are separate')
+})
+
+t.test('only a fuzzy search finds another spelling, or a reference by its number', async t => {
+  const { find } = await createSearchableShop()
   t.same(await find({ customer: 'C_A\u0308😀' }), [], 'an exact search needs the exact spelling')
   t.same(await find({ customer: 'C_A\u0308😀', alike: true }), [2], 'a fuzzy search does not')
   t.same(await find({ reference: 'web-7', alike: true }), [7])
   t.same(await find({ reference: '8812', alike: true }), [2], 'a fuzzy search finds a reference by its number')
   t.same(await find({ reference: '8812' }), [])
-  t.same([await find({ reference: 'c_1' }), await find({ customer: 'WEB-7' })], [[], []], 'the fields are separate')
 })
 
 t.test('an order keeps its metadata, and can be found, in every state', async t => {
@@ -181,9 +191,14 @@ t.test('two lines for the same product are merged', async t => {
   t.same(getStock(), { Tux: 2, Kite: 4 })
 })
 
-t.test('a reserved cart changes atomically and keeps its prices', async t => {
-  const { executeOne, order, change, getStock, ledger, clock, execute } = await createShop({ Tux: 5, Kite: 1, Fox: 3 })
-  await order(
+const setQuantities = (...lines: [string, number][]): Change => ({
+  lines: lines.map(([name, quantity]) => ({ name, quantity })),
+})
+
+/** Order 1 reserves three Tux and the only Kite for a minute. Since then, the price of a Tux has risen to 99. */
+async function createShopWithCart() {
+  const shop = await createShop({ Tux: 5, Kite: 1, Fox: 3 })
+  await shop.order(
     [
       { name: 'Tux', quantity: 3 },
       { name: 'Kite', quantity: 1 },
@@ -191,21 +206,24 @@ t.test('a reserved cart changes atomically and keeps its prices', async t => {
     { hold: 60 },
   )
 
-  await executeOne({ type: 'product', key: 'dearer', name: 'Tux', price: 99 })
+  await shop.executeOne({ type: 'product', key: 'dearer', name: 'Tux', price: 99 })
+  return shop
+}
 
-  const setQuantities = (...lines: [string, number][]): Change => ({
-    lines: lines.map(([name, quantity]) => ({ name, quantity })),
-  })
-
+t.test('a reserved cart changes completely or not at all', async t => {
+  const { change, getStock } = await createShopWithCart()
   t.match(
     await change(1, setQuantities(['Tux', 5], ['Fox', 4])),
     rejection('OUT_OF_STOCK', { short: [{ name: 'Fox', stock: 3 }] }),
   )
-  t.same(getStock(), { Tux: 2, Kite: 0, Fox: 3 }, 'all or nothing')
+  t.same(getStock(), { Tux: 2, Kite: 0, Fox: 3 })
+})
 
+t.test('a changed cart keeps its prices, and an added product has its own', async t => {
+  const { change, getStock, ledger } = await createShopWithCart()
   const tux = { name: 'Tux', quantity: 5, price: testPrice, returned: 0 }
   t.match(await change(1, setQuantities(['Kite', 0], ['Tux', 4], ['Fox', 2], ['Tux', 1])), {
-    record: { state: 'held', lines: [tux, { name: 'Fox', quantity: 2 }] },
+    record: { state: 'held', lines: [tux, { name: 'Fox', quantity: 2, price: ledger.product('Fox')?.price }] },
     products: [
       { name: 'Tux', quantity: 0 },
       { name: 'Kite', quantity: 1 },
@@ -214,8 +232,12 @@ t.test('a reserved cart changes atomically and keeps its prices', async t => {
   })
   t.same([getStock(), ledger.units.held, ledger.record(1)?.lines.length], [{ Tux: 0, Kite: 1, Fox: 1 }, 7, 2])
   t.match(await change(1, setQuantities(['Fox', 2])), { record: { state: 'held' } }, 'the quantity is unchanged')
+})
+
+t.test('a cart cannot be emptied, changed along with a return, or given a newer price', async t => {
+  const { change } = await createShopWithCart()
   t.match(
-    await change(1, setQuantities(['Fox', 0], ['Tux', 0])),
+    await change(1, setQuantities(['Kite', 0], ['Tux', 0])),
     rejection('INVALID', { message: /leave at least one item in order 1/ }),
   )
   t.match(
@@ -228,7 +250,11 @@ t.test('a reserved cart changes atomically and keeps its prices', async t => {
     rejection('INVALID'),
   )
   t.match(await change(1, { lines: [{ name: 'Tux', quantity: 1, price: 99 }] }), rejection('PRICE_CHANGED'))
+})
 
+t.test('a changed cart releases its current lines when it expires, and then cannot be changed', async t => {
+  const { change, getStock, ledger, clock, execute } = await createShopWithCart()
+  await change(1, setQuantities(['Kite', 0], ['Tux', 5], ['Fox', 2]))
   await clock.advance(60 * second)
   await execute({ type: 'expire', number: 1 })
   t.same(

@@ -37,7 +37,7 @@ const dispute = { reason: 'fraudulent', since: 1 }
 /** A shop with five Tux, of which the store's order 1 reserves three for a minute. */
 async function createShop(format: 5 | 6 = 6) {
   const shop = await createTestShop({ Tux: 5 }, format)
-  const reader = new OrderReader(shop.log, shop.ledger)
+  const reader = new OrderReader(shop.log, shop.ledger, shop.formatPolicy)
   let keyCount = 0
 
   const run = async (command: Command) => (await shop.execute(command))[0] as CommandResult

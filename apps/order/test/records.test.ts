@@ -17,8 +17,11 @@ import { openFileRecords } from '../src/records/open-file-records.ts'
 import { RecordReader } from '../src/records/record-reader.ts'
 import { maxPendingRecordWrites, RecordWriter } from '../src/records/record-writer.ts'
 import { shareBodies } from '../src/tools/share-bodies.ts'
+import { firstTerm } from './memory-log.ts'
 import { createTestShop } from './test-shop.ts'
 
+/** The id of the first leader's body with this serial number. */
+const bodyId = (serial: number) => `${firstTerm}-${serial}`
 const garbage = Buffer.from('garbage')
 const failWith = (reason: 'NO_QUORUM' | 'OVERLOADED') => () => Promise.reject(new BazaarError(reason, 'failed'))
 
@@ -189,7 +192,7 @@ t.test('a follower stores no body, and names the leader', async t => {
   await write('one')
   log.stepDown()
   await t.rejects(write('two'), { reason: 'NOT_LEADER', leader: 'order-2' })
-  t.same(await local.listIds(), ['1-1'])
+  t.same(await local.listIds(), [bodyId(1)])
 })
 
 t.test("equal bodies have different hashes, so that the log doesn't reveal an erased one", async t => {
@@ -212,18 +215,18 @@ t.test("a rejected write's body is erased even if the log refuses entries for a 
 
   sequencer.execute = execute
   await clock.advance(1000)
-  t.same(await local.listIds(), ['1-1'])
+  t.same(await local.listIds(), [bodyId(1)])
 })
 
 t.test('a failed write keeps a live body, and a full disk fetches no missing one', async t => {
   const { local, second, bodies, clock, write } = await setUp(t)
   await write('one')
   local.beforeWrite = failWith('OVERLOADED')
-  await t.rejects(bodies.storeLocalCopy('1-1', garbage))
-  t.same(await local.listIds(), ['1-1'])
+  await t.rejects(bodies.storeLocalCopy(bodyId(1), garbage))
+  t.same(await local.listIds(), [bodyId(1)])
 
   local.files.clear()
-  await bodies.read({ id: '1-1', size: 3, hash: hashBody(second.files.get('1-1') as Buffer) })
+  await bodies.read({ id: bodyId(1), size: 3, hash: hashBody(second.files.get(bodyId(1)) as Buffer) })
   t.equal(bodies.missingCount, 1, 'the repair failed')
 
   local.beforeWrite = async () => {}
@@ -282,21 +285,21 @@ t.test('large bodies leave a tenth of the disk to orders, and small ones half of
     { size: 32_767, reservedMiB: 50 },
   ]) {
     local.freeBytes = reservedMiB * 2 ** 20 + size
-    await bodies.storeLocalCopy('1-1', Buffer.alloc(size))
+    await bodies.storeLocalCopy(bodyId(1), Buffer.alloc(size))
     local.freeBytes--
-    await t.rejects(bodies.storeLocalCopy('1-2', Buffer.alloc(size)), { reason: 'OVERLOADED' })
+    await t.rejects(bodies.storeLocalCopy(bodyId(2), Buffer.alloc(size)), { reason: 'OVERLOADED' })
   }
 })
 
 t.test('a damaged copy is never served, and is repaired by a read or in the background', async t => {
   const { local, second, third, bodies, clock, write, read } = await setUp(t)
   await write('one')
-  for (const { files } of [local, second]) files.set('1-1', garbage)
+  for (const { files } of [local, second]) files.set(bodyId(1), garbage)
   t.equal(await read(), 'one')
   t.same(local.files, third.files)
   t.equal(bodies.missingCount, 0)
 
-  local.files.set('1-1', garbage)
+  local.files.set(bodyId(1), garbage)
   bodies.start()
   await clock.advance(3000)
   t.same(local.files, third.files)
@@ -314,7 +317,7 @@ t.test('a body counts as lost only if every replica has said that it has no copy
   }
 
   await t.rejects(read(), { details: { cause: bodyLostCause } })
-  t.same(reader.getUpdates(0).lostBodyIds, ['1-1'])
+  t.same(reader.getUpdates(0).lostBodyIds, [bodyId(1)])
   await write('two')
   t.same([bodies.lostIds.size, bodies.missingCount], [0, 0])
 })
@@ -359,27 +362,27 @@ t.test('a replaced body is erased for good, even after a failure, but one that a
   const { local, bodies, clock, write } = await setUp(t)
   await write('one')
   await write('two')
-  await bodies.storeLocalCopy('1-3', garbage)
+  await bodies.storeLocalCopy(bodyId(3), garbage)
   local.beforeAccess = failWith('OVERLOADED')
   bodies.start()
   await clock.advance(500)
 
   local.beforeAccess = async () => {}
   await clock.advance(500)
-  await bodies.storeLocalCopy('1-1', garbage)
-  t.same(await local.listIds(), ['1-2', '1-3'])
+  await bodies.storeLocalCopy(bodyId(1), garbage)
+  t.same(await local.listIds(), [bodyId(2), bodyId(3)])
 })
 
 t.test('a restarted replica erases dead bodies and fetches missing ones', async t => {
   const { local, openBodies, clock, write } = await setUp(t)
   await write('one')
   await write('two')
-  local.files.delete('1-2')
+  local.files.delete(bodyId(2))
 
   const restarted = await openBodies()
   restarted.start()
   await clock.advance(1000)
-  t.same(await local.listIds(), ['1-2'])
+  t.same(await local.listIds(), [bodyId(2)])
 })
 
 t.test('a read whose body is replaced and erased meanwhile returns the new one', async t => {
@@ -389,7 +392,7 @@ t.test('a read whose body is replaced and erased meanwhile returns the new one',
   const reading = read()
   local.beforeAccess = async () => {}
   await write('two')
-  for (const { files } of [local, second, third]) files.delete('1-1')
+  for (const { files } of [local, second, third]) files.delete(bodyId(1))
   resume()
   t.equal(await reading, 'two')
 })

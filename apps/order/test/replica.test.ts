@@ -6,7 +6,7 @@ import { buildOrderApp } from '../src/app.ts'
 import { trackAnnouncedFormat } from '../src/log/announced-format.ts'
 import { maxLogSubscribers } from '../src/log/log-feed.ts'
 import { buildReplica, leaderConfirmationTimeoutMs } from '../src/replica.ts'
-import { MemoryLog } from './memory-log.ts'
+import { firstTerm, MemoryLog } from './memory-log.ts'
 
 const hourMs = 60 * 60 * 1000
 
@@ -194,20 +194,20 @@ t.test('each change of leader is logged, and so is catching up', async t => {
   const { log, messages, elect, follow } = await createReplica(t)
   await elect()
   const { appliedIndex } = log
-  follow('order-2', 2)
-  follow(null, 3)
+  follow('order-2', firstTerm + 1)
+  follow(null, firstTerm + 2)
   Object.assign(log, { knownCommitIndex: appliedIndex + 1 })
-  follow(remoteLeaderName, 4)
+  follow(remoteLeaderName, firstTerm + 3)
   messages.push('(an entry arrives)')
   await log.propose(['"type":"noop"']).catch(() => {})
 
   t.strictSame(messages, [
-    'was elected the leader of term 1',
-    'stepped down as the leader of term 1',
-    'follows order-2, the leader of term 2',
+    `was elected the leader of term ${firstTerm}`,
+    `stepped down as the leader of term ${firstTerm}`,
+    `follows order-2, the leader of term ${firstTerm + 1}`,
     `caught up with the leader at log index ${appliedIndex}`,
     'lost the leader, order-2',
-    'follows a replica on another server, the leader of term 4',
+    `follows a replica on another server, the leader of term ${firstTerm + 3}`,
     '(an entry arrives)',
     `caught up with the leader at log index ${appliedIndex + 1}`,
   ])

@@ -1,7 +1,7 @@
 import { type BazaarError, type Command, type CommandResult, decodeLogLine } from '@bazaar/contract'
 import t from 'tap'
 import { flushPromises } from '../../../packages/contract/test/fake-clock.ts'
-import { maxQueuedCommands } from '../src/sequencer.ts'
+import { maxCommandsPerBatch, maxQueuedCommands } from '../src/sequencer.ts'
 import { createTestShop } from './test-shop.ts'
 
 const buy = (key: string, quantity = 1, name = 'Tux'): Command => ({ type: 'buy', key, name, quantity })
@@ -172,6 +172,25 @@ t.test('commands are rejected when the queue or the disk is full', async t => {
   log.isWritable = true
   const results = await sequencer.execute([{ type: 'stock', key: 'z', name: 'Tux', quantity: 2 }])
   t.match(results, [{ product: { quantity: 2 } }], 'until the disk has room again')
+})
+
+t.test('a batch has at most 1,024 commands, and a call that would exceed that waits for the next', async t => {
+  const { log, execute } = await createShop(10_000)
+  const proposals = t.capture(log, 'propose', log.propose)
+  log.isPaused = true
+
+  // The first call is proposed at once, and the others queue up behind it.
+  const callSizes = [3, maxCommandsPerBatch - 2, 2, 1, maxCommandsPerBatch]
+  const calls = callSizes.map((length, call) =>
+    execute(Array.from({ length }, (_, index) => buy(`${call}-${index}`, 2))),
+  )
+  log.resume()
+  await Promise.all(calls)
+
+  t.strictSame(
+    proposals().map(({ args }) => args[0].length),
+    [3, 1024, 1, 1024],
+  )
 })
 
 t.test('a batch of large orders ends early, and the next batch continues', async t => {

@@ -10,13 +10,13 @@ import type {
 import t from 'tap'
 import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
 import { OrderReader } from '../src/order-reader.ts'
-import { createTestShop, testPrice } from './test-shop.ts'
+import { createTestShop, secondPrice, testPrice } from './test-shop.ts'
 
 const hourMs = 60 * 60 * 1000
 
 async function createShop(stock: Readonly<Record<string, number>>) {
   const shop = await createTestShop(stock, 3)
-  const reader = new OrderReader(shop.log, shop.ledger, { zone: 'Europe/Berlin' })
+  const reader = new OrderReader(shop.log, shop.ledger, shop.formatPolicy)
   let keyCount = 0
 
   const run = async (command: object, by = ''): Promise<CommandSuccess> => {
@@ -148,7 +148,7 @@ t.test("a past day's sales never change, despite returns and clock changes", asy
   await run({ type: 'order', lines: [{ name: 'Fox', quantity: 1 }], hold: 60 })
   t.strictSame(await readSales('2026-01-01'), firstDaySales, 'after the clock went back')
   t.strictSame(await readSales('2026-01-02'), [
-    { name: 'Fox', price: testPrice, sold: 3, returned: 3 },
+    { name: 'Fox', price: secondPrice, sold: 3, returned: 3 },
     { name: 'Tux', price: testPrice, sold: 1, returned: 2 },
   ])
   t.strictSame(await readSales('2025-12-31'), [])

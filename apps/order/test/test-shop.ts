@@ -5,8 +5,17 @@ import { Ledger } from '../src/domain/state/ledger.ts'
 import { Sequencer } from '../src/sequencer.ts'
 import { MemoryLog } from './memory-log.ts'
 
-/** The price of every test product. */
+/** The price of a shop's first product. */
 export const testPrice = 25.99
+
+/** The price of its second product. */
+export const secondPrice = 14.35
+
+/** The products get these prices in turn. */
+const prices = [testPrice, secondPrice, 61.07]
+
+/** When the shop starts. In its time zone, Berlin, it's already January 1, 2026. */
+export const startTime = '2025-12-31T23:12:34.567Z'
 
 /** A shop on a single-member log, with the given stock of each product. */
 export async function createTestShop(stock: Readonly<Record<string, number>>, format: 1 | 2 | 3 | 4 | 5 | 6 | 7 = 2) {
@@ -15,7 +24,7 @@ export async function createTestShop(stock: Readonly<Record<string, number>>, fo
   const clock = new FakeClock()
 
   /** The leader's wall-clock time when the fake clock reads 0, in Unix ms. */
-  const wallTime = { start: Date.UTC(2026, 0, 1) }
+  const wallTime = { start: Date.parse(startTime) }
   const wallClock = () => wallTime.start + clock.now()
   const ledger = new Ledger(index => {
     if (reads.fail) throw new Error(`log.jsonl is corrupt at index ${index}`)
@@ -45,8 +54,8 @@ export async function createTestShop(stock: Readonly<Record<string, number>>, fo
   })
   log.becomeLeader()
 
-  const products = Object.entries(stock).map(([name, quantity]): Command => {
-    return { type: 'product', key: `seed:${name}`, name, price: testPrice, quantity }
+  const products = Object.entries(stock).map(([name, quantity], position): Command => {
+    return { type: 'product', key: `seed:${name}`, name, price: prices[position % prices.length] as number, quantity }
   })
   await sequencer.execute(products)
   if (format > 1) await sequencer.execute([{ type: 'format', version: 2 }])

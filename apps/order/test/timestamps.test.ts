@@ -19,7 +19,7 @@ async function createShop() {
   const buy = (count: number) => {
     const commands = Array.from(
       { length: count },
-      (): Command => ({ type: 'buy', key: nextKey(), name: 'Tux', quantity: 1 }),
+      (): Command => ({ type: 'buy', key: nextKey(), name: 'Tux', quantity: 3 }),
     )
     return shop.execute(...commands)
   }
