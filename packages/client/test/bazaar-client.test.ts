@@ -7,17 +7,21 @@ import { BazaarClient, BazaarError } from '../src/public.ts'
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void
 
-/** Starts a mock shop that uses these handlers in turn, and repeats the last one. */
+/** Starts a mock shop that uses these handlers in turn, and repeats the last one. A proxy serves it under /north. */
 async function startMockShop(t: Test, ...handlers: [Handler, ...Handler[]]) {
   const seen: IncomingMessage[] = []
   const server = createServer((request, response) => {
+    if (!request.url?.startsWith('/north/')) return void response.writeHead(404).end()
+    request.url = request.url.slice('/north'.length)
+
     const handler = handlers[Math.min(seen.length, handlers.length - 1)] as Handler
     seen.push(request)
     handler(request, response)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
 
-  const shop = new BazaarClient(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, { token: 'secret' })
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/north`
+  const shop = new BazaarClient(url, { token: 'secret' })
   t.teardown(async () => {
     await shop.close()
     server.closeAllConnections()
@@ -39,7 +43,7 @@ const held = { number: 7, state: 'held', lines: [] }
 
 t.test('a change is retried with the same idempotency key until the shop responds', async t => {
   const { shop, seen } = await startMockShop(t, dropConnection, unavailable, respondWith(200, { data: held }))
-  t.match(await shop.placeOrder({ lines: [{ name: 'Tux', quantity: 1 }], hold: 60 }), held)
+  t.match(await shop.placeOrder({ lines: [{ name: 'Tux', quantity: 3 }], hold: 60 }), held)
   const keys = seen.map(({ headers }) => headers['idempotency-key'])
   t.equal(keys.length, 3)
   t.equal(new Set(keys).size, 1, 'every attempt has the same key')

@@ -26,7 +26,7 @@ const buildStatus = (name: string, term: number, leader: string | null): Replica
   term,
   leader,
   role: leader === name ? 'leader' : 'follower',
-  ...{ lastIndex: 0, commitIndex: 0, appliedIndex: 0, orders: 0, format: 1, diskFull: false, rssMiB: 0 },
+  ...{ lastIndex: 48, commitIndex: 45, appliedIndex: 41, orders: 17, format: 3, diskFull: false, rssMiB: 60 },
   units: { held: 0, expired: 0, returned: 0 },
 })
 
@@ -66,8 +66,11 @@ t.test('the leader is the highest-term leader, if a majority follows it', async 
   )
   t.equal(findQuorumLeader([], 3), null)
   t.equal(findQuorumLeader([a], 1), a)
-  t.equal(findHighestTermLeader([buildStatus('c', 3, 'c'), a])?.name, 'c')
-  t.equal(findHighestTermLeader([b, c]), null)
+})
+
+t.test('the highest-term leader needs no followers, but must claim to lead', async t => {
+  t.equal(findHighestTermLeader([buildStatus('c', 3, 'c'), buildStatus('a', 2, 'a')])?.name, 'c')
+  t.equal(findHighestTermLeader([buildStatus('b', 2, 'a'), buildStatus('c', 2, null)]), null)
 })
 
 t.test('with PostgreSQL, the database confirms the leader instead of a majority', async t => {

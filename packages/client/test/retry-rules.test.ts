@@ -13,7 +13,7 @@ async function startMockShop(t: Test, ...handlers: RequestListener[]) {
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
 
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/north`
   const shop = new BazaarClient(url, { connections: 2, timeoutMs: 20_000 })
   t.teardown(async () => {
     await shop.close()
@@ -35,7 +35,7 @@ function succeed(data: object = {}): RequestListener {
 const drop: RequestListener = request => request.destroy()
 const gatewayTimeout: RequestListener = (_, response) => response.writeHead(504).end('Gateway Timeout')
 const longWait = { 'retry-after': 60 }
-const order = { name: 'Tux', quantity: 1 }
+const order = { name: 'Tux', quantity: 3 }
 const cart = { lines: [order] }
 
 t.test('slow calls are sent once, within the limit on connections, and their responses arrive', async t => {
