@@ -403,7 +403,7 @@ t.test('repeating a probability gives two runs, each with its own orders', async
   t.ok(benchmarkPassed(result), result.verified.examples.join())
 })
 
-t.test('reports show the inputs exactly, and how far a run fell short of its target rate', async t => {
+t.test('a report has a row for each run, even if two have the same p', async t => {
   const runs = [
     buildRun(0.2, 'on', 1, 1),
     buildRun(0.2, 'on', 2, 1),
@@ -412,29 +412,33 @@ t.test('reports show the inputs exactly, and how far a run fell short of its tar
   ]
   const savings = [0.71, 0.73].map(value => ({ p: 0.2, value, ci95: 0.01 }))
   const twice = renderEvaluationMarkdown({ ...evaluation, benchmark: { ...example, runs, savings } })
-  t.match(
-    twice,
-    '| 0.2 | 1.20 ± 0.010 | 4.20 ± 0.010 | 71% ± 1% |\n| 0.2 | 2.20 ± 0.010 | 8.20 ± 0.010 | 73% ± 1% |',
-    'the same p twice',
-  )
+  t.match(twice, '| 0.2 | 1.20 ± 0.010 | 4.20 ± 0.010 | 71% ± 1% |\n| 0.2 | 2.20 ± 0.010 | 8.20 ± 0.010 | 73% ± 1% |')
+})
 
+t.test("reports don't round a tiny p or rate to zero", async t => {
   const tiny = { ...example, runs: [buildRun(0.00001, 'on', 1, 1)], ratePerSecond: 0.00001 }
   t.match(benchmarkJson(tiny), { runs: [{ p: 0.00001 }], ratePerSecond: 0.00001 })
   t.match(formatBenchmarkCsv(tiny), /^0\.00001,on,/m)
+  t.match(benchmarkText({ ...example, ratePerSecond: 0.3 }), /at 0\.3 per second \(open loop\)/)
+})
 
+t.test('a timed run reports the average iterations per client', async t => {
   const timed = { ...example, runs: [{ ...buildRun(0.2, 'on', 1, 1), iterations: 1161 }] }
-  t.match(benchmarkJson(timed), { runs: [{ iterations: 232 }] }, 'a timed run reports the average per client')
+  t.match(benchmarkJson(timed), { runs: [{ iterations: Math.round(1161 / 5) }] }, 'with five clients')
   t.match(formatBenchmarkCsv(timed), /^0\.2,on,5,232,1000,/m)
+})
 
+t.test('reports show how far a run fell short of its target rate', async t => {
   const openLoopRun = { ...buildRun(0.2, 'on', 1, 1), lateStarts: 900, missedStarts: 500 }
   const missed = { ...example, runs: [openLoopRun], ratePerSecond: 20_000 }
   t.match(benchmarkText(missed), /^ *p .* errors +late +missed\n.*\n0\.2 .* 0 +900 +500$/m)
   t.match(formatBenchmarkCsv(missed), /,lateStarts,missedStarts\n.*,900,500\n/s)
+})
 
+t.test("reports don't round a slow run's iterations or throughput to zero", async t => {
   const rare = { ...example, runs: [{ ...buildRun(0, 'on', 1, null), iterations: 2, perSecond: 0.4 }] }
   t.match(benchmarkJson(rare), { runs: [{ iterations: 1, perSecond: 0.4 }] })
   t.match(benchmarkText(rare), /^0 {2}on +0\.4 +83%/m)
-  t.match(benchmarkText({ ...example, runs, ratePerSecond: 0.3 }), /at 0\.3 per second \(open loop\)/)
 })
 
 t.test("orders that couldn't be read back fail a benchmark", async t => {
@@ -538,39 +542,46 @@ t.test("the plot's points are the table's values, sorted by probability", async 
   t.match(plot.series[4], { name: 'order, no cache', color: 'orange', dashed: true, points: [{ x: 0.4, y: 1.6 }] })
 })
 
-t.test('the plot is drawn to scale, in the colors of its legend', async t => {
-  const spec: LinePlot = {
-    title: 'Tux',
-    subtitle: 'Tux & <Whale>',
-    xLabel: 'x',
-    yLabel: 'y',
-    xTicks: [0, 0.5, 1],
-    series: [
-      {
-        name: 'on',
-        color: 'blue',
-        points: [
-          { x: 0.5, y: 5, low: 4, high: 6 },
-          { x: 1, y: 9.5 },
-        ],
-      },
-      { name: 'off', color: 'orange', dashed: true, points: [{ x: 1, y: 5 }] },
-    ],
-  }
+const spec: LinePlot = {
+  title: 'Tux',
+  subtitle: 'Tux & <Whale>',
+  xLabel: 'x',
+  yLabel: 'y',
+  xTicks: [0, 0.5, 1],
+  series: [
+    {
+      name: 'on',
+      color: 'blue',
+      points: [
+        { x: 0.5, y: 5, low: 4, high: 6 },
+        { x: 1, y: 9.5 },
+      ],
+    },
+    { name: 'off', color: 'orange', dashed: true, points: [{ x: 1, y: 5 }] },
+  ],
+}
 
+t.test('the plot is drawn to scale, in the colors of its legend', async t => {
   const svg = renderLinePlotSvg(spec)
   t.match(svg, 'd="M398,259L712,137.5"', 'both axes start at 0, and the y-axis ends at a round number')
   t.match(svg, /<g [^>]*stroke="#1f62c8" aria-label="rule"><line y2="232" y1="286" x2="398" x1="398"/, 'the interval')
   t.match(svg, /<g stroke-dasharray="6 5"[^>]* stroke="#b45309" [^>]*aria-label="line"><path d="M712,259/, 'dashed')
   t.match(svg, /<path d="M20 79h28" stroke="#1f62c8" stroke-width="2.25">/)
   t.match(svg, /<path d="M250 79h28" stroke="#b45309" stroke-width="2.25" stroke-dasharray="6 5">/)
+})
+
+t.test('the plot has a label, escaped text, and a background for either theme', async t => {
+  const svg = renderLinePlotSvg(spec)
   t.match(svg, /^<svg (?=[^>]*role="img")[^>]*aria-label="Tux"/, 'it has a label for screen readers')
   t.match(svg, '>Tux &amp; &lt;Whale&gt;</text>')
   t.match(svg, /<rect width="760" height="450" rx="8" fill="#ffffff">/, 'it has an opaque background')
 
   for (const dark of ['[fill="#ffffff"]{fill:#0d1117}', '[stroke="#1f62c8"]{stroke:#6cabff}']) t.match(svg, dark)
   t.equal(svg.match(/<style/g)?.length, 1)
+})
 
+t.test("the plot's axes have round ticks, whichever runs have results", async t => {
+  const svg = renderLinePlotSvg(spec)
   const getTickLabels = (text: string, axis: string) => {
     const labels = new RegExp(`aria-label="${axis}-axis tick label">(.*?)</g>`).exec(text)?.[1] ?? ''
     return [...labels.matchAll(/>([^<]+)</g)].map(([, label]) => label)
@@ -580,14 +591,16 @@ t.test('the plot is drawn to scale, in the colors of its legend', async t => {
   t.strictSame(getTickLabels(svg, 'y'), ['0', '2', '4', '6', '8', '10'])
   const cutShort = renderLinePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: [{ x: 0.5, y: 5 }] }] })
   t.match(cutShort, / cx="398" \/>/, 'the axis keeps its length when the last runs have no results')
+})
 
+t.test('a curve of more than 30 points has a dot only in the legend', async t => {
   const countDots = (count: number) => {
     const curve = Array.from({ length: count }, (_, x) => ({ x, y: x }))
     return renderLinePlotSvg({ ...spec, series: [{ name: 'on', color: 'blue', points: curve }] }).match(/<circle/g)
       ?.length
   }
 
-  t.strictSame([countDots(30), countDots(31)], [31, 1], 'a dense curve has a dot only in the legend')
+  t.strictSame([countDots(30), countDots(31)], [30 + 1, 1])
 })
 
 const buildStats = (p50: number, perSecond = 5000, cpuMs = 0.1) => ({

@@ -137,7 +137,8 @@ function createRecordingCluster(t: Test): { cluster: Cluster; done: string[]; fa
   return { cluster, done: actions, fail }
 }
 
-t.test('the injector resolves its targets and restores them afterward', async t => {
+/** Returns a function that injects one fault, and what was done to the cluster, whose leader is order-3. */
+function setUpInjector(t: Test) {
   const { cluster, done: actions, fail } = createRecordingCluster(t)
   const injector = createFaultInjector(cluster, names, createSeededRandom(1), fail)
 
@@ -147,34 +148,48 @@ t.test('the injector resolves its targets and restores them afterward', async t 
     return faults[0] as InjectedFault
   }
 
+  return { inject, actions }
+}
+
+t.test('the injector resolves its targets and restores them afterward', async t => {
+  const { inject, actions } = setUpInjector(t)
   const killed = await inject('kill', 'leader', 0)
   t.match(killed, { processNames: ['order-3'], leaderKilled: true })
   t.ok(killed.endedAt > killed.startedAt)
   t.match(await inject('down', 'catalog', 1), { processNames: ['catalog-1'], leaderKilled: false })
   t.match(await inject('pause', 'leader', 1), { processNames: ['order-3'], leaderKilled: false })
   t.strictSame(actions, ['kill order-3', 'keep down catalog-1', 'start catalog-1', 'pause order-3', 'resume order-3'])
+})
 
+t.test('a fault for a follower never hits the leader', async t => {
+  const { inject } = setUpInjector(t)
   for (let round = 0; round < 20; round += 1) {
     const { processNames: follower } = await inject('kill', 'follower', 0)
     t.match(follower[0], /^order-[12]$/)
   }
+})
 
-  actions.length = 0
+t.test('a full disk hits every replica', async t => {
+  const { inject, actions } = setUpInjector(t)
   t.match(await inject('enospc', 'leader', 1), { processNames: ['order-1', 'order-2', 'order-3'], leaderKilled: false })
   t.strictSame(actions, [...[1, 2, 3].map(id => `ENOSPC order-${id}`), ...[1, 2, 3].map(id => `end order-${id}`)])
+})
 
-  actions.length = 0
-  t.match(
-    await inject('eio', 'catalog', 0),
-    { processNames: ['order-3'], target: 'leader' },
-    'only replicas have to survive a failed sync',
-  )
+t.test('a failed sync hits the leader instead of a process that need not survive one', async t => {
+  const { inject, actions } = setUpInjector(t)
+  t.match(await inject('eio', 'catalog', 0), { processNames: ['order-3'], target: 'leader' })
   t.strictSame(actions, ['EIO order-3', 'end order-3'])
+})
 
+t.test('rolling faults hit each process in turn', async t => {
+  const { inject } = setUpInjector(t)
   const rolled: string[] = []
   for (let round = 0; round < 6; round += 1) rolled.push((await inject('kill', 'rolling', 0)).processNames[0] as string)
   t.strictSame(rolled, [...names, 'order-1'])
+})
 
+t.test('a double fault kills its target and pauses another process', async t => {
+  const { inject } = setUpInjector(t)
   const both = await inject('both', 'frontend', 1)
   t.equal(both.processNames[0], 'frontend-1')
   t.equal(both.processNames.length, 2)
@@ -304,6 +319,13 @@ t.test('the audit finds lost, wrong, and duplicated orders, gaps, and negative s
   t.match(find([...log, { ...third, number: 4 }], []), { counts: [0, 1, 0], text: 'wrong: order 4 follows order 2' })
   t.match(find([...log, { ...third, number: 2 }], []), { counts: [0, 1, 0] }, 'a reused number')
   t.match(find([...log, { ...third, quantity: 13 }], []), { counts: [0, 1, 0], text: 'wrong: Tux has -1 units' })
+})
+
+t.test('the audit counts every lost order, and describes the first ten', async t => {
+  const missing = Array.from({ length: 11 }, (_, index) => buildAcknowledged(21 + index, 'buy', 2, `k${index}`))
+  const { lost, examples } = auditLog(log, missing)
+  t.strictSame([lost, examples.length], [11, 10])
+  t.match(examples.at(-1), /^lost: order 30,/)
 })
 
 t.test('logs are hashed with SHA-256 and read line by line', async t => {
@@ -550,7 +572,7 @@ const passingResult: ChaosResult = {
   options: parseChaosOptions({ ...baseArgs, seed: '7' }, noStrace),
 }
 
-t.test('a dead frontend excuses only broken connections, and a full disk only rejected orders', async t => {
+function setUpHistory(t: Test) {
   const history = new ChaosHistory()
 
   const isExcused = (kind: ChaosRequestKind, error: Error, invoked: number): boolean => {
@@ -560,8 +582,14 @@ t.test('a dead frontend excuses only broken connections, and a full disk only re
     return history.retried > retried
   }
 
-  const reset = new Error('reset')
-  const refused = new BazaarError('OVERLOADED', 'the disk is full')
+  return { history, isExcused }
+}
+
+const reset = new Error('reset')
+const refused = new BazaarError('OVERLOADED', 'the disk is full')
+
+t.test('a dead frontend excuses only broken connections', async t => {
+  const { history, isExcused } = setUpHistory(t)
   history.faults.push({ ...leaderKill, processNames: ['order-3'], endedAt: 400 })
   t.notOk(isExcused('order', reset, 100), 'a dead replica is no excuse')
 
@@ -573,12 +601,22 @@ t.test('a dead frontend excuses only broken connections, and a full disk only re
   t.notOk(isExcused('order', reset, 1000), 'long after')
   t.notOk(isExcused('order', refused, 100), 'an error response proves that the frontend was up')
   t.equal(history.getFrontendInstanceId(), 'frontend-1, start 2')
+})
 
+t.test('a full disk excuses only rejected orders', async t => {
+  const { history, isExcused } = setUpHistory(t)
   history.faults.push({ ...leaderKill, fault: 'enospc', processNames: ['order-1'], endedAt: 2000 })
   t.ok(isExcused('order', refused, 1500))
   t.notOk(isExcused('query', refused, 1500), 'reads keep working')
   t.notOk(isExcused('order', reset, 1500), 'and no connection breaks')
   t.notOk(isExcused('order', new BazaarError('INTERNAL', 'oops'), 1500))
+})
+
+t.test('the history counts every failure, and describes the first ten', async t => {
+  const history = new ChaosHistory()
+  for (let number = 1; number <= 11; number += 1) history.recordFailure('query', number, reset, 0)
+  t.strictSame([history.failed, history.failures.length], [11, 10])
+  t.match(history.failures.at(-1), /^query 10: Error: reset/)
 })
 
 t.test('the report of a successful run passes and matches its snapshot', async t => {

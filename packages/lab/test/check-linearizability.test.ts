@@ -1,11 +1,11 @@
 import type { Command, LogEntry, OrderDetails, OrderState } from '@bazaar/contract'
 import { checkLinearizability, type ShopCall, type ShopOutcome } from '@bazaar/lab'
 import t from 'tap'
-import { buildLog, cancelled, expired, held, paid, setupEvents } from './log-fixtures.ts'
+import { buildLog, cancelled, expired, held, paid, prices, setupEvents } from './log-fixtures.ts'
 
 const setupCalls = [
-  call({ type: 'product', key: 'tux', name: 'Tux', price: 1, quantity: 5 }, -2, -1, { done: true }),
-  call({ type: 'product', key: 'kite', name: 'Kite', price: 3, quantity: 2 }, -2, -1, { done: true }),
+  call({ type: 'product', key: 'tux', name: 'Tux', price: prices.Tux, quantity: 5 }, -2, -1, { done: true }),
+  call({ type: 'product', key: 'kite', name: 'Kite', price: prices.Kite, quantity: 4 }, -2, -1, { done: true }),
 ]
 
 const lines = [
@@ -32,11 +32,12 @@ function orderIn(state: OrderState, until = 3000): { order: OrderDetails } {
   const pricedLines = lines.map(({ name, quantity }) => ({
     name,
     quantity,
-    price: name === 'Tux' ? 1 : 3,
+    price: prices[name],
     returned: 0,
   }))
   const createdAt = new Date(1000).toISOString()
-  return { order: { number: 1, state, createdAt, expiresAt, lines: pricedLines, total: 5, refunded: 0 } }
+  const total = 2 * prices.Tux + prices.Kite
+  return { order: { number: 1, state, createdAt, expiresAt, lines: pricedLines, total, refunded: 0 } }
 }
 
 const buyTux = (key: string, quantity: number): Command => ({ type: 'buy', key, name: 'Tux', quantity })
@@ -83,7 +84,7 @@ t.test('linearizable histories are accepted', async t => {
         number: 2,
         name: 'Tux',
         quantity: 5,
-        price: 1,
+        price: prices.Tux,
         at: 3001,
         key: 'd',
       }),
@@ -99,7 +100,7 @@ t.test('linearizable histories are accepted', async t => {
       [
         call({ ...buyTux('p', 1), price: 2 } as Command, 0, 1, {
           refused: 'PRICE_CHANGED',
-          prices: [{ name: 'Tux', price: 1 }],
+          prices: [{ name: 'Tux', price: prices.Tux }],
         }),
       ],
     ],
@@ -140,7 +141,7 @@ t.test('non-linearizable histories are rejected with an explanation', async t =>
     'a price that its customer did not accept': [
       paidLog.slice(0, 5),
       [call({ ...cart, lines: lines.map(line => ({ ...line, price: 3 })) } as Command, 0, 10, orderIn('held'))],
-      /PRICE_CHANGED, Tux now costs 1/,
+      /PRICE_CHANGED, Tux now costs 7\.5/,
     ],
     'a payment that no client requested': [paidLog, [reservation], /no client requested .*"state":"placed"/],
     'still reserved after its payment was acknowledged': [
@@ -196,7 +197,7 @@ t.test('non-linearizable histories are rejected with an explanation', async t =>
     'a price that differs from the reserved one': [
       buildLog(...setupEvents, held, { ...paid, lines: paid.lines.map(line => ({ ...line, price: 2 })) }),
       [reservation, pay],
-      /"price":2,.* but the shop's rules give .*"price":1,/,
+      /"price":2,.* but the shop's rules give .*"price":7\.5,/,
     ],
     'a payment for a canceled order': [
       buildLog(...setupEvents, held, cancelled, { ...paid, held: 0, before: 6, lines: held.lines }),

@@ -4,11 +4,11 @@ import t from 'tap'
 
 t.test('lookups may lag, but never behind what their frontend has shown or acknowledged', async t => {
   const log: LogEntry[] = [
-    { index: 1, term: 1, type: 'noop' },
-    { index: 2, term: 1, type: 'product', name: 'Tux', price: 1, quantity: 5, key: 'p' },
-    { index: 3, term: 1, type: 'buy', number: 1, name: 'Tux', quantity: 1, price: 1, key: 'a' },
-    { index: 4, term: 1, type: 'stock', name: 'Tux', quantity: 1, key: 's' },
-    { index: 5, term: 1, type: 'buy', number: 2, name: 'Tux', quantity: 2, price: 1, key: 'b' },
+    { index: 1, term: 9, type: 'noop' },
+    { index: 2, term: 9, type: 'product', name: 'Tux', price: 7.5, quantity: 5, key: 'p' },
+    { index: 3, term: 9, type: 'buy', number: 1, name: 'Tux', quantity: 1, price: 7.5, key: 'a' },
+    { index: 4, term: 9, type: 'stock', name: 'Tux', quantity: 1, key: 's' },
+    { index: 5, term: 9, type: 'buy', number: 2, name: 'Tux', quantity: 2, price: 7.5, key: 'b' },
   ]
 
   const buildPurchase = (key: string, quantity: number, invoked: number): ShopCall => {
@@ -19,7 +19,7 @@ t.test('lookups may lag, but never behind what their frontend has shown or ackno
   const acknowledged = [buildPurchase('a', 1, 0), buildPurchase('b', 2, 20)]
 
   const lookup = (invoked: number, quantity: number | null, frontend = 'f') => {
-    const product = quantity === null ? null : { name: 'Tux', price: 1, quantity }
+    const product = quantity === null ? null : { name: 'Tux', price: 7.5, quantity }
     return { frontend, name: 'Tux', invoked, returned: invoked + 5, product }
   }
 

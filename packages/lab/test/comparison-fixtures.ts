@@ -4,8 +4,15 @@ import type { MainWorkloadRun } from '../src/bench/comparison/main-workload.ts'
 /** The values for Bazaar, the reference service, and the reference service with a standby. */
 type PerServer = [bazaar: number, usual: number, usualOnTwo: number]
 
-/** Builds a summary whose confidence interval is 3% of its mean. */
-const buildSummary = (mean: number) => ({ count: 1000, mean, ci95: mean * 0.03, p50: mean, p99: mean * 4, max: 50 })
+/** Builds a summary whose confidence interval is 3% of its mean, and whose median is 80% of it. */
+const buildSummary = (mean: number) => ({
+  count: 1000,
+  mean,
+  ci95: mean * 0.03,
+  p50: mean * 0.8,
+  p99: mean * 4,
+  max: 50,
+})
 
 export function buildMainWorkloadRun(p: number, [bazaar, usual, usualOnTwo]: PerServer): MainWorkloadRun {
   const buildStats = (meanMs: number, cacheHitRatio: number) => ({

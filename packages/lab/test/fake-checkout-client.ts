@@ -24,7 +24,8 @@ const clockStepMs = 50
 export class FakeCheckoutClient implements CheckoutClient {
   readonly #lines: Buffer[] = []
   readonly #ledger = new Ledger(index => this.#lines[index - 1] as Buffer, 1)
-  #now = Date.UTC(2030, 0)
+  /** In the shop's time zone, it's already the next year. */
+  #now = Date.parse('2029-12-31T23:30:00.123Z')
   /** How many of the next requests fail. */
   remainingFailures = 0
 

@@ -100,6 +100,6 @@ export class FakeShop {
 
 export const defaultProducts: Product[] = ['Tux', 'Whale', 'Elephant'].map((name, index) => ({
   name,
-  price: 10 + index,
-  quantity: 1000,
+  price: 10.25 + index,
+  quantity: 1000 + 200 * index,
 }))

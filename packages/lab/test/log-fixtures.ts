@@ -2,14 +2,16 @@ import type { LogEntry, LogEvent, OrderLine, OrderLogEvent } from '@bazaar/contr
 
 /** Builds a log from these events, starting at index 1. */
 export function buildLog(...events: readonly LogEvent[]): LogEntry[] {
-  return events.map((event, index) => ({ index: index + 1, term: 1, ...event }))
+  return events.map((event, index) => ({ index: index + 1, term: 9, ...event }))
 }
 
-/** The events at indexes 1 to 4: five Tux priced at 1, two Kites priced at 3, and the format that supports carts. */
+export const prices = { Tux: 7.5, Kite: 12.25 }
+
+/** The events at indexes 1 to 4: five Tux, four Kites, and the format that supports carts. */
 export const setupEvents: readonly LogEvent[] = [
   { type: 'noop' },
-  { type: 'product', name: 'Tux', price: 1, quantity: 5, key: 'tux' },
-  { type: 'product', name: 'Kite', price: 3, quantity: 2, key: 'kite' },
+  { type: 'product', name: 'Tux', price: prices.Tux, quantity: 5, key: 'tux' },
+  { type: 'product', name: 'Kite', price: prices.Kite, quantity: 4, key: 'kite' },
   { type: 'format', version: 2, key: 'format 2' },
 ]
 
@@ -17,7 +19,7 @@ type Line = OrderLine & { stock: number }
 
 /** Builds an order line. `stock` is how much the entry changes the product's stock. */
 export function buildLine(name: 'Tux' | 'Kite', quantity: number, stock: number, returned = 0): Line {
-  return { name, quantity, price: name === 'Tux' ? 1 : 3, returned, stock }
+  return { name, quantity, price: prices[name], returned, stock }
 }
 
 /** The event at index 5: two Tux and a Kite, reserved at time 1000 for two seconds. */

@@ -59,7 +59,7 @@ t.test('the model accepts every valid order lifecycle', async t => {
 })
 
 t.test('the model reports units that appear or vanish, and entries out of sequence', async t => {
-  const plain = { type: 'buy', number: 1, name: 'Tux', quantity: 1, price: 1, key: 'a' } as const
+  const plain = { type: 'buy', number: 1, name: 'Tux', quantity: 2, price: 7.5, key: 'a' } as const
   const invalidLogs: Record<string, [events: LogEvent[], message: RegExp]> = {
     'an oversold product': [[{ ...plain, quantity: 6 }], /Tux has -1 units in stock at index 5/],
     'an unknown product': [[{ ...plain, name: 'Fox' }], /Fox is not a product/],

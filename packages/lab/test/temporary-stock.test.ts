@@ -93,8 +93,8 @@ t.test("without progress, each product's surplus is printed once, with a way to 
   t.strictSame(getOutput(), [
     `bazaar: couldn't restore the stock: status 502
   Tux: 9 to 10 extra, 1,000 before the benchmark
-  Whale: 10 extra, 1,000 before the benchmark
-  Elephant: 10 extra, 1,000 before the benchmark
+  Whale: 10 extra, 1,200 before the benchmark
+  Elephant: 10 extra, 1,400 before the benchmark
 Check each product's stock, and remove the extra units in the admin, or with the owner's token:
   curl http://shop.test/products/NAME/stock -H "Authorization: Bearer $TOKEN" -d '{"quantity":-UNITS}'`,
   ])
@@ -119,7 +119,7 @@ t.test('if customers buy more than the real stock, the rest is removed, and the 
   t.equal(await stock.restore(), 'restored')
   t.strictSame(
     [...shop.stock.values()].map(({ quantity }) => quantity),
-    [0, 995, 1_000],
+    [0, 1_200 - 5, 1_400],
   )
   t.strictSame(getOutput(), ['bazaar: Tux is oversold by 2, because customers ordered some of the extra stock'])
 })

@@ -120,9 +120,19 @@ t.test('the experiment orders with the given probability, and its counts match t
   t.ok(result.order.count > 20 && result.order.count < 60, `${result.order.count} orders at p = 0.5`)
   t.equal(result.cacheHitRatio, (80 - defaultProducts.length) / 80, "only each product's first lookup misses")
   t.equal(result.errors, 0)
+})
 
+t.test("an experiment's orders are read back unchanged", async t => {
+  const shop = new FakeShop()
+  const shoppers = [shop.shopper(), shop.shopper()]
+  const result = await runAndCollect(shoppers, options)
   const verified = await verifyOrders(shoppers, result.acknowledged)
   t.strictSame(verified, { orders: shop.orders.length, mismatches: 0, unread: 0, examples: [] })
+})
+
+t.test('the stock is compared for each product, so a swap is noticed although the total is right', async t => {
+  const shop = new FakeShop()
+  const result = await runAndCollect([shop.shopper()], options)
   const after = await shop.shopper().products()
   const expectedStock = computeExpectedStock(defaultProducts, result.acknowledged)
   const { expected, actual, wrong } = compareStock(expectedStock, after)
@@ -271,6 +281,24 @@ t.test('a lost, changed, or duplicated order is a mismatch', async t => {
     examples.join(),
     /2 orders had a duplicate number.*order 4: acknowledged .*order 40: acknowledged .* read nothing/,
   )
+})
+
+t.test('verification counts every mismatch, and describes the first five', async t => {
+  const lost = [11, 12, 13, 14, 15, 16].map(number => ({ number }))
+  const { mismatches, examples } = await verifyOrders([new FakeShop().shopper()], lost)
+  t.equal(mismatches, 6)
+  t.strictSame(
+    examples.map(example => example.split(':')[0]),
+    ['order 11', 'order 12', 'order 13', 'order 14', 'order 15'],
+  )
+})
+
+t.test('an experiment counts every error, and keeps five messages', async t => {
+  const shop = new FakeShop()
+  shop.remainingFailures = 6
+  const shoppers = Array.from({ length: 6 }, () => shop.shopper())
+  const { errors, errorMessages } = await runAndCollect(shoppers, { ...options, runLength: forIterations(1) })
+  t.strictSame([errors, errorMessages.length], [6, 5])
 })
 
 t.test('verification gives up when the shop stops responding', async t => {
