@@ -359,7 +359,11 @@ tap.test('without a majority, orders are rejected at their deadline, until the r
 
   for (const name of ['order-1', 'order-2', 'order-3']) await cluster.peer(name).start()
   const command = buy()
-  await waitFor('an order to meet its short deadline', () => orders.submit(command).catch(() => null))
+  await waitFor('an order to meet its short deadline', () =>
+    orders.submit(command).catch(error => {
+      if (error.reason !== 'NO_QUORUM') throw error
+    }),
+  )
   t.equal(cluster.orders, 1, 'the rejected orders are not placed later')
 })
 

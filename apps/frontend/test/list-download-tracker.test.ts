@@ -49,7 +49,7 @@ tap.test('an IP address can download a limited number of large lists and any num
   t.doesNotThrow(() => tracker.startDownload('a', createResponse()))
 })
 
-tap.test('a client that disconnects before its createList is ready uses no memory', async t => {
+tap.test('a client that disconnects before its list is ready uses no memory', async t => {
   const tracker = new ListDownloadTracker()
   const createList = () => Buffer.alloc(20 * 1024 * 1024)
   const reader = createResponse()

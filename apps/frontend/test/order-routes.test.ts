@@ -24,25 +24,25 @@ function readOrder(response: { json(): { data: { version?: string } }; headers: 
 const longTimeouts = { orderLimits: { orderDeadlineMs: 600_000 }, catalogLimits: { lookupDeadlineMs: 600_000 } }
 
 /** Starts a shop that also sells kites, with helpers for making requests as the owner. */
-async function shop(...[t, deps, format]: Parameters<typeof setUpFrontend>) {
+async function setUpShop(...[t, deps, format]: Parameters<typeof setUpFrontend>) {
   const built = await setUpFrontend(t, { ...longTimeouts, ...deps }, format)
   const { cluster, app, get, post, patch } = built
   await cluster.shop.execute({ type: 'product', key: 'seed:Kite', name: 'Kite', price: 12, quantity: 3 })
-  const key = (key?: string) => (key === undefined ? ownerHeaders : { ...ownerHeaders, 'idempotency-key': key })
+  const withKey = (key?: string) => (key === undefined ? ownerHeaders : { ...ownerHeaders, 'idempotency-key': key })
   const owner = {
     get: (url: string) => get(url, ownerHeaders),
-    post: (url: string, body: unknown, name?: string) => post(url, body, key(name)),
-    patch: (url: string, body: unknown, name?: string) => patch(url, body, key(name)),
-    put: (url: string, payload: object, name?: string) =>
-      app.inject({ method: 'PUT', url, headers: key(name), payload }),
-    remove: (url: string, name?: string) => app.inject({ method: 'DELETE', url, headers: key(name) }),
+    post: (url: string, body: unknown, key?: string) => post(url, body, withKey(key)),
+    patch: (url: string, body: unknown, key?: string) => patch(url, body, withKey(key)),
+    put: (url: string, payload: object, key?: string) =>
+      app.inject({ method: 'PUT', url, headers: withKey(key), payload }),
+    remove: (url: string, key?: string) => app.inject({ method: 'DELETE', url, headers: withKey(key) }),
   }
 
   return { ...built, owner }
 }
 
 tap.test('a cart can be reserved, paid, partly returned, and read as one order', async t => {
-  const { owner, get } = await shop(t)
+  const { owner, get } = await setUpShop(t)
   const lines = [
     { name: 'Tux', quantity: 2 },
     { name: 'Kite', quantity: 1, price: 12 },
@@ -72,7 +72,7 @@ tap.test('a cart can be reserved, paid, partly returned, and read as one order',
 })
 
 tap.test('an order can be paid with adjustments, shipped, and refunded', async t => {
-  const { owner, patch, get } = await shop(t, {}, 4)
+  const { owner, patch, get } = await setUpShop(t, {}, 4)
   const extras = [
     { title: '10 % off', price: -5.2 },
     { title: 'Shipping', price: 4.9 },
@@ -97,10 +97,10 @@ tap.test('an order can be paid with adjustments, shipped, and refunded', async t
   })
   t.match((await owner.get('/sales?from=2026-07-01T00:00+02:00')).json(), { total: 51.98 }, 'from then until now')
 
-  const cents = await owner.patch('/orders/1', { refunded: 20.791 })
-  t.match(cents.json(), { error: { message: 'refunded must have at most 2 decimals, got 20.791' } })
-  const third = await owner.post('/orders', { lines, extras: [{ title: 'x', price: 0.001 }] })
-  t.match(third.json(), { error: { message: 'extras.price must have at most 2 decimals, got 0.001' } })
+  const preciseRefund = await owner.patch('/orders/1', { refunded: 20.791 })
+  t.match(preciseRefund.json(), { error: { message: 'refunded must have at most 2 decimals, got 20.791' } })
+  const preciseExtra = await owner.post('/orders', { lines, extras: [{ title: 'x', price: 0.001 }] })
+  t.match(preciseExtra.json(), { error: { message: 'extras.price must have at most 2 decimals, got 0.001' } })
   t.match((await owner.patch('/orders/1', { packed: true, hold: 60 })).json(), {
     error: { message: 'hold and packed must be sent in separate requests' },
   })
@@ -108,7 +108,7 @@ tap.test('an order can be paid with adjustments, shipped, and refunded', async t
 })
 
 tap.test('a single-product order can also be reserved', async t => {
-  const { owner } = await shop(t)
+  const { owner } = await setUpShop(t)
   const held = await owner.post('/orders', { name: 'Tux', quantity: 1, type: 'buy', hold: 60 }, 'k')
   const order = { number: 1, state: 'held', createdAt: date(0), expiresAt: date(60), key: 'k', lines: [tux(1)] }
   const money = { total: 25.99, refund: 0, refunded: 0, currency: 'CHF' }
@@ -118,7 +118,7 @@ tap.test('a single-product order can also be reserved', async t => {
 tap.test(
   'unauthenticated clients can read single-product orders without their keys, but cannot change them',
   async t => {
-    const { owner, get, post, patch } = await shop(t)
+    const { owner, get, post, patch } = await setUpShop(t)
     const bought = (await post('/orders', { name: 'Tux', quantity: 2 }, { 'idempotency-key': 'mine' })).json().data
     const { order_number, transaction_number, ...order } = bought
     t.same([order_number, transaction_number], [1, 1])
@@ -158,7 +158,9 @@ tap.test(
 )
 
 tap.test('a shop that requires tokens rejects anonymous orders but still lists its products', async t => {
-  const { owner, get, post } = await shop(t, { access: new AccessControl(ownerToken, { ordersRequireToken: true }) })
+  const { owner, get, post } = await setUpShop(t, {
+    access: new AccessControl(ownerToken, { ordersRequireToken: true }),
+  })
   const order = { name: 'Tux', quantity: 1 }
   t.equal((await post('/orders', order)).statusCode, 401)
   t.equal((await owner.post('/orders', order)).statusCode, 200)
@@ -170,7 +172,7 @@ tap.test('a shop that requires tokens rejects anonymous orders but still lists i
 const texts = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, index) => [`t${index}`, '']))
 
 tap.test('the owner sees the private fields of an order, and If-Match guards changes', async t => {
-  const { owner, get, patch } = await shop(t, { currency: 'EUR' }, 3)
+  const { owner, get, patch } = await setUpShop(t, { currency: 'EUR' }, 3)
   const carried = { reference: 'WEB-8812', customer: 'c_481', data: { channel: 'web' } }
   const held = await owner.post('/orders', { name: 'Tux', quantity: 3, hold: 60, ...carried })
   t.match(held.json().data, { number: 1, ...carried, total: 77.97, refund: 0, refunded: 0, currency: 'EUR' })
@@ -203,7 +205,7 @@ tap.test('the owner sees the private fields of an order, and If-Match guards cha
 })
 
 tap.test('an ETag stays valid after requests that change nothing, but not after a change that is undone', async t => {
-  const { owner, patch } = await shop(t, {}, 3)
+  const { owner, patch } = await setUpShop(t, {}, 3)
   const { etag } = (await owner.post('/orders', { name: 'Tux', quantity: 1, data: { note: 'a' } })).headers
   const note = (note: string, ifMatch = '*') =>
     patch('/orders/1', { data: { note } }, { ...ownerHeaders, 'if-match': ifMatch })
@@ -221,21 +223,23 @@ tap.test('an ETag stays valid after requests that change nothing, but not after 
 })
 
 tap.test('bidirectional control characters are stripped from text', async t => {
-  const { owner } = await shop(t, {}, 3)
-  const turn = '\u202e'
+  const { owner } = await setUpShop(t, {}, 3)
+  const rightToLeftOverride = '\u202e'
   const order = {
     lines: [{ name: 'Tux', quantity: 1 }],
-    reference: `A-1${turn}`,
-    data: { note: `\\u202e, ${turn}but` },
+    reference: `A-1${rightToLeftOverride}`,
+    data: { note: `\\u202e, ${rightToLeftOverride}but` },
   }
-  const escaped = JSON.stringify(order).replaceAll(turn, '\\u202E')
+  const escaped = JSON.stringify(order).replaceAll(rightToLeftOverride, '\\u202E')
   t.match((await owner.post('/orders', order)).json().data, { reference: 'A-1', data: { note: '\\u202e, but' } })
   t.match((await owner.post('/orders', escaped)).json().data, { reference: 'A-1', data: { note: '\\u202e, but' } })
-  t.match((await owner.get(`/orders?reference=A-1${encodeURIComponent(turn)}`)).json(), { data: [{ number: 1 }] })
+  t.match((await owner.get(`/orders?reference=A-1${encodeURIComponent(rightToLeftOverride)}`)).json(), {
+    data: [{ number: 1 }],
+  })
 })
 
 tap.test('a rejected request explains the problem and includes the details', async t => {
-  const { owner } = await shop(t)
+  const { owner } = await setUpShop(t)
   const line = { name: 'Tux', quantity: 1 }
   await owner.post('/orders', { lines: [line], hold: 60 }, 'used')
   await owner.post('/orders', { name: 'Tux', quantity: 1, type: 'sell' })
@@ -339,7 +343,7 @@ tap.test('a rejected request explains the problem and includes the details', asy
 })
 
 tap.test('the order list is paginated', async t => {
-  const { owner } = await shop(t)
+  const { owner } = await setUpShop(t)
   for (const [index, hold] of [60, undefined, 60, undefined, 60].entries()) {
     await owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }], hold }, `cart-${index}`)
   }
@@ -370,7 +374,7 @@ tap.test('the order list is paginated', async t => {
 })
 
 tap.test('a response with an unknown outcome includes the idempotency key for a retry', async t => {
-  const { cluster, owner, post } = await shop(t, shortTimeouts)
+  const { cluster, owner, post } = await setUpShop(t, shortTimeouts)
   for (const name of ['order-1', 'order-2', 'order-3']) cluster.peer(name).kill()
   const lines = [{ name: 'Tux', quantity: 1 }]
   const created = await Promise.all([
@@ -391,7 +395,7 @@ tap.test('a response with an unknown outcome includes the idempotency key for a 
 })
 
 tap.test('during an upgrade, the shop reports which requests must wait', async t => {
-  const { owner, post } = await shop(t, {}, 1)
+  const { owner, post } = await setUpShop(t, {}, 1)
   t.equal((await post('/orders', { name: 'Tux', quantity: 1 })).statusCode, 200)
   const rejected = await Promise.all([
     owner.post('/orders', { lines: [{ name: 'Tux', quantity: 1 }] }),
@@ -408,7 +412,7 @@ tap.test('during an upgrade, the shop reports which requests must wait', async t
 
 tap.test('a new shop accepts a cart as soon as all its replicas support it', async t => {
   const clock = { ...systemClock }
-  const { owner, cluster } = await shop(t, { clock }, 1)
+  const { owner, cluster } = await setUpShop(t, { clock }, 1)
 
   // The frontend retries for one second. Its clock stops here, so that the attempts may take any time.
   const stoppedAtMs = clock.now()
@@ -421,7 +425,7 @@ tap.test('a new shop accepts a cart as soon as all its replicas support it', asy
 })
 
 tap.test('a product can be deactivated and reactivated', async t => {
-  const { owner, get, post } = await shop(t)
+  const { owner, get, post } = await setUpShop(t)
   await get('/products/Kite')
   t.equal((await post('/products/Kite', {})).statusCode, 405)
 
@@ -446,7 +450,7 @@ tap.test('a product can be deactivated and reactivated', async t => {
 })
 
 tap.test('prices are limited to the decimals of the currency, and names to the maximum length', async t => {
-  const { owner } = await shop(t)
+  const { owner } = await setUpShop(t)
   for (const [price, status] of [
     [0.1, 200],
     [1_000_000, 200],
@@ -474,22 +478,22 @@ tap.test('prices are limited to the decimals of the currency, and names to the m
     )
   }
 
-  const whole = await shop(t, { currency: 'JPY' })
-  t.match((await whole.owner.put('/products/Fox', { price: 1.5 })).json(), {
+  const yenShop = await setUpShop(t, { currency: 'JPY' })
+  t.match((await yenShop.owner.put('/products/Fox', { price: 1.5 })).json(), {
     error: { reason: 'INVALID', message: 'price must have at most 0 decimals, got 1.5' },
   })
-  t.equal((await whole.owner.put('/products/Fox', { price: 99_999_999 })).statusCode, 200)
-  t.equal((await whole.owner.put('/products/Fox', { price: 100_000_000 })).statusCode, 400)
+  t.equal((await yenShop.owner.put('/products/Fox', { price: 99_999_999 })).statusCode, 200)
+  t.equal((await yenShop.owner.put('/products/Fox', { price: 100_000_000 })).statusCode, 400)
 })
 
 tap.test('a stock change of 0 is told that it must be another number', async t => {
-  const { owner } = await shop(t)
+  const { owner } = await setUpShop(t)
   const { error } = (await owner.post('/products/Kite/stock', { quantity: 0 })).json()
   t.equal(error.message, 'quantity must be a whole number -1000000..1000000 other than 0, got 0')
 })
 
 tap.test('in a bulk update, each product is rejected individually, whatever its name is', async t => {
-  const { app } = await shop(t)
+  const { app } = await setUpShop(t)
   const deep = '['.repeat(100_000) + ']'.repeat(100_000)
   const payload = `[{"name":${deep},"price":1},null,{"name":"Fox","price":-1},{"name":"Yak","price":1}]`
   const { data } = (await app.inject({ method: 'PUT', url: '/products', headers: ownerHeaders, payload })).json()
@@ -502,7 +506,7 @@ tap.test('in a bulk update, each product is rejected individually, whatever its 
 })
 
 tap.test('a poll gets a body only if it differs from the one that the client has', async t => {
-  const { get, owner } = await shop(t, {}, 4)
+  const { get, owner } = await setUpShop(t, {}, 4)
   const poll = (etag: unknown) => get('/tokens', { ...ownerHeaders, 'if-none-match': etag })
 
   const { etag } = (await poll('""')).headers

@@ -194,7 +194,7 @@ t.test('a result lists the newest 100 backups of each kind, with their times and
   t.strictSame(result.foundTimes, Array(files.length).fill(Date.parse('2020-01-01T23:00Z')))
 })
 
-t.test('each kind of error gets its own cause, which differs between a bucket and a directory', async t => {
+t.test('the cause depends on the kind of error, and for some on whether the destination is a directory', async t => {
   const cases: [error: Error, inBucket: string, inDirectory?: string][] = [
     [new DestinationError('private-address', 'no'), 'private-address', 'not-writable'],
     [new DestinationError('unreachable', 'no'), 'unreachable', 'not-writable'],

@@ -39,8 +39,8 @@ const waitForImport = (dataDirectory: string) => waitFor('the import', () => !ex
 
 t.test('two servers share one store', async t => {
   const log = new FakeRecordLog()
-  const startWithoutCurrency = (number: number) => start(t, log, { number, currencyOption: '' })
-  const [first, second] = await Promise.all([startWithoutCurrency(1), startWithoutCurrency(2)])
+  const startInYen = (number: number) => start(t, log, { number, currencyOption: 'JPY' })
+  const [first, second] = await Promise.all([startInYen(1), startInYen(2)])
 
   await first.editor.change({ oldIsGone: true })
   await first.images.removePicture('LP')
