@@ -101,7 +101,7 @@ tap.test('a client is its IPv4 address or its IPv6 network, however that is writ
   t.same(['', 'unknown', undefined].map(getClientKey), ['', '', ''])
 })
 
-tap.test('on loopback, an unknown host name is rejected unless the owner allows it', async t => {
+tap.test('on loopback, a shop without a domain rejects an unknown host name unless the owner allows it', async t => {
   const getResponse = async (host: string, port: number): Promise<unknown[]> => {
     const clientRequest = request({ port, path: '/products/Tux', headers: { host }, agent: false }).end()
     const [response] = (await once(clientRequest, 'response')) as [IncomingMessage]
@@ -109,7 +109,7 @@ tap.test('on loopback, an unknown host name is rejected unless the owner allows 
     return [response.statusCode, body.error?.reason]
   }
 
-  const { port } = await startShop(t, { cors: ['http://allowed.example:5173'] })
+  const { port } = await startShop(t, { cors: ['http://allowed.example:5173'], publicUrl: undefined })
   const localHosts = ['127.0.0.1', 'localhost', '[::1]', 'shop', 'shop.test', 'SHOP.local', hostname()]
   for (const name of localHosts) t.same(await getResponse(`${name}:${port}`, port), [200, undefined], name)
   t.same(await getResponse(`other.example:${port}`, port), [421, 'WRONG_HOST'])

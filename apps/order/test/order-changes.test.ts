@@ -406,13 +406,14 @@ async function createLimitedShop() {
 }
 
 t.test('a purchase limit holds across any number of concurrent orders', async t => {
-  const { results, order, executeOne } = await createLimitedShop()
+  const { results, order, executeOne, getStock } = await createLimitedShop()
   t.equal(results.filter(({ error }) => error === undefined).length, 2)
   t.match(results.at(-1), rejection('CUSTOMER_LIMIT', { code: 409, name: 'Ticket', left: 0 }))
   t.match(await order(tickets(3), { customer: 'bob' }), rejection('CUSTOMER_LIMIT', { left: 2 }))
   t.match(await order(tickets(1)), rejection('INVALID', { message: /^customer is missing: Ticket/ }))
   t.match(await executeOne({ type: 'buy', key: 'plain', name: 'Ticket', quantity: 1 }), rejection('INVALID'))
   t.match(await order([{ name: 'Tux', quantity: 5 }]), { record: { number: 5 } }, 'other products are not limited')
+  t.equal(getStock().Tux, 9 - 5)
 })
 
 t.test('a purchase limit ignores earlier orders, and ends when it is removed', async t => {
