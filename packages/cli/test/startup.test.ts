@@ -18,6 +18,7 @@ import {
   parseSettingOptions,
   runCommand,
 } from '../src/terminal/command.ts'
+import { truncateToWidth } from '../src/terminal/format.ts'
 import {
   dataOption,
   parseChoiceOption,
@@ -169,6 +170,19 @@ t.test("the shop's settings are normalized, and a wrong value names its option",
   }
 })
 
+t.test("the shop's numeric settings accept both ends of their range, and nothing beyond", async t => {
+  for (const [name, min, max] of [
+    ['stock', 0, 1_000_000],
+    ['cache', 0, 1_000_000],
+    ['rateLimit', 0, 1_000_000],
+    ['replicas', 1, 9],
+  ] as const) {
+    const parse = (value: number) => shopSettings[name].parse(String(value))
+    t.strictSame([min, max].map(parse), [min, max], name)
+    for (const value of [min - 1, max + 1]) t.throws(() => parse(value), /must be/, `${name} ${value}`)
+  }
+})
+
 t.test('options conflict only if both are set', async t => {
   const check = (dryRun: boolean, to?: string | boolean) =>
     attempt(() => rejectConflictingOptions('dryRun', ['to'], { dryRun, to }))
@@ -275,4 +289,13 @@ t.test('a token gets the permissions and the grace period of its options, and --
 
   await run('remove till')
   t.strictSame(await readTokens(data), [])
+})
+
+t.test('text is truncated by the columns that it takes on a terminal, not by its length', async t => {
+  const accented = 'e\u0301'.repeat(4)
+  const texts = ['abcd', 'abcde', '新茶', '新しい', 'a新しい', '🦊🦊🦊', accented]
+  t.strictSame(
+    texts.map(text => truncateToWidth(text, 4)),
+    ['abcd', 'abc…', '新茶', '新…', 'a新…', '🦊…', accented],
+  )
 })

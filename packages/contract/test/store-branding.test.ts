@@ -1,7 +1,18 @@
 import t from 'tap'
 import { adjustAccent, getContrast } from '../src/store/color.ts'
 import { followsEuRules } from '../src/store/region.ts'
+import { StoreChange } from '../src/store/store-settings.ts'
 import { formatTaxNote, type TaxSettings } from '../src/store/tax-note.ts'
+
+t.test('an accent is # and six hex digits, in either case', async t => {
+  const pattern = new RegExp(StoreChange.properties.accentColor.anyOf[0].pattern, 'u')
+  const valid = ['#b4432a', '#B4432A', '#09afAF']
+  const invalid = ['', 'b4432a', '#b43', '#b4432a80', '#g4432a', ' #b4432a', 'red']
+  t.strictSame(
+    [...valid, ...invalid].filter(color => pattern.test(color)),
+    valid,
+  )
+})
 
 t.test('every accent is readable as text and as a button, in both schemes', async t => {
   t.equal(getContrast('#000000', '#ffffff'), 21)

@@ -103,3 +103,17 @@ t.test('another platform sells only available units, not reserved or paid ones',
     )
   }
 })
+
+t.test('text that starts with its own apostrophes keeps them through an export and an import', async t => {
+  const titles = ["'90", "''90", "'=1+1", "'Mar 5", "'Tis the season"]
+  const products = titles.map((title, index) => ({ name: `SKU-${index}`, title, price: 1, quantity: 1 }))
+
+  for (const target of ['spreadsheet', 'shopify', 'woocommerce'] as const) {
+    const file = await openProductFile(Buffer.from(exportProductsCsv(products, target)), 'export.csv')
+    t.strictSame(
+      readProducts(file).products.map(({ title }) => title),
+      titles,
+      target,
+    )
+  }
+})

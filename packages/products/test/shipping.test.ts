@@ -101,3 +101,20 @@ t.test('a tracking file may have 20,000 rows, including those with a problem', a
   t.equal((await parse(text)).rows.length, 20_000)
   await t.rejects(parse(`${text.replace('1,X0', '1,')}\n20001,Y1`), /more than 20,?000 rows/)
 })
+
+t.test(
+  "the carrier comes from its own column, or else from the service, the barcode, or the number's shape",
+  async t => {
+    for (const [carrier, service, number, expected] of [
+      ['gls', 'UPS Ground', dhlNumber, 'GLS'],
+      ['Bike  courier', 'UPS Ground', dhlNumber, 'Bike courier'],
+      ['', 'DHL Express Worldwide', dhlNumber, 'DHL Express'],
+      ['', 'Standard', '9611020987654312345672', 'FedEx'],
+      ['', 'Standard', `${dhlNumber}.00`, 'DHL'],
+      ['', 'Standard', '123456789012', ''],
+    ]) {
+      const { rows } = await parse(`Order Number,Carrier,Service,Tracking Number\n7,${carrier},${service},${number}\n`)
+      t.equal(rows[0].carrier, expected)
+    }
+  },
+)

@@ -19,7 +19,7 @@ import {
 } from '../src/admin/state/format.ts'
 import { clusterStatus, shopTimeZone } from '../src/admin/state/shop-state.ts'
 import { listCountries } from '../src/admin/ui/addresses.ts'
-import { formatStorePrice, storefrontInfo } from '../src/storefront/state/store-info.ts'
+import { browserRegion, chosenCountry, formatStorePrice, storefrontInfo } from '../src/storefront/state/store-info.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
 t.beforeEach(() => openAdmin())
@@ -65,6 +65,21 @@ t.test("amounts have the symbol and the decimals of the shop's currency", async 
   t.strictSame(format('EUR'), ['−€1,234.60', '−1,234.60', '€'])
   t.strictSame(format('JPY'), ['−¥1,235', '−1,235', '¥'])
   t.strictSame(format(''), ['−1,234.60', '−1,234.60', ''])
+})
+
+t.test("the store names US dollars if the cart's country or the browser's region has another dollar", async t => {
+  const format = (currency: string, country?: string, region?: string) => {
+    storefrontInfo.value = { currency } as never
+    chosenCountry.value = country
+    browserRegion.value = region
+    return formatStorePrice(5)
+  }
+
+  t.equal(format('USD', 'CA', 'US'), 'USD\u00a05.00')
+  t.equal(format('USD', 'US', 'AU'), 'USD\u00a05.00')
+  t.equal(format('USD', 'DE', 'US'), '$5.00')
+  t.equal(format('EUR', 'CA', 'AU'), '€5.00')
+  t.equal(format('USD'), '$5.00')
 })
 
 t.test("zero never has a minus sign, even as a free product's shortfall or after rounding", async t => {

@@ -1,8 +1,10 @@
 import type { Listing } from '@bazaar/contract'
 import t from 'tap'
 import {
+  activateVariant,
   addOption,
   addOptionValue,
+  deactivateVariant,
   listLostVariants,
   moveOption,
   moveOptionValue,
@@ -16,6 +18,7 @@ import {
   duplicateForm,
   type ProductForm,
   toListingFields,
+  updateVariant,
 } from '../src/admin/products/editor/product-form.ts'
 import { moveInStoreOrder, sortByPosition } from '../src/admin/products/store-order.ts'
 
@@ -52,6 +55,17 @@ const describe = ({ variants }: ProductForm) =>
 t.test('an untouched form stands for its listing, and the most common price is the product’s', async t => {
   t.match(listing, toListingFields(shirt))
   t.same([shirt.price, ...shirt.variants.map(({ price }) => price)], ['25', '20', '', ''])
+})
+
+t.test('a deactivated variant can be restored without its stock edit, and a new one is dropped', async t => {
+  const [small, ...others] = shirt.variants
+  const edited = updateVariant(shirt, small.key, { stock: { text: '9', seen: 3 } })
+  const deactivated = deactivateVariant(edited, edited.variants[0])
+  t.strictSame(deactivated.variants, [{ ...small, isActive: false }, ...others])
+  t.strictSame(activateVariant(deactivated, ['S']), shirt)
+
+  const extended = addOptionValue(shirt, 0, 'XL')
+  t.strictSame(deactivateVariant(extended, extended.variants[3]), { ...shirt, options: extended.options })
 })
 
 t.test('a new option’s first value goes to the existing SKUs, and further values add variants', async t => {

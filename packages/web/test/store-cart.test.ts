@@ -32,7 +32,7 @@ import {
 } from '../src/storefront/checkout/order-data.ts'
 import { findLegacyRedirect } from '../src/storefront/legacy-urls.ts'
 import { getShippingNote } from '../src/storefront/pages/shipping-note.ts'
-import { reloadStorefrontInfo, watchStock } from '../src/storefront/state/live-data.ts'
+import { reloadStorefrontInfo, startStoreClock, watchStock } from '../src/storefront/state/live-data.ts'
 import {
   isUpcoming,
   setPageData,
@@ -369,6 +369,37 @@ t.test('stock is polled with its ETag, and only a new response is reported', asy
 
   t.strictSame(headers, [{}, { 'if-none-match': '"7"' }])
   t.strictSame(onChange.args(), [[stock]])
+})
+
+t.test("the store's clock follows the server's, and ignores a Date header that is missing or close", async t => {
+  const wait = showTab(t)
+  const now = Date.parse('2027-01-01T12:00:00Z')
+  t.intercept(Date, 'now', { value: () => now })
+  const intervals = t.capture(globalThis, 'setInterval')
+  t.teardown(() => {
+    storeTime.value = null
+  })
+
+  mockApi({ data: { now: now + 5000 } })
+  await reloadStorefrontInfo()
+  startStoreClock()
+  t.equal(storeTime.value, now + 5000)
+
+  const [[tick]] = intervals.args()
+  const dated = (offsetMs: number) => ({ date: new Date(now + offsetMs).toUTCString() })
+  for (const [headers, offsetMs] of [
+    [dated(60_000), 60_000],
+    [dated(61_000), 60_000],
+    [{}, 60_000],
+    [dated(-30_000), -30_000],
+  ] as const) {
+    mockApi(new Response(null, { status: 304, headers }))
+    const stop = watchStock(new URLSearchParams({ listing: 'mug' }), () => {})
+    await wait(0)
+    stop()
+    tick()
+    t.equal(storeTime.value, now + offsetMs)
+  }
 })
 
 t.test("the store's settings are reloaded when a stock poll reports another state", async t => {
