@@ -1,10 +1,12 @@
 import { BazaarError, type Command, storeKeyPrefix } from '@bazaar/contract'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
+import { PublicUrl } from '../src/http/public-url.ts'
 import { BuyerOrders } from '../src/store/checkout/buyer-orders.ts'
 import { Checkout, type CheckoutRequest } from '../src/store/checkout/checkout.ts'
 import { SessionCache } from '../src/store/checkout/session-cache.ts'
 import { StoreOrders } from '../src/store/payments/store-orders.ts'
+import { checkoutRoutes } from '../src/store/routes/checkout.ts'
 import { type SessionRequest, StripeError } from '../src/store/stripe/types.ts'
 
 const key = 'a-key-of-sixteen'
@@ -287,4 +289,24 @@ t.test('beyond 5,000 checkouts that are being opened, only a retry may wait, unt
 
   catchUp.waitUntilDone = async () => true
   t.equal((await begin()).page, 'cs_2')
+})
+
+t.test('both return URLs must be pages of the shop, and cancelUrl defaults to home', async t => {
+  const publicUrl = new PublicUrl({ publicUrl: 'https://shop.example' })
+  const shop = 'https://shop.example/'
+  const app = { get: () => {}, delete: () => {}, post: t.captureFn((..._route: unknown[]) => {}) }
+  const checkout = { begin: async ({ home, cancelUrl }: CheckoutRequest) => [home, cancelUrl] }
+  await checkoutRoutes(app as never, { publicUrl, payments: { checkout } } as never)
+
+  const handler = app.post.calls[0]?.args.at(-1) as (request: object) => Promise<{ data: string[] }>
+  const begin = async (body: object) =>
+    (await handler({ body, ip: '127.0.0.1', host: 'shop.example', headers: {} })).data
+
+  t.strictSame(await begin({}), [shop, shop])
+  t.strictSame(await begin({ home: `${shop}order` }), [`${shop}order`, `${shop}order`])
+  t.strictSame(await begin({ cancelUrl: `${shop}cart?paid=cs_1` }), [shop, `${shop}cart`])
+  for (const field of ['home', 'cancelUrl']) {
+    const message = new RegExp(`^${field} must be a page of this shop`)
+    await t.rejects(begin({ [field]: 'https://other.example/' }), { reason: 'INVALID', message })
+  }
 })

@@ -4,7 +4,7 @@ import { startMockSmtpServer } from '../../../test/support/mocks/smtp-server.ts'
 import { BuyerSender, type BuyerSenderDeps } from '../src/store/email/delivery/buyer-sender.ts'
 import { getProblemAlerts, listFailureAlerts } from '../src/store/email/delivery/email-alerts.ts'
 import { Mailer, retryBackoff } from '../src/store/email/delivery/mailer.ts'
-import { verifyMailAccount } from '../src/store/email/delivery/smtp.ts'
+import { maxSmtpConnections, verifyMailAccount } from '../src/store/email/delivery/smtp.ts'
 import { quoteSmtpError } from '../src/store/email/delivery/smtp-errors.ts'
 import { createQueuedEmail, repeatEmail } from '../src/store/email/outbox/email-rules.ts'
 import { Outbox, type OutboxEmail } from '../src/store/email/outbox/outbox.ts'
@@ -58,7 +58,7 @@ async function setUp(t: Test, count: number, isClockTrusted = true) {
 
   const listAlerts = () => listFailureAlerts(outbox, { getMany: async () => new Map() }, now())
 
-  return { server, order, records, outbox, mailer, runRounds, listAlerts }
+  return { server, order, records, outbox, mailer, sender, runRounds, listAlerts }
 }
 
 t.test('a repeated confirmation goes out once, with a Message-ID of its own', async t => {
@@ -91,6 +91,19 @@ t.test('a cancellation goes only to a buyer who got an email, and whom no other 
   t.equal(await send([createQueuedEmail('confirmation', 0), canceled]), '')
   t.equal(await send([createQueuedEmail('refunded', 0), canceled]), 'refunded sent')
   t.equal(await send([confirmation, canceled], 'unpaid'), 'confirmation sent', 'the debit has failed since')
+})
+
+t.test('no more emails are on their way than there are connections', async t => {
+  const { mailer, sender, runRounds } = await setUp(t, maxSmtpConnections + 1)
+  const delivery = Promise.withResolvers<null>()
+  t.capture(mailer, 'send', () => delivery.promise)
+
+  await sender.startDueEmails()
+  await sender.startDueEmails()
+  delivery.resolve(null)
+  await sender.waitUntilIdle()
+
+  t.equal(await runRounds(0), `${'sent '.repeat(maxSmtpConnections)}queued`)
 })
 
 t.test('a daily limit keeps the emails queued, and only one probes after each pause', async t => {

@@ -9,6 +9,7 @@ import t, { type Test } from 'tap'
 import { createImage } from '../../../test/support/store/store-setup.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
+import { hashToDigits } from '../src/store/listings/listing-ids.ts'
 import { compareOptionValues } from '../src/store/listings/size-order.ts'
 import { groupByTitle } from '../src/store/listings/title-groups.ts'
 import { encodeListEnding, StorefrontList } from '../src/store/storefront/storefront-list.ts'
@@ -244,6 +245,20 @@ t.test('a draft is hidden everywhere, even before its SKUs exist', async t => {
 
   const stock = listings.readStock({ listingIds: ['secret'], names: ['S'], variantsOf: 'secret' })
   t.strictSame(stock, { listings: [null], products: [null], variants: null })
+})
+
+t.test('categories ignore case, sort by number, and each get a slug of their own', async t => {
+  const categories = { a: 'T Shirts', b: 'T-Shirts', c: 't shirts', d: 'Size 10', e: 'Size 9', f: '***' }
+  const { listings } = await createShop(t, { a: 'A', b: 'B', c: 'C', d: 'D', e: 'E', f: 'F' }).start()
+  for (const [id, category] of Object.entries(categories)) await listings.editor.update(id, { category })
+
+  t.strictSame(listings.categories, [
+    { name: '***', slug: 'category', count: 1 },
+    { name: 'Size 9', slug: 'size-9', count: 1 },
+    { name: 'Size 10', slug: 'size-10', count: 1 },
+    { name: 'T Shirts', slug: 't-shirts', count: 2 },
+    { name: 'T-Shirts', slug: `t-shirts-${hashToDigits('t-shirts')}`, count: 1 },
+  ])
 })
 
 t.test('a search ignores case, accents, commas, and the kind of apostrophe', async t => {

@@ -366,6 +366,15 @@ testRows('a requested refund', [
 testRows('a dispute', [
   ['is recorded while open', createPaidOrder(), withDispute('open'), update({ ...synced, dispute: openDispute })],
   [
+    'is recorded with its amount and deadline if it covers part of the payment',
+    createPaidOrder(),
+    createSnapshot(
+      {},
+      { disputes: [{ status: 'open', amount: 1050, reason: 'fraudulent', createdAt: 7, respondBy: 9 }] },
+    ),
+    update({ ...synced, dispute: { ...openDispute, amount: 10.5, respondBy: 9 } }),
+  ],
+  [
     'blocks refunds',
     createPaidOrder({ ...request, dispute: openDispute }),
     withDispute('open'),

@@ -64,6 +64,8 @@ t.test('the leader is the highest-term leader, if a majority follows it', async 
     null,
     "the old leader isn't trusted while the new one lacks a majority",
   )
+  t.equal(findQuorumLeader([a, buildStatus('b', 1, 'a')], 3), null, "a follower from an older term doesn't count")
+  t.equal(findQuorumLeader([a, b], 4), null, 'half is not a majority')
   t.equal(findQuorumLeader([], 3), null)
   t.equal(findQuorumLeader([a], 1), a)
 })

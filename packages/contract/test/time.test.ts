@@ -90,6 +90,19 @@ t.test('a launch time needs a zone and a real day, and the launch is on the mill
   t.strictSame([isBeforeLaunch(opens, Date.parse(opens) - 1), isBeforeLaunch(opens, Date.parse(opens))], [true, false])
 })
 
+t.test('orders and time zone changes move the latest timestamp only forward', async t => {
+  const timeline = new ShopTimeline()
+  const order = (at: number) => ({ type: 'buy', number: 7, at })
+  const chooseZone = (zone: string, since: number) => ({ type: 'format', zone, since, chosenBy: zone })
+  const entries = [order(20), chooseZone('Asia/Tokyo', 10), chooseZone('UTC', 40), order(30), { type: 'stock', at: 50 }]
+
+  const latest = entries.map(entry => {
+    timeline.apply(entry as never)
+    return timeline.latestTimestamp
+  })
+  t.strictSame(latest, [20, 20, 40, 40, 40])
+})
+
 /** Applies orders at the given times, and then a correction. The first entry has the index 1. */
 function correctClock(times: number[], trueTime: number): ShopTimeline {
   const timeline = new ShopTimeline()
