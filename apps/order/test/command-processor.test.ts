@@ -481,6 +481,21 @@ t.test('a retried order may refer to a product by both its name and its title', 
   t.strictSame(await run(cart('a', ['1 Tux', '3 Penguin', '1 Fox'])), ['KEY_REUSED'])
 })
 
+t.test("an inactive product doesn't make a title ambiguous", async t => {
+  const { run } = await createShop({ Old: 9, New: 7 }, 3)
+  await run(
+    { type: 'put', key: '1', name: 'Old', title: 'Assam' },
+    { type: 'put', key: '2', name: 'New', title: 'Assam' },
+  )
+  t.strictSame(await run(cart('a', ['2 Assam'])), ['PRODUCT_NOT_FOUND'])
+
+  await run({ type: 'withdraw', key: '3', name: 'Old' })
+  t.strictSame(await run(cart('b', ['2 Assam'])), ['1 placed New'])
+
+  await run({ type: 'withdraw', key: '4', name: 'New' })
+  t.strictSame(await run(cart('b', ['2 Assam'])), ['1 placed New'], 'a retry still finds its order')
+})
+
 t.test('older clients can order by title, and a retry finds its order even after the title has changed', async t => {
   const { run } = await createShop({ Tux: 9 }, 3)
 

@@ -46,7 +46,6 @@ export const unsafeCharacterPattern = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu
 interface TitledProduct {
   readonly name: string
   readonly title?: string | null | undefined
-  readonly isOffSale?: boolean | undefined
 }
 
 /** Finds a product by its title, for API clients that send the title instead of the product's unique `name`. */
@@ -60,11 +59,11 @@ export class TitleIndex<Item extends TitledProduct> {
   }
 
   /** The active product with this title; undefined if there is none or more than one. */
-  find(title: string, listProducts: () => Iterable<Item>): Item | undefined {
+  find(title: string, listActiveProducts: () => Iterable<Item>): Item | undefined {
     if (this.#byTitle === null) {
       this.#byTitle = new Map()
-      for (const item of listProducts()) {
-        if (!item.title || item.isOffSale) continue
+      for (const item of listActiveProducts()) {
+        if (!item.title) continue
 
         const key = normalizeProductName(item.title)
         this.#byTitle.set(key, this.#byTitle.has(key) ? null : item)
