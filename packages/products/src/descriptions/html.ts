@@ -8,6 +8,7 @@ const toSet = (names: string) => new Set(names.split(' '))
 
 const hiddenTags = toSet('script style title template noscript svg math iframe object video audio select textarea')
 const mediaTags = toSet('img iframe video audio object embed')
+/** Headings become bold lines, and a table becomes one line for each row. */
 const boldTags = toSet('b strong h1 h2 h3 h4 h5 h6 th dt')
 const italicTags = toSet('i em')
 const lineTags = toSet('tr dt dd')

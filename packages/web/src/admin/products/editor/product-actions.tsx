@@ -18,6 +18,7 @@ export function ProductActions({ form, isDirty }: { form: ProductForm; isDirty: 
       showToast(t('Save or discard this new product first.'))
     } else {
       const copy = duplicateForm(form, t('Copy of {title}', { title: form.title }))
+      // With an online store, the copy starts as a draft, so that customers don't see it unfinished.
       const isDraft = form.isDraft || shopInfo.peek()?.hasStore === true
       storeProductDraft(newProductId, { ...startProductDraft(createEmptyForm(), null), form: { ...copy, isDraft } })
     }

@@ -100,7 +100,10 @@ export async function saveDrafts(isRequired: (name: SettingName) => boolean): Pr
   return true
 }
 
-/** Warns once if someone else has changed the same settings. Saving again then overwrites their values. */
+/**
+ * Warns once if someone else has changed the same settings. Saving again then overwrites their values.
+ * All shipping rates count as one setting, and so do all legal pages.
+ */
 async function requireNoConflicts(edits: Drafts): Promise<void> {
   const savedValues = toFormValues(await loadStoreSettings())
   const conflicts = (Object.keys(edits) as SettingName[]).filter(
