@@ -269,10 +269,13 @@ export const OrderChange = strictObject(
     refundMethod: optional(RefundMethod, 'How you paid the increase in `refunded`. Reports book it under this method.'),
     ...refundPurposeFields,
     waived: optional(Amount, 'The total that is settled without a refund, as in an exchange. Lower it to undo that.'),
-    packed: optional(Packed, 'Whether the order has shipped.'),
+    packed: optional(
+      Packed,
+      'Whether the order has shipped, or is ready for pickup. False undoes that, and removes `shippedAt`.',
+    ),
     tracking: optional(
       nullable(TrackingRequest),
-      'Only for a shipped order. Null removes it, and so does `"packed": false`.',
+      'Only for a shipped order, whose `shippedAt` stays. Null removes it, and so does `"packed": false`.',
     ),
     data: optional(DataChange, 'The custom fields to set. Null removes a field.'),
     ifState: optional(

@@ -43,7 +43,10 @@ export const OrdersQuery = Type.Object(
 export type OrdersQuery = Static<typeof OrdersQuery>
 
 export const OrderListPage = Type.Object({
-  data: member(Type.Array(OrderWithBuyer), 'The orders.'),
+  data: member(
+    Type.Array(OrderWithBuyer),
+    'The orders. The filters `packed`, `awaitingPickup`, `owed`, `refunded` and `abandoned` search all orders, however old.',
+  ),
   next: Type.Union([Type.Integer({ minimum: 0 }), Type.Null()], {
     description: 'The `after` or `before` value for the next page, or null on the last page.',
   }),
@@ -73,14 +76,22 @@ export const SalesQuery = Type.Object({
       description: 'The last date or time. Defaults to `from` if that is a date, and to now if it is a time.',
     }),
   ),
-  payments: Type.Optional(Type.Boolean({ description: 'Also lists each payment, refund and chargeback.' })),
+  payments: Type.Optional(
+    Type.Boolean({
+      description:
+        'Also lists each payment, refund and chargeback. That response is streamed, so an error partway through closes the connection.',
+    }),
+  ),
 })
 
 export type SalesQuery = Static<typeof SalesQuery>
 
 export const SalesReport = Type.Object(
   {
-    data: member(Type.Array(ProductSales), 'The sales of each product.'),
+    data: member(
+      Type.Array(ProductSales),
+      "The sales of each product, under the title that it had in the period's first order.",
+    ),
     total: member(Type.Number({ minimum: 0 }), 'The value of the sold units.'),
     refund: member(Type.Number({ minimum: 0 }), 'The value of the returned units.'),
     ...salesTotalsProperties,

@@ -7,7 +7,11 @@ function oneWayFlag<Value extends boolean>(value: Value, description: string) {
   return Type.Optional(Type.Literal(value, { description, expected: `${value} or left out` }))
 }
 
-/** The filters of the order list. `GET /orders` and the query that it sends to the leader both take them from here. */
+/**
+ * The filters of the order list. `GET /orders` and the query that it sends to the leader both take them from here.
+ *
+ * After you add one, follow the type error, and run `npm run update-routes`.
+ */
 export const OrderFilters = Type.Object({
   state: optional(OrderState, 'Only orders in this state.'),
   reference: optional(Code, 'Only orders with this order number of your own.'),
@@ -24,12 +28,15 @@ export const OrderFilters = Type.Object({
     'Only paid orders with `"packed": false`, oldest first. Orders without `packed` are left out.',
   ),
   owed: oneWayFlag(true, "Only paid orders with a cancellation or return that hasn't been refunded."),
-  refunded: oneWayFlag(true, 'Only orders with a refund.'),
+  refunded: oneWayFlag(true, 'Only orders with a completed or pending refund.'),
   abandoned: optional(
     Type.Boolean(),
-    "`false` leaves out the online store's carts that were never paid, and `true` lists only those.",
+    "`false` leaves out the online store's carts that were never paid, and `true` lists only those. A pending bank debit isn't abandoned.",
   ),
-  awaitingPickup: oneWayFlag(true, 'Only pickup orders that are ready and have no `data.pickedUpAt` yet.'),
+  awaitingPickup: oneWayFlag(
+    true,
+    'Only pickup orders that are ready, are not refunded in full, and have no `data.pickedUpAt` yet.',
+  ),
 })
 
 export type OrderFilters = Static<typeof OrderFilters>

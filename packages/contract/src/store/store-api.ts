@@ -33,20 +33,27 @@ export const CheckoutBody = Type.Object(
         maxItems: maxLines,
         expected: `a cart with 1 to ${maxLines} different products`,
       }),
-      'The products in the cart.',
+      "The products in the cart. With `price`, the checkout fails if the price has changed. Stripe Checkout shows each product's image if the shop is served over HTTPS.",
     ),
-    delivery: Type.Optional(Type.String({ description: 'The title of a shipping method. Defaults to the first one.' })),
+    delivery: Type.Optional(
+      Type.String({
+        description:
+          'The title of a shipping method. Defaults to the first one, or with `country`, to the first one that ships there.',
+      }),
+    ),
     deliveryIndex: Type.Optional(
       Type.Integer({
         minimum: 0,
-        description: "The method's position in the store's `delivery`, to distinguish methods with the same title.",
+        description:
+          "The method's position in the store's `delivery`, from 0, to distinguish methods with the same title.",
       }),
     ),
     country: Type.Optional(
       Type.String({
         pattern: '^[A-Z]{2}$',
         expected: 'an ISO 3166 country code, such as DE',
-        description: 'Where the order ships to. Stripe Checkout then accepts only an address in this country.',
+        description:
+          'Where the order ships to. Stripe Checkout then accepts only an address in this country. Without it, Stripe accepts every country that the shipping method serves.',
       }),
     ),
     cancelUrl: Type.Optional(
@@ -58,16 +65,20 @@ export const CheckoutBody = Type.Object(
     home: Type.Optional(
       Type.String({
         maxLength: 2000,
-        description: 'Where the customer returns after paying: a page of this shop, or of a site in `--cors`.',
+        description:
+          'Where the customer returns after paying, and where emails link to: a page of this shop (the default), or of a site in `--cors`.',
       }),
     ),
-    instead: optional(CheckoutSessionId, 'An abandoned checkout to close. The new one keeps its deadline.'),
+    instead: optional(
+      CheckoutSessionId,
+      'An abandoned checkout to close, which releases its items. The new one keeps its deadline. If the new one is then rejected, for example with `OUT_OF_STOCK`, the earlier reservation is still lost.',
+    ),
     language: Type.Optional(
       Type.String({
         pattern: '^[A-Za-z]{2,3}(-[A-Za-z0-9]{1,8}){0,4}$',
         expected: 'a language tag, such as de',
         description:
-          'The language of Stripe Checkout and of the emails. Defaults to the first one in `Accept-Language`.',
+          'The language of Stripe Checkout and of the emails. Defaults to the first one in `Accept-Language`. Languages other than `en`, `de`, `es` and `fr` get English.',
       }),
     ),
   },
@@ -196,7 +207,10 @@ export type BuyerOrder = Static<typeof BuyerOrder>
 /** Names the order by its Checkout Session (`page`), or by its number and the buyer's email address. */
 export const WithdrawalRequest = Type.Object(
   {
-    page: optional(CheckoutSessionId, "The ID of the order's Checkout Session. Without it, send `number` and `email`."),
+    page: optional(
+      CheckoutSessionId,
+      "The ID of the order's Checkout Session. Without it, send `number` and `email`. Wrong details get the same 404 as a missing order.",
+    ),
     number: optional(Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), 'The order number.'),
     email: optional(Type.String({ maxLength: 320 }), 'The email address that the customer ordered with.'),
     name: optional(
@@ -209,7 +223,7 @@ export const WithdrawalRequest = Type.Object(
         pattern: '^[^\\p{Cc}\\p{Cs}]*$',
         expected: `one line of at most ${maxWithdrawnItemsLength} characters`,
       }),
-      "The part of the order, in the customer's own words. Omit it for the whole order.",
+      "The part of the order, in the customer's own words. Omit it for the whole order. An order can have up to 10 partial withdrawals and one full withdrawal. After a full withdrawal, every request returns its receipt.",
     ),
   },
   { title: 'WithdrawalRequest', additionalProperties: false },

@@ -201,7 +201,10 @@ export const StoreResponse = Type.Object(
       }),
     ),
     now: member(Type.Integer({ examples: [exampleStore.now] }), "The server's time, in Unix milliseconds."),
-    isTaxChosen: Type.Boolean({ description: 'False until `hasVAT` is set, or Stripe Tax is turned on.' }),
+    isTaxChosen: Type.Boolean({
+      description:
+        'False until `hasVAT` is set, or Stripe Tax is turned on. Until then, the store says that prices include tax only if it has a European currency or `euRules` is true.',
+    }),
     isTest: member(Type.Boolean(), 'Whether payments are in test mode.'),
     logo: Type.Union([Type.String(), Type.Null()], {
       description: "The logo's URL, relative to the shop's. It changes whenever the logo does.",
