@@ -1,4 +1,8 @@
-/** The oldest browsers that the pages support. The build and `check-browsers.js` both hold to these. */
+/**
+ * The oldest browsers that the pages support. The build and `check-browsers.js` both hold to these.
+ *
+ * List what a page can do without in `check-browsers.js` or `biome.json`.
+ */
 
 /** @typedef {{ safari: string, chrome: string, firefox: string }} Browsers */
 

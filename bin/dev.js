@@ -1,6 +1,8 @@
 /**
  * Runs a throwaway shop with a sample store and the Stripe mock, until Ctrl-C. After an edit, esbuild rebuilds the
  * bundles that include the file, and their processes restart. Start it with `npm run dev`.
+ *
+ * Set `BAZAAR_PORT` to use another port. The shop has its own bundles, so tests can run beside it.
  */
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

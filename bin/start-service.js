@@ -1,6 +1,9 @@
 /**
  * Runs one service from source, for `npm start` in its directory. The defaults stand in for the supervisor, so that one
  * process of each service forms a shop.
+ *
+ * By default, the shop has one replica and serves http://127.0.0.1:8080. Its data and its `admin-token` file are in
+ * `.bazaar/data`.
  */
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -10,6 +10,9 @@ const repoRoot = fileURLToPath(new URL('../..', import.meta.url))
  *
  * Apps import packages, with one exception: the lab replays logs with the order app's domain code, so that its checker
  * can't drift from the product. Nothing imports the lab.
+ *
+ * Within a workspace, a directory's loose files count as one more folder, so code that the subfolders share goes in a
+ * subfolder too. Type imports count toward a cycle.
  */
 const allowedImports: Record<string, readonly string[]> = {
   'packages/raft': [],

@@ -61,7 +61,14 @@ export const withoutToken = { authorization: null }
 /** Only there to end a hang, so it's long enough for a very busy machine. */
 const requestTimeoutMs = 60_000
 
-/** A shop in its own temporary directory, or one server of a shop, used only through its commands and its HTTP API. */
+/**
+ * A shop in its own temporary directory, or one server of a shop, used only through its commands and its HTTP API.
+ *
+ * For an online store, add the functions in `store/store-setup.ts` and `store/buyer.ts`, as
+ * `test/store/refunds.test.ts` does. A test that doesn't need the command line can call the product's own
+ * `startCluster`. One that starts the bundles without `bin/bazaar` must import `build.ts`, so that it never runs a
+ * stale build.
+ */
 export class TestShop {
   readonly directory = createTempDirectory()
   dataDirectory = join(this.directory, 'data')

@@ -8,6 +8,7 @@ const excludedCommands: [pattern: RegExp, reason: string][] = [
   [/bazaar service |systemctl |^cd .*\/opt\/bazaar/, 'they need systemd, which test/deploy/ec2-instance.ts has'],
   [/^(\w+=\S+ )*docker /, 'test/release/container.ts checks the compose file and runs the image with Podman'],
   [/^npm run dev|^export BAZAAR_DATA=DIRECTORY/, 'test/cli/dev.test.ts runs them in a copy of this clone'],
+  [/^export BAZAAR_DATA=\$\(mktemp|:8070\//, 'they need the background jobs of one shell, which ends after each line'],
   [/^(npm|npx|echo allow-git)/, 'test/release/package.ts installs the package in a new project'],
   [/bazaar (upgrade|install)|^git /, 'they change the clone; test/release/store-upgrade.test.ts has its own'],
   [/BAZAAR_DATABASE=|--database /, 'the URL is on another host; test/cluster/postgres.test.ts has its own database'],

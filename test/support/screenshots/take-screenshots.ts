@@ -3,6 +3,10 @@
  * Chromium and pngquant:
  *
  *     ./node_modules/.bin/node test/support/screenshots/take-screenshots.ts
+ *
+ * Run it after you change how the storefront, the admin, or the classroom looks. Use an idle machine, because one
+ * screenshot shows a load test. The pages use the system's default font; the current screenshots use Inter. Look at the
+ * images before you commit them.
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

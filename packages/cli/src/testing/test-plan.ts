@@ -1,7 +1,13 @@
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The quick tier includes the unit tests and needs only Node.js. The slow tier has every other test. */
+/**
+ * The quick tier includes the unit tests and needs only Node.js. The slow tier has every other test.
+ *
+ * The slow tier needs Linux. Locally, one of its tests may skip itself if a program or privilege is missing, but never
+ * because a step failed or was slow. Coverage counts the source files that tests load, not the bundles that a shop or a
+ * browser runs.
+ */
 export type TestTier = 'unit' | 'quick' | 'slow' | 'all'
 
 export interface TestSelection {

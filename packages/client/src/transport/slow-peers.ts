@@ -2,6 +2,8 @@
  * How the shop's processes wait for each other. A peer that is slow isn't dead, and giving up on it only adds load. So
  * a short timer may start a second try, but never cancels the first. A call ends only when its connection closes, when
  * a newer term has begun (see `LeaderTracker.watch`), or at the deadline of the request that it serves.
+ *
+ * A process usually doesn't count its own pauses against its peers. One exception is a leader's lease in PostgreSQL.
  */
 
 import { type Clock, pollDelayMs, rethrowUnexpected, sleep } from '@bazaar/contract'

@@ -1,7 +1,13 @@
 import Type, { type Static } from 'typebox'
 import { member, optional, Timestamp } from '../util/schema.ts'
 
-/** Every kind of alert, most urgent first. Money and legal deadlines come before the state of the servers. */
+/**
+ * Every kind of alert, most urgent first. Money and legal deadlines come before the state of the servers.
+ *
+ * Return a new kind from one of the `alertSources` in a feature's `index.ts`. The type check then points to the places
+ * that need its wording and who may see it. An alert about an order also needs a rank in
+ * `packages/web/src/admin/home/attention-items.ts`. Describe it in docs/operations/alerts.md.
+ */
 export const alertKinds = [
   'withdrawal',
   'refund-failed',
@@ -35,6 +41,7 @@ export const Alert = Type.Object(
       examples: ['The customer withdrew from order 1054.'],
     }),
     deadline: Type.Optional(Type.String({ description: 'The deadline for acting, in ISO 8601.' })),
+    // A `partial` withdrawal has no amount.
     amount: Type.Optional(Type.Number({ description: "The money at stake, in the shop's currency." })),
     cause: Type.Optional(
       Type.String({

@@ -2,6 +2,9 @@
  * Records hold the shop's state other than orders and stock. A record has a path, and a value, a body or both:
  * - A value is a short string in the order log. It stays there forever, so it never holds secrets or personal data.
  * - A body is stored beside the log, and is erased when its record changes or is deleted.
+ *
+ * To add state, add its path here, and use `SharedState` from `apps/frontend/src/records/shared-state.ts`. Encrypt
+ * secrets with `vault`. Use `jobs.run` for anything that affects the outside world, and make it safe to repeat.
  */
 
 /** The first log format with `records` entries. */

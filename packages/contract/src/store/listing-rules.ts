@@ -82,6 +82,12 @@ const listingTextRules = {
 /**
  * The plain fields of a listing, in the order of their JSON members and columns. The API, the stored listing, imports,
  * exports, and the editor's form all follow this table.
+ *
+ * A new text goes in `listingTextRules`, which also covers the API, storage, and imports. For any other value, follow
+ * `extraShipping`. Labels must be literal strings for the translations, so add them to
+ * `packages/products/src/model/phrase.ts` and `packages/web/src/admin/products/editor/save-product.ts`. Then add the
+ * input to `side-cards.tsx` in that directory, and show the field in
+ * `packages/web/src/storefront/pages/product-page.tsx`.
  */
 export const listingFieldRules = {
   ...listingTextRules,

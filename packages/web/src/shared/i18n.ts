@@ -34,6 +34,9 @@ const numberFormatter = new Intl.NumberFormat(language)
  * Translates and fills in a sentence. `sentence` must be a string literal, because the build swaps in the translation.
  * `{name}` inserts `values.name`, and `{count}` also selects singular or plural.
  * `<a>words</a>` inserts `values.a(words)`, or an HTML `a` element if there is no such function.
+ *
+ * Write the sentence in English, and translate it in `packages/web/src/languages/`. The build fails if a translation is
+ * missing or unused. In `packages/products`, use `phrase` instead.
  */
 export function t<const Text extends string>(sentence: Text, ...[values]: ValuesArg<Text>): Translation<Text> {
   const valueMap: ValueMap = values ?? {}

@@ -11,7 +11,11 @@ export interface ListingIndexInput {
   readonly getImplicitId: (name: string, attempt: number) => string
 }
 
-/** All listings: the saved ones, and one for each active SKU that none of them has. */
+/**
+ * All listings: the saved ones, and one for each active SKU that none of them has.
+ *
+ * A SKU that isn't in a saved listing needs no record, because its listing ID is computed from its name.
+ */
 export class ListingIndex {
   readonly #products: ListingIndexInput['products']
   readonly #getImplicitId: ListingIndexInput['getImplicitId']

@@ -9,7 +9,12 @@ export interface LiveListingsDeps {
   readonly activeOrders: { readonly carts: object; countReservedUnits(): Map<string, number> }
 }
 
-/** Keeps `PublicListings` up to date. Changes are only noted, and the next request that reads works them in once. */
+/**
+ * Keeps `PublicListings` up to date. Changes are only noted, and the next request that reads works them in once.
+ *
+ * A sale updates the totals of only one listing. Listings are sorted again when one sells out or comes back in stock.
+ * The responses to stock polls, searches, and the full product list are reused until something changes.
+ */
 export class LiveListings {
   readonly #deps: LiveListingsDeps
   readonly #changedSkus = new Set<string>()
