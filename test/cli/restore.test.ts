@@ -71,7 +71,7 @@ t.test('a restored shop still requires a token for orders, and its tokens work',
 
     // The colon turns `git checkout` into a no-op.
     const replacements = { 'git checkout': ': git checkout', ' data/': ` ${shop.dataDirectory}/` }
-    await shop.runDocCommands('docs/operations/older-releases.md', '### Roll back from a backup', replacements)
+    await shop.runDocCommands('docs/operations/upgrade.md', '### Roll back from a backup', replacements)
 
     t.strictSame(
       await Promise.all([null, checkoutToken, renewedToken, ownerToken].map(getOrderStatus)),

@@ -245,8 +245,8 @@ t.test('the totals are exact after a year of upgrades, restores, clock errors, a
     }
 
     const rollBack = () =>
-      shop.runDocCommands('docs/operations/older-releases.md', 'restore the backup that you made', {
-        '6557d3f': 'b636a80',
+      shop.runDocCommands('docs/operations/upgrade.md', 'restore the backup that you made', {
+        COMMIT: 'b636a80',
         'restore before.copy': `restore before.copy --next-number ${Math.max(...clients.numbers) + 1}`,
         'git checkout': `git -C ${shop.repoDirectory} checkout`,
       })

@@ -1,4 +1,4 @@
-/** Remembers when each ongoing problem was first seen by this server. */
+/** Remembers when each ongoing problem was first seen by this server. An alert's `since` resets with the frontend. */
 export class Onsets {
   #times = new Map<string, number>()
 

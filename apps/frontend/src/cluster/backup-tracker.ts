@@ -11,7 +11,10 @@ export interface BackupTrackerDeps {
   readonly dataDirectory: string
 }
 
-/** Knows when the shop was last backed up, on whichever server. `bazaar backup` only touches a file on its own. */
+/**
+ * Knows when the shop was last backed up, on whichever server. `bazaar backup` only touches a file on its own. Two
+ * servers on PostgreSQL share the time only once the shop has records.
+ */
 export class BackupTracker {
   readonly #deps: BackupTrackerDeps
   readonly #timesByReplica = new Map<string, number>()

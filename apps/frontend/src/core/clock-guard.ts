@@ -1,7 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type Alert, dayMs } from '@bazaar/contract'
 
-/** How much running time has to pass before a clock that jumped is trusted. */
+/**
+ * How much running time has to pass before a clock that jumped, or a new server's, is trusted. Until then, no customers
+ * are erased automatically, and no unused images or queued emails expire. Sign-in links and reservations still do.
+ */
 const waitAfterJumpMs = dayMs
 
 /** A shorter gap is a correction, or a night asleep or off. Nothing tells a longer one apart from a jump. */
