@@ -11,7 +11,10 @@ import { type Clock, pollDelayMs, rethrowUnexpected, sleep } from '@bazaar/contr
 /** How long a connection may be silent before it counts as dead. An order then still has time for a new one. */
 export const deadConnectionMs = 5000
 
-/** How long a call takes before its caller also looks for another peer. */
+/**
+ * How long a call takes before its caller also looks for another peer. An order is sent again only to the leader of a
+ * newer term, or on a new connection.
+ */
 export const slowCallMs = 250
 
 /** Time is counted in steps of this length. However late a step ends, it counts only as one. */

@@ -2,6 +2,7 @@ import type { RichTextElement, RichTextNode } from '@bazaar/contract'
 import { limitMarkdownNesting } from '@bazaar/contract/util/markdown-nesting'
 import MarkdownIt, { type MarkdownIt as Parser, type Token } from 'markdown-it'
 
+/** Links may only use `http`, `https`, `mailto`, and `tel`. */
 const safeLinkPattern = /^(https?:\/\/|mailto:|tel:)/i
 
 /** An asterisk between letters or digits is text, as in `30*40 cm` or the German `Kund*innen`. */

@@ -1,4 +1,4 @@
-/** What search engines and link previews read: https://ogp.me. */
+/** What search engines and link previews read: Open Graph tags (https://ogp.me) and schema.org data. */
 
 import type { BrandImage, StorefrontPageData } from '@bazaar/contract'
 import { truncate } from '@bazaar/contract'

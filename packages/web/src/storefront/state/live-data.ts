@@ -2,7 +2,7 @@ import type { ApiPath, RouteResponse, StockPoll } from '@bazaar/contract'
 import { abortAfter, catchApiError, requestWithRetry, toRelativeUrl } from '../../shared/api.ts'
 import { storefrontInfo, storeState, storeTime } from './store-info.ts'
 
-/** How often stock is polled in an open store, and in one that takes no orders. */
+/** How often stock is polled in an open store, and in one that takes no orders. A hidden tab doesn't poll. */
 const pollIntervalsMs = { open: 4_000, closed: 15_000 }
 
 /** How long a poll waits for its response. The next poll takes its place. */
