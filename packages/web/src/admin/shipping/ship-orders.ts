@@ -20,6 +20,7 @@ export const shippableOrders = computed<readonly OrderWithBuyer[]>(() => ordersT
 export const parcelOrders = computed(() => shippableOrders.value.filter(order => !isForPickup(order)))
 export const pickupOrders = computed(() => shippableOrders.value.filter(isForPickup))
 
+/** The orders on hold. They stay out of pick lists, packing slips, address exports, and one-by-one packing. */
 export const heldOrders = computed<readonly OrderWithBuyer[]>(() => {
   const paid = ordersToShip.value.filter(order => !canShip(order))
   const unpaid = unpaidOrders.value.filter(order => order.packed === false && !isAbandonedCart(order))

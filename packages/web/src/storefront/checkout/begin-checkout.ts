@@ -34,7 +34,7 @@ const closedStoreReasons = ['PAYMENT_DOWN', 'STORE_CLOSED']
 
 /** A message that the customer has to read before continuing. */
 export const cartMessage = signal('')
-/** `waiting` means that many people are checking out at once. The customer keeps their items while they wait. */
+/** `waiting` starts after `slowAfterMs`, as when a reserved cart waits its turn under Stripe's rate limit. */
 export const checkoutStatus = signal<'none' | 'asking' | 'waiting'>('none')
 
 /** Reserves the cart and redirects to Stripe Checkout, or sets `cartMessage`. */

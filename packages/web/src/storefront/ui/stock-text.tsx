@@ -16,7 +16,7 @@ const LowStock = ({ count }: { count: number }) => <span class="low">{t('Only {c
 export function StockBadge({ stock }: { stock: ProductTile }) {
   if (isUpcoming(stock.opens)) return <b>{t('Coming soon')}</b>
   if (isOutOfStock(stock)) return <b>{t('Sold out')}</b>
-  // The remaining units are reserved, online or at the Register. Any that aren't paid for go back on sale.
+  // Unpaid orders, online or elsewhere, have reserved the remaining units. Any that aren't paid for go back on sale.
   if (stock.available <= 0) return <span class="low">{t('Reserved for now')}</span>
 
   return stock.available <= lowStockThreshold ? <LowStock count={stock.available} /> : null

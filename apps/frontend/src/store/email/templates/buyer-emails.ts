@@ -90,6 +90,7 @@ export function createBuyerEmail(input: BuyerEmailInput): EmailDocument {
 
   const { heading } = wording.emails[kind]
   const subject = wording.subject(heading, order.number)
+  // An email about a test order says so in its subject and its text.
   const { isTest } = order.payment
   const testNotice: Block[] = isTest ? [{ type: 'notice', text: wording.testNotice }] : []
   const isContractual = kind === 'received' || kind === 'confirmation' || kind === 'withdrawal'

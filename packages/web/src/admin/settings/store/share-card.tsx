@@ -59,7 +59,10 @@ function BuyButtonBuilder({ storeUrl, accentColor }: { storeUrl: string; accentC
   )
 }
 
-/** A plain link needs no script and no CORS, so it works in any website builder. */
+/**
+ * A plain link needs no script and no CORS, so it works in any website builder. It shows no price, so the seller
+ * needn't update it when the price changes.
+ */
 function buildBuyButtonHtml(url: string, label: string, accentColor: string | null): string {
   const colors = `background: ${adjustAccent(accentColor, 'light')}; color: #fff`
   const style = `display: inline-block; padding: 12px 24px; border-radius: 8px; ${colors}; text-decoration: none`
