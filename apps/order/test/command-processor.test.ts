@@ -496,6 +496,18 @@ t.test("an inactive product doesn't make a title ambiguous", async t => {
   t.strictSame(await run(cart('b', ['2 Assam'])), ['1 placed New'], 'a retry still finds its order')
 })
 
+t.test("an inactive product's title still works in a retry and in an edit of its reservation", async t => {
+  const { run } = await createShop({ Tux: 9, Fox: 7 }, 3)
+  await run({ type: 'put', key: 'title', name: 'Tux', title: 'Penguin' })
+  const reservation = { ...cart('a', ['1 Tux', '2 Penguin', '4 Fox']), hold: 60 }
+  await run(reservation)
+  await run({ type: 'withdraw', key: 'off', name: 'Tux' })
+  t.strictSame(await run(reservation), ['1 held Tux Fox'])
+
+  const change = { lines: [{ name: 'Penguin', quantity: 0 }] }
+  t.strictSame(await run({ type: 'change', key: 'b', number: 1, change }), ['1 held Fox'])
+})
+
 t.test('older clients can order by title, and a retry finds its order even after the title has changed', async t => {
   const { run } = await createShop({ Tux: 9 }, 3)
 

@@ -50,7 +50,7 @@ interface TitledProduct {
 
 /** Finds a product by its title, for API clients that send the title instead of the product's unique `name`. */
 export class TitleIndex<Item extends TitledProduct> {
-  /** The active products by title; null for a title that several products share. Built lazily by `find`. */
+  /** The products by title; null for a title that several products share. Built lazily by `find`. */
   #byTitle: Map<string, Item | null> | null = null
 
   /** Call this when a product is added, retitled, activated, or deactivated. */
@@ -58,11 +58,11 @@ export class TitleIndex<Item extends TitledProduct> {
     this.#byTitle = null
   }
 
-  /** The active product with this title; undefined if there is none or more than one. */
-  find(title: string, listActiveProducts: () => Iterable<Item>): Item | undefined {
+  /** The listed product with this title; undefined if there is none or more than one. */
+  find(title: string, listProducts: () => Iterable<Item>): Item | undefined {
     if (this.#byTitle === null) {
       this.#byTitle = new Map()
-      for (const item of listActiveProducts()) {
+      for (const item of listProducts()) {
         if (!item.title) continue
 
         const key = normalizeProductName(item.title)
