@@ -4,6 +4,9 @@ import t, { type Test } from 'tap'
 import { startChromium } from './chromium.ts'
 import { isSoak } from './soak.ts'
 
+// The shop shares the browser's time zone, or else the admin would ask which one is right on every screen.
+process.env.TZ ??= Intl.DateTimeFormat().resolvedOptions().timeZone
+
 const axeSource = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8')
 
 /** How long Playwright waits for an element or a navigation. It's only there to end a hang. */
