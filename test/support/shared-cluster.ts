@@ -7,6 +7,7 @@ import t, { type Test } from 'tap'
 import { hashReplicaLogs } from '../../packages/lab/src/chaos/log-audit.ts'
 import { createCheckoutClient } from '../../packages/lab/src/workload/checkout-client.ts'
 import { waitForConvergence } from '../../packages/lab/src/workload/test-cluster.ts'
+import { forEachConcurrently } from './concurrency.ts'
 import { createTempDirectory } from './temp-directory.ts'
 import './build.ts'
 
@@ -32,8 +33,10 @@ export async function buyMany(name: string, count: number): Promise<Order[]> {
 export async function assertConsistent(t: Test, orders: readonly Order[]): Promise<void> {
   await waitForConvergence(cluster, checkout)
 
-  const storedOrders = await Promise.all(orders.map(({ number }) => shop.findOrder(number)))
-  const mismatches = orders.filter((order, index) => !isSameOrder(order, storedOrders[index]))
+  const mismatches: Order[] = []
+  await forEachConcurrently(orders, async order => {
+    if (!isSameOrder(order, await shop.findOrder(order.number))) mismatches.push(order)
+  })
   t.strictSame(mismatches, [], `${orders.length} orders read back as they were acknowledged`)
   t.equal(new Set(orders.map(({ number }) => number)).size, orders.length, 'order numbers are unique')
 

@@ -4,6 +4,7 @@ import { type Cluster, startCluster } from '@bazaar/cluster'
 import { BazaarError, type Extra, type OrderChange, type OrderDetails, sumAmounts } from '@bazaar/contract'
 import type { Test } from 'tap'
 import { createSeededRandom } from '../../../packages/lab/src/workload/seeded-random.ts'
+import { concurrency, forEachConcurrently } from '../concurrency.ts'
 import { FakeClock } from '../fake-clock.ts'
 import { isSoak } from '../soak.ts'
 import { createTempDirectory } from '../temp-directory.ts'
@@ -11,9 +12,6 @@ import { waitFor } from '../wait.ts'
 import '../build.ts'
 
 const dayMs = 24 * 60 * 60 * 1000
-
-/** How many requests are in flight at a time. */
-const concurrency = 32
 
 interface ShopWithClock {
   readonly cluster: Cluster
@@ -49,17 +47,6 @@ async function startShopWithClock(t: Test, database = ''): Promise<ShopWithClock
     today: () => new Date(clock.now()).toLocaleDateString('sv'),
     nextDay: () => clock.advance(dayMs),
   }
-}
-
-/** Runs `work` on every item, with limited concurrency. */
-async function forEachConcurrently<T>(items: Iterable<T>, work: (thing: T) => Promise<void>): Promise<void> {
-  const iterator = items[Symbol.iterator]()
-
-  const worker = async () => {
-    for (let next = iterator.next(); !next.done; next = iterator.next()) await work(next.value)
-  }
-
-  await Promise.all(Array.from({ length: concurrency }, worker))
 }
 
 const isRejection = (error: unknown, ...codes: number[]): error is BazaarError =>
