@@ -102,8 +102,17 @@ async function refreshList(previous: readonly OrderWithBuyer[], fresh: readonly 
   cacheFetchedOrders(fresh)
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))
-  const dropped = previous.filter(({ number }) => !freshNumbers.has(number))
-  await requestConcurrently(dropped, ({ number }) => loadOrder(number))
+  await refetchOrders(previous.map(({ number }) => number).filter(number => !freshNumbers.has(number)))
+}
+
+/** Caches the orders all at once, because each change to the cache renders the lists again. */
+export async function refetchOrders(numbers: readonly number[]): Promise<void> {
+  const orders: OrderWithBuyer[] = []
+  try {
+    await requestConcurrently(numbers, async number => orders.push((await apiGet(`/orders/${number}`)).data))
+  } finally {
+    if (orders.length > 0) cacheFetchedOrders(orders)
+  }
 }
 
 /** The result has another number if `number` is the original one of an order that was rebuilt after a restore. */
@@ -164,7 +173,9 @@ function mergeIntoCache(
 
 /** Caches the changed orders that a view needs. Returns the numbers of those whose buyer has yet to be fetched. */
 export function cacheOrderEvents(changedOrders: readonly OrderWithBuyer[]): number[] {
-  const relevant = changedOrders.filter(order => cachedOrders.peek().has(order.number) || needsAction(order))
+  // Once an order is cached, its later events in the same batch count too.
+  const openNumbers = new Set(changedOrders.filter(needsAction).map(({ number }) => number))
+  const relevant = changedOrders.filter(({ number }) => cachedOrders.peek().has(number) || openNumbers.has(number))
   if (relevant.length > 0) cacheOrders(relevant)
 
   return relevant.map(({ number }) => number).filter(isBuyerMissing)
