@@ -55,7 +55,7 @@ t.test('a backup through a pipe has the whole shop and no plain secret, while re
   })
   while (isRunning) await writeRecord({ path: changingImagePath, body: randomBytes(1000) })
 
-  t.match(await backingUp, { stderr: /^1 orders backed up to stdout\nonline store backed up/ })
+  t.match(await backingUp, { stderr: /^1 order backed up to stdout\nonline store backed up/ })
   t.notMatch(readFileSync(pathOf('shop.copy'), 'latin1'), new RegExp(`whsec_|private-path|${ownerToken}`))
 })
 

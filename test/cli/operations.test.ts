@@ -110,7 +110,7 @@ t.test('a backup taken while the leader dies contains every order acknowledged b
   for (const file of ['backup-1', 'backup-2', 'backup-3']) {
     const lastAcknowledged = Math.max(0, ...numbers)
     const [backup] = await Promise.all([run(['backup', file]), run(['kill', 'leader'])])
-    t.match(backup, { status: 0, stderr: /^\d+ orders backed up to / })
+    t.match(backup, { status: 0, stderr: /^\d+ orders? backed up to / })
 
     const { entryCount, trailer } = readBackup(file)
     t.equal(trailer.entries, entryCount)

@@ -51,7 +51,7 @@ async function runPostgresTests(): Promise<void> {
   await t.test('a shop moves from files to a database and back, keeping every order and its number', async t => {
     const backUpAndStop = async (cluster: Cluster, name: string): Promise<string> => {
       const backupPath = join(directory, name)
-      t.match(runBazaar('backup', backupPath, '--data', cluster.data), /orders backed up to/)
+      t.match(runBazaar('backup', backupPath, '--data', cluster.data), /orders? backed up to/)
       await cluster.stop()
       return backupPath
     }

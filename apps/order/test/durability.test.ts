@@ -385,9 +385,9 @@ t.test('recovery needs consent to lose orders, and then gives every replica the 
   const nextOrderNumber = nextOrderNumberAfterDataLoss(1)
   t.strictSame(recover('--accept-loss').stdout.trim().split('\n'), [
     'order-1: 0 orders, up to entry 4 (possibly incomplete), non-voting',
-    'order-2: 1 orders, up to entry 3, voting',
+    'order-2: 1 order, up to entry 3, voting',
     'order-3: an empty log, non-voting',
-    `recovered: every replica has the log with 1 orders and can vote; the next order gets number ${nextOrderNumber}`,
+    `recovered: every replica has the log with 1 order and can vote; the next order gets number ${nextOrderNumber}`,
   ])
   t.strictSame(readdirSync(join(dataDirectory, 'catalog-1')), [])
   t.equal(readdirSync(join(dataDirectory, 'order-1')).filter(name => name.includes('.replaced-')).length, 1)

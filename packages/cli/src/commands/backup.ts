@@ -37,7 +37,8 @@ export const backupCommand = defineCommand({
       await writeFileAtomic(join(dataDirectory, lastBackupFile), '')
 
       const destination = file === '-' ? 'stdout' : shellQuote(file)
-      console.error(`${orders} orders backed up to ${destination}${isOverwrite ? ', replacing the existing file' : ''}`)
+      const count = orders === 1 ? '1 order' : `${orders} orders`
+      console.error(`${count} backed up to ${destination}${isOverwrite ? ', replacing the existing file' : ''}`)
       if (hasStore) console.error("online store backed up to the same file; keep the owner's token with it")
       for (const warning of warnings) console.error(warning)
     } finally {
