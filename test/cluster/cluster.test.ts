@@ -5,7 +5,16 @@ import { connectCluster, startCluster } from '@bazaar/cluster'
 import type { Order } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { waitForConvergence } from '../../packages/lab/src/workload/test-cluster.ts'
-import { assertConsistent, buy, buyMany, checkout, cluster, replicaNames, shop } from '../support/shared-cluster.ts'
+import {
+  assertConsistent,
+  buy,
+  buyMany,
+  checkout,
+  cluster,
+  replicaNames,
+  shop,
+  timeoutMs,
+} from '../support/shared-cluster.ts'
 import { isSoak } from '../support/soak.ts'
 import { createTempDirectory } from '../support/temp-directory.ts'
 import { measureSlowdown, waitFor } from '../support/wait.ts'
@@ -195,10 +204,10 @@ async function runShopper(index: number, isStopped: () => boolean): Promise<Shop
 
   for (let step = 0; !isStopped(); step += 1) {
     const name = names[(step * 7 + index) % names.length] as string
-    await track(client.getProduct(name))
+    await track(client.getProduct(name, { timeoutMs }))
     if (step % 5 === 0) continue
 
-    const order = await track(client.placeOrder({ name, quantity: 1 }))
+    const order = await track(client.placeOrder({ name, quantity: 1 }, { timeoutMs }))
     if (order !== null) result.orders.push(order)
   }
 

@@ -14,6 +14,7 @@ import {
   isSameOrder,
   replicaNames,
   shop,
+  timeoutMs,
 } from '../support/shared-cluster.ts'
 
 t.test('when 20 clients compete for 100 units, exactly 100 orders succeed', async t => {
@@ -24,7 +25,7 @@ t.test('when 20 clients compete for 100 units, exactly 100 orders succeed', asyn
   const buyEightTickets = async () => {
     const client = new FrontendClient(cluster.url, 1)
     for (let attempt = 0; attempt < 8; attempt += 1) {
-      const order = client.placeOrder({ name: 'Ticket', quantity: 1 })
+      const order = client.placeOrder({ name: 'Ticket', quantity: 1 }, { timeoutMs })
       const outcome = await order.then(() => 'bought').catch((error: BazaarError) => `${error.code} ${error.reason}`)
       outcomes.push(outcome)
     }

@@ -81,10 +81,10 @@ t.test('the shop handles PostgreSQL failures and misconfiguration', { skip: post
     server.sql('DROP DATABASE shop WITH (FORCE)', 'postgres')
     server.sql('ALTER DATABASE again RENAME TO shop', 'postgres')
 
-    const nextNumber = await waitFor('the shop takes orders again', () => buyOneUnit(shop.url).catch((): null => null))
-    t.equal(nextNumber, 2201)
+    // The frontend restarts when it notices the loss, which ends an order or a lookup that is under way.
+    const tryToBuy = () => buyOneUnit(shop.url, 'after-the-restore').catch((): null => null)
+    t.equal(await waitFor('the shop takes orders again', tryToBuy), 2201)
 
-    // The frontend restarts when it notices the loss, which ends a lookup that is under way.
     const lookUp = () => shop.request('GET', '/products/Tux').catch(() => null)
     await waitFor('lookups show the new stock', async () => (await lookUp())?.data?.quantity === 96)
   })

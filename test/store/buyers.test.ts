@@ -5,7 +5,7 @@ import { postgresSkipReason } from '../support/postgres.ts'
 import { checkOut, withdraw } from '../support/store/buyer.ts'
 import { findPlainText, readFilesBelow } from '../support/store/plain-text.ts'
 import { openStore, startStripe, storeOptions } from '../support/store/store-setup.ts'
-import { startThreeNodes, startTwoServersOnPostgres } from '../support/store/topologies.ts'
+import { startThreeNodes, startTwoServersOnPostgres, withQuorum } from '../support/store/topologies.ts'
 import { bearer, type TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -144,20 +144,24 @@ t.test('on three nodes', async t => {
 
     const last = await buyRecord(runner, { name: 'Last Buyer' })
     await runner.cutPower()
-    t.match(await survivor.getOrder(last.number), { state: 'placed', buyer: { name: 'Last Buyer' } })
+    t.match(await withQuorum(() => survivor.getOrder(last.number)), { state: 'placed', buyer: { name: 'Last Buyer' } })
 
-    await survivor.requestOrThrow('POST', `/orders/${first.number}/refund`, { total: 29, cancel: true })
-    await survivor.requestOrThrow('DELETE', addressPath)
-    t.same(await search(other, 'weiss'), [])
+    await withQuorum(() =>
+      survivor.requestOrThrow('POST', `/orders/${first.number}/refund`, { total: 29, cancel: true }),
+    )
+    await withQuorum(() => survivor.requestOrThrow('DELETE', addressPath))
+    t.same(await withQuorum(() => search(other, 'weiss')), [])
 
     await runner.upInForeground()
-    await other.requestOrThrow('POST', '/store/reconcile', {})
+    await waitFor('the node to rejoin', () => runner.isReady())
+    await withQuorum(() => other.requestOrThrow('POST', '/store/reconcile', {}))
     await waitFor('every disk to be clean', () => findOnDisks(personalTexts).length === 0)
 
     for (const server of servers) {
-      t.match(await server.getOrder(first.number), { isErased: true, buyer: undefined, note: undefined, total: 29 })
-      t.equal(await server.requestOrThrow('GET', addressPath), null)
-      t.same(await search(server, 'soren'), [second.number])
+      const erased = await withQuorum(() => server.getOrder(first.number))
+      t.match(erased, { isErased: true, buyer: undefined, note: undefined, total: 29 })
+      t.equal(await withQuorum(() => server.requestOrThrow('GET', addressPath)), null)
+      t.same(await withQuorum(() => search(server, 'soren')), [second.number])
     }
 
     t.equal((await other.request('PUT', addressPath, jurgen)).error?.reason, 'WRONG_STATE')

@@ -17,7 +17,7 @@ import {
   servesImage,
   storeOptions,
 } from '../support/store/store-setup.ts'
-import { startThreeNodes, startTwoServersOnPostgres, type Topology } from '../support/store/topologies.ts'
+import { startThreeNodes, startTwoServersOnPostgres, type Topology, withQuorum } from '../support/store/topologies.ts'
 import { startWebhookReceiver, type WebhookReceiver } from '../support/store/webhook-receiver.ts'
 import type { TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
@@ -98,19 +98,6 @@ async function startShop(t: Test, startTopology: typeof startThreeNodes): Promis
   return { ...topology, stripe, receiver, images, tokens }
 }
 
-/** On a busy machine, a node can lose its links for a moment after another one has stopped or started. */
-function requestWithRetry(server: TestShop, method: string, path: string, body?: object) {
-  return waitFor(`a quorum for ${method} ${path}`, () =>
-    server.requestOrThrow(method, path, body).then(
-      () => true,
-      error => {
-        if (error.message.includes('NO_QUORUM')) return false
-        throw error
-      },
-    ),
-  )
-}
-
 async function testSale(t: Test, { findJobRunner, stripe, receiver }: Shop, checkouts: Checkout[]): Promise<void> {
   const server = await findJobRunner()
   await waitFor('the shop to notice every payment', async () => (await listOrders(server, 'held')).length === 0)
@@ -168,7 +155,7 @@ async function testInterruptedRefunds(t: Test, shop: Shop, checkouts: Checkout[]
   }
 
   const repeats = servers.flatMap(server =>
-    numbers.map(number => requestWithRetry(server, 'POST', `/orders/${number}/refund`, { total: 10 })),
+    numbers.map(number => withQuorum(() => server.requestOrThrow('POST', `/orders/${number}/refund`, { total: 10 }))),
   )
   await Promise.all(repeats)
 
@@ -206,7 +193,7 @@ async function testErasure(t: Test, shop: Shop): Promise<void> {
 
   const { runner, other } = await findRoles(shop)
   await other.cutPower()
-  await requestWithRetry(runner, 'DELETE', `/products/${name}/picture`)
+  await withQuorum(() => runner.requestOrThrow('DELETE', `/products/${name}/picture`))
   await other.upInForeground()
 
   await waitFor('every copy of the image to be erased', () => findCopies().length === 0)

@@ -126,7 +126,7 @@ async function injectFaults(): Promise<void> {
     waitFor(`${count} Checkout Sessions`, () => stripe.all('checkout.session').length >= count)
 
   await waitForSessions(unitCount / 4)
-  await cluster.kill(String((await cluster.status()).leader))
+  await cluster.kill('leader')
 
   await waitForSessions(unitCount / 2)
   await cluster.kill('frontend-1')

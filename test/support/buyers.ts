@@ -5,8 +5,8 @@ import { isSoak } from './soak.ts'
 const pauseMs = isSoak ? 0 : 40
 
 /** Buys one unit without retrying and returns the order number. If the shop rejects the order, throws the response. */
-export async function buyOneUnit(url: string): Promise<number> {
-  const headers = { 'content-type': 'application/json' }
+export async function buyOneUnit(url: string, key?: string): Promise<number> {
+  const headers = { 'content-type': 'application/json', ...(key && { 'idempotency-key': key }) }
   const response = await fetch(`${url}/orders`, { method: 'POST', headers, body: '{"name":"Tux","quantity":1}' })
   const result = (await response.json()) as { data?: { number: number } }
   if (result.data === undefined) throw new Error(JSON.stringify(result))

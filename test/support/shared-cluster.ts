@@ -20,8 +20,11 @@ export const checkout = createCheckoutClient(cluster.url, cluster.adminToken)
 t.teardown(() => Promise.all([shop.close(), checkout.close()]))
 t.teardown(() => cluster.stop())
 
+/** The client's default of 5 seconds would make a stalled disk or a slow election fail a test. */
+export const timeoutMs = 60_000
+
 export const buy = (name: string, quantity = 1): Promise<Order> =>
-  shop.placeOrder({ name, quantity, type: 'buy' }, { key: randomUUID() })
+  shop.placeOrder({ name, quantity, type: 'buy' }, { key: randomUUID(), timeoutMs })
 
 export async function buyMany(name: string, count: number): Promise<Order[]> {
   const orders: Order[] = []
@@ -35,7 +38,7 @@ export async function assertConsistent(t: Test, orders: readonly Order[]): Promi
 
   const mismatches: Order[] = []
   await forEachConcurrently(orders, async order => {
-    if (!isSameOrder(order, await shop.findOrder(order.number))) mismatches.push(order)
+    if (!isSameOrder(order, await shop.findOrder(order.number, { timeoutMs }))) mismatches.push(order)
   })
   t.strictSame(mismatches, [], `${orders.length} orders read back as they were acknowledged`)
   t.equal(new Set(orders.map(({ number }) => number)).size, orders.length, 'order numbers are unique')

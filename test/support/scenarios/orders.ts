@@ -276,9 +276,9 @@ export async function runOrderScenarios(t: Test, database = ''): Promise<void> {
   })
 
   await t.test("the sales report's total is the sum of the day's orders", async t => {
-    const today = new Date().toISOString().slice(0, 10)
-    const tomorrow = new Date(Date.now() + 24 * 60 * 60 * 1000).toISOString().slice(0, 10)
-    const dateRange = `from=${today}&to=${tomorrow}`
+    // The range has room for any time zone, and for a midnight between the scenarios.
+    const getDate = (days: number) => new Date(Date.now() + days * 24 * 60 * 60 * 1000).toISOString().slice(0, 10)
+    const dateRange = `from=${getDate(-1)}&to=${getDate(2)}`
 
     const sales = await callApi<ProductSales[]>('GET', `/sales?${dateRange}`)
     const { data: orders = [] } = await callApi<OrderDetails[]>('GET', '/orders?limit=1000')

@@ -67,3 +67,20 @@ function createServer(t: Test, options: ShopOptions, topologyArgs: readonly stri
   const args = [...(options.args ?? []), ...topologyArgs]
   return new TestShop(t, { args, environment: { ...options.environment, ADMIN_TOKEN: ownerToken } })
 }
+
+/**
+ * Repeats `request` while it fails with `NO_QUORUM`. On a busy machine, a node can lose its links for a moment after
+ * another one has stopped or started.
+ */
+export async function withQuorum<T>(request: () => Promise<T>): Promise<T> {
+  const { result } = await waitFor('a quorum', async () => {
+    try {
+      return { result: await request() }
+    } catch (error) {
+      if (String(error).includes('NO_QUORUM')) return null
+      throw error
+    }
+  })
+
+  return result
+}
