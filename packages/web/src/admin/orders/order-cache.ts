@@ -102,17 +102,8 @@ async function refreshList(previous: readonly OrderWithBuyer[], fresh: readonly 
   cacheFetchedOrders(fresh)
 
   const freshNumbers = new Set(fresh.map(({ number }) => number))
-  await refetchOrders(previous.map(({ number }) => number).filter(number => !freshNumbers.has(number)))
-}
-
-/** Caches the orders all at once, because each change to the cache renders the lists again. */
-export async function refetchOrders(numbers: readonly number[]): Promise<void> {
-  const orders: OrderWithBuyer[] = []
-  try {
-    await requestConcurrently(numbers, async number => orders.push((await apiGet(`/orders/${number}`)).data))
-  } finally {
-    if (orders.length > 0) cacheFetchedOrders(orders)
-  }
+  const dropped = previous.filter(({ number }) => !freshNumbers.has(number))
+  await requestConcurrently(dropped, ({ number }) => loadOrder(number))
 }
 
 /** The result has another number if `number` is the original one of an order that was rebuilt after a restore. */

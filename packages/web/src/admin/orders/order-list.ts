@@ -1,14 +1,21 @@
 /** The state of the order list. Rows update in place, but join or leave it only when the user asks. */
 import type { OrderCounts, OrderWithBuyer } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { type ApiRequestError, apiGet, catchApiError, delay, startPolling } from '../../shared/api.ts'
+import {
+  type ApiRequestError,
+  apiGet,
+  catchApiError,
+  delay,
+  requestConcurrently,
+  startPolling,
+} from '../../shared/api.ts'
 import {
   cachedOrders,
   cacheFetchedOrders,
   listedOrderNumbers,
+  loadOrder,
   loadOrdersAwaitingRefund,
   maxPageSize,
-  refetchOrders,
   subscribeToOrders,
 } from './order-cache.ts'
 import { createQueryMatcher, fetchOrderPage, newestCursor, type OrderListFilter } from './order-query.ts'
@@ -126,7 +133,7 @@ async function refreshRows(): Promise<void> {
   // An order that no longer matches the query is still on screen, so it needs its new state too.
   const fetched = new Set(data.map(({ number }) => number))
   const dropped = listed.slice(0, maxPageSize - pageSize).filter(number => !fetched.has(number))
-  await refetchOrders(dropped)
+  await requestConcurrently(dropped, loadOrder)
 }
 
 function noteNewOrders(orders: readonly OrderWithBuyer[]): void {

@@ -2,11 +2,11 @@
 import type { OrderDetails } from '@bazaar/contract'
 import { isAwaitingPickup } from '@bazaar/contract/api/order-status'
 import { computed } from '@preact/signals'
-import { apiGetAll } from '../../shared/api.ts'
+import { apiGetAll, requestConcurrently } from '../../shared/api.ts'
 import { serverNow } from '../../shared/clock.ts'
 import { t } from '../../shared/i18n.ts'
 import { showToast } from '../ui/toast-state.ts'
-import { cachedOrders, cacheFetchedOrders, cacheOrders, maxPageSize, refetchOrders } from './order-cache.ts'
+import { cachedOrders, cacheFetchedOrders, cacheOrders, loadOrder, maxPageSize } from './order-cache.ts'
 import { sendOrderUpdate, updateOrderIfUnchanged } from './order-updates.ts'
 
 export const readyPickups = computed(() =>
@@ -20,7 +20,7 @@ export async function loadReadyPickups(): Promise<void> {
   // An order that someone else has handed over has to be reread, or it would stay listed here.
   const readyNumbers = new Set(orders.map(({ number }) => number))
   const stale = readyPickups.peek().filter(({ number }) => !readyNumbers.has(number))
-  await refetchOrders(stale.map(({ number }) => number))
+  await requestConcurrently(stale, ({ number }) => loadOrder(number))
 }
 
 /** Records the handover, and offers Undo. */
