@@ -1,19 +1,65 @@
 import './fixtures/browser-globals.ts'
 import { mock } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import t from 'tap'
-import { ordersToShip } from '../src/admin/orders/order-cache.ts'
+import t, { type Test } from 'tap'
+import { cachedOrders, cacheFetchedOrders, ordersToShip, subscribeToOrders } from '../src/admin/orders/order-cache.ts'
 import { syncOrders } from '../src/admin/orders/order-sync.ts'
 import { openAdmin } from './fixtures/admin.ts'
 
 mock.timers.enable({ apis: ['setTimeout'] })
-Object.assign(document, { hidden: false })
+Object.assign(document, { hidden: false, addEventListener() {}, removeEventListener() {} })
 
 async function passTime(ms: number) {
   for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 100) {
     await setImmediate()
     mock.timers.tick(100)
   }
+}
+
+const createOrder = (number: number, details: object = {}) =>
+  ({ number, state: 'placed', packed: false, lines: [{ name: 'MUG', quantity: 1, returned: 0 }], ...details }) as never
+
+/** Opens the admin with an empty cache. `orders` is what the shop returns for a range of order numbers. */
+function openShop(orders: { number: number }[] = []) {
+  const shop = { index: 1000, events: [] as object[], buyerPages: [] as number[], listLoads: 0, ranges: [] as string[] }
+  const stream = new TransformStream()
+
+  globalThis.fetch = async url => {
+    const { pathname, search, searchParams } = new URL(String(url), location.href)
+    const [after, limit] = [Number(searchParams.get('after')), Number(searchParams.get('limit'))]
+    if (pathname === '/north/events') return new Response(stream.readable)
+    if (pathname === '/north/events/orders') return Response.json({ data: shop.events.splice(0, limit), next: 1 })
+    if (pathname === '/north/page/changes') {
+      return Response.json({ data: { index: ++shop.index, history: 0, restores: 1, buyerPages: shop.buyerPages } })
+    }
+
+    if (searchParams.has('packed')) shop.listLoads++
+    if (pathname !== '/north/orders' || !searchParams.has('after')) return Response.json({ data: [], next: null })
+
+    shop.ranges.push(search)
+    return Response.json({ data: orders.filter(({ number }) => number > after).slice(0, limit), next: null })
+  }
+
+  cachedOrders.value = new Map()
+  openAdmin()
+  return { shop, stream }
+}
+
+/** Subscribes to the event stream, which announces the orders in one batch. Returns the ranges that are then read. */
+async function announceOrders(t: Test, numbers: number[], details: object = {}): Promise<string[]> {
+  const paid = { payment: { status: 'paid' } }
+  const { shop, stream } = openShop(numbers.map(number => createOrder(number, { ...paid, ...details })))
+  const intervals = t.capture(globalThis, 'setInterval')
+  t.teardown(subscribeToOrders(async () => {}))
+
+  const events = numbers.map(number => `event: order\ndata: ${JSON.stringify(createOrder(number, paid))}\n\n`)
+  await stream.writable.getWriter().write(Buffer.from(events.join('')))
+  await setImmediate()
+
+  const [flushEvents] = intervals()[0].args
+  flushEvents()
+  await passTime(7000)
+  return shop.ranges
 }
 
 t.test('in a rush, the whole list is loaded at most four times a minute', async t => {
@@ -37,6 +83,55 @@ t.test('in a rush, the whole list is loaded at most four times a minute', async 
 
   const reloads = listLoads - 1
   t.ok(reloads >= 2 && reloads <= 4, `${reloads} reloads`)
+})
+
+t.test('499 changed orders are applied from their events, and 500 load the list again instead', async t => {
+  const { shop } = openShop()
+  t.teardown(syncOrders())
+  await passTime(10_000)
+
+  const change = async (count: number) => {
+    shop.listLoads = 0
+    shop.events = Array.from({ length: count }, (_, index) => createOrder(index + 1))
+    await passTime(10_000)
+    return { cached: cachedOrders.value.size, listLoads: shop.listLoads }
+  }
+
+  t.strictSame(await change(499), { cached: 499, listLoads: 0 })
+  cachedOrders.value = new Map()
+  t.strictSame(await change(500), { cached: 0, listLoads: 1 })
+})
+
+t.test('buyers who are erased elsewhere leave the cache, on both sides of a page of 100 orders', async t => {
+  const numbers = [99, 100, 199, 200]
+  const { shop } = openShop(numbers.map(number => createOrder(number, { isErased: number < 200 || undefined })))
+  t.teardown(syncOrders())
+  await passTime(10_000)
+
+  cacheFetchedOrders(numbers.map(number => createOrder(number, { buyer: { name: 'Ana' } })))
+  shop.buyerPages = [0, 1]
+  await passTime(10_000)
+  t.strictSame(
+    numbers.map(number => cachedOrders.value.get(number)?.buyer?.name),
+    [undefined, undefined, undefined, 'Ana'],
+  )
+})
+
+t.test('the buyers of new orders are fetched for 200 order numbers at a time, the oldest first', async t => {
+  const ranges = await announceOrders(t, [201, 200, 1], { buyer: { name: 'Ana' } })
+
+  t.strictSame(ranges, ['?after=0&limit=200', '?after=200&limit=1'])
+  t.strictSame(
+    ordersToShip.value.map(({ buyer }) => buyer?.name),
+    ['Ana', 'Ana', 'Ana'],
+  )
+})
+
+t.test("a buyer who never arrives is asked for four times, and then it's the next orders' turn", async t => {
+  t.strictSame(await announceOrders(t, [1, 201]), [
+    ...Array(4).fill('?after=0&limit=1'),
+    ...Array(4).fill('?after=200&limit=1'),
+  ])
 })
 
 t.test('a restore reloads the page once, and a server that is still reading its log does not', async t => {
