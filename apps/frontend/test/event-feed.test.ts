@@ -64,13 +64,13 @@ t.test("an older release's cursor may have skipped events, so they are all read 
 })
 
 /** Creates a feed whose events are in `pages`, newest first. While `state.isDown`, no payment can be settled. */
-function setUpPagedFeed(pages: string[][]) {
+function setUpPagedFeed(pages: string[][], intentId?: string) {
   const records = new FakeRecords()
   const state = { isDown: false, pageReads: 0, settled: [] as string[] }
   async function* listEventPages() {
     for (const page of pages) {
       state.pageReads++
-      yield page.map(id => ({ id, intentId: id, createdAt: dayMs }))
+      yield page.map(id => ({ id, intentId: intentId ?? id, createdAt: dayMs }))
     }
   }
 
@@ -97,6 +97,17 @@ t.test('a poll reads pages of events until one has nothing new', async t => {
   state.pageReads = 0
   await feed.drain()
   t.strictSame([state.settled, state.pageReads], [['f', 'e', 'd'], 3])
+})
+
+t.test('20,000 handled events are remembered, and one that is forgotten is handled again', async t => {
+  for (const count of [20_000, 20_001]) {
+    // The events are all about one payment, so a poll settles it once if any of them is new.
+    const ids = Array.from({ length: count }, (_, index) => `evt_${index}`)
+    const { feed, state } = setUpPagedFeed([ids], 'pi_1')
+    await feed.drain()
+    await feed.drain()
+    t.strictSame(state.settled, count === 20_000 ? ['pi_1'] : ['pi_1', 'pi_1'])
+  }
 })
 
 t.test('up to 500 failed payments wait for a retry, more keep the cursor in place, and none is lost', async t => {

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { hashImageUrl } from '../src/apply/image-sources.ts'
 import { applyImport, type ImportRequest, type ImportTarget, listImageHosts } from '../src/apply/index.ts'
 import type { PlannedListing } from '../src/index.ts'
 
@@ -216,4 +217,14 @@ t.test('if a new image and ten kept ones are too many, the last kept one is drop
 
   await applyImport({ ...emptyPlan, listings: [planListing('a', 'front', 'broken')] }, target, options)
   t.strictSame(requests.at(-1).body.images, ['id of front', ...oldIds.slice(0, 9)])
+})
+
+t.test('a listing remembers the newest 250 URLs that its images came from', async t => {
+  const oldHashes = Array.from({ length: 250 }, (_, index) => `hash-${index}`)
+  const imageSources = Object.fromEntries(oldHashes.map(hash => [hash, 'id of front']))
+  const current = { version: 7, images: [{ id: 'id of front' }], variants: [], imageSources }
+  const { target, requests } = createTarget(({ method }) => (method === 'GET' ? { data: current } : undefined))
+
+  await applyImport({ ...emptyPlan, listings: [planListing('a', 'front')] }, target, options)
+  t.strictSame(Object.keys(requests.at(-1).body.imageSources), [...oldHashes.slice(1), hashImageUrl('front')])
 })

@@ -52,6 +52,16 @@ t.test('the payments CSV has a column for each order data field and adjustment',
   )
 })
 
+t.test('of 101 custom fields, the 100 most common get a column, even one that first appears last', async t => {
+  const fields = Array.from({ length: 101 }, (_, index) => `field ${100 + index}`)
+  const common = fields.filter(field => field !== 'field 150')
+  const sale = { at: '2026-12-20T10:00:00.000Z', lines: [], extras: [], amount: 9 }
+  const payments = [...fields, ...common].map((field, order) => ({ ...sale, order, data: { [field]: 'x' } }))
+
+  const [header = ''] = exportPaymentsCsv(payments, 'UTC').split('\r\n')
+  t.strictSame(header.match(/field \d+/g), common)
+})
+
 t.test('a refund row reverses shipping, and every row has the tax, titles and country', async t => {
   const lines = [{ name: 'LP', title: 'Night Trains', quantity: 1 }]
   const order = {
