@@ -181,7 +181,7 @@ t.test('an app reads environment variables only in config.ts or main.ts', async 
 
 t.test('in the order app, only main.ts and the tools choose an implementation of the replicated log', async t => {
   assertNoViolations(t, ({ path, workspace, imports }) => {
-    const isExempt = /\/src\/(?:main|tools\/[^/]+|(?:raft|postgres)-log\/[^/]+)\.ts$/.test(path)
+    const isExempt = /\/src\/(?:main|tools\/[^/]+|(?:raft|postgres)-log\/.+)\.ts$/.test(path)
     if (workspace !== 'apps/order' || isExempt) return []
     return imports.filter(name => /\/(?:raft|postgres)-log\//.test(name))
   })

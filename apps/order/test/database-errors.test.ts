@@ -1,5 +1,5 @@
 import t from 'tap'
-import { describeDatabaseError } from '../src/postgres-log/errors.ts'
+import { describeDatabaseError } from '../src/postgres-log/database/errors.ts'
 
 t.test('/ready names the cause of a failed connection, but no host', async t => {
   const causes = {

@@ -18,8 +18,8 @@ import { StockHistoryReader } from '../src/domain/queries/stock-history-reader.t
 import { entriesPerBlock } from '../src/domain/state/product-bloom-index.ts'
 import { estimateRecordBytes } from '../src/domain/state/record-table.ts'
 import { OrderReader } from '../src/order-reader.ts'
-import { statements } from '../src/postgres-log/statements.ts'
-import { SqlViewManager } from '../src/postgres-log/views.ts'
+import { SqlViewManager } from '../src/postgres-log/database/views.ts'
+import { statements } from '../src/postgres-log/sql/statements.ts'
 import { runToEnd } from './run-to-end.ts'
 import { createTestShop, testPrice } from './test-shop.ts'
 

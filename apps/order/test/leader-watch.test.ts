@@ -1,5 +1,5 @@
 import t from 'tap'
-import { LeaderWatch } from '../src/postgres-log/leader-watch.ts'
+import { LeaderWatch } from '../src/postgres-log/log/leader-watch.ts'
 
 const alive = {
   term: 4,

@@ -4,7 +4,7 @@ import { encodeLogEvent, encodeLogLine, LineCursor, type LogEvent } from '@bazaa
 import t from 'tap'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { Ledger } from '../src/domain/state/ledger.ts'
-import { addLostOrders, describeLostOrders } from '../src/postgres-log/lost-orders.ts'
+import { addLostOrders, describeLostOrders } from '../src/postgres-log/lost-entries/lost-orders.ts'
 
 const toLines = (events: LogEvent[]) => events.map((event, row) => encodeLogLine(row + 1, 1, encodeLogEvent(event)))
 

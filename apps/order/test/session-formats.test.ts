@@ -1,7 +1,7 @@
 import { newestFormat } from '@bazaar/client'
 import t from 'tap'
 import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
-import { formatLeaseMs, restartGraceMs, SessionFormats } from '../src/postgres-log/session-formats.ts'
+import { formatLeaseMs, restartGraceMs, SessionFormats } from '../src/postgres-log/log/session-formats.ts'
 
 t.test('a kept format counts as known only once no leader relies on an earlier announcement', async t => {
   const clock = new FakeClock()

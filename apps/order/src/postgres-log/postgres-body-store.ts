@@ -3,8 +3,8 @@ import { hashBody } from '@bazaar/data-directory'
 import type { Ledger } from '../domain/state/ledger.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { BodyStore } from '../records/body-store.ts'
-import type { LazySession } from './lazy-session.ts'
-import type { PreparedStatement } from './statements.ts'
+import type { LazySession } from './database/lazy-session.ts'
+import type { PreparedStatement } from './sql/statements.ts'
 
 /** The pause between rounds of erasing dead bodies. */
 const eraseIntervalMs = 250

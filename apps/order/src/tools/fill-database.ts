@@ -1,10 +1,10 @@
 import { LineCursor, LineSplitter, maxRecordBodyBytes } from '@bazaar/contract'
 import { decodeBodyLine, isBodyLine } from '@bazaar/data-directory'
 import { readDatabaseUrl } from '../config.ts'
+import { PostgresSession } from '../postgres-log/database/session.ts'
+import { ensureTables, SqlViewManager } from '../postgres-log/database/views.ts'
 import { bodyStatements } from '../postgres-log/postgres-body-store.ts'
-import { PostgresSession } from '../postgres-log/session.ts'
-import { statements } from '../postgres-log/statements.ts'
-import { ensureTables, SqlViewManager } from '../postgres-log/views.ts'
+import { statements } from '../postgres-log/sql/statements.ts'
 
 /**
  * `BAZAAR_DATABASE=postgres://… node fill-database.js` reads body lines and then log lines from standard input,

@@ -5,9 +5,9 @@ import t, { type Test } from 'tap'
 import { FakeClock } from '../../../../packages/contract/test/fake-clock.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { Forwarder } from '../../src/postgres-log/forwarder.ts'
-import { LazySession, type SessionPurpose } from '../../src/postgres-log/lazy-session.ts'
-import { createSchemaSql } from '../../src/postgres-log/schema.ts'
+import { LazySession, type SessionPurpose } from '../../src/postgres-log/database/lazy-session.ts'
+import { Forwarder } from '../../src/postgres-log/forwarding/forwarder.ts'
+import { createSchemaSql } from '../../src/postgres-log/sql/schema.ts'
 
 const skip = postgresSkipReason
 let server: ReplicatedPostgresServer

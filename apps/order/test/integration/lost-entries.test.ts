@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { encodeLogEvent, encodeLogLine } from '@bazaar/contract'
 import t from 'tap'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
-import { openLogCache } from '../../src/postgres-log/log-cache.ts'
-import { LostEntryTracker } from '../../src/postgres-log/lost-entries.ts'
-import type { PostgresSession } from '../../src/postgres-log/session.ts'
+import type { PostgresSession } from '../../src/postgres-log/database/session.ts'
+import { openLogCache } from '../../src/postgres-log/log/log-cache.ts'
+import { LostEntryTracker } from '../../src/postgres-log/lost-entries/lost-entries.ts'
 
 t.test('lost entries are saved intact while the cache is being read', async t => {
   const directory = createTempDirectory()

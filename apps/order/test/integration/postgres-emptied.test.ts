@@ -7,8 +7,8 @@ import { findPostgresBinDirectory } from '../../../../packages/lab/src/bench/com
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { LazySession } from '../../src/postgres-log/lazy-session.ts'
-import { openPostgresLog } from '../../src/postgres-log/open-postgres-log.ts'
+import { LazySession } from '../../src/postgres-log/database/lazy-session.ts'
+import { openPostgresLog } from '../../src/postgres-log/log/open-postgres-log.ts'
 
 const skip = postgresSkipReason
 let server: ReplicatedPostgresServer

@@ -4,12 +4,12 @@ import { hashBody } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { LazySession } from '../../src/postgres-log/lazy-session.ts'
+import { LazySession } from '../../src/postgres-log/database/lazy-session.ts'
+import { PostgresSession } from '../../src/postgres-log/database/session.ts'
+import { SqlViewManager } from '../../src/postgres-log/database/views.ts'
 import { bodyStatements, PostgresBodyStore } from '../../src/postgres-log/postgres-body-store.ts'
-import { createSchemaSql } from '../../src/postgres-log/schema.ts'
-import { PostgresSession } from '../../src/postgres-log/session.ts'
-import { buildFormatGuardStatement, formatApplicationName, statements } from '../../src/postgres-log/statements.ts'
-import { SqlViewManager } from '../../src/postgres-log/views.ts'
+import { createSchemaSql } from '../../src/postgres-log/sql/schema.ts'
+import { buildFormatGuardStatement, formatApplicationName, statements } from '../../src/postgres-log/sql/statements.ts'
 
 // The guards back each other up, so a whole shop still works if one is missing. Each test here reaches only one.
 

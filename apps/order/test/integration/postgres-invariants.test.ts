@@ -5,8 +5,8 @@ import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
-import { minBulkFetchLines } from '../../src/postgres-log/log-cache.ts'
-import { openPostgresLog } from '../../src/postgres-log/open-postgres-log.ts'
+import { minBulkFetchLines } from '../../src/postgres-log/log/log-cache.ts'
+import { openPostgresLog } from '../../src/postgres-log/log/open-postgres-log.ts'
 
 const payload = encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: '' })
 const breakInvariant = (): void => assert.fail('a broken invariant')

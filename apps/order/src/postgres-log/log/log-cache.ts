@@ -1,11 +1,12 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { newlineByte, sleep, systemClock } from '@bazaar/contract'
-import { openDiskFile, UnsyncedFile } from '../log/disk.ts'
-import { LogFile } from '../log/log-file.ts'
-import type { StateMachine } from '../log/replicated-log.ts'
+import { openDiskFile, UnsyncedFile } from '../../log/disk.ts'
+import { LogFile } from '../../log/log-file.ts'
+import type { StateMachine } from '../../log/replicated-log.ts'
+import type { PostgresSession } from '../database/session.ts'
+import { databaseHasEntry } from '../lost-entries/lost-entries.ts'
+import { buildCopySql, statements } from '../sql/statements.ts'
 import { readLeaderState } from './leader-state.ts'
-import type { PostgresSession } from './session.ts'
-import { buildCopySql, statements } from './statements.ts'
 
 /**
  * At startup, a replica downloads the log in bulk if it is more than this many lines behind. Otherwise polling catches
@@ -27,15 +28,6 @@ export async function openLogCache(path: string, stateMachine: StateMachine): Pr
   const cache = new LogFile(await openDiskFile(path, UnsyncedFile))
   await cache.recover(0, line => stateMachine.apply(line))
   return cache
-}
-
-/** Whether the database has the same entry at `index` as the cache. A failover or a restore can lose entries. */
-export async function databaseHasEntry(session: PostgresSession, cache: LogFile, index: number): Promise<boolean> {
-  if (index === 0) return true
-
-  const databaseLine = await session.queryValue(statements.selectLine, [index])
-  const cachedLine = cache.read(index, index).toString('latin1').trimEnd()
-  return cachedLine === databaseLine
 }
 
 /** Identifies the cache's last entry, without the cost of sending all of it. */

@@ -12,8 +12,8 @@ import {
   systemClock,
 } from '@bazaar/contract'
 import { pathExists } from '@bazaar/data-directory'
-import type { RecordStorage } from '../records/record-storage.ts'
-import type { RecordHost } from '../records/record-writer.ts'
+import type { RecordStorage } from '../../records/record-storage.ts'
+import type { RecordHost } from '../../records/record-writer.ts'
 import type { LostEntryTracker, SavedLoss } from './lost-entries.ts'
 import { addLostOrders, describeLostOrders, isBack, type LostOrders, markAsCleared } from './lost-orders.ts'
 

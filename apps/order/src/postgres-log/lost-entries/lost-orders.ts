@@ -1,8 +1,8 @@
 import { open } from 'node:fs/promises'
 import { decodeLogLine, isStoreOrder, type LostOrdersSummary, maxOrdersPerPage, toOrderRecord } from '@bazaar/contract'
 import { getOriginalNumber } from '@bazaar/contract/log/original-numbers'
-import { listOrders } from '../domain/queries/order-list.ts'
-import type { Ledger } from '../domain/state/ledger.ts'
+import { listOrders } from '../../domain/queries/order-list.ts'
+import type { Ledger } from '../../domain/state/ledger.ts'
 
 /** How many lost orders are watched for their return. Even with the longest keys, they fit a record's body. */
 const maxWatchedOrders = 2000

@@ -13,8 +13,8 @@ import {
 } from '@bazaar/contract'
 import type { Entry } from '@bazaar/raft'
 import { isDiskFull, PlannedRestart } from '@bazaar/service'
-import { syncDurationHistogram } from '../log/disk.ts'
-import { createLogEntry, type LogFile } from '../log/log-file.ts'
+import { syncDurationHistogram } from '../../log/disk.ts'
+import { createLogEntry, type LogFile } from '../../log/log-file.ts'
 import {
   type Leadership,
   type LogStatus,
@@ -22,20 +22,25 @@ import {
   maxDiskFullLeaderMs,
   type ReplicatedLog,
   type StateMachine,
-} from '../log/replicated-log.ts'
-import { describeDatabaseError, isDatabaseDiskFull, isUniqueViolation, standbyUnavailableError } from './errors.ts'
+} from '../../log/replicated-log.ts'
+import {
+  describeDatabaseError,
+  isDatabaseDiskFull,
+  isUniqueViolation,
+  standbyUnavailableError,
+} from '../database/errors.ts'
+import { readDatabaseLocation } from '../database/record-schema.ts'
+import type { PostgresSession } from '../database/session.ts'
+import { PostgresSessionManager } from '../database/session-manager.ts'
+import { endSession } from '../database/shop-presence.ts'
+import type { SqlViewManager } from '../database/views.ts'
+import { databaseHasEntry, type LostEntryTracker } from '../lost-entries/lost-entries.ts'
+import { forwardingLockOffset, statements } from '../sql/statements.ts'
 import { readLeaderState } from './leader-state.ts'
 import { LeaderWatch, leaderLeaseMs } from './leader-watch.ts'
-import { databaseHasEntry, getLastLineEnding } from './log-cache.ts'
-import type { LostEntryTracker } from './lost-entries.ts'
-import { readDatabaseLocation } from './record-schema.ts'
+import { getLastLineEnding } from './log-cache.ts'
 import { RestoreWatch } from './restore-watch.ts'
-import type { PostgresSession } from './session.ts'
 import type { SessionFormats } from './session-formats.ts'
-import { PostgresSessionManager } from './session-manager.ts'
-import { endSession } from './shop-presence.ts'
-import { forwardingLockOffset, statements } from './statements.ts'
-import type { SqlViewManager } from './views.ts'
 
 /** How often a replica polls the database for new log lines and for the current leader. */
 export const databasePollIntervalMs = 25

@@ -1,9 +1,9 @@
 import { systemClock } from '@bazaar/contract'
-import type { LogFile } from '../log/log-file.ts'
+import type { LogFile } from '../../log/log-file.ts'
+import type { PostgresSession } from '../database/session.ts'
+import { endSession } from '../database/shop-presence.ts'
+import { statements } from '../sql/statements.ts'
 import { getLastLineEnding } from './log-cache.ts'
-import type { PostgresSession } from './session.ts'
-import { endSession } from './shop-presence.ts'
-import { statements } from './statements.ts'
 
 /** How often a replica checks without a reason for suspicion. */
 const restoreCheckIntervalMs = 1000

@@ -9,11 +9,11 @@ import {
   nextPositionAfterDataLoss,
 } from '@bazaar/contract'
 import { readReplaceableJsonFile, syncDirectory, writeFileAtomic } from '@bazaar/data-directory'
-import type { LogFile } from '../log/log-file.ts'
-import type { StateMachine } from '../log/replicated-log.ts'
-import { databaseHasEntry } from './log-cache.ts'
-import type { PostgresSession } from './session.ts'
-import { checkShopPresence } from './shop-presence.ts'
+import type { LogFile } from '../../log/log-file.ts'
+import type { StateMachine } from '../../log/replicated-log.ts'
+import type { PostgresSession } from '../database/session.ts'
+import { checkShopPresence } from '../database/shop-presence.ts'
+import { statements } from '../sql/statements.ts'
 
 /**
  * If the database loses log entries, this file records the highest order number and event id issued before the loss.
@@ -118,6 +118,15 @@ export class LostEntryTracker {
 
     return { lastOrder, position }
   }
+}
+
+/** Whether the database has the same entry at `index` as the cache. A failover or a restore can lose entries. */
+export async function databaseHasEntry(session: PostgresSession, cache: LogFile, index: number): Promise<boolean> {
+  if (index === 0) return true
+
+  const databaseLine = await session.queryValue(statements.selectLine, [index])
+  const cachedLine = cache.read(index, index).toString('latin1').trimEnd()
+  return cachedLine === databaseLine
 }
 
 function readLossState(directory: string): Promise<LossState> {

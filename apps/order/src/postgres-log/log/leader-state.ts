@@ -1,6 +1,6 @@
-import type { PostgresSession } from './session.ts'
-import { endSession } from './shop-presence.ts'
-import { statements } from './statements.ts'
+import type { PostgresSession } from '../database/session.ts'
+import { endSession } from '../database/shop-presence.ts'
+import { statements } from '../sql/statements.ts'
 
 /** What the database knows about the current leader and the end of the log. */
 export interface LeaderState {

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { BazaarError, type Clock, CoalescedCall, rethrowUnexpected, sleep, toAsciiJson } from '@bazaar/contract'
-import type { LazySession } from './lazy-session.ts'
-import type { PostgresLog } from './postgres-log.ts'
-import { forwardTimeoutMs, requestStatements, senderIdLength } from './request-statements.ts'
+import type { LazySession } from '../database/lazy-session.ts'
+import type { PostgresLog } from '../log/postgres-log.ts'
+import { forwardTimeoutMs, requestStatements, senderIdLength } from '../sql/request-statements.ts'
 
 /** How often the leader checks that it still listens, and looks for the record writes of older releases. */
 const requestPollIntervalMs = 500

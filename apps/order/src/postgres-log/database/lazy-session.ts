@@ -1,9 +1,9 @@
 import { BazaarError } from '@bazaar/contract'
+import type { PreparedStatement } from '../sql/statements.ts'
 import { describeDatabaseError, isDatabaseDiskFull } from './errors.ts'
 import { ensureRecordTables } from './record-schema.ts'
 import { PostgresSession } from './session.ts'
 import { checkShopPresence } from './shop-presence.ts'
-import type { PreparedStatement } from './statements.ts'
 
 /** The SQLSTATEs of a missing privilege, and of a table that is missing because the user may not create it. */
 const permissionErrorCodes = ['42501', '42P01']

@@ -1,14 +1,14 @@
 import { logFormats, systemClock } from '@bazaar/contract'
-import { ensureRecordTables } from './record-schema.ts'
 import {
   createdAtIndexStatements,
   createSchemaSql,
   isCreatedAtIndexMissingSql,
   isSchemaIncompleteSql,
   viewNames,
-} from './schema.ts'
+} from '../sql/schema.ts'
+import { buildFormatGuardStatement, statements } from '../sql/statements.ts'
+import { ensureRecordTables } from './record-schema.ts'
 import type { PostgresSession } from './session.ts'
-import { buildFormatGuardStatement, statements } from './statements.ts'
 
 /**
  * How many log entries the cache table `bazaar_stock` may lag behind. Kept small, because a lag slows down stock

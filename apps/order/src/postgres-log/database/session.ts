@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import { getPostgresHost, splitPostgresUrl } from '@bazaar/contract'
 import pg from 'pg'
+import { type PreparedStatement, statements } from '../sql/statements.ts'
 import {
   connectionPoolerError,
   type DatabaseError,
@@ -8,7 +9,6 @@ import {
   readOnlyDatabaseError,
   standbyServerError,
 } from './errors.ts'
-import { type PreparedStatement, statements } from './statements.ts'
 
 /**
  * How long a server may be silent during each step of connecting. It's short, because a failover waits until each

@@ -1,7 +1,7 @@
 import { type CommandResult, systemClock as clock, createStandbyError, hasRemoteLeader } from '@bazaar/contract'
+import { LazySession } from '../database/lazy-session.ts'
+import { type PostgresLog, writeTimeoutMs } from '../log/postgres-log.ts'
 import { Forwarder } from './forwarder.ts'
-import { LazySession } from './lazy-session.ts'
-import { type PostgresLog, writeTimeoutMs } from './postgres-log.ts'
 
 /** A frontend sends one new batch at a time, but retries each failed batch by itself. */
 const maxForwardedBatches = 1024
