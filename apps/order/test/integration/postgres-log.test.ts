@@ -135,8 +135,8 @@ t.test(
 
     const index = await leader.log.propose([encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: '' })])
     const lines = leader.log.readLines(1, index).toString('latin1')
-    standIn.log.applyLinesFromLeader(standIn.log.appliedIndex, 'a line of another history\nand its next one\n')
-    for (let count = 0; count < 2; count++) standIn.log.applyLinesFromLeader(1, lines)
+    standIn.log.standIn.applyLinesFromLeader(standIn.log.appliedIndex, 'a line of another history\nand its next one\n')
+    for (let count = 0; count < 2; count++) standIn.log.standIn.applyLinesFromLeader(1, lines)
     await waitFor('the lines', () => standIn.log.appliedIndex === index || standIn.failures.length > 0)
     t.strictSame([standIn.applied, standIn.failures], [leader.applied.slice(0, index), []])
   },

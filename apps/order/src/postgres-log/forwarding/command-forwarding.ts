@@ -1,6 +1,7 @@
 import { type CommandResult, systemClock as clock, createStandbyError, hasRemoteLeader } from '@bazaar/contract'
 import { LazySession } from '../database/lazy-session.ts'
-import { type PostgresLog, writeTimeoutMs } from '../log/postgres-log.ts'
+import { writeTimeoutMs } from '../log/member.ts'
+import type { PostgresLog } from '../log/postgres-log.ts'
 import { Forwarder } from './forwarder.ts'
 
 /** A frontend sends one new batch at a time, but retries each failed batch by itself. */
@@ -48,14 +49,14 @@ export function openCommandForwarding(
     async execute(call, callerSignal, term) {
       const { leadership } = log
       if (!hasRemoteLeader(leadership) || term !== leadership.term) return executeLocally(call, callerSignal, term)
-      if (!log.canForwardCommands) throw createStandbyError()
+      if (!log.standIn.canForwardCommands) throw createStandbyError()
 
       const knownIndex = log.appliedIndex
       const { results, lines } = await forwarder.forward(Buffer.from(JSON.stringify({ call, term, knownIndex })))
 
       // Lookups wait for what their server's clients have seen, so it must have those lines even if it's cut off next.
-      if (lines === null) await log.catchUpTo(getLastIndex(results))
-      else log.applyLinesFromLeader(knownIndex, lines)
+      if (lines === null) await log.standIn.catchUpTo(getLastIndex(results))
+      else log.standIn.applyLinesFromLeader(knownIndex, lines)
       return results
     },
     start(onCall) {

@@ -1,0 +1,232 @@
+import { BazaarError, systemClock as clock, sleep } from '@bazaar/contract'
+import type { Entry } from '@bazaar/raft'
+import { syncDurationHistogram } from '../../log/disk.ts'
+import { createLogEntry } from '../../log/log-file.ts'
+import { maxDiskFullLeaderMs } from '../../log/replicated-log.ts'
+import { describeDatabaseError, isDatabaseDiskFull, isUniqueViolation } from '../database/errors.ts'
+import type { PostgresSession } from '../database/session.ts'
+import { statements } from '../sql/statements.ts'
+import { leaderLeaseMs } from './leader-watch.ts'
+import { databasePollIntervalMs, type Member, writeTimeoutMs } from './member.ts'
+
+/** The leader's heartbeat interval: it writes to the database at least this often, to show that it is alive. */
+export const leaderHeartbeatIntervalMs = 300
+
+/** How often the leader checks which log formats the other replicas read, and whether the database has lost entries. */
+const peerCheckIntervalMs = 500
+
+/** How often the leader checks whether the database's full disk has free space again. */
+const diskFullRetryMs = 500
+
+/** Node's timers may fire a little early, which would cost a second wakeup. */
+const timerSlackMs = 2
+
+/**
+ * Appends to the log. Its writes fail as soon as another replica has begun a later term. After a failed write, nobody
+ * knows whether the lines were committed, so the leader steps down, and reads the log in a new session.
+ */
+export class Leader {
+  readonly #member: Member
+  /** The queued heartbeat that will confirm this replica as leader. Concurrent `readBarrier` calls share it. */
+  #pendingBarrier: Promise<void> | null = null
+  /** When this replica sent its last successful write as the leader. */
+  #confirmedAtMs = Number.NEGATIVE_INFINITY
+  #lastPeerCheckAtMs = Number.NEGATIVE_INFINITY
+  /** Whether this session has asked the other replicas to take over. */
+  #isGivingWay = false
+
+  constructor(member: Member) {
+    this.#member = member
+  }
+
+  /** True only after a recent successful write: while this process was frozen, another replica may have taken over. */
+  get isConfirmed(): boolean {
+    return this.#member.leadership.isLeader && clock.now() - this.#confirmedAtMs < leaderLeaseMs
+  }
+
+  /** Appends the empty entry that starts a term, plus any entries that skip lost orders. Returns false to retry. */
+  async tryBeginTerm(session: PostgresSession, term: number): Promise<boolean> {
+    const member = this.#member
+    const payloads = [null, ...(await member.options.lostEntries.getRecoveryPayloads())]
+    const entries = payloads.map((payload, offset) => createLogEntry(member.appliedIndex + 1 + offset, term, payload))
+    const sentAtMs = clock.now()
+
+    try {
+      const count = await this.#append(session, term, entries)
+      if (count !== entries.length) return false
+    } catch (error) {
+      if (isUniqueViolation(error)) return false
+      if (!isDatabaseDiskFull(error)) throw error
+
+      // Stepping down wouldn't help with a full disk, so send a heartbeat and try again later.
+      await sendHeartbeat(session, term)
+      await sleep(clock, diskFullRetryMs, member.sessions.stopSignal)
+      return false
+    }
+
+    this.#confirmedAtMs = sentAtMs
+    member.applyOwnEntries(entries)
+
+    await this.#checkPeers(session)
+    if (session.isOpen) member.setLeadership({ isLeader: true, leader: member.options.name, term })
+    return true
+  }
+
+  async propose(payloads: readonly string[]): Promise<number> {
+    const member = this.#member
+    const session = this.#requireSession()
+    const { term } = member.leadership
+    const firstIndex = member.lastIndex + 1
+    member.lastIndex += payloads.length
+
+    const entries = payloads.map((payload, offset) => createLogEntry(firstIndex + offset, term, payload))
+    const count = await this.#write(session, () => this.#append(session, term, entries))
+    if (count !== entries.length) throw this.#stepDown(session)
+
+    try {
+      member.applyOwnEntries(entries)
+    } catch (error) {
+      // The entries are committed. A leader that went on without them would issue their order numbers again.
+      member.options.onFatalError(error as Error)
+      throw error
+    }
+
+    return firstIndex
+  }
+
+  /** Confirms with a heartbeat that this replica still leads. */
+  async readBarrier(): Promise<void> {
+    const session = this.#requireSession()
+    const { term } = this.#member.leadership
+
+    // Waiting one microtask lets calls made in the same turn share the heartbeat.
+    this.#pendingBarrier ??= Promise.resolve().then(async () => {
+      this.#pendingBarrier = null
+      const updatedRows = await this.#write(session, () => sendHeartbeat(session, term))
+      if (updatedRows !== 1) throw this.#stepDown(session)
+    })
+    await this.#pendingBarrier
+  }
+
+  async poll(session: PostgresSession): Promise<void> {
+    const member = this.#member
+    const { views, stateMachine } = member.options
+    await this.#checkPeers(session)
+    await views.installFormatGuard(session, stateMachine.end.format)
+
+    // A failed heartbeat ends the session by itself, so its error can be ignored here.
+    const isHeartbeatDue = clock.now() - this.#confirmedAtMs >= leaderHeartbeatIntervalMs
+    if (isHeartbeatDue) await this.readBarrier().catch(() => {})
+
+    await this.#probeDiskSpace(session)
+    await this.#giveWayWhileDiskFull(session)
+    const wasStockLagging = await views.updateStockTable(session, member.appliedIndex, true)
+
+    const heartbeatDueAtMs = this.#confirmedAtMs + leaderHeartbeatIntervalMs
+    const dueInMs = Math.min(heartbeatDueAtMs, this.#lastPeerCheckAtMs + peerCheckIntervalMs) - clock.now()
+    const pauseMs = Math.max(databasePollIntervalMs, wasStockLagging ? 0 : dueInMs + timerSlackMs)
+    await member.changes.waitUntil(() => !session.isOpen, member.sessions.stopSignal, pauseMs)
+  }
+
+  onDisconnect(): void {
+    this.#isGivingWay = false
+    this.#member.lastIndex = this.#member.appliedIndex
+  }
+
+  #requireSession(): PostgresSession {
+    const { session } = this.#member.sessions
+    if (!this.#member.leadership.isLeader || session === null) throw this.#member.createNotLeaderError()
+    return session
+  }
+
+  /** Ends the session, which makes this replica step down, and returns the error to throw. */
+  #stepDown(session: PostgresSession): BazaarError {
+    session.end(new Error('another replica has become the leader'))
+    return this.#member.createNotLeaderError()
+  }
+
+  /** On any error but a full disk the leader steps down, because the write's outcome is unknown. */
+  async #write(session: PostgresSession, send: () => Promise<number>): Promise<number> {
+    const sentAtMs = clock.now()
+    try {
+      const count = await send()
+      this.#confirmedAtMs = sentAtMs
+      return count
+    } catch (error) {
+      if (session.isOpen && isDatabaseDiskFull(error)) {
+        this.#member.lastIndex = this.#member.appliedIndex
+        throw new BazaarError('OVERLOADED', describeDatabaseError(error))
+      }
+
+      session.end(error as Error)
+      throw this.#member.createNotLeaderError()
+    }
+  }
+
+  /** Returns the number of entries stored, which is 0 if a later term has begun or the log has moved on. */
+  async #append(session: PostgresSession, term: number, entries: readonly Entry[]): Promise<number> {
+    // The database stores each line without its trailing newline.
+    const lines = entries.map(({ bytes, start, end }) => (bytes as Buffer).toString('latin1', start, end - 1))
+    const values = [entries[0]?.index, term, lines.join('\n')]
+    const sentAtMs = clock.now()
+    try {
+      return (await this.#trackDiskFull(() => session.query(statements.append, values, writeTimeoutMs))).count
+    } finally {
+      syncDurationHistogram.observe((clock.now() - sentAtMs) / 1000)
+    }
+  }
+
+  /** Runs the write `send`, and records whether it failed because the database's disk is full. */
+  async #trackDiskFull<Result>(send: () => Promise<Result>): Promise<Result> {
+    try {
+      const result = await send()
+      this.#member.databaseDiskFull = null
+      return result
+    } catch (error) {
+      if (isDatabaseDiskFull(error)) {
+        this.#member.databaseDiskFull = { message: describeDatabaseError(error), failedAtMs: clock.now() }
+      }
+      throw error
+    }
+  }
+
+  /** While the database's disk is full, periodically tries a test write to see whether space has been freed. */
+  async #probeDiskSpace(session: PostgresSession): Promise<void> {
+    const { databaseDiskFull } = this.#member
+    if (databaseDiskFull === null || clock.now() - databaseDiskFull.failedAtMs < diskFullRetryMs) return
+
+    await this.#trackDiskFull(() => session.query(statements.probeDiskSpace, [], writeTimeoutMs)).catch(error => {
+      if (!isDatabaseDiskFull(error)) throw error
+    })
+  }
+
+  /** The leader stays until another replica takes over, so that reads keep working if none of them can write. */
+  async #giveWayWhileDiskFull(session: PostgresSession): Promise<void> {
+    const { localDiskFullSinceMs, leadership } = this.#member
+    const shouldGiveWay = clock.now() - (localDiskFullSinceMs ?? clock.now()) >= maxDiskFullLeaderMs
+    if (shouldGiveWay === this.#isGivingWay) return
+
+    const statement = shouldGiveWay ? statements.tryLeaderLock : statements.releaseLeaderLock
+    if (await session.queryValue(statement, [-leadership.term])) this.#isGivingWay = shouldGiveWay
+  }
+
+  /** Periodically checks which log formats the other replicas can read, and whether any of them has found data loss. */
+  async #checkPeers(session: PostgresSession): Promise<void> {
+    if (clock.now() - this.#lastPeerCheckAtMs < peerCheckIntervalMs) return
+
+    const { formats, lostEntries } = this.#member.options
+    await formats.readAnnouncements(session)
+    this.#lastPeerCheckAtMs = clock.now()
+
+    // If the database has lost orders, their numbers must not be reused. Only a newly elected leader skips them, so
+    // end the session to force an election.
+    const recoveryPayloads = await lostEntries.getRecoveryPayloads()
+    if (recoveryPayloads.length > 0) session.end(new Error('another replica has reported lost entries'))
+  }
+}
+
+/** Returns the number of rows updated, which is 0 if a later term has begun. */
+async function sendHeartbeat(session: PostgresSession, term: number): Promise<number> {
+  const { count } = await session.query(statements.heartbeat, [term], writeTimeoutMs)
+  return count
+}

@@ -1,0 +1,150 @@
+import { BazaarError, systemClock as clock, createSerialQueue, LineCursor, Notifier } from '@bazaar/contract'
+import type { Entry } from '@bazaar/raft'
+import { isDiskFull } from '@bazaar/service'
+import type { LogFile } from '../../log/log-file.ts'
+import { type Leadership, maxBytesPerBatch, type StateMachine } from '../../log/replicated-log.ts'
+import type { PostgresSession } from '../database/session.ts'
+import type { PostgresSessionManager } from '../database/session-manager.ts'
+import { endSession } from '../database/shop-presence.ts'
+import type { SqlViewManager } from '../database/views.ts'
+import type { LostEntryTracker } from '../lost-entries/lost-entries.ts'
+import { statements } from '../sql/statements.ts'
+import { getLastLineEnding } from './log-cache.ts'
+import { RestoreWatch } from './restore-watch.ts'
+import type { SessionFormats } from './session-formats.ts'
+
+/** How often a replica polls the database for new log lines and for the current leader. */
+export const databasePollIntervalMs = 25
+
+/**
+ * The timeout for a leader's write. When it expires, the leader steps down, because another replica may soon take over.
+ */
+export const writeTimeoutMs = 1500
+
+/** A replica that is catching up fetches at most this many lines at a time, which bounds its memory use. */
+const maxLinesPerQuery = 8192
+
+/** How long one such fetch may take. If the database has died, an order that waits for it still has time to retry. */
+const readTimeoutMs = 4000
+
+export interface MemberOptions {
+  /** The replica's name, such as `order-1`. Replicas on other servers may have the same name. */
+  readonly name: string
+  /** Identifies this server and data directory. A replica with a dead leader's `hostId` takes over immediately. */
+  readonly hostId: string
+  readonly formats: SessionFormats
+  /** The local file that caches the database's log. The caller must already have replayed it into the shop's state. */
+  readonly cache: LogFile
+  readonly stateMachine: StateMachine
+  readonly lostEntries: LostEntryTracker
+  readonly views: SqlViewManager
+  /** Exits the process, which is then restarted. */
+  readonly onFatalError: (error: Error) => void
+}
+
+/** What a replica has in every role: its cache of the log, its database session, and the leader that it knows of. */
+export class Member {
+  readonly options: MemberOptions
+  readonly sessions: PostgresSessionManager
+  readonly restoreWatch: RestoreWatch
+  /** Keeps a follower's polls and barriers apart, because both append to the cache. */
+  readonly inTurn = createSerialQueue()
+  /** Is notified when the leadership changes. Those who wait for that and for more may notify it too. */
+  readonly changes = new Notifier(clock)
+  onCommitted: (lines: LineCursor) => void = () => {}
+  onLeadershipChange: (leadership: Leadership) => void = () => {}
+
+  leadership: Leadership = { isLeader: false, leader: null, term: 0 }
+  appliedIndex: number
+  /** The index of the last proposed entry, which may not be committed yet. */
+  lastIndex: number
+  lastAppliedAtMs = 0
+  localDiskFullSinceMs: number | null = null
+  /** Set while the database's disk is full. */
+  databaseDiskFull: { readonly message: string; readonly failedAtMs: number } | null = null
+
+  constructor(options: MemberOptions, sessions: PostgresSessionManager) {
+    this.options = options
+    this.sessions = sessions
+    this.restoreWatch = new RestoreWatch(options.cache, writeTimeoutMs)
+    this.appliedIndex = options.cache.lastIndex
+    this.lastIndex = options.cache.lastIndex
+  }
+
+  get isLocalDiskFull(): boolean {
+    return this.localDiskFullSinceMs !== null
+  }
+
+  setLeadership(leadership: Leadership): void {
+    const { isLeader, leader, term } = this.leadership
+    if (isLeader === leadership.isLeader && leader === leadership.leader && term === leadership.term) return
+
+    this.leadership = leadership
+    this.onLeadershipChange(leadership)
+    this.changes.notify()
+  }
+
+  createNotLeaderError(): BazaarError {
+    const { isLeader, leader } = this.leadership
+    return new BazaarError('NOT_LEADER', `${this.options.name} is not the leader`, isLeader ? null : leader)
+  }
+
+  async catchUp(session: PostgresSession, lastIndex: number): Promise<void> {
+    const { cache } = this.options
+    while (this.appliedIndex < lastIndex) {
+      const lineCount = Math.min(maxLinesPerQuery, lastIndex - this.appliedIndex)
+      const values = [this.appliedIndex, lineCount, maxBytesPerBatch, getLastLineEnding(cache)]
+      const { rows } = await session.query(statements.selectLines, values, readTimeoutMs)
+      const lines = Buffer.from(`${rows[0]?.[0] ?? ''}`, 'latin1')
+      if (lines.length === 0) {
+        // This session may still be on a primary that a standby has replaced, or the tables were restored.
+        throw endSession(session, new Error(`the database doesn't have entry ${this.appliedIndex + 1}`))
+      }
+
+      cache.appendLines(lines, () => {})
+      this.applyNewEntries()
+    }
+  }
+
+  /** Applies entries that this replica has committed as the leader. */
+  applyOwnEntries(entries: readonly Entry[]): void {
+    this.options.cache.append(entries)
+    this.applyNewEntries()
+  }
+
+  readLines(from: number, to: number): Buffer {
+    try {
+      return this.options.cache.read(from, to)
+    } catch (error) {
+      // The cache is corrupt, so exit. On restart, the replica reloads the bad lines from the database.
+      this.options.onFatalError(error as Error)
+      throw error
+    }
+  }
+
+  /** Writes new lines to the cache file. While the disk is full, they stay in memory and no orders are accepted. */
+  flushCache(): void {
+    try {
+      void this.options.cache.flush()
+      this.localDiskFullSinceMs = null
+    } catch (error) {
+      if (!isDiskFull(error)) throw error
+      this.localDiskFullSinceMs ??= clock.now()
+    }
+  }
+
+  /** Writes the new lines to the cache and passes them to `onCommitted`. */
+  applyNewEntries(): void {
+    const { cache } = this.options
+    this.flushCache()
+    this.lastAppliedAtMs = clock.now()
+    this.lastIndex = Math.max(this.lastIndex, cache.lastIndex)
+
+    while (this.appliedIndex < cache.lastIndex) {
+      const batchEnd = cache.getBatchEnd(this.appliedIndex + 1, cache.lastIndex)
+      const lines = this.readLines(this.appliedIndex + 1, batchEnd)
+      this.appliedIndex = batchEnd
+      this.onCommitted(new LineCursor(lines))
+    }
+  }
+}

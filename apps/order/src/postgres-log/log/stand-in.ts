@@ -1,0 +1,83 @@
+import { setImmediate } from 'node:timers/promises'
+import { CoalescedCall, hasRemoteLeader } from '@bazaar/contract'
+import type { PostgresSession } from '../database/session.ts'
+import { endSession } from '../database/shop-presence.ts'
+import { statements } from '../sql/statements.ts'
+import type { LeaderWatch } from './leader-watch.ts'
+import { getLastLineEnding } from './log-cache.ts'
+import { type Member, writeTimeoutMs } from './member.ts'
+
+/** A follower whose leader is on another server. It catches up on demand, so that it can respond in its place. */
+export class StandIn {
+  readonly #member: Member
+  readonly #leaderWatch: LeaderWatch
+  readonly #barrier = new CoalescedCall(() => this.#catchUp(session => this.#confirmLastIndex(session)))
+
+  constructor(member: Member, leaderWatch: LeaderWatch) {
+    this.#member = member
+    this.#leaderWatch = leaderWatch
+  }
+
+  /** False behind a leader of an older release. */
+  get canForwardCommands(): boolean {
+    return this.#leaderWatch.takesCommands(this.#member.leadership.term)
+  }
+
+  /** Applies every entry that was confirmed before the call. Concurrent calls share one query. */
+  readBarrier(): Promise<void> {
+    return this.#barrier.run()
+  }
+
+  /** Applies the log up to an entry that the leader has confirmed. */
+  async catchUpTo(index: number): Promise<void> {
+    if (this.#member.appliedIndex < index) await this.#catchUp(async () => index)
+  }
+
+  /**
+   * Applies confirmed lines that came with a response, once that response has gone out. It needs no session. This
+   * replica must already have the entry at `firstIndex`.
+   */
+  applyLinesFromLeader(firstIndex: number, lines: string): void {
+    const member = this.#member
+    member
+      .inTurn(async () => {
+        await setImmediate()
+        const { cache } = member.options
+        const [lastKnownLine, ...newLines] = lines.split('\n').slice(member.appliedIndex - firstIndex)
+        if (!lastKnownLine || member.sessions.stopSignal.aborted) return
+
+        // After a failover, the response may come from another primary than the log's, even with the same term.
+        if (!lastKnownLine.endsWith(getLastLineEnding(cache))) {
+          return member.sessions.session?.end(new Error(`the leader has another entry ${member.appliedIndex}`))
+        }
+
+        cache.appendLines(Buffer.from(newLines.join('\n'), 'latin1'), () => {})
+        member.applyNewEntries()
+      })
+      .catch(member.options.onFatalError)
+  }
+
+  #catchUp(findIndex: (session: PostgresSession) => Promise<number>): Promise<void> {
+    const member = this.#member
+    return member.inTurn(async () => {
+      const { session } = member.sessions
+      if (session === null || !hasRemoteLeader(member.leadership)) throw member.createNotLeaderError()
+
+      try {
+        await member.catchUp(session, await findIndex(session))
+      } catch (error) {
+        if (session.isOpen) member.options.onFatalError(error as Error)
+        throw member.createNotLeaderError()
+      }
+    })
+  }
+
+  async #confirmLastIndex(session: PostgresSession): Promise<number> {
+    const { appliedIndex } = this.#member
+    const { rows } = await session.query(statements.confirmLastIndex, [], writeTimeoutMs)
+    const lastIndex = Number(rows[0]?.[0] ?? 0)
+    if (lastIndex < appliedIndex)
+      throw endSession(session, new Error(`the database doesn't have entry ${appliedIndex}`))
+    return lastIndex
+  }
+}
