@@ -7,6 +7,7 @@ import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/s
 import { waitFor } from '../../../../test/support/wait.ts'
 import { LazySession, type SessionPurpose } from '../../src/postgres-log/database/lazy-session.ts'
 import { Forwarder } from '../../src/postgres-log/forwarding/forwarder.ts'
+import { commandRequests, recordRequests } from '../../src/postgres-log/sql/request-statements.ts'
 import { createSchemaSql } from '../../src/postgres-log/sql/schema.ts'
 
 const skip = postgresSkipReason
@@ -32,7 +33,8 @@ async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose
     changes: new Notifier(clock),
   }
   const session = new LazySession(server.url, purpose)
-  const forwarder = new Forwarder({ session, log, maxPending: 4, execute, clock })
+  const kind = purpose === 'commands' ? commandRequests : recordRequests
+  const forwarder = new Forwarder({ kind, session, log, maxPending: 4, execute, clock })
   t.teardown(() => {
     forwarder.stop()
     server.sql('DELETE FROM bazaar_requests')

@@ -2,6 +2,7 @@ import { type CommandResult, systemClock as clock, createStandbyError, hasRemote
 import { LazySession } from '../database/lazy-session.ts'
 import { writeTimeoutMs } from '../log/member.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
+import { commandRequests } from '../sql/request-statements.ts'
 import { Forwarder } from './forwarder.ts'
 
 /** A frontend sends one new batch at a time, but retries each failed batch by itself. */
@@ -30,6 +31,7 @@ export function openCommandForwarding(
 ): CommandForwarding {
   let noteCall = (): void => {}
   const forwarder = new Forwarder<ForwardedResults>({
+    kind: commandRequests,
     // Commands have a session of their own, so that they don't wait behind an image.
     session: new LazySession(databaseUrl, 'commands', writeTimeoutMs),
     log,

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { BazaarError, type Clock, CoalescedCall, rethrowUnexpected, sleep, toAsciiJson } from '@bazaar/contract'
 import type { LazySession } from '../database/lazy-session.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
-import { forwardTimeoutMs, requestStatements, senderIdLength } from '../sql/request-statements.ts'
+import { forwardTimeoutMs, type RequestKind, requestStatements, senderIdLength } from '../sql/request-statements.ts'
 
 /** How often the leader checks that it still listens, and looks for the record writes of older releases. */
 const requestPollIntervalMs = 500
@@ -13,6 +13,7 @@ const responsePollIntervalMs = 100
 const requestIdPattern = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
 
 export interface ForwarderDeps<Response> {
+  readonly kind: RequestKind
   readonly session: LazySession
   readonly log: Pick<PostgresLog, 'leadership' | 'changes'>
   /** How many calls a sender may have waiting. The leader runs half as many, to leave room for its own server. */
@@ -82,10 +83,6 @@ export class Forwarder<Response extends object> {
     this.#deps.session.close()
   }
 
-  get #carriesCommands(): boolean {
-    return this.#deps.session.purpose === 'commands'
-  }
-
   get #isServing(): boolean {
     return this.#deps.log.leadership.isLeader && !this.#stopping.signal.aborted
   }
@@ -97,15 +94,14 @@ export class Forwarder<Response extends object> {
 
   /** Gives up when the leadership changes, because the old leader may have taken the request. */
   async #exchange(id: string, request: Buffer): Promise<string> {
-    const { session, log, clock } = this.#deps
+    const { kind, session, log, clock } = this.#deps
     const { signal } = this.#stopping
     const { leadership } = log
     const deadline = clock.now() + forwardTimeoutMs
 
     const ownChannel = `bazaar_${this.#senderId}`
     if (!session.channels.has(ownChannel)) await session.listen(ownChannel)
-    const send = this.#carriesCommands ? requestStatements.sendCommands : requestStatements.sendRecordWrite
-    const sent = await session.query(send, [id, request, this.#leaderChannel])
+    const sent = await session.query(kind.send, [id, request, this.#leaderChannel])
     if (sent.length === 0) throw createBusyError()
 
     const isOver = () => this.#pending.get(id) !== null || log.leadership !== leadership || signal.aborted
@@ -143,24 +139,24 @@ export class Forwarder<Response extends object> {
   }
 
   async #pollRequests(): Promise<void> {
-    const { session } = this.#deps
+    const { kind, session } = this.#deps
     if (!this.#isServing) return
 
     // Repeating this reveals a connection that has died silently.
     await session.listen(this.#leaderChannel)
-    if (this.#carriesCommands) return
+    if (kind.list === undefined) return
 
-    for (const [id] of await session.query(requestStatements.listRecordWrites)) void this.#serve(id as string)
+    for (const [id] of await session.query(kind.list)) void this.#serve(id as string)
   }
 
   /** A request that finds no room stays in the table until the next poll. */
   async #serve(id: string): Promise<void> {
-    const { session, execute, maxPending } = this.#deps
+    const { kind, session, execute, maxPending } = this.#deps
     if (!this.#isServing || this.#servedIds.has(id) || this.#servedIds.size >= maxPending / 2) return
 
     this.#servedIds.add(id)
     try {
-      const [row] = await session.query(requestStatements.take, [id, this.#carriesCommands])
+      const [row] = await session.query(kind.take, [id])
       if (row === undefined) return
 
       const response = await execute(row[0] as Buffer).catch(error => toForwardedError(error).toBody())

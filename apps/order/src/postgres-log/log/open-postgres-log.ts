@@ -18,7 +18,7 @@ import { PostgresLog } from './postgres-log.ts'
 import { SessionFormats } from './session-formats.ts'
 
 /** Opens a log that is stored in a database, which replicas on any number of servers can share. */
-export function openPostgresLog(options: ReplicatedLogOptions): LogOpener {
+export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<PostgresLog> {
   const { name, replicaCount, dataDirectory, databaseUrl, info, warn, onFatalError } = options
   const members = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
   const getDirectory = (member: string): string => join(dataDirectory, member)

@@ -13,42 +13,14 @@ const maxStoredRecordWrites = 64
 export const senderIdLength = 8
 
 /**
- * The statements for `bazaar_requests`.
- * - Commands are stored with `is_taken`, because an older leader takes every other row for a record write. They're
- *   only ever found by ID, so dead rows don't slow them down.
+ * The statements for `bazaar_requests` that all kinds of requests share.
  * - Any database user may listen and notify, so a notification carries only an ID.
  * - The table is unlogged, so nothing here holds NOTIFY's global lock while waiting for a disk or a standby.
  */
 export const requestStatements = {
-  sendCommands: {
-    name: 'send commands',
-    text: 'INSERT INTO bazaar_requests (id, request, is_taken) VALUES ($1, $2, true) RETURNING pg_notify($3, id::text)',
-  },
-
-  sendRecordWrite: {
-    name: 'send record write',
-    text: `INSERT INTO bazaar_requests (id, request) SELECT $1::uuid, $2::bytea
-WHERE (SELECT count(*) FROM bazaar_requests WHERE NOT is_taken) < ${maxStoredRecordWrites}
-RETURNING pg_notify($3, id::text)`,
-  },
-
   notifyAgain: {
     name: 'notify again',
     text: 'SELECT pg_notify($2, id::text) FROM bazaar_requests WHERE id = ANY($1) AND response IS NULL',
-  },
-
-  /** Older releases send no notifications. This also deletes the abandoned rows of both kinds. */
-  listRecordWrites: {
-    name: 'list requests',
-    text: `WITH abandoned AS (DELETE FROM bazaar_requests WHERE created_at < now() - interval '${maxRequestAgeMs} ms')
-SELECT id FROM bazaar_requests WHERE NOT is_taken AND created_at > now() - interval '${forwardTimeoutMs} ms'
-ORDER BY created_at`,
-  },
-
-  take: {
-    name: 'take request',
-    text: `DELETE FROM bazaar_requests WHERE id = $1 AND is_taken = $2 AND response IS NULL
-AND created_at > now() - interval '${forwardTimeoutMs} ms' RETURNING request`,
   },
 
   respond: {
@@ -62,3 +34,52 @@ RETURNING pg_notify('bazaar_' || left(id::text, ${senderIdLength}), id::text)`,
     text: 'DELETE FROM bazaar_requests WHERE id = ANY($1) AND response IS NOT NULL RETURNING id, response',
   },
 } satisfies Record<string, PreparedStatement>
+
+/** The statements in which the kinds of requests differ. */
+export interface RequestKind {
+  /** Stores request `$2` with ID `$1`, and notifies channel `$3`. Returns no row if too many are waiting. */
+  readonly send: PreparedStatement
+  /** Returns the request with ID `$1`, at most once, and only while its sender waits. */
+  readonly take: PreparedStatement
+  /** Lists the IDs of requests that may have come without a notification. */
+  readonly list?: PreparedStatement
+}
+
+const isRecent = `created_at > now() - interval '${forwardTimeoutMs} ms'`
+
+/**
+ * Commands are stored with `is_taken`, because an older leader takes every other row for a record write. They're only
+ * ever found by ID, so dead rows don't slow them down.
+ */
+export const commandRequests: RequestKind = {
+  send: {
+    name: 'send commands',
+    text: 'INSERT INTO bazaar_requests (id, request, is_taken) VALUES ($1, $2, true) RETURNING pg_notify($3, id::text)',
+  },
+
+  take: {
+    name: 'take commands',
+    text: `DELETE FROM bazaar_requests WHERE id = $1 AND is_taken AND response IS NULL AND ${isRecent} RETURNING request`,
+  },
+}
+
+export const recordRequests: RequestKind = {
+  send: {
+    name: 'send record write',
+    text: `INSERT INTO bazaar_requests (id, request) SELECT $1::uuid, $2::bytea
+WHERE (SELECT count(*) FROM bazaar_requests WHERE NOT is_taken) < ${maxStoredRecordWrites}
+RETURNING pg_notify($3, id::text)`,
+  },
+
+  take: {
+    name: 'take record write',
+    text: `DELETE FROM bazaar_requests WHERE id = $1 AND NOT is_taken AND ${isRecent} RETURNING request`,
+  },
+
+  /** Older releases send no notifications. This also deletes the abandoned rows of both kinds. */
+  list: {
+    name: 'list requests',
+    text: `WITH abandoned AS (DELETE FROM bazaar_requests WHERE created_at < now() - interval '${maxRequestAgeMs} ms')
+SELECT id FROM bazaar_requests WHERE NOT is_taken AND ${isRecent} ORDER BY created_at`,
+  },
+}
