@@ -114,33 +114,31 @@ t.test(
   },
 )
 
-t.test(
-  "a stand-in applies the leader's lines once each, even without its database",
-  { skip: postgresSkipReason },
-  async t => {
-    const server = await ReplicatedPostgresServer.create()
-    server.sql('CREATE ROLE other SUPERUSER LOGIN')
-    const leader = await startMember(server.url, createTempDirectory(), 1)
-    await waitFor('a leader', () => leader.log.leadership.isLeader)
-    const standIn = await startMember(server.url.replace('bazaar@', 'other@'), createTempDirectory(), 1)
-    t.teardown(async () => {
-      for (const { log } of [leader, standIn]) await log.stop()
-      server.destroy()
-    })
+t.test('a stand-in returns results only once it has their entries', { skip: postgresSkipReason }, async t => {
+  const server = await ReplicatedPostgresServer.create()
+  const leader = await startMember(server.url, createTempDirectory(), 1)
+  await waitFor('a leader', () => leader.log.leadership.isLeader)
+  const standIn = await startMember(server.url, createTempDirectory(), 1)
+  await waitFor('the stand-in', () => standIn.log.leadership.leader !== null)
 
-    await waitFor('the stand-in', () => standIn.log.leadership.leader !== null)
-    server.sql('ALTER ROLE other NOLOGIN')
-    server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'other'")
-    await waitFor('the cut', () => standIn.log.leadership.leader === null && leader.log.leadership.isLeader)
+  // This is more than one query reads, so not even a lucky poll has it all by the time of the response.
+  const createPayload = (key: number) => encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: `${key}` })
+  const execute = async () => {
+    await leader.log.propose(Array.from({ length: 20_000 }, (_, key) => createPayload(key)))
+    return [{ index: leader.log.appliedIndex }]
+  }
+  const forwardings = [leader, standIn].map(({ log }) => openCommandForwarding(server.url, log as PostgresLog, execute))
+  t.teardown(async () => {
+    for (const forwarding of forwardings) forwarding.stop()
+    for (const { log } of [leader, standIn]) await log.stop()
+    server.destroy()
+  })
 
-    const index = await leader.log.propose([encodeLogEvent({ type: 'stock', name: 'Tux', quantity: 1, key: '' })])
-    const lines = leader.log.readLines(1, index).toString('latin1')
-    standIn.log.standIn.applyLinesFromLeader(standIn.log.appliedIndex, 'a line of another history\nand its next one\n')
-    for (let count = 0; count < 2; count++) standIn.log.standIn.applyLinesFromLeader(1, lines)
-    await waitFor('the lines', () => standIn.log.appliedIndex === index || standIn.failures.length > 0)
-    t.strictSame([standIn.applied, standIn.failures], [leader.applied.slice(0, index), []])
-  },
-)
+  forwardings[0].start(() => {})
+  const forward = () => forwardings[1].execute([], undefined, standIn.log.leadership.term).catch(() => null)
+  const [{ index }] = await waitFor('a response', forward)
+  t.equal(standIn.log.appliedIndex, index)
+})
 
 t.test("a stand-in doesn't mix the logs of two primaries with the same term", { skip: postgresSkipReason }, async t => {
   const server = await ReplicatedPostgresServer.create()

@@ -12,8 +12,8 @@ type CommandExecutor = (call: unknown, callerSignal?: AbortSignal, term?: number
 
 interface ForwardedResults {
   readonly results: CommandResult[]
-  /** The log from the sender's last line up to these results, which saves it a round trip. Null if that's too long. */
-  readonly lines: string | null
+  /** A stand-in of version 1.3 crashes without this member. */
+  readonly lines: null
 }
 
 export interface CommandForwarding {
@@ -39,11 +39,8 @@ export function openCommandForwarding(
     clock,
     async execute(request) {
       noteCall()
-      const { call, term, knownIndex } = JSON.parse(request.toString())
-      const results = await executeLocally(call, undefined, term)
-      const lastIndex = getLastIndex(results)
-      const hasLines = 0 < knownIndex && knownIndex < lastIndex && log.getBatchEnd(knownIndex, lastIndex) === lastIndex
-      return { results, lines: hasLines ? log.readLines(knownIndex, lastIndex).toString('latin1') : null }
+      const { call, term } = JSON.parse(request.toString())
+      return { results: await executeLocally(call, undefined, term), lines: null }
     },
   })
 
@@ -53,12 +50,10 @@ export function openCommandForwarding(
       if (!hasRemoteLeader(leadership) || term !== leadership.term) return executeLocally(call, callerSignal, term)
       if (!log.standIn.canForwardCommands) throw createStandbyError()
 
-      const knownIndex = log.appliedIndex
-      const { results, lines } = await forwarder.forward(Buffer.from(JSON.stringify({ call, term, knownIndex })))
+      const { results } = await forwarder.forward(Buffer.from(JSON.stringify({ call, term })))
 
       // Lookups wait for what their server's clients have seen, so it must have those lines even if it's cut off next.
-      if (lines === null) await log.standIn.catchUpTo(getLastIndex(results))
-      else log.standIn.applyLinesFromLeader(knownIndex, lines)
+      await log.standIn.catchUpTo(getLastIndex(results))
       return results
     },
     start(onCall) {

@@ -102,14 +102,14 @@ export class Member {
       }
 
       cache.appendLines(lines, () => {})
-      this.applyNewEntries()
+      this.#applyNewEntries()
     }
   }
 
   /** Applies entries that this replica has committed as the leader. */
   applyOwnEntries(entries: readonly Entry[]): void {
     this.options.cache.append(entries)
-    this.applyNewEntries()
+    this.#applyNewEntries()
   }
 
   readLines(from: number, to: number): Buffer {
@@ -134,7 +134,7 @@ export class Member {
   }
 
   /** Writes the new lines to the cache and passes them to `onCommitted`. */
-  applyNewEntries(): void {
+  #applyNewEntries(): void {
     const { cache } = this.options
     this.flushCache()
     this.lastAppliedAtMs = clock.now()

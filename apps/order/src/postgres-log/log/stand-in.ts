@@ -1,10 +1,8 @@
-import { setImmediate } from 'node:timers/promises'
 import { CoalescedCall, hasRemoteLeader } from '@bazaar/contract'
 import type { PostgresSession } from '../database/session.ts'
 import { endSession } from '../database/shop-presence.ts'
 import { statements } from '../sql/statements.ts'
 import type { LeaderWatch } from './leader-watch.ts'
-import { getLastLineEnding } from './log-cache.ts'
 import { type Member, writeTimeoutMs } from './member.ts'
 
 /** A follower whose leader is on another server. It catches up on demand, so that it can respond in its place. */
@@ -31,30 +29,6 @@ export class StandIn {
   /** Applies the log up to an entry that the leader has confirmed. */
   async catchUpTo(index: number): Promise<void> {
     if (this.#member.appliedIndex < index) await this.#catchUp(async () => index)
-  }
-
-  /**
-   * Applies confirmed lines that came with a response, once that response has gone out. It needs no session. This
-   * replica must already have the entry at `firstIndex`.
-   */
-  applyLinesFromLeader(firstIndex: number, lines: string): void {
-    const member = this.#member
-    member
-      .inTurn(async () => {
-        await setImmediate()
-        const { cache } = member.options
-        const [lastKnownLine, ...newLines] = lines.split('\n').slice(member.appliedIndex - firstIndex)
-        if (!lastKnownLine || member.sessions.stopSignal.aborted) return
-
-        // After a failover, the response may come from another primary than the log's, even with the same term.
-        if (!lastKnownLine.endsWith(getLastLineEnding(cache))) {
-          return member.sessions.session?.end(new Error(`the leader has another entry ${member.appliedIndex}`))
-        }
-
-        cache.appendLines(Buffer.from(newLines.join('\n'), 'latin1'), () => {})
-        member.applyNewEntries()
-      })
-      .catch(member.options.onFatalError)
   }
 
   #catchUp(findIndex: (session: PostgresSession) => Promise<number>): Promise<void> {
