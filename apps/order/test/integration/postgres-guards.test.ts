@@ -79,7 +79,7 @@ t.test('of two concurrent appends at one index, the second is rejected', { skip 
 t.test("only one session has a term's lock, until it is evicted", { skip }, async t => {
   const { session, connect } = await setUp(t)
   const other = await connect()
-  const isLeaderGone = async () => (await other.query(statements.selectLeader)).rows[0]?.[5] === true
+  const isLeaderGone = async () => (await other.query(statements.selectLeader, [0, ''])).rows[0]?.[5] === true
   t.equal(await session.queryValue(statements.tryLeaderLock, [1]), true)
   t.equal(await other.queryValue(statements.tryLeaderLock, [1]), false)
   t.equal((await other.query(statements.evictLeader, [2])).count, 0)

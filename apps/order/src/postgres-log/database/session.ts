@@ -269,7 +269,7 @@ async function pickNewestSession(sessions: readonly PostgresSession[]): Promise<
   }
 }
 
-async function readLastEntryId(session: PostgresSession): Promise<{ term: number; index: number }> {
+export async function readLastEntryId(session: PostgresSession): Promise<{ term: number; index: number }> {
   try {
     const { rows } = await session.query(statements.selectLastEntry)
     const [term, index] = rows[0] ?? []

@@ -4,7 +4,6 @@ import type { PostgresSession } from '../database/session.ts'
 import { endSession } from '../database/shop-presence.ts'
 import { forwardingLockOffset, statements } from '../sql/statements.ts'
 import type { Leader } from './leader.ts'
-import { readLeaderState } from './leader-state.ts'
 import type { LeaderWatch } from './leader-watch.ts'
 import { type Member, writeTimeoutMs } from './member.ts'
 
@@ -20,7 +19,6 @@ export async function tryTakeOver(candidate: Candidate, session: PostgresSession
   const { member, leader, leaderWatch } = candidate
   const { name, hostId, formats } = member.options
   const term = currentTerm + 1
-  await member.restoreWatch.check(session)
 
   const hasLock = await session.queryValue(statements.tryLeaderLock, [term])
   if (!hasLock) {
@@ -43,11 +41,10 @@ export async function tryTakeOver(candidate: Candidate, session: PostgresSession
   // Retry until this term's first entry is stored. That entry takes the index that the old leader would write next,
   // so a late write by the old leader fails.
   while (true) {
-    const latest = await readLeaderState(session)
+    const latest = await member.readLeaderState(session)
     if (latest.term !== term) return
 
     await member.catchUp(session, latest.lastIndex)
     if (await leader.tryBeginTerm(session, term)) return
-    await member.restoreWatch.check(session)
   }
 }

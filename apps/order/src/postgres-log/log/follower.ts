@@ -1,7 +1,6 @@
 import { systemClock as clock, remoteLeaderName, sleep } from '@bazaar/contract'
 import type { PostgresSession } from '../database/session.ts'
 import { type Candidate, tryTakeOver } from './candidate.ts'
-import { readLeaderState } from './leader-state.ts'
 import { databasePollIntervalMs, writeTimeoutMs } from './member.ts'
 
 /** After this long without a new log line, a follower's polling slows down to `idlePollIntervalMs`. */
@@ -34,7 +33,7 @@ export class Follower {
     const askedAtMs = clock.now()
 
     // A stand-in's orders wait for this session, so it must notice a dead database as soon as the leader does.
-    const leader = await readLeaderState(session, writeTimeoutMs)
+    const leader = await member.readLeaderState(session, writeTimeoutMs)
     const { term, lastIndex, isDisconnected } = leader
     await member.catchUp(session, lastIndex)
 

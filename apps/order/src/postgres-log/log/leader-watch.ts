@@ -1,7 +1,21 @@
-import type { LeaderState } from './leader-state.ts'
-
 /** How long a leader may write nothing before another replica takes over. */
 export const leaderLeaseMs = 2000
+
+/** What the database knows about the current leader and the end of the log. */
+export interface LeaderState {
+  readonly term: number
+  readonly name: string
+  /** Identifies the leader's server and data directory. Empty if there has never been a leader. */
+  readonly hostId: string
+  readonly heartbeatCount: number
+  readonly lastIndex: number
+  /** True if the leader's lock is free, which means that its database session has ended. */
+  readonly isDisconnected: boolean
+  /** True if the leader's disk is full, so that a replica that can write should take over. */
+  readonly isGivingWay: boolean
+  /** False if the leader runs an older release, or is disconnected. */
+  readonly takesForwardedCommands: boolean
+}
 
 /** What a follower has seen of the leader, and whether it should take over. */
 export class LeaderWatch {

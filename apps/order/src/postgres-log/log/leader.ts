@@ -210,11 +210,12 @@ export class Leader {
     if (await session.queryValue(statement, [-leadership.term])) this.#isGivingWay = shouldGiveWay
   }
 
-  /** Periodically checks which log formats the other replicas can read, and whether any of them has found data loss. */
+  /** Periodically checks which log formats the other replicas can read, and whether the database has lost entries. */
   async #checkPeers(session: PostgresSession): Promise<void> {
     if (clock.now() - this.#lastPeerCheckAtMs < peerCheckIntervalMs) return
 
     const { formats, lostEntries } = this.#member.options
+    await this.#member.readLeaderState(session, writeTimeoutMs)
     await formats.readAnnouncements(session)
     this.#lastPeerCheckAtMs = clock.now()
 

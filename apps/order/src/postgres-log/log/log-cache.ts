@@ -3,10 +3,9 @@ import { newlineByte, sleep, systemClock } from '@bazaar/contract'
 import { openDiskFile, UnsyncedFile } from '../../log/disk.ts'
 import { LogFile } from '../../log/log-file.ts'
 import type { StateMachine } from '../../log/replicated-log.ts'
-import type { PostgresSession } from '../database/session.ts'
+import { type PostgresSession, readLastEntryId } from '../database/session.ts'
 import { databaseHasEntry } from '../lost-entries/lost-entries.ts'
 import { buildCopySql, statements } from '../sql/statements.ts'
-import { readLeaderState } from './leader-state.ts'
 
 /**
  * At startup, a replica downloads the log in bulk if it is more than this many lines behind. Otherwise polling catches
@@ -52,7 +51,7 @@ export async function fetchMissingEntries(
 ): Promise<void> {
   if (!(await databaseHasEntry(session, cache, cache.lastIndex))) return
 
-  const { lastIndex } = await readLeaderState(session)
+  const { index: lastIndex } = await readLastEntryId(session)
   const readBuffer = Buffer.allocUnsafeSlow(peerReadBytes)
   let isDownloader = false
 

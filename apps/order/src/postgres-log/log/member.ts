@@ -9,8 +9,8 @@ import { endSession } from '../database/shop-presence.ts'
 import type { SqlViewManager } from '../database/views.ts'
 import type { LostEntryTracker } from '../lost-entries/lost-entries.ts'
 import { statements } from '../sql/statements.ts'
+import type { LeaderState } from './leader-watch.ts'
 import { getLastLineEnding } from './log-cache.ts'
-import { RestoreWatch } from './restore-watch.ts'
 import type { SessionFormats } from './session-formats.ts'
 
 /** How often a replica polls the database for new log lines and for the current leader. */
@@ -46,7 +46,6 @@ export interface MemberOptions {
 export class Member {
   readonly options: MemberOptions
   readonly sessions: PostgresSessionManager
-  readonly restoreWatch: RestoreWatch
   /** Keeps a follower's polls and barriers apart, because both append to the cache. */
   readonly inTurn = createSerialQueue()
   /** Is notified when the leadership changes. Those who wait for that and for more may notify it too. */
@@ -62,11 +61,12 @@ export class Member {
   localDiskFullSinceMs: number | null = null
   /** Set while the database's disk is full. */
   databaseDiskFull: { readonly message: string; readonly failedAtMs: number } | null = null
+  /** The OID of the log's table, as the current session first read it. */
+  logTableId: unknown = null
 
   constructor(options: MemberOptions, sessions: PostgresSessionManager) {
     this.options = options
     this.sessions = sessions
-    this.restoreWatch = new RestoreWatch(options.cache, writeTimeoutMs)
     this.appliedIndex = options.cache.lastIndex
     this.lastIndex = options.cache.lastIndex
   }
@@ -87,6 +87,34 @@ export class Member {
   createNotLeaderError(): BazaarError {
     const { isLeader, leader } = this.leadership
     return new BazaarError('NOT_LEADER', `${this.options.name} is not the leader`, isLeader ? null : leader)
+  }
+
+  /** Ends a session whose tables were emptied or restored under it. The next session finds out what is left. */
+  async readLeaderState(session: PostgresSession, timeoutMs?: number): Promise<LeaderState> {
+    const { cache } = this.options
+    const { rows } = await session.query(
+      statements.selectLeader,
+      [cache.lastIndex, getLastLineEnding(cache)],
+      timeoutMs,
+    )
+    const [term, name, hostId, heartbeatCount, lastIndex, isLockFree, isGivingWay, takesCommands, tableId] =
+      rows[0] ?? []
+
+    this.logTableId ??= tableId
+    if (tableId === undefined || tableId !== this.logTableId) {
+      throw endSession(session, new Error('its tables were emptied or restored'))
+    }
+
+    return {
+      term: Number(term),
+      name: String(name),
+      hostId: String(hostId),
+      heartbeatCount: Number(heartbeatCount),
+      lastIndex: Number(lastIndex),
+      isDisconnected: isLockFree === true,
+      isGivingWay: isGivingWay === true,
+      takesForwardedCommands: takesCommands === true,
+    }
   }
 
   async catchUp(session: PostgresSession, lastIndex: number): Promise<void> {

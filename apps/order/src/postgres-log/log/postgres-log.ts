@@ -128,6 +128,7 @@ export class PostgresLog implements ReplicatedLog {
   }
 
   async #onConnect(session: PostgresSession): Promise<void> {
+    this.#member.logTableId = null
     await this.#checkForDataLoss(session)
 
     // The same URL may now lead to a database that was loaded from a dump.
@@ -136,7 +137,6 @@ export class PostgresLog implements ReplicatedLog {
 
   async #poll(session: PostgresSession): Promise<void> {
     if (this.#member.isLocalDiskFull) this.#member.flushCache()
-    await this.#member.restoreWatch.checkIfDue(session)
     await this.#options.formats.announce(session)
     await this.#options.views.ensureViews(session)
 

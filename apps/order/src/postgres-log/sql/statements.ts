@@ -69,6 +69,10 @@ END $$`,
   nonFatalCodes: anySqlState,
 })
 
+/** SQL that is true if log line `$1` has this ending, and so is the one that a replica has cached. */
+const hasLineEnding = (ending: string): string =>
+  `($1::bigint = 0 OR (SELECT right(line, length(${ending}::text)) = ${ending} FROM bazaar_log WHERE index = $1))`
+
 export const statements = {
   /**
    * Appends the lines `$3` for the leader of term `$2`; the first line gets index `$1`. Appends nothing if `$1` is not
@@ -99,15 +103,17 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
 
   /**
    * Reads the current leader, the last log index, whether the leader's session is gone (its lock is free), whether it
-   * asks to be replaced (it also holds the lock for its negated term), and whether it takes forwarded commands.
+   * asks to be replaced (it also holds the lock for its negated term), whether it takes forwarded commands, and the
+   * OID of the log's table, which a restore changes. Returns no row unless the log has line `$1`, ending with `$2`.
    */
   selectLeader: {
     name: 'look',
     text: `SELECT term, name, place, beat, (SELECT coalesce(max(index), 0) FROM bazaar_log),
   pg_try_advisory_xact_lock_shared(${leaderLockKeys('term')}),
   NOT pg_try_advisory_xact_lock_shared(${leaderLockKeys('-term')}),
-  NOT pg_try_advisory_xact_lock_shared(${leaderLockKeys(`(term + ${forwardingLockOffset})`)})
-FROM bazaar_leader WHERE id = 1`,
+  NOT pg_try_advisory_xact_lock_shared(${leaderLockKeys(`(term + ${forwardingLockOffset})`)}),
+  'bazaar_log'::regclass::oid::text
+FROM bazaar_leader WHERE id = 1 AND ${hasLineEnding('$2')}`,
   },
 
   /**
@@ -129,7 +135,7 @@ FROM bazaar_leader WHERE id = 1`,
   SELECT index, line, sum(octet_length(line)) OVER (ORDER BY index) - octet_length(line) AS before
   FROM (SELECT index, line FROM bazaar_log WHERE index > $1 ORDER BY index LIMIT $2) AS near
 ) AS next WHERE before < $3
-  AND ($1 = 0 OR (SELECT right(line, length($4::text)) = $4 FROM bazaar_log WHERE index = $1))`,
+  AND ${hasLineEnding('$4')}`,
   },
 
   /** Tries to take the advisory lock named `$1`, for example so that only one replica per server downloads the log. */
@@ -193,13 +199,6 @@ AND application_name LIKE '${getBaseApplicationName('order-')}%' AND wait_event 
   },
 
   selectLine: { name: 'line', text: 'SELECT line FROM bazaar_log WHERE index = $1' },
-
-  /** Reads the OID of the log's table, which a restore changes. Returns no row unless line `$1` ends with `$2`. */
-  selectLogIdentity: {
-    name: 'identity',
-    text: `SELECT 'bazaar_log'::regclass::oid::text
-WHERE $1::bigint = 0 OR (SELECT right(line, length($2::text)) = $2 FROM bazaar_log WHERE index = $1)`,
-  },
 
   tryLeaderLock: { name: 'lock', text: `SELECT pg_try_advisory_lock(${leaderLockKeys('$1::bigint')})` },
 
