@@ -197,3 +197,18 @@ t.test('the database drops a session that leaves data unacknowledged for five se
   const { session } = await setUp(t)
   t.equal(await session.queryValue({ name: '', text: 'SHOW tcp_user_timeout' }), '5000')
 })
+
+t.test("views are created once another replica has released the schema's lock", { skip }, async t => {
+  const { session, connect, sql } = await setUp(t)
+  const views = new SqlViewManager(t.fail)
+  const listViews = () => sql("SELECT viewname FROM pg_views WHERE schemaname = 'public' ORDER BY 1")
+  const other = await connect()
+
+  await other.run("BEGIN; SELECT pg_advisory_xact_lock(hashtext('bazaar schema'))")
+  await views.ensureViews(session)
+  t.equal(listViews(), '')
+
+  await other.run('COMMIT')
+  await views.ensureViews(session)
+  t.strictSame(listViews().split('\n').sort(), ['order_lines', 'orders', 'stock', 'stock_history'])
+})

@@ -62,7 +62,7 @@ export class SqlViewManager {
   readonly #warn: (message: string) => void
   /** The views that are not yet known to exist in their current version. */
   #uncheckedViews = new Set(viewNames)
-  #lastViewAttemptAtMs = Number.NEGATIVE_INFINITY
+  #lastViewFailureAtMs = Number.NEGATIVE_INFINITY
   /** The index of the last log entry that is included in `bazaar_stock`, as far as this replica knows. */
   #stockIndex = 0
   #guardedFormat = lastUnguardedFormat
@@ -78,14 +78,16 @@ export class SqlViewManager {
    * Creates missing views and replaces outdated views. A view that is in use is skipped, and a later call retries it.
    */
   async ensureViews(session: PostgresSession): Promise<void> {
-    if (this.#uncheckedViews.size === 0 || systemClock.now() - this.#lastViewAttemptAtMs < retryDelayMs) return
+    if (this.#uncheckedViews.size === 0 || systemClock.now() - this.#lastViewFailureAtMs < retryDelayMs) return
 
-    this.#lastViewAttemptAtMs = systemClock.now()
     for (const name of this.#uncheckedViews) {
       try {
         await session.query(statements.ensureView[name])
+        // Another replica may have had the schema's lock, for something else. The next call then tries again.
+        if (await session.queryValue(statements.isViewOutdated, [name])) return
         this.#uncheckedViews.delete(name)
       } catch (error) {
+        this.#lastViewFailureAtMs = systemClock.now()
         const readers = session.isOpen ? await session.queryValue(statements.selectViewReaders, [name]) : null
         const reason = readers ? `it is in use by ${readers}` : (error as Error).message
         this.#warnOnce(`could not update the view "${name}" from an older release: ${reason}`)

@@ -210,7 +210,7 @@ const bazaarViewComment = 'Bazaar 1'
  * SQL that is true if a view is missing or from an older release. It is false for a user's own view or table of that
  * name.
  */
-const isMissingOrOutdated = (view: string): string => `(to_regclass(${view}) IS NULL
+export const isMissingOrOutdated = (view: string): string => `(to_regclass(${view}) IS NULL
   OR obj_description(to_regclass(${view}), 'pg_class') LIKE 'Bazaar %'
     AND coalesce(substring(col_description(to_regclass(${view}), 1) FROM '[0-9]+')::int, 1) < ${viewVersion})`
 
@@ -225,11 +225,10 @@ function getFirstColumn(name: keyof typeof views): string | undefined {
 
 /**
  * SQL that creates or replaces a view if it's missing or from an older release. It fails while the view is being read.
- * The view's version is stored as a comment on its first column.
+ * It does nothing while another replica changes the schema. The view's version is stored as a comment on its first column.
  */
 export const buildViewSql = (name: keyof typeof views): string => `DO $$ BEGIN
   SET LOCAL lock_timeout = '${viewLockTimeout}';
-  -- Without the lock, another member is making the view.
   IF ${isMissingOrOutdated(`'${name}'`)} AND pg_try_advisory_xact_lock(hashtext('bazaar schema')) THEN
     CREATE OR REPLACE VIEW ${name} AS ${views[name]};
     COMMENT ON VIEW ${name} IS '${bazaarViewComment}';

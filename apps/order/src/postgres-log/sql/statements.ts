@@ -1,5 +1,5 @@
 import { newestFormat } from '@bazaar/client/log-entry'
-import { buildViewSql, updateStockSql, viewNames } from './schema.ts'
+import { buildViewSql, isMissingOrOutdated, updateStockSql, viewNames } from './schema.ts'
 
 /** SQL for the OID of `bazaar_leader`, which separates the advisory locks of shops that share a database. */
 const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
@@ -175,6 +175,8 @@ EXCEPTION WHEN SQLSTATE 'BZ000' THEN NULL; END $$`,
   ensureView: Object.fromEntries(
     viewNames.map(name => [name, { name: `renew ${name}`, text: buildViewSql(name), nonFatalCodes: anySqlState }]),
   ) as Record<(typeof viewNames)[number], PreparedStatement>,
+
+  isViewOutdated: { name: 'outdated', text: `SELECT ${isMissingOrOutdated('$1::text')}`, nonFatalCodes: anySqlState },
 
   /** Lists the sessions that are reading the view `$1`, which keeps it from being replaced. */
   selectViewReaders: {
