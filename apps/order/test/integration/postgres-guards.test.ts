@@ -1,6 +1,7 @@
 import { newestFormat } from '@bazaar/client/log-entry'
 import { encodeLogLine } from '@bazaar/contract'
 import { hashBody } from '@bazaar/data-directory'
+import pg from 'pg'
 import t, { type Test } from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
@@ -211,4 +212,25 @@ t.test("views are created once another replica has released the schema's lock", 
   await other.run('COMMIT')
   await views.ensureViews(session)
   t.strictSame(listViews().split('\n').sort(), ['order_lines', 'orders', 'stock', 'stock_history'])
+})
+
+t.test("a session doesn't take the database's default isolation level", { skip }, async t => {
+  const { connect, database, sql } = await setUp(t)
+  sql(`ALTER DATABASE ${database} SET default_transaction_isolation = serializable`)
+  t.equal(await (await connect()).queryValue({ name: '', text: 'SHOW transaction_isolation' }), 'read committed')
+})
+
+t.test("a warning that the NOTIFY queue is half full doesn't end the session", { skip }, async t => {
+  const { connect } = await setUp(t)
+  const { query } = pg.Client.prototype
+  let client: pg.Client
+  t.capture(pg.Client.prototype, 'query', function (...args) {
+    client = this
+    return query.apply(this, args)
+  })
+  const session = await connect()
+
+  // A real one takes 4 GB of unread notifications.
+  client.emit('notice', { severity: 'WARNING', message: 'NOTIFY queue is 50% full', file: 'async.c' })
+  t.equal(await append(session, 1, 1), 1)
 })

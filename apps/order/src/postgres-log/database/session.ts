@@ -25,6 +25,7 @@ const lockTimeoutMs = 1000
 /**
  * SQL that sets up every database session:
  * - Commits wait until the standby server has the data, or has applied it if the database asks for that.
+ * - Each statement sees the latest commits. With a stricter default, a barrier would fail when it meets a heartbeat.
  * - `bazaar.mark` detects a connection pooler: a new connection already has this setting only if it is being reused.
  * - NOTICE messages are turned off, because `PostgresSession` disconnects when it receives one.
  * - The server drops an unreachable client after 5 s and releases its locks. Keepalives do that for an idle connection,
@@ -33,13 +34,14 @@ const lockTimeoutMs = 1000
  */
 const sessionSetupSql = `SELECT set_config('synchronous_commit',
   CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, false);
+SET default_transaction_isolation = 'read committed';
 SET bazaar.mark = 'set'; SET lock_timeout = ${lockTimeoutMs}; SET client_min_messages = warning;
 SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3; SET tcp_user_timeout = 5000;
 SELECT set_config(name, '0', false) FROM pg_settings
 WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout', 'idle_in_transaction_session_timeout')`
 
-/** Each PostgreSQL warning names its C source file. This one only warns of transaction ID wraparound. */
-const harmlessWarningSource = 'varsup.c'
+/** Each warning names its C source file. These only warn of transaction ID wraparound, and of a filling NOTIFY queue. */
+const harmlessWarningSources = ['varsup.c', 'async.c']
 
 const serverStatusSql =
   "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), current_setting('bazaar.mark', true)"
@@ -82,8 +84,8 @@ export class PostgresSession {
     client.on('error', error => this.end(error))
     client.on('end', () => this.end(new Error('the server closed the connection')))
     client.on('notification', ({ payload = '' }) => this.onNotification(payload))
-    client.on('notice', ({ severity, message, file }) => {
-      if (file !== harmlessWarningSource) this.end(new Error(`${severity}: ${message}`))
+    client.on('notice', ({ severity, message, file = '' }) => {
+      if (!harmlessWarningSources.includes(file)) this.end(new Error(`${severity}: ${message}`))
     })
   }
 
