@@ -13,6 +13,8 @@ interface Connection {
 export class DatabaseLink {
   /** The database's URL through this link. */
   url = ''
+  /** The bytes that have crossed this link, in both directions. */
+  byteCount = 0
   readonly #connections = new Set<Connection>()
   readonly #sockets = new Set<Socket>()
   #isCut = false
@@ -69,7 +71,10 @@ export class DatabaseLink {
 
     this.#sockets.add(from)
     from.setNoDelay()
-    from.on('data', chunk => send(() => to.write(chunk)))
+    from.on('data', chunk => {
+      this.byteCount += chunk.length
+      send(() => to.write(chunk))
+    })
     from.on('close', () => send(() => to.end()))
     from.on('error', () => {})
   }

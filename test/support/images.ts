@@ -1,7 +1,7 @@
 import { crc32, deflateSync } from 'node:zlib'
 
-/** Returns a real PNG file in one color, given as `rrggbbaa`. */
-export function createPng(width: number, height: number, color = '336699ff'): Buffer {
+/** Returns a real PNG file in one color, given as `rrggbbaa`. `padding` makes the file larger. */
+export function createPng(width: number, height: number, color = '336699ff', padding?: Buffer): Buffer {
   const header = Buffer.from('00000000000000000806000000', 'hex')
   header.writeUInt32BE(width, 0)
   header.writeUInt32BE(height, 4)
@@ -9,6 +9,7 @@ export function createPng(width: number, height: number, color = '336699ff'): Bu
   const row = Buffer.from(`00${color.repeat(width)}`, 'hex')
   const pixels = deflateSync(Buffer.alloc(row.length * height, row), { level: 1 })
   const chunks = [toChunk('IHDR', header), toChunk('IDAT', pixels), toChunk('IEND', Buffer.alloc(0))]
+  if (padding !== undefined) chunks.splice(1, 0, toChunk('prVt', padding))
 
   return Buffer.concat([Buffer.from('89504e470d0a1a0a', 'hex'), ...chunks])
 }

@@ -11,7 +11,11 @@ export function bodiesDirectoryPath(dataDirectory: string, replica: string): str
 
 /** The `hash` in a body's `BodyRef`. `salted` is the content of the body's file. */
 export function hashBody(salted: Buffer): string {
-  return hash('sha256', salted, 'buffer').toString('base64url', 0, bodyHashBytes)
+  return formatBodyHash(hash('sha256', salted, 'buffer'))
+}
+
+export function formatBodyHash(sha256: Buffer): string {
+  return sha256.toString('base64url', 0, bodyHashBytes)
 }
 
 const bodyLineHeadPattern = /^\{"body":"(\d{1,15}-\d{1,15})","bytes":"/

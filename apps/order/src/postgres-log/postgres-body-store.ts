@@ -1,8 +1,17 @@
-import { type BodyRef, type Clock, logFormats, type Notifier, rethrowUnexpected, sleep } from '@bazaar/contract'
-import { hashBody } from '@bazaar/data-directory'
+import {
+  BazaarError,
+  type BodyRef,
+  type Clock,
+  logFormats,
+  type Notifier,
+  rethrowUnexpected,
+  sleep,
+} from '@bazaar/contract'
+import { formatBodyHash, hashBody } from '@bazaar/data-directory'
 import type { Ledger } from '../domain/state/ledger.ts'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { BodyStore } from '../records/body-store.ts'
+import type { UploadedBody } from '../records/record-writer.ts'
 import type { LazySession } from './database/lazy-session.ts'
 import type { PreparedStatement } from './sql/statements.ts'
 
@@ -16,6 +25,14 @@ export const bodyStatements = {
   insert: {
     name: 'insert body',
     text: 'INSERT INTO bazaar_bodies VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET bytes = $2',
+  },
+  /** Stores salt `$2` and `$5` bytes of request `$3`, from offset `$4`. */
+  copy: {
+    name: 'copy body',
+    text: `INSERT INTO bazaar_bodies
+SELECT $1, $2::bytea || substring(request FROM $4::int + 1 FOR $5::int) FROM bazaar_requests
+WHERE id = $3 AND response IS NULL
+ON CONFLICT (id) DO UPDATE SET bytes = excluded.bytes RETURNING sha256(bytes)`,
   },
   select: { name: 'select body', text: 'SELECT bytes FROM bazaar_bodies WHERE id = $1' },
   selectIds: { name: 'select body ids', text: 'SELECT id FROM bazaar_bodies' },
@@ -61,9 +78,18 @@ export class PostgresBodyStore implements BodyStore {
   }
 
   async store(id: string, bytes: Buffer): Promise<void> {
-    this.#unreferencedIds.add(id)
-    this.#deps.changes.notify()
-    await this.#deps.session.query(bodyStatements.insert, [id, bytes])
+    await this.#insert(bodyStatements.insert, id, bytes)
+  }
+
+  /** A body within a request that another server has forwarded. */
+  getUploadedBody(requestId: string, offset: number, length: number): UploadedBody {
+    const store = async (id: string, salt: Buffer): Promise<string> => {
+      const [row] = await this.#insert(bodyStatements.copy, id, salt, requestId, offset, length)
+      if (row === undefined) throw new BazaarError('NO_QUORUM', 'the forwarded change has expired')
+      return formatBodyHash(row[0] as Buffer)
+    }
+
+    return { length, store }
   }
 
   async read({ id, hash }: BodyRef): Promise<Buffer | null> {
@@ -84,6 +110,12 @@ export class PostgresBodyStore implements BodyStore {
 
   stop(): void {
     this.#stopping.abort()
+  }
+
+  #insert(statement: PreparedStatement, id: string, ...values: unknown[]): Promise<(readonly unknown[])[]> {
+    this.#unreferencedIds.add(id)
+    this.#deps.changes.notify()
+    return this.#deps.session.query(statement, [id, ...values])
   }
 
   async #maintain(): Promise<void> {

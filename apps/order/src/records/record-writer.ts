@@ -35,6 +35,14 @@ export interface RecordWriterDeps extends RecordHost {
   readonly randomBytes: (size: number) => Buffer
 }
 
+/** A body that is already in the database, so that it needn't cross the network again. */
+export interface UploadedBody {
+  readonly length: number
+  /** Stores the body with this salt, and returns its hash. */
+  store(id: string, salt: Buffer): Promise<string>
+}
+
+type Write = RecordWrite<Buffer | UploadedBody>
 type Change = RecordsCommand['changes'][number]
 
 /** Writes records on the leader: first the bodies, outside the path of orders, and then one log entry. */
@@ -57,7 +65,7 @@ export class RecordWriter {
    *
    * @throws BazaarError such as `NOT_LEADER`, `CHANGED`, `OVERLOADED` or `UPGRADING`
    */
-  async write(key: string, writes: readonly RecordWrite[]): Promise<number> {
+  async write(key: string, writes: readonly Write[]): Promise<number> {
     validateWrites(writes)
     if (this.#pendingCount >= maxPendingRecordWrites) {
       throw new BazaarError('OVERLOADED', `${maxPendingRecordWrites} changes are already being saved; try again`)
@@ -79,7 +87,7 @@ export class RecordWriter {
   }
 
   /** Adds the id of each body to `bodyIds` before storing it, so that the caller can clean up after a failure. */
-  async #storeAndCommit(key: string, writes: readonly RecordWrite[], bodyIds: string[]): Promise<number> {
+  async #storeAndCommit(key: string, writes: readonly Write[], bodyIds: string[]): Promise<number> {
     const { term } = this.#deps.log.leadership
     this.#assertLeaderOf(term)
 
@@ -100,17 +108,21 @@ export class RecordWriter {
     return committing
   }
 
-  async #storeBody({ body, ...change }: RecordWrite, term: number, bodyIds: string[]): Promise<Change> {
+  async #storeBody({ body, ...change }: Write, term: number, bodyIds: string[]): Promise<Change> {
     if (body === undefined) return change
 
     this.#lastSerial++
     const id = `${term}-${this.#lastSerial}`
     bodyIds.push(id)
 
-    const salted = Buffer.concat([this.#deps.randomBytes(bodySaltBytes), body])
-    await this.#deps.bodies.store(id, salted)
+    const salt = this.#deps.randomBytes(bodySaltBytes)
+    const hash = await ('store' in body ? body.store(id, salt) : this.#storeBytes(id, Buffer.concat([salt, body])))
+    return { ...change, body: { id, size: body.length, hash } }
+  }
 
-    return { ...change, body: { id, size: body.length, hash: hashBody(salted) } }
+  async #storeBytes(id: string, salted: Buffer): Promise<string> {
+    await this.#deps.bodies.store(id, salted)
+    return hashBody(salted)
   }
 
   /** The bodies of a rejected or repeated write are dead only after a later entry, so this writes an empty one. */
@@ -155,7 +167,7 @@ export class RecordWriter {
   }
 }
 
-function validateWrites(writes: readonly RecordWrite[]): void {
+function validateWrites(writes: readonly Write[]): void {
   for (const { path, value = '', body } of writes) {
     if (typeof path !== 'string' || typeof value !== 'string') {
       throw new BazaarError('INVALID', "a record's path and value must be strings")

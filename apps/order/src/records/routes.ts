@@ -4,7 +4,7 @@ import Type from 'typebox'
 import type { ReplicatedLog } from '../log/replicated-log.ts'
 import type { FileBodyStore } from './file-body-store.ts'
 import type { RecordReader } from './record-reader.ts'
-import type { RecordWriter } from './record-writer.ts'
+import type { RecordStorage } from './record-storage.ts'
 
 const bodyLimit = maxRecordWriteBytes + maxLogLineBytes
 
@@ -20,7 +20,7 @@ const SaltedBodyQuery = Type.Object({ ...BodyParams.properties, size: Type.Strin
 export interface RecordRoutesDeps {
   readonly log: ReplicatedLog
   readonly reader: RecordReader
-  readonly writer: Pick<RecordWriter, 'write'>
+  readonly writer: RecordStorage['writer']
 }
 
 /** The routes for frontends and commands. They share the replica's socket, which other servers can already reach. */
@@ -31,7 +31,7 @@ export function registerRecordRoutes(app: Service, { log, reader, writer }: Reco
   app.addHook('preClose', async () => reader.wakeWaiters())
 
   app.post<{ Body: Buffer }>('/records', { bodyLimit }, async ({ body }) => {
-    const { key, writes } = decodeRecordWrites(body)
+    const { key, writes } = decodeRecordWrites(body, (offset, length) => body.subarray(offset, offset + length))
     return { version: await writer.write(key, writes) }
   })
 

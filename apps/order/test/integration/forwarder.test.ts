@@ -22,7 +22,7 @@ t.before(async () => {
 t.teardown(() => server?.destroy())
 
 const countRows = () => Number(server.sql('SELECT count(*) FROM bazaar_requests'))
-const echo = async (request: Buffer) => ({ text: request.toString() })
+const echo = async (request: Buffer) => ({ text: request.toString().trim() })
 
 /** The clock stands still, so nothing polls or times out unless the test advances it. */
 async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose, execute = echo) {
@@ -45,7 +45,7 @@ async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose
 
   const query = (text: string) => session.query({ name: '', text })
   await query('SELECT')
-  return { clock, log, session, query, send: (text: string) => forwarder.forward(Buffer.from(text)) }
+  return { clock, log, session, query, send: (text: string) => forwarder.forward(Buffer.from(`${text}\n`)) }
 }
 
 /** Waits until the senders know that their rows are stored, and keeps those from aging on a busy machine. */
@@ -63,7 +63,7 @@ t.test('notifications alone carry each response to its own sender, and leave no 
 })
 
 t.test("the leader's errors reach the sender, but never name one of the leader's replicas", { skip }, async t => {
-  await start(t, 'leader', 'commands', reason => Promise.reject(new BazaarError(`${reason}`, 'no', 'order-2')))
+  await start(t, 'leader', 'commands', reason => Promise.reject(new BazaarError(`${reason}`.trim(), 'no', 'order-2')))
   const { send } = await start(t, 'sender', 'commands')
 
   t.equal(await send('OVERLOADED').catch(error => error.reason), 'OVERLOADED')
@@ -99,7 +99,9 @@ t.test('a sender gives up in a new term, and after four seconds', { skip }, asyn
 
   const ignored = sender.send('b').catch(error => [error.reason, sender.clock.now()])
   await waitUntilSent(2, sender)
-  await sender.clock.advance(5000)
+  await sender.clock.advance(3900)
+  for (let count = 0; count < 3; count++) await sender.query('SELECT')
+  await sender.clock.advance(100)
   t.strictSame(await ignored, ['NO_QUORUM', 4000])
   t.equal(sender.session.channels.size, 0, 'the next call connects again')
 })
@@ -107,12 +109,12 @@ t.test('a sender gives up in a new term, and after four seconds', { skip }, asyn
 t.test("the leader finds an older release's write, skips a late one, and deletes old rows", { skip }, async t => {
   const requests: string[] = []
   const leader = await start(t, 'leader', 'records', request => {
-    requests.push(request.toString())
+    requests.push(request.toString().trim())
     return echo(request)
   })
   const [lateId, waitingId] = [randomUUID(), randomUUID()]
   server.sql(`INSERT INTO bazaar_requests (id, request, created_at) VALUES
-    ('${lateId}', 'late', now() - interval '1 minute'), ('${waitingId}', 'waiting', now() + interval '1 hour')`)
+    ('${lateId}', E'late\\n', now() - interval '1 minute'), ('${waitingId}', E'waiting\\n', now() + interval '1 hour')`)
 
   await leader.query(`NOTIFY bazaar_records_1, 'not an ID'; NOTIFY bazaar_records_1, '${lateId}'`)
   await leader.clock.advance(500)
@@ -131,7 +133,7 @@ t.test('a sender and the leader each limit the calls in progress', { skip }, asy
 
   await waitFor('two calls run', () => runningCount >= 2)
   for (const { query } of [sender, leader, leader]) await query('SELECT')
-  t.strictSame([runningCount, countRows()], [2, 2])
+  t.strictSame([runningCount, server.sql('SELECT count(*) FROM bazaar_requests WHERE NOT is_taken')], [2, '2'])
 })
 
 t.test('64 waiting record writes keep out another, but no command', { skip }, async t => {
@@ -167,4 +169,66 @@ t.test("commands don't read the dead rows that a long transaction keeps", { skip
   await leader.clock.advance(500)
   t.strictSame(await sender.send('order'), { text: 'order' })
   t.equal(await countScans(), scansBefore)
+})
+
+t.test("waiting behind the sender's own queries doesn't count against the leader", { skip }, async t => {
+  const sender = await start(t, 'sender', 'records')
+  const gate = new pg.Client({ connectionString: server.url })
+  await gate.connect()
+  t.teardown(() => gate.end())
+
+  /** Blocks the sender's session as a slow upload would, while `during` runs and ten seconds pass. */
+  const block = async during => {
+    await gate.query('SELECT pg_advisory_lock(1)')
+    await sender.query('SET lock_timeout = 0')
+    const blocked = sender.query('SELECT pg_advisory_xact_lock(1)')
+    await during()
+    await sender.clock.advance(10_000)
+    await gate.query('SELECT pg_advisory_unlock(1)')
+    await blocked
+  }
+
+  let response: Promise<unknown>
+  await block(() => {
+    response = sender.send('image').catch(error => error.reason)
+  })
+  await waitUntilSent(1, sender)
+  await block(async () => {
+    await start(t, 'leader', 'records')
+    await waitFor('the response', () => server.sql('SELECT count(response) FROM bazaar_requests') === '1')
+  })
+  t.strictSame(await response, { text: 'image' })
+})
+
+t.test('the leader reconnects when its session has ended, and whenever the log has to', { skip }, async t => {
+  const leader = await start(t, 'leader', 'commands')
+  const getPid = async () => (await leader.query('SELECT pg_backend_pid()'))[0][0]
+  const isListening = () => leader.session.channels.size === 1
+
+  server.sql(`SELECT pg_terminate_backend(${await getPid()})`)
+  await waitFor('the end of the session', () => !isListening())
+  await leader.clock.advance(500)
+  await waitFor('the leader listens again', isListening)
+
+  const oldPid = await getPid()
+  for (const leadership of [
+    { isLeader: false, leader: null, term: 1 },
+    { ...leader.log.leadership, term: 2 },
+  ]) {
+    leader.log.leadership = leadership
+    leader.log.changes.notify()
+    await leader.clock.advance(1)
+  }
+  t.not(await getPid(), oldPid)
+})
+
+t.test('the leader deletes a command and a response that a crashed sender has left', { skip }, async t => {
+  server.sql(`INSERT INTO bazaar_requests (id, request, is_taken, response, created_at) VALUES
+    ('${randomUUID()}', 'command', true, NULL, now() - interval '9 s'),
+    ('${randomUUID()}', '', true, '{}', now() - interval '9 s'),
+    ('${randomUUID()}', '', true, '{"awaited":true}', now() + interval '1 hour')`)
+
+  await start(t, 'leader', 'records')
+  await waitFor('the cleanup', () => countRows() < 3)
+  t.equal(server.sql('SELECT response FROM bazaar_requests'), '{"awaited":true}')
 })

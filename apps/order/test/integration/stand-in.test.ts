@@ -1,7 +1,8 @@
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import pg from 'pg'
 import t from 'tap'
 import { DatabaseLink } from '../../../../test/support/database-link.ts'
+import { createPng } from '../../../../test/support/images.ts'
 import { pinLeader } from '../../../../test/support/pin-leader.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { addServer } from '../../../../test/support/postgres-servers.ts'
@@ -27,7 +28,8 @@ t.test('a replica stands in for a leader on another server', { skip: postgresSki
   const selectValue = async (text: string) => (await admin.query({ text, rowMode: 'array' })).rows[0]?.[0]
 
   const databaseUrl = database.url.replace('bazaar@', 'shop@')
-  const leader = await addServer(t, databaseUrl, { args })
+  const leaderLink = await DatabaseLink.open(t, databaseUrl)
+  const leader = await addServer(t, leaderLink.url, { args })
   pinLeader(database, leader)
   const link = await DatabaseLink.open(t, databaseUrl)
   const server = await addServer(t, link.url, { args, environment: { BAZAAR_REPLICAS: '3' } })
@@ -116,6 +118,21 @@ t.test('a replica stands in for a leader on another server', { skip: postgresSki
   await t.test("a response may have characters that the database's encoding lacks", async t => {
     await leader.requestOrThrow('PUT', '/products/tea', { title: '抹茶 🍵', price: 9, quantity: 1 })
     t.hasStrict(await buy('tea'), { status: 200, data: { lines: [{ title: '抹茶 🍵' }] } })
+  })
+
+  await t.test("an image is uploaded once, even if that is slow, and never crosses the leader's link", async t => {
+    const image = createPng(8, 8, undefined, randomBytes(1_500_000))
+    await leader.requestOrThrow('POST', '/images', createPng(8, 8))
+    await admin.query(`CREATE FUNCTION delay() RETURNS trigger LANGUAGE plpgsql
+      AS 'BEGIN PERFORM pg_sleep(5.2); NEW.created_at = clock_timestamp(); RETURN NEW; END';
+      CREATE TRIGGER delay BEFORE INSERT ON bazaar_requests FOR EACH ROW WHEN (length(NEW.request) > 1000000)
+      EXECUTE FUNCTION delay()`)
+    const before = [link.byteCount, leaderLink.byteCount]
+
+    const { url } = await server.requestOrThrow('POST', '/images', image)
+    const copies = [link, leaderLink].map(({ byteCount }, index) => (byteCount - before[index]) / image.length)
+    t.strictSame(copies.map(Math.floor), [1, 0])
+    await waitFor('the image', async () => (await leader.request('GET', url)).bytes.equals(image))
   })
 
   await t.test('a query shows nothing that the synchronous standby lacks', async t => {

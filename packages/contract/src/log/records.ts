@@ -145,10 +145,10 @@ export interface StoredRecord extends RecordChange {
 }
 
 /** A request to set a record, or to delete it if it has neither a value nor a body. */
-export interface RecordWrite {
+export interface RecordWrite<Body = Buffer> {
   readonly path: string
   readonly value?: string | undefined
-  readonly body?: Buffer | undefined
+  readonly body?: Body | undefined
   /** The write fails with `CHANGED` unless the record has this version. 0 means that it must not exist. */
   readonly ifVersion?: number | undefined
 }
@@ -207,14 +207,18 @@ export function encodeRecordWrites(key: string, writes: readonly RecordWrite[]):
   return Buffer.concat([Buffer.from(`${JSON.stringify({ key, headers })}\n`), ...bodies])
 }
 
-export function decodeRecordWrites(bytes: Buffer): { key: string; writes: RecordWrite[] } {
+/** Reads only the first line of `bytes`. `getBody` is told where each body is in the whole request. */
+export function decodeRecordWrites<Body>(
+  bytes: Buffer,
+  getBody: (offset: number, length: number) => Body,
+): { key: string; writes: RecordWrite<Body>[] } {
   let offset = bytes.indexOf('\n') + 1
   const { key, headers }: { key: string; headers: WriteHeader[] } = JSON.parse(bytes.toString('utf8', 0, offset))
 
   const writes = headers.map(({ bodySize, ...write }) => {
     if (bodySize === undefined) return write
 
-    const body = bytes.subarray(offset, offset + bodySize)
+    const body = getBody(offset, bodySize)
     offset += bodySize
     return { ...write, body }
   })

@@ -19,7 +19,7 @@ export interface ForwarderDeps<Response> {
   /** How many calls a sender may have waiting. The leader runs half as many, to leave room for its own server. */
   readonly maxPending: number
   /** Runs on the leader. */
-  readonly execute: (request: Buffer) => Promise<Response>
+  readonly execute: (request: Buffer, id: string) => Promise<Response>
   readonly clock: Clock
 }
 
@@ -97,18 +97,20 @@ export class Forwarder<Response extends object> {
     const { kind, session, log, clock } = this.#deps
     const { signal } = this.#stopping
     const { leadership } = log
-    const deadline = clock.now() + forwardTimeoutMs
 
     const ownChannel = `bazaar_${this.#senderId}`
     if (!session.channels.has(ownChannel)) await session.listen(ownChannel)
     const sent = await session.query(kind.send, [id, request, this.#leaderChannel])
     if (sent.length === 0) throw createBusyError()
 
+    // On a slow link, a request and its response both wait behind this server's images. That isn't the leader's time.
+    const deadline = clock.now() + forwardTimeoutMs
     const isOver = () => this.#pending.get(id) !== null || log.leadership !== leadership || signal.aborted
     while (!isOver() && clock.now() < deadline) {
       await log.changes.waitUntil(isOver, signal, responsePollIntervalMs)
       if (!isOver()) void this.#responsePoll.run()
     }
+    if (!isOver()) await this.#responseReader.run()
 
     // The silence may be that of a primary that a standby has replaced.
     if (!isOver()) session.close()
@@ -159,9 +161,9 @@ export class Forwarder<Response extends object> {
       const [row] = await session.query(kind.take, [id])
       if (row === undefined) return
 
-      const response = await execute(row[0] as Buffer).catch(error => toForwardedError(error).toBody())
+      const response = await execute(row[0] as Buffer, id).catch(error => toForwardedError(error).toBody())
       // The column is text, and the database's encoding may lack some characters of a title.
-      if (this.#isServing) await session.query(requestStatements.respond, [id, toAsciiJson(response)])
+      if (this.#isServing) await session.query(kind.respond, [id, toAsciiJson(response)])
     } catch (error) {
       // Without a response, the sender times out and retries.
       rethrowUnexpected(error)

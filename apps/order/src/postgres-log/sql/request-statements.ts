@@ -23,12 +23,6 @@ export const requestStatements = {
     text: 'SELECT pg_notify($2, id::text) FROM bazaar_requests WHERE id = ANY($1) AND response IS NULL',
   },
 
-  respond: {
-    name: 'respond',
-    text: `INSERT INTO bazaar_requests (id, request, is_taken, response) VALUES ($1, '', true, $2)
-RETURNING pg_notify('bazaar_' || left(id::text, ${senderIdLength}), id::text)`,
-  },
-
   takeResponses: {
     name: 'take responses',
     text: 'DELETE FROM bazaar_requests WHERE id = ANY($1) AND response IS NOT NULL RETURNING id, response',
@@ -41,10 +35,13 @@ export interface RequestKind {
   readonly send: PreparedStatement
   /** Returns the request with ID `$1`, at most once, and only while its sender waits. */
   readonly take: PreparedStatement
+  /** Stores response `$2` to the request with ID `$1`, and notifies its sender. */
+  readonly respond: PreparedStatement
   /** Lists the IDs of requests that may have come without a notification. */
   readonly list?: PreparedStatement
 }
 
+const notifySender = `pg_notify('bazaar_' || left(id::text, ${senderIdLength}), id::text)`
 const isRecent = `created_at > now() - interval '${forwardTimeoutMs} ms'`
 
 /**
@@ -61,19 +58,33 @@ export const commandRequests: RequestKind = {
     name: 'take commands',
     text: `DELETE FROM bazaar_requests WHERE id = $1 AND is_taken AND response IS NULL AND ${isRecent} RETURNING request`,
   },
+
+  respond: {
+    name: 'respond to commands',
+    text: `INSERT INTO bazaar_requests (id, request, is_taken, response) VALUES ($1, '', true, $2)
+RETURNING ${notifySender}`,
+  },
 }
 
+/** The leader reads only a record write's first line. The bodies after it stay in the row until they're copied. */
 export const recordRequests: RequestKind = {
   send: {
     name: 'send record write',
-    text: `INSERT INTO bazaar_requests (id, request) SELECT $1::uuid, $2::bytea
+    text: `INSERT INTO bazaar_requests (id, request, created_at) SELECT $1::uuid, $2::bytea, clock_timestamp()
 WHERE (SELECT count(*) FROM bazaar_requests WHERE NOT is_taken) < ${maxStoredRecordWrites}
 RETURNING pg_notify($3, id::text)`,
   },
 
   take: {
     name: 'take record write',
-    text: `DELETE FROM bazaar_requests WHERE id = $1 AND NOT is_taken AND ${isRecent} RETURNING request`,
+    text: `UPDATE bazaar_requests SET is_taken = true WHERE id = $1 AND NOT is_taken AND ${isRecent}
+RETURNING substring(request FOR position(decode('0a', 'hex') IN request))`,
+  },
+
+  respond: {
+    name: 'respond to record write',
+    text: `UPDATE bazaar_requests SET request = '', response = $2, created_at = now() WHERE id = $1
+RETURNING ${notifySender}`,
   },
 
   /** Older releases send no notifications. This also deletes the abandoned rows of both kinds. */
