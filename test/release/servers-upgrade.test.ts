@@ -1,12 +1,11 @@
 import { spawnSync } from 'node:child_process'
 import t, { type Test } from 'tap'
-import { repoRoot, run } from '../support/exec.ts'
-import { linkDependencies } from '../support/link-dependencies.ts'
+import { repoRoot } from '../support/exec.ts'
 import { pinLeader } from '../support/pin-leader.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
 import { addServer } from '../support/postgres-servers.ts'
 import { RecordingClients, scarceStockArgs } from '../support/recording-clients.ts'
-import { createTempDirectory } from '../support/temp-directory.ts'
+import { checkOutRelease } from '../support/releases.ts'
 import { bearer, repoUnderTest, type TestShop } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
@@ -17,11 +16,7 @@ const hasHistory = spawnSync('git', ['cat-file', '-e', releaseWithStandby], { cw
 const skip = postgresSkipReason || (!hasHistory && 'needs the full Git history')
 
 t.test(`two servers go from ${releaseWithStandby} to this release and back, and lose nothing`, { skip }, async t => {
-  const olderRepo = createTempDirectory()
-  await run('git', ['clone', '--quiet', '--no-checkout', repoRoot, olderRepo])
-  await run('git', ['-C', olderRepo, 'checkout', '--quiet', releaseWithStandby])
-  linkDependencies(olderRepo)
-
+  const olderRepo = await checkOutRelease(releaseWithStandby)
   const database = await ReplicatedPostgresServer.create()
   t.teardown(() => database.destroy())
   const options = { args: scarceStockArgs, repoDirectory: olderRepo }

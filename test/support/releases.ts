@@ -1,4 +1,7 @@
 import { extractTableRows } from './docs/markdown.ts'
+import { repoRoot, run } from './exec.ts'
+import { linkDependencies } from './link-dependencies.ts'
+import { createTempDirectory } from './temp-directory.ts'
 
 /** Every earlier release, the newest first. The table in the upgrade guide is the only list of them. */
 export const releases = extractTableRows('docs/operations/older-releases.md').flatMap(([name, version, format]) => {
@@ -7,3 +10,12 @@ export const releases = extractTableRows('docs/operations/older-releases.md').fl
 })
 
 export const latestRelease = releases[0].commit
+
+/** Returns a temporary clone at this commit, which uses this clone's dependencies. */
+export async function checkOutRelease(commit: string): Promise<string> {
+  const directory = createTempDirectory()
+  await run('git', ['clone', '--quiet', '--no-checkout', repoRoot, directory])
+  await run('git', ['-C', directory, 'checkout', '--quiet', commit])
+  linkDependencies(directory)
+  return directory
+}

@@ -232,3 +232,14 @@ t.test('the leader deletes a command and a response that a crashed sender has le
   await waitFor('the cleanup', () => countRows() < 3)
   t.equal(server.sql('SELECT response FROM bazaar_requests'), '{"awaited":true}')
 })
+
+t.test('a session that could not be opened is opened again by the next query', { skip }, async t => {
+  server.sql('CREATE ROLE late SUPERUSER NOLOGIN')
+  const session = new LazySession(server.url.replace('bazaar@', 'late@'), 'records')
+  t.teardown(() => session.close())
+  const select = () => session.query({ name: '', text: 'SELECT 1' }).catch(error => error.reason)
+
+  t.equal(await select(), 'NO_QUORUM')
+  server.sql('ALTER ROLE late LOGIN')
+  t.strictSame(await select(), [[1]])
+})

@@ -169,7 +169,7 @@ t.test("a stand-in doesn't mix the logs of two primaries with the same term", { 
   await propose(newLeader, 'new')
   await waitFor("the old primary's entry", () => standIn.applied.join().includes('"old"'))
   forwardings[0].start(() => {})
-  await forwardings[1].execute([], undefined, standIn.log.leadership.term)
+  await t.rejects(forwardings[1].execute([], undefined, standIn.log.leadership.term))
 
   await waitFor('the stand-in leaves its session', () => standIn.warnings.length > 0)
   t.notMatch(standIn.applied.join(), 'forwarded')

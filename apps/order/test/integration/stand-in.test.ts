@@ -132,7 +132,7 @@ t.test('a replica stands in for a leader on another server', { skip: postgresSki
     const { url } = await server.requestOrThrow('POST', '/images', image)
     const copies = [link, leaderLink].map(({ byteCount }, index) => (byteCount - before[index]) / image.length)
     t.strictSame(copies.map(Math.floor), [1, 0])
-    await waitFor('the image', async () => (await leader.request('GET', url)).bytes.equals(image))
+    await waitFor('the image', async () => (await leader.request('GET', `/${url}`)).bytes.equals(image))
   })
 
   await t.test('a query shows nothing that the synchronous standby lacks', async t => {
