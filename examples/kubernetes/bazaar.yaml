@@ -52,6 +52,7 @@ spec:
               valueFrom:
                 secretKeyRef: { name: bazaar, key: admin-token }
           # /health needs neither the database nor the log, so these two probes pass during an outage or a long replay.
+          # A pod that starts during an outage waits for the database, and logs why.
           startupProbe:
             httpGet: { path: /health, port: http }
             periodSeconds: 5

@@ -19,6 +19,7 @@ interface StartingShop {
   getStatus(): Promise<SupervisorStatus>
   getReadiness(): Promise<Readiness>
   isMultiNode: boolean
+  waitsForDatabase?: boolean | undefined
   signal?: AbortSignal
 }
 
@@ -27,7 +28,8 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
   const { dataDir, processes } = shop
   const names = processes.map(({ name }) => name)
   const startedAtMs = performance.now()
-  const hasTimedOut = createStartupTimeout(() => calculateReadyTimeoutMs(dataDir, names), baseReadyTimeoutMs)
+  const startTimeout = () => createStartupTimeout(() => calculateReadyTimeoutMs(dataDir, names), baseReadyTimeoutMs)
+  let hasTimedOut = startTimeout()
   let allUpSinceMs = startedAtMs
   let readiness: Readiness = { state: 'not ready', message: null }
 
@@ -43,7 +45,10 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
       readiness = { state: 'standing by', message: readiness.message ?? 'the frontend is not responding' }
     }
 
-    return readiness.state !== 'not ready' || hasTimedOut(processes)
+    if (readiness.state !== 'not ready') return true
+
+    if (shop.waitsForDatabase && isDatabaseUnavailable(await shop.getStatus())) hasTimedOut = startTimeout()
+    return hasTimedOut(processes)
   }
 
   await pollUntil(isSettled, Number.POSITIVE_INFINITY)
@@ -53,6 +58,11 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
   const details = [readiness.message, processes.map(describeState).join(', '), advice].filter(text => text !== null)
   const seconds = Math.round((performance.now() - startedAtMs) / 1000)
   throw new ClusterError('NOT_READY', `not ready after ${seconds} s: ${details.join('; ')}`)
+}
+
+/** A replica exits instead if the database rejects it for good. */
+function isDatabaseUnavailable({ processes }: SupervisorStatus): boolean {
+  return processes.some(({ role, leader, trouble }) => role !== null && leader === null && trouble !== null)
 }
 
 function assertNoCrashLoop(processes: readonly ManagedProcess[]): void {

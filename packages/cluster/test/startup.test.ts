@@ -345,3 +345,26 @@ t.test("only a starting process's CPU time counts, up to a budget based on its l
   const mostlyIdle = () => nowMs / 100
   t.equal(measureTimeoutMs(30_000, mostlyIdle), 604_000, 'only its timers run')
 })
+
+t.test('under Kubernetes, the startup timeout begins only when the database is back', async t => {
+  const start = async (waitsForDatabase: boolean) => {
+    let nowMs = 0
+    t.capture(performance, 'now', () => nowMs)
+
+    const processes = [{ name: 'order-1', pid: null, state: 'up', crashCount: 0, exitReason: '', lastError: '' }]
+    const getReadiness = async () => {
+      nowMs += nowMs === 0 ? 1 : 20_000
+      return { state: 'not ready', message: null }
+    }
+    const getStatus = async () => {
+      const state = nowMs < 110_000 ? { leader: null, trouble: 'unreachable' } : { leader: 'elsewhere', trouble: null }
+      return { processes: [{ name: 'order-1', role: 'follower', ...state }] }
+    }
+
+    const shop = { dataDir: createTempDirectory(), processes, getReadiness, getStatus, waitsForDatabase }
+    return waitUntilReady(shop as never).catch(error => error.message)
+  }
+
+  t.equal(await start(false), 'not ready after 40 s: order-1 up')
+  t.equal(await start(true), 'not ready after 140 s: order-1 up')
+})

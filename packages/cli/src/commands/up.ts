@@ -176,13 +176,18 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
   console.log(`starting ${describeProcesses(options)} on ${options.data}`)
   for (const note of productNotes) console.log(`  products: ${note}`)
 
-  // `up --detach` reports progress from its foreground process, and a log has no use for it.
+  // Kubernetes would answer an exit with longer and longer pauses, which outlast the outage.
+  const waitsForDatabase = options.database !== '' && Boolean(process.env.KUBERNETES_SERVICE_HOST)
+
+  // `up --detach` reports progress from its foreground process.
   const progress = new AbortController()
-  if (process.stderr.isTTY)
+  if (process.stderr.isTTY || waitsForDatabase) {
     void reportStartupProgress({ dataDirectory: options.data, pid: process.pid }, progress.signal)
+  }
 
   try {
-    const cluster = await startCluster({ ...options, onNotice, onOutput, signal }).finally(() => progress.abort())
+    const clusterOptions = { ...options, waitsForDatabase, onNotice, onOutput, signal }
+    const cluster = await startCluster(clusterOptions).finally(() => progress.abort())
     hasStarted = true
 
     await printStartupBanner(cluster, options).catch(async error => {
