@@ -43,9 +43,10 @@ async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose
   void forwarder.run()
   if (isLeader) await waitFor('the leader listens', () => session.channels.size === 1)
 
+  const send = (text: string) => forwarder.forward(Buffer.from(purpose === 'records' ? `${text}\n` : text))
   const query = (text: string) => session.query({ name: '', text })
   await query('SELECT')
-  return { clock, log, session, query, send: (text: string) => forwarder.forward(Buffer.from(`${text}\n`)) }
+  return { clock, log, session, query, send }
 }
 
 /** Waits until the senders know that their rows are stored, and keeps those from aging on a busy machine. */
@@ -242,4 +243,32 @@ t.test('a session that could not be opened is opened again by the next query', {
   t.equal(await select(), 'NO_QUORUM')
   server.sql('ALTER ROLE late LOGIN')
   t.strictSame(await select(), [[1]])
+})
+
+t.test(
+  "a large record write is answered before the next one is uploaded, and a small one isn't held up",
+  { skip },
+  async t => {
+    const sender = await start(t, 'sender', 'records')
+    const responses = Promise.all(['a'.repeat(100_000), 'b'.repeat(100_000), 'c'].map(sender.send))
+    await waitUntilSent(2, sender)
+    t.equal(server.sql("SELECT left(encode(request, 'escape'), 1) FROM bazaar_requests ORDER BY 1"), 'a\nc')
+
+    await start(t, 'leader', 'records')
+    t.strictSame(
+      (await responses).map(({ text }) => text.length),
+      [100_000, 100_000, 1],
+    )
+  },
+)
+
+t.test("a notification on the commands' channel doesn't take a record write in progress", { skip }, async t => {
+  const leader = await start(t, 'leader', 'commands')
+  const sender = await start(t, 'sender', 'commands')
+  const id = randomUUID()
+  server.sql(`INSERT INTO bazaar_requests VALUES ('${id}', E'header\\nimage', now() + interval '1 hour', true)`)
+
+  await leader.query(`NOTIFY bazaar_commands_1, '${id}'`)
+  await sender.send('a later order')
+  t.equal(server.sql('SELECT id, response IS NULL FROM bazaar_requests'), `${id}|t`)
 })

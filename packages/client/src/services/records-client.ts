@@ -39,7 +39,8 @@ export class RecordsClient {
   }
 
   /** Applies all writes or none, and returns the records' new version. A retry with the same `key` is safe. */
-  async write(key: string, writes: readonly RecordWrite[], timeoutMs = writeTimeoutMs): Promise<number> {
+  async write(key: string, writes: readonly RecordWrite[], minTimeoutMs = 0): Promise<number> {
+    const timeoutMs = Math.max(writeTimeoutMs, minTimeoutMs)
     const request = encodeRecordWrites(key, writes)
     const { bytes } = await this.#requester.bytes('POST', '/records', request, { timeoutMs })
     return JSON.parse(bytes.toString()).version

@@ -1,5 +1,13 @@
 import { randomUUID } from 'node:crypto'
-import { BazaarError, type Clock, CoalescedCall, rethrowUnexpected, sleep, toAsciiJson } from '@bazaar/contract'
+import {
+  BazaarError,
+  type Clock,
+  CoalescedCall,
+  createSerialQueue,
+  rethrowUnexpected,
+  sleep,
+  toAsciiJson,
+} from '@bazaar/contract'
 import type { LazySession } from '../database/lazy-session.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
 import { forwardTimeoutMs, type RequestKind, requestStatements, senderIdLength } from '../sql/request-statements.ts'
@@ -35,6 +43,7 @@ export class Forwarder<Response extends object> {
   readonly #pending = new Map<string, string | null>()
   /** On the leader: the calls of other servers that are running. */
   readonly #servedIds = new Set<string>()
+  readonly #inTurn = createSerialQueue()
   readonly #responseReader = new CoalescedCall(() => this.#takeResponses().catch(rethrowUnexpected))
   readonly #responsePoll = new CoalescedCall(() => this.#pollResponses().catch(rethrowUnexpected))
   readonly #requestPoll = new CoalescedCall(() => this.#pollRequests().catch(rethrowUnexpected))
@@ -54,7 +63,9 @@ export class Forwarder<Response extends object> {
     const id = this.#senderId + randomUUID().slice(senderIdLength)
     this.#pending.set(id, null)
     try {
-      const response = JSON.parse(await this.#exchange(id, request))
+      const exchange = () => this.#exchange(id, request)
+      const isLarge = request.length > this.#deps.kind.maxConcurrentBytes
+      const response = JSON.parse(await (isLarge ? this.#inTurn(exchange) : exchange()))
       if ('error' in response) throw BazaarError.from(response, { allowUnknownReason: true })
       return response
     } finally {

@@ -138,10 +138,12 @@ export class PostgresLog implements ReplicatedLog {
   async #poll(session: PostgresSession): Promise<void> {
     if (this.#member.isLocalDiskFull) this.#member.flushCache()
     await this.#options.formats.announce(session)
-    await this.#options.views.ensureViews(session)
 
     const role = this.leadership.isLeader ? this.#leader : this.#follower
     await role.poll(session)
+
+    // The poll has ended the session if a restore is running, which a view of ours would break.
+    if (session.isOpen) await this.#options.views.ensureViews(session)
   }
 
   #onDisconnect(): void {

@@ -29,8 +29,10 @@ export const requestStatements = {
   },
 } satisfies Record<string, PreparedStatement>
 
-/** The statements in which the kinds of requests differ. */
+/** What differs between the kinds of requests. */
 export interface RequestKind {
+  /** Larger requests go one at a time. On a slow link, each response would otherwise wait behind all of them. */
+  readonly maxConcurrentBytes: number
   /** Stores request `$2` with ID `$1`, and notifies channel `$3`. Returns no row if too many are waiting. */
   readonly send: PreparedStatement
   /** Returns the request with ID `$1`, at most once, and only while its sender waits. */
@@ -41,6 +43,8 @@ export interface RequestKind {
   readonly list?: PreparedStatement
 }
 
+/** Commands have no line feed, which tells them from a record write that the leader has taken. */
+const firstLineLength = `position(decode('0a', 'hex') IN request)`
 const notifySender = `pg_notify('bazaar_' || left(id::text, ${senderIdLength}), id::text)`
 const isRecent = `created_at > now() - interval '${forwardTimeoutMs} ms'`
 
@@ -49,6 +53,8 @@ const isRecent = `created_at > now() - interval '${forwardTimeoutMs} ms'`
  * ever found by ID, so dead rows don't slow them down.
  */
 export const commandRequests: RequestKind = {
+  maxConcurrentBytes: Number.POSITIVE_INFINITY,
+
   send: {
     name: 'send commands',
     text: 'INSERT INTO bazaar_requests (id, request, is_taken) VALUES ($1, $2, true) RETURNING pg_notify($3, id::text)',
@@ -56,7 +62,8 @@ export const commandRequests: RequestKind = {
 
   take: {
     name: 'take commands',
-    text: `DELETE FROM bazaar_requests WHERE id = $1 AND is_taken AND response IS NULL AND ${isRecent} RETURNING request`,
+    text: `DELETE FROM bazaar_requests WHERE id = $1 AND is_taken AND response IS NULL AND ${isRecent}
+AND ${firstLineLength} = 0 RETURNING request`,
   },
 
   respond: {
@@ -68,6 +75,8 @@ RETURNING ${notifySender}`,
 
 /** The leader reads only a record write's first line. The bodies after it stay in the row until they're copied. */
 export const recordRequests: RequestKind = {
+  maxConcurrentBytes: 64 * 1024,
+
   send: {
     name: 'send record write',
     text: `INSERT INTO bazaar_requests (id, request, created_at) SELECT $1::uuid, $2::bytea, clock_timestamp()
@@ -78,7 +87,7 @@ RETURNING pg_notify($3, id::text)`,
   take: {
     name: 'take record write',
     text: `UPDATE bazaar_requests SET is_taken = true WHERE id = $1 AND NOT is_taken AND ${isRecent}
-RETURNING substring(request FOR position(decode('0a', 'hex') IN request))`,
+RETURNING substring(request FOR ${firstLineLength})`,
   },
 
   respond: {
