@@ -24,21 +24,22 @@ function startPod(t: Test, databaseUrl: string) {
 
 t.test('a pod waits out a database outage, but not a permanent error', { skip: postgresSkipReason }, async t => {
   const database = await ReplicatedPostgresServer.create()
+  database.sql('CREATE ROLE shop LOGIN CONNECTION LIMIT 0; ALTER DATABASE shop OWNER TO shop')
   database.kill()
-  const pod = startPod(t, database.url)
-  const misconfigured = startPod(t, database.url.replace(/shop$/, 'nowhere'))
+  const pod = startPod(t, database.url.replace('bazaar@', 'shop@'))
   t.teardown(() => database.destroy())
 
-  // Elsewhere, a start gives up after 30 seconds.
-  const reason = /after ([4-9]\d|3[5-9]) s, waiting for order-1: the database is unreachable or not responding/
-  await waitFor(
-    'both have said why they wait',
-    () => reason.test(pod.output) && reason.test(misconfigured.output),
-    90_000,
-  )
-  database.start()
+  const reason = /waiting for order-1: the database is unreachable or not responding/
+  await waitFor('the pod says why it waits', () => reason.test(pod.output))
+  const misconfigured = startPod(t, database.url.replace(/shop$/, 'nowhere'))
+  await waitFor('the other pod waits too', () => reason.test(misconfigured.output))
 
-  await waitFor('the pod is ready', () => /^ready http/m.test(pod.output))
+  // The first pod still gets no connection, so it outlasts the timeout that ends the other one.
+  database.start()
   t.strictSame(await misconfigured.exited, [1, null])
-  t.match(misconfigured.output, /the database rejected the connection: .*nowhere/)
+  t.match(misconfigured.output, /not ready after .*database "nowhere" does not exist/)
+  t.match(pod.output, /waiting for order-1: the database has no free connections/)
+
+  database.sql('ALTER ROLE shop CONNECTION LIMIT -1')
+  await t.resolves(waitFor('the pod is ready', () => /^ready http/m.test(pod.output)))
 })

@@ -19,7 +19,8 @@ interface StartingShop {
   getStatus(): Promise<SupervisorStatus>
   getReadiness(): Promise<Readiness>
   isMultiNode: boolean
-  waitsForDatabase?: boolean | undefined
+  /** The timeout begins again whenever this returns true. */
+  shouldKeepWaiting?: (() => Promise<boolean>) | undefined
   signal?: AbortSignal
 }
 
@@ -47,7 +48,7 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
 
     if (readiness.state !== 'not ready') return true
 
-    if (shop.waitsForDatabase && isDatabaseUnavailable(await shop.getStatus())) hasTimedOut = startTimeout()
+    if (await shop.shouldKeepWaiting?.()) hasTimedOut = startTimeout()
     return hasTimedOut(processes)
   }
 
@@ -58,11 +59,6 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
   const details = [readiness.message, processes.map(describeState).join(', '), advice].filter(text => text !== null)
   const seconds = Math.round((performance.now() - startedAtMs) / 1000)
   throw new ClusterError('NOT_READY', `not ready after ${seconds} s: ${details.join('; ')}`)
-}
-
-/** A replica exits instead if the database rejects it for good. */
-function isDatabaseUnavailable({ processes }: SupervisorStatus): boolean {
-  return processes.some(({ role, leader, trouble }) => role !== null && leader === null && trouble !== null)
 }
 
 function assertNoCrashLoop(processes: readonly ManagedProcess[]): void {

@@ -356,12 +356,10 @@ t.test('under Kubernetes, the startup timeout begins only when the database is b
       nowMs += nowMs === 0 ? 1 : 20_000
       return { state: 'not ready', message: null }
     }
-    const getStatus = async () => {
-      const state = nowMs < 110_000 ? { leader: null, trouble: 'unreachable' } : { leader: 'elsewhere', trouble: null }
-      return { processes: [{ name: 'order-1', role: 'follower', ...state }] }
-    }
+    const getStatus = async () => ({ processes: [] })
+    const shouldKeepWaiting = async () => waitsForDatabase && nowMs < 110_000
 
-    const shop = { dataDir: createTempDirectory(), processes, getReadiness, getStatus, waitsForDatabase }
+    const shop = { dataDir: createTempDirectory(), processes, getReadiness, getStatus, shouldKeepWaiting }
     return waitUntilReady(shop as never).catch(error => error.message)
   }
 

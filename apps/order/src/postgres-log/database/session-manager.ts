@@ -1,5 +1,5 @@
 import { type BackoffOptions, backoffDelayMs, sleep, systemClock } from '@bazaar/contract'
-import { describeDatabaseError } from './errors.ts'
+import { describeDatabaseError, isPermanentDatabaseError } from './errors.ts'
 import type { PostgresSession } from './session.ts'
 
 /** The delay between attempts to open a session. */
@@ -24,7 +24,7 @@ export class PostgresSessionManager {
   readonly #stopController = new AbortController()
   session: PostgresSession | null = null
   /** Why the database is unavailable, or null if it's available. */
-  errorMessage: string | null = null
+  #error: Error | null = null
   #consecutiveFailures = 0
   /** The last warning, kept so that the same warning is not printed twice in a row. */
   #lastWarning = ''
@@ -35,6 +35,14 @@ export class PostgresSessionManager {
 
   get stopSignal(): AbortSignal {
     return this.#stopController.signal
+  }
+
+  get errorMessage(): string | null {
+    return this.#error && describeDatabaseError(this.#error)
+  }
+
+  get isOutage(): boolean {
+    return this.#error !== null && !isPermanentDatabaseError(this.#error)
   }
 
   stop(): void {
@@ -79,7 +87,7 @@ export class PostgresSessionManager {
       await poll(session)
       if (this.#lastWarning !== '' && session.isOpen) this.#reportRecovery()
       this.#consecutiveFailures = 0
-      this.errorMessage = null
+      this.#error = null
     }
   }
 
@@ -93,7 +101,7 @@ export class PostgresSessionManager {
    */
   #reportError(error: Error): void {
     const { message } = error
-    this.errorMessage = describeDatabaseError(error)
+    this.#error = error
     if (this.stopSignal.aborted || message === this.#lastWarning) return
 
     this.#lastWarning = message

@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '@bazaar/contract'
-import { ConfigError, PlannedRestart } from '@bazaar/service'
+import { ConfigError } from '@bazaar/service'
 import { trackAnnouncedFormat } from '../../log/announced-format.ts'
 import type { LogOpener, ReplicatedLogOptions } from '../../log/replicated-log.ts'
 import { describePermanentError, isPermanentDatabaseError } from '../database/errors.ts'
@@ -43,21 +43,8 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
     const hostId = getHostId(dataDirectory)
     const views = new SqlViewManager(warn)
 
-    let hasConnected = false
-    // A permanent error ends a start even if an outage has hidden it until now. The next process reports it.
-    const reconnect = async (): Promise<PostgresSession> => {
-      const session = await openSession().catch(error => {
-        if (!hasConnected && isPermanentDatabaseError(error))
-          onFatalError(new PlannedRestart(describePermanentError(error)))
-        throw error
-      })
-      hasConnected = true
-      return session
-    }
-
     try {
       const session = await openSession()
-      hasConnected = true
       await fetchMissingEntries(session, { cache, stateMachine, hostId, peerCachePaths })
       await views.ensureViews(session)
 
@@ -78,7 +65,7 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
     return new PostgresLog({
       name,
       hostId,
-      openSession: reconnect,
+      openSession,
       formats: new SessionFormats(name, systemClock, getAnnouncedFormat),
       cache,
       stateMachine,

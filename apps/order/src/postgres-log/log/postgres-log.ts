@@ -87,6 +87,10 @@ export class PostgresLog implements ReplicatedLog {
     return !this.#member.isLocalDiskFull && this.#member.databaseDiskFull === null
   }
 
+  get isWaitingForDatabase(): boolean {
+    return this.#member.sessions.isOutage
+  }
+
   get appliedIndex(): number {
     return this.#member.appliedIndex
   }
