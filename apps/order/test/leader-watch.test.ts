@@ -1,6 +1,8 @@
 import t from 'tap'
+import { Impairment } from '../src/log/leader-duty.ts'
 import { LeaderWatch } from '../src/postgres-log/log/leader-watch.ts'
 
+const { none, noForwarding, noFrontend, noDiskSpace } = Impairment
 const alive = {
   term: 4,
   name: 'order-1',
@@ -8,7 +10,7 @@ const alive = {
   heartbeatCount: 9,
   lastIndex: 50,
   isDisconnected: false,
-  isGivingWay: false,
+  impairment: none,
   takesForwardedCommands: true,
 }
 const older = { ...alive, takesForwardedCommands: false }
@@ -23,7 +25,8 @@ function findTakeoverMs(states, own = {}) {
   }
 
   const times = Array.from({ length: 20 }, (_, step) => 500 * step)
-  return times.find(ms => watch.shouldTakeOver(states.at(-1), ms, { isDiskFull: false, knowsOfLoss: false, ...own }))
+  const defaults = { impairment: none, findPossibleImpairment: () => own.impairment ?? none, knowsOfLoss: false }
+  return times.find(ms => watch.shouldTakeOver(states.at(-1), ms, { ...defaults, ...own }))
 }
 
 t.test('a follower takes over at once when the session of a leader that it saw alive ends', async t => {
@@ -37,10 +40,32 @@ t.test('a follower otherwise waits for the lease', async t => {
   t.equal(findTakeoverMs([older, gone]), 2500, 'an older release')
   t.equal(findTakeoverMs([alive, { ...gone, term: 5 }]), 2500, 'a leader that it never saw')
   t.equal(findTakeoverMs([alive, 'outage', gone]), 2500, 'after a database outage')
-  t.equal(findTakeoverMs([alive, gone], { isDiskFull: true }), 4500, 'twice, with a full disk')
+  t.equal(findTakeoverMs([alive, gone], { impairment: noDiskSpace }), 4500, 'twice, with a full disk')
+  t.equal(findTakeoverMs([alive, gone], { impairment: noFrontend }), 4500, 'or with a silent frontend')
 })
 
 t.test('a follower that knows of lost orders deposes a leader on another server', async t => {
   t.equal(findTakeoverMs([alive], { knowsOfLoss: true }), 0)
   t.equal(findTakeoverMs([{ ...alive, hostId: 'here' }], { knowsOfLoss: true }), 2500)
+})
+
+t.test('only a server that is better off replaces a live leader that gives way, and a healthy one first', async t => {
+  const findMs = (leaderImpairment, ownImpairment, hostId = 'there') => {
+    const watch = new LeaderWatch('here')
+    const own = { impairment: none, findPossibleImpairment: () => ownImpairment, knowsOfLoss: false }
+    return Array.from({ length: 20 }, (_, step) => 500 * step).find(ms => {
+      const leader = { ...alive, hostId, heartbeatCount: ms, impairment: leaderImpairment }
+      watch.observe(leader, ms)
+      return watch.shouldTakeOver(leader, ms, own)
+    })
+  }
+  const findAll = leaderImpairment => [none, noForwarding, noFrontend].map(own => findMs(leaderImpairment, own))
+
+  t.strictSame(findAll(none), [undefined, undefined, undefined])
+  t.strictSame(findAll(noForwarding), [0, undefined, undefined])
+  t.strictSame(findAll(noFrontend), [0, 4500, undefined])
+  t.strictSame(findAll(noDiskSpace), [0, 4500, 4500])
+
+  const siblings = [noForwarding, noFrontend, noDiskSpace].map(impairment => findMs(impairment, none, 'here'))
+  t.strictSame(siblings, [undefined, undefined, 0], "the leader's own server keeps it, unless one file is full")
 })

@@ -520,6 +520,28 @@ t.test("a leader that can't store bodies gives way once, and only to peers with 
   }
 })
 
+t.test('a leader with a silent frontend gives way once, unless its peers have doubts about theirs', async t => {
+  const duties = {
+    working: { failure: null, isWorking: () => true },
+    doubted: { failure: null, isWorking: () => false },
+    failed: { failure: 'silent', isWorking: () => false },
+  }
+  const cases = [
+    [['failed', 'working', 'working'], 1],
+    [['doubted', 'working', 'working'], 0],
+    [['failed', 'doubted', 'doubted'], 0],
+    [['failed', 'failed', 'failed'], 0],
+  ]
+
+  for (const [states, electionCount] of cases) {
+    const { clock, leader, followers } = await startMemoryCluster()
+    const { term } = leader.log.leadership
+    for (const [index, { log }] of [leader, ...followers].entries()) log.duties.push(duties[states[index]])
+    await clock.advance(20_000)
+    t.hasStrict(leader.log.leadership, { isLeader: electionCount === 0, term: term + electionCount }, `${states}`)
+  }
+})
+
 t.test("a leader stays if a shared disk fills up between its peers' checkpoints and its own", async t => {
   const { clock, replicas, leader, propose } = await startMemoryCluster()
   const fill = ({ stateFile }: typeof leader) => (stateFile.save = () => Promise.reject(diskFullError()))

@@ -3,7 +3,7 @@ export const DiskShortage = {
   none: 0,
   /** It can't store large bodies, such as images. */
   largeBodies: 1,
-  /** It can't store any body, so as the leader it could save no settings and send no emails. */
+  /** It can't store any body, or its frontend is silent. As the leader, it could send no emails. */
   allBodies: 2,
   /** It can't store entries or votes. */
   everything: 3,

@@ -25,14 +25,14 @@ const countRows = () => Number(server.sql('SELECT count(*) FROM bazaar_requests'
 const echo = async (request: Buffer) => ({ text: request.toString().trim() })
 
 /** The clock stands still, so nothing polls or times out unless the test advances it. */
-async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose, execute = echo) {
+async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose, execute = echo, url = server.url) {
   const clock = new FakeClock()
   const isLeader = role === 'leader'
   const log = {
     leadership: { isLeader, leader: isLeader ? 'order-1' : 'elsewhere', term: 1 },
     changes: new Notifier(clock),
   }
-  const session = new LazySession(server.url, purpose)
+  const session = new LazySession(url, purpose)
   const kind = purpose === 'commands' ? commandRequests : recordRequests
   const forwarder = new Forwarder({ kind, session, log, maxPending: 4, execute, clock })
   t.teardown(() => {
@@ -46,7 +46,7 @@ async function start(t: Test, role: 'leader' | 'sender', purpose: SessionPurpose
   const send = (text: string) => forwarder.forward(Buffer.from(purpose === 'records' ? `${text}\n` : text))
   const query = (text: string) => session.query({ name: '', text })
   await query('SELECT')
-  return { clock, log, session, query, send }
+  return { clock, log, session, forwarder, query, send }
 }
 
 /** Waits until the senders know that their rows are stored, and keeps those from aging on a busy machine. */
@@ -272,3 +272,37 @@ t.test("a notification on the commands' channel doesn't take a record write in p
   await sender.send('a later order')
   t.equal(server.sql('SELECT id, response IS NULL FROM bazaar_requests'), `${id}|t`)
 })
+
+t.test(
+  "a leader has failed once it can't listen for five seconds, and a follower checks that it could",
+  { skip },
+  async t => {
+    server.sql('CREATE ROLE limited SUPERUSER LOGIN')
+    const url = server.url.replace('bazaar@', 'limited@')
+    const [leader, follower] = [
+      await start(t, 'leader', 'commands', echo, url),
+      await start(t, 'sender', 'commands', echo, url),
+    ]
+
+    /** Lets time pass, and waits for the poll or check that this starts. */
+    const advance = async ({ clock, query }, ms: number) => {
+      await clock.advance(ms)
+      for (let count = 0; count < 2; count++) await query('SELECT').catch(() => {})
+    }
+
+    server.sql('ALTER ROLE limited NOLOGIN')
+    for (const { session } of [leader, follower]) session.close()
+    for (let count = 0; count < 10; count++) await advance(leader, 500)
+    t.equal(leader.forwarder.failure, null)
+    await advance(leader, 500)
+    t.match(leader.forwarder.failure, /^this server can't take commands from others: the database rejected/)
+
+    follower.forwarder.isWorking()
+    await advance(follower, 0)
+    t.equal(follower.forwarder.isWorking(), false)
+
+    server.sql('ALTER ROLE limited LOGIN')
+    for (const each of [leader, follower]) await advance(each, 2000)
+    t.strictSame([leader.forwarder.failure, follower.forwarder.isWorking()], [null, true])
+  },
+)

@@ -58,6 +58,7 @@ export function openCommandForwarding(
     },
     start(onCall) {
       noteCall = onCall
+      log.duties.push(forwarder)
       void forwarder.run()
     },
     stop: () => forwarder.stop(),

@@ -4,10 +4,12 @@ import {
   type Clock,
   CoalescedCall,
   createSerialQueue,
+  hasRemoteLeader,
   rethrowUnexpected,
   sleep,
   toAsciiJson,
 } from '@bazaar/contract'
+import { Impairment, type LeaderDuty } from '../../log/leader-duty.ts'
 import type { LazySession } from '../database/lazy-session.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
 import { forwardTimeoutMs, type RequestKind, requestStatements, senderIdLength } from '../sql/request-statements.ts'
@@ -17,6 +19,12 @@ const requestPollIntervalMs = 500
 
 /** How often a waiting sender notifies the leader again and looks for responses, in case a notification was lost. */
 const responsePollIntervalMs = 100
+
+/** A leader that can't listen for this long gives way. One lost connection is replaced much sooner. */
+const maxListenFailureMs = 5000
+
+/** How often a replica that may have to take over checks that it could listen. */
+const listenCheckIntervalMs = 2000
 
 const requestIdPattern = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
 
@@ -35,7 +43,9 @@ export interface ForwarderDeps<Response> {
  * Carries calls to a leader on another server, and their responses back. Servers that share a database can't reach each
  * other, so both go through the table `bazaar_requests`.
  */
-export class Forwarder<Response extends object> {
+export class Forwarder<Response extends object> implements LeaderDuty {
+  readonly impairment = Impairment.noForwarding
+  failure: string | null = null
   readonly #deps: ForwarderDeps<Response>
   readonly #stopping = new AbortController()
   readonly #senderId = randomUUID().slice(0, senderIdLength)
@@ -43,10 +53,13 @@ export class Forwarder<Response extends object> {
   readonly #pending = new Map<string, string | null>()
   /** On the leader: the calls of other servers that are running. */
   readonly #servedIds = new Set<string>()
+  #failingSinceMs: number | null = null
+  #lastCheckPassedAtMs = Number.NEGATIVE_INFINITY
+  readonly #listenCheck = new CoalescedCall(() => this.#checkListening())
   readonly #inTurn = createSerialQueue()
   readonly #responseReader = new CoalescedCall(() => this.#takeResponses().catch(rethrowUnexpected))
   readonly #responsePoll = new CoalescedCall(() => this.#pollResponses().catch(rethrowUnexpected))
-  readonly #requestPoll = new CoalescedCall(() => this.#pollRequests().catch(rethrowUnexpected))
+  readonly #requestPoll = new CoalescedCall(() => this.#pollRequests())
 
   constructor(deps: ForwarderDeps<Response>) {
     this.#deps = deps
@@ -81,12 +94,19 @@ export class Forwarder<Response extends object> {
     while (!signal.aborted) {
       const { leadership } = log
       // After a failover, the old primary may still respond. So this session reconnects whenever the log's does.
-      if (leadership.leader === null) session.close()
+      // A follower of this server's own leader frees its connection too.
+      if (!leadership.isLeader && !hasRemoteLeader(leadership)) session.close()
+      if (!leadership.isLeader) this.#notePoll(null)
       void this.#requestPoll.run()
 
       const timeoutMs = leadership.isLeader ? requestPollIntervalMs : undefined
       await log.changes.waitUntil(() => log.leadership !== leadership, signal, timeoutMs)
     }
+  }
+
+  isWorking(): boolean {
+    void this.#listenCheck.run()
+    return this.#deps.clock.now() - this.#lastCheckPassedAtMs < listenCheckIntervalMs
   }
 
   stop(): void {
@@ -96,6 +116,10 @@ export class Forwarder<Response extends object> {
 
   get #isServing(): boolean {
     return this.#deps.log.leadership.isLeader && !this.#stopping.signal.aborted
+  }
+
+  get #ownChannel(): string {
+    return `bazaar_${this.#senderId}`
   }
 
   /** Each term has its own channel, so that notifications don't pile up for a frozen former leader. */
@@ -109,8 +133,7 @@ export class Forwarder<Response extends object> {
     const { signal } = this.#stopping
     const { leadership } = log
 
-    const ownChannel = `bazaar_${this.#senderId}`
-    if (!session.channels.has(ownChannel)) await session.listen(ownChannel)
+    if (!session.channels.has(this.#ownChannel)) await session.listen(this.#ownChannel)
     const sent = await session.query(kind.send, [id, request, this.#leaderChannel])
     if (sent.length === 0) throw createBusyError()
 
@@ -152,14 +175,42 @@ export class Forwarder<Response extends object> {
   }
 
   async #pollRequests(): Promise<void> {
-    const { kind, session } = this.#deps
     if (!this.#isServing) return
 
     // Repeating this reveals a connection that has died silently.
-    await session.listen(this.#leaderChannel)
-    if (kind.list === undefined) return
+    this.#notePoll(await this.#listen(this.#leaderChannel))
+  }
 
-    for (const [id] of await session.query(kind.list)) void this.#serve(id as string)
+  #notePoll(error: BazaarError | null): void {
+    const nowMs = this.#deps.clock.now()
+    this.#failingSinceMs = error === null || !this.#isServing ? null : (this.#failingSinceMs ?? nowMs)
+
+    const hasFailed = nowMs - (this.#failingSinceMs ?? nowMs) >= maxListenFailureMs
+    this.failure = hasFailed
+      ? `this server can't take ${this.#deps.session.purpose} from others: ${error?.message}`
+      : null
+  }
+
+  /** Does what a leader does, so that a replica doesn't take over only to fail in the same way. */
+  async #checkListening(): Promise<void> {
+    const { clock } = this.#deps
+    if (this.#stopping.signal.aborted) return
+
+    if ((await this.#listen(this.#ownChannel)) === null) this.#lastCheckPassedAtMs = clock.now()
+    await sleep(clock, listenCheckIntervalMs, this.#stopping.signal)
+  }
+
+  /** Listens to a channel and, as the leader, serves the requests that are waiting. Returns the error, if any. */
+  async #listen(channel: string): Promise<BazaarError | null> {
+    const { kind, session } = this.#deps
+    try {
+      await session.listen(channel)
+      for (const [id] of kind.list === undefined ? [] : await session.query(kind.list)) void this.#serve(id as string)
+      return null
+    } catch (error) {
+      if (error instanceof BazaarError) return error
+      throw error
+    }
   }
 
   /** A request that finds no room stays in the table until the next poll. */

@@ -1,4 +1,5 @@
 import { systemClock as clock, remoteLeaderName, sleep } from '@bazaar/contract'
+import { findWorstImpairment, Impairment } from '../../log/leader-duty.ts'
 import type { PostgresSession } from '../database/session.ts'
 import { type Candidate, tryTakeOver } from './candidate.ts'
 import { databasePollIntervalMs, writeTimeoutMs } from './member.ts'
@@ -41,7 +42,12 @@ export class Follower {
     if (!session.isOpen) return
 
     leaderWatch.observe(leader, clock.now())
-    const own = { isDiskFull: member.isLocalDiskFull, knowsOfLoss: this.#mayKnowOfLoss }
+    const failedDuties = member.duties.filter(({ failure }) => failure !== null)
+    const own = {
+      impairment: member.isLocalDiskFull ? Impairment.noDiskSpace : findWorstImpairment(failedDuties),
+      findPossibleImpairment: () => findWorstImpairment(member.duties.filter(duty => !duty.isWorking())),
+      knowsOfLoss: this.#mayKnowOfLoss,
+    }
     if (leaderWatch.shouldTakeOver(leader, askedAtMs, own)) return tryTakeOver(this.#candidate, session, term)
 
     // Forget a full disk from this replica's time as leader, because a follower makes no write that would clear it.

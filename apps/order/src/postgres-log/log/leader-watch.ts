@@ -1,3 +1,5 @@
+import { Impairment } from '../../log/leader-duty.ts'
+
 /** How long a leader may write nothing before another replica takes over. */
 export const leaderLeaseMs = 2000
 
@@ -11,10 +13,19 @@ export interface LeaderState {
   readonly lastIndex: number
   /** True if the leader's lock is free, which means that its database session has ended. */
   readonly isDisconnected: boolean
-  /** True if the leader's disk is full, so that a replica that can write should take over. */
-  readonly isGivingWay: boolean
+  /** What the leader's server can't do. A replica on a server that is better off should take over. */
+  readonly impairment: Impairment
   /** False if the leader runs an older release, or is disconnected. */
   readonly takesForwardedCommands: boolean
+}
+
+/** What a follower knows about its own server. */
+interface OwnState {
+  /** What the server has been failing at. */
+  readonly impairment: Impairment
+  /** Also counts what isn't known to work right now. Finding that out may open connections. */
+  readonly findPossibleImpairment: () => Impairment
+  readonly knowsOfLoss: boolean
 }
 
 /** What a follower has seen of the leader, and whether it should take over. */
@@ -26,6 +37,8 @@ export class LeaderWatch {
   #forwardingTerm = 0
   /** Since when another replica has held the next term's lock without beginning that term. */
   #blockedSinceMs: number | null = null
+  /** Since when the leader has asked to be replaced. */
+  #givingWaySinceMs: number | null = null
 
   constructor(hostId: string) {
     this.#hostId = hostId
@@ -35,7 +48,7 @@ export class LeaderWatch {
     return term <= this.#forwardingTerm
   }
 
-  observe({ term, heartbeatCount, lastIndex, takesForwardedCommands }: LeaderState, nowMs: number): void {
+  observe({ term, heartbeatCount, lastIndex, impairment, takesForwardedCommands }: LeaderState, nowMs: number): void {
     const fingerprint = `${term} ${heartbeatCount} ${lastIndex}`
     if (fingerprint !== this.#activity.fingerprint) {
       this.#activity = { fingerprint, firstSeenAtMs: nowMs }
@@ -43,6 +56,7 @@ export class LeaderWatch {
     }
 
     if (takesForwardedCommands) this.#forwardingTerm = term
+    this.#givingWaySinceMs = impairment === Impairment.none ? null : (this.#givingWaySinceMs ?? nowMs)
   }
 
   /** Call this when the next term's lock is taken. Returns true if its holder must have frozen before it could lead. */
@@ -61,19 +75,34 @@ export class LeaderWatch {
   }
 
   /** The lease is judged as of `askedAtMs`, so that a pause of this replica can't count against the leader. */
-  shouldTakeOver(leader: LeaderState, askedAtMs: number, own: { isDiskFull: boolean; knowsOfLoss: boolean }): boolean {
+  shouldTakeOver(leader: LeaderState, askedAtMs: number, own: OwnState): boolean {
     const silenceMs = askedAtMs - this.#activity.firstSeenAtMs
 
     // A replica with a full disk could only serve reads, so it lets all the others go first.
-    if (own.isDiskFull) return silenceMs > 2 * leaderLeaseMs
+    if (own.impairment === Impairment.noDiskSpace) return silenceMs > 2 * leaderLeaseMs
 
     // Only a new leader skips lost order numbers, and the leader's server may never have seen them.
     const isLocal = leader.hostId === this.#hostId
     if (own.knowsOfLoss && !isLocal) return true
 
+    if (this.#isBetterOff(leader, askedAtMs, own)) return true
+    if (own.impairment !== Impairment.none) return silenceMs > 2 * leaderLeaseMs
+
     // An older release serves only while it leads, so its server gets the lease to replace its own leader.
     const hasNeverHadLeader = leader.hostId === ''
     const isVacant = leader.isDisconnected && (isLocal || hasNeverHadLeader || this.takesCommands(leader.term))
-    return isVacant || leader.isGivingWay || silenceMs > leaderLeaseMs
+    return isVacant || silenceMs > leaderLeaseMs
+  }
+
+  /** Leadership only moves to a lower impairment, so it can't go in circles. Servers without any go first. */
+  #isBetterOff(leader: LeaderState, nowMs: number, own: OwnState): boolean {
+    if (this.#givingWaySinceMs === null || own.impairment >= leader.impairment) return false
+
+    // The leader's own replicas share its frontend and its limit on connections, but each has a file of its own.
+    if (leader.hostId === this.#hostId) return leader.impairment === Impairment.noDiskSpace
+
+    const impairment = own.findPossibleImpairment()
+    if (impairment === Impairment.none) return true
+    return impairment < leader.impairment && nowMs - this.#givingWaySinceMs > 2 * leaderLeaseMs
   }
 }

@@ -1,11 +1,12 @@
 import { BazaarError, systemClock as clock, sleep } from '@bazaar/contract'
 import type { Entry } from '@bazaar/raft'
 import { syncDurationHistogram } from '../../log/disk.ts'
+import { findWorstImpairment, Impairment } from '../../log/leader-duty.ts'
 import { createLogEntry } from '../../log/log-file.ts'
 import { maxDiskFullLeaderMs } from '../../log/replicated-log.ts'
 import { describeDatabaseError, isDatabaseDiskFull, isUniqueViolation } from '../database/errors.ts'
 import type { PostgresSession } from '../database/session.ts'
-import { statements } from '../sql/statements.ts'
+import { getImpairmentLockOffset, statements } from '../sql/statements.ts'
 import { leaderLeaseMs } from './leader-watch.ts'
 import { databasePollIntervalMs, type Member, writeTimeoutMs } from './member.ts'
 
@@ -32,8 +33,8 @@ export class Leader {
   /** When this replica sent its last successful write as the leader. */
   #confirmedAtMs = Number.NEGATIVE_INFINITY
   #lastPeerCheckAtMs = Number.NEGATIVE_INFINITY
-  /** Whether this session has asked the other replicas to take over. */
-  #isGivingWay = false
+  /** Why this session has asked the other replicas to take over. */
+  #announcedImpairment: Impairment = Impairment.none
 
   constructor(member: Member) {
     this.#member = member
@@ -119,7 +120,7 @@ export class Leader {
     if (isHeartbeatDue) await this.readBarrier().catch(() => {})
 
     await this.#probeDiskSpace(session)
-    await this.#giveWayWhileDiskFull(session)
+    await this.#announceImpairment(session)
     const wasStockLagging = await views.updateStockTable(session, member.appliedIndex, true)
 
     const heartbeatDueAtMs = this.#confirmedAtMs + leaderHeartbeatIntervalMs
@@ -129,7 +130,7 @@ export class Leader {
   }
 
   onDisconnect(): void {
-    this.#isGivingWay = false
+    this.#announcedImpairment = Impairment.none
     this.#member.lastIndex = this.#member.appliedIndex
   }
 
@@ -200,14 +201,25 @@ export class Leader {
     })
   }
 
-  /** The leader stays until another replica takes over, so that reads keep working if none of them can write. */
-  async #giveWayWhileDiskFull(session: PostgresSession): Promise<void> {
-    const { localDiskFullSinceMs, leadership } = this.#member
-    const shouldGiveWay = clock.now() - (localDiskFullSinceMs ?? clock.now()) >= maxDiskFullLeaderMs
-    if (shouldGiveWay === this.#isGivingWay) return
+  /** The leader stays until another replica takes over, so that it does what it can if no server is better off. */
+  async #announceImpairment(session: PostgresSession): Promise<void> {
+    const { localDiskFullSinceMs, duties, leadership, options } = this.#member
+    const isDiskFull = clock.now() - (localDiskFullSinceMs ?? clock.now()) >= maxDiskFullLeaderMs
+    const failedDuties = duties.filter(({ failure }) => failure !== null)
+    const impairment = isDiskFull ? Impairment.noDiskSpace : findWorstImpairment(failedDuties)
+    if (impairment === this.#announcedImpairment) return
 
-    const statement = shouldGiveWay ? statements.tryLeaderLock : statements.releaseLeaderLock
-    if (await session.queryValue(statement, [-leadership.term])) this.#isGivingWay = shouldGiveWay
+    const getLock = (level: Impairment): number[] => [getImpairmentLockOffset(level) - leadership.term]
+    const failures = failedDuties.map(({ failure }) => failure).join('; ')
+    // A follower's poll may have the lock for a moment. The next round tries again.
+    if (impairment !== Impairment.none && !(await session.queryValue(statements.tryLeaderLock, getLock(impairment))))
+      return
+    if (this.#announcedImpairment !== Impairment.none) {
+      await session.query(statements.releaseLeaderLock, getLock(this.#announcedImpairment))
+    }
+
+    this.#announcedImpairment = impairment
+    if (failures !== '') options.warn(`${failures}; this leader gives way to any server that is better off`)
   }
 
   /** Periodically checks which log formats the other replicas can read, and whether the database has lost entries. */

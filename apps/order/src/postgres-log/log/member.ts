@@ -1,6 +1,7 @@
 import { BazaarError, systemClock as clock, createSerialQueue, LineCursor, Notifier } from '@bazaar/contract'
 import type { Entry } from '@bazaar/raft'
 import { isDiskFull } from '@bazaar/service'
+import type { Impairment, LeaderDuty } from '../../log/leader-duty.ts'
 import type { LogFile } from '../../log/log-file.ts'
 import { type Leadership, maxBytesPerBatch, type StateMachine } from '../../log/replicated-log.ts'
 import type { PostgresSession } from '../database/session.ts'
@@ -38,6 +39,7 @@ export interface MemberOptions {
   readonly stateMachine: StateMachine
   readonly lostEntries: LostEntryTracker
   readonly views: SqlViewManager
+  readonly warn: (message: string) => void
   /** Exits the process, which is then restarted. */
   readonly onFatalError: (error: Error) => void
 }
@@ -50,6 +52,7 @@ export class Member {
   readonly inTurn = createSerialQueue()
   /** Is notified when the leadership changes. Those who wait for that and for more may notify it too. */
   readonly changes = new Notifier(clock)
+  readonly duties: LeaderDuty[] = []
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadershipChange: (leadership: Leadership) => void = () => {}
 
@@ -97,7 +100,7 @@ export class Member {
       [cache.lastIndex, getLastLineEnding(cache)],
       timeoutMs,
     )
-    const [term, name, hostId, heartbeatCount, lastIndex, isLockFree, isGivingWay, takesCommands, tableId] =
+    const [term, name, hostId, heartbeatCount, lastIndex, isLockFree, impairment, takesCommands, tableId] =
       rows[0] ?? []
 
     this.logTableId ??= tableId
@@ -112,7 +115,7 @@ export class Member {
       heartbeatCount: Number(heartbeatCount),
       lastIndex: Number(lastIndex),
       isDisconnected: isLockFree === true,
-      isGivingWay: isGivingWay === true,
+      impairment: Number(impairment) as Impairment,
       takesForwardedCommands: takesCommands === true,
     }
   }

@@ -6,6 +6,7 @@ import {
   type Notifier,
 } from '@bazaar/contract'
 import { PlannedRestart } from '@bazaar/service'
+import type { LeaderDuty } from '../../log/leader-duty.ts'
 import type { Leadership, LogStatus, ReplicatedLog } from '../../log/replicated-log.ts'
 import { readDatabaseLocation } from '../database/record-schema.ts'
 import type { PostgresSession } from '../database/session.ts'
@@ -20,7 +21,6 @@ import { StandIn } from './stand-in.ts'
 export interface PostgresLogOptions extends MemberOptions {
   readonly openSession: () => Promise<PostgresSession>
   readonly info?: ((message: string) => void) | undefined
-  readonly warn: (message: string) => void
 }
 
 /**
@@ -32,6 +32,7 @@ export class PostgresLog implements ReplicatedLog {
   readonly standIn: StandIn
   readonly lostEntries: LostEntryTracker
   readonly changes: Notifier
+  readonly duties: LeaderDuty[]
   databaseLocation: string | undefined
   onCommitted: (lines: LineCursor) => void = () => {}
   onLeadershipChange: (leadership: Leadership) => void = () => {}
@@ -64,6 +65,7 @@ export class PostgresLog implements ReplicatedLog {
     this.standIn = new StandIn(member, this.#leaderWatch)
     this.lostEntries = options.lostEntries
     this.changes = member.changes
+    this.duties = member.duties
   }
 
   async start(): Promise<void> {

@@ -1,4 +1,5 @@
 import { newestFormat } from '@bazaar/client/log-entry'
+import { Impairment } from '../../log/leader-duty.ts'
 import { buildViewSql, isMissingOrOutdated, updateStockSql, viewNames } from './schema.ts'
 
 /** SQL for the OID of `bazaar_leader`, which separates the advisory locks of shops that share a database. */
@@ -7,8 +8,20 @@ const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const leaderLockKeys = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
 
+/** SQL that is true unless another session holds the lock for `term`. */
+const isLockFree = (term: string): string => `pg_try_advisory_xact_lock_shared(${leaderLockKeys(term)})`
+
 /** A leader that takes forwarded commands also holds the lock for its term plus this. Older releases don't. */
 export const forwardingLockOffset = 2 ** 30
+
+/** A leader asks to be replaced with the lock for this minus its term. Older releases know only a full disk's. */
+export const getImpairmentLockOffset = (impairment: Impairment): number =>
+  (impairment - Impairment.noDiskSpace) * 2 ** 28
+
+/** SQL for the `Impairment` that the leader announces. */
+const leaderImpairment = `CASE ${[Impairment.noDiskSpace, Impairment.noFrontend, Impairment.noForwarding]
+  .map(level => `WHEN NOT ${isLockFree(`(${getImpairmentLockOffset(level)} - term)`)} THEN ${level}`)
+  .join(' ')} ELSE ${Impairment.none} END`
 
 const formatMarker = ' reads format '
 const getBaseApplicationName = (member: string): string => `bazaar ${member}`
@@ -102,16 +115,14 @@ WHERE (SELECT coalesce(max(index), 0) FROM bazaar_log) = $1::bigint - 1
   },
 
   /**
-   * Reads the current leader, the last log index, whether the leader's session is gone (its lock is free), whether it
-   * asks to be replaced (it also holds the lock for its negated term), whether it takes forwarded commands, and the
-   * OID of the log's table, which a restore changes. Returns no row unless the log has line `$1`, ending with `$2`.
+   * Reads the current leader, the last log index, whether the leader's session is gone (its lock is free), why it asks
+   * to be replaced, whether it takes forwarded commands, and the OID of the log's table, which a restore changes.
+   * Returns no row unless the log has line `$1`, ending with `$2`.
    */
   selectLeader: {
     name: 'look',
     text: `SELECT term, name, place, beat, (SELECT coalesce(max(index), 0) FROM bazaar_log),
-  pg_try_advisory_xact_lock_shared(${leaderLockKeys('term')}),
-  NOT pg_try_advisory_xact_lock_shared(${leaderLockKeys('-term')}),
-  NOT pg_try_advisory_xact_lock_shared(${leaderLockKeys(`(term + ${forwardingLockOffset})`)}),
+  ${isLockFree('term')}, ${leaderImpairment}, NOT ${isLockFree(`(term + ${forwardingLockOffset})`)},
   'bazaar_log'::regclass::oid::text
 FROM bazaar_leader WHERE id = 1 AND ${hasLineEnding('$2')}`,
   },
