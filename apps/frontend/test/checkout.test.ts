@@ -5,6 +5,7 @@ import { PublicUrl } from '../src/http/public-url.ts'
 import { BuyerOrders } from '../src/store/checkout/buyer-orders.ts'
 import { Checkout, type CheckoutRequest } from '../src/store/checkout/checkout.ts'
 import { SessionCache } from '../src/store/checkout/session-cache.ts'
+import { Settler } from '../src/store/payments/settler.ts'
 import { StoreOrders } from '../src/store/payments/store-orders.ts'
 import { checkoutRoutes } from '../src/store/routes/checkout.ts'
 import { type SessionRequest, StripeError } from '../src/store/stripe/types.ts'
@@ -27,6 +28,7 @@ function setUpCheckout(overrides: Overrides = {}) {
   const order = {
     number: 2,
     index: 9,
+    created: 1000,
     updated: 0,
     paid: 0,
     key: storeKeyPrefix + key,
@@ -170,14 +172,61 @@ t.test('a changed cart closes the earlier session first, and keeps its deadline'
   t.hasStrict(commands.at(-1), { update: { payment: { deadline: 1001 } } })
 })
 
+t.test("the time to pay counts from the order's time, whatever this server's clock says", async t => {
+  for (const now of [-1_200_000, 1_200_000]) {
+    const deps = { wallClock: () => now }
+    const getDeadline = ({ commands }) => commands.at(-1).update.payment.deadline
+
+    const fresh = setUpCheckout({ deps })
+    await fresh.begin()
+    t.equal(getDeadline(fresh), 1500)
+
+    for (const [deadline, expected] of [
+      [1001, 1001],
+      [1000, 1500],
+    ]) {
+      const changed = setUpCheckout({ deps, payment: { deadline } })
+      await changed.begin({ instead: 'cs_1' })
+      t.strictSame(changed.steps, ['close', 'cancel', ...normalSteps], 'the earlier cart releases its items')
+      t.equal(getDeadline(changed), expected, 'and passes on its deadline unless that is over')
+    }
+
+    const { checkout, steps } = setUpCheckout({ deps })
+    await checkout.release('cs_1')
+    t.strictSame(steps, ['close', 'cancel'])
+  }
+})
+
+t.test("the wait for Stripe doesn't shorten the time to pay", async t => {
+  const createSession = async () => {
+    await deps.clock.advance(400)
+    return { id: 'cs_2', url: '/pay', status: 'open', isTest: true }
+  }
+  const { begin, commands, deps } = setUpCheckout({ stripe: { createSession } })
+  await begin()
+  t.hasStrict(commands[1], { update: { payment: { deadline: 1900 } } })
+})
+
+t.test("a customer's page closes an overdue checkout only on the leader's server", async t => {
+  for (const isJobRunner of [false, true]) {
+    const session = { id: 'cs_1', status: 'open', metadata: { order: '1' } }
+    const expireSession = async () => Object.assign(session, { status: 'expired' })
+    const { deps, steps } = setUpCheckout({ stripe: { expireSession, readPayment: async () => ({ session }) } })
+    const settler = new Settler({
+      ...deps,
+      wallClock: () => 1_200_000,
+      isJobRunner: () => isJobRunner,
+      checkoutImport: { save() {} },
+      onSettled() {},
+    } as never)
+
+    await new BuyerOrders({ ...deps, settler } as never).find('cs_1')
+    t.strictSame([session.status, steps], isJobRunner ? ['expired', ['cancel']] : ['open', []])
+  }
+})
+
 t.test("an earlier order is left alone unless it's another cart with an open session", async t => {
-  const payments = [
-    { sessionId: 'cs_other' },
-    { status: 'processing' },
-    { deadline: 1000 },
-    { isVoid: true },
-    { isTest: false },
-  ]
+  const payments = [{ sessionId: 'cs_other' }, { status: 'processing' }, { isVoid: true }, { isTest: false }]
   const cases = [
     ...payments.map(payment => ({ payment })),
     { previous: { key: storeKeyPrefix + key } },
@@ -276,7 +325,7 @@ t.test("a checkout that has reserved its items isn't reported as unprocessed", a
 t.test('beyond 5,000 checkouts that are being opened, only a retry may wait, until they have ended', async t => {
   const catchingUp = Promise.withResolvers<boolean>()
   const catchUp = { isDone: true, waitUntilDone: () => catchingUp.promise }
-  const { begin } = setUpCheckout({ deps: { catchUp, clock: { setTimer() {}, clearTimer() {} } } })
+  const { begin } = setUpCheckout({ deps: { catchUp, clock: { now: () => 0, setTimer() {}, clearTimer() {} } } })
   const waiting = Array.from({ length: 5000 }, (_, index) => begin({ key: `${key} ${index}` }))
   const retry = begin({ key: `${key} 0` })
   const rejected = begin()

@@ -209,3 +209,28 @@ t.test("before the audit's window, the search for lost payments ends at 100 fore
   t.equal(await countRebuilt(100, auditStart - 1), 0)
   t.equal(await countRebuilt(100, auditStart), 2)
 })
+
+t.test("a session that the catch-up logs gets its deadline from the order's time, not this server's clock", async t => {
+  const deadlines: number[] = []
+  const session = { id: 'cs_1', metadata: { order: '1' } }
+
+  await new CatchUp({
+    account: {
+      paymentWindowMs: 900_000,
+      stripe: { listUnexpandedSessions: (status: string) => (status === 'open' ? [session] : []) },
+    },
+    orders: {
+      listActive: () => [],
+      find: async () => ({ number: 1, key: 'store cart', state: 'held', created: 2_000_000 }),
+      findByStripeId: async () => (deadlines.length > 0 ? {} : null),
+      updatePayment: async (_order, { payment }) => deadlines.push(payment.deadline),
+    },
+    rebuilder: { lostSessionIds: [], expectsOrder: () => true },
+    positions: { isLoaded: true },
+    testOrders: { voidIfDue() {} },
+    getAuditStart: () => 0,
+    wallClock: () => 800_000,
+  }).run()
+
+  t.strictSame(deadlines, [2_900_000])
+})

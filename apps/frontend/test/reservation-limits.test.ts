@@ -75,6 +75,7 @@ t.test('a network that abandons a sold-out product waits as long as it held it',
 
   clock.now = 15 * minuteMs
   t.throws(() => admit(cartOf('LP')), tooMany, 'from the deadline on')
+  t.throws(() => admit({ replaces: 1, ...cartOf('LP') }), tooMany, 'also as a replacement')
 
   limits.abandon(ticket)
   t.throws(() => admit(cartOf('LP')), { message: 'try again in 15 minutes' })

@@ -14,7 +14,7 @@ const context: SettlementContext = {
   now,
   currency: 'EUR',
   wasRejected: false,
-  canRefund: true,
+  isJobRunner: true,
   newAttemptId: 'new',
 }
 
@@ -120,7 +120,8 @@ const debit = createSnapshot({ status: 'processing' })
 testRows('an unpaid order', [
   ['waits until its deadline', held, stillOpen, none],
   ['expires its session at the deadline', held, stillOpen, expire, { now: now + 1 }],
-  ['expires its session once canceled', createOrder('cancelled', open), stillOpen, expire],
+  ['leaves its deadline to the job runner', held, stillOpen, none, { now: now + hourMs, isJobRunner: false }],
+  ['expires its session once canceled', createOrder('cancelled', open), stillOpen, expire, { isJobRunner: false }],
   ['expires its session once marked as paid', createOrder('placed', open), stillOpen, expire],
   [
     'then counts as paid outside Stripe',
@@ -306,7 +307,7 @@ const started = (amount: number) => ({ refundAttempt: { id: 'new', amount, since
 
 testRows('a requested refund', [
   ['is logged before it is sent', createPaidOrder(request), paid, update({ ...synced, ...started(15) }, {}, 'kim')],
-  ['is left to the job runner', createPaidOrder(request), paid, none, { canRefund: false }],
+  ['is left to the job runner', createPaidOrder(request), paid, none, { isJobRunner: false }],
   [
     'leaves out succeeded and pending refunds',
     createPaidOrder({ ...request, refunded: 4, pendingRefunds: 3 }),

@@ -214,16 +214,15 @@ export class Checkout {
     return { name, quantity, delivery, extraShipping }
   }
 
-  /** Returns the order of a session that the buyer left without paying. Null if the id is unknown or its time is up. */
+  /** Returns the order of a session that the buyer left without paying. Null if the id is unknown or it has ended. */
   async #findUnpaid(sessionId: string | undefined): Promise<StoreOrder | null> {
-    const { orders, account, wallClock } = this.#deps
+    const { orders, account } = this.#deps
     const order = sessionId === undefined ? null : await orders.findByStripeId(sessionId)
     if (order === null || order.payment.sessionId !== sessionId) return null
     if (order.payment.isVoid || order.payment.isTest !== requireStripe(account).isTest) return null
     if (wasPaid(order)) throw createEndedError(order)
 
-    const { status, deadline = Number.POSITIVE_INFINITY } = order.payment
-    return order.state === 'held' && status === 'open' && deadline > wallClock() ? order : null
+    return order.state === 'held' && order.payment.status === 'open' ? order : null
   }
 
   async #reserve(cart: Cart, previous: StoreOrder | null, ticket: CartTicket | null): Promise<LoggedOrder> {
@@ -264,18 +263,22 @@ export class Checkout {
     order: LoggedOrder,
     request: CheckoutRequest,
     shipping: Shipping | null,
-    inheritedDeadline: number | undefined,
+    previousDeadline = 0,
   ): Promise<CheckoutSession | null> {
-    const { account, wallClock } = this.#deps
+    const { account, clock } = this.#deps
 
     const existing = withPayment(order)
     if (existing !== null) return this.#deps.sessions.get(existing)
 
+    const startedAt = clock.now()
     const session = await this.#createSession(order, request, shipping)
     this.#deps.sessions.remember(session)
 
+    // The leader's server enforces the deadline, so it counts from the order's time, which that server's clock set.
+    const openedAt = order.created + Math.round(clock.now() - startedAt)
+    const deadline = previousDeadline > order.created ? previousDeadline : openedAt + account.paymentWindowMs
+
     // The session is logged before the buyer gets its URL, so that every payment can be found after a crash.
-    const deadline = inheritedDeadline ?? wallClock() + account.paymentWindowMs
     const delivery = shipping === null ? undefined : { title: shipping.title, isPickup: isPickupMethod(shipping) }
     const payment = { sessionId: session.id, status: 'open' as const, isTest: session.isTest, deadline, delivery }
     const attached = await this.#attachPayment(order, payment)

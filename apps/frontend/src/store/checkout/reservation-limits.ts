@@ -74,7 +74,11 @@ export class ReservationLimits {
     const retried = [...tickets].find(ticket => ticket.id === id)
     if (retried !== undefined) return retried
 
-    const replaced = [...tickets].find(({ orderNumber }) => replaces !== null && orderNumber === replaces)
+    // An overdue cart counts as abandoned, or replacing it just in time would keep its items reserved forever.
+    const now = this.#wallClock()
+    const replaced = [...tickets].find(
+      ({ orderNumber, deadline }) => replaces !== null && orderNumber === replaces && deadline > now,
+    )
     const others = [...tickets].filter(ticket => ticket !== replaced)
     if (others.length >= maxUnpaidCartsPerNetwork) {
       const message = `your network has ${others.length} unpaid carts; pay for one, or wait`
@@ -91,7 +95,6 @@ export class ReservationLimits {
       this.#assertNotWaiting(network, others, name, product)
     }
 
-    const now = this.#wallClock()
     const ticket: CartTicket = {
       id,
       network,

@@ -114,7 +114,9 @@ export class OrderJobs {
   #needsSettling(order: StoreOrder): boolean {
     const { account, wallClock } = this.#deps
     const { status, refundRequest, refundAttempt, dispute, amount } = order.payment
-    if (status === 'open') return isSessionOverdue(withDeadline(order, account.paymentWindowMs), wallClock())
+    if (status === 'open') {
+      return isSessionOverdue(withDeadline(order, account.paymentWindowMs), { now: wallClock(), isJobRunner: true })
+    }
 
     const hasRefundToSend =
       (refundRequest ?? refundAttempt) !== undefined && !isRefundAttemptStale(order.payment, wallClock())

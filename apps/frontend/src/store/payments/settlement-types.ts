@@ -10,8 +10,8 @@ export interface SettlementContext {
   readonly currency: string
   /** True once the shop has refused to place this order, usually for lack of stock. */
   readonly wasRejected: boolean
-  /** True only on the job runner, so that no two servers refund the same order. */
-  readonly canRefund: boolean
+  /** Only the job runner sends refunds, so that no two servers refund the same order, and enforces deadlines. */
+  readonly isJobRunner: boolean
   /** A fresh random id, in case a refund is started. */
   readonly newAttemptId: string
 }

@@ -31,7 +31,7 @@ export function decide(
 
   switch (snapshot.session.status) {
     case 'open':
-      return isSessionOverdue(order, context.now) ? { type: 'expireSession' } : { type: 'none' }
+      return isSessionOverdue(order, context) ? { type: 'expireSession' } : { type: 'none' }
     case 'expired':
     case 'failed':
       return closeUnpaid(order)
@@ -42,9 +42,12 @@ export function decide(
   }
 }
 
-/** Whether the buyer must no longer be able to pay. */
-export function isSessionOverdue({ state, payment }: StoreOrder, now: number): boolean {
-  return state !== 'held' || (payment.deadline ?? Number.POSITIVE_INFINITY) <= now
+/** Whether the buyer must no longer be able to pay. Only the job runner has the clock that set the deadline. */
+export function isSessionOverdue(
+  { state, payment }: StoreOrder,
+  { now, isJobRunner }: Pick<SettlementContext, 'now' | 'isJobRunner'>,
+): boolean {
+  return state !== 'held' || (isJobRunner && (payment.deadline ?? Number.POSITIVE_INFINITY) <= now)
 }
 
 /** Takes a test order out of the stock, the shipping list and the reports. */
@@ -79,7 +82,7 @@ function settlePaid(order: StoreOrder, snapshot: PaymentSnapshot, context: Settl
   const isCurrent = isSamePayment(update.payment, order.payment) && update.refunded === undefined
   if (!isCurrent || update.change !== undefined) return { type: 'update', update, by }
 
-  return context.canRefund ? decideRefund(order, context) : { type: 'none' }
+  return context.isJobRunner ? decideRefund(order, context) : { type: 'none' }
 }
 
 /** The first update after Stripe has taken the money. */
