@@ -150,3 +150,12 @@ await t.test('a working copy keeps the newest 100 shared removals, and every one
     removals.toSpliced(1, 1),
   )
 })
+
+t.test("a resumed webhook doesn't count as shared until the records have that", async t => {
+  const before = share(createCopy('a', { addedAt: 1, resumedAt: 5 }))
+  const resumed = createCopy('a', { addedAt: 1, resumedAt: 6 })
+  const isShared = (local: WorkingCopy, shared: SharedWebhooks) => mergeWebhooks(local, shared).webhooks[0]?.isShared
+
+  t.strictSame([isShared(resumed, before), isShared(resumed, share(resumed, before))], [false, true])
+  t.equal(isShared(createCopy('a', { addedAt: 1, resumedAt: 5, after: 11, step: 1 }), before), true, 'mere progress')
+})

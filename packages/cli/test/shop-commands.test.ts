@@ -3,6 +3,7 @@ import { maxOrdersPerPage } from '@bazaar/contract'
 import { readLocalWebhooks, updateLocalWebhooks } from '@bazaar/data-directory'
 import t, { type Test } from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
+import { waitFor } from '../../../test/support/wait.ts'
 import { clockCommand } from '../src/commands/clock.ts'
 import { historyCommand } from '../src/commands/history.ts'
 import { hooksCommand } from '../src/commands/hooks.ts'
@@ -354,6 +355,26 @@ t.test('a stopped webhook resumes at --after in a new edition, and only the name
 
   t.strictSame(await run(hooksCommand), [`${url}/b: sent up to position 45`])
   t.not((await readLocalWebhooks(data)).webhooks[0].edition, edition)
+})
+
+t.test("resuming or removing a webhook warns if the other servers don't know of it yet", async t => {
+  const { data, url, run } = await startShopForWebhooks(t)
+  const warning =
+    'bazaar: the change applies on this server now, and will be shared with any others later, ' +
+    'as soon as the shop can save it'
+  const markAsShared = () => updateLocalWebhooks(data, ({ webhooks }) => Object.assign(webhooks[0], { isShared: true }))
+
+  await run(hooksCommand, 'add', url, '--yes')
+  await markAsShared()
+  t.strictSame(await run(hooksCommand, 'resume', url), ['resuming after position 41', warning])
+  t.strictSame(await run(hooksCommand, 'remove', url), ['removed after position 41', warning])
+
+  await run(hooksCommand, 'add', url, '--yes')
+  await updateLocalWebhooks(data, local => Object.assign(local, { isSharingDelayed: false }))
+  const resuming = run(hooksCommand, 'resume', url)
+  await waitFor('the change', async () => (await readLocalWebhooks(data)).webhooks[0].resumedAt !== undefined)
+  await markAsShared()
+  t.strictSame(await resuming, ['resuming after position 41'])
 })
 
 t.test('a shop has at most 16 webhooks', async t => {

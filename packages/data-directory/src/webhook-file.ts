@@ -34,7 +34,7 @@ export interface StoredWebhook extends WebhookDefinition, WebhookProgress {
   id: string
   /** A random ID that changes when the webhook is resumed. A delivery loop with the old ID can't save its progress. */
   edition: string
-  /** True once the webhook is in the shop's records. */
+  /** True once the webhook is in the shop's records. After it is resumed, false until they have that, too. */
   isShared?: boolean | undefined
 }
 

@@ -80,7 +80,8 @@ function combine(local: WorkingCopy, shared: SharedWebhooks): StoredWebhook[] {
   const own = local.webhooks.map(webhook => {
     const progress = shared.webhooks.find(({ id }) => id === webhook.id)?.progress
     const newest = progress !== undefined && isNewerProgress(progress, webhook) ? getProgress(progress) : {}
-    return { ...webhook, ...newest, isShared: progress !== undefined }
+    const isShared = progress !== undefined && (progress.resumedAt ?? 0) >= (webhook.resumedAt ?? 0)
+    return { ...webhook, ...newest, isShared }
   })
 
   const others = shared.webhooks.flatMap(({ id, definition, progress }) => {

@@ -161,8 +161,12 @@ async function addWebhook(
   )
 }
 
-/** Waits until a change is in the shop's records, where it survives the loss of this server. */
-async function waitUntilShared(dataDirectory: string, isShared: (local: LocalWebhooks) => boolean): Promise<void> {
+/** Waits until a change is in the shop's records, where it survives the loss of this server. Warns if it isn't. */
+async function waitUntilShared(
+  dataDirectory: string,
+  isShared: (local: LocalWebhooks) => boolean,
+  timeoutMs = sharingTimeoutMs,
+): Promise<void> {
   const isRunning = await connectCluster(dataDirectory)
     .status()
     .then(
@@ -173,11 +177,16 @@ async function waitUntilShared(dataDirectory: string, isShared: (local: LocalWeb
     const local = await readLocalWebhooks(dataDirectory)
     return isShared(local) || local.isSharingDelayed
   }
-  if (isRunning) await pollUntil(isSettled, sharingTimeoutMs)
+  if (isRunning) await pollUntil(isSettled, timeoutMs)
   if (isShared(await readLocalWebhooks(dataDirectory))) return
 
   const when = isRunning ? 'later, as soon as the shop can save it' : 'when the shop starts'
   console.error(`bazaar: the change applies on this server now, and will be shared with any others ${when}`)
+}
+
+/** An older release's webhook isn't shared until the shop has other records, so waiting for that may be in vain. */
+function getSharingTimeoutMs({ addedAt, isShared }: Pick<StoredWebhook, 'addedAt' | 'isShared'>): number {
+  return addedAt === undefined && !isShared ? 0 : sharingTimeoutMs
 }
 
 async function assertPublicHttpsUrl(url: string): Promise<void> {
@@ -210,21 +219,25 @@ async function resume(dataDirectory: string, urlText: string | undefined, after:
 }
 
 async function resumeWebhook(dataDirectory: string, urlOrId: string | undefined, after: number | null): Promise<void> {
-  const position = await updateLocalWebhooks(dataDirectory, ({ webhooks }) => {
+  const { id, position, timeoutMs } = await updateLocalWebhooks(dataDirectory, ({ webhooks }) => {
     const webhook = requireWebhook(webhooks, urlOrId)
     const resumedAt = Math.max(Date.now(), (webhook.resumedAt ?? 0) + 1)
+    const timeoutMs = getSharingTimeoutMs(webhook)
 
     // A new edition makes the running shop restart delivery.
-    Object.assign(webhook, { edition: randomUUID(), resumedAt, stuck: undefined })
+    Object.assign(webhook, { edition: randomUUID(), resumedAt, stuck: undefined, isShared: false })
     if (after !== null) Object.assign(webhook, { after, afterAt: undefined })
-    return webhook.after
+    return { id: webhook.id, position: webhook.after, timeoutMs }
   })
 
   console.log(`resuming after position ${position}`)
+
+  const isShared = ({ webhooks }: LocalWebhooks) => webhooks.every(webhook => webhook.id !== id || webhook.isShared)
+  await waitUntilShared(dataDirectory, isShared, timeoutMs)
 }
 
 async function removeWebhook(dataDirectory: string, urlOrId: string | undefined): Promise<void> {
-  const { id, after, isShared } = await updateLocalWebhooks(dataDirectory, local => {
+  const removed = await updateLocalWebhooks(dataDirectory, local => {
     const locked = local.locked.find(({ id }) => id === urlOrId)
     if (locked !== undefined) {
       local.locked.splice(local.locked.indexOf(locked), 1)
@@ -238,12 +251,11 @@ async function removeWebhook(dataDirectory: string, urlOrId: string | undefined)
     return webhook
   })
 
-  console.log(`removed after position ${after}`)
-  if (!isShared) return
+  console.log(`removed after position ${removed.after}`)
 
-  await waitUntilShared(dataDirectory, ({ removals }) =>
-    removals.some(removal => removal.id === id && removal.isShared),
-  )
+  const isShared = ({ removals }: LocalWebhooks) =>
+    removals.some(removal => removal.id === removed.id && removal.isShared)
+  await waitUntilShared(dataDirectory, isShared, getSharingTimeoutMs(removed))
 }
 
 function requireWebhook(webhooks: readonly StoredWebhook[], urlOrId: string | undefined): StoredWebhook {
