@@ -632,4 +632,20 @@ await t.test('a second server that never had the webhook takes it over', { skip:
 
   await bazaar(['hooks', 'remove', receiver.url], firstNode.data)
   await waitForList(secondNode, /^no webhooks$/)
+
+  await t.test('after a planned stop, the next server repeats nothing', async t => {
+    const next = await startReceiver(t)
+    await bazaar(['hooks', 'add', next.url, '--yes'], secondNode.data)
+    const beforeStop = await order(second)
+    await next.waitForOrder(beforeStop)
+    await waitForList(secondNode, new RegExp(`sent up to position ${next.accepted[0]?.order.position}$`))
+
+    await secondNode.stop()
+    const afterStop = await order(first)
+    await next.waitForOrder(afterStop)
+    t.strictSame(
+      next.received.map(({ order }) => order.number),
+      [beforeStop, afterStop],
+    )
+  })
 })

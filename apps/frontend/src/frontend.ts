@@ -61,7 +61,7 @@ export function buildFrontend(deps: FrontendDeps): Frontend {
     run: () => runFrontend(core, features, shutdown.signal),
     async stop() {
       shutdown.abort()
-      for (const feature of features) await feature.stop?.()
+      await Promise.all(features.map(feature => feature.stop?.()))
       await Promise.all([...deps.replicas.values(), ...deps.catalogs.values()].map(client => client.close()))
     },
   }

@@ -17,6 +17,7 @@ export function createWebhooksFeature(core: Core): Feature {
     isInUse: () => hasWebhooks(core.shared, core.dataDirectory),
     runOnceLoaded: signal => webhooks.share(signal),
     runOnceServing: (_readIndex, signal) => webhooks.deliver(signal),
+    stop: () => webhooks.stop(),
   }
 }
 

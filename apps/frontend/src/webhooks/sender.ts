@@ -8,6 +8,7 @@ import {
   type LogEntry,
   type PositionMap,
   sleep,
+  waitAtMost,
 } from '@bazaar/contract'
 import { readLocalWebhooks, type StoredWebhook, updateLocalWebhooks, webhooksFilePath } from '@bazaar/data-directory'
 import type { OrderEventReader } from '../events/order-event-reader.ts'
@@ -20,6 +21,9 @@ const retryBackoff = { initialMs: 1000, maxMs: 30 * 60_000 }
 
 /** A webhook is stopped after this many failed attempts. With backoff, that takes about three days. */
 const maxAttempts = 155
+
+/** How long the deliveries in flight may take once the sender stops. The next sender repeats those that take longer. */
+const deliveryGraceMs = 1000
 
 /** The HTTP status that a receiver sends to unsubscribe. */
 const statusGone = 410
@@ -41,6 +45,8 @@ export class WebhookSender {
   readonly #deps: WebhookSenderDeps
   /** The webhooks that are being delivered to, by ID. */
   readonly #active = new Map<string, { hook: StoredWebhook; controller: AbortController }>()
+  /** The attempts that wait for a receiver, or for their outcome to be saved. */
+  readonly #attempts = new Set<Promise<unknown>>()
   readonly #progressSaver = new CoalescedCall(() => this.#saveProgress())
 
   constructor(deps: WebhookSenderDeps) {
@@ -65,6 +71,9 @@ export class WebhookSender {
     await loader.run()
     await aborted
 
+    if (this.#attempts.size > 0) await waitAtMost(this.#deps.clock, deliveryGraceMs, Promise.allSettled(this.#attempts))
+    for (const { controller } of this.#active.values()) controller.abort()
+
     // The next run starts from the file, so it must have the last delivery.
     if (this.#active.size > 0) await this.#progressSaver.run()
     this.#active.clear()
@@ -87,7 +96,7 @@ export class WebhookSender {
 
       const controller = new AbortController()
       this.#active.set(hook.id, { hook, controller })
-      this.#runWebhook(hook, AbortSignal.any([signal, controller.signal])).catch(error =>
+      this.#runWebhook(hook, AbortSignal.any([signal, controller.signal]), controller.signal).catch(error =>
         this.#deps.warn(`a webhook failed unexpectedly: ${error.stack}`),
       )
     }
@@ -104,14 +113,15 @@ export class WebhookSender {
     }).catch(error => warn(`can't save the webhooks' progress: ${error.message}`))
   }
 
-  async #runWebhook(hook: StoredWebhook, signal: AbortSignal): Promise<void> {
+  /** After `signal`, no further request is sent. `requestSignal` also ends the one in flight. */
+  async #runWebhook(hook: StoredWebhook, signal: AbortSignal, requestSignal: AbortSignal): Promise<void> {
     if (hook.stuck?.isStopped) return
 
     const { index, sinceMs } = await this.#findResumePoint(hook, signal)
     for await (const { changes } of this.#deps.orderEvents.readAfter(index, signal)) {
       for (const { entry, event } of changes) {
         if (isPackerClaim(entry) || isBookkeepingEvent(entry) || getEventTimeMs(event) < sinceMs) continue
-        const isDelivered = await this.#deliver(hook, event, signal)
+        const isDelivered = await this.#deliver(hook, event, signal, requestSignal)
         if (!isDelivered) return
       }
     }
@@ -153,32 +163,46 @@ export class WebhookSender {
   }
 
   /** Retries a delivery until the receiver accepts it. Returns false if the webhook is stopped. */
-  async #deliver(hook: StoredWebhook, event: OrderEvent, signal: AbortSignal): Promise<boolean> {
+  async #deliver(
+    hook: StoredWebhook,
+    event: OrderEvent,
+    signal: AbortSignal,
+    requestSignal: AbortSignal,
+  ): Promise<boolean> {
     const { clock, isJobRunner, waitForLocalLeader } = this.#deps
     while (true) {
       if (!isJobRunner()) await waitForLocalLeader(signal)
       if (signal.aborted) return false
 
-      const outcome = await postWebhookEvent(hook, event, clock, signal).catch((error: NodeJS.ErrnoException) => error)
-      if (signal.aborted) return false
+      const attempt = this.#attempt(hook, event, requestSignal)
+      this.#attempts.add(attempt)
+      await attempt.finally(() => this.#attempts.delete(attempt))
 
-      hook.step = (hook.step ?? 0) + 1
-      if (typeof outcome === 'number' && outcome >= 200 && outcome < 300) {
-        Object.assign(hook, { after: event.position, afterAt: getEventTimeMs(event), stuck: undefined })
-        await this.#progressSaver.run()
-        return true
-      }
+      if (signal.aborted || hook.stuck?.isStopped) return false
+      if (hook.stuck === undefined) return true
 
-      const { attempts, isStopped } = this.#recordFailure(hook, event, outcome)
-      await this.#progressSaver.run()
-      if (isStopped) return false
-
-      await sleep(clock, backoffDelayMs(attempts, retryBackoff), signal)
+      await sleep(clock, backoffDelayMs(hook.stuck.attempts, retryBackoff), signal)
     }
   }
 
+  /** Posts an event once, and saves the outcome in the webhook, unless `signal` aborts. */
+  async #attempt(hook: StoredWebhook, event: OrderEvent, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps
+    const outcome = await postWebhookEvent(hook, event, clock, signal).catch((error: NodeJS.ErrnoException) => error)
+    if (signal.aborted) return
+
+    hook.step = (hook.step ?? 0) + 1
+    if (typeof outcome === 'number' && outcome >= 200 && outcome < 300) {
+      Object.assign(hook, { after: event.position, afterAt: getEventTimeMs(event), stuck: undefined })
+    } else {
+      this.#recordFailure(hook, event, outcome)
+    }
+
+    await this.#progressSaver.run()
+  }
+
   /** Marks the webhook as stuck and logs a warning. `outcome` is the receiver's HTTP status or the request's error. */
-  #recordFailure(hook: StoredWebhook, event: OrderEvent, outcome: number | NodeJS.ErrnoException) {
+  #recordFailure(hook: StoredWebhook, event: OrderEvent, outcome: number | NodeJS.ErrnoException): void {
     const reason = typeof outcome === 'number' ? `answered ${outcome}` : outcome.message || String(outcome.code)
     const since = hook.stuck?.since ?? Date.now()
     const attempts = (hook.stuck?.attempts ?? 0) + 1
@@ -188,8 +212,6 @@ export class WebhookSender {
     // The message names only the host, because the rest of the URL may be a secret.
     const { host } = new URL(hook.url)
     this.#deps.warn(`the webhook to ${host} ${isStopped ? 'has stopped' : 'is stuck'}: ${reason}; see bazaar hooks`)
-
-    return hook.stuck
   }
 }
 

@@ -3,11 +3,11 @@ import { type LocalWebhooks, localFilePath, readLocalWebhooks, updateLocalWebhoo
 import type { SharedState } from '../records/shared-state.ts'
 import { BackgroundTask } from '../tasks/background-task.ts'
 import { watchFiles } from '../tasks/file-watch.ts'
-import { isConflict } from '../tasks/retry-on-conflict.ts'
+import { isConflict, retryOnConflict } from '../tasks/retry-on-conflict.ts'
 import { findUnsharedChanges, mergeWebhooks } from './merge.ts'
 import { WebhookRecords, type WebhookSnapshot } from './webhook-records.ts'
 
-/** How often a working webhook's position is shared. A server that takes over repeats the events of this period. */
+/** How often a working webhook's position is shared. After a crash, the next server repeats this period's events. */
 const progressIntervalMs = 30_000
 
 /** The pause before retrying a failed write, or a locked webhook. Both usually wait for the owner. */
@@ -73,6 +73,12 @@ export class WebhookSync {
     return this.#pulling.attempt(() => this.#puller.run())
   }
 
+  /** Shares whatever the records lack, without waiting for the next round. It also works once `run` has ended. */
+  async flush(): Promise<void> {
+    const { shared } = this.#deps
+    if (shared.isLoaded) await retryOnConflict(shared.records, () => this.#push(0))
+  }
+
   #noteChange(): void {
     this.#changeCount++
     this.#deps.shared.changes.notify()
@@ -85,7 +91,11 @@ export class WebhookSync {
     let pushDueInMs = this.#failedAtMs === null ? 0 : this.#failedAtMs + retryIntervalMs - this.#deps.clock.now()
     if (pushDueInMs <= 0) {
       await this.#pushing.attempt(async () => {
-        pushDueInMs = await this.#push()
+        pushDueInMs = await this.#push(progressIntervalMs).catch(error => {
+          // Another server was faster. The next round starts from what it wrote.
+          if (isConflict(error)) return 0
+          throw error
+        })
       }, signal)
     }
 
@@ -115,8 +125,8 @@ export class WebhookSync {
     this.lockedCount = merged.locked.length
   }
 
-  /** Returns the milliseconds until the next push is due. */
-  async #push(): Promise<number> {
+  /** Mere progress waits until `intervalMs` after the last push. Returns the milliseconds until the next is due. */
+  async #push(intervalMs: number): Promise<number> {
     const { dataDirectory, shared, clock } = this.#deps
     this.#failedAtMs = null
 
@@ -130,7 +140,7 @@ export class WebhookSync {
     const changes = findUnsharedChanges(local, snapshot)
     if (changes.length === 0) return Number.POSITIVE_INFINITY
 
-    const progressDueInMs = shared.jobs.isActive ? this.#sharedAtMs + progressIntervalMs - clock.now() : 0
+    const progressDueInMs = shared.jobs.isActive ? this.#sharedAtMs + intervalMs - clock.now() : 0
     const canWait = changes.every(change => change.type === 'progress' && !change.isUrgent)
     if (canWait && progressDueInMs > 0) return progressDueInMs
 
@@ -138,10 +148,7 @@ export class WebhookSync {
       await this.#records.write(changes, snapshot)
       this.#sharedAtMs = clock.now()
     } catch (error) {
-      // Another server was faster. The next round starts from what it wrote.
-      if (isConflict(error)) return 0
-
-      this.#failedAtMs = clock.now()
+      if (!isConflict(error)) this.#failedAtMs = clock.now()
       throw error
     }
 
