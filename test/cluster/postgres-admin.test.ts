@@ -109,6 +109,8 @@ testBothWays('a buyer retries a checkout and returns from paying', async (t, one
 
 t.test('a server without its database answers lookups, and calls nothing unknown', async t => {
   const { name } = await second.addProduct({ name: 'cut-off', quantity: 5 })
+  const leaver = bearer(await second.addToken('leaver'))
+  const knownLink = await second.requestOrThrow('POST', '/invitations', {})
   postgres.sql('ALTER ROLE second NOLOGIN')
   postgres.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'second'")
 
@@ -123,10 +125,12 @@ t.test('a server without its database answers lookups, and calls nothing unknown
     second.request('GET', '/page/shop', undefined, token),
     second.requestAsBuyer('POST', '/sessions', { code: link.code }),
     second.request('GET', '/ready'),
+    second.requestAsBuyer('POST', '/sessions', { code: knownLink.code }),
+    second.request('DELETE', '/tokens/leaver'),
   ])
   t.strictSame(
     responses.map(({ status }) => status),
-    [503, 503, 503, 503, 503, 503],
+    Array(8).fill(503),
   )
 
   t.equal(await second.getStock(name), 5)
@@ -136,6 +140,10 @@ t.test('a server without its database answers lookups, and calls nothing unknown
   postgres.sql('ALTER ROLE second LOGIN')
   await waitFor('the server is ready again', () => second.isReady())
   t.equal((await sendUntilChecked(() => second.request('GET', `/orders/${number}`, undefined, token))).status, 200)
+
+  t.equal((await sendUntilChecked(() => second.request('DELETE', '/tokens/leaver'))).status, 404)
+  t.equal((await sendUntilChecked(() => first.request('GET', '/orders', undefined, leaver))).status, 401)
+  t.equal((await signIn(first, `#code=${knownLink.code}`)).status, 200, "the refused link isn't used up")
 })
 
 t.test("the guide's steps change the owner's token", async t => {

@@ -1,4 +1,4 @@
-import { BazaarError, maxTokens, Notifier, recordPaths, systemClock } from '@bazaar/contract'
+import { BazaarError, maxTokens, recordPaths } from '@bazaar/contract'
 import {
   addToken,
   clearTokenChanges,
@@ -14,68 +14,16 @@ import {
   saveOrderAccessRequest,
   updateLocalWebhooks,
 } from '@bazaar/data-directory'
-import Fastify, { type InjectOptions } from 'fastify'
 import t from 'tap'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { createTempDirectory } from '../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../test/support/wait.ts'
-import { AccessControl, type AccessPolicy } from '../src/auth/access-control.ts'
-import { AccessSync } from '../src/auth/access-sync.ts'
-import { watchCredentials } from '../src/auth/credential-loader.ts'
 import { OrderAccessSync } from '../src/auth/order-access-sync.ts'
-import { sessionRoutes } from '../src/auth/routes/sessions.ts'
 import { SessionStore } from '../src/auth/session-store.ts'
 import { SessionSync } from '../src/auth/session-sync.ts'
 import { TokenSync } from '../src/auth/token-sync.ts'
-import type { SharedState } from '../src/records/shared-state.ts'
-import { WebhookSync } from '../src/webhooks/sync.ts'
+import { serveAccess, startServer, startServers } from './fixtures/access-servers.ts'
 import { FakeRecords } from './fixtures/fake-records.ts'
-
-/** Pauses end at once, and time limits never do, however busy the computer is. */
-const clock = {
-  now: () => 0,
-  setTimer: (callback: () => void, delayMs: number) => delayMs < 1000 && setImmediate(callback),
-  clearTimer() {},
-}
-
-async function startServer(records: FakeRecords, policy?: AccessPolicy) {
-  const vault = {
-    encrypt: async (path: string, data: unknown) => ({ path, body: Buffer.from(JSON.stringify(data)) }),
-    async read(path: string) {
-      const body = await records.readBody(path)
-      return body && { version: body.version, isLocked: false, data: JSON.parse(String(body.bytes)) }
-    },
-  }
-  const shared = {
-    records,
-    vault,
-    isLoaded: true,
-    waitUntilLoaded: async () => {},
-    changes: new Notifier(systemClock),
-    jobs: { isActive: true },
-    pause: { isPaused: false, createLocationWrites: () => [] },
-  } as unknown as SharedState
-  const dataDirectory = createTempDirectory()
-  const access = new AccessControl('owner', () => false, policy)
-  const deps = { shared, access, dataDirectory, clock, warn: () => {} }
-  await watchCredentials({ ...deps, ownerToken: 'owner' })
-  await new AccessSync(deps).load()
-
-  const isValid = (secret: string) => access.isValidTokenHash(hashToken(secret))
-  return {
-    shared,
-    access,
-    dataDirectory,
-    isValid,
-    sessions: new SessionStore(dataDirectory),
-    webhooks: new WebhookSync(deps),
-  }
-}
-
-async function startServers(firstPolicy?: AccessPolicy) {
-  const records = Object.assign(new FakeRecords(), { location: 'cluster', isMultiServer: true })
-  return { records, first: await startServer(records, firstPolicy), second: await startServer(records) }
-}
 
 t.test('a token that is added, rotated or removed on one server changes on the other at once', async t => {
   const { first, second } = await startServers()
@@ -153,26 +101,11 @@ t.test('a session that ends elsewhere stops working here before its file is upda
   t.notOk(second.isValid(session))
 })
 
-/** Serves a server's session routes. Each request resolves with the reason of its error, if any. */
-async function serveSessions(server: Awaited<ReturnType<typeof startServer>>) {
-  const app = Fastify()
-  app.setValidatorCompiler(() => () => true).setSerializerCompiler(() => JSON.stringify)
-  app.setErrorHandler((error: BazaarError, _request, reply) => reply.send({ reason: error.reason ?? error.message }))
-  await app.register(server.access.protectRoutes)
-  await sessionRoutes(app as never, { ...server, signInDigest: undefined })
-
-  const send = async (options: InjectOptions) => (await app.inject({ url: '/sessions', ...options })).json().reason
-  return {
-    use: (token: string) => send({ headers: { authorization: `Bearer ${token}` } }),
-    signIn: (code: string) => send({ method: 'POST', body: { code } }),
-  }
-}
-
 const ownerLink = { of: hashToken('owner'), name: null, until: Date.now() + 3_600_000 }
 
 t.test("a server that can't write its files accepts a new session, and doesn't call a new link used", async t => {
   const { first, second } = await startServers()
-  const { use, signIn } = await serveSessions(second)
+  const { use, signIn } = await serveAccess(second)
   const { update } = SessionStore.prototype
   const session = await first.sessions.redeemInvitation(await first.sessions.createInvitation(ownerLink), 'key')
   const code = await first.sessions.createInvitation(ownerLink)
@@ -190,7 +123,7 @@ t.test("a server that can't write its files accepts a new session, and doesn't c
 
 t.test("a server that can't reach the records rejects only the sessions that it knows to have ended", async t => {
   const { records, first } = await startServers()
-  const { use, signIn } = await serveSessions(first)
+  const { use, signIn } = await serveAccess(first)
   const begin = async () => first.sessions.redeemInvitation(await first.sessions.createInvitation(ownerLink), 'key')
   const [active, ended] = [await begin(), await begin()]
   await first.sessions.revoke(({ digest }) => digest === hashToken(ended))
@@ -208,7 +141,7 @@ t.test("a server that can't reach the records rejects only the sessions that it 
 
 t.test("a server that hasn't loaded the records doesn't call an unknown session or link invalid", async t => {
   const { first } = await startServers()
-  const { use, signIn } = await serveSessions(first)
+  const { use, signIn } = await serveAccess(first)
   const known = await first.sessions.redeemInvitation(await first.sessions.createInvitation(ownerLink), 'key')
 
   Object.assign(first.shared, { isLoaded: false })

@@ -26,7 +26,9 @@ export interface StoredToken {
 
 /** A change that has yet to reach the records. It has its own file, so that a stale `tokens.json` can't undo it. */
 export type TokenChange =
-  | { readonly type: 'add' | 'remove'; readonly token: StoredToken }
+  | { readonly type: 'add'; readonly token: StoredToken }
+  /** With `isUndo`, it spares another token that has the name by now. */
+  | { readonly type: 'remove'; readonly token: StoredToken; readonly isUndo?: true }
   | { readonly type: 'renew'; readonly token: StoredToken; readonly previousDigest: string }
 
 /** Identifies a token across rotations. A token that is added under the name of a removed one has another id. */
@@ -116,6 +118,27 @@ export function removeToken(dataDir: string, name: string): Promise<void> {
   })
 }
 
+/**
+ * Takes back the addition or rotation that created `secret`. It is a change of its own, because the first one may be
+ * on its way to the records.
+ *
+ * @param previous the token before it was rotated
+ */
+export function undoTokenChange(dataDir: string, secret: string, previous?: StoredToken): Promise<void> {
+  return updateTokens(dataDir, async tokens => {
+    const token = tokens.find(({ digest }) => digest === hashToken(secret))
+    if (token === undefined) return
+
+    if (previous === undefined) {
+      await addTokenChange(dataDir, { type: 'remove', token, isUndo: true })
+      tokens.splice(tokens.indexOf(token), 1)
+    } else {
+      await addTokenChange(dataDir, { type: 'renew', token: previous, previousDigest: token.digest })
+      tokens[tokens.indexOf(token)] = previous
+    }
+  })
+}
+
 /** Replaces the working copy with what `merge` makes of it. That doesn't count as a change. */
 export function replaceTokens(
   dataDir: string,
@@ -134,7 +157,8 @@ export function readTokenChanges(dataDir: string): Promise<TokenChange[]> {
 
 /** Forgets changes that have reached the records, and keeps any that were made in the meantime. */
 export function clearTokenChanges(dataDir: string, done: readonly TokenChange[]): Promise<void> {
-  const identify = ({ type, token }: TokenChange) => `${type} ${token.digest}`
+  const identify = (change: TokenChange) =>
+    [change.type, change.token.digest, change.type === 'renew' && change.previousDigest].join()
   const doneIds = new Set(done.map(identify))
   const path = localFilePath(dataDir, 'tokenChanges')
 

@@ -197,6 +197,10 @@ export class AccessControl {
     return this.#findCaller(tokenHash) !== undefined
   }
 
+  hasSessionEnded(secretHash: string): boolean {
+    return this.#sessionEndTimes.has(secretHash)
+  }
+
   getCaller(request: Pick<FastifyRequest, 'headers'>): Caller {
     const caller = this.#authenticate(request) ?? anonymousCaller
     if (caller.tokenName !== undefined) this.#files?.recordTokenUse(caller.tokenName)
@@ -229,7 +233,7 @@ export class AccessControl {
     if (!this.#hasUnknownToken(request)) return
 
     const isStale = (await this.#shared?.refresh()) === 'stale'
-    const mayBeNew = !this.#sessionEndTimes.has(hashToken(getBearerToken(request) ?? ''))
+    const mayBeNew = !this.hasSessionEnded(hashToken(getBearerToken(request) ?? ''))
     if (isStale && mayBeNew && this.#hasUnknownToken(request)) {
       throw new BazaarError('NO_QUORUM', "this server can't check the token right now; try again shortly")
     }
@@ -349,7 +353,7 @@ export class AccessControl {
   }
 }
 
-function getBearerToken({ headers: { authorization } }: Pick<FastifyRequest, 'headers'>): string | undefined {
+export function getBearerToken({ headers: { authorization } }: Pick<FastifyRequest, 'headers'>): string | undefined {
   return authorization === undefined ? undefined : bearerPattern.exec(authorization)?.[1]
 }
 

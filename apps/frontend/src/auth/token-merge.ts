@@ -61,6 +61,8 @@ function applyChange(shared: SharedToken | undefined, change: TokenChange): Shar
     case 'renew':
       return shared.token?.digest === change.previousDigest ? { ...shared, token } : shared
     case 'remove': {
+      if (change.isUndo && shared.token !== undefined && getTokenId(shared.token) !== id) return shared
+
       const ids = new Set([...shared.removedIds, getTokenId(shared.token ?? token), id])
       return { removedIds: [...ids].slice(-maxRemovedIds) }
     }
