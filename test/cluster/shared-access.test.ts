@@ -11,7 +11,9 @@ const ownerToken = 'an-example-owner-token-for-both-servers'
 const removalGoalMs = 2000
 
 async function addReadToken(server: TestShop, name: string): Promise<string> {
-  return (await server.runOrThrow('token', 'add', name, '--may', 'read')).trim()
+  // On a stopped server, a warning follows the token.
+  const [token] = (await server.runOrThrow('token', 'add', name, '--may', 'read')).split('\n')
+  return token
 }
 
 async function accepts(server: TestShop, token: string): Promise<boolean> {

@@ -1,15 +1,23 @@
 import { existsSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { rotateAdminToken } from '@bazaar/cluster'
-import { maxGracePeriodSeconds, ownerTokenName, type TokenPermission, tokenPermissions } from '@bazaar/contract'
+import {
+  BazaarError,
+  maxGracePeriodSeconds,
+  ownerTokenName,
+  pollUntil,
+  type TokenPermission,
+  tokenPermissions,
+} from '@bazaar/contract'
 import {
   addToken,
+  isMultiServerDirectory,
   readTokenChanges,
   readTokens,
   readTokenUsage,
   removeToken,
   rotateToken,
   socketPath,
+  type TokenChange,
 } from '@bazaar/data-directory'
 import { CommandLineError, defineCommand, stringOption } from '../terminal/command.ts'
 import { alignLeft, formatTextTable } from '../terminal/format.ts'
@@ -23,9 +31,9 @@ import {
 
 const actions = ['add', 'list', 'remove', 'renew'] as const
 
-/** How long the command waits for a running shop to pass a change on to its other servers, and how often it checks. */
-const shareTimeoutMs = 2000
-const sharePollIntervalMs = 20
+/** How long the command waits for a running shop to save a change: on a single server, and if others need it. */
+const saveTimeoutMs = 2000
+const shareTimeoutMs = 8000
 
 /** A frontend has the number of its node. */
 const frontendNames = Array.from({ length: 9 }, (_, index) => `frontend-${index + 1}`)
@@ -69,22 +77,51 @@ export const tokenCommand = defineCommand({
     const { name } = args
     if (name === undefined) throw new CommandLineError(`NAME is required, for example: bazaar token ${action} checkout`)
 
-    if (action === 'add') printToken(await addToken(dataDirectory, name, parsePermissions(args.may)))
-    else if (action === 'renew') printToken(await renewToken(dataDirectory, name, args.keepOld))
-    else await removeToken(dataDirectory, name)
+    if (action === 'remove') return removeEverywhere(dataDirectory, name)
 
-    await waitUntilShared(dataDirectory)
+    if (action === 'add') printToken(await addToken(dataDirectory, name, parsePermissions(args.may)))
+    else printToken(await renewToken(dataDirectory, name, args.keepOld))
+
+    if (await waitUntilShared(dataDirectory, name)) return
+
+    const risk = action === 'renew' ? ', and they still accept the old one' : ''
+    console.error(`bazaar: other servers don't know the new token yet${risk}; ${describeDelay(dataDirectory)}`)
   },
 })
 
-/** Lets a script use a new token on any server right away. A change that takes longer is shared later. */
-async function waitUntilShared(dataDirectory: string): Promise<void> {
-  if (!frontendNames.some(name => existsSync(socketPath(dataDirectory, name)))) return
+async function removeEverywhere(dataDirectory: string, name: string): Promise<void> {
+  // A retry finds the token gone from this server, although its removal may still be waiting.
+  const isRetry = (await findWaitingChanges(dataDirectory, name)).at(-1)?.type === 'remove'
+  await removeToken(dataDirectory, name).catch(error => {
+    if (!(isRetry && error.reason === 'TOKEN_NOT_FOUND' && isMultiServerDirectory(dataDirectory))) throw error
+  })
+  if (await waitUntilShared(dataDirectory, name)) return
 
-  const deadline = performance.now() + shareTimeoutMs
-  while (performance.now() < deadline && (await readTokenChanges(dataDirectory)).length > 0) {
-    await sleep(sharePollIntervalMs)
-  }
+  const message = `the token is removed here, but other servers still accept it; ${describeDelay(dataDirectory)}`
+  if (isRunning(dataDirectory)) throw new BazaarError('NO_QUORUM', message)
+  console.error(`bazaar: ${message}`)
+}
+
+/** Lets a script use a new token on any server right away. Returns false if other servers may not know the change. */
+async function waitUntilShared(dataDirectory: string, name: string): Promise<boolean> {
+  const isMultiServer = isMultiServerDirectory(dataDirectory)
+  const isSaved = async () => (await findWaitingChanges(dataDirectory, name)).length === 0
+  if (isRunning(dataDirectory)) await pollUntil(isSaved, isMultiServer ? shareTimeoutMs : saveTimeoutMs)
+
+  return !isMultiServer || isSaved()
+}
+
+async function findWaitingChanges(dataDirectory: string, name: string): Promise<TokenChange[]> {
+  return (await readTokenChanges(dataDirectory)).filter(({ token }) => token.name.toLowerCase() === name.toLowerCase())
+}
+
+function isRunning(dataDirectory: string): boolean {
+  return frontendNames.some(name => existsSync(socketPath(dataDirectory, name)))
+}
+
+function describeDelay(dataDirectory: string): string {
+  const when = isRunning(dataDirectory) ? 'as soon as it can' : 'when it starts'
+  return `this server will share the change ${when}, so keep its data directory`
 }
 
 function parsePermissions(text: string | undefined): TokenPermission[] {

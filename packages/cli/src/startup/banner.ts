@@ -5,6 +5,7 @@ import { describePause, fetchShopSummary, formatCurl, formatTokenExpression } fr
 import { createLocalSignInLink, isStdoutJournal } from '../sign-in/create-link.ts'
 import { findUnitByPid } from '../systemd/systemctl.ts'
 import { isDetached } from './detach.ts'
+import { describeUnsharedOrderAccess } from './order-access.ts'
 import { describeSeedChanges } from './seed-changes.ts'
 
 /** How long the banner waits for the frontend to load the shop's records. That usually takes milliseconds. */
@@ -30,6 +31,9 @@ export async function printStartupBanner(cluster: Cluster, options: BannerOption
   else if (standbyReason === null) await printShopBanner(cluster, options)
   else if (options.machine === '') console.log(`standby ${url}\n  ${standbyReason}`)
   else console.log(`waiting ${url}\n  ${standbyReason}\n  ${waitingForNodesHint}`)
+
+  const orderAccessWarning = await describeUnsharedOrderAccess(dataDirectory, standbyReason === null)
+  if (orderAccessWarning !== null) console.log(`  note:  ${orderAccessWarning}`)
 
   console.log(`  stop:  ${describeHowToStop(dataDirectory)}`)
 }
