@@ -14,10 +14,12 @@ import {
   writeListing,
 } from '../src/admin/state/listing-state.ts'
 import {
+  acceptInvitation,
   applyProductChanges,
   indexByName,
   isSignedOut,
   loadShopInfo,
+  pendingInvitation,
   pollOnHandStock,
   products,
   shopInfo,
@@ -151,10 +153,29 @@ t.test('signing out ends the session, and continues as a guest', async t => {
   openAdmin({ session: 's1' })
   saveAccessToken('secret', true)
   const { requests } = mockApi({ data: {} }, describeShop())
-  await signOut()
+  t.equal(await signOut(), true)
 
   t.strictSame(requests.flat(), ['DELETE /sessions/this', 'GET /page/shop'])
   t.strictSame([accessToken.value, shopInfo.value.may], [null, []])
+})
+
+t.test('a sign-out that gets a 503 forgets the session, but counts as unconfirmed', async t => {
+  openAdmin({ session: 's1' })
+  saveAccessToken('secret', true)
+  mockApi(createFailure('NO_QUORUM', {}, 503), describeShop())
+  t.strictSame([await signOut(), accessToken.value], [false, null])
+})
+
+t.test('a link that gets a 503 is kept for a retry, also by someone who is signed in', async t => {
+  let elapsedMs = 0
+  t.intercept(performance, 'now', { value: () => (elapsedMs += 60_000) })
+  saveAccessToken('secret', true)
+  const invitation = { code: 'code', key: 'key' }
+  pendingInvitation.value = invitation
+  mockApi(createFailure('NO_QUORUM', {}, 503), describeShop())
+
+  await t.rejects(acceptInvitation(invitation), { reason: 'NO_QUORUM' })
+  t.strictSame(pendingInvitation.value, invitation)
 })
 
 t.test('a user whose token was revoked is marked as signed out, and keeps their screens', async t => {

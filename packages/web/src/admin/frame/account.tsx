@@ -8,6 +8,7 @@ import { Field } from '../ui/fields.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { LanguageSelect } from '../ui/language-select.tsx'
 import { SumRow } from '../ui/layout.tsx'
+import { showToast } from '../ui/toast-state.ts'
 
 function getUserName(): string {
   if (!isSignedIn.value) return t('Guest')
@@ -37,7 +38,9 @@ export function AccountButton() {
 
 export function AccountSettings({ onLeave }: { onLeave?: () => void }) {
   const leave = async () => {
-    await signOut()
+    if (!(await signOut())) {
+      showToast(t('You’re signed out here, but the shop didn’t confirm it. The owner can end the session under Staff.'))
+    }
     onLeave?.()
   }
 

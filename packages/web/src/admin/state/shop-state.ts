@@ -8,6 +8,7 @@ import {
   apiGet,
   catchApiError,
   generateIdempotencyKey,
+  isRetryableApiError,
   requestOnce,
   requestWithRetry,
   startPolling,
@@ -157,7 +158,7 @@ export async function acceptInvitation({ code, key: idempotencyKey }: PendingInv
   })
 
   // A sign-in link works only once. If a user who is already signed in opens it again, ignore the rejection.
-  if (error && (error.reason === 'UNREACHABLE' || accessToken.peek() === null)) {
+  if (error && (isRetryableApiError(error) || accessToken.peek() === null)) {
     throw error.status === 401
       ? new ApiRequestError(
           'UNREACHABLE',
@@ -182,10 +183,13 @@ export async function signIn(token: string): Promise<boolean> {
   return true
 }
 
-export async function signOut(): Promise<void> {
-  if (shopInfo.value?.session !== undefined) await requestOnce('DELETE', '/sessions/this')
+/** Returns false if the session may still work, although this browser has forgotten it. */
+export async function signOut(): Promise<boolean> {
+  const result = shopInfo.value?.session === undefined ? null : await requestOnce('DELETE', '/sessions/this')
   saveAccessToken(null)
   await loadShopInfo()
+
+  return !(result instanceof ApiRequestError && isRetryableApiError(result))
 }
 
 export async function loadShopInfo(): Promise<void> {

@@ -1,6 +1,6 @@
 import type { NewInvitation, NewToken, SessionList, TokenSummary } from '@bazaar/contract'
 import { signal } from '@preact/signals'
-import { ApiRequestError, apiPoll, type RequestBody, requestOnce } from '../../../shared/api.ts'
+import { ApiRequestError, apiPoll, isRetryableApiError, type RequestBody, requestOnce } from '../../../shared/api.ts'
 import { t } from '../../../shared/i18n.ts'
 import { baseUrl, externalUrl } from '../../state/shop-state.ts'
 
@@ -11,14 +11,31 @@ export async function loadStaffAccess(): Promise<void> {
   staffAccess.value = { tokens, sessions }
 }
 
-/** Deletes a token or session. An error with `notFoundReason` is ignored, because it's already deleted then. */
-export async function revokeAccess(
-  path: `/tokens/${string}` | `/sessions/${string}`,
-  notFoundReason: string,
-): Promise<void> {
+/** The removal of a token or a session. `name` says whose it is. */
+export type Revocation = { path: `/tokens/${string}` | `/sessions/${string}`; name: string }
+
+/** These may have taken effect on only one server, which then no longer lists them. */
+export const unconfirmedRevocations = signal<readonly Revocation[]>([])
+
+/** Deletes a token or session. Returns false if the shop didn't confirm that. */
+export async function revokeAccess(revocation: Revocation): Promise<boolean> {
+  const { path } = revocation
   const result = await requestOnce('DELETE', path)
-  if (result instanceof ApiRequestError && result.reason !== notFoundReason) throw result
+  const others = unconfirmedRevocations.value.filter(other => other.path !== path)
+
+  if (result instanceof ApiRequestError) {
+    if (isRetryableApiError(result)) {
+      unconfirmedRevocations.value = [...others, revocation]
+      return false
+    }
+
+    const isAlreadyDeleted = result.reason === (path.startsWith('/tokens/') ? 'TOKEN_NOT_FOUND' : 'INVALID')
+    if (!isAlreadyDeleted) throw result
+  }
+
+  unconfirmedRevocations.value = others
   await loadStaffAccess()
+  return true
 }
 
 /** A one-time sign-in link for a staff member, or an API token for an integration. */

@@ -157,8 +157,7 @@ function RemoveDialog({
   onClose,
 }: DialogProps & { token: TokenSummary; onCancel: () => void }) {
   const remove = async () => {
-    await revokeAccess(getTokenPath(name), 'TOKEN_NOT_FOUND')
-    showToast(t('{name} was removed.', { name }))
+    if (await revokeAccess({ path: getTokenPath(name), name })) showToast(t('{name} was removed.', { name }))
     onClose()
   }
 

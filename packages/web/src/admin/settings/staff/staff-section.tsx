@@ -8,9 +8,16 @@ import { buildHref, replaceRoute, route } from '../../state/router.ts'
 import { shopInfo, today } from '../../state/shop-state.ts'
 import { Button, ButtonLink } from '../../ui/button.tsx'
 import { getErrorMessages } from '../../ui/error-messages.ts'
-import { Card, EmptyState, ListRow } from '../../ui/layout.tsx'
+import { Card, EmptyState, ListRow, Notice } from '../../ui/layout.tsx'
 import { showToast } from '../../ui/toast-state.ts'
-import { describePermissions, loadStaffAccess, revokeAccess, staffAccess } from './staff-access.ts'
+import {
+  describePermissions,
+  loadStaffAccess,
+  type Revocation,
+  revokeAccess,
+  staffAccess,
+  unconfirmedRevocations,
+} from './staff-access.ts'
 import { GrantAccessDialog, OwnerLinkDialog, TokenDialog } from './staff-dialogs.tsx'
 
 /** If an integration hasn't used its token for this many days, its last use is highlighted. */
@@ -34,6 +41,9 @@ export function StaffSection() {
 
   return (
     <>
+      {unconfirmedRevocations.value.map(revocation => (
+        <UnconfirmedNotice key={revocation.path} {...revocation} />
+      ))}
       <Card
         isList
         title={t('Staff')}
@@ -77,6 +87,28 @@ export function StaffSection() {
       </Card>
       <CurrentDialog tokens={tokens} />
     </>
+  )
+}
+
+async function revokeAndReport(revocation: Revocation, confirmation: string): Promise<void> {
+  const error = await catchApiError(async () => (await revokeAccess(revocation)) && showToast(confirmation))
+  if (error) showToast(getErrorMessages(error).join(' '))
+}
+
+function UnconfirmedNotice(revocation: Revocation) {
+  const { path, name } = revocation
+  const isToken = path.startsWith('/tokens/')
+  const title = isToken
+    ? t('{name} may still have access', { name })
+    : t('A device may still be signed in as {name}', { name })
+  const retry = () =>
+    revokeAndReport(revocation, isToken ? t('{name} was removed.', { name }) : t('That device is signed out.'))
+
+  return (
+    <Notice isAlert title={title}>
+      {t('The shop couldn’t confirm that every server knows about this change.')}{' '}
+      <Button variant="link" onClick={retry} label={t('Try again')} />
+    </Notice>
   )
 }
 
@@ -126,10 +158,8 @@ function SessionList({ name }: { name: string | null }) {
     return name === null ? null : <small>{isInvited ? t('Invited, hasn’t signed in yet') : t('Not signed in')}</small>
   }
 
-  const signOut = async (id: string) => {
-    const error = await catchApiError(() => revokeAccess(`/sessions/${id}`, 'INVALID'))
-    showToast(error ? getErrorMessages(error).join(' ') : t('That device is signed out.'))
-  }
+  const signOut = (id: string) =>
+    revokeAndReport({ path: `/sessions/${id}`, name: name ?? t('Owner') }, t('That device is signed out.'))
 
   return (
     <ul class="sessions">
