@@ -492,3 +492,22 @@ t.test("the course's Python clients work unchanged", { skip: skipWithoutPython }
   up.interrupt()
   await up.exit
 })
+
+t.test('under systemd, up asks for more time before it reports that it is ready', async t => {
+  const tools = createTempDirectory()
+  const messagesPath = join(tools, 'messages')
+  writeFileSync(messagesPath, '')
+  writeFileSync(join(tools, 'systemd-notify'), `#!/bin/sh\necho "$1" >>'${messagesPath}'\n`, { mode: 0o755 })
+  const systemdEnv = { ...env, NOTIFY_SOCKET: join(tools, 'socket'), PATH: `${tools}:${process.env.PATH}` }
+
+  const args = ['up', '--port', '0', '--replicas', '1', '--data', 'notifying']
+  const up = spawn(bazaar, args, { cwd: directory, env: systemdEnv, stdio: 'ignore' })
+  const exit = once(up, 'exit')
+  t.teardown(async () => {
+    up.kill('SIGTERM')
+    await exit
+  })
+
+  await waitFor('up is ready', () => readFileSync(messagesPath, 'utf8').includes('--ready'))
+  t.match(readFileSync(messagesPath, 'utf8'), /^(EXTEND_TIMEOUT_USEC=600000000\n)+--ready\n$/)
+})

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import {
   type ClusterSettings,
@@ -18,6 +17,7 @@ import { checkEnvironmentVariables } from '../startup/environment.ts'
 import { createEventFormatter } from '../startup/event-formatter.ts'
 import { reportStartupProgress } from '../startup/progress.ts'
 import { readSeedFile } from '../startup/seed-file.ts'
+import { extendStartTimeout, notifyReady } from '../systemd/notify.ts'
 import {
   type ArgumentValues,
   booleanOption,
@@ -179,8 +179,10 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
   // Kubernetes would answer an exit with longer and longer pauses, which outlast the outage.
   const waitsForDatabase = options.database !== '' && Boolean(process.env.KUBERNETES_SERVICE_HOST)
 
-  // `up --detach` reports progress from its foreground process.
   const progress = new AbortController()
+  extendStartTimeout(progress.signal)
+
+  // `up --detach` reports progress from its foreground process.
   if (process.stderr.isTTY || waitsForDatabase) {
     void reportStartupProgress({ dataDirectory: options.data, pid: process.pid }, progress.signal)
   }
@@ -194,7 +196,7 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
       await cluster.stop()
       throw error
     })
-    if (process.env.NOTIFY_SOCKET !== undefined) spawnSync('systemd-notify', ['--ready'], { stdio: 'ignore' })
+    notifyReady()
 
     const isWaitingForNodes = options.machine !== '' && cluster.standbyReason !== null
     if (isWaitingForNodes) void printBannerWhenReady(cluster, options, signal)

@@ -136,7 +136,7 @@ RestartSec=1s
 # Signal only the supervisor, which stops the other processes in order and restarts any that the kernel kills.
 KillMode=mixed
 OOMPolicy=continue
-# Loading millions of orders takes minutes.
+# The supervisor extends this while it waits for the shop, because its own limit grows with the order log.
 TimeoutStartSec=10min
 TimeoutStopSec=20s
 LimitNOFILE=65536
