@@ -10,6 +10,9 @@ const errorLinePattern = /^(?:Uncaught )?\w*Error\b/
 /** Matches the uninformative lines of Node's crash report: the stack, the error's properties, and Node's version. */
 const crashNoisePattern = /^(?:Node\.js v\d|[{}\]]|at )/
 
+/** Matches the line that Node prints before it aborts because the heap is full. */
+const fullHeapPattern = /^FATAL ERROR: .*heap out of memory/m
+
 /** The lowest log level that reports a problem. In pino, 40 is a warning. */
 const warnLevel = 40
 const errorLevel = 50
@@ -23,6 +26,8 @@ export class ProcessOutput {
   readonly path: string
   /** The last error in the output, or its last line if there is no error. At most `maxErrorLength` characters. */
   lastError = ''
+  /** Whether Node has reported that the heap is full. */
+  isHeapFull = false
   #descriptor: number | null
   #fileSize: number
   #partialLine = ''
@@ -37,6 +42,7 @@ export class ProcessOutput {
 
   write(chunk: Buffer): void {
     this.#updateLastError(chunk)
+    this.isHeapFull ||= fullHeapPattern.test(String(chunk))
     this.#append(chunk)
   }
 
@@ -66,6 +72,7 @@ export class ProcessOutput {
   /** Call this before a restart: errors of the old process do not explain problems of the new one. */
   clearLastError(): void {
     this.lastError = ''
+    this.isHeapFull = false
     this.#partialLine = ''
   }
 

@@ -8,6 +8,7 @@ import {
   shopSettings,
   toEnvVars,
 } from '@bazaar/contract'
+import { getServerMemoryBytes } from '@bazaar/contract/config/server-memory'
 import { pathExists } from '@bazaar/data-directory'
 import { controlSocketName, seedProductsPath } from './data-directory.ts'
 
@@ -44,17 +45,37 @@ export interface ProcessSpec {
   descriptors?: readonly number[]
 }
 
+/** V8's heap limit. A low limit makes V8 collect garbage earlier, which saves up to 80 MB per process. */
+const minHeapMiB = 192
+
 /**
- * V8's heap limits in MiB. Low limits make V8 collect garbage earlier, which saves up to 80 MB per process. 192 MiB is
- * enough for any number of orders, because orders are stored outside the heap.
+ * The share of the server's memory that an order replica's heap may grow to. Orders are stored outside the heap, but
+ * a purchase limit keeps an entry in it for each customer.
  */
-const getNodeOptions = (service: ServiceName): string =>
-  `--max-semi-space-size=${service === 'frontend' ? 16 : 2} --max-old-space-size=192`
+const replicaHeapShare = 0.18
+
+function getNodeOptions(service: ServiceName, memoryBytes: number): string {
+  const shareMiB = service === 'order' ? Math.floor((memoryBytes / 2 ** 20) * replicaHeapShare) : 0
+  const heapMiB = Math.max(minHeapMiB, shareMiB)
+  return `--max-semi-space-size=${service === 'frontend' ? 16 : 2} --max-old-space-size=${heapMiB}`
+}
+
+/** What the owner can do if this process runs out of heap. Only a replica's limit depends on the server. */
+export function getHeapAdvice(name: string): string {
+  return getServiceName(name) === 'order'
+    ? "move the shop to a larger server, or raise its container's memory limit"
+    : `its heap limit is ${minHeapMiB} MiB on any server, so please report this as a bug`
+}
 
 export type ServiceName = 'order' | 'catalog' | 'frontend'
 
 /** The processes to start: replicas first, the frontend last. With `nodeNumber`, only the processes of that node. */
-export function buildTopology(settings: ClusterSettings, dataDir: string, nodeNumber?: number): ProcessSpec[] {
+export function buildTopology(
+  settings: ClusterSettings,
+  dataDir: string,
+  nodeNumber?: number,
+  memoryBytes = getServerMemoryBytes(process.env),
+): ProcessSpec[] {
   const envByService = {
     order: { BAZAAR_DATABASE: settings.database, BAZAAR_TIME_ZONE: settings.timeZone },
     catalog: buildCatalogEnv(settings, dataDir),
@@ -73,7 +94,7 @@ export function buildTopology(settings: ClusterSettings, dataDir: string, nodeNu
       BAZAAR_DATA: dataDir,
       BAZAAR_REPLICAS: String(settings.replicas),
       BAZAAR_LOG_LEVEL: settings.logLevel,
-      NODE_OPTIONS: getNodeOptions(service),
+      NODE_OPTIONS: getNodeOptions(service, memoryBytes),
       // All threads share one malloc arena. With one arena per thread, a replica would use 10 MB more.
       MALLOC_ARENA_MAX: '1',
       ...(nodeNumber !== undefined && { BAZAAR_ON_MACHINES: '1' }),

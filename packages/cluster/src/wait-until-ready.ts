@@ -62,17 +62,18 @@ export async function waitUntilReady(shop: StartingShop): Promise<string | null>
 }
 
 function assertNoCrashLoop(processes: readonly ManagedProcess[]): void {
-  for (const { name, crashCount, exitReason, lastError } of processes) {
+  for (const { name, crashCount, exitReason, lastError, heapProblem } of processes) {
     // Exit status 2 means invalid settings, so a restart wouldn't help.
     if (crashCount < maxStartupCrashes && !exitReason.endsWith('status 2')) continue
 
     const output = lastError === '' ? ' without any output' : `; last output: ${lastError}`
-    throw new ClusterError('NOT_READY', `${name} keeps crashing: it ${exitReason}${output}`)
+    throw new ClusterError('NOT_READY', `${name} keeps crashing: it ${heapProblem ?? exitReason + output}`)
   }
 }
 
-function describeState({ name, state, lastError }: ManagedProcess): string {
-  return lastError === '' ? `${name} ${state}` : `${name} ${state} (${lastError})`
+function describeState({ name, state, lastError, heapProblem }: ManagedProcess): string {
+  const problem = heapProblem ?? lastError
+  return problem === '' ? `${name} ${state}` : `${name} ${state} (${problem})`
 }
 
 /** Recovery advice if most replicas are non-voting, so that no leader can be elected; otherwise null. */

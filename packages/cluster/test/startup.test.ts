@@ -1,4 +1,6 @@
 import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
 import { dirname, join } from 'node:path'
 import { jsonChecksum } from '@bazaar/contract'
 import { clearOrderAccessRequest, readOrderAccessRequest } from '@bazaar/data-directory'
@@ -171,7 +173,7 @@ t.test('the topology names every process and gives each its environment', async 
 
 t.test("a node's topology has only its own processes, and passes on settings that aren't the defaults", async t => {
   const changed = { database: 'postgres:///shop', timeZone: 'Asia/Tokyo', logLevel: 'debug', stock: 7, restock: 0 }
-  const [order, catalog, frontend] = buildTopology({ ...defaultClusterSettings, ...changed }, '/data', 2)
+  const [order, catalog, frontend] = buildTopology({ ...defaultClusterSettings, ...changed }, '/data', 2, 2 ** 30)
   const common = {
     BAZAAR_DATA: '/data',
     BAZAAR_REPLICAS: '3',
@@ -189,6 +191,31 @@ t.test("a node's topology has only its own processes, and passes on settings tha
   })
   t.strictSame(catalog?.env, { ...common, BAZAAR_NAME: 'catalog-2', BAZAAR_STOCK: '7', BAZAAR_RESTOCK_MS: '0' })
   t.hasStrict(frontend?.env, { BAZAAR_NAME: 'frontend-2', BAZAAR_OWN_PRODUCTS: '0' })
+})
+
+t.test("only the replicas' heap grows with the server's memory", async t => {
+  const listHeapLimits = (memoryBytes?: number) =>
+    buildTopology({ ...defaultClusterSettings, replicas: 1 }, '/data', undefined, memoryBytes).map(({ env }) =>
+      Number(/--max-old-space-size=(\d+)$/.exec(env.NODE_OPTIONS ?? '')?.[1]),
+    )
+
+  t.strictSame(listHeapLimits(512 * 2 ** 20), [192, 192, 192])
+  t.strictSame(listHeapLimits(2 * 2 ** 30), [368, 192, 192])
+  t.strictSame(listHeapLimits(16 * 2 ** 30), [2949, 192, 192])
+
+  const totalmem = t.capture(os, 'totalmem', () => 8 * 2 ** 30)
+  t.teardown(() => {
+    totalmem.restore()
+    syncBuiltinESMExports()
+  })
+  syncBuiltinESMExports()
+  t.capture(process, 'constrainedMemory', () => 4 * 2 ** 30)
+  const env: NodeJS.ProcessEnv = {}
+  t.intercept(process, 'env', { value: env })
+  t.strictSame(listHeapLimits(), [737, 192, 192], 'in a container')
+
+  env.INVOCATION_ID = '4f0c'
+  t.strictSame(listHeapLimits(), [1474, 192, 192], "in a systemd unit, such as the one that writes AWS's units")
 })
 
 t.test('the frontend may control processes only in a demo or a classroom', async t => {
@@ -259,6 +286,12 @@ t.test('a startup fails on a crash loop or a timeout, but a node waits on standb
   t.match(await start({ crashCount: 3, lastError: 'EIO' }), /keeps crashing.*last output: EIO/)
   t.match(await start({ crashCount: 1, exitReason: 'ended with status 2' }), /keeps crashing/)
   t.match(await start({ state: 'starting' }), /^not ready after 30 s: frontend-1 starting$/)
+  const fullHeap = { heapProblem: 'ran out of heap memory; move it', lastError: '9: 0x1c2 [node]' }
+  t.equal(await start({ ...fullHeap, crashCount: 3 }), 'frontend-1 keeps crashing: it ran out of heap memory; move it')
+  t.equal(
+    await start({ ...fullHeap, crashCount: 1, state: 'starting' }),
+    'not ready after 30 s: frontend-1 starting (ran out of heap memory; move it)',
+  )
   t.match(await start({}, { state: 'not ready' }), /^not ready after 30 s: no leader/)
   t.equal(await start({}, { state: 'not ready', isMultiNode: true }), 'no leader')
 })

@@ -27,10 +27,11 @@ export function createEventFormatter(): (notice: SupervisorNotice, nowMs: number
 
     const crash = `${name} ${notice.exitReason}`
     const lastError = notice.lastError === '' ? '' : `; last error: ${notice.lastError}`
+    const detail = notice.advice === undefined ? lastError : `; ${notice.advice}`
     if (count === maxReportedCrashes)
-      return `${crash} again; restarts will continue silently, see ${notice.log}${lastError}`
+      return `${crash} again; restarts will continue silently, see ${notice.log}${detail}`
 
     const delay = notice.restartInMs === 0 ? '' : ` in ${notice.restartInMs} ms`
-    return `${crash}; restarting${delay}${lastError}`
+    return `${crash}; restarting${delay}${detail}`
   }
 }

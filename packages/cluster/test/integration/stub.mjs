@@ -1,4 +1,5 @@
-// A stub service for the supervisor tests. `STUB=crash` makes it exit, and `STUB=stubborn` makes it ignore SIGTERM.
+// A stub service for the supervisor tests. `STUB=crash` makes it exit, `STUB=greedy` makes it fill its heap, and
+// `STUB=stubborn` makes it ignore SIGTERM.
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 
@@ -11,6 +12,9 @@ if (STUB === 'crash') {
   console.error('simulated crash')
   process.exit(3)
 }
+
+const hoard = []
+while (STUB === 'greedy') hoard.push(new Array(10_000).fill(0))
 
 process.on('SIGTERM', () => {
   if (STUB === 'stubborn') return

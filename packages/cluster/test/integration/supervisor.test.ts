@@ -165,6 +165,38 @@ t.test('a crash loop backs off and reports the error', async t => {
   t.equal(await pollUntil(() => catalog.pid !== pid, 1000), null, 'a manual start cancels the pending restart')
 })
 
+t.test('a full heap is named in the notice, the log, and the status, until the next restart', async t => {
+  const dataDir = createTempDirectory()
+  const env = { STUB: 'greedy', NODE_OPTIONS: '--max-old-space-size=16' }
+  const specs = ['order-1', 'frontend-1'].map(name => createSpec(dataDir, name, env))
+  const { supervisor, notices } = createSupervisor(t, dataDir, specs)
+  const control = createLocalControl('http://127.0.0.1', dataDir, supervisor)
+  supervisor.start()
+  for (const spec of specs) spec.env = { ...spec.env, STUB: '', NODE_OPTIONS: '' }
+  await eventually(t, 'both recover', () => supervisor.processes.every(({ state }) => state === 'up'))
+
+  const advice = "move the shop to a larger server, or raise its container's memory limit"
+  const problem = `ran out of heap memory; ${advice}`
+  t.hasStrict(
+    notices.find(({ name }) => name === 'order-1'),
+    { exitReason: 'ran out of heap memory', advice },
+  )
+  t.match(readFileSync(join(dataDir, 'logs/order-1.log'), 'utf8'), `"msg":"${problem}"`)
+
+  const listTroubles = async () => (await control.status()).processes.map(each => [each.trouble, each.canRestart])
+  t.strictSame(await listTroubles(), [
+    [problem, undefined],
+    ['ran out of heap memory; its heap limit is 192 MiB on any server, so please report this as a bug', true],
+  ])
+
+  await supervisor.find('order-1').restart()
+  await supervisor.find('frontend-1').kill(true)
+  t.strictSame(await listTroubles(), [
+    [null, undefined],
+    [null, undefined],
+  ])
+})
+
 t.test('a process that fails to spawn is retried until it starts', async t => {
   const dataDir = createTempDirectory()
   const { supervisor, notices } = createSupervisor(t, dataDir, [createSpec(dataDir, 'order-1')])
