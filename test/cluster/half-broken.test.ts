@@ -25,6 +25,9 @@ async function startOnPostgres(t: Test) {
   pinLeader(database, broken)
   if ((await findLeaderServer(servers)) !== broken) await other.runOrThrow('kill', 'order-1')
   await waitFor('the first server leads', async () => (await findLeaderServer(servers)) === broken)
+
+  // Even with the leader pinned, this replica could evict one that is slow.
+  await other.runOrThrow('pause', 'order-1')
   return { database, broken, other }
 }
 
@@ -35,6 +38,7 @@ const readReplicaLogs = (server: TestShop) =>
 async function assertHandover(t: Test, { database, broken, other }, warning: RegExp) {
   await t.resolves(waitFor('the warning', () => warning.test(readReplicaLogs(broken))))
   database.sql('DROP TRIGGER pin_leader ON bazaar_leader')
+  await other.runOrThrow('resume', 'order-1')
 
   await findLeaderServer([other])
   await waitFor('the other server is ready', () => other.isReady())

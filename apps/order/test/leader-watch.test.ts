@@ -62,8 +62,8 @@ t.test('only a server that is better off replaces a live leader that gives way, 
   const findAll = leaderImpairment => [none, noForwarding, noFrontend].map(own => findMs(leaderImpairment, own))
 
   t.strictSame(findAll(none), [undefined, undefined, undefined])
-  t.strictSame(findAll(noForwarding), [0, undefined, undefined])
-  t.strictSame(findAll(noFrontend), [0, 4500, undefined])
+  t.strictSame(findAll(noForwarding), [1000, undefined, undefined])
+  t.strictSame(findAll(noFrontend), [1000, 4500, undefined])
   t.strictSame(findAll(noDiskSpace), [0, 4500, 4500])
 
   const siblings = [noForwarding, noFrontend, noDiskSpace].map(impairment => findMs(impairment, none, 'here'))

@@ -297,12 +297,17 @@ t.test(
     await advance(leader, 500)
     t.match(leader.forwarder.failure, /^this server can't take commands from others: the database rejected/)
 
-    follower.forwarder.isWorking()
-    await advance(follower, 0)
-    t.equal(follower.forwarder.isWorking(), false)
+    t.equal(await follower.forwarder.beginTrial(), false)
 
     server.sql('ALTER ROLE limited LOGIN')
-    for (const each of [leader, follower]) await advance(each, 2000)
-    t.strictSame([leader.forwarder.failure, follower.forwarder.isWorking()], [null, true])
+    await advance(leader, 500)
+    t.strictSame([leader.forwarder.failure, await follower.forwarder.beginTrial()], [null, true])
+
+    follower.forwarder.endTrial()
+    t.equal(follower.session.isOpen, false, 'a trial frees the connection that it opened')
+    await follower.query('SELECT')
+    await follower.forwarder.beginTrial()
+    follower.forwarder.endTrial()
+    t.equal(follower.session.isOpen, true, 'but no other')
   },
 )

@@ -34,6 +34,10 @@ export class LazySession {
     this.#timeoutMs = timeoutMs
   }
 
+  get isOpen(): boolean {
+    return this.#opening !== null
+  }
+
   /** @throws BazaarError `OVERLOADED` if the database's disk is full or a privilege is missing, or else `NO_QUORUM` */
   async query(statement: PreparedStatement, values: readonly unknown[] = []): Promise<(readonly unknown[])[]> {
     this.#opening ??= this.#open()
@@ -54,7 +58,7 @@ export class LazySession {
 
   async listen(channel: string): Promise<void> {
     await this.query({ name: '', text: `LISTEN ${channel}` })
-    if (this.#opening !== null) this.channels.add(channel)
+    if (this.isOpen) this.channels.add(channel)
   }
 
   /** Ends the session. The next query opens a new one. */

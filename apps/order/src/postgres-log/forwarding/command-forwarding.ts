@@ -4,6 +4,7 @@ import { writeTimeoutMs } from '../log/member.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
 import { commandRequests } from '../sql/request-statements.ts'
 import { Forwarder } from './forwarder.ts'
+import type { ForwardingChannel } from './forwarding-duty.ts'
 
 /** A frontend sends one new batch at a time, but retries each failed batch by itself. */
 const maxForwardedBatches = 1024
@@ -18,6 +19,7 @@ interface ForwardedResults {
 
 export interface CommandForwarding {
   readonly execute: CommandExecutor
+  readonly channel: ForwardingChannel
   /** `onCall` runs before each call from another server. */
   start(onCall: () => void): void
   stop(): void
@@ -45,6 +47,7 @@ export function openCommandForwarding(
   })
 
   return {
+    channel: forwarder,
     async execute(call, callerSignal, term) {
       const { leadership } = log
       if (!hasRemoteLeader(leadership) || term !== leadership.term) return executeLocally(call, callerSignal, term)
@@ -58,7 +61,6 @@ export function openCommandForwarding(
     },
     start(onCall) {
       noteCall = onCall
-      log.duties.push(forwarder)
       void forwarder.run()
     },
     stop: () => forwarder.stop(),

@@ -4,12 +4,10 @@ import {
   type Clock,
   CoalescedCall,
   createSerialQueue,
-  hasRemoteLeader,
   rethrowUnexpected,
   sleep,
   toAsciiJson,
 } from '@bazaar/contract'
-import { Impairment, type LeaderDuty } from '../../log/leader-duty.ts'
 import type { LazySession } from '../database/lazy-session.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
 import { forwardTimeoutMs, type RequestKind, requestStatements, senderIdLength } from '../sql/request-statements.ts'
@@ -22,9 +20,6 @@ const responsePollIntervalMs = 100
 
 /** A leader that can't listen for this long gives way. One lost connection is replaced much sooner. */
 const maxListenFailureMs = 5000
-
-/** How often a replica that may have to take over checks that it could listen. */
-const listenCheckIntervalMs = 2000
 
 const requestIdPattern = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/
 
@@ -43,8 +38,8 @@ export interface ForwarderDeps<Response> {
  * Carries calls to a leader on another server, and their responses back. Servers that share a database can't reach each
  * other, so both go through the table `bazaar_requests`.
  */
-export class Forwarder<Response extends object> implements LeaderDuty {
-  readonly impairment = Impairment.noForwarding
+export class Forwarder<Response extends object> {
+  /** Set while this replica leads, and has long been unable to listen. */
   failure: string | null = null
   readonly #deps: ForwarderDeps<Response>
   readonly #stopping = new AbortController()
@@ -54,8 +49,7 @@ export class Forwarder<Response extends object> implements LeaderDuty {
   /** On the leader: the calls of other servers that are running. */
   readonly #servedIds = new Set<string>()
   #failingSinceMs: number | null = null
-  #lastCheckPassedAtMs = Number.NEGATIVE_INFINITY
-  readonly #listenCheck = new CoalescedCall(() => this.#checkListening())
+  #isOpenForTrial = false
   readonly #inTurn = createSerialQueue()
   readonly #responseReader = new CoalescedCall(() => this.#takeResponses().catch(rethrowUnexpected))
   readonly #responsePoll = new CoalescedCall(() => this.#pollResponses().catch(rethrowUnexpected))
@@ -94,8 +88,7 @@ export class Forwarder<Response extends object> implements LeaderDuty {
     while (!signal.aborted) {
       const { leadership } = log
       // After a failover, the old primary may still respond. So this session reconnects whenever the log's does.
-      // A follower of this server's own leader frees its connection too.
-      if (!leadership.isLeader && !hasRemoteLeader(leadership)) session.close()
+      if (leadership.leader === null) session.close()
       if (!leadership.isLeader) this.#notePoll(null)
       void this.#requestPoll.run()
 
@@ -104,9 +97,16 @@ export class Forwarder<Response extends object> implements LeaderDuty {
     }
   }
 
-  isWorking(): boolean {
-    void this.#listenCheck.run()
-    return this.#deps.clock.now() - this.#lastCheckPassedAtMs < listenCheckIntervalMs
+  /** Does what a leader does. Returns whether that worked. `endTrial` frees the connection if this opened it. */
+  async beginTrial(): Promise<boolean> {
+    if (this.#stopping.signal.aborted) return false
+
+    this.#isOpenForTrial = !this.#deps.session.isOpen
+    return (await this.#listen(this.#ownChannel)) === null
+  }
+
+  endTrial(): void {
+    if (this.#isOpenForTrial && !this.#isServing && this.#pending.size === 0) this.#deps.session.close()
   }
 
   stop(): void {
@@ -189,15 +189,6 @@ export class Forwarder<Response extends object> implements LeaderDuty {
     this.failure = hasFailed
       ? `this server can't take ${this.#deps.session.purpose} from others: ${error?.message}`
       : null
-  }
-
-  /** Does what a leader does, so that a replica doesn't take over only to fail in the same way. */
-  async #checkListening(): Promise<void> {
-    const { clock } = this.#deps
-    if (this.#stopping.signal.aborted) return
-
-    if ((await this.#listen(this.#ownChannel)) === null) this.#lastCheckPassedAtMs = clock.now()
-    await sleep(clock, listenCheckIntervalMs, this.#stopping.signal)
   }
 
   /** Listens to a channel and, as the leader, serves the requests that are waiting. Returns the error, if any. */

@@ -3,6 +3,9 @@ import { Impairment } from '../../log/leader-duty.ts'
 /** How long a leader may write nothing before another replica takes over. */
 export const leaderLeaseMs = 2000
 
+/** If a problem ends on all servers at once, the leader has this long to notice before it's replaced. */
+const leaderRecoveryMs = 1000
+
 /** What the database knows about the current leader and the end of the log. */
 export interface LeaderState {
   readonly term: number
@@ -39,6 +42,7 @@ export class LeaderWatch {
   #blockedSinceMs: number | null = null
   /** Since when the leader has asked to be replaced. */
   #givingWaySinceMs: number | null = null
+  #betterOffSinceMs: number | null = null
 
   constructor(hostId: string) {
     this.#hostId = hostId
@@ -57,6 +61,7 @@ export class LeaderWatch {
 
     if (takesForwardedCommands) this.#forwardingTerm = term
     this.#givingWaySinceMs = impairment === Impairment.none ? null : (this.#givingWaySinceMs ?? nowMs)
+    if (this.#givingWaySinceMs === null) this.#betterOffSinceMs = null
   }
 
   /** Call this when the next term's lock is taken. Returns true if its holder must have frozen before it could lead. */
@@ -94,15 +99,20 @@ export class LeaderWatch {
     return isVacant || silenceMs > leaderLeaseMs
   }
 
-  /** Leadership only moves to a lower impairment, so it can't go in circles. Servers without any go first. */
+  /** Leadership only moves to a lower impairment, so it can't go in circles. */
   #isBetterOff(leader: LeaderState, nowMs: number, own: OwnState): boolean {
     if (this.#givingWaySinceMs === null || own.impairment >= leader.impairment) return false
 
     // The leader's own replicas share its frontend and its limit on connections, but each has a file of its own.
-    if (leader.hostId === this.#hostId) return leader.impairment === Impairment.noDiskSpace
+    const isLeaderDiskFull = leader.impairment === Impairment.noDiskSpace
+    if (leader.hostId === this.#hostId) return isLeaderDiskFull
 
     const impairment = own.findPossibleImpairment()
-    if (impairment === Impairment.none) return true
-    return impairment < leader.impairment && nowMs - this.#givingWaySinceMs > 2 * leaderLeaseMs
+    this.#betterOffSinceMs = impairment < leader.impairment ? (this.#betterOffSinceMs ?? nowMs) : null
+    if (this.#betterOffSinceMs === null) return false
+
+    // A server without any problem goes first.
+    if (impairment !== Impairment.none) return nowMs - this.#givingWaySinceMs > 2 * leaderLeaseMs
+    return isLeaderDiskFull || nowMs - this.#betterOffSinceMs >= leaderRecoveryMs
   }
 }
