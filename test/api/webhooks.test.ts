@@ -634,6 +634,8 @@ await t.test('a second server that never had the webhook takes it over', { skip:
   await waitForList(secondNode, /^no webhooks$/)
 
   await t.test('after a planned stop, the next server repeats nothing', async t => {
+    // A leader that moved by itself would rightly repeat the event.
+    await firstNode.kill('order-1', { keepDown: true })
     const next = await startReceiver(t)
     await bazaar(['hooks', 'add', next.url, '--yes'], secondNode.data)
     const beforeStop = await order(second)
@@ -641,6 +643,8 @@ await t.test('a second server that never had the webhook takes it over', { skip:
     await waitForList(secondNode, new RegExp(`sent up to position ${next.accepted[0]?.order.position}$`))
 
     await secondNode.stop()
+    await firstNode.start('order-1')
+    await waitFor('the first server leads', async () => (await firstNode.readiness()).state === 'ready')
     const afterStop = await order(first)
     await next.waitForOrder(afterStop)
     t.strictSame(

@@ -75,6 +75,7 @@ function setUpCheckout(overrides: Overrides = {}) {
       admit: () => ({ orderNumber: null }),
       attach: () => steps.push('count'),
       release: () => steps.push('release'),
+      beginPayment() {},
     },
     cache: { getProduct: async () => ({ name: 'Tux', ...overrides.product }) },
     describeItem: (name: string) => (name === 'Tux' ? overrides.item : null),
@@ -83,6 +84,7 @@ function setUpCheckout(overrides: Overrides = {}) {
     positions: { hasNewDataLoss: async () => false },
     clock: new FakeClock(),
     wallClock: () => 1000,
+    isJobRunner: () => false,
     ...overrides.deps,
   }
   const checkout = new Checkout(deps as never)
@@ -195,6 +197,12 @@ t.test("the time to pay counts from the order's time, whatever this server's clo
     await checkout.release('cs_1')
     t.strictSame(steps, ['close', 'cancel'])
   }
+})
+
+t.test("on the leader's server, a checkout that is resumed after a crash gets the whole time to pay", async t => {
+  const { begin, commands } = setUpCheckout({ deps: { isJobRunner: () => true, wallClock: () => 9000 } })
+  await begin()
+  t.hasStrict(commands[1], { update: { payment: { deadline: 9500 } } })
 })
 
 t.test("the wait for Stripe doesn't shorten the time to pay", async t => {

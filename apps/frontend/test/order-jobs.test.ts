@@ -230,6 +230,7 @@ t.test("a session that the catch-up logs gets its deadline from the order's time
     testOrders: { voidIfDue() {} },
     getAuditStart: () => 0,
     wallClock: () => 800_000,
+    isJobRunner: () => false,
   }).run()
 
   t.strictSame(deadlines, [2_900_000])

@@ -116,3 +116,14 @@ t.test('beyond 10,000 waiting periods, the oldest is forgotten', async t => {
   t.ok(admit({ network: 'net 0', ...cartOf('LP') }))
   t.throws(() => admit({ network: 'net 1', ...cartOf('LP') }), tooMany)
 })
+
+t.test("a cart can be changed for as long as it can be paid, but a retry or a change doesn't extend that", async t => {
+  const { clock, limits, admit, reserveLastItem } = setUp()
+  const ticket = reserveLastItem()
+  for (clock.now of [2 * minuteMs, 10 * minuteMs]) limits.beginPayment(ticket, 15 * minuteMs)
+
+  clock.now = 16 * minuteMs
+  const changed = admit({ replaces: 1, ...cartOf('LP') })
+  limits.beginPayment(changed, 15 * minuteMs)
+  t.strictSame([changed.replaces, changed.deadline], [ticket, 17 * minuteMs])
+})

@@ -89,7 +89,7 @@ export interface CheckoutRequest extends ShippingChoice {
   readonly language: Language
 }
 
-export interface CheckoutDeps extends PaymentBasics<'positions'> {
+export interface CheckoutDeps extends PaymentBasics<'positions' | 'isJobRunner'> {
   readonly account: CheckoutAccount
   readonly orders: StoreOrders
   readonly settler: Settler
@@ -195,6 +195,7 @@ export class Checkout {
 
     const session = await this.#getSession(order, request, shipping, previous?.payment.deadline)
     if (session?.url == null) throw createEndedError(order, session)
+    if (ticket !== null) limits.beginPayment(ticket, account.paymentWindowMs)
 
     return { page: session.id, url: session.url, number: order.number, total: calculateOrderTotal(order) }
   }
@@ -265,7 +266,7 @@ export class Checkout {
     shipping: Shipping | null,
     previousDeadline = 0,
   ): Promise<CheckoutSession | null> {
-    const { account, clock } = this.#deps
+    const { account, clock, wallClock, isJobRunner } = this.#deps
 
     const existing = withPayment(order)
     if (existing !== null) return this.#deps.sessions.get(existing)
@@ -274,8 +275,8 @@ export class Checkout {
     const session = await this.#createSession(order, request, shipping)
     this.#deps.sessions.remember(session)
 
-    // The leader's server enforces the deadline, so it counts from the order's time, which that server's clock set.
-    const openedAt = order.created + Math.round(clock.now() - startedAt)
+    // The leader's server enforces the deadline, so the others count from the order's time, which its clock set.
+    const openedAt = isJobRunner() ? wallClock() : order.created + Math.round(clock.now() - startedAt)
     const deadline = previousDeadline > order.created ? previousDeadline : openedAt + account.paymentWindowMs
 
     // The session is logged before the buyer gets its URL, so that every payment can be found after a crash.

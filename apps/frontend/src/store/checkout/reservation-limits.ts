@@ -15,7 +15,9 @@ export interface CartTicket {
   /** When the network began to hold these items, on the timers' clock. A replacement inherits it. */
   readonly heldSince: number
   /** When the time to pay is over. A replacement inherits it too. */
-  readonly deadline: number
+  deadline: number
+  /** Until the customer has a payment page, the deadline is only an estimate. */
+  isDeadlineFinal: boolean
   /** The cart that this one replaces. It is released once this cart's order exists. */
   replaces: CartTicket | undefined
   /** Null until the order exists. */
@@ -101,6 +103,7 @@ export class ReservationLimits {
       quantities,
       heldSince: replaced?.heldSince ?? now,
       deadline: replaced?.deadline ?? now + paymentWindowMs,
+      isDeadlineFinal: replaced !== undefined,
       replaces: replaced,
       orderNumber: null,
       soldOutProducts: new Set(),
@@ -118,6 +121,12 @@ export class ReservationLimits {
     for (const name of ticket.replaces.soldOutProducts) ticket.soldOutProducts.add(name)
     this.release(ticket.replaces)
     ticket.replaces = undefined
+  }
+
+  /** The time to pay begins with the payment page, which may have waited long for Stripe. */
+  beginPayment(ticket: CartTicket, paymentWindowMs: number): void {
+    if (!ticket.isDeadlineFinal) ticket.deadline = this.#wallClock() + paymentWindowMs
+    ticket.isDeadlineFinal = true
   }
 
   /** Stops counting a cart that was paid, replaced, or never reserved. */

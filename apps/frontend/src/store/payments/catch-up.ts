@@ -41,7 +41,9 @@ const closedMessage =
   "internet connection, and the shop's logs."
 
 export interface CatchUpDeps
-  extends PaymentBasics<'account' | 'orders' | 'positions' | 'allowance' | 'clock' | 'wallClock' | 'warn'> {
+  extends PaymentBasics<
+    'account' | 'orders' | 'positions' | 'allowance' | 'isJobRunner' | 'clock' | 'wallClock' | 'warn'
+  > {
   readonly settler: Settler
   readonly feed: StripeEventFeed
   readonly rebuilder: OrderRebuilder
@@ -182,14 +184,14 @@ export class CatchUp {
    * buyer's retry will get it. So it is logged here instead of expired. Returns whether the session has an order.
    */
   async #findOrAttachOrder({ id, isTest, metadata, needsAddress }: CheckoutSession): Promise<boolean> {
-    const { account, orders } = this.#deps
+    const { account, orders, isJobRunner, wallClock } = this.#deps
     if ((await orders.findByStripeId(id)) !== null) return true
 
     const number = getOrderNumber({ metadata })
     const cart = number > 0 ? await orders.find(number) : null
     if (cart?.state === 'held' && withPayment(cart) === null) {
       const delivery = metadata.delivery ? { title: metadata.delivery, isPickup: !needsAddress } : undefined
-      const deadline = cart.created + account.paymentWindowMs
+      const deadline = (isJobRunner() ? wallClock() : cart.created) + account.paymentWindowMs
       const payment = { sessionId: id, status: 'open' as const, isTest, deadline, delivery }
       await orders.updatePayment(cart, { payment }).catch(ignoreRejection)
     }
