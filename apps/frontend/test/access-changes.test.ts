@@ -85,6 +85,12 @@ t.test("a server that is cut off doesn't say that a token or a session doesn't e
   t.strictSame([await send('DELETE /tokens/new'), await send('DELETE /sessions/new')], ['NO_QUORUM', 'NO_QUORUM'])
 })
 
+t.test("a server that can't save a new token doesn't say that it doesn't exist", async t => {
+  const { send, access } = await startShop()
+  access.refresh = async () => 'unsaved'
+  t.equal(await send('DELETE /tokens/new'), 'NO_QUORUM')
+})
+
 t.test('what a server grants during an outage depends on who else needs to know', async t => {
   const forOwner = ['owner link', 'login', 'owner sign-in']
   const forOthers = ['token', 'renewal', 'staff link', 'staff sign-in']
@@ -93,7 +99,7 @@ t.test('what a server grants during an outage depends on who else needs to know'
   for (const [kind, isLoaded, expected] of [
     ['several servers', true, routine],
     ['cluster', true, [...forOwner, ...routine]],
-    ['lone server', true, [...forOthers, ...forOwner, ...routine]],
+    ['lone server', true, ['token', 'staff link', 'staff sign-in', ...forOwner, ...routine]],
     ['single server', true, [...forOthers, ...forOwner, ...routine]],
     ['cluster', false, [...forOwner, ...routine]],
     ['single server', false, [...forOthers, ...forOwner, ...routine]],

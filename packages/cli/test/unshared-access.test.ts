@@ -31,7 +31,7 @@ t.test("token remove fails, also when it's repeated, until a running shop has sh
   }
 
   await clearTokenChanges(data, await readTokenChanges(data))
-  await t.rejects(token('remove', 'erp'), { reason: 'TOKEN_NOT_FOUND' })
+  await t.rejects(token('remove', 'erp'), { reason: 'TOKEN_NOT_FOUND', message: /may not know the newest tokens/ })
 })
 
 t.test('a stopped node warns that the others know nothing of a change', async t => {

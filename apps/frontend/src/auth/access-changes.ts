@@ -11,8 +11,11 @@ export interface AccessChangesDeps {
   readonly dataDirectory: string
 }
 
-/** The owner needs to sign in during an outage, to see what is wrong. A routine link is one that `up` prints. */
-type GrantPurpose = 'owner sign-in' | 'routine link' | 'other'
+/**
+ * The owner needs to sign in during an outage, to see what is wrong. A routine link is one that `up` prints. A renewal
+ * also revokes the old token, which a later server must know too.
+ */
+export type GrantPurpose = 'owner sign-in' | 'routine link' | 'renewal' | 'other'
 
 /** A new token, link, or session. */
 export interface Grant<Result> {
@@ -69,9 +72,9 @@ export class AccessChanges {
 
     await this.confirmRevocations(kind)
     if (notFound === undefined) return
-    if (freshness !== 'stale' || !this.#isMultiServer) throw notFound
+    if (freshness === 'current' || !this.#isMultiServer) throw notFound
 
-    // Another server may have just created it.
+    // Another server may have just created it, or this one's disk may be too full to save it.
     throw new BazaarError('NO_QUORUM', "this server can't check the other servers right now; try again shortly")
   }
 
@@ -92,6 +95,7 @@ export class AccessChanges {
     if (purpose === 'routine link') return false
     if (hasOtherServers) return true
     if (purpose === 'owner sign-in') return false
+    if (purpose === 'renewal') return this.#isMultiServer
 
     // Before the records are loaded, a server doesn't know whether it has its database to itself.
     const isAloneOnDatabase = location?.startsWith('database') === true

@@ -93,7 +93,11 @@ async function removeEverywhere(dataDirectory: string, name: string): Promise<vo
   // A retry finds the token gone from this server, although its removal may still be waiting.
   const isRetry = (await findWaitingChanges(dataDirectory, name)).at(-1)?.type === 'remove'
   await removeToken(dataDirectory, name).catch(error => {
-    if (!(isRetry && error.reason === 'TOKEN_NOT_FOUND' && isMultiServerDirectory(dataDirectory))) throw error
+    if (error.reason !== 'TOKEN_NOT_FOUND' || !isMultiServerDirectory(dataDirectory)) throw error
+    if (isRetry) return
+
+    const caveat = "a server that is stopped or cut off may not know the newest tokens, so check on one that's ready"
+    throw new BazaarError('TOKEN_NOT_FOUND', `${error.message}; ${caveat}`)
   })
   if (await waitUntilShared(dataDirectory, name)) return
 
