@@ -1,13 +1,15 @@
 import { OrderClient } from '@bazaar/client'
 import { systemClock } from '@bazaar/contract'
 import { socketPath } from '@bazaar/data-directory'
-import { runMain, startService } from '@bazaar/service'
+import { logStart, runMain, startService } from '@bazaar/service'
 import { buildCatalogService } from './catalog-service.ts'
 import { readCatalogConfig } from './config.ts'
 import { readProductList } from './seed.ts'
 
 await runMain(async () => {
   const config = readCatalogConfig()
+  logStart(config.name)
+
   const { name, dataDirectory } = config
 
   const replicas = new Map<string, OrderClient>()

@@ -1,4 +1,4 @@
-import { shopSettings } from '@bazaar/contract'
+import { bazaarVersion, shopSettings } from '@bazaar/contract'
 import { type Logger, pino } from 'pino'
 import { readSettingsFromEnv } from './config.ts'
 
@@ -6,4 +6,9 @@ import { readSettingsFromEnv } from './config.ts'
 export function createLogger(name: string): Logger {
   const { logLevel } = readSettingsFromEnv(process.env, { logLevel: shopSettings.logLevel })
   return pino({ level: logLevel, base: { name }, timestamp: pino.stdTimeFunctions.isoTime })
+}
+
+/** Writes the first line of a process's log. */
+export function logStart(name: string): void {
+  createLogger(name).info(`starting Bazaar ${bazaarVersion}`)
 }

@@ -1,3 +1,4 @@
+import { bazaarVersion } from '@bazaar/contract'
 import { Histogram, type LabeledValue } from './request-durations.ts'
 import type { Service } from './service.ts'
 
@@ -56,6 +57,9 @@ export function registerMetricsRoute(app: Service): MetricsRegistry {
 }
 
 function registerProcessMetrics({ gauge, counter }: MetricsRegistry): void {
+  gauge('bazaar_build_info', 'Always 1. The label has the version that the process runs.', () => [
+    { labels: { version: bazaarVersion }, value: 1 },
+  ])
   gauge('process_resident_memory_bytes', 'Resident memory in bytes.', getRssBytes)
   counter('process_cpu_seconds_total', 'User and system CPU time in seconds.', getCpuSeconds)
   gauge('process_uptime_seconds', 'Seconds since the process started.', () => process.uptime())

@@ -6,7 +6,7 @@ import {
   type SupervisorNotice,
   startCluster,
 } from '@bazaar/cluster'
-import { getCurrencyDecimals, shopSettings } from '@bazaar/contract'
+import { bazaarVersion, getCurrencyDecimals, shopSettings } from '@bazaar/contract'
 import { isClassroomShop, readKeyPairOrSaved } from '@bazaar/data-directory'
 import type { ProductFile, ReadProductsOptions } from '@bazaar/products'
 import { columnOption, loadColumnMappings, parseColumnOptions, saveColumnMappings } from '../products/product-file.ts'
@@ -173,7 +173,7 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
   }
   const onOutput = options.logs === 'stdout' ? print : undefined
 
-  console.log(`starting ${describeProcesses(options)} on ${options.data}`)
+  console.log(`starting Bazaar ${bazaarVersion}: ${describeProcesses(options)} on ${options.data}`)
   for (const note of productNotes) console.log(`  products: ${note}`)
 
   // Kubernetes would answer an exit with longer and longer pauses, which outlast the outage.
