@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { bazaarVersion } from '@bazaar/contract'
 import t, { type Test } from 'tap'
 import { findAvailablePort } from '../../packages/lab/src/bench/comparison/postgres-server.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../support/postgres.ts'
@@ -105,6 +106,30 @@ testBothWays('a buyer retries a checkout and returns from paying', async (t, one
   stripe.pay(checkout.page)
   t.equal((await getBuyerOrder(other, checkout.page)).state, 'paid')
   t.equal((await getBuyerOrder(one, checkout.page)).state, 'paid')
+})
+
+t.test('each server lists both, but only to a caller with a token', async t => {
+  const leader = await findLeaderServer([first, second])
+  for (const server of [first, second]) {
+    for (const path of ['/cluster', '/page/cluster']) {
+      const servers = await waitFor('both servers', async () => {
+        const { servers } = await server.requestOrThrow('GET', path)
+        return servers?.length === 2 && servers
+      })
+      const own = servers.filter(({ isThisServer }) => isThisServer)
+      t.hasStrict(own, [{ version: bazaarVersion, hasLeader: server === leader }])
+      t.notMatch((await server.requestAsBuyer('GET', path)).text, /servers|version/)
+    }
+  }
+
+  t.equal(JSON.parse(await second.runOrThrow('status', '--json')).servers.length, 2)
+  t.match(
+    (await second.request('GET', '/metrics')).text,
+    `bazaar_build_info{process="order-1",version="${bazaarVersion}"} 1\n`,
+  )
+  for (const name of ['order-1', 'catalog-1', 'frontend-1']) {
+    t.equal(JSON.parse(second.readLog(name).split('\n')[0]).msg, `starting Bazaar ${bazaarVersion}`)
+  }
 })
 
 t.test('a server without its database answers lookups, and calls nothing unknown', async t => {

@@ -43,9 +43,14 @@ t.test(`two servers go from ${latestRelease} to this release and back while both
     images.set((await server.requestOrThrow('POST', '/images', image)).url, image)
   }
 
+  const waitForStatus = (pattern: RegExp) =>
+    t.resolves(waitFor(`status to match ${pattern}`, async () => pattern.test(await second.runOrThrow('status'))))
+
   // Each release forwards to the other one and to itself.
   await replace(second, repoUnderTest)
+  await waitForStatus(/this server\n.* leader\n1 of 2 servers runs a version other than|leader\n.* this server\n1 of 2/)
   await replace(first, repoUnderTest)
+  await waitForStatus(/──\n(?:.* (?:leader, this server|[\d.]+)\n){2}$/)
   await replace(second, olderRepo)
   await replace(first, olderRepo)
 

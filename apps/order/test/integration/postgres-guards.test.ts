@@ -10,7 +10,8 @@ import { PostgresSession } from '../../src/postgres-log/database/session.ts'
 import { SqlViewManager } from '../../src/postgres-log/database/views.ts'
 import { bodyStatements, PostgresBodyStore } from '../../src/postgres-log/postgres-body-store.ts'
 import { createSchemaSql } from '../../src/postgres-log/sql/schema.ts'
-import { buildFormatGuardStatement, formatApplicationName, statements } from '../../src/postgres-log/sql/statements.ts'
+import { formatApplicationName } from '../../src/postgres-log/sql/session-name.ts'
+import { buildFormatGuardStatement, statements } from '../../src/postgres-log/sql/statements.ts'
 
 // The guards back each other up, so a whole shop still works if one is missing. Each test here reaches only one.
 

@@ -1,6 +1,7 @@
 import type {
   Command,
   CommandResult,
+  ConnectedServer,
   DiskStatus,
   OrderQuery,
   OrderQueryResult,
@@ -78,6 +79,11 @@ export class OrderClient {
   /** `GET /votes`: how the replica voted in recent elections. Empty with PostgreSQL, where replicas don't vote. */
   votes(options?: RequestOptions): Promise<VoteRecord[]> {
     return this.#requester.get('/votes', options)
+  }
+
+  /** `GET /servers`: the servers that are connected to the shop's database. Null without a database. */
+  servers(options?: RequestOptions): Promise<ConnectedServer[] | null> {
+    return this.#requester.get('/servers', options)
   }
 
   /** `GET /disk`: the free space and the last backup on the replica's server. */

@@ -1,5 +1,7 @@
 import {
   type AssumedFormats,
+  BazaarError,
+  type ConnectedServer,
   systemClock as clock,
   hasRemoteLeader,
   type LineCursor,
@@ -8,6 +10,7 @@ import {
 import { PlannedRestart } from '@bazaar/service'
 import type { LeaderDuty } from '../../log/leader-duty.ts'
 import type { Leadership, LogStatus, ReplicatedLog } from '../../log/replicated-log.ts'
+import { describeDatabaseError } from '../database/errors.ts'
 import { readDatabaseLocation } from '../database/record-schema.ts'
 import type { PostgresSession } from '../database/session.ts'
 import { PostgresSessionManager } from '../database/session-manager.ts'
@@ -16,6 +19,7 @@ import { Follower } from './follower.ts'
 import { Leader } from './leader.ts'
 import { LeaderWatch } from './leader-watch.ts'
 import { Member, type MemberOptions } from './member.ts'
+import { ServerList } from './server-list.ts'
 import { StandIn } from './stand-in.ts'
 
 export interface PostgresLogOptions extends MemberOptions {
@@ -42,6 +46,7 @@ export class PostgresLog implements ReplicatedLog {
   readonly #leader: Leader
   readonly #follower: Follower
   readonly #leaderWatch: LeaderWatch
+  readonly #serverList = new ServerList()
   #sessionLoop: Promise<void> = Promise.resolve()
   /** The highest PostgreSQL timeline that this replica has seen. It goes up with each failover to a standby. */
   #timeline = 0
@@ -133,8 +138,18 @@ export class PostgresLog implements ReplicatedLog {
     return this.#member.readLines(from, to)
   }
 
+  async listServers(): Promise<ConnectedServer[]> {
+    const { session, errorMessage } = this.#member.sessions
+    if (session === null) throw new BazaarError('NO_QUORUM', errorMessage ?? "this replica hasn't connected yet")
+
+    return this.#serverList.read(session).catch(error => {
+      throw new BazaarError('NO_QUORUM', describeDatabaseError(error))
+    })
+  }
+
   async #onConnect(session: PostgresSession): Promise<void> {
     this.#member.logTableId = null
+    await this.#serverList.join(session, this.#options.hostId)
     await this.#checkForDataLoss(session)
 
     // The same URL may now lead to a database that was loaded from a dump.

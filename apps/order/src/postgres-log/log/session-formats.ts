@@ -1,7 +1,8 @@
 import { newestFormat } from '@bazaar/client/log-entry'
 import type { AssumedFormats, Clock } from '@bazaar/contract'
 import type { PostgresSession } from '../database/session.ts'
-import { formatApplicationName, statements } from '../sql/statements.ts'
+import { formatApplicationName } from '../sql/session-name.ts'
+import { statements } from '../sql/statements.ts'
 
 /** How long a leader relies on the formats that it has read. After that time, it can't have missed an announcement. */
 export const formatLeaseMs = 3000

@@ -1,9 +1,9 @@
-import { newestFormat } from '@bazaar/client/log-entry'
 import { Impairment } from '../../log/leader-duty.ts'
 import { buildViewSql, isMissingOrOutdated, updateStockSql, viewNames } from './schema.ts'
+import { formatMarker, replicaNamePrefix } from './session-name.ts'
 
 /** SQL for the OID of `bazaar_leader`, which separates the advisory locks of shops that share a database. */
-const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
+export const lockClass = `('bazaar_leader'::regclass::oid::bigint % 2147483647)::int`
 
 /** SQL for the two keys of the advisory lock that the leader holds: one for the shop, and one for the term. */
 const leaderLockKeys = (term: string): string => `${lockClass}, (${term} % 2147483647)::int`
@@ -22,15 +22,6 @@ export const getImpairmentLockOffset = (impairment: Impairment): number =>
 const leaderImpairment = `CASE ${[Impairment.noDiskSpace, Impairment.noFrontend, Impairment.noForwarding]
   .map(level => `WHEN NOT ${isLockFree(`(${getImpairmentLockOffset(level)} - term)`)} THEN ${level}`)
   .join(' ')} ELSE ${Impairment.none} END`
-
-const formatMarker = ' reads format '
-const getBaseApplicationName = (member: string): string => `bazaar ${member}`
-
-/**
- * The `application_name` of a replica's sessions. It tells the leader the newest log format that the replica can read.
- */
-export const formatApplicationName = (member: string, format = newestFormat): string =>
-  `${getBaseApplicationName(member)}${formatMarker}${format}`
 
 /** A statement that the server prepares once for each connection. */
 export interface PreparedStatement {
@@ -62,7 +53,7 @@ SELECT $1::bigint + place - 1, line FROM unnest(string_to_array(${linesParameter
 /**
  * Matches every SQLSTATE, but not Node.js codes like `EPIPE`. A failed maintenance statement must not end the session.
  */
-const anySqlState = /^(?!E)[0-9A-Z]{5}$/
+export const anySqlState = /^(?!E)[0-9A-Z]{5}$/
 
 /**
  * Creates a trigger that keeps a replica from becoming leader if it cannot read this log format.
@@ -75,7 +66,7 @@ export const buildFormatGuardStatement = (format: number): PreparedStatement => 
   IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'bazaar_leader'::regclass AND tgname = 'bazaar_format_${format}') THEN
     CREATE OR REPLACE FUNCTION bazaar_refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''%'', TG_ARGV[0]; END';
     CREATE TRIGGER bazaar_format_${format} BEFORE UPDATE OF term ON bazaar_leader FOR EACH ROW
-    WHEN (current_setting('application_name') ~ '${getBaseApplicationName('order-')}.(${formatMarker}(${[...Array(format).keys()].join('|')}))?$')
+    WHEN (current_setting('application_name') ~ '${replicaNamePrefix}.(( .+)?${formatMarker}(${[...Array(format).keys()].join('|')}))?$')
     EXECUTE FUNCTION bazaar_refuse('the log has format ${format}, which this release of Bazaar cannot read: install a newer one');
   END IF;
 END $$`,
@@ -161,7 +152,7 @@ FROM bazaar_leader WHERE id = 1 AND ${hasLineEnding('$2')}`,
   selectSupportedFormat: {
     name: 'formats',
     text: `SELECT coalesce(min(coalesce(substring(application_name FROM '${formatMarker}([0-9]+)$')::int, 2)), 0), count(*)::int
-FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE '%${getBaseApplicationName('order-')}%'`,
+FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE '%${replicaNamePrefix}%'`,
   },
 
   /**
@@ -208,7 +199,7 @@ WHERE relation = to_regclass($1::text) AND granted AND pid <> pg_backend_pid()`,
   isWaitingForStandby: {
     name: 'standby',
     text: `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database()
-AND application_name LIKE '${getBaseApplicationName('order-')}%' AND wait_event = 'SyncRep' AND query_start < now() - interval '1 s'`,
+AND application_name LIKE '${replicaNamePrefix}%' AND wait_event = 'SyncRep' AND query_start < now() - interval '1 s'`,
   },
 
   selectLine: { name: 'line', text: 'SELECT line FROM bazaar_log WHERE index = $1' },

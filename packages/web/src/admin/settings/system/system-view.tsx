@@ -11,6 +11,7 @@ import { isFrontendReachable, loadTestStats, monitoredCluster, startClusterMonit
 import { lastFault, type ObservedFault, processActionError } from './fault-injection.ts'
 import { isLoadTestRunning, startLoadTest, stopLoadTest } from './load-test.ts'
 import { ProcessList } from './process-list.tsx'
+import { ServerList } from './server-list.tsx'
 
 export function SystemView() {
   useEffect(startClusterMonitor, [])
@@ -41,6 +42,7 @@ export function SystemView() {
           )}
         </div>
       </Card>
+      {status.servers && <ServerList servers={status.servers} />}
       <ProcessList status={status} />
       {processActionError.value && <Notice isAlert>{processActionError.value}</Notice>}
       {hasOnlySampleProducts.value && <LoadTestStats />}
@@ -103,11 +105,18 @@ function describeCluster({ leader, replicas, catalogs }: Cluster, canRunLoadTest
   }
 
   const downNames = replicas.filter(({ role }) => role === 'down').map(({ name }) => name)
-  const quorum = Math.floor(replicas.length / 2) + 1
+  const running = replicas.filter(replica => replica.role !== 'down')
+  const isInDatabase = running.some(({ confirmed }) => confirmed !== undefined)
+  const databaseError = running.find(({ trouble }) => trouble !== undefined)?.trouble
+  if (leader === null && databaseError !== undefined) {
+    return { title: t('The database is unavailable. Orders are waiting.'), subtitle: databaseError }
+  }
+
+  const quorum = isInDatabase ? 1 : Math.floor(replicas.length / 2) + 1
   if (leader === null && replicas.length - downNames.length < quorum) {
     return {
       title: t('{count} replicas are down. Orders are waiting.', { count: downNames.length }),
-      subtitle: t('Orders need a majority of the replicas, so start or resume one. Confirmed orders are safe on disk.'),
+      subtitle: t('Start or resume one. Confirmed orders are safe on disk.'),
     }
   }
   if (leader === null) {
@@ -137,6 +146,13 @@ function describeCluster({ leader, replicas, catalogs }: Cluster, canRunLoadTest
   }
 
   const suggestion = canRunLoadTest ? t('To see a failover, start the load test and kill {leader}.', { leader }) : ''
+  if (isInDatabase) {
+    return {
+      title: t('This server leads.'),
+      subtitle: `${t('An order is confirmed once the database has saved it.')} ${suggestion}`,
+    }
+  }
+
   return {
     title: t('{leader} leads, {count} follow.', { leader, count: replicas.length - 1 }),
     subtitle: `${t('An order is confirmed once {quorum} of {all} replicas have saved it.', counts)} ${suggestion}`,

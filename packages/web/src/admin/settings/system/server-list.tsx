@@ -1,0 +1,20 @@
+import type { ConnectedServer } from '@bazaar/contract'
+import { t } from '../../../shared/i18n.ts'
+import { Badge, Card, ListRow } from '../../ui/layout.tsx'
+
+export function ServerList({ servers }: { servers: readonly ConnectedServer[] }) {
+  return (
+    <Card title={t('Servers')} isList>
+      {servers.map(({ host, version, hasLeader, isThisServer }, index) => (
+        <ListRow
+          key={index}
+          title={host ?? t('Unnamed server')}
+          hint={version === null ? t('Version 1.3 or earlier') : t('Version {version}', { version })}
+        >
+          {isThisServer && <Badge>{t('This server')}</Badge>}
+          {hasLeader && <Badge tone="open">{t('Leader')}</Badge>}
+        </ListRow>
+      ))}
+    </Card>
+  )
+}
