@@ -7,9 +7,9 @@ import { createTempDirectory } from '../support/temp-directory.ts'
 import { repoUnderTest } from '../support/test-shop.ts'
 import { waitFor } from '../support/wait.ts'
 
-function startPod(t: Test, databaseUrl: string) {
+function startPod(t: Test, databaseUrl: string, kubernetesHost = '127.0.0.1') {
   const args = ['up', '--port', '0', '--replicas', '1', '--data', createTempDirectory(), '--database', databaseUrl]
-  const env = { ...process.env, NODE_OPTIONS: '', KUBERNETES_SERVICE_HOST: '127.0.0.1' }
+  const env = { ...process.env, NODE_OPTIONS: '', KUBERNETES_SERVICE_HOST: kubernetesHost }
   const child = spawn(join(repoUnderTest, 'bin/bazaar'), args, { env })
   const exited = once(child, 'close')
   t.teardown(() => {
@@ -42,4 +42,14 @@ t.test('a pod waits out a database outage, but not a permanent error', { skip: p
 
   database.sql('ALTER ROLE shop CONNECTION LIMIT -1')
   await t.resolves(waitFor('the pod is ready', () => /^ready http/m.test(pod.output)))
+})
+
+t.test('any start without a terminal says what it waits for', { skip: postgresSkipReason }, async t => {
+  const database = await ReplicatedPostgresServer.create()
+  t.teardown(() => database.destroy())
+  database.sql('CREATE ROLE shop LOGIN CONNECTION LIMIT 0')
+  const server = startPod(t, database.url.replace('bazaar@', 'shop@'), '')
+
+  const reason = 'waiting for order-1: the database has no free connections'
+  await t.resolves(waitFor(reason, () => server.output.includes(reason)))
 })

@@ -15,6 +15,7 @@ import {
   systemClock,
 } from '@bazaar/contract'
 import tap, { type Test } from 'tap'
+import { FakeClock } from '../../../packages/contract/test/fake-clock.ts'
 import { assertShape } from '../../../test/support/assert-shape.ts'
 import { waitFor } from '../../../test/support/wait.ts'
 import { BatchWindow } from '../src/orders/batch-window.ts'
@@ -521,4 +522,26 @@ tap.test('a rejection reaches the client only if no earlier attempt can take eff
     const orders = new CommandSender({ replicas, leader, clock: systemClock, onResult() {} } as never)
     await t.rejects(orders.submit({ type: 'skip', key: 'key', number: 1 }), { reason }, `${first.message}: ${reason}`)
   }
+})
+
+tap.test('an order that times out blames a missing majority only with Raft', async t => {
+  const getCause = async (status: object, error?: Error) => {
+    const clock = new FakeClock()
+    const replica = {
+      status: async () => ({ name: 'order-1', role: 'follower', leader: null, term: 3, ...status }),
+      execute: () => Promise.reject(error),
+    }
+    const replicas = new Map([['order-1', replica]])
+    const orders = new CommandSender({ replicas, leader: new LeaderTracker(replicas, clock), clock, onResult() {} })
+    const cause = orders.submit(buy()).catch(({ message }) => message.split(':')[0])
+    await clock.advance(11_000)
+    return cause
+  }
+
+  t.equal(await getCause({}), 'no majority of order replicas responded within 10 s')
+  t.equal(await getCause({ confirmed: false }), 'no leader responded within 10 s')
+  t.equal(await getCause({ confirmed: false, trouble: 'the database is read-only' }), 'the database is read-only')
+
+  const noConnection = new BazaarError('NO_QUORUM', 'the database has no free connections')
+  t.equal(await getCause({ confirmed: false, leader: 'elsewhere' }, noConnection), noConnection.message)
 })

@@ -11,6 +11,7 @@ t.test('/ready names the cause of a failed connection, but no host', async t => 
     CERT_HAS_EXPIRED: "the database's certificate has expired, or isn't valid yet",
     ERR_TLS_CERT_ALTNAME_INVALID: "the database's certificate is for another host name",
     53300: 'the database has no free connections',
+    STANDBY: 'the database is a read-only standby',
     ECONNREFUSED: 'the database is unreachable or not responding',
   }
 

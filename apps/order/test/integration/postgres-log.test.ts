@@ -9,6 +9,7 @@ import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/s
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
 import { LogFile } from '../../src/log/log-file.ts'
+import { describeDatabaseError } from '../../src/postgres-log/database/errors.ts'
 import { PostgresSession } from '../../src/postgres-log/database/session.ts'
 import { openCommandForwarding } from '../../src/postgres-log/forwarding/command-forwarding.ts'
 import { minBulkFetchLines } from '../../src/postgres-log/log/log-cache.ts'
@@ -191,6 +192,11 @@ t.test('with a synchronous standby', { skip: postgresSkipReason }, async t => {
   const propose = (key: string) =>
     waitFor(`${key} is committed`, () => log.propose([makePayload(key)]).catch((): null => null))
   const getAppliedKeys = () => applied.flatMap(line => /"key":"([^"]*)"/.exec(line)?.[1] ?? [])
+
+  await t.test("an address that leads only to the standby isn't called unreachable", async t => {
+    const describe = (url: string) => PostgresSession.open(url, 'test').catch(describeDatabaseError)
+    t.match(await describe(standby.url), /^the database is a read-only standby: /)
+  })
 
   await t.test('a write that only reached the primary is not confirmed, even though it reports success', async t => {
     await waitForLeadership()

@@ -183,9 +183,7 @@ async function runShop(options: ShopOptions, productNotes: readonly string[]): P
   extendStartTimeout(progress.signal)
 
   // `up --detach` reports progress from its foreground process.
-  if (process.stderr.isTTY || waitsForDatabase) {
-    void reportStartupProgress({ dataDirectory: options.data, pid: process.pid }, progress.signal)
-  }
+  if (!isDetached) void reportStartupProgress({ dataDirectory: options.data, pid: process.pid }, progress.signal)
 
   try {
     const clusterOptions = { ...options, waitsForDatabase, onNotice, onOutput, signal }

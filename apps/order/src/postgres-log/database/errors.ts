@@ -28,7 +28,10 @@ const encryptionProblems: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
-export const standbyServerError = createDatabaseError('STANDBY', 'this server is a standby and does not accept writes')
+export const standbyServerError = createDatabaseError(
+  'STANDBY',
+  'the database is a read-only standby: promote it, or point the database URL to the primary',
+)
 
 export const readOnlyDatabaseError = createDatabaseError(
   sqlState.readOnlyTransaction,
@@ -113,6 +116,7 @@ export function describeDatabaseError(error: unknown): string {
 
   const code = getErrorCode(error)
   if (code === missingShopError.code) return (error as Error).message
+  if (code === standbyServerError.code) return standbyServerError.message
   if (code === readOnlyDatabaseError.code) return readOnlyDatabaseError.message
   if (code === standbyUnavailableError.code) return standbyUnavailableError.message
   if (code === sqlState.tooManyConnections) return 'the database has no free connections'

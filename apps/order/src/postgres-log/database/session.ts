@@ -245,7 +245,7 @@ function combineConnectionErrors(servers: readonly string[], errors: readonly Da
   })
 
   const codes = new Set(errors.map(getConnectionErrorCode))
-  codes.delete(standbyServerError.code)
+  if (codes.size > 1) codes.delete(standbyServerError.code)
   const commonCode = codes.size === 1 ? [...codes][0] : undefined
 
   return Object.assign(new Error(descriptions.join('; ')), { code: commonCode })
