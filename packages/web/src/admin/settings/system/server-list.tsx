@@ -11,8 +11,10 @@ export function ServerList({ servers }: { servers: readonly ConnectedServer[] })
           title={host ?? t('Unnamed server')}
           hint={version === null ? t('Version 1.3 or earlier') : t('Version {version}', { version })}
         >
-          {isThisServer && <Badge>{t('This server')}</Badge>}
-          {hasLeader && <Badge tone="open">{t('Leader')}</Badge>}
+          <span class="server-roles">
+            {isThisServer && <Badge>{t('This server')}</Badge>}
+            {hasLeader && <Badge tone="open">{t('Leader')}</Badge>}
+          </span>
         </ListRow>
       ))}
     </Card>
