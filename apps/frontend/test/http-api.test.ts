@@ -416,7 +416,7 @@ tap.test('when the other processes are down, requests fail promptly with Retry-A
 
   t.equal((await get('/health')).statusCode, 200)
   assertShape(t, (await get('/ready')).json(), {
-    error: { code: 503, message: /^too few order replicas .*: order-1 is down, order-2 is down, order-3 is down$/ },
+    error: { code: 503, message: 'no order replica is responding: order-1 is down, order-2 is down, order-3 is down' },
   })
 
   const { data } = (await get('/cluster')).json()

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { PostgresSession } from '../../src/postgres-log/database/session.ts'
-import { ServerList } from '../../src/postgres-log/log/server-list.ts'
+import { joinServerList, ServerList } from '../../src/postgres-log/log/server-list.ts'
 import { createSchemaSql } from '../../src/postgres-log/sql/schema.ts'
 import { statements } from '../../src/postgres-log/sql/statements.ts'
 
@@ -15,7 +15,7 @@ t.test("the list has each of this shop's servers once, and no other shop's", { s
 
   for (const user of ['band', 'merch']) {
     database.sql(`CREATE ROLE ${user} LOGIN; CREATE SCHEMA ${user} AUTHORIZATION ${user}`)
-    database.sql(`SET ROLE ${user}; ${createSchemaSql} UPDATE bazaar_leader SET term = 7`)
+    database.sql(`SET ROLE ${user}; ${createSchemaSql} UPDATE bazaar_leader SET term = 7, place = 'web-9:/data'`)
   }
   database.sql('CREATE ROLE band_2 LOGIN IN ROLE band; ALTER ROLE band_2 SET search_path = band')
 
@@ -25,7 +25,7 @@ t.test("the list has each of this shop's servers once, and no other shop's", { s
       `bazaar ${name} reads format 9`,
     )
     sessions.push(session)
-    if (hostId !== undefined) await new ServerList().join(session, hostId)
+    if (hostId !== undefined) await joinServerList(session, hostId)
     return session
   }
 
@@ -53,9 +53,17 @@ t.test("the list has each of this shop's servers once, and no other shop's", { s
   t.strictSame(servers.slice(3), ['  false false', '  false false'])
 
   await leader.query(statements.releaseLeaderLock, [7])
+  database.sql("UPDATE band.bazaar_leader SET place = 'old:/data'")
   await olderLeader.query(statements.tryLeaderLock, [7])
   t.strictSame(
     (await list()).filter(server => server.includes('true false')),
     ['  true false'],
+  )
+
+  // A server in the middle of its upgrade has replicas of both releases, and the leader goes last.
+  await connect('band', 'order-2 1.4.0 old', 'old:/data')
+  t.strictSame(
+    (await list()).filter(server => !server.startsWith('web')),
+    ['old  true false', '  false false'],
   )
 })

@@ -15,11 +15,13 @@ import { LostEntryTracker } from '../lost-entries/lost-entries.ts'
 import { formatApplicationName } from '../sql/session-name.ts'
 import { fetchMissingEntries, openLogCache } from './log-cache.ts'
 import { PostgresLog } from './postgres-log.ts'
+import { joinServerList } from './server-list.ts'
 import { SessionFormats } from './session-formats.ts'
 
 /** Opens a log that is stored in a database, which replicas on any number of servers can share. */
 export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<PostgresLog> {
   const { name, replicaCount, dataDirectory, databaseUrl, info, warn, onFatalError } = options
+  const hostId = getHostId(dataDirectory)
   const members = Array.from({ length: replicaCount }, (_, index) => `order-${index + 1}`)
   const getDirectory = (member: string): string => join(dataDirectory, member)
   const getCachePath = (member: string): string => join(dataDirectory, member, 'copy.jsonl')
@@ -36,11 +38,11 @@ export function openPostgresLog(options: ReplicatedLogOptions): LogOpener<Postgr
       const session = await PostgresSession.open(databaseUrl, formatApplicationName(name, getAnnouncedFormat()))
       await checkShopPresence(session, { mayBeNew })
       await ensureTables(session)
+      await joinServerList(session, hostId)
       return session
     }
 
     const peerCachePaths = members.filter(member => member !== name).map(getCachePath)
-    const hostId = getHostId(dataDirectory)
     const views = new SqlViewManager(warn)
 
     try {

@@ -149,7 +149,6 @@ export class PostgresLog implements ReplicatedLog {
 
   async #onConnect(session: PostgresSession): Promise<void> {
     this.#member.logTableId = null
-    await this.#serverList.join(session, this.#options.hostId)
     await this.#checkForDataLoss(session)
 
     // The same URL may now lead to a database that was loaded from a dump.

@@ -9,20 +9,21 @@ const maxListAgeMs = 1000
 /** Each replica shares a lock of this class with the others on its server. That tells shops and servers apart. */
 const serverLockClass = `('bazaar_log'::regclass::oid::bigint % 2147483647)::int`
 
-const joinServer = {
+const takeServerLock = {
   name: 'join',
   text: `SELECT pg_try_advisory_lock_shared(${serverLockClass}, hashtext($1))`,
 }
 
 /**
- * Reads each replica's session name, its server's lock, whether it leads, whether it's this session, and whether its
- * user seems to be this shop's. A session that only builds an index doesn't count.
+ * Reads each replica's session name, its server's lock, that of the leader's server, whether it leads, whether it's
+ * this session, and whether its user seems to be this shop's. A session that only builds an index doesn't count.
  */
 const selectReplicas = {
   name: 'replicas',
   text: `WITH locks AS (SELECT pid, classid, objid, mode FROM pg_locks WHERE locktype = 'advisory' AND granted)
 SELECT application_name,
   (SELECT objid::text FROM locks WHERE locks.pid = replica.pid AND classid = ${serverLockClass} LIMIT 1),
+  (SELECT hashtext(place)::oid::text FROM bazaar_leader),
   EXISTS (SELECT FROM locks, bazaar_leader WHERE locks.pid = replica.pid AND classid = ${lockClass}
     AND objid = (term % 2147483647)::int AND mode = 'ExclusiveLock'),
   pid = pg_backend_pid(),
@@ -39,14 +40,14 @@ interface ReplicaSession extends SessionName {
   readonly isOwn: boolean
 }
 
+/** Makes a replica's session appear in the list. */
+export async function joinServerList(session: PostgresSession, hostId: string): Promise<void> {
+  await session.query(takeServerLock, [hostId])
+}
+
 /** Lists the servers whose replicas are connected to the shop's database. */
 export class ServerList {
   #last: { readonly session: PostgresSession; readonly atMs: number; servers: Promise<ConnectedServer[]> } | null = null
-
-  /** Call this once with each session of the log. */
-  async join(session: PostgresSession, hostId: string): Promise<void> {
-    await session.query(joinServer, [hostId])
-  }
 
   read(session: PostgresSession): Promise<ConnectedServer[]> {
     if (this.#last?.session === session && clock.now() - this.#last.atMs < maxListAgeMs) return this.#last.servers
@@ -64,43 +65,47 @@ export class ServerList {
 
 async function readServers(session: PostgresSession): Promise<ConnectedServer[]> {
   const { rows } = await session.query(selectReplicas)
-  const replicas = rows.flatMap(([name, serverId, isLeader, isOwn, isShopUser]): ReplicaSession[] => {
+  const replicas = rows.flatMap(([name, lockId, leaderServerId, isLeader, isOwn, isShopUser]): ReplicaSession[] => {
     const parsed = parseApplicationName(String(name))
-    if (parsed === null) return []
+    const serverId = (isLeader ? leaderServerId : lockId) as string | null
 
     // An older release takes no lock unless it leads, so only its user tells which shop it belongs to.
-    const isOlderReplica = parsed.version === null && (isLeader || isShopUser)
-    if (serverId === null && !isOlderReplica) return []
-    return [{ ...parsed, serverId: serverId as string | null, isLeader: isLeader === true, isOwn: isOwn === true }]
+    if (parsed === null || (serverId === null && !(parsed.version === null && isShopUser))) return []
+    return [{ ...parsed, serverId, isLeader: isLeader === true, isOwn: isOwn === true }]
   })
 
-  const { older = [], named = [] } = Object.groupBy(replicas, ({ serverId }) => (serverId === null ? 'older' : 'named'))
-  const servers = [...Map.groupBy(named, ({ serverId }) => serverId).values()].map(toServer)
-  servers.sort((a, b) => String(a.host).localeCompare(String(b.host), 'en', { numeric: true }))
-  return [...servers, ...countOlderServers(older)]
+  const servers = groupByServer(replicas).map(toServer)
+  return servers.sort((a, b) => Number(a.host === null) - Number(b.host === null) || compareNames(a.host, b.host))
+}
+
+/** An older release's replica may be on a server that is being upgraded. Every server has one `order-1`. */
+function groupByServer(replicas: readonly ReplicaSession[]): ReplicaSession[][] {
+  const groups = Map.groupBy(replicas, ({ serverId }) => serverId)
+  const unplaced = (groups.get(null) ?? []).toSorted((a, b) => compareNames(a.replicaNumber, b.replicaNumber))
+  groups.delete(null)
+
+  const servers = [...groups.values()]
+  for (const replica of unplaced) {
+    const withRoom = servers.filter(server => server.every(each => each.replicaNumber !== replica.replicaNumber))
+    const server = withRoom.find(each => each.some(({ version }) => version === null)) ?? withRoom[0]
+    if (server === undefined) servers.push([replica])
+    else server.push(replica)
+  }
+
+  return servers
 }
 
 /** While a server upgrades its replicas one by one, it still counts as its oldest version. */
 function toServer(replicas: readonly ReplicaSession[]): ConnectedServer {
-  const versions = replicas.map(({ version }) => String(version))
   return {
-    host: replicas[0]?.host ?? null,
-    version: versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))[0] ?? null,
+    host: replicas.find(({ host }) => host !== null)?.host ?? null,
+    version: replicas.map(({ version }) => version).sort(compareNames)[0] ?? null,
     hasLeader: replicas.some(({ isLeader }) => isLeader),
     isThisServer: replicas.some(({ isOwn }) => isOwn),
   }
 }
 
-/** A server has at most one replica with each number, so the most common number counts them. */
-function countOlderServers(replicas: readonly ReplicaSession[]): ConnectedServer[] {
-  const byNumber = Map.groupBy(replicas, ({ replicaNumber }) => replicaNumber)
-  const length = Math.max(0, ...Array.from(byNumber.values(), group => group.length))
-  const hasLeader = replicas.some(({ isLeader }) => isLeader)
-
-  return Array.from({ length }, (_, index) => ({
-    host: null,
-    version: null,
-    hasLeader: hasLeader && index === 0,
-    isThisServer: false,
-  }))
+/** Sorts 1.9 before 1.10, and null first. */
+function compareNames(a: string | null, b: string | null): number {
+  return (a ?? '').localeCompare(b ?? '', 'en', { numeric: true })
 }

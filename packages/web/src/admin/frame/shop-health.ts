@@ -28,7 +28,9 @@ function describeHealth(status: Cluster | null): ShopHealth {
 function describeClusterHealth({ leader, replicas, catalogs }: Cluster): ShopHealth {
   const liveReplicas = replicas.filter(replica => replica.role !== 'down')
   const downCount = replicas.length - liveReplicas.length
-  const leavesNoMajority = (failedCount: number) => failedCount * 2 >= replicas.length
+  // With PostgreSQL, one replica is enough.
+  const isInDatabase = liveReplicas.some(({ confirmed }) => confirmed !== undefined)
+  const hasTooFewReplicas = !isInDatabase && downCount * 2 >= replicas.length
 
   const problem = liveReplicas.find(replica => replica.trouble !== undefined)?.trouble
   if (leader === null && problem !== undefined) {
@@ -36,13 +38,13 @@ function describeClusterHealth({ leader, replicas, catalogs }: Cluster): ShopHea
   }
 
   const diskFullCount = liveReplicas.filter(replica => replica.diskFull).length
-  if (diskFullCount > 0 && leavesNoMajority(diskFullCount)) {
+  if (diskFullCount > 0 && diskFullCount * 2 >= replicas.length) {
     return describeOutage(t('the disk is full'), t('Free up space on the server. Sales resume automatically.'))
   }
 
   const downSummary = t('{count} of {total} replicas are down', { count: downCount, total: replicas.length })
-  if (leader === null && leavesNoMajority(downCount)) {
-    return describeOutage(downSummary, t('Restart them. Confirmed orders are saved on their disks.'))
+  if (leader === null && hasTooFewReplicas) {
+    return describeOutage(downSummary, t('Restart them. Confirmed orders are safe.'))
   }
 
   if (leader === null) return { warning: t('Orders are briefly delayed') }

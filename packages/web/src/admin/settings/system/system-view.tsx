@@ -116,7 +116,7 @@ function describeCluster({ leader, replicas, catalogs }: Cluster, canRunLoadTest
   if (leader === null && replicas.length - downNames.length < quorum) {
     return {
       title: t('{count} replicas are down. Orders are waiting.', { count: downNames.length }),
-      subtitle: t('Start or resume one. Confirmed orders are safe on disk.'),
+      subtitle: t('Start or resume one. Confirmed orders are safe.'),
     }
   }
   if (leader === null) {
