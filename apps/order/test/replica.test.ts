@@ -111,6 +111,7 @@ t.test('the metrics have the same figures, and tell committed entries from appen
     leading: 1,
     clock_behind_seconds: 0,
     clock_jumps_total: 0,
+    forward_duration_seconds_count: 0,
     missing_bodies: 8,
     disk_full: 0,
   })

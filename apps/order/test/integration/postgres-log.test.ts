@@ -1,5 +1,6 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { newestFormat } from '@bazaar/client/log-entry'
 import { encodeLogEvent, type LogEvent } from '@bazaar/contract'
 import pg from 'pg'
@@ -8,6 +9,7 @@ import { assertShape } from '../../../../test/support/assert-shape.ts'
 import { postgresSkipReason, ReplicatedPostgresServer } from '../../../../test/support/postgres.ts'
 import { createTempDirectory } from '../../../../test/support/temp-directory.ts'
 import { waitFor } from '../../../../test/support/wait.ts'
+import { forwardDurationHistogram } from '../../src/log/forward-duration.ts'
 import { LogFile } from '../../src/log/log-file.ts'
 import { describeDatabaseError } from '../../src/postgres-log/database/errors.ts'
 import { PostgresSession } from '../../src/postgres-log/database/session.ts'
@@ -139,6 +141,39 @@ t.test('a stand-in returns results only once it has their entries', { skip: post
   const forward = () => forwardings[1].execute([], undefined, standIn.log.leadership.term).catch(() => null)
   const [{ index }] = await waitFor('a response', forward)
   t.equal(standIn.log.appliedIndex, index)
+})
+
+t.test('forwarded batches are timed, but not empty or local ones', { skip: postgresSkipReason }, async t => {
+  const server = await ReplicatedPostgresServer.create()
+  const leader = await startMember(server.url, createTempDirectory(), 1)
+  await waitFor('a leader', () => leader.log.leadership.isLeader)
+  const standIn = await startMember(server.url, createTempDirectory(), 1)
+  await waitFor('the stand-in', () => standIn.log.leadership.leader !== null)
+
+  const execute = async (call: unknown) => {
+    if (String(call) === 'slow failure') await setTimeout(100).then(() => Promise.reject(new Error('failed')))
+    return []
+  }
+  const forwardings = [leader, standIn].map(({ log }) => openCommandForwarding(server.url, log as PostgresLog, execute))
+  t.teardown(async () => {
+    for (const forwarding of forwardings) forwarding.stop()
+    for (const { log } of [leader, standIn]) await log.stop()
+    server.destroy()
+  })
+
+  const count = () => forwardDurationHistogram.counts.reduce((sum, count) => sum + count)
+  const [countBefore, secondsBefore] = [count(), forwardDurationHistogram.sum]
+  const send = (from: number, call: string[]) => forwardings[from].execute(call, undefined, standIn.log.leadership.term)
+  forwardings[0].start(() => {})
+  await waitFor('a response', () => send(1, []).catch(() => null))
+  await send(0, ['order'])
+  t.equal(count(), countBefore)
+
+  await send(1, ['order'])
+  await t.rejects(send(1, ['slow failure']))
+  t.equal(count(), countBefore + 2)
+  const seconds = forwardDurationHistogram.sum - secondsBefore
+  t.ok(seconds > 0.09 && seconds < 90, `two batches with a delay of 100 ms took ${seconds} s`)
 })
 
 t.test("a stand-in doesn't mix the logs of two primaries with the same term", { skip: postgresSkipReason }, async t => {

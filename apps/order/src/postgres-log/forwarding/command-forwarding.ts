@@ -1,4 +1,5 @@
 import { type CommandResult, systemClock as clock, createStandbyError, hasRemoteLeader } from '@bazaar/contract'
+import { forwardDurationHistogram } from '../../log/forward-duration.ts'
 import { LazySession } from '../database/lazy-session.ts'
 import { writeTimeoutMs } from '../log/member.ts'
 import type { PostgresLog } from '../log/postgres-log.ts'
@@ -53,11 +54,17 @@ export function openCommandForwarding(
       if (!hasRemoteLeader(leadership) || term !== leadership.term) return executeLocally(call, callerSignal, term)
       if (!log.standIn.canForwardCommands) throw createStandbyError()
 
-      const { results } = await forwarder.forward(Buffer.from(JSON.stringify({ call, term })))
+      const startedAtMs = clock.now()
+      try {
+        const { results } = await forwarder.forward(Buffer.from(JSON.stringify({ call, term })))
 
-      // Lookups wait for what their server's clients have seen, so it must have those lines even if it's cut off next.
-      await log.standIn.catchUpTo(getLastIndex(results))
-      return results
+        // Lookups wait for what their server's clients have seen, so it needs those lines even if it's cut off next.
+        await log.standIn.catchUpTo(getLastIndex(results))
+        return results
+      } finally {
+        // Readiness checks send empty batches, which wait for no commit and would hide how long orders take.
+        if (Array.isArray(call) && call.length > 0) forwardDurationHistogram.observe((clock.now() - startedAtMs) / 1000)
+      }
     },
     start(onCall) {
       noteCall = onCall
