@@ -615,12 +615,21 @@ await t.test('a second server that never had the webhook takes it over', { skip:
   await order(first)
   await waitForList(secondNode, /stuck at position \d+ \(order 2\).*answered 503/)
 
+  const readBacklogAge = async ({ url, adminToken }: Cluster) => {
+    const metrics = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${adminToken}` } })
+    return Number(/^bazaar_webhook_backlog_age_seconds\S* (\S+)$/m.exec(await metrics.text())?.[1])
+  }
+  for (const node of [firstNode, secondNode]) {
+    t.ok(await waitFor('each server to report the unsent event', async () => (await readBacklogAge(node)) > 0))
+  }
+
   await firstNode.kill('order-1', { keepDown: true })
   await firstNode.kill('frontend-1', { keepDown: true })
   receiver.getReply = () => 200
   await receiver.waitForOrder(await order(second))
   const listAccepted = () => receiver.accepted.map(({ order }) => order.number)
   t.strictSame(listAccepted(), [1, 2, 3], 'the new job runner starts from the shared position')
+  t.ok(await waitFor('an empty backlog', async () => (await readBacklogAge(secondNode)) === 0))
 
   // The first server may know a later attempt at order 2 than it has shared, so events from there on can be repeated.
   await firstNode.start('order-1')

@@ -49,6 +49,11 @@ async function waitForOutbox(number: number, expected: string): Promise<void> {
   })
 }
 
+async function readBacklogAge(): Promise<number> {
+  const { text } = await store.request('GET', '/metrics')
+  return Number(/^bazaar_email_backlog_age_seconds\S* (\S+)$/m.exec(text)?.[1])
+}
+
 async function listEmailAlerts() {
   return (await store.listAlerts()).filter(({ kind }) => kind === 'email-failed')
 }
@@ -168,6 +173,7 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
   const alerts = await waitFor('an alert', async () => (await listEmailAlerts()).length > 0 && listEmailAlerts())
   t.hasStrict(alerts, [{ order: undefined, cause: 'login-failed' }])
   t.match((await store.request('POST', '/store/test-email')).error.message, 'user name or password')
+  t.ok(await waitFor('the queue to have an age', async () => (await readBacklogAge()) > 0))
 
   // The frontend dies after the mail server has taken an email, and before it has said so.
   const inFlight = new Set<string>()
@@ -188,6 +194,7 @@ t.test('emails wait while the password is wrong, survive kill -9, and skip an er
     t.equal(new Set(messageIds).size, 1)
   }
   t.strictSame(server.listEmailsTo('erased@example.org'), [])
+  t.ok(await waitFor('the queue to be empty', async () => (await readBacklogAge()) === 0))
   await waitForNoEmailAlerts()
 })
 

@@ -302,3 +302,23 @@ t.test("the outbox's bodies stay in memory, up to 3 MiB", async t => {
 
   t.equal(reads.join(''), 'abcb')
 })
+
+t.test("the oldest unsent email is the one queued first for a buyer, whatever its order's number", async t => {
+  const records = new FakeRecords()
+  const add = (number: number, ...emails: OutboxEmail[]) => openOutbox(records).update([{ number, edit: () => emails }])
+  const findOldest = () => openOutbox(records).findOldestQueuedForBuyer()
+
+  const sent: OutboxEmail = { ...createQueuedEmail('confirmation', 10), status: 'sent' }
+  const done = [
+    sent,
+    createQueuedEmail('new-order', 20),
+    { ...createQueuedEmail('refunded', 30), status: 'failed' as const },
+  ]
+  await add(1, ...done)
+  t.equal(await findOldest(), null)
+
+  await add(2, createQueuedEmail('shipped', 900))
+  await add(250, createQueuedEmail('canceled', 500))
+  await add(400, createQueuedEmail('confirmation', 700))
+  t.equal(await findOldest(), 500)
+})

@@ -22,7 +22,7 @@ export function registerHealthRoute(app: Service): void {
 
 type Labels = LabeledValue['labels']
 type MetricValue = number | Histogram | readonly LabeledValue[]
-type AddMetric<Value extends MetricValue> = (name: string, help: string, read: () => Value) => void
+type AddMetric<Value extends MetricValue> = (name: string, help: string, read: () => Value | Promise<Value>) => void
 
 /** Adds metrics to `GET /metrics`. A metric is computed only when it is read, so it doesn't slow other requests. */
 export interface MetricsRegistry {
@@ -35,7 +35,7 @@ interface Metric {
   type: keyof MetricsRegistry
   name: string
   help: string
-  read: () => MetricValue
+  read: () => MetricValue | Promise<MetricValue>
 }
 
 /** Adds `GET /metrics` in the Prometheus text format (0.0.4). Use it only on internal sockets. */
@@ -50,7 +50,8 @@ export function registerMetricsRoute(app: Service): MetricsRegistry {
 
   app.get('/metrics', async (_request, reply) => {
     reply.header('content-type', 'text/plain; version=0.0.4; charset=utf-8')
-    return `${metrics.flatMap(formatMetric).join('\n')}\n`
+    const lines = await Promise.all(metrics.map(formatMetric))
+    return `${lines.flat().join('\n')}\n`
   })
 
   return registry
@@ -70,8 +71,8 @@ function registerProcessMetrics({ gauge, counter }: MetricsRegistry): void {
   )
 }
 
-function formatMetric({ type, name, help, read }: Metric): string[] {
-  const reading = read()
+async function formatMetric({ type, name, help, read }: Metric): Promise<string[]> {
+  const reading = await read()
   const isUnlabeled = typeof reading === 'number' || reading instanceof Histogram
   const series = isUnlabeled ? [{ labels: {}, value: reading }] : reading
   const samples = series.flatMap(({ labels, value }) =>

@@ -3,13 +3,30 @@ import { request as httpRequest, type RequestOptions } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { OrderEvent } from '@bazaar/client'
 import { createPinnedLookup, resolveGuardedHost } from '@bazaar/client/address-guard'
-import { type Clock, extractBasicAuth, type WebhookHeaders, type WebhookPayload } from '@bazaar/contract'
+import {
+  type Clock,
+  extractBasicAuth,
+  isBookkeepingEvent,
+  type LogEntry,
+  type WebhookHeaders,
+  type WebhookPayload,
+} from '@bazaar/contract'
 import type { StoredWebhook } from '@bazaar/data-directory'
 
 /** The timeout for a delivery. Later changes queue up behind a receiver that hangs, so the wait must end. */
 const deliveryTimeoutMs = 15_000
 
 export const getEventTimeMs = ({ updatedAt }: OrderEvent): number => (updatedAt === null ? 0 : Date.parse(updatedAt))
+
+export const isSentToWebhooks = (entry: LogEntry): boolean => !isPackerClaim(entry) && !isBookkeepingEvent(entry)
+
+/** Whether an entry only records who is packing an order. */
+function isPackerClaim(entry: LogEntry): boolean {
+  if (entry.type !== 'order' || !entry.change) return false
+
+  const { data = {}, ...otherChanges } = entry.change
+  return Object.keys(otherChanges).length === 0 && Object.keys(data).join() === 'packer'
+}
 
 /** Posts an event, signed as standardwebhooks.com specifies, and returns the HTTP status. Doesn't follow redirects. */
 export async function postWebhookEvent(

@@ -1,22 +1,33 @@
 import { recordPaths } from '@bazaar/contract'
 import { readLocalWebhooks, readWebhooks } from '@bazaar/data-directory'
+import { BacklogAge } from '../cluster/backlog-age.ts'
 import type { Core } from '../core/core.ts'
 import type { Feature } from '../core/feature.ts'
 import type { SharedState } from '../records/shared-state.ts'
 import { getWebhookAlerts } from './alerts.ts'
+import { WebhookBacklog } from './backlog.ts'
 import { WebhookDispatcher } from './dispatcher.ts'
 
 /** Delivers order events to the owner's webhooks. */
 export function createWebhooksFeature(core: Core): Feature {
   const webhooks = new WebhookDispatcher(core)
+  const backlog = new WebhookBacklog(core)
+  const backlogAge = new BacklogAge('webhook events', (endIndex, signal) => backlog.findOldest(endIndex, signal), core)
 
   return {
-    addMetrics: ({ gauge }) =>
-      gauge('bazaar_hooks_stuck', 'Webhooks whose deliveries are failing.', () => webhooks.failingCount),
+    addMetrics({ gauge }) {
+      gauge('bazaar_hooks_stuck', 'Webhooks whose deliveries are failing.', () => webhooks.failingCount)
+      gauge('bazaar_webhook_backlog_age_seconds', 'Age of the oldest event that a webhook has yet to accept.', () =>
+        backlogAge.read(),
+      )
+    },
     alertSources: [async () => getWebhookAlerts((await readLocalWebhooks(core.dataDirectory)).webhooks, Date.now())],
     isInUse: () => hasWebhooks(core.shared, core.dataDirectory),
     runOnceLoaded: signal => webhooks.share(signal),
-    runOnceServing: (_readIndex, signal) => webhooks.deliver(signal),
+    runOnceServing(_readIndex, signal) {
+      backlogAge.start(signal)
+      webhooks.deliver(signal)
+    },
     stop: () => webhooks.stop(),
   }
 }

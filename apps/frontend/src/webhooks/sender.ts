@@ -1,20 +1,11 @@
 import { once } from 'node:events'
 import type { OrderEvent } from '@bazaar/client'
-import {
-  backoffDelayMs,
-  type Clock,
-  CoalescedCall,
-  isBookkeepingEvent,
-  type LogEntry,
-  type PositionMap,
-  sleep,
-  waitAtMost,
-} from '@bazaar/contract'
+import { backoffDelayMs, type Clock, CoalescedCall, type PositionMap, sleep, waitAtMost } from '@bazaar/contract'
 import { readLocalWebhooks, type StoredWebhook, updateLocalWebhooks, webhooksFilePath } from '@bazaar/data-directory'
 import type { OrderEventReader } from '../events/order-event-reader.ts'
 import { BackgroundTask } from '../tasks/background-task.ts'
 import { watchFiles } from '../tasks/file-watch.ts'
-import { getEventTimeMs, postWebhookEvent } from './delivery.ts'
+import { getEventTimeMs, isSentToWebhooks, postWebhookEvent } from './delivery.ts'
 import { getProgress, isNewerProgress } from './merge.ts'
 
 const retryBackoff = { initialMs: 1000, maxMs: 30 * 60_000 }
@@ -120,7 +111,7 @@ export class WebhookSender {
     const { index, sinceMs } = await this.#findResumePoint(hook, signal)
     for await (const { changes } of this.#deps.orderEvents.readAfter(index, signal)) {
       for (const { entry, event } of changes) {
-        if (isPackerClaim(entry) || isBookkeepingEvent(entry) || getEventTimeMs(event) < sinceMs) continue
+        if (!isSentToWebhooks(entry) || getEventTimeMs(event) < sinceMs) continue
         const isDelivered = await this.#deliver(hook, event, signal, requestSignal)
         if (!isDelivered) return
       }
@@ -213,12 +204,4 @@ export class WebhookSender {
     const { host } = new URL(hook.url)
     this.#deps.warn(`the webhook to ${host} ${isStopped ? 'has stopped' : 'is stuck'}: ${reason}; see bazaar hooks`)
   }
-}
-
-/** Whether an entry only records who is packing an order. Webhooks don't receive these entries. */
-function isPackerClaim(entry: LogEntry): boolean {
-  if (entry.type !== 'order' || !entry.change) return false
-
-  const { data = {}, ...otherChanges } = entry.change
-  return Object.keys(otherChanges).length === 0 && Object.keys(data).join() === 'packer'
 }

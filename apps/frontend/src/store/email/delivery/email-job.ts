@@ -73,7 +73,7 @@ export class EmailJob {
   async run(startIndex: number, signal: AbortSignal): Promise<void> {
     const { jobs, changes } = this.#deps.shared
     const noteWhenEmailIsOff = async () => {
-      await changes.waitUntil(() => this.#isEmailOff, signal)
+      await changes.waitUntil(() => this.isEmailOff, signal)
       this.#hasSeenEmailOff = !signal.aborted
     }
 
@@ -93,7 +93,7 @@ export class EmailJob {
   }
 
   /** An account that this server can't read right now isn't off. Its emails have to wait. */
-  get #isEmailOff(): boolean {
+  get isEmailOff(): boolean {
     const { account, shared } = this.#deps
     const { isLocked, versions } = account.snapshot
     const isCurrent = (versions[recordPaths.storeSecrets] ?? 0) === this.#secretsVersion
@@ -110,7 +110,7 @@ export class EmailJob {
     if (shared.records.isMultiServer) await sleep(clock, takeoverDelayMs, signal)
 
     await this.#repeat({ signal }, async () => {
-      if (this.#isEmailOff && outbox.position !== null) await outbox.forgetPosition()
+      if (this.isEmailOff && outbox.position !== null) await outbox.forgetPosition()
       if (account.mailAccount === null) return
 
       // Email begins when its account was saved, or else with this release.

@@ -95,6 +95,16 @@ export class Outbox {
     }
   }
 
+  /** Returns when that email was queued, or null if there is none. An old order can have the newest email. */
+  async findOldestQueuedForBuyer(): Promise<number | null> {
+    let oldestAt: number | null = null
+    for await (const { emails } of this.scan(({ hasBuyerEmails }) => hasBuyerEmails)) {
+      for (const { at } of emails.filter(isQueuedForBuyer)) oldestAt = Math.min(oldestAt ?? at, at)
+    }
+
+    return oldestAt
+  }
+
   /** Saves the edits, and the positions together with the last of them, so that no event is ever skipped. */
   async update(edits: readonly OutboxEdit[], position?: number, cancellationPosition = position): Promise<void> {
     const remaining = [...Map.groupBy(edits, ({ number }) => getShardId(number))]
