@@ -62,7 +62,7 @@ const prometheusSkipReason = spawnSync('prometheus', ['--version']).error !== un
 
 t.test('Prometheus scrapes the metrics and alerts when a replica is down', { skip: prometheusSkipReason }, async t => {
   const rulesPath = join(root, 'docs/prometheus-rules.yml')
-  const ruleTestFiles = ['alert-rules-test.yml', 'alert-rules-days-test.yml']
+  const ruleTestFiles = ['alert-rules-test.yml', 'alert-rules-servers-test.yml', 'alert-rules-days-test.yml']
 
   // This is slow. Blocking the event loop meanwhile would leave `fetch` with connections that the shop has closed.
   const ruleTests = promisify(execFile)('promtool', ['test', 'rules', ...ruleTestFiles], {
@@ -81,7 +81,7 @@ t.test('Prometheus scrapes the metrics and alerts when a replica is down', { ski
   const job = {
     job_name: 'bazaar',
     authorization: { credentials_file: join(cluster.data, 'admin-token') },
-    static_configs: [{ targets: [new URL(cluster.url).host] }],
+    static_configs: [{ targets: [new URL(cluster.url).host], labels: { shop: 'merch' } }],
   }
   const config = {
     // While replicas are paused, a scrape takes a second.
@@ -119,7 +119,7 @@ t.test('Prometheus scrapes the metrics and alerts when a replica is down', { ski
   const { panels } = JSON.parse(readFileSync(join(root, 'docs/grafana.json'), 'utf8')) as Dashboard
   for (const { title, targets } of panels.filter(({ title }) => title !== 'Failed requests')) {
     for (const { expr } of targets) {
-      const query = expr.replaceAll('$instance', '.*').replaceAll('$__rate_interval', '1m')
+      const query = expr.replaceAll(/\$(instance|shop)/g, '.*').replaceAll('$__rate_interval', '1m')
       const hasData = async () =>
         (await queryPrometheus(`query?query=${encodeURIComponent(query)}`)).result?.[0] !== undefined
       t.ok(await waitFor(`data in the dashboard panel "${title}"`, hasData))
