@@ -44,6 +44,7 @@ export class GracefulShutdown {
     onDeadline?: () => void,
   ): void {
     const { server } = service
+    const countConnections = trackConnections(server)
     let sweepTimer: NodeJS.Timeout | undefined
 
     service.addHook('preClose', async () => {
@@ -53,7 +54,7 @@ export class GracefulShutdown {
 
       // An internal service listens on a Unix socket, whose address is a string.
       const isPublic = typeof server.address() === 'object'
-      if (isPublic && (await countConnections(server)) > 0) await this.#drain()
+      if (isPublic && countConnections() > 0) await this.#drain()
       sweepTimer = this.#startSweeping(server, scheduler, isPublic)
     })
 
@@ -102,6 +103,13 @@ async function sleepInSteps(ms: number): Promise<void> {
   }
 }
 
-function countConnections(server: Server): Promise<number> {
-  return new Promise(resolve => server.getConnections((_error, count) => resolve(count)))
+/** Unlike `server.getConnections`, this also counts the connections that other listening sockets hand to the server. */
+function trackConnections(server: Server): () => number {
+  let count = 0
+  server.on('connection', socket => {
+    count++
+    socket.once('close', () => count--)
+  })
+
+  return () => count
 }
