@@ -31,6 +31,12 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: bazaar }
+        # Delete this constraint if your nodes have no zone label, or the scheduler ignores the one above too.
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: bazaar }
       containers:
         - name: bazaar
           # Change this to a released image, or to your own build of Containerfile.
@@ -100,5 +106,7 @@ metadata:
   name: bazaar
 spec:
   maxUnavailable: 1
+  # During a database outage no pod is ready, which would otherwise block every eviction.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app: bazaar }

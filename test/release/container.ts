@@ -206,7 +206,15 @@ t.test('the parts of the Kubernetes manifest fit together', async t => {
   t.hasStrict(deployment, { kind: 'Deployment', spec: { replicas: 3, selector: { matchLabels: labels } } })
   t.hasStrict(service, { kind: 'Service', spec: { selector: labels, ports: [{ targetPort: 'http' }] } })
   t.hasStrict(disruptionBudget, { spec: { maxUnavailable: 1, selector: { matchLabels: labels } } })
+  t.hasStrict(disruptionBudget, { spec: { unhealthyPodEvictionPolicy: 'AlwaysAllow' } }, 'an outage blocks no eviction')
   t.equal(pod.enableServiceLinks, false)
+  t.strictSame(
+    pod.topologySpreadConstraints.map(({ topologyKey, labelSelector }) => [topologyKey, labelSelector.matchLabels]),
+    [
+      ['kubernetes.io/hostname', labels],
+      ['topology.kubernetes.io/zone', labels],
+    ],
+  )
 
   const { ports, startupProbe, livenessProbe, readinessProbe } = container
   const imagePort = /BAZAAR_PORT=(\d+)/.exec(readFileSync(join(repoRoot, 'Containerfile'), 'utf8'))?.[1]

@@ -30,6 +30,7 @@ interface Pod {
   readonly enableServiceLinks: boolean
   readonly terminationGracePeriodSeconds: number
   readonly securityContext: { runAsUser: number; runAsGroup: number }
+  readonly topologySpreadConstraints: { topologyKey: string; labelSelector: { matchLabels: Record<string, string> } }[]
   readonly containers: [Container]
 }
 
