@@ -1,5 +1,5 @@
 # Three interchangeable servers of a shop in PostgreSQL. Change the three marked values, and create the Secret first:
-# docs/operations/postgresql.md#run-on-kubernetes
+# docs/operations/several-servers.md#run-on-kubernetes
 apiVersion: apps/v1
 kind: Deployment
 metadata:

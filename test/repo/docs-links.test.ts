@@ -42,6 +42,12 @@ t.test('every relative link in the docs resolves', async t => {
   }
 })
 
+t.test('released links to sections that have moved still resolve', async t => {
+  for (const anchor of ['run-several-servers', 'replace-a-server', 'run-on-kubernetes', 'what-has-been-tested']) {
+    assertTargetExists(t, 'docs/operations/postgresql.md', anchor, anchor)
+  }
+})
+
 t.test('the index links to every page', async t => {
   const index = 'docs/README.md'
   const targets = new Set(listLinks(index).map(({ target }) => target))

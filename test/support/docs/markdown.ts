@@ -64,11 +64,12 @@ function parseShellBlock(language: string, code: string): string[] {
   return isShell ? lines.map(line => line.replace(/ +# .*/, '')) : []
 }
 
-/** Returns the anchors that GitHub generates for a document's headings. */
+/** Returns the anchors that GitHub generates for a document's headings, and those that it defines with `<a id>`. */
 export function listAnchors(document: string): string[] {
   const prose = readRepoFile(document).replaceAll(codeBlockPattern, '')
   const headings = Array.from(prose.matchAll(/^#+ (.+)$/gm), ([, heading = '']) => heading.toLowerCase())
-  return headings.map(heading => heading.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-'))
+  const ids = Array.from(prose.matchAll(/<a id="([^"]+)">/g), ([, id = '']) => id)
+  return [...headings.map(heading => heading.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-')), ...ids]
 }
 
 /** Splits a document into sentences. A table row, a list item, and a line of code each count as a sentence too. */
